@@ -85,5 +85,5 @@ func TestAccount_managesSessionsAndPhoneNumber(t *testing.T) {
 	submit(http.StatusOK, "Your phone number is confirmed.", "do", "confirm", "code", env.phoneSender.messages[0].Code)
 	submit(http.StatusOK, idpPhone[1:], "do", "no-phone")
 	submit(http.StatusNotFound, `role="status"`, "do", "end", "session", "nothing")
-	submit(http.StatusBadRequest, "does not support this action", "do", "nothing")
+	submit(http.StatusBadRequest, "does not support the requested action", "do", "nothing")
 }

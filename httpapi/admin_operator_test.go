@@ -38,7 +38,7 @@ func TestNodes_supportListingLeadershipTransferAndRemoval(t *testing.T) {
 	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-1"})
 	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-3-1"})
 	problem := env.wantProblem(adminRequest{method: "DELETE", path: "/api/v1/members/us-2"}, http.StatusConflict, "")
-	if problem["type"] != "urn:domicile:problem:conflict" || problem["detail"] != "us-2 has the only vote" {
+	if problem["type"] != "urn:domicile:problem:conflict" || problem["detail"] != "us-2 is the only voter" {
 		t.Errorf("unexpected error: %v", problem)
 	}
 	env.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusConflict, "")

@@ -124,7 +124,7 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 		reason oidc.Reason
 		text   string
 	}{
-		"it@acme.example":  {oidc.ReasonNewcomerReserved, "The root user can do this at /account/keys"},
+		"it@acme.example":  {oidc.ReasonNewcomerReserved, "/account/keys"},
 		"far@else.example": {oidc.ReasonNewcomerDomain, "does not belong to any of this connection"},
 	} {
 		other := e.newBrowser()

@@ -84,7 +84,7 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	}
 	draft = hiddenFields(outdated.body)
 	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "edit")), http.StatusBadRequest,
-		"does not support this action")
+		"does not support the requested action")
 	wantPage(f.submitAsOwner("/rules", withFormValues(draft, "do", "edit")), http.StatusOK, name, "Sales")
 	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "1")), http.StatusOK,
 		"Previous versions")

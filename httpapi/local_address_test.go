@@ -22,7 +22,7 @@ func TestLocal_rootEmailCanBeChangedAndReverted(t *testing.T) {
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
 	env.wantPage(env.getPage(b, "/account/keys"), http.StatusOK, "New email address")
 	env.wantPage(env.post(b, "/account/keys/address", url.Values{"email": {breakGlassEmail}}), http.StatusBadRequest,
-		"needs its own address")
+		"needs its own email address")
 	env.wantPage(env.post(b, "/account/keys/address", url.Values{"email": {"nobody"}}), http.StatusBadRequest,
 		"address is not supported")
 	env.wantRedirect(env.post(b, "/account/keys/address", url.Values{"email": {"mailto:IT@acme.example"}}), "/account/address")

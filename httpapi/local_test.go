@@ -277,9 +277,9 @@ func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
 		"/account/keys/address", "/account/address",
 	} {
 		env.wantPage(env.post(env.newBrowser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden,
-			"not submitted from one of our pages")
+			"submitted from other sites")
 		env.wantPage(env.post(env.newBrowser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"),
-			http.StatusForbidden, "not submitted from one of our pages")
+			http.StatusForbidden, "submitted from other sites")
 	}
 	b := env.newBrowser()
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")

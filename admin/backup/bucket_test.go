@@ -80,7 +80,7 @@ func TestBucket_errorsExplainCause(t *testing.T) {
 	for want, change := range map[string]func(*BucketConfig){
 		"the bucket does not exist": func(c *BucketConfig) { c.Name = "another" },
 		"rejected the credentials":  func(c *BucketConfig) { c.AccessKey = "another" },
-		"lack a permission":         func(c *BucketConfig) { c.Endpoint = denying.URL },
+		"do not have permission":         func(c *BucketConfig) { c.Endpoint = denying.URL },
 		"host cannot be reached":    func(c *BucketConfig) { c.Endpoint = hangUp.URL },
 		"backup.s3.allow_private": func(c *BucketConfig) {
 			c.Transport = egress.New(egress.Config{AllowHTTP: true}).HTTPClient().Transport

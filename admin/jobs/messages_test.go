@@ -105,7 +105,7 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		{
 			directory.MessageRootEmailReverted, "rosa@acme.example", "eve@evil.example",
 			append([]string{"desk@saas.example"}, "review@saas.example", "rosa@acme.example"), []string{
-				"changed to eve@evil.example, but someone at the previous address, rosa@acme.example"},
+				"changed to eve@evil.example, but someone at rosa@acme.example"},
 		},
 		{directory.MessageDomain, "acme.example", "painted", nil, nil},
 		{99, "x", "", nil, nil},

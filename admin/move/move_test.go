@@ -301,7 +301,7 @@ func TestMove_requiresOwnerConsent(t *testing.T) {
 	ctx := t.Context()
 	us := newSourceCluster(t, 0)
 	eu := newCluster(t, "eu", "two")
-	wantError(t, "the cluster that it is already in")(us.requestMove(ctx, operator, toAPIDestination(us.localCluster())))
+	wantError(t, "already in the destination cluster")(us.requestMove(ctx, operator, toAPIDestination(us.localCluster())))
 	script := toAPIDestination(eu.localCluster())
 	script.LoginURL = "javascript://x/%0aalert(1)"
 	wantError(t, "invalid destination")(us.requestMove(ctx, operator, script))
@@ -427,11 +427,11 @@ func TestArchive_rejectsInvalidOrConflictingImports(t *testing.T) {
 			createOther(c, command.OrganizationFields{Domains: []string{"acme.example"}})
 		},
 		`the role "billing"`: func(c *cluster, _ *api.Envelope) { c.log.MustApply("", &command.DeleteRole{ID: "billing"}) },
-		"the same identity provider client": func(c *cluster, _ *api.Envelope) {
+		"connections already belongs to another organization": func(c *cluster, _ *api.Envelope) {
 			createOther(c, command.OrganizationFields{})
 			c.log.MustApply("other", &command.PutConnection{ID: "theirs", Issuer: "https://real.example", ClientID: "client"})
 		},
-		"the same credential": func(c *cluster, _ *api.Envelope) {
+		"one of this organization's tokens": func(c *cluster, _ *api.Envelope) {
 			c.log.MustApply("", &command.CreateKey{
 				ID: "theirs", Hash: directory.Hash{3},
 				KeyFields: directory.KeyFields{

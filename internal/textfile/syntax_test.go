@@ -20,7 +20,7 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 		"{“a”: 1}":               `column 2: expected a key in "double quotes", but found a typographic quote (“)`,
 		"{\u00a0\"a\": 1}":       `column 2: expected a key in "double quotes", but found a no-break space (U+00A0)`,
 		"{\"a\": tru}":           `column 10: expected a number, true, false, null or a string`,
-		"{\"a\": \"x\ny\"}":      `line 1, column 9: expected \n or \t instead of a line break`,
+		"{\"a\": \"x\ny\"}":      `line 1, column 9: expected \n or \t in the string, not a literal line break`,
 		"{\"a\": \"\\x\"}":       `after a backslash`,
 		"{\"a\": 1} {}":          `column 10: expected no more text`,
 		"{\"a\": {\n":            `is not valid JSON: unexpected end of input at line 2, column 1`,
@@ -43,13 +43,13 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 func TestExplainYAMLError_reportsInvisibleCharacters(t *testing.T) {
 	broken := errors.New("broken")
 	for text, want := range map[string]string{
-		"a: b\nlisten:\u00a0x:1":         "broken; line 2 has a no-break space (U+00A0) where YAML requires a space",
+		"a: b\nlisten:\u00a0x:1":         "broken; line 2 contains a no-break space (U+00A0), but YAML requires an ordinary space",
 		"a:\r\n \u00a0b: c\r\n":          "broken; line 2 has a no-break space (U+00A0)",
 		"a\u00a0: b":                     "broken; line 1 has a no-break space",
 		"```yaml\na: b\n```":             "broken; delete the ``` in line 1",
 		"a: b\u200b":                     "broken; line 1 has an invisible character (U+200B)",
 		"a:\n  -\u00a0b: c":              "broken; line 2 has a no-break space",
-		"a:\n\tb: c":                     "broken; line 2 has a tab where YAML requires a space",
+		"a:\n\tb: c":                     "broken; line 2 contains a tab, but YAML requires an ordinary space",
 		"a: b\nc: caf\xe9":               "broken; line 2 contains invalid UTF-8 (save the file as UTF-8)",
 		"a:\tb\t\n# \u00a0\nc: x\u00a0y": "broken",
 	} {

@@ -24,8 +24,8 @@
 //     the mirror were killed (tables.go).
 //   - The other region is not affected at all.
 //
-// A gap is the longest time between two writes that healthy nodes acknowledged, across all writers. The report shows
-// each measured gap next to its goal. Because machines differ, a gap fails the run only if it is far above its goal.
+// For each fault, the report shows the write gap next to its target. The write gap is the longest period in which no
+// healthy node acknowledged a write. Because machines differ, a gap fails the run only if it is far above its goal.
 // For the feed reader and the webhook receiver, the report shows the time from a change to its delivery instead.
 //
 // With -upgrade, the same clients run against a region while it is upgraded one node at a time (upgrade.go). The region

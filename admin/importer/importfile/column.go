@@ -167,8 +167,8 @@ type columnStats struct {
 	firstRestriction string // line and value of the first cell that may restrict an account
 }
 
-// scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It returns an error
-// that lists any unmapped columns that may restrict accounts.
+// scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It returns an error if any unmapped columns
+// might mark accounts as disabled or locked. The error lists those columns.
 func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	columns := make([]columnStats, len(t.header))
 	t.escaped = make([]bool, len(t.header))

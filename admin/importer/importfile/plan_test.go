@@ -93,7 +93,7 @@ func TestTable_rejectsInvalidRows(t *testing.T) {
 		"2,#NAME?,1":                      "email #NAME? is a spreadsheet error",
 		"1,b@a.example,1":                 "f:2 has the same ID but a different email address",
 		"2,A@a.example,1":                 "f:2 has the same address but a different ID",
-		"1,a@a.example,0":                 "only one of the two is active",
+		"1,a@a.example,0":                 "only one of them marks the user as active",
 		"2,nobody,1":                      "not an email address",
 		"2,b@a.example;c@a.example,1":     "multiple values",
 		"2,b@a.example,perhaps":           "true or false",

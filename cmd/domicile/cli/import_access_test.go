@@ -171,7 +171,7 @@ func TestImport_doesNotMatchByUserName(t *testing.T) {
 	r.runImport(1,
 		r.writeRealmExport("s3cret",
 			`{"id":"1","username":"ann","enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`)...).
-		assertFinding(t, "realm.json:#1", "a name alone does not identify a user")
+		assertFinding(t, "realm.json:#1", "may be a different person")
 }
 
 func TestImport_doesNotMatchAliasToOrganizationName(t *testing.T) {
@@ -253,7 +253,7 @@ func TestImport_inactiveUserCanBeActivated(t *testing.T) {
 	identityProvider{s, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users",
 		`{"userName":"bob","active":false,"emails":[{"value":"bob@guest.example"}]}`)
 	s.assertError(1, "at the identity provider", "user", "update", "acme", "bob", "--active", "true")
-	s.assertError(1, "bob, who was deactivated by the identity provider", "user", "update", "acme", bob, "--active", "true")
+	s.assertError(1, "the deactivated user bob", "user", "update", "acme", bob, "--active", "true")
 }
 
 func TestImport_rejectsOversizedFile(t *testing.T) {
@@ -310,5 +310,5 @@ func TestImport_newSCIMIDDoesNotReactivateUser(t *testing.T) {
 `), "--organization", "acme")
 	report.assertCounts(t, "people", map[string]int{"created": 2, "refused": 4})
 	report.assertFinding(t, "t.csv:3", "the identity provider deleted")
-	report.assertFinding(t, "t.csv:4", "bob, who was deactivated by the identity provider")
+	report.assertFinding(t, "t.csv:4", "the deactivated user bob")
 }

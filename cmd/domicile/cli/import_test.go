@@ -483,8 +483,8 @@ func TestImport_extendsExistingUsersWithoutOverwriting(t *testing.T) {
 		}
 	}
 	table(0, "id,email,role,team,team_id\n1,ann@acme.example,admin,Ops,7\n2,bob@acme.example,admin,Sales,8\n")
-	table(1, "id,email,role\n2,ann@acme.example,owner\n").assertFinding(t, "t.csv:2", "the ID belongs to bob@acme.example")
-	table(1, "id,team,team_id\n2,Sales,7\n").assertFinding(t, "t.csv:2", `the ID belongs to team "Ops"`)
+	table(1, "id,email,role\n2,ann@acme.example,owner\n").assertFinding(t, "t.csv:2", "the row's ID belongs to bob@acme.example")
+	table(1, "id,team,team_id\n2,Sales,7\n").assertFinding(t, "t.csv:2", `the row's ID belongs to team "Ops"`)
 	wantRole("1", directory.RoleAdministrator)
 	wantRole("2", directory.RoleAdministrator)
 	s.assertTeamMembers("acme", "Ops", "ann@acme.example member")

@@ -43,7 +43,7 @@ func TestMemberCommand(t *testing.T) {
 		t.Errorf("remaining nodes: %+v", members)
 	}
 	s.run("member", "remove", "us-2-1")
-	s.assertError(1, "has the only vote", "member", "remove", "us-3")
+	s.assertError(1, "is the only voter", "member", "remove", "us-3")
 	s.assertError(1, "no other node is a voter", "member", "transfer")
 }
 

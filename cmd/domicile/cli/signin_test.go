@@ -144,7 +144,7 @@ func TestDomainCommand(t *testing.T) {
 	s.assertError(1, wanted+"v=spf1 -all | domicile-verification=wrong", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name+".corp.example", created.Record.Value)
 	s.assertError(1,
-		"the record is at _domicile-challenge.corp.example.corp.example instead of _domicile-challenge.corp.example. Many DNS providers append the domain "+
+		"the record is named _domicile-challenge.corp.example.corp.example instead of _domicile-challenge.corp.example. Many DNS providers append the domain "+
 			"automatically, so enter only _domicile-challenge as the name", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, `"`+created.Record.Value+`"`)
 	if out := collapseSpaces(s.run("domain", "verify", "acme", "corp.example")); !strings.Contains(out, "state verified") {

@@ -96,7 +96,7 @@ func TestCheckCanActivateKey(t *testing.T) {
 	}{
 		{[]api.NodeReport{self, prepared}, "<nil>"},
 		{[]api.NodeReport{self, prepared, lacking}, "is missing on us-3"},
-		{[]api.NodeReport{self, prepared, down}, "cannot confirm that the new active key new is present on us-3"},
+		{[]api.NodeReport{self, prepared, down}, "cannot activate key new because some nodes did not report their keys (us-3)"},
 		{[]api.NodeReport{self, down, active}, "<nil>"},
 	} {
 		if err := checkCanActivateKey(test.nodes, "us-1", "new"); !strings.Contains(fmt.Sprint(err), test.want) {

@@ -52,7 +52,7 @@ func TestVariables_valuesAreNotParsed(t *testing.T) {
 func TestVariables_invalidEntriesAreReported(t *testing.T) {
 	t.Setenv("NODE", "")
 	_, err := load(t, minimalConfig+`variables: [NODE, "${NODE}"]`)
-	for _, want := range []string{"NODE is listed under variables but is unset or empty", `variables[1] "${NODE}" must be the name`} {
+	for _, want := range []string{"NODE is listed in the variables setting but is unset or empty", `variables[1] "${NODE}" must be the name`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
