@@ -198,8 +198,8 @@ func TestArchitecture(t *testing.T) {
 	c := codebase{T: t, fset: token.NewFileSet()}
 	c.parse()
 	for name, rule := range map[string]func(codebase){
-		"tables": codebase.checkListedPackagesExist, "imports": codebase.checkImports, "libraries": codebase.checkLibraries,
-		"determinism": codebase.checkDeterminism, "map order": codebase.checkMapRanges,
+		"tables": codebase.checkListedPackagesExist, "imports": codebase.checkImports, "libraries": codebase.checkLibraryImports,
+		"determinism": codebase.checkDeterminism, "map order": codebase.checkMapIteration,
 		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizeLimits,
 		"no init, no skip":         codebase.checkBannedFunctions,
 		"machine-specific strings": codebase.checkMachineSpecificStrings,
@@ -342,8 +342,8 @@ func (c codebase) checkImports() {
 	}
 }
 
-// checkLibraries checks that each library is imported only by the packages listed for it.
-func (c codebase) checkLibraries() {
+// checkLibraryImports checks that each library is imported only by the packages listed for it.
+func (c codebase) checkLibraryImports() {
 	for _, f := range c.files {
 		if f.test || isTestPackage(f.pkg) {
 			continue
@@ -413,9 +413,9 @@ func (c codebase) checkDeterministicImport(spec *ast.ImportSpec, pkg, name strin
 	}
 }
 
-// checkMapRanges reports map iteration in deterministic packages. It type-checks the packages without their external
+// checkMapIteration reports map iteration in deterministic packages. It type-checks the packages without their external
 // dependencies. That is enough to resolve every type declared in this module.
-func (c codebase) checkMapRanges() {
+func (c codebase) checkMapIteration() {
 	checker := lenientImporter{
 		codebase: c, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)},
 	}

@@ -33,7 +33,7 @@ func (s *Service) toAPIApplication(a *directory.Application) api.Application {
 
 // setApplicationFields copies the requested fields to an application and validates them.
 func setApplicationFields(call api.Call, a *directory.Application, in *api.ApplicationFields) error {
-	if err := disclosure.CheckAttributeList(call, in.Attributes, a.Attributes); err != nil {
+	if err := disclosure.ValidateAttributeListChange(call, in.Attributes, a.Attributes); err != nil {
 		return err
 	}
 	a.ApplicationFields = directory.ApplicationFields(*in)
@@ -97,7 +97,7 @@ func (s *Service) listApplications(ctx context.Context, _ api.Call, _ api.None) 
 func (s *Service) updateApplication(
 	ctx context.Context, call api.Call, in api.Patch[api.ApplicationFields],
 ) (api.Application, error) {
-	return s.changeApplication(ctx, call, func(a *directory.Application) error {
+	return s.modifyApplicationWithRetry(ctx, call, func(a *directory.Application) error {
 		fields, err := ledger.ApplyPatch(in, api.ApplicationFields(a.ApplicationFields))
 		if err != nil {
 			return err
@@ -111,7 +111,7 @@ func (s *Service) updateApplication(
 // or a rotation is already in progress.
 func (s *Service) rotateApplicationSecret(ctx context.Context, call api.Call, _ api.None) (api.CreatedApplication, error) {
 	secret, hash := s.mintApplicationSecret()
-	a, err := s.changeApplication(ctx, call, func(a *directory.Application) error {
+	a, err := s.modifyApplicationWithRetry(ctx, call, func(a *directory.Application) error {
 		switch {
 		case a.IsPublic():
 			return directory.Errorf(directory.KindConflict, "", "a public application has no secret")
@@ -126,7 +126,7 @@ func (s *Service) rotateApplicationSecret(ctx context.Context, call api.Call, _ 
 
 // finishApplicationRotation invalidates the previous secret. It has no effect if no rotation is in progress.
 func (s *Service) finishApplicationRotation(ctx context.Context, call api.Call, _ api.None) (api.Application, error) {
-	return s.changeApplication(ctx, call, func(a *directory.Application) error {
+	return s.modifyApplicationWithRetry(ctx, call, func(a *directory.Application) error {
 		a.PreviousHash = directory.Hash{}
 		return nil
 	})
@@ -138,9 +138,9 @@ func (s *Service) deleteApplication(ctx context.Context, call api.Call, _ api.No
 	return api.None{}, err
 }
 
-// changeApplication applies a change to a copy of the application and stores the result. It retries on a version
+// modifyApplicationWithRetry applies a change to a copy of the application and stores the result. It retries on a version
 // conflict.
-func (s *Service) changeApplication(
+func (s *Service) modifyApplicationWithRetry(
 	ctx context.Context, call api.Call, change func(*directory.Application) error,
 ) (api.Application, error) {
 	var next directory.Application

@@ -19,9 +19,9 @@ import (
 	"domicile/internal/collections"
 )
 
-// listAudit returns a page of the audit log of an organization or of the region, newest first. Rows that are evicted
+// listAuditLog returns a page of the audit log of an organization or of the region, newest first. Rows that are evicted
 // between two page requests are skipped.
-func (s *Service) listAudit(ctx context.Context, call api.Call, in api.AuditQuery) (api.Audit, error) {
+func (s *Service) listAuditLog(ctx context.Context, call api.Call, in api.AuditQuery) (api.Audit, error) {
 	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
 		return api.Audit{}, err
@@ -46,8 +46,8 @@ func (s *Service) downloadAuditCSV(ctx context.Context, call api.Call, in api.Au
 	return newCSVDownload("audit.csv", collections.MapSeq(rows, log.toAPIRow)), nil
 }
 
-// exportAudit returns an entire audit log as a signed, verifiable file.
-func (s *Service) exportAudit(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
+// exportAuditLog returns an entire audit log as a signed, verifiable file.
+func (s *Service) exportAuditLog(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
 	_, newestFirst, err := s.queryAuditLog(ctx, call, new(api.AuditQuery))
 	if err != nil {
 		return api.Download{}, err

@@ -16,12 +16,12 @@ import (
 	"domicile/internal/api"
 )
 
-// getBackup returns an encrypted copy of the ledger. The copy includes every write that was acknowledged before the
+// downloadBackup returns an encrypted copy of the ledger. The copy includes every write that was acknowledged before the
 // call.
 //
 // The backup is complete only if the destination is closed successfully. After an error, the partial output is
 // unusable. A node creates one backup at a time, so concurrent downloads fail with KindUnavailable.
-func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
+func (s *Service) downloadBackup(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
 	start := directory.Time(s.deps.Now().UnixMicro())
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -57,7 +57,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 
 // WriteBackup writes a backup that the region itself initiates, such as a scheduled backup.
 func (s *Service) WriteBackup(ctx context.Context, to io.WriteCloser) error {
-	download, err := s.getBackup(ctx, api.Call{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
+	download, err := s.downloadBackup(ctx, api.Call{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (s *Service) collectBackupWarnings(ctx context.Context) []api.BackupWarning
 	if s.deps.Backups == nil {
 		return nil
 	}
-	members := s.deps.Operator.SurveyMembers(ctx)
+	members := s.deps.Operator.FetchMemberStatus(ctx)
 	ctx, cancel := context.WithTimeout(ctx, warningsTimeout)
 	defer cancel()
 	reports := make([]api.NodeReport, len(members))

@@ -49,7 +49,7 @@ func (s *Service) createBackupWithProgress(ctx context.Context, call api.Call, o
 	go func() {
 		var err error
 		created, err = s.deps.Backups.Add(ctx, s.deps.Now(), func(ctx context.Context, to io.WriteCloser) error {
-			download, err := s.getBackup(ctx, call, api.None{})
+			download, err := s.downloadBackup(ctx, call, api.None{})
 			if err != nil {
 				return err
 			}

@@ -55,7 +55,7 @@ func TestDirectorySync(t *testing.T) {
 	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
 	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, owner, directory.KindForbidden, "directory_sync",
-		apitest.FullPatch(in))
+		apitest.NewFullPatch(in))
 }
 
 func TestDirectorySync_oneConcurrentRequestWins(t *testing.T) {
@@ -74,7 +74,7 @@ func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
-	r := h.CreateRequest(t, org, in, "submit")
+	r := h.CreateConnectionRequest(t, org, in, "submit")
 	if last := r.Changes[len(r.Changes)-1]; !r.DirectorySync || last.Field != "scim" || last.From != "off" ||
 		last.To != "approved" {
 		t.Fatalf("unexpected changes %+v", r.Changes)
@@ -101,11 +101,11 @@ func TestListPendingReviews(t *testing.T) {
 	apitest.Run(t, h, api.Do.RequestDirectorySync, apitest.AsOwner(alone))
 	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
-	submitted := h.CreateRequest(t, both, in, "submit")
+	submitted := h.CreateConnectionRequest(t, both, in, "submit")
 	in.ClientID = "draft"
 	in.Domains = nil
 	in.BreakGlass = nil
-	h.CreateRequest(t, neither, in)
+	h.CreateConnectionRequest(t, neither, in)
 	for _, size := range []int{1, 2, 100} {
 		found := make(map[string]api.Review)
 		apitest.ForEachPage(size, func(p api.Paging) api.NextPage {

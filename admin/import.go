@@ -19,9 +19,9 @@ import (
 	"domicile/internal/api"
 )
 
-// importPart imports one batch of an organization's data from another service. Rows that cannot be imported are
+// importBatch imports one batch of an organization's data from another service. Rows that cannot be imported are
 // reported in the response.
-func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPart) (out api.ImportOutcomes, err error) {
+func (s *Service) importBatch(ctx context.Context, call api.Call, in api.ImportPart) (out api.ImportOutcomes, err error) {
 	err = ledger.RetryIfStale(func() error {
 		view, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
@@ -146,7 +146,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 	if err != nil {
 		return err
 	}
-	if existing, ok := importer.FindConnection(o, connection.NormalizeAuthority(in.Issuer), in.ClientID); ok {
+	if existing, ok := importer.FindConnection(o, connection.NormalizeIssuerURL(in.Issuer), in.ClientID); ok {
 		row.ID = string(existing.ID)
 		return nil
 	}

@@ -47,7 +47,7 @@ func (s *Service) createKey(ctx context.Context, call api.Call, in api.NewRegion
 		Organizations: convertIDs[directory.OrganizationID](in.Organizations),
 		Attributes:    in.Attributes,
 	}}
-	if err := disclosure.CheckAttributeList(call, in.Attributes, nil); err != nil {
+	if err := disclosure.ValidateAttributeListChange(call, in.Attributes, nil); err != nil {
 		return api.CreatedKey{}, err
 	}
 	for _, permission := range in.Permissions {
@@ -85,7 +85,7 @@ func (s *Service) mintKey(
 		return nil, "", invalidKeyError() // The caller's key was revoked after the request was authenticated.
 	}
 	if view.Level() >= command.Level10 {
-		key.SeparateOwners, key.Creators = true, append(buildCreatorList(view, creator), call.Actor)
+		key.SeparateOwners, key.Creators = true, append(buildCreatorChain(view, creator), call.Actor)
 	}
 	if byKey && key.Expires > creator.Expires {
 		if expires != nil {
@@ -126,10 +126,10 @@ func (s *Service) mintKey(
 	return view, plaintext, err
 }
 
-// buildCreatorList returns the creator list that a new key inherits from its creator, which may be nil. When the list
+// buildCreatorChain returns the creator list that a new key inherits from its creator, which may be nil. When the list
 // reaches maxCreators, the oldest revoked key is dropped, so that repeated key rotation cannot grow the list without
 // limit.
-func buildCreatorList(view *state.View, creator *directory.Key) []string {
+func buildCreatorChain(view *state.View, creator *directory.Key) []string {
 	if creator == nil {
 		return nil
 	}

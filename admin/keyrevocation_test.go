@@ -25,16 +25,16 @@ func newKeyChain(t *testing.T, level uint64) *keyChain {
 	k := &keyChain{harness: newHarnessAtLevel(t, level)}
 	k.org = k.CreateOrganization(t, "acme")
 	k.first = apitest.Run(t, k.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{NewKey: creatorKey})
-	k.child = apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.callAs(t, k.first), creatorKey)
-	k.grandchild = apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.callAs(t, k.child), creatorKey)
-	apitest.Run(t, k.harness, api.Do.CreateSetupLink, k.callAs(t, k.grandchild), api.NewSetupLink{Steps: []string{"domains"}})
+	k.child = apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.newCallWithKey(t, k.first), creatorKey)
+	k.grandchild = apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.newCallWithKey(t, k.child), creatorKey)
+	apitest.Run(t, k.harness, api.Do.CreateSetupLink, k.newCallWithKey(t, k.grandchild), api.NewSetupLink{Steps: []string{"domains"}})
 	apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(k.org), api.NewKey{
 		Name: "Unrelated", Permissions: []string{"people:read"},
 	})
 	return k
 }
 
-func (k *keyChain) callAs(t *testing.T, key api.CreatedKey) api.Call {
+func (k *keyChain) newCallWithKey(t *testing.T, key api.CreatedKey) api.Call {
 	t.Helper()
 	return api.Call{Caller: k.authenticateKey(t, key), Organization: k.org}
 }
@@ -72,7 +72,7 @@ func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 	}
 }
 
-func TestRevokeKey_cascadeFindsDescendantsOfRevokedKeys(t *testing.T) {
+func TestRevokeKey_cascadesThroughRevokedKeys(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		k := newKeyChain(t, level)
 		k.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
@@ -85,7 +85,7 @@ func TestRevokeKey_cascadeFindsDescendantsOfRevokedKeys(t *testing.T) {
 	}
 }
 
-func TestRevokeKey_cascadeInWrongScopeRevokesNothing(t *testing.T) {
+func TestRevokeKey_doesNotCascadeInWrongScope(t *testing.T) {
 	k := newKeyChain(t, command.MaxLevel)
 	apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.child.ID), directory.KindNotFound, "",
 		cascade)
@@ -98,10 +98,10 @@ func TestRevokeKey_cascadeInWrongScopeRevokesNothing(t *testing.T) {
 	k.authenticateKey(t, k.grandchild)
 }
 
-func TestRevokeKey_cascadeFindsConcurrentlyCreatedKeys(t *testing.T) {
+func TestRevokeKey_cascadesToConcurrentlyCreatedKeys(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		k := newKeyChain(t, level)
-		child, deletions := k.callAs(t, k.child), 0
+		child, deletions := k.newCallWithKey(t, k.child), 0
 		k.Ledger.SetBeforeApplyHook(func(c command.Command) error {
 			if c.Payload.Kind() == command.KindDeleteKey {
 				if deletions++; deletions == 2 {
@@ -131,7 +131,7 @@ func TestRevokeKey_interruptedCascadeCanBeRetried(t *testing.T) {
 
 func TestCreateKey_failsIfCreatorIsRevokedConcurrently(t *testing.T) {
 	k := newKeyChain(t, command.MaxLevel)
-	child := k.callAs(t, k.child)
+	child := k.newCallWithKey(t, k.child)
 	k.runBeforeNextCommand(command.KindCreateKey, func() error {
 		k.Ledger.MustApply(directory.OrganizationID(k.org), &command.DeleteKey{ID: directory.KeyID(k.child.ID)})
 		return nil
@@ -143,7 +143,7 @@ func TestCreateKey_limitsNumberOfRecordedCreators(t *testing.T) {
 	k := newKeyChain(t, command.MaxLevel)
 	last := k.grandchild
 	for range 3 * directory.MaxKeys {
-		next := apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.callAs(t, last), creatorKey)
+		next := apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.newCallWithKey(t, last), creatorKey)
 		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, last.ID))
 		last = next
 	}

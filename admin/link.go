@@ -16,8 +16,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// listLinks returns a page of an organization's linked accounts, sorted by connection and subject.
-func (s *Service) listLinks(ctx context.Context, call api.Call, in api.Paging) (api.Links, error) {
+// listLinkedAccounts returns a page of an organization's linked accounts, sorted by connection and subject.
+func (s *Service) listLinkedAccounts(ctx context.Context, call api.Call, in api.Paging) (api.Links, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {
 		return api.Links{}, err
@@ -35,11 +35,11 @@ func (s *Service) listLinks(ctx context.Context, call api.Call, in api.Paging) (
 	})
 	links, next := paging.TakePage(rest, size, func(l *directory.Link) string { return strings.Join(linkIDParts(l), "\x00") })
 	return api.Links{
-		NextPage: next, Links: collections.Map(links, func(l *directory.Link) api.Link { return toAPILink(o, l) }),
+		NextPage: next, Links: collections.Map(links, func(l *directory.Link) api.Link { return toAPILinkedAccount(o, l) }),
 	}, nil
 }
 
-func toAPILink(o *state.Organization, l *directory.Link) api.Link {
+func toAPILinkedAccount(o *state.Organization, l *directory.Link) api.Link {
 	out := api.Link{
 		ID:         linkID(l),
 		User:       string(l.User),
@@ -54,16 +54,16 @@ func toAPILink(o *state.Organization, l *directory.Link) api.Link {
 	return out
 }
 
-// listUserLinks returns a user's linked accounts, oldest first.
-func (s *Service) listUserLinks(ctx context.Context, call api.Call, _ api.None) (api.Links, error) {
-	o, links, err := s.findUserLinks(ctx, call)
+// listUserLinkedAccounts returns a user's linked accounts, oldest first.
+func (s *Service) listUserLinkedAccounts(ctx context.Context, call api.Call, _ api.None) (api.Links, error) {
+	o, links, err := s.findUserLinkedAccounts(ctx, call)
 	if err != nil {
 		return api.Links{}, err
 	}
-	return api.Links{Links: collections.Map(links, func(l *directory.Link) api.Link { return toAPILink(o, l) })}, nil
+	return api.Links{Links: collections.Map(links, func(l *directory.Link) api.Link { return toAPILinkedAccount(o, l) })}, nil
 }
 
-func (s *Service) findUserLinks(ctx context.Context, call api.Call) (*state.Organization, []*directory.Link, error) {
+func (s *Service) findUserLinkedAccounts(ctx context.Context, call api.Call) (*state.Organization, []*directory.Link, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return nil, nil, err
@@ -77,10 +77,10 @@ func (s *Service) findUserLinks(ctx context.Context, call api.Call) (*state.Orga
 	}), nil
 }
 
-// deleteLink unlinks an identity from a user. It also ends the user's sessions that were opened through that identity's
+// deleteLinkedAccount unlinks an identity from a user. It also ends the user's sessions that were opened through that identity's
 // connection. The next sign-in with this identity follows the same linking rules as a first sign-in.
-func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	_, links, err := s.findUserLinks(ctx, call)
+func (s *Service) deleteLinkedAccount(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, links, err := s.findUserLinkedAccounts(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}
@@ -92,10 +92,10 @@ func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (ap
 	return api.None{}, s.unlinkIdentity(ctx, call, links[i])
 }
 
-// deleteLinks is like deleteLink, but unlinks all of a user's identities. Afterward, a new identity with the same name
+// deleteAllLinkedAccounts is like deleteLinkedAccount, but unlinks all of a user's identities. Afterward, a new identity with the same name
 // or email address can be linked to the user.
-func (s *Service) deleteLinks(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	_, links, err := s.findUserLinks(ctx, call)
+func (s *Service) deleteAllLinkedAccounts(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, links, err := s.findUserLinkedAccounts(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}

@@ -28,9 +28,9 @@ type Operator interface {
 	WriteBackup(w io.Writer, view *state.View) error
 }
 
-// listMembers returns the region's nodes and their state as seen from this node. It works even if there is no leader.
-func (s *Service) listMembers(ctx context.Context, _ api.Call, _ api.None) (api.Members, error) {
-	out := api.Members{Members: collections.Map(s.deps.Operator.SurveyMembers(ctx), toAPIMember)}
+// listNodes returns the region's nodes and their state as seen from this node. It works even if there is no leader.
+func (s *Service) listNodes(ctx context.Context, _ api.Call, _ api.None) (api.Members, error) {
+	out := api.Members{Members: collections.Map(s.deps.Operator.FetchMemberStatus(ctx), toAPIMember)}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return out, nil // ignore the error, because the operator needs this list to diagnose an unhealthy cluster
@@ -43,15 +43,15 @@ func (s *Service) listMembers(ctx context.Context, _ api.Call, _ api.None) (api.
 	return out, nil
 }
 
-// allowMember allows a removed node to rejoin. The error is KindNotFound if no node with this name was removed.
-func (s *Service) allowMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+// allowNodeToRejoin allows a removed node to rejoin. The error is KindNotFound if no node with this name was removed.
+func (s *Service) allowNodeToRejoin(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.AllowNode{Name: call.ID})
 	return api.None{}, err
 }
 
-// removeMember removes a node, identified by ID or name, from the region. The node cannot rejoin until allowMember is
+// removeNode removes a node, identified by ID or name, from the region. The node cannot rejoin until allowNodeToRejoin is
 // called. The error is KindConflict if the remaining nodes could not keep the cluster running.
-func (s *Service) removeMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+func (s *Service) removeNode(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	return api.None{}, s.deps.Operator.Remove(ctx, call.ID, call.Caller.Actor)
 }
 
@@ -59,9 +59,9 @@ func (s *Service) resolveDivergence(ctx context.Context, call api.Call, _ api.No
 	return api.None{}, s.deps.Operator.KeepDataOf(ctx, call.ID, call.Caller.Actor)
 }
 
-// transferLeader transfers leadership to the node with the given ID or name. If neither is given, it picks any other
+// transferLeadership transfers leadership to the node with the given ID or name. If neither is given, it picks any other
 // node. The error is KindNotFound if the node is unknown, and KindConflict if no node can take over.
-func (s *Service) transferLeader(ctx context.Context, _ api.Call, in api.LeaderTransfer) (api.None, error) {
+func (s *Service) transferLeadership(ctx context.Context, _ api.Call, in api.LeaderTransfer) (api.None, error) {
 	if in.To == nil {
 		return api.None{}, s.deps.Operator.HandOver(ctx, "")
 	}

@@ -8,7 +8,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestMembers(t *testing.T) {
+func TestNodeManagement(t *testing.T) {
 	h := newHarness(t)
 	wantLeader := func(want string) {
 		t.Helper()

@@ -132,7 +132,7 @@ func (s *Service) createOrganization(ctx context.Context, call api.Call, in api.
 	if err := setOrganizationFields(&org, &in.OrganizationFields); err != nil {
 		return api.Organization{}, err
 	}
-	if err := initProvisioning(view.Settings(), &org, in.SCIM != ""); err != nil {
+	if err := initPlanAndSCIMState(view.Settings(), &org, in.SCIM != ""); err != nil {
 		return api.Organization{}, err
 	}
 	if err := validateOrganization(&org); err != nil {
@@ -255,7 +255,7 @@ func (s *Service) updateOrganization(
 			return err
 		}
 		org.Modified = result.Modified
-		return s.endSessionsForRemovedAddresses(ctx, call, o, &org)
+		return s.endSessionsForRemovedEmails(ctx, call, o, &org)
 	})
 	if err != nil {
 		return api.Organization{}, err
@@ -277,9 +277,9 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	return nil
 }
 
-// endSessionsForRemovedAddresses ends root and break-glass sessions whose email address is no longer configured. The
+// endSessionsForRemovedEmails ends root and break-glass sessions whose email address is no longer configured. The
 // ledger stores both kinds under the root user.
-func (s *Service) endSessionsForRemovedAddresses(
+func (s *Service) endSessionsForRemovedEmails(
 	ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization,
 ) error {
 	root, ok := o.RootUser()
@@ -329,9 +329,9 @@ func validateOrganization(org *directory.Organization) error {
 	return org.Validate()
 }
 
-// stopRequiringSSO turns off an organization's single sign-on requirement, so that invited users can sign in without
+// disableSSORequirement turns off an organization's single sign-on requirement, so that invited users can sign in without
 // the identity provider.
-func (s *Service) stopRequiringSSO(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
+func (s *Service) disableSSORequirement(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
 	call.Authority = api.Owner // a break-glass account acts as an owner for this one change
 	return s.patchOrganization(ctx, call, `{"sign_in":{"require_sso":false}}`)
 }

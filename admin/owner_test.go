@@ -218,7 +218,7 @@ func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
 	}
 }
 
-func TestOwners_protectsUserPromotedByConcurrentRequest(t *testing.T) {
+func TestOwners_concurrentlyPromotedOwnerIsProtected(t *testing.T) {
 	for kind, r := range map[command.Kind]request{
 		command.KindDeleteUser:   newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
 		command.KindMoveUser:     newRequest(api.Do.UpdateUser, parseUserPatch(t, `{"email":"eve@acme.example"}`), "member-id"),
@@ -244,7 +244,7 @@ func TestDeleteUser_administratorsCannotErase(t *testing.T) {
 	apitest.Run(t, f.harness, api.Do.DeleteUser, apitest.AsOwner(f.org, "member-id"), api.UserDeletion{Erase: true})
 }
 
-func TestOwners_operatorIsExemptFromOwnerProtection(t *testing.T) {
+func TestOwners_operatorCanChangeOwners(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
 	f.Ledger.SetBeforeApplyHook(func(sent command.Command) error {
 		if sent.ProtectOwners {
@@ -255,7 +255,7 @@ func TestOwners_operatorIsExemptFromOwnerProtection(t *testing.T) {
 	apitest.Run(t, f.harness, api.Do.DeleteUser, apitest.AsOperator(f.org, "owner-id"))
 }
 
-func TestOwners_removingSignInMethodsRequiresOwnersPermission(t *testing.T) {
+func TestOwners_signInMethodsAreProtected(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
 	var root api.Patch[api.OrganizationChange]
 	if err := root.UnmarshalJSON([]byte(`{"root":{"email":"root@acme.example"}}`)); err != nil {

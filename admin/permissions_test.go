@@ -81,7 +81,7 @@ func TestSessionsPermission_allowsOnlyEndingSessions(t *testing.T) {
 	}
 }
 
-func TestPermissions_backupAndNodePermissionsHaveLimitedScope(t *testing.T) {
+func TestPermissions_restrictBackupAndNodeAccess(t *testing.T) {
 	const (
 		readsBackups = "getBackup getLastBackup listBackups"
 		writesNodes  = "allowMember keepMember listMembers removeMember transferLeader"

@@ -9,9 +9,9 @@ import (
 	"domicile/internal/api"
 )
 
-// initProvisioning validates a new organization's plan and sets its initial SCIM state. If the request specifies a
+// initPlanAndSCIMState validates a new organization's plan and sets its initial SCIM state. If the request specifies a
 // state, the plan must allow it. Otherwise, the region's default state is used, provided that the plan includes SCIM.
-func initProvisioning(settings *directory.Settings, org *directory.Organization, specified bool) error {
+func initPlanAndSCIMState(settings *directory.Settings, org *directory.Organization, specified bool) error {
 	if err := checkPlanExists(settings, org.Plan); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (s *Service) findOrganizationWithSCIM(ctx context.Context, call api.Call) (
 		return nil, err
 	}
 	if allowed := view.Settings().EffectivePlan(o.Record().Plan); !allowed.SCIM {
-		return nil, input.NotInPlanError("", "SCIM", allowed.Name)
+		return nil, input.FeatureNotInPlanError("", "SCIM", allowed.Name)
 	}
 	return o, nil
 }
@@ -77,7 +77,7 @@ func checkPlanExists(settings *directory.Settings, plan string) error {
 // plan does not include SCIM.
 func checkPlanAllowsSCIM(settings *directory.Settings, org *directory.Organization) error {
 	if allowed := settings.EffectivePlan(org.Plan); org.SCIM != directory.SCIMOff && !allowed.SCIM {
-		return input.NotInPlanError("scim", "SCIM", allowed.Name)
+		return input.FeatureNotInPlanError("scim", "SCIM", allowed.Name)
 	}
 	return nil
 }

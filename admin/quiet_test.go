@@ -48,7 +48,7 @@ func TestQuietMode_lastsUntilOperatorEndsIt(t *testing.T) {
 	}
 }
 
-func TestAllowMember_rejectsUnknownNode(t *testing.T) {
+func TestAllowNodeToRejoin_rejectsUnknownNode(t *testing.T) {
 	h := newHarness(t)
 	for _, name := range []string{
 		"us-9", "", "a name that is far too long for any node, or for a certificate of one, and that nobody has",

@@ -24,7 +24,7 @@ func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.S
 		Name:         scimclient.Name,
 		RedirectURIs: scimclient.RedirectURIs,
 		Created:      scimclient.Created.UTC(),
-		Tokens:       collections.Map(tokens, toAPIToken),
+		Tokens:       collections.Map(tokens, toAPISCIMToken),
 		AuthorizeURL: s.deps.Region.URL + "/oauth/authorize",
 		TokenURL:     s.deps.Region.URL + "/oauth/token",
 	}

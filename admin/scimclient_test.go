@@ -87,7 +87,7 @@ func TestSCIMCredentials_requirePlanWithSCIM(t *testing.T) {
 		api.NewScimClient{Name: "x"})
 }
 
-func TestToken_singleTokenModeRevokesOtherTokens(t *testing.T) {
+func TestSCIMToken_singleTokenModeRevokesOtherTokens(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	var old []string

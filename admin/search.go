@@ -54,7 +54,7 @@ func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) b
 			return true
 		}
 	}
-	return m.matchCached(id, func(user *directory.User) bool {
+	return m.matchesWithCache(id, func(user *directory.User) bool {
 		return user.UserNameKey == m.key || directory.Fold(user.DisplayName) == m.key || slices.Contains(user.Emails, m.key)
 	})
 }
@@ -66,11 +66,11 @@ func (m *userMatcher) matchesPartially(id directory.ResourceID, names ...string)
 			return true
 		}
 	}
-	return m.matchCached(id, func(user *directory.User) bool { return user.MatchesSearch(m.key) })
+	return m.matchesWithCache(id, func(user *directory.User) bool { return user.MatchesSearch(m.key) })
 }
 
-// matchCached applies a predicate to the user with the given ID and caches the result.
-func (m *userMatcher) matchCached(id directory.ResourceID, matches func(*directory.User) bool) bool {
+// matchesWithCache applies a predicate to the user with the given ID and caches the result.
+func (m *userMatcher) matchesWithCache(id directory.ResourceID, matches func(*directory.User) bool) bool {
 	if id == "" {
 		return false
 	}

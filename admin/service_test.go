@@ -32,7 +32,7 @@ func (h *harness) runBeforeNextCommand(kind command.Kind, do func() error) {
 }
 
 func TestNew_rejectsInvalidDeps(t *testing.T) {
-	valid := apitest.Deps(t, &apitest.Harness{
+	valid := apitest.NewDeps(t, &apitest.Harness{
 		Ledger: admintest.NewLedger(t), Cluster: admintest.NewFakeCluster("us-1"), Keyring: seal.GenerateKeyring(),
 	})
 	for name, mutate := range map[string]func(*admin.Deps){

@@ -107,7 +107,7 @@ func TestSessions(t *testing.T) {
 		api.SessionQuery{User: others[0]})
 }
 
-func TestLinks(t *testing.T) {
+func TestLinkedAccounts(t *testing.T) {
 	h := newHarness(t)
 	connection, users := h.createConnectedOrganization(t, "acme")
 	otherConnection, others := h.createConnectedOrganization(t, "other")
@@ -153,7 +153,7 @@ func TestLinks(t *testing.T) {
 		api.Paging{PageToken: "AAAA"})
 }
 
-func TestAudit(t *testing.T) {
+func TestAuditLog(t *testing.T) {
 	h := newHarness(t)
 	connection, users := h.createConnectedOrganization(t, "acme")
 	org := string(connection.Organization)
@@ -183,7 +183,7 @@ func TestAudit(t *testing.T) {
 }
 
 // Removing a root or break-glass address ends the sessions that were opened with it.
-func TestUpdateOrganization_endsSessionsForRemovedAddresses(t *testing.T) {
+func TestUpdateOrganization_endsSessionsForRemovedEmails(t *testing.T) {
 	h := newHarness(t)
 	created := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
 		Slug: "acme",

@@ -36,22 +36,22 @@ func (s *Service) getSettings(ctx context.Context, _ api.Call, _ api.None) (api.
 	return toAPISettings(view.Settings()), nil
 }
 
-// putSettings applies a patch to the region's settings. It preserves concurrent changes to fields that are not in the
+// updateSettings applies a patch to the region's settings. It preserves concurrent changes to fields that are not in the
 // patch. The error is KindStale if the patch specifies an outdated version, and KindConflict if the patch removes a
 // plan that is in use.
-func (s *Service) putSettings(ctx context.Context, call api.Call, in api.Patch[api.Settings]) (out api.Settings, err error) {
+func (s *Service) updateSettings(ctx context.Context, call api.Call, in api.Patch[api.Settings]) (out api.Settings, err error) {
 	requested, err := ledger.ApplyPatch(in, api.Settings{})
 	if err != nil {
 		return out, err
 	}
-	err = ledger.RetryIfUnversioned(requested.Version, func() (err error) {
-		out, err = s.tryPutSettings(ctx, call, in, requested.Version)
+	err = ledger.RetryUnlessVersionSpecified(requested.Version, func() (err error) {
+		out, err = s.tryUpdateSettings(ctx, call, in, requested.Version)
 		return err
 	})
 	return out, err
 }
 
-func (s *Service) tryPutSettings(
+func (s *Service) tryUpdateSettings(
 	ctx context.Context, call api.Call, in api.Patch[api.Settings], version uint64,
 ) (api.Settings, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -70,7 +70,7 @@ func (s *Service) tryPutSettings(
 	if err := validateSettings(next); err != nil {
 		return api.Settings{}, err
 	}
-	if err := checkRemovedPlansUnused(view, next); err != nil {
+	if err := checkRemovedPlansAreUnused(view, next); err != nil {
 		return api.Settings{}, err
 	}
 	result, err := s.Propose(ctx, call, &command.PutSettings{
@@ -106,9 +106,9 @@ func patchSettings(old *directory.Settings, in api.Patch[api.Settings]) (*direct
 	}}, nil
 }
 
-// checkRemovedPlansUnused returns an error if the new settings remove a plan that an organization still uses. Removing
+// checkRemovedPlansAreUnused returns an error if the new settings remove a plan that an organization still uses. Removing
 // the plan would lock that organization out.
-func checkRemovedPlansUnused(view *state.View, next *directory.Settings) error {
+func checkRemovedPlansAreUnused(view *state.View, next *directory.Settings) error {
 	removed := make(map[string]bool)
 	for _, plan := range view.Settings().Plans {
 		removed[plan.Name] = checkPlanExists(next, plan.Name) != nil

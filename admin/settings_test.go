@@ -31,7 +31,7 @@ func TestSettings(t *testing.T) {
 	if first := apitest.Run(t, h, api.Do.GetSettings, apitest.AsOperator()); first.Version != 0 || first.NewSCIM != "off" {
 		t.Fatalf("initial settings: %+v", first)
 	}
-	put := apitest.Run(t, h, api.Do.PutSettings, apitest.AsOperator(), apitest.SettingsPatch(api.Settings{
+	put := apitest.Run(t, h, api.Do.PutSettings, apitest.AsOperator(), apitest.NewSettingsPatch(api.Settings{
 		Plans: []api.Plan{basic, business}, DefaultPlan: "basic", NewSCIM: "active", RequestRate: -1,
 	}))
 	if put.Version == 0 {
@@ -63,7 +63,7 @@ func TestSettings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			apitest.WantRejected(t, h, api.Do.PutSettings, apitest.AsOperator(), test.kind, test.field,
-				apitest.SettingsPatch(test.in))
+				apitest.NewSettingsPatch(test.in))
 		})
 	}
 }
@@ -74,7 +74,7 @@ func TestSettings_oneConcurrentUpdateWins(t *testing.T) {
 	base := apitest.Run(t, h, api.Do.GetSettings, apitest.AsOperator())
 	apitest.WantExactlyOneSuccess(t, directory.KindStale, "", func(i int) error {
 		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.AsOperator(),
-			apitest.SettingsPatch(api.Settings{RequestRate: 10 + i, Version: base.Version}))
+			apitest.NewSettingsPatch(api.Settings{RequestRate: 10 + i, Version: base.Version}))
 		return err
 	})
 }
@@ -94,7 +94,7 @@ func TestSettings_concurrentFirstWritesAreMerged(t *testing.T) {
 }
 
 // Changing one setting leaves the others unchanged, even if several callers do so concurrently.
-func TestSettings_preservesFieldsNotInPatch(t *testing.T) {
+func TestUpdateSettings_changesOnlyPatchedFields(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic, business}, DefaultPlan: "basic", RequestRate: 7})
 	var group sync.WaitGroup
@@ -216,7 +216,7 @@ func TestUpdateOrganization_validatesSCIMTransitions(t *testing.T) {
 		apitest.NewConnection(issuer))
 }
 
-func TestUpdateOrganization_allowsSCIMWithoutSSOIfConfigured(t *testing.T) {
+func TestUpdateOrganization_canEnableSCIMWithoutSSO(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{SCIMWithoutSignIn: true})
 	if org := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(h.CreateOrganization(t, "acme")),

@@ -20,8 +20,8 @@ var tokenKinds = [...]string{
 	directory.TokenBearer: "bearer", directory.TokenAccess: "access", directory.TokenRefresh: "refresh",
 }
 
-// toAPIToken converts a token to its API form, which omits the secret value.
-func toAPIToken(t *directory.Token) api.ScimToken {
+// toAPISCIMToken converts a token to its API form, which omits the secret value.
+func toAPISCIMToken(t *directory.Token) api.ScimToken {
 	return api.ScimToken{
 		ID:       string(t.ID),
 		Kind:     tokenKinds[t.Kind],
@@ -35,9 +35,9 @@ func toAPIToken(t *directory.Token) api.ScimToken {
 	}
 }
 
-// createToken creates a SCIM bearer token, which is returned only once. The error is KindForbidden if the plan does not
+// createSCIMToken creates a SCIM bearer token, which is returned only once. The error is KindForbidden if the plan does not
 // include SCIM, and KindTooLarge if the organization has too many tokens.
-func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScimToken) (api.CreatedScimToken, error) {
+func (s *Service) createSCIMToken(ctx context.Context, call api.Call, in api.NewScimToken) (api.CreatedScimToken, error) {
 	token := &directory.Token{
 		ID:           directory.TokenID(s.deps.NewID()),
 		Organization: directory.OrganizationID(call.Organization),
@@ -77,17 +77,17 @@ func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScim
 	}
 	token.Created = result.Created
 	return api.CreatedScimToken{
-		ScimToken: toAPIToken(token), Token: api.Secret(plaintext), SCIMBase: s.scimBaseURL(o.Record()), Revoked: replacedIDs,
+		ScimToken: toAPISCIMToken(token), Token: api.Secret(plaintext), SCIMBase: s.scimBaseURL(o.Record()), Revoked: replacedIDs,
 	}, nil
 }
 
-// listTokens returns an organization's bearer tokens, oldest first. OAuth tokens are listed with their clients instead.
-func (s *Service) listTokens(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ScimTokens, error) {
-	return api.ScimTokens{Tokens: collections.Map(slices.Collect(o.TokensOf(directory.TokenBearer, "")), toAPIToken)}, nil
+// listSCIMTokens returns an organization's bearer tokens, oldest first. OAuth tokens are listed with their clients instead.
+func (s *Service) listSCIMTokens(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ScimTokens, error) {
+	return api.ScimTokens{Tokens: collections.Map(slices.Collect(o.TokensOf(directory.TokenBearer, "")), toAPISCIMToken)}, nil
 }
 
-// revokeToken revokes a token of any kind. Each node rejects the token as soon as it has applied the command.
-func (s *Service) revokeToken(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+// revokeSCIMToken revokes a token of any kind. Each node rejects the token as soon as it has applied the command.
+func (s *Service) revokeSCIMToken(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.RevokeToken{ID: directory.TokenID(call.ID)})
 	return api.None{}, err
 }

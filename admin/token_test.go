@@ -12,13 +12,13 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestToken(t *testing.T) {
+func TestSCIMToken(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	soon := time.Now().Add(time.Hour)
 	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: "Okta", Expires: &soon})
 	text := string(token.Token)
-	if region, ok := seal.TokenRegion(text); !ok || region != "us" || !strings.HasSuffix(text, token.Hint) {
+	if region, ok := seal.ParseTokenRegion(text); !ok || region != "us" || !strings.HasSuffix(text, token.Hint) {
 		t.Fatalf("token of region %q with hint %q", region, token.Hint)
 	}
 	stored, ok := h.Ledger.FSM.View().TokenByHash(seal.HashToken(text))
@@ -38,7 +38,7 @@ func TestToken(t *testing.T) {
 	}
 }
 
-func TestToken_rejectsInvalidInput(t *testing.T) {
+func TestSCIMToken_rejectsInvalidInput(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	other := h.CreateOrganization(t, "other")
@@ -63,7 +63,7 @@ func TestToken_rejectsInvalidInput(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.RevokeScimToken, apitest.AsOperator(other, token.ID), directory.KindNotFound, "")
 }
 
-func TestToken_enforcesLimitPerOrganization(t *testing.T) {
+func TestSCIMToken_enforcesLimitPerOrganization(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for i := range directory.MaxTokens {

@@ -13,8 +13,8 @@ type Request struct {
 	Form          url.Values // body parameters only; credentials must not be in the URL (RFC 6749 §2.3.1)
 }
 
-// RejectDuplicates returns an error if a parameter occurs more than once (RFC 6749 §3.1, §3.2).
-func RejectDuplicates(values url.Values) error {
+// RejectDuplicateParams returns an error if a parameter occurs more than once (RFC 6749 §3.1, §3.2).
+func RejectDuplicateParams(values url.Values) error {
 	for name, list := range values {
 		if len(list) > 1 {
 			return NewError(CodeInvalidRequest, "parameter %s must not be repeated", name)

@@ -76,7 +76,7 @@ func (c *skewedCluster) checkServing(t *testing.T, number int) (at directory.Tim
 }
 
 // A follower whose clock is off by 90 seconds reports the skew, and no other node does.
-func TestAttack60_skewedFollowerReportsSkew(t *testing.T) {
+func TestAttack60_followerReportsClockSkew(t *testing.T) {
 	for name, skew := range map[string]time.Duration{"behind": -clockSkew, "ahead": clockSkew} {
 		t.Run(name, func(t *testing.T) {
 			c := newSkewedCluster(t, 0)

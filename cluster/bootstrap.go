@@ -68,8 +68,8 @@ func (c *BootstrapCheck) run(ctx context.Context) error {
 	return objection
 }
 
-// helloError returns this node's error response to callHello, or nil if the node agrees to bootstrap.
-func (c *BootstrapCheck) helloError() error {
+// helloResponseError returns this node's error response to callHello, or nil if the node agrees to bootstrap.
+func (c *BootstrapCheck) helloResponseError() error {
 	if c == nil {
 		return nil
 	}

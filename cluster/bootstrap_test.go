@@ -87,7 +87,7 @@ func TestBootstrap_waitsForSlowCheck(t *testing.T) {
 	}
 }
 
-func TestBootstrap_checkDoesNotBlockRestoredOrJoiningNodes(t *testing.T) {
+func TestBootstrap_checkAppliesOnlyToNewClusters(t *testing.T) {
 	var f fakeBootstrapChecks
 	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{Configure: f.configure})
 	killAll(c)

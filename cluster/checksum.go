@@ -16,9 +16,9 @@ import (
 // index, and compares it with the leader's whenever it confirms a read. Nodes compare by index rather than by seq,
 // because a diverged node may assign different seqs.
 
-// hasChecksum reports whether the ledger keeps a running checksum. If it does, all nodes also support the checksum
+// hasRunningChecksum reports whether the ledger keeps a running checksum. If it does, all nodes also support the checksum
 // calls.
-func (n *Node) hasChecksum() bool { return n.fsm.View().Level() >= command.Level9 }
+func (n *Node) hasRunningChecksum() bool { return n.fsm.View().Level() >= command.Level9 }
 
 // appendMarker appends a marker, which is an entry without commands. Unlike Raft's barrier, a marker reaches the state
 // machine, so all nodes can compare checksums at its index. If a release is given, the nodes running that release also
@@ -34,7 +34,7 @@ func isComparisonMarker(log *raft.Log) bool {
 // checkpoint returns the latest log index and its checksum, which the leader sends to other nodes for comparison. Below
 // level 9, it returns the zero value.
 func (n *Node) checkpoint() agreement.Checkpoint {
-	if !n.hasChecksum() {
+	if !n.hasRunningChecksum() {
 		return agreement.Checkpoint{}
 	}
 	return n.divergence.history.Latest()

@@ -38,7 +38,7 @@ func hasOrganization(t *testing.T, node *cluster.Node, number int) bool {
 	return ok
 }
 
-func TestCluster_writeOnAnyNodeIsVisibleOnAllNodes(t *testing.T) {
+func TestCluster_replicatesWritesFromAnyNode(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	for writer := range 3 {

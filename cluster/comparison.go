@@ -30,9 +30,9 @@ const (
 	digestInterval = time.Second
 )
 
-// comparisons holds the latest full-state comparison. It is kept only in memory, so the leader starts a new comparison
+// comparisonTracker holds the latest full-state comparison. It is kept only in memory, so the leader starts a new comparison
 // after every restart, including restarts for an upgrade.
-type comparisons struct {
+type comparisonTracker struct {
 	release string // this node's release; digests are comparable only within a release, because snapshots may differ
 	// replayed is the last log index at startup. Marker entries up to this index are ignored, because the other nodes
 	// have already processed them.
@@ -68,13 +68,13 @@ func (c comparison) isDue(now time.Time) bool {
 	}
 }
 
-func (c *comparisons) status() comparison {
+func (c *comparisonTracker) status() comparison {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.latest
 }
 
-func (c *comparisons) update(change func(*comparison)) {
+func (c *comparisonTracker) update(change func(*comparison)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change(&c.latest)
@@ -82,7 +82,7 @@ func (c *comparisons) update(change func(*comparison)) {
 
 // schedule requests a comparison of the state as of a marker entry, replacing any pending request. Only the state
 // machine may call it.
-func (c *comparisons) schedule(marker *raft.Log, view *state.View) {
+func (c *comparisonTracker) schedule(marker *raft.Log, view *state.View) {
 	if string(marker.Extensions) != c.release || marker.Index <= c.replayed {
 		return
 	}
@@ -96,7 +96,7 @@ func (c *comparisons) schedule(marker *raft.Log, view *state.View) {
 // scheduleComparisons appends a marker entry to the log whenever this node is the leader and a comparison is due.
 func (n *Node) scheduleComparisons(ctx context.Context) {
 	for pause.For(ctx, comparisonCheck) == nil {
-		if term, _ := n.leadership.establishedTerm(); term == 0 || !n.hasChecksum() || n.divergence.isDisputed() ||
+		if term, _ := n.leadership.establishedTerm(); term == 0 || !n.hasRunningChecksum() || n.divergence.isDisputed() ||
 			!n.comparisons.status().isDue(time.Now()) {
 			continue
 		}
@@ -111,7 +111,7 @@ func (n *Node) scheduleComparisons(ctx context.Context) {
 
 // listParticipants returns the state and health of every node that is not known to be excluded.
 func (n *Node) listParticipants(ctx context.Context) []directory.Member {
-	return slices.DeleteFunc(n.surveyHealth(ctx), func(m directory.Member) bool {
+	return slices.DeleteFunc(n.fetchMemberHealth(ctx), func(m directory.Member) bool {
 		return m.Divergence == directory.DivergenceExcluded
 	})
 }
@@ -136,7 +136,7 @@ func (n *Node) runComparisons(ctx context.Context) {
 		}
 		n.checkDivergence(ctx, subjectState)
 		retry = time.After(digestInterval)
-		poll := n.pollParticipants(ctx)
+		poll := n.pollDigests(ctx)
 		incomplete := len(poll.Votes) == 0 || len(poll.UnresponsiveVoters()) > 0
 		n.comparisons.update(func(c *comparison) { c.incomplete = incomplete })
 		if !incomplete && len(poll.DifferingVoters()) == 0 && n.divergence.state() == directory.DivergenceNone {
@@ -147,8 +147,8 @@ func (n *Node) runComparisons(ctx context.Context) {
 	}
 }
 
-// pollParticipants requests the digest of every node that is not excluded.
-func (n *Node) pollParticipants(ctx context.Context) agreement.Poll {
+// pollDigests requests the digest of every node that is not excluded.
+func (n *Node) pollDigests(ctx context.Context) agreement.Poll {
 	participants := n.listParticipants(ctx)
 	servers := slices.DeleteFunc(n.members.activeServers(), func(s raft.Server) bool {
 		return !slices.ContainsFunc(participants, func(m directory.Member) bool { return m.ID == string(s.ID) })

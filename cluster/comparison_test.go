@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestComparison_runsDailyAndIsRetriedIfIncomplete(t *testing.T) {
+func TestComparison_isDue(t *testing.T) {
 	started := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	complete := comparison{started: started, lastMatch: started.Add(time.Second)}
 	incomplete := comparison{started: started, lastMatch: started.Add(-24 * time.Hour)}

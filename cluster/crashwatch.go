@@ -87,8 +87,8 @@ func (w *crashWatch) serveWatcher(from peer.Conn) {
 	w.mu.Unlock()
 }
 
-// sendGoodbye notifies the watchers that this node is shutting down gracefully.
-func (w *crashWatch) sendGoodbye() {
+// announceShutdown notifies the watchers that this node is shutting down gracefully.
+func (w *crashWatch) announceShutdown() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for conn := range w.watchers {
@@ -212,15 +212,15 @@ func (w *crashWatch) startElection() {
 	}
 }
 
-// crashPoll is the result of polling the other voters about a crashed leader.
-type crashPoll struct {
+// crashPollResult is the result of polling the other voters about a crashed leader.
+type crashPollResult struct {
 	confirmed bool // another voter confirms the crash, so this node is not merely cut off
 	ahead     int  // number of voters that are better candidates
 	rank      int  // number of voters with a smaller ID
 }
 
 // pollVoters polls the other voters about the lost leader. On a non-voter, it returns the zero value.
-func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
+func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPollResult {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var voters []peer.Address
@@ -231,7 +231,7 @@ func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
 	}
 	own := slices.IndexFunc(voters, func(voter peer.Address) bool { return voter.ID == w.self.ID })
 	if own < 0 {
-		return crashPoll{}
+		return crashPollResult{}
 	}
 	others := slices.Delete(voters, own, own+1)
 	var req wire.Writer
@@ -241,7 +241,7 @@ func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
 		go func() { reports <- w.fetchReport(ctx, lost, voter, req.Bytes()) }()
 	}
 	mine := voterReport{last: w.lastIndex(ctx), id: w.self.ID}
-	var poll crashPoll
+	var poll crashPollResult
 	for range others {
 		theirs := <-reports
 		poll.confirmed = poll.confirmed || theirs.leaderDown

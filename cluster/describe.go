@@ -11,7 +11,7 @@ import (
 // Describe fetches one page of the given node's report (see Config.Describe).
 func (n *Node) Describe(ctx context.Context, member directory.Member, from int) ([]byte, error) {
 	if member.Self {
-		return n.describe(from)
+		return n.localReportPage(from)
 	}
 	var w wire.Writer
 	w.Uint(uint64(from))
@@ -28,12 +28,12 @@ func (n *Node) Describe(ctx context.Context, member directory.Member, from int) 
 }
 
 func (s *peerSession) handleDescribe(_ context.Context, r *wire.Reader, w *wire.Writer) error {
-	report, err := s.node.describe(int(min(r.Uint(), 1<<30)))
+	report, err := s.node.localReportPage(int(min(r.Uint(), 1<<30)))
 	w.Blob(report)
 	return errors.Join(err, r.Finish())
 }
 
-func (n *Node) describe(from int) ([]byte, error) {
+func (n *Node) localReportPage(from int) ([]byte, error) {
 	if n.config.Describe == nil {
 		return nil, errors.New("this node cannot create a residency report")
 	}

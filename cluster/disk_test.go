@@ -50,7 +50,7 @@ func awaitStalledExit(t *testing.T, c *clustertest.Cluster, node int) {
 
 // A Raft leader with a hung disk stays the leader forever, because heartbeats do not touch the disk. The watchdog must
 // disconnect the node and exit the process, so that the other nodes can elect a new leader.
-func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
+func TestDisk_leaderExitsWhenDiskHangs(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	leader := c.WaitForLeader()
 	others := c.Followers()
@@ -77,7 +77,7 @@ func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
 // The leader's disk reports a failed write, although the entries were stored. If the node kept running, Raft would
 // overwrite only the first of those entries. The leftover entries would make the log look older in the next election,
 // so a node without the latest writes could win.
-func TestDisk_failedSyncLosesNothing(t *testing.T) {
+func TestDisk_failedSyncLosesNoData(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	faulty := c.WaitForLeader()
 	disks(faulty).FailOnce(syscall.EIO)
@@ -180,7 +180,7 @@ func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 }
 
 // If no node has free space, a stable leader that rejects writes is better than constant leader changes.
-func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
+func TestDisk_keepsLeaderWhenAllDisksAreFull(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	leader, followers := c.WaitForLeader(), c.Followers()
 	for _, node := range append(followers, leader) {

@@ -32,9 +32,9 @@ var (
 	errExcluded = errors.New("this node is excluded because its data differs from the other nodes' data")
 )
 
-// divergence tracks differences between this node's data and that of the other nodes. Each node polls the voters and
+// divergenceTracker tracks differences between this node's data and that of the other nodes. Each node polls the voters and
 // decides only whether its own data has diverged. DESIGN.md describes the rules.
-type divergence struct {
+type divergenceTracker struct {
 	history      agreement.History
 	pollRequests chan struct{} // capacity 1; triggers a poll of the running checksum
 
@@ -45,20 +45,20 @@ type divergence struct {
 	exclusion    atomic.Pointer[storage.Exclusion]
 }
 
-func (d *divergence) requestPoll() {
+func (d *divergenceTracker) requestPoll() {
 	select {
 	case d.pollRequests <- struct{}{}:
 	default:
 	}
 }
 
-func (d *divergence) isExcluded() bool { return d.exclusion.Load() != nil }
+func (d *divergenceTracker) isExcluded() bool { return d.exclusion.Load() != nil }
 
-func (d *divergence) isDisputed() bool { return d.disputedAt.Load() != 0 }
+func (d *divergenceTracker) isDisputed() bool { return d.disputedAt.Load() != 0 }
 
 // noMajorityIndex returns the field that records where the voters disagree: disputedAt for the running checksum, or
 // mismatchedAt for the full state.
-func (d *divergence) noMajorityIndex(s pollSubject) *atomic.Uint64 {
+func (d *divergenceTracker) noMajorityIndex(s pollSubject) *atomic.Uint64 {
 	if s == subjectEntries {
 		return &d.disputedAt
 	}
@@ -66,7 +66,7 @@ func (d *divergence) noMajorityIndex(s pollSubject) *atomic.Uint64 {
 }
 
 // state returns the most severe divergence state that applies.
-func (d *divergence) state() directory.Divergence {
+func (d *divergenceTracker) state() directory.Divergence {
 	switch {
 	case d.isExcluded():
 		return directory.DivergenceExcluded
@@ -131,7 +131,7 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 	}
 	switch poll.Verdict() {
 	case agreement.Outvoted:
-		n.exclude(ctx,
+		n.excludeSelf(ctx,
 			fmt.Sprintf("%s agree on a different %s at entry %d", strings.Join(differing, ", "), subjectNames[s], own.Index))
 	case agreement.Split:
 		if s == subjectEntries && !n.divergence.isDisputed() {
@@ -193,8 +193,8 @@ func (n *Node) setNoMajorityIndex(s pollSubject, index uint64) bool {
 	return true
 }
 
-// exclude permanently takes this node out of service. The process keeps running so that it can report the reason.
-func (n *Node) exclude(ctx context.Context, reason string) {
+// excludeSelf permanently takes this node out of service. The process keeps running so that it can report the reason.
+func (n *Node) excludeSelf(ctx context.Context, reason string) {
 	exclusion := &storage.Exclusion{Incarnation: n.incarnation, Time: n.config.Now().UTC(), Reason: reason}
 	if !n.divergence.exclusion.CompareAndSwap(nil, exclusion) {
 		return

@@ -136,14 +136,14 @@ func (n *Node) HasDetectedDivergence() bool {
 // StartComparison starts a comparison of the full state. The node must be the leader.
 func (n *Node) StartComparison() error { return appendMarker(n.raft, n.comparisons.release).Error() }
 
-// Fence closes the node's connections, as if its process had exited.
-func (n *Node) Fence() { n.link.Fence() }
+// CloseConnections closes the node's connections, as if its process had exited.
+func (n *Node) CloseConnections() { n.link.Fence() }
 
 // StartElection starts an election, as the crash watch does.
 func (n *Node) StartElection() { n.watch.startElection() }
 
-// ReceiveForwarded handles a write from a node that believes this node is the leader.
-func (n *Node) ReceiveForwarded(c command.Command) error {
+// HandleForwardedWrite handles a write from a node that believes this node is the leader.
+func (n *Node) HandleForwardedWrite(c command.Command) error {
 	r := &request{command: c, lifetime: requestLifetime, setsDeadline: true}
 	r.command.RequestID = command.RequestID(seal.NewRequestID())
 	n.encodeRequest(r)

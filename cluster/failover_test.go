@@ -64,9 +64,9 @@ func (l *writeLoad) write(ctx context.Context, writer int) {
 	}
 }
 
-// finish stops the writers, and checks that every node has all acknowledged writes. It also detects a command that was
+// stopAndVerify stops the writers, and checks that every node has all acknowledged writes. It also detects a command that was
 // applied twice, because the second application fails with a conflict.
-func (l *writeLoad) finish(t *testing.T, mayFail bool) {
+func (l *writeLoad) stopAndVerify(t *testing.T, mayFail bool) {
 	t.Helper()
 	close(l.stop)
 	l.done.Wait()
@@ -96,8 +96,8 @@ func (l *writeLoad) finish(t *testing.T, mayFail bool) {
 	l.cluster.WaitForEqualDigests()
 }
 
-// wait blocks until n more writes have been acknowledged.
-func (l *writeLoad) wait(t *testing.T, n int) {
+// waitForWrites blocks until n more writes have been acknowledged.
+func (l *writeLoad) waitForWrites(t *testing.T, n int) {
 	t.Helper()
 	l.mu.Lock()
 	want := len(l.acked) + n
@@ -109,24 +109,24 @@ func (l *writeLoad) wait(t *testing.T, n int) {
 	}, nil)
 }
 
-func TestFailover_killingLeaderUnderLoadLosesNoWrite(t *testing.T) {
+func TestFailover_leaderCrashLosesNoWrites(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	l := startLoad(t, c, 8)
-	l.wait(t, 200)
+	l.waitForWrites(t, 200)
 	for range 2 {
 		leader := c.WaitForLeader()
 		c.Kill(leader)
-		l.wait(t, 200)
+		l.waitForWrites(t, 200)
 		c.Start(leader)
-		l.wait(t, 200)
+		l.waitForWrites(t, 200)
 	}
 	c.WaitReady()
 	// Failures are allowed, because a write may have been in flight on the killed node.
-	l.finish(t, true)
+	l.stopAndVerify(t, true)
 }
 
-func TestFailover_crashWatchIsFasterThanElectionTimeout(t *testing.T) {
+func TestFailover_detectsCrashBeforeElectionTimeout(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: useLongTimeouts})
 	c.WaitReady()
 	leader := c.WaitForLeader()
@@ -147,18 +147,18 @@ func useLongTimeouts(_ int, config *cluster.Config) {
 	config.Timing.Lease = time.Second
 }
 
-func TestFailover_noWriteFailsDuringGracefulHandover(t *testing.T) {
+func TestFailover_writesSucceedDuringHandover(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: useLongTimeouts})
 	c.WaitReady()
 	l := startLoad(t, c, 8)
 	for range 3 {
-		l.wait(t, 100)
+		l.waitForWrites(t, 100)
 		if err := c.Node(c.WaitForLeader()).TransferLeadership(t.Context()); err != nil {
 			t.Errorf("transfer: %v", err)
 		}
 	}
-	l.wait(t, 100)
-	l.finish(t, false)
+	l.waitForWrites(t, 100)
+	l.stopAndVerify(t, false)
 	for i := range 3 {
 		if n := metricValue(t, c.Node(i), "domicile_cluster_crash_takeovers_total"); n != 0 {
 			t.Errorf("node %d mistook a graceful handover for a crash %v times", i, n)

@@ -43,7 +43,7 @@ func (s *peerSession) handleHello(_ context.Context, r *wire.Reader, w *wire.Wri
 	hello := m.newHelloResponse()
 	if hello.members == 0 {
 		// Returning an error stops every node from bootstrapping the cluster, even nodes that run an earlier release.
-		if err := m.config.BootstrapCheck.helloError(); err != nil {
+		if err := m.config.BootstrapCheck.helloResponseError(); err != nil {
 			return err
 		}
 	}
@@ -63,7 +63,7 @@ func (m *membership) newHelloResponse() helloResponse {
 		self:      m.self,
 		members:   len(m.servers()),
 		expect:    m.config.BootstrapExpect,
-		founders:  strings.Join(m.founderAddresses(), ","),
+		founders:  strings.Join(m.bootstrapAddresses(), ","),
 		leader:    m.leadership.current.Load().address,
 		addresses: m.link.KnownAddresses(),
 	}
@@ -83,9 +83,9 @@ func decodeHelloResponse(r *wire.Reader) (helloResponse, error) {
 	return hello, r.Finish()
 }
 
-// founderAddresses returns the addresses of the nodes that may bootstrap the cluster. The result depends only on the
+// bootstrapAddresses returns the addresses of the nodes that may bootstrap the cluster. The result depends only on the
 // configuration, never on which nodes respond, so two sets of nodes cannot bootstrap separate clusters.
-func (m *membership) founderAddresses() []string {
+func (m *membership) bootstrapAddresses() []string {
 	all := slices.Concat(m.config.Seeds, []string{m.self.Host})
 	slices.Sort(all)
 	all = slices.Compact(all)
@@ -111,7 +111,7 @@ func markJoiningIfEmpty(disk *storage.Storage) (bool, error) {
 
 // isRemoved reports whether this node has been removed from its cluster or is being removed.
 func (m *membership) isRemoved() bool {
-	_, member := m.ownEntry()
+	_, member := m.localServer()
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
@@ -122,7 +122,7 @@ func (m *membership) isDetached() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
 	}
-	_, member := m.ownEntry()
+	_, member := m.localServer()
 	return !member || m.config.Now().Sub(m.removals.removedAt(m.self.ID).UTC()) >= m.config.Timing.Leave
 }
 
@@ -140,7 +140,7 @@ func (m *membership) clearJoining() {
 	if !m.joining.Load() {
 		return
 	}
-	entry, member := m.ownEntry()
+	entry, member := m.localServer()
 	if !member || entry.Suffrage != raft.Voter && !m.admitted.Load() || !m.joining.CompareAndSwap(true, false) {
 		return
 	}
@@ -158,7 +158,7 @@ func (m *membership) bootstrapOrJoin(ctx context.Context) {
 	level := slog.LevelInfo
 	for ctx.Err() == nil && !m.isRemoved() {
 		m.clearJoining()
-		entry, member := m.ownEntry()
+		entry, member := m.localServer()
 		if member = member && !m.joining.Load(); member && peer.ParseAddress(entry.Address) == m.self {
 			return
 		}
@@ -279,7 +279,7 @@ func (m *membership) sendHello(ctx context.Context, host string) (helloResponse,
 // second cluster when the original cluster is down or has been restored from a backup. The nodes that may bootstrap are
 // all seeds and write the same configuration, so it does not matter which goes first.
 func (m *membership) bootstrap(ctx context.Context, responses map[string]helloResponse) error {
-	founders := m.founderAddresses()
+	founders := m.bootstrapAddresses()
 	if !slices.Contains(founders, m.self.Host) {
 		return errors.New("waiting to join an existing cluster")
 	}

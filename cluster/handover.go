@@ -143,7 +143,7 @@ func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Serv
 	}
 	results := make(chan result, len(candidates))
 	for _, candidate := range candidates {
-		go func() { results <- result{candidate, m.explainWhyCannotLead(ctx, candidate)} }()
+		go func() { results <- result{candidate, m.findLeadershipBlocker(ctx, candidate)} }()
 	}
 	var reasons []string
 	for range candidates {

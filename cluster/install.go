@@ -54,17 +54,17 @@ type countingSink struct {
 
 // Close implements raft.SnapshotSink.
 func (s *countingSink) Close() error {
-	defer s.end()
+	defer s.markDone()
 	return s.SnapshotSink.Close()
 }
 
 // Cancel implements raft.SnapshotSink.
 func (s *countingSink) Cancel() error {
-	defer s.end()
+	defer s.markDone()
 	return s.SnapshotSink.Cancel()
 }
 
-func (s *countingSink) end() {
+func (s *countingSink) markDone() {
 	if !s.ended.Swap(true) {
 		s.installing.count.Add(-1)
 	}

@@ -50,7 +50,7 @@ func TestBatcher_entriesStayWithinLimits(t *testing.T) {
 	}
 }
 
-func TestBatcher_queuesCommandsWhileAnEntryIsInFlight(t *testing.T) {
+func TestBatcher_queuesBehindPendingEntry(t *testing.T) {
 	tests := map[string]struct {
 		inFlight      int64
 		waiting, size int // number and total size in bytes of the queued commands
@@ -149,12 +149,12 @@ func TestEncodeFailure_roundTrip(t *testing.T) {
 
 // Which nodes may bootstrap the cluster depends only on the configuration, not on which nodes respond. Two sets of
 // nodes therefore cannot bootstrap separate clusters.
-func TestMembership_allNodesChooseTheSameFounders(t *testing.T) {
+func TestMembership_nodesAgreeOnBootstrapAddresses(t *testing.T) {
 	seeds := []string{"c:1", "a:1", "e:1", "b:1", "d:1"}
 	want := []string{"a:1", "b:1", "c:1"}
 	for _, self := range seeds {
 		m := &membership{config: Config{Seeds: seeds, BootstrapExpect: 3}, self: peer.Address{Host: self}}
-		if got := m.founderAddresses(); !slices.Equal(got, want) {
+		if got := m.bootstrapAddresses(); !slices.Equal(got, want) {
 			t.Errorf("%s chose the founders %v, want %v", self, got, want)
 		}
 	}

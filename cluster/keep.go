@@ -27,7 +27,7 @@ const catchUpTimeout = 3 * time.Second
 // KeepDataOf fails with KindNotFound if the node does not exist. It fails with KindConflict if there is no divergence
 // to resolve or the node's data cannot be kept.
 func (n *Node) KeepDataOf(ctx context.Context, id, actor string) error {
-	members := n.surveyHealth(ctx)
+	members := n.fetchMemberHealth(ctx)
 	i := slices.IndexFunc(members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
 	if i < 0 {
 		return directory.Errorf(directory.KindNotFound, "", "cluster member %q not found", id)

@@ -60,8 +60,8 @@ func (m *membership) servers() []raft.Server {
 	return m.raft.GetConfiguration().Configuration().Servers
 }
 
-// ownEntry returns this node's entry in the Raft configuration.
-func (m *membership) ownEntry() (raft.Server, bool) {
+// localServer returns this node's entry in the Raft configuration.
+func (m *membership) localServer() (raft.Server, bool) {
 	servers := m.servers()
 	i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == m.self.ID })
 	if i < 0 {
@@ -108,7 +108,7 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 			m.logger.Info("a node has a new address", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
 			return m.addServer(ctx, server.Suffrage, joiner)
 		case peer.NodeName(existing.ID) == peer.NodeName(joiner.ID):
-			if _, err := m.call(ctx, existing, callTerm); err == nil {
+			if _, err := m.callPeer(ctx, existing, callTerm); err == nil {
 				return fmt.Errorf("node name %q is already used by the node at %s; give each node its own certificate",
 					peer.NodeName(joiner.ID), existing.Host)
 			}
@@ -144,7 +144,7 @@ func (m *membership) addServer(ctx context.Context, suffrage raft.ServerSuffrage
 	return await(ctx, m.raft.AddNonvoter(member.ID, member.ServerAddress(), 0, 0))
 }
 
-func (m *membership) call(ctx context.Context, to peer.Address, kind peer.Kind) (*wire.Reader, error) {
+func (m *membership) callPeer(ctx context.Context, to peer.Address, kind peer.Kind) (*wire.Reader, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	body, err := m.callers.Call(ctx, to, nil, kind)

@@ -59,8 +59,8 @@ type Node struct {
 	applied    appliedTracker
 	readiness  readiness
 
-	divergence  divergence
-	comparisons comparisons
+	divergence  divergenceTracker
+	comparisons comparisonTracker
 	keeping     chan struct{} // semaphore that is held while KeepDataOf demotes voters
 
 	intercept func(raftfix.Network) raftfix.Network // set by tests to delay individual requests
@@ -103,8 +103,8 @@ func New(config Config) (*Node, error) {
 		backlog:  backlog{stopped: stopped},
 		notify:   make(chan bool, 16),
 
-		divergence:  divergence{pollRequests: make(chan struct{}, 1)},
-		comparisons: comparisons{release: release.Version(), requests: make(chan comparisonRequest, 1)},
+		divergence:  divergenceTracker{pollRequests: make(chan struct{}, 1)},
+		comparisons: comparisonTracker{release: release.Version(), requests: make(chan comparisonRequest, 1)},
 		keeping:     make(chan struct{}, 1),
 	}, nil
 }
@@ -152,7 +152,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	n.metrics = newMetrics(n)
 	n.link = peer.NewLink(peer.Config{
 		Self: n.self, Credentials: config.Credentials, Listener: listener, Dial: config.Dial, Resolve: config.Resolve,
-		Logger: n.logger, OnReject: n.metrics.refusedPeers.Inc, CheckBlocked: n.rejectRemovedPeer,
+		Logger: n.logger, OnReject: n.metrics.refusedPeers.Inc, CheckBlocked: n.encodeRejectionIfRemoved,
 	})
 	n.fsm = fsm.New(state.Identity{Region: n.identity.Region, Cluster: n.identity.Cluster}, n.onHalt)
 	n.storage, err = storage.Open(storage.Config{
@@ -253,7 +253,7 @@ func (n *Node) initComponents(joining bool) {
 	n.callers = peer.NewClient(n.link)
 	n.leadership = newLeadership(n.self, n.logger, n.metrics)
 	n.leadership.raft, n.leadership.transfers = n.raft, n.watchTransfers(maxBarrierRejection)
-	n.leadership.hasChecksum = n.hasChecksum
+	n.leadership.hasChecksum = n.hasRunningChecksum
 	n.batcher = &batcher{
 		raft: n.raft, identity: n.identity, limits: n.config.Limits, now: n.config.Now,
 		appliedTime:   func() directory.Time { return n.fsm.View().Timestamp() },

@@ -184,7 +184,7 @@ func TestMembership_survivesAddressChanges(t *testing.T) {
 }
 
 // A joining node replays old configurations that do not include it. It must not conclude that it was removed.
-func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
+func TestMembership_joiningNodeIgnoresOldConfigurations(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 1, clustertest.Options{Founders: 1, Configure: lines.configure})
 	c.WaitReady()

@@ -13,8 +13,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// progress is the status that a node reports about itself. Fields that older releases do not send are zero.
-type progress struct {
+// progressReport is the status that a node reports about itself. Fields that older releases do not send are zero.
+type progressReport struct {
 	directory.Health
 
 	last       uint64 // index of the last log entry
@@ -51,12 +51,12 @@ func (s *peerSession) handleProgress(ctx context.Context, r *wire.Reader, w *wir
 }
 
 // fetchProgress requests the progress of another node.
-func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (progress, error) {
-	r, err := m.call(ctx, member, callProgress)
+func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (progressReport, error) {
+	r, err := m.callPeer(ctx, member, callProgress)
 	if err != nil {
-		return progress{}, err
+		return progressReport{}, err
 	}
-	var p progress
+	var p progressReport
 	p.last, p.Seq, p.level, p.Version = r.Uint(), r.Uint(), max(r.Uint(), 1), r.Text()
 	if expiry := r.Uint(); expiry > 0 {
 		p.Certificate = time.Unix(int64(expiry), 0).UTC()
@@ -72,7 +72,7 @@ func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (pr
 
 // checkProgress fetches another node's progress. If that node has not caught up with this node's log, the returned
 // string gives the reason. Otherwise the string is empty.
-func (m *membership) checkProgress(ctx context.Context, server raft.Server) (p progress, problem string) {
+func (m *membership) checkProgress(ctx context.Context, server raft.Server) (p progressReport, problem string) {
 	p, err := m.fetchProgress(ctx, peer.ParseAddress(server.Address))
 	switch {
 	case err != nil:
@@ -91,8 +91,8 @@ func (m *membership) isCaughtUp(ctx context.Context, server raft.Server) bool {
 	return problem == ""
 }
 
-// explainWhyCannotLead returns the reason why a node cannot become the leader now, or "" if it can.
-func (m *membership) explainWhyCannotLead(ctx context.Context, server raft.Server) string {
+// findLeadershipBlocker returns the reason why a node cannot become the leader now, or "" if it can.
+func (m *membership) findLeadershipBlocker(ctx context.Context, server raft.Server) string {
 	p, problem := m.checkProgress(ctx, server)
 	if problem == "" && p.unwritable {
 		return "has a full or stalled disk"

@@ -47,7 +47,7 @@ func (q *quorumMonitor) check(ctx context.Context) {
 		}
 		q.lostAt = time.Now().Add(-age)
 		attributes := []any{"silent", unreachable, "voters", voters, "since", q.lostAt.UTC()}
-		if cause := n.link.CertificateProblem(age); cause != nil {
+		if cause := n.link.CertificateError(age); cause != nil {
 			attributes = append(attributes, "cause", cause)
 		}
 		n.logger.Error("a majority of the voters is unreachable; this node cannot accept writes until quorum is restored", attributes...)
@@ -65,7 +65,7 @@ func (q *quorumMonitor) probeVoters(ctx context.Context) (names []string, voters
 			continue
 		}
 		wg.Go(func() {
-			if _, err := q.node.members.call(ctx, peer.ParseAddress(voter.Address), callTerm); err != nil {
+			if _, err := q.node.members.callPeer(ctx, peer.ParseAddress(voter.Address), callTerm); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
 				names = append(names, peer.NodeName(voter.ID))

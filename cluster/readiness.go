@@ -40,7 +40,7 @@ func (n *Node) trackReadiness(ctx context.Context) {
 	}
 	n.readiness.levelSettled.Store(true)
 	for {
-		n.readiness.otherVoterHasSpace.Store(n.storage.IsLowOnSpace() && n.anyVoterHasSpace(ctx))
+		n.readiness.otherVoterHasSpace.Store(n.storage.IsLowOnSpace() && n.hasWritablePeer(ctx))
 		if pause.For(ctx, diskCheckInterval) != nil {
 			return
 		}
@@ -66,8 +66,8 @@ func (n *Node) awaitSupportedLevel(ctx context.Context) bool {
 	return true
 }
 
-// anyVoterHasSpace reports whether another voter can serve this node's requests, including writes.
-func (n *Node) anyVoterHasSpace(ctx context.Context) bool {
+// hasWritablePeer reports whether another voter can serve this node's requests, including writes.
+func (n *Node) hasWritablePeer(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
 	voters := n.members.voters()

@@ -15,7 +15,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestReady_nodeStaysReadyIfAllDisksAreFull(t *testing.T) {
+func TestReady_toleratesFullDisksOnAllNodes(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	c.WaitIdle()
 	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
@@ -28,7 +28,7 @@ func TestReady_nodeStaysReadyIfAllDisksAreFull(t *testing.T) {
 	setDiskFull(t, c.Node(1), disks(1), true)
 	want(0, storage.ErrLowSpace)
 	want(1, storage.ErrLowSpace)
-	for i, member := range c.Node(2).SurveyMembers(t.Context()) {
+	for i, member := range c.Node(2).FetchMemberStatus(t.Context()) {
 		if member.State == directory.MemberUp && member.DiskFull != (member.Node != c.Name(2)) {
 			t.Errorf("member %d is %+v", i, member)
 		}
@@ -49,7 +49,7 @@ func TestReady_nodeStaysReadyIfAllDisksAreFull(t *testing.T) {
 	want(0, nil)
 }
 
-func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
+func TestReady_newRegionStartsAtMaxLevel(t *testing.T) {
 	for _, size := range []int{1, 3} {
 		c := clustertest.New(t, size, clustertest.Options{})
 		clustertest.Eventually(t, "all nodes are ready", func() bool {
@@ -70,7 +70,7 @@ func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
 
 // A new region becomes ready even if a node is down. The test uses full disks so that the leader cannot raise the level
 // before the node is killed.
-func TestReady_stoppedNodeDoesNotBlockNewRegion(t *testing.T) {
+func TestReady_newRegionToleratesStoppedNode(t *testing.T) {
 	c := newFullDiskCluster(t)
 	clustertest.Eventually(t, "a node waits for the level", func() bool {
 		return strings.Contains(fmt.Sprint(c.Node(0).CheckReady()), "waiting for the level")

@@ -108,7 +108,7 @@ func (m *membership) advanceRemoval(ctx context.Context) bool {
 			return await(ctx, m.raft.DemoteVoter(server.ID, 0, 0)) == nil
 		}
 		at := time.UnixMicro(int64(removedAt))
-		if _, err := m.call(ctx, peer.ParseAddress(server.Address), callTerm); err == nil &&
+		if _, err := m.callPeer(ctx, peer.ParseAddress(server.Address), callTerm); err == nil &&
 			m.config.Now().Sub(at) < m.config.Timing.Leave {
 			continue
 		}

@@ -84,7 +84,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 }
 
 // No requests are lost when a region shrinks, whether the node is removed before or after it is stopped.
-func TestRemove_losesNoRequest(t *testing.T) {
+func TestRemove_losesNoRequests(t *testing.T) {
 	for _, order := range []string{"remove, then stop", "stop, then remove"} {
 		t.Run(order, func(t *testing.T) {
 			c := clustertest.New(t, 4, clustertest.Options{})

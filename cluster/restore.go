@@ -86,7 +86,7 @@ func (c Config) checkNotRemoved(view *state.View) error {
 // checkDataDirEmpty returns an error if the data directory contains data. It ignores files from a node that was stopped
 // before it joined a cluster.
 func (c Config) checkDataDirEmpty() error {
-	if storage.IsUnused(c.DataDir, c.Credentials.Identity()) {
+	if storage.IsDataDirUnused(c.DataDir, c.Credentials.Identity()) {
 		return nil
 	}
 	entries, err := os.ReadDir(c.DataDir)

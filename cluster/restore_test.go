@@ -42,7 +42,7 @@ func killAll(c *clustertest.Cluster) {
 
 // All nodes are lost, and one is restored from a backup. The others are configured to bootstrap a cluster, but they
 // wait for the restored node and join it instead.
-func TestRestore_recoversTheRegion(t *testing.T) {
+func TestRestore_recoversRegion(t *testing.T) {
 	c, backup, digest := newClusterWithBackup(t, 3, clustertest.Options{})
 	killAll(c)
 	for i := range 3 {
@@ -90,7 +90,7 @@ func TestRestore_recoversTheRegion(t *testing.T) {
 }
 
 // Two empty nodes must not bootstrap a cluster while a seed is unreachable, even if BootstrapExpect is 2.
-func TestRestore_foundersWaitForEverySeed(t *testing.T) {
+func TestRestore_emptyNodesWaitForAllSeeds(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{
 		Configure: func(_ int, config *cluster.Config) { config.BootstrapExpect = 2 },
 	})

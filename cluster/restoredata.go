@@ -51,12 +51,12 @@ func restoreData(
 	}
 	disk, err := config.openDisk(dir)
 	if err != nil {
-		return summary, withOnlyCopyWarning(dir, err)
+		return summary, wrapWithDataLossWarning(dir, err)
 	}
 	defer func() { err = errors.Join(err, disk.Close()) }()
 	view, err := replayLedger(disk, config)
 	if err != nil {
-		return summary, withOnlyCopyWarning(dir, err)
+		return summary, wrapWithDataLossWarning(dir, err)
 	}
 	if view.Seq() == 0 {
 		return summary, fmt.Errorf("%s contains no data to restore because the node never received a write", dir)
@@ -83,9 +83,9 @@ func restoreData(
 	return summary, nodeFile.Write(dir)
 }
 
-// withOnlyCopyWarning wraps err with a warning not to empty the directory. Storage errors may advise emptying it, but
+// wrapWithDataLossWarning wraps err with a warning not to empty the directory. Storage errors may advise emptying it, but
 // that is safe only while other nodes still have the data.
-func withOnlyCopyWarning(dir string, err error) error {
+func wrapWithDataLossWarning(dir string, err error) error {
 	return fmt.Errorf("do not empty %s because it may hold the only copy of the region's data: %w", dir, err)
 }
 

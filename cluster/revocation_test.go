@@ -59,7 +59,7 @@ func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 
 // A partitioned node delays revocations only until it starts to reject local views. Writes that revoke nothing are not
 // delayed.
-func TestPropose_partitionedNodeDelaysRevocationOnlyBriefly(t *testing.T) {
+func TestPropose_limitsRevocationDelayDuringPartition(t *testing.T) {
 	const cutoff = 1500 * time.Millisecond
 	c := clustertest.New(t, 3, clustertest.Options{
 		Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = cutoff },

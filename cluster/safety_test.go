@@ -162,7 +162,7 @@ func TestPropose_rejectsOversizedCommand(t *testing.T) {
 	}
 }
 
-func TestPropose_cancellationDoesNotStopTheWrite(t *testing.T) {
+func TestPropose_writeCompletesAfterCancellation(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -313,14 +313,14 @@ func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	}
 }
 
-// SurveyMembers distinguishes running nodes from stopped ones, and a removed node reports that it is not ready.
-func TestSurvey_reportsStoppedNodes(t *testing.T) {
+// FetchMemberStatus distinguishes running nodes from stopped ones, and a removed node reports that it is not ready.
+func TestFetchMemberStatus_reportsStoppedNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	leader, down := c.WaitForLeader(), c.Followers()[0]
 	states := func() map[string]string {
 		states := make(map[string]string)
-		for _, member := range c.Node(leader).SurveyMembers(t.Context()) {
+		for _, member := range c.Node(leader).FetchMemberStatus(t.Context()) {
 			states[member.Node] = member.State
 			if member.State == directory.MemberUp && member.Version != release.Version() {
 				t.Errorf("%s runs the release %q", member.Node, member.Version)

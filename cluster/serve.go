@@ -65,9 +65,9 @@ var slowHandlers = map[peer.Kind]func(*peerSession, context.Context, *wire.Reade
 // maxSlowCalls limits the number of concurrent slow calls per peer.
 const maxSlowCalls = 256
 
-// rejectRemovedPeer returns an encoded error response if the peer is not allowed to call this node. Otherwise it
+// encodeRejectionIfRemoved returns an encoded error response if the peer is not allowed to call this node. Otherwise it
 // returns nil.
-func (n *Node) rejectRemovedPeer(from peer.Address) []byte {
+func (n *Node) encodeRejectionIfRemoved(from peer.Address) []byte {
 	if err := n.members.checkNotRemoved(from); err != nil {
 		return encodeFailure(err)
 	}

@@ -36,7 +36,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		n.drainQueue(drain)
 		cancel()
 		n.stopServingViews(ctx)
-		n.watch.sendGoodbye()
+		n.watch.announceShutdown()
 	}
 	return n.close()
 }

@@ -41,8 +41,8 @@ func (c *clientHistory) snapshot() (seen uint64, acknowledged []directory.Organi
 	return c.seen, slices.Clip(c.acknowledged)
 }
 
-// write creates an organization through a machine, and reports whether the write was acknowledged.
-func (w *world) write(m *machine) bool {
+// tryWrite creates an organization through a machine, and reports whether the write was acknowledged.
+func (w *world) tryWrite(m *machine) bool {
 	n := m.node()
 	if n == nil {
 		return false
@@ -57,9 +57,9 @@ func (w *world) write(m *machine) bool {
 	return err == nil
 }
 
-// read gets a confirmed view from a machine and checks the view against all earlier responses. It reports whether the
+// tryRead gets a confirmed view from a machine and checks the view against all earlier responses. It reports whether the
 // read succeeded.
-func (w *world) read(m *machine) bool {
+func (w *world) tryRead(m *machine) bool {
 	n := m.node()
 	if n == nil {
 		return false
@@ -85,8 +85,8 @@ func (w *world) read(m *machine) bool {
 func (w *world) mustServe(limit time.Duration, machines ...*machine) {
 	w.t.Helper()
 	waiting := slices.Clone(machines)
-	w.await("the nodes serve writes and reads", limit, func() bool {
-		for len(waiting) > 0 && w.write(waiting[0]) && w.read(waiting[0]) {
+	w.waitUntil("the nodes serve writes and reads", limit, func() bool {
+		for len(waiting) > 0 && w.tryWrite(waiting[0]) && w.tryRead(waiting[0]) {
 			waiting = waiting[1:]
 		}
 		return len(waiting) == 0
@@ -96,11 +96,11 @@ func (w *world) mustServe(limit time.Duration, machines ...*machine) {
 // mustConverge waits until all nodes have the same state, which must include every acknowledged write.
 func (w *world) mustConverge() {
 	w.t.Helper()
-	w.await("all nodes have the same state", time.Minute, func() bool {
+	w.waitUntil("all nodes have the same state", time.Minute, func() bool {
 		digests := map[string]bool{}
 		for _, m := range w.allMachines() {
 			n, p := m.node(), m.process.Load()
-			if n == nil || !w.read(m) {
+			if n == nil || !w.tryRead(m) {
 				return false
 			}
 			w.checkNode(p)
@@ -115,11 +115,11 @@ func (w *world) mustConverge() {
 func (w *world) mustPassFullComparison() {
 	w.t.Helper()
 	start := time.Now()
-	w.await("a comparison starts", 10*time.Second, func() bool {
+	w.waitUntil("a comparison starts", 10*time.Second, func() bool {
 		leader := w.leader()
 		return leader != nil && leader.node().StartComparison() == nil
 	})
-	w.await("all nodes compare equal", time.Minute, func() bool {
+	w.waitUntil("all nodes compare equal", time.Minute, func() bool {
 		return !slices.ContainsFunc(w.allMachines(), func(m *machine) bool {
 			return m.node() == nil || m.node().Status().Compared.Before(start)
 		})

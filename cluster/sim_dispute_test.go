@@ -25,14 +25,14 @@ func dropResponses(to *machine, deliver func() bool) fault {
 	}}
 }
 
-func TestDivergence_voterBreaksTieDespiteLostResponse(t *testing.T) {
+func TestDivergence_voterBreaksTieAfterLostResponse(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, witness := w.startThreeNodes()
 		log := witness.node().Raft()
 		fork := leader.node().Raft().LastIndex() + 1
 		heal := w.faults.add(dropResponses(witness, func() bool { return log.LastIndex() < fork }))
 		w.forkLog([]*machine{diverged})
-		w.await("the witness has stored the entry", time.Second, func() bool { return log.LastIndex() >= fork })
+		w.waitUntil("the witness has stored the entry", time.Second, func() bool { return log.LastIndex() >= fork })
 		w.kill(witness)
 		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, diverged)
 		time.Sleep(time.Second)
@@ -43,7 +43,7 @@ func TestDivergence_voterBreaksTieDespiteLostResponse(t *testing.T) {
 	})
 }
 
-func TestDivergence_operatorCanKeepNodeDespiteLostResponses(t *testing.T) {
+func TestDivergence_resolvesAfterLostResponses(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, kept, witness := w.startThreeNodes()
 		deliver := w.faults.add(dropEntries(func(m message) bool { return m.to == kept.name }))
@@ -62,10 +62,10 @@ func TestDivergence_operatorCanKeepNodeDespiteLostResponses(t *testing.T) {
 	})
 }
 
-func TestDivergence_isResolvedDespiteAVoterWithAFullDisk(t *testing.T) {
+func TestDivergence_resolvesWhenVoterDiskIsFull(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, full := w.startThreeNodes()
-		w.faults.add(fullDisk(full))
+		w.faults.add(newFullDiskFault(full))
 		w.forkLog([]*machine{diverged})
 		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, diverged)
 		if err := leader.node().KeepDataOf(context.Background(), leader.name, "operator"); err != nil {
@@ -76,7 +76,7 @@ func TestDivergence_isResolvedDespiteAVoterWithAFullDisk(t *testing.T) {
 	})
 }
 
-func TestDivergence_resolutionDoesNotWaitForASlowSnapshot(t *testing.T) {
+func TestDivergence_resolvesWithoutWaitingForSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 1 }
 		leader, diverged, behind := w.startThreeNodes()
@@ -106,7 +106,7 @@ func TestDivergence_resolutionDoesNotWaitForASlowSnapshot(t *testing.T) {
 
 // Three of five voters are running. One of them still lacks the entry on which the others disagree, but demoting that
 // voter would leave no majority.
-func TestDivergence_resolutionWaitsForVoterNeededForMajority(t *testing.T) {
+func TestDivergence_resolutionWaitsForRequiredVoter(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)
 		leader := w.leader()

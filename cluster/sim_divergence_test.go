@@ -61,7 +61,7 @@ func (w *world) forkState(m *machine, variant uint64) {
 
 func (w *world) awaitDivergence(limit time.Duration, want directory.Divergence, machines ...*machine) {
 	w.t.Helper()
-	w.await("the divergence is "+string(want), limit, func() bool {
+	w.waitUntil("the divergence is "+string(want), limit, func() bool {
 		return !slices.ContainsFunc(machines, func(m *machine) bool {
 			return m.node() == nil || m.node().Status().Divergence != want
 		})
@@ -76,7 +76,7 @@ func (w *world) mustRejectAllRequests(m *machine) {
 			w.t.Errorf("%s returns a view: %v", m.name, err)
 		}
 	}
-	if w.write(m) || n.WriteBackup(io.Discard, n.FSM().View()) == nil || n.Raft().State() != raft.Shutdown {
+	if w.tryWrite(m) || n.WriteBackup(io.Discard, n.FSM().View()) == nil || n.Raft().State() != raft.Shutdown {
 		w.t.Errorf("%s still writes, takes backups or runs raft", m.name)
 	}
 	if err := n.CheckReady(); err == nil || !strings.Contains(err.Error(), "move its data directory aside") || n.CheckLive() != nil {
@@ -100,7 +100,7 @@ func (w *world) wipeAndRejoin(machines ...*machine) {
 		w.wipe(m)
 		w.revive(m)
 	}
-	w.await("all nodes are voters", 30*time.Second, func() bool { return allNodesAreVoters(w) })
+	w.waitUntil("all nodes are voters", 30*time.Second, func() bool { return allNodesAreVoters(w) })
 }
 
 func (w *world) restart(machines ...*machine) {
@@ -112,14 +112,14 @@ func (w *world) restart(machines ...*machine) {
 	}
 }
 
-func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
+func TestDivergence_excludesFollowerWithinOneSecond(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, third := w.startThreeNodes()
 		w.forkLog([]*machine{diverged})
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.mustRejectAllRequests(diverged)
 		w.mustServe(time.Second, leader, third)
-		for _, member := range third.node().SurveyMembers(context.Background()) {
+		for _, member := range third.node().FetchMemberStatus(context.Background()) {
 			if excluded := member.Divergence == directory.DivergenceExcluded; excluded != (member.Node == diverged.name) {
 				w.t.Errorf("member %s has the divergence %q", member.Node, member.Divergence)
 			}
@@ -143,11 +143,11 @@ func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
 	})
 }
 
-func TestDivergence_divergedNodeServesNoConfirmedRead(t *testing.T) {
+func TestDivergence_divergedNodeRejectsConfirmedReads(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, diverged, _ := w.startThreeNodes()
 		w.forkLog([]*machine{diverged})
-		if w.read(diverged) {
+		if w.tryRead(diverged) {
 			w.t.Error("the diverged node served a confirmed read")
 		}
 		if _, err := diverged.node().View(context.Background(), state.Local()); err == nil {
@@ -156,7 +156,7 @@ func TestDivergence_divergedNodeServesNoConfirmedRead(t *testing.T) {
 	})
 }
 
-func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
+func TestDivergence_excludesLeaderWithinOneSecond(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		diverged, second, third := w.startThreeNodes()
 		w.forkLog([]*machine{second, third})
@@ -168,7 +168,7 @@ func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
 
 // At the same index, one node has a command, while the other nodes have the no-op entry that Raft writes at the start
 // of a term. Nothing is written afterward.
-func TestDivergence_extraCommandIsDetectedInIdleRegion(t *testing.T) {
+func TestDivergence_detectsExtraCommandInIdleRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.expectDivergence.Store(true)
 		_, successor, odd := w.startThreeNodes()
@@ -211,7 +211,7 @@ func TestDivergence_isDetectedAfterRestartFromSnapshot(t *testing.T) {
 	})
 }
 
-func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
+func TestDivergence_installedSnapshotHasCheckpoint(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 1 }
 		leader, lagging, _ := w.startThreeNodes()
@@ -221,7 +221,7 @@ func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
 		}
 		must(leader.node().Raft().Snapshot().Error())
 		w.revive(lagging)
-		w.await("the lagging node serves a read", 15*time.Second, func() bool { return w.read(lagging) })
+		w.waitUntil("the lagging node serves a read", 15*time.Second, func() bool { return w.tryRead(lagging) })
 		if n := lagging.node(); n.FSM().RestoreCount() != 1 || n.Checkpoint() != leader.node().Checkpoint() {
 			w.t.Errorf("%d snapshots installed; checkpoint %v, want %v", n.FSM().RestoreCount(), n.Checkpoint(),
 				leader.node().Checkpoint())
@@ -229,7 +229,7 @@ func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
 	})
 }
 
-func TestDivergence_tieStopsWritesUntilTheOperatorDecides(t *testing.T) {
+func TestDivergence_tieBlocksWritesUntilResolved(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, absent := w.startThreeNodes()
 		w.kill(absent)
@@ -239,7 +239,7 @@ func TestDivergence_tieStopsWritesUntilTheOperatorDecides(t *testing.T) {
 		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "different data") {
 			w.t.Errorf("a write during the dispute: %v", err)
 		}
-		if !w.read(leader) || w.read(diverged) {
+		if !w.tryRead(leader) || w.tryRead(diverged) {
 			w.t.Error("only the leader should still serve reads")
 		}
 
@@ -260,7 +260,7 @@ func TestDivergence_tieStopsWritesUntilTheOperatorDecides(t *testing.T) {
 		w.revive(absent)
 		time.Sleep(15 * time.Second)
 		w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, leader, diverged)
-		if w.read(absent) {
+		if w.tryRead(absent) {
 			w.t.Error("the voter that is behind serves a read")
 		}
 
@@ -293,7 +293,7 @@ func TestDivergence_slowVoterBreaksTie(t *testing.T) {
 		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
 		w.forkLog([]*machine{diverged})
 		w.faults.addFor(2*time.Second, dropEntries(func(m message) bool { return m.to == witness.name }))
-		w.clients.requests.Go(func() { w.write(leader) }) // Only the two nodes that disagree receive this later entry.
+		w.clients.requests.Go(func() { w.tryWrite(leader) }) // Only the two nodes that disagree receive this later entry.
 		time.Sleep(20 * time.Millisecond)
 		heal()
 		w.awaitDivergence(2*time.Second, directory.DivergenceDisputed, leader, diverged)
@@ -304,7 +304,7 @@ func TestDivergence_slowVoterBreaksTie(t *testing.T) {
 
 // The diverged node is down. The node chosen by the operator forms a majority with a node that never received the
 // conflicting entry.
-func TestDivergence_resolutionNeedsOnlyAMajority(t *testing.T) {
+func TestDivergence_resolvesWhileDivergedNodeIsDown(t *testing.T) {
 	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		simulate(t, 1, func(w *world) {
 			leader, diverged, behind := w.startThreeNodes()
@@ -331,7 +331,7 @@ func TestDivergence_resolutionNeedsOnlyAMajority(t *testing.T) {
 	}
 }
 
-func TestDivergence_mismatchIsResolvedDespiteAnExcludedVoter(t *testing.T) {
+func TestDivergence_resolvesWhenVoterIsExcluded(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, kept := w.startThreeNodes()
 		w.forkLog([]*machine{diverged})
@@ -346,7 +346,7 @@ func TestDivergence_mismatchIsResolvedDespiteAnExcludedVoter(t *testing.T) {
 	})
 }
 
-func TestDivergence_nonvoterIsNotPromotedDuringDispute(t *testing.T) {
+func TestDivergence_blocksNonvoterPromotion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(2)
 		leader := w.leader()
@@ -378,7 +378,7 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 			w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, w.allMachines()...)
 			time.Sleep(time.Millisecond)
 		}
-		if w.write(leader) || w.write(kept) {
+		if w.tryWrite(leader) || w.tryWrite(kept) {
 			w.t.Error("a restart ended the dispute")
 		}
 		if err := third.node().KeepDataOf(context.Background(), "nobody",
@@ -404,7 +404,7 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 }
 
 // Two of five voters are down. The operator keeps a version of the data that only one of the three running voters has.
-func TestDivergence_operatorCanKeepMinorityDataWhileVotersAreDown(t *testing.T) {
+func TestDivergence_operatorCanKeepMinorityData(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)
 		leader := w.leader()
@@ -425,23 +425,23 @@ func TestDivergence_operatorCanKeepMinorityDataWhileVotersAreDown(t *testing.T) 
 		for _, m := range down {
 			w.revive(m)
 		}
-		w.await("the voters that were down vote again", 30*time.Second, func() bool { return countVoters(kept) == 3 })
+		w.waitUntil("the voters that were down vote again", 30*time.Second, func() bool { return countVoters(kept) == 3 })
 		w.mustServe(time.Second, down...)
 	})
 }
 
-func TestDivergence_fullComparisonExcludesTheMinority(t *testing.T) {
+func TestDivergence_fullComparisonExcludesMinority(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		diverged, second, third := w.startThreeNodes()
 		w.forkState(diverged, 1)
 		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, diverged)
 		w.mustRejectAllRequests(diverged)
 		w.mustServe(3*time.Second, second, third)
-		w.await("the others agree", 5*time.Second, func() bool { return !second.node().Status().Compared.IsZero() })
+		w.waitUntil("the others agree", 5*time.Second, func() bool { return !second.node().Status().Compared.IsZero() })
 	})
 }
 
-func TestDivergence_nodesKeepServingIfNoStateHasMajority(t *testing.T) {
+func TestDivergence_nodesKeepServingDuringStateMismatch(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, kept, third := w.startThreeNodes()
 		w.forkState(kept, 1)
@@ -458,7 +458,7 @@ func TestDivergence_nodesKeepServingIfNoStateHasMajority(t *testing.T) {
 			w.t.Errorf("Keep while a voter cannot be compared: %v", err)
 		}
 		w.revive(third)
-		w.await("the restarted node has caught up", 5*time.Second, func() bool { return w.read(third) })
+		w.waitUntil("the restarted node has caught up", 5*time.Second, func() bool { return w.tryRead(third) })
 		w.forkState(third, 2)
 		w.awaitDivergence(30*time.Second, directory.DivergenceMismatched, third)
 
@@ -480,7 +480,7 @@ func TestDivergence_fullComparisonRequiresSameRelease(t *testing.T) {
 		w.kill(other)
 		other.release = "v99"
 		w.revive(other)
-		w.await("the restarted node has caught up", 5*time.Second, func() bool { return w.read(other) })
+		w.waitUntil("the restarted node has caught up", 5*time.Second, func() bool { return w.tryRead(other) })
 		w.forkState(other, 1)
 		last := leader.node().Raft().LastIndex()
 		time.Sleep(25 * time.Second)

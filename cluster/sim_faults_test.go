@@ -36,13 +36,13 @@ func (m message) isHeartbeat() bool {
 	return ok && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0
 }
 
-// faults is the set of active faults.
-type faults struct {
+// faultSet is the set of active faults.
+type faultSet struct {
 	mu     sync.Mutex
 	active []*fault // copy-on-write; guarded by mu
 }
 
-func (fs *faults) add(f fault) (remove func()) {
+func (fs *faultSet) add(f fault) (remove func()) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	fs.active = append(slices.Clip(fs.active), &f)
@@ -53,15 +53,15 @@ func (fs *faults) add(f fault) (remove func()) {
 	}
 }
 
-func (fs *faults) addFor(d time.Duration, f fault) { time.AfterFunc(d, fs.add(f)) }
+func (fs *faultSet) addFor(d time.Duration, f fault) { time.AfterFunc(d, fs.add(f)) }
 
-func (fs *faults) list() []*fault {
+func (fs *faultSet) list() []*fault {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	return fs.active
 }
 
-func (fs *faults) clear() {
+func (fs *faultSet) clear() {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	fs.active = nil
@@ -94,8 +94,8 @@ func (w *world) holdMessages(match func(message) bool) (release func()) {
 	return release
 }
 
-// slowDisk adds the given delay to each disk flush on the given machines. Note that bbolt flushes twice for each write.
-func slowDisk(d time.Duration, machines ...*machine) fault {
+// newSlowDiskFault adds the given delay to each disk flush on the given machines. Note that bbolt flushes twice for each write.
+func newSlowDiskFault(d time.Duration, machines ...*machine) fault {
 	return fault{write: func(p *process, _ string, write func() error) error {
 		if slices.Contains(machines, p.machine) {
 			time.Sleep(2 * d)

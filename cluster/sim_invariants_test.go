@@ -13,9 +13,9 @@ import (
 	"domicile/cluster/storage"
 )
 
-// invariants checks for the conditions that cause lost writes. These conditions can be detected long before a client
+// invariantChecker checks for the conditions that cause lost writes. These conditions can be detected long before a client
 // would notice a loss.
-type invariants struct {
+type invariantChecker struct {
 	logger *slog.Logger
 	// expectDivergence is set by tests that cause nodes to diverge. In all other tests, no node may report a
 	// divergence.
@@ -39,19 +39,19 @@ type diskState struct {
 	candidate      string
 }
 
-func newInvariants(logger *slog.Logger) *invariants {
-	return &invariants{
+func newInvariantChecker(logger *slog.Logger) *invariantChecker {
+	return &invariantChecker{
 		logger: logger, committed: map[uint64]entryID{}, leaders: map[uint64]string{}, disks: map[*machine]diskState{},
 	}
 }
 
-func (inv *invariants) reportViolation(format string, args ...any) {
+func (inv *invariantChecker) reportViolation(format string, args ...any) {
 	inv.mu.Lock()
 	defer inv.mu.Unlock()
 	inv.reportViolationLocked(format, args...)
 }
 
-func (inv *invariants) reportViolationLocked(format string, args ...any) {
+func (inv *invariantChecker) reportViolationLocked(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	inv.logger.Error("SIM violation: " + text)
 	if len(inv.recorded) < 5 { // Later violations are mostly consequences of the first ones.
@@ -59,14 +59,14 @@ func (inv *invariants) reportViolationLocked(format string, args ...any) {
 	}
 }
 
-func (inv *invariants) violations() []string {
+func (inv *invariantChecker) violations() []string {
 	inv.mu.Lock()
 	defer inv.mu.Unlock()
 	return slices.Clone(inv.recorded)
 }
 
 // checkNode checks that a node's seq has not decreased, and that it has committed the same entries as all other nodes.
-func (inv *invariants) checkNode(p *process) {
+func (inv *invariantChecker) checkNode(p *process) {
 	n := p.node.Load()
 	if n == nil || p.killed.Load() || inv.expectDivergence.Load() {
 		return
@@ -103,7 +103,7 @@ func (inv *invariants) checkNode(p *process) {
 }
 
 // checkDisk checks that a crash at this moment would neither lower the node's term nor change its vote in that term.
-func (inv *invariants) checkDisk(p *process) {
+func (inv *invariantChecker) checkDisk(p *process) {
 	stable := p.node.Load().Storage().Stable
 	var now diskState // A key that was never written counts as zero.
 	now.term, _ = stable.GetUint64([]byte(storage.CurrentTerm))
@@ -124,14 +124,14 @@ func (inv *invariants) checkDisk(p *process) {
 	}
 }
 
-func (inv *invariants) resetDisk(m *machine) {
+func (inv *invariantChecker) resetDisk(m *machine) {
 	inv.mu.Lock()
 	defer inv.mu.Unlock()
 	delete(inv.disks, m)
 }
 
 // resetRegion resets the checks after a region was restored.
-func (inv *invariants) resetRegion() {
+func (inv *invariantChecker) resetRegion() {
 	inv.mu.Lock()
 	defer inv.mu.Unlock()
 	clear(inv.committed)
@@ -141,7 +141,7 @@ func (inv *invariants) resetRegion() {
 
 // checkRequest checks that each term has only one leader. It also checks that the leader sends no entries from a later
 // term, and commits no entries beyond those that it has sent.
-func (inv *invariants) checkRequest(m message) {
+func (inv *invariantChecker) checkRequest(m message) {
 	args, ok := m.args.(*raft.AppendEntriesRequest)
 	if !ok {
 		return

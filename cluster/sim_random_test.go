@@ -88,11 +88,11 @@ func runRandomFaults(w *world, plan *lockedRand) {
 		w.kill(down[len(down)-1])
 	}
 	w.logger.Info("SIM faults have stopped", "down", len(down))
-	w.mustServe(recoveryLimit-time.Since(stopped), w.machinesExcept(append(down, leavingMachines(w)...)...)...)
+	w.mustServe(recoveryLimit-time.Since(stopped), w.machinesExcept(append(down, machinesBeingRemoved(w)...)...)...)
 	for _, m := range down {
 		w.revive(m)
 	}
-	for _, m := range leavingMachines(w) {
+	for _, m := range machinesBeingRemoved(w) {
 		w.retire(m)
 	}
 	w.mustConverge()
@@ -116,7 +116,7 @@ func stopSnapshots(w *world) {
 func runClients(ctx context.Context, w *world) {
 	for pause.For(ctx, w.durationBetween(5*time.Millisecond, 400*time.Millisecond)) == nil {
 		m := pick(w.lockedRand, w.allMachines())
-		request := pick(w.lockedRand, []func(*machine) bool{w.write, w.write, w.read})
+		request := pick(w.lockedRand, []func(*machine) bool{w.tryWrite, w.tryWrite, w.tryRead})
 		w.clients.requests.Go(func() { request(m) })
 	}
 }
@@ -176,7 +176,7 @@ var faultKinds = []faultKind{
 		w.network.Reset(func(_, to string) bool { return to == victim.address && w.withProbability(share) })
 	}},
 	{"slow disk", func(w *world, victim *machine, d time.Duration) {
-		w.faults.addFor(d, slowDisk(w.durationBetween(10*time.Millisecond, 200*time.Millisecond), victim))
+		w.faults.addFor(d, newSlowDiskFault(w.durationBetween(10*time.Millisecond, 200*time.Millisecond), victim))
 	}},
 	{"leadership transfer", func(w *world, victim *machine, _ time.Duration) {
 		if n, to := victim.node(), pick(w.lockedRand, w.allMachines()); n != nil {
@@ -223,7 +223,7 @@ func runMembershipChanges(ctx context.Context, w *world, size int) (settled bool
 			}
 		}
 	}
-	return len(leavingMachines(w)) == 0
+	return len(machinesBeingRemoved(w)) == 0
 }
 
 func removeNode(ctx context.Context, w *world, m *machine) {
@@ -237,9 +237,9 @@ func removeNode(ctx context.Context, w *world, m *machine) {
 	}
 }
 
-// leavingMachines returns the machines that are being removed. A machine is included until its removal is known to be
+// machinesBeingRemoved returns the machines that are being removed. A machine is included until its removal is known to be
 // complete.
-func leavingMachines(w *world) []*machine {
+func machinesBeingRemoved(w *world) []*machine {
 	return slices.DeleteFunc(w.allMachines(), func(m *machine) bool { return !m.leaving.Load() })
 }
 

@@ -31,12 +31,12 @@ func (w *world) startThreeNodes() (leader, second, third *machine) {
 // elect makes the given machine win an election, without a leadership transfer.
 func (w *world) elect(m *machine) {
 	w.t.Helper()
-	w.await(m.name+" has all entries", time.Second, func() bool {
+	w.waitUntil(m.name+" has all entries", time.Second, func() bool {
 		leader := w.leader()
 		return leader != nil && m.node().Raft().LastIndex() == leader.node().Raft().LastIndex()
 	})
 	m.node().StartElection()
-	w.await(m.name+" leads", time.Second, func() bool { return w.leader() == m })
+	w.waitUntil(m.name+" leads", time.Second, func() bool { return w.leader() == m })
 }
 
 // The old leader receives messages in this order: its successor's heartbeat, a forwarded write, and then everything
@@ -48,7 +48,7 @@ func TestSimulation_deposedLeaderDoesNotStoreLateWrite(t *testing.T) {
 		releaseRest := w.holdMessages(func(m message) bool { return (m.from == old.name || m.to == old.name) && !m.isHeartbeat() })
 		time.Sleep(10 * time.Millisecond)
 		w.elect(successor)
-		if !w.write(successor) {
+		if !w.tryWrite(successor) {
 			w.t.Fatal("the write on the new leader failed")
 		}
 		time.Sleep(100 * time.Millisecond)
@@ -61,7 +61,7 @@ func TestSimulation_deposedLeaderDoesNotStoreLateWrite(t *testing.T) {
 		for old.node().Raft().CurrentTerm() < term {
 			time.Sleep(100 * time.Microsecond)
 		}
-		if err := old.node().ReceiveForwarded(clustertest.CreateOrganizationCommand(-1)); err != nil {
+		if err := old.node().HandleForwardedWrite(clustertest.CreateOrganizationCommand(-1)); err != nil {
 			w.t.Fatal(err)
 		}
 		time.Sleep(50 * time.Millisecond)
@@ -75,9 +75,9 @@ func TestSimulation_slowDisksCauseNoElection(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, _, _ := w.startThreeNodes()
 		term := leader.node().Raft().CurrentTerm()
-		w.faults.add(slowDisk(300*time.Millisecond, w.allMachines()...))
+		w.faults.add(newSlowDiskFault(300*time.Millisecond, w.allMachines()...))
 		for range 5 {
-			if !w.write(leader) {
+			if !w.tryWrite(leader) {
 				w.t.Fatal("a write failed")
 			}
 		}
@@ -87,11 +87,11 @@ func TestSimulation_slowDisksCauseNoElection(t *testing.T) {
 	})
 }
 
-func TestSimulation_killedLeaderIsReplacedOnSlowDisks(t *testing.T) {
+func TestSimulation_failsOverWithSlowDisks(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, third := w.startThreeNodes()
 		base := second.node().Raft().ReloadableConfig().ElectionTimeout
-		w.faults.add(slowDisk(100*time.Millisecond, w.allMachines()...))
+		w.faults.add(newSlowDiskFault(100*time.Millisecond, w.allMachines()...))
 		w.kill(leader)
 		w.mustServe(10*time.Second, second)
 		for _, m := range []*machine{second, third} {
@@ -129,7 +129,7 @@ func TestSimulation_candidateDeniesPreVotes(t *testing.T) {
 		if grants() {
 			w.t.Error("the candidate granted a pre-vote to its rival")
 		}
-		w.await("the candidate grants a pre-vote", 3*time.Second, grants)
+		w.waitUntil("the candidate grants a pre-vote", 3*time.Second, grants)
 	})
 }
 
@@ -139,7 +139,7 @@ func newRPCHeader(from raft.ServerAddress) raft.RPCHeader {
 
 // A leadership transfer to a lagging follower is interrupted, and the original leader is later elected again
 // (hashicorp/raft issue 696).
-func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
+func TestSimulation_survivesInterruptedTransfer(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		first, lagging, third := w.startThreeNodes()
 		release := w.holdMessages(func(m message) bool { return m.from == first.name && m.to == lagging.name && !m.isHeartbeat() })
@@ -172,7 +172,7 @@ func TestSimulation_voteIsNeverPartiallyStored(t *testing.T) {
 	})
 }
 
-func TestSimulation_replacedLeaderSendsNothingInItsOldTerm(t *testing.T) {
+func TestSimulation_deposedLeaderSendsNoStaleRequests(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		old, successor, third := w.startThreeNodes()
 		term := old.node().Raft().CurrentTerm()
@@ -245,7 +245,7 @@ func (w *world) writeAndSnapshot(leader *machine, entries int) {
 
 // The leader resends the entries that follow a snapshot. The snapshot's last entry is not in the follower's log
 // (hashicorp/raft issue 248).
-func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
+func TestSimulation_toleratesLostResponseAfterSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
 		leader, follower, third := w.startThreeNodes()
@@ -266,7 +266,7 @@ func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
 		w.writeAndSnapshot(leader, 10)
 		w.mustServe(time.Second, leader)
 		w.revive(follower)
-		w.await("a response is lost", 30*time.Second, lost.Load)
+		w.waitUntil("a response is lost", 30*time.Second, lost.Load)
 		w.kill(third)
 		w.mustServe(time.Second, leader, follower)
 	})
@@ -317,7 +317,7 @@ func TestSimulation_nonvoterIsNeverElected(t *testing.T) {
 func TestSimulation_followerWithFullDiskSurvivesMembershipChange(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, full, _ := w.startThreeNodes()
-		w.faults.add(fullDisk(full))
+		w.faults.add(newFullDiskFault(full))
 		w.start(w.addMachine())
 		time.Sleep(5 * time.Second)
 		if full.exits.Load() != 0 {
@@ -326,7 +326,7 @@ func TestSimulation_followerWithFullDiskSurvivesMembershipChange(t *testing.T) {
 	})
 }
 
-func fullDisk(m *machine) fault {
+func newFullDiskFault(m *machine) fault {
 	return fault{write: func(p *process, op string, write func() error) error {
 		if p.machine == m && op == storage.OpStoreLogs {
 			return &fs.PathError{Op: "write", Err: syscall.ENOSPC}
@@ -340,7 +340,7 @@ func TestSimulation_leaderRestartsIfConfigurationWriteFails(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, _ := w.startThreeNodes()
 		n := leader.node()
-		w.faults.addFor(10*time.Millisecond, fullDisk(leader))
+		w.faults.addFor(10*time.Millisecond, newFullDiskFault(leader))
 		n.Raft().AddNonvoter("stranger.1", "stranger.1@127.0.0.1:1", 0, 0)
 		w.mustServe(10*time.Second, second)
 		w.mustConverge()
@@ -357,14 +357,14 @@ func TestSimulation_voterElectsUnknownCandidate(t *testing.T) {
 		w.kill(absent)
 		added := w.addMachine()
 		w.start(added)
-		w.await("the new node is a voter", 10*time.Second, func() bool {
+		w.waitUntil("the new node is a voter", 10*time.Second, func() bool {
 			return countVoters(second) == 4 && countVoters(added) == 4
 		})
 		w.mustServe(time.Second, second, added)
 
 		w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to == second.name }))
-		w.clients.requests.Go(func() { w.write(leader) })
-		w.await("the new node is ahead", time.Second, func() bool {
+		w.clients.requests.Go(func() { w.tryWrite(leader) })
+		w.waitUntil("the new node is ahead", time.Second, func() bool {
 			return added.node().Raft().LastIndex() > second.node().Raft().LastIndex()
 		})
 		w.kill(leader)
@@ -381,7 +381,7 @@ func TestSimulation_nodeRejoinsAfterUncommittedJoin(t *testing.T) {
 			added := w.addMachine()
 			heal := w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to != added.name }))
 			w.start(added)
-			w.await("the new node has the entry", time.Second, func() bool {
+			w.waitUntil("the new node has the entry", time.Second, func() bool {
 				return added.node() != nil && len(added.node().Members()) == 4
 			})
 			time.Sleep(300 * time.Millisecond)

@@ -30,12 +30,12 @@ import (
 // it restarts any node that exits. The invariants are checked on every disk write and Raft RPC.
 type world struct {
 	*lockedRand
-	*invariants
+	*invariantChecker
 	t         *testing.T
 	dir       string
 	logger    *slog.Logger
 	network   *clustertest.MemoryNetwork
-	faults    faults
+	faults    faultSet
 	configure func(*cluster.Config)
 	clients   clientHistory
 	releases  []func() // functions that release the requests delayed by holdMessages
@@ -106,7 +106,7 @@ func simulate(t *testing.T, seed uint64, test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		logger := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
 		w := &world{lockedRand: newLockedRand(seed, 1), t: t, dir: dir, logger: logger, keyring: seal.GenerateKeyring()}
-		w.invariants = newInvariants(logger)
+		w.invariantChecker = newInvariantChecker(logger)
 		w.network = clustertest.NewMemoryNetwork(w.latency)
 		if w.ca, w.caKey, err = seal.NewAuthority("test", time.Now()); err != nil {
 			t.Fatal(err)
@@ -251,7 +251,7 @@ func (w *world) crash(p *process) {
 		return
 	}
 	w.logger.Info("SIM crash", "node", p.machine.name)
-	n.Fence()
+	n.CloseConnections()
 	w.restarts.Go(func() {
 		<-n.StopRaft() // Delayed requests may outlast the timeout of the node's own Shutdown.
 		ctx, cancel := context.WithCancel(context.Background())
@@ -314,7 +314,7 @@ func eventually(limit time.Duration, condition func() bool) bool {
 	return false
 }
 
-func (w *world) await(what string, limit time.Duration, condition func() bool) {
+func (w *world) waitUntil(what string, limit time.Duration, condition func() bool) {
 	w.t.Helper()
 	if !eventually(limit, condition) {
 		w.t.Fatalf("timed out after %s waiting until %s\n%s", limit, what, w.describeNodes())

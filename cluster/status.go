@@ -118,7 +118,7 @@ func (n *Node) Members() []directory.Member {
 	return members
 }
 
-// surveyTimeout is how long SurveyMembers waits for a node to respond.
+// surveyTimeout is how long FetchMemberStatus waits for a node to respond.
 const surveyTimeout = 500 * time.Millisecond
 
 // health returns the health information that this node reports about itself.
@@ -134,16 +134,16 @@ func (n *Node) health() directory.Health {
 	return h
 }
 
-// SurveyMembers is like Members, but also fills in State, Health and Issuer. It queries all nodes concurrently, and reports a
+// FetchMemberStatus is like Members, but also fills in State, Health and Issuer. It queries all nodes concurrently, and reports a
 // node as down if it does not respond within half a second.
-func (n *Node) SurveyMembers(ctx context.Context) []directory.Member {
+func (n *Node) FetchMemberStatus(ctx context.Context) []directory.Member {
 	return n.queryMembers(ctx, n.fetchHealth, func(ctx context.Context, m *directory.Member) {
 		m.Issuer, _ = n.link.FetchIssuer(ctx, addressOf(m)) // On error, the issuer is left empty.
 	})
 }
 
-// surveyHealth is like SurveyMembers, but omits the issuers, because fetching each one requires a new connection.
-func (n *Node) surveyHealth(ctx context.Context) []directory.Member {
+// fetchMemberHealth is like FetchMemberStatus, but omits the issuers, because fetching each one requires a new connection.
+func (n *Node) fetchMemberHealth(ctx context.Context) []directory.Member {
 	return n.queryMembers(ctx, n.fetchHealth)
 }
 
@@ -232,7 +232,7 @@ func (n *Node) checkRecentlyConfirmed() error {
 	default:
 		return nil
 	}
-	if cause := n.link.CertificateProblem(min(age, time.Minute)); cause != nil {
+	if cause := n.link.CertificateError(min(age, time.Minute)); cause != nil {
 		return fmt.Errorf("%w: %w", err, cause)
 	}
 	return err

@@ -6,18 +6,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// mustWithhold reports whether this leader must hold back entries from a follower whose log ends at followerIndex.
+// shouldWithholdEntries reports whether this leader must hold back entries from a follower whose log ends at followerIndex.
 //
 // If the voters disagree about an entry, a voter that lacks the entry would copy the leader's version and give it a
 // majority. Which node is the leader is a matter of chance, so the operator must choose which version to keep.
-func (n *Node) mustWithhold(followerIndex uint64) bool {
+func (n *Node) shouldWithholdEntries(followerIndex uint64) bool {
 	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
 }
 
-// blockWhileWithholding blocks a request while mustWithhold is true. Failing the request instead would make Raft back
+// blockWhileWithholding blocks a request while shouldWithholdEntries is true. Failing the request instead would make Raft back
 // off, which could delay replication for up to ten seconds after the divergence is resolved.
 func (n *Node) blockWhileWithholding(followerIndex uint64) error {
-	for n.mustWithhold(followerIndex) {
+	for n.shouldWithholdEntries(followerIndex) {
 		if n.raft.State() != raft.Leader {
 			return errDisputed
 		}
@@ -30,7 +30,7 @@ func (n *Node) blockWhileWithholding(followerIndex uint64) error {
 // disagree. It first probes the follower's log with an empty request, because the follower's acknowledgment of that
 // entry may have been lost.
 func (n *Node) withholdEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) error {
-	if len(args.Entries) == 0 || !n.mustWithhold(args.PrevLogEntry) {
+	if len(args.Entries) == 0 || !n.shouldWithholdEntries(args.PrevLogEntry) {
 		return nil
 	}
 	var disputed raft.Log

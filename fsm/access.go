@@ -32,11 +32,11 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 	for _, grant := range drop {
 		changed = tx.removeGrant(o, grant) || changed
 	}
-	tx.dropStaleOverrides(o, drop, put) // do this first, so that a new grant cannot reactivate a stale override
+	tx.dropStaleRoleOverrides(o, drop, put) // do this first, so that a new grant cannot reactivate a stale override
 	for _, grant := range put {
 		changed = tx.addGrant(o, grant) || changed
 	}
-	tx.dropStaleOverrides(o, drop)
+	tx.dropStaleRoleOverrides(o, drop)
 	if !changed {
 		return command.Result{}, nil
 	}
@@ -120,7 +120,7 @@ func (tx *txn) addGrant(o *state.Organization, grant *directory.Grant) bool {
 	return true
 }
 
-func (tx *txn) dropStaleOverrides(o *state.Organization, lists ...[]*directory.Grant) {
+func (tx *txn) dropStaleRoleOverrides(o *state.Organization, lists ...[]*directory.Grant) {
 	for _, grant := range slices.Concat(lists...) {
 		tx.state.DropStaleOverrides(o, grant.User)
 	}
@@ -231,10 +231,10 @@ func (tx *txn) validateMappingTargets(o *state.Organization, s *directory.Access
 	return nil
 }
 
-// convertGroupAccess converts the access that a user gets from groups into grants. It is called when the identity
+// convertGroupAccessToGrants converts the access that a user gets from groups into grants. It is called when the identity
 // provider stops managing the user. These grants are stored separately from manual grants, and are not subject to
 // limits because the user already had this access.
-func (tx *txn) convertGroupAccess(o *state.Organization, user *directory.User) {
+func (tx *txn) convertGroupAccessToGrants(o *state.Organization, user *directory.User) {
 	for _, grant := range tx.grantsFromGroups(o, user) {
 		if old, ok := o.Grant(grant); ok && old.Role.Rank() >= grant.Role.Rank() {
 			continue
@@ -246,7 +246,7 @@ func (tx *txn) convertGroupAccess(o *state.Organization, user *directory.User) {
 	}
 }
 
-// dropConvertedGrants removes the grants that convertGroupAccess created for a user. It is called once the user's
+// dropConvertedGrants removes the grants that convertGroupAccessToGrants created for a user. It is called once the user's
 // groups provide the same access again.
 func (tx *txn) dropConvertedGrants(o *state.Organization, user *directory.User) {
 	for _, grant := range tx.grantsFromGroups(o, user) {
@@ -289,24 +289,24 @@ func (tx *txn) migrateConvertedUsers() {
 		o.UpgradeAccess()
 		for user := range o.AllUsers() {
 			if user.Source != directory.SourceSCIM {
-				tx.convertGroupAccess(o, user)
+				tx.convertGroupAccessToGrants(o, user)
 			}
 		}
 		for deleted := range o.DeletedUsers() {
 			if deleted.User.Source != directory.SourceSCIM {
-				tx.convertDeletedUserAccess(o, deleted)
+				tx.convertDeletedUserAccessToGrants(o, deleted)
 			}
 		}
 	}
 }
 
-// convertDeletedUserAccess is like convertGroupAccess, but for a deleted user. It converts the access that the user's
+// convertDeletedUserAccessToGrants is like convertGroupAccessToGrants, but for a deleted user. It converts the access that the user's
 // groups would provide if the user were restored now.
-func (tx *txn) convertDeletedUserAccess(o *state.Organization, deleted *directory.DeletedUser) {
+func (tx *txn) convertDeletedUserAccessToGrants(o *state.Organization, deleted *directory.DeletedUser) {
 	for _, group := range deleted.Groups {
 		o.AddMember(group, deleted.User.Number, 0)
 	}
-	tx.convertGroupAccess(o, deleted.User)
+	tx.convertGroupAccessToGrants(o, deleted.User)
 	for _, group := range deleted.Groups {
 		o.RemoveMember(group, deleted.User.Number)
 	}

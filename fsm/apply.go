@@ -108,7 +108,7 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindRotateRefresh:           orgHandler(rotateRefreshToken),
 	command.KindAckMessages:             typedHandler(ackMessages),
 	command.KindRemindSecret:            orgHandler(queueSecretExpiryReminder),
-	command.KindRecordRefusals:          orgHandler(recordRefusals),
+	command.KindRecordRefusals:          orgHandler(recordSignInRefusals),
 	command.KindOfferAlgorithm:          orgHandler(recordOfferedAlgorithm),
 	command.KindPinAlgorithm:            orgHandler(pinAlgorithm),
 	command.KindPutRole:                 typedHandler(putRole),
@@ -121,7 +121,7 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindPutPhone:                orgHandler(putPhone),
 	command.KindConfirmPhone:            orgHandler(confirmPhone),
 	command.KindMoveRoot:                orgHandler(changeRootEmail),
-	command.KindStepProvisioning:        orgHandler(transitionProvisioning),
+	command.KindStepProvisioning:        orgHandler(transitionProvisioningState),
 	command.KindRestoreLoss:             orgHandler(restoreLoss),
 	command.KindEndRestored:             orgHandler(revokeRestoredAccess),
 	command.KindCreateKey:               typedHandler(createKey),
@@ -133,10 +133,10 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindAckWebhook:              typedHandler(ackWebhook),
 	command.KindNoteNodes:               typedHandler(recordNodes),
 	command.KindRemoveNode:              typedHandler(removeNode),
-	command.KindKeepNode:                typedHandler(recordKeptNode),
+	command.KindKeepNode:                typedHandler(recordDivergenceResolution),
 	command.KindAllowNode:               typedHandler(allowNodeToRejoin),
 	command.KindEndQuiet:                typedHandler(endQuietMode),
-	command.KindStepMove:                orgHandler(transitionMove),
+	command.KindStepMove:                orgHandler(transitionMoveState),
 	command.KindNoteArchive:             orgHandler(recordArchiveTransfer),
 	command.KindStagePart:               typedHandler(stageArchivePart),
 	command.KindDropParts:               typedHandler(dropArchiveParts),
@@ -159,7 +159,7 @@ func typedHandler[P command.Payload](apply func(*txn, P) (command.Result, *direc
 // command if the organization does not exist.
 func orgHandler[P command.Payload](apply func(*txn, *state.Organization, P) (command.Result, *directory.Error)) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) {
-		o, refusal := tx.organization()
+		o, refusal := tx.writableOrganization()
 		if refusal != nil {
 			return command.Result{}, refusal
 		}
@@ -183,7 +183,7 @@ func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
 	}
 	result.Seq, result.Error = tx.seq, refusal
 	if refusal == nil || refusal.Kind != directory.KindExpired {
-		f.state.StoreResult(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.encodeForRetry(result)})
+		f.state.StoreResult(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.encodeResultForRetry(result)})
 	}
 	return result, nil
 }
@@ -208,7 +208,7 @@ func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 	if refusal := tx.checkNotMoving(c.Payload.Kind()); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.checkNotDeleting(c.Payload.Kind()); refusal != nil {
+	if refusal := tx.checkNotBeingDeleted(c.Payload.Kind()); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if c.ProtectOwners {
@@ -227,8 +227,8 @@ func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 	return result, refusal
 }
 
-// organization returns a writable reference to the command's organization.
-func (tx *txn) organization() (*state.Organization, *directory.Error) {
+// writableOrganization returns a writable reference to the command's organization.
+func (tx *txn) writableOrganization() (*state.Organization, *directory.Error) {
 	o, ok := tx.state.WritableOrganization(tx.organizationID)
 	if !ok {
 		return nil, directory.Errorf(directory.KindNotFound, "", "organization %q not found", tx.organizationID)

@@ -48,7 +48,7 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 	}
 	o := a.Organization // not published yet, so its records can still be modified in place
 	o.Record().Slug = cmp.Or(cmd.Slug, o.Record().Slug)
-	if refusal := tx.validateArrivingOrganization(a, cmd.Reason); refusal != nil {
+	if refusal := tx.validateArchivedOrganization(a, cmd.Reason); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if cmd.Reason != directory.ArrivalRestored {
@@ -125,9 +125,9 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.ArrivingOrganiz
 	return a, nil
 }
 
-// validateArrivingOrganization rejects an organization from an archive if it conflicts with an existing one, or if its roles or plan
+// validateArchivedOrganization rejects an organization from an archive if it conflicts with an existing one, or if its roles or plan
 // do not exist in this region.
-func (tx *txn) validateArrivingOrganization(a *state.ArrivingOrganization, kind directory.ArrivalKind) *directory.Error {
+func (tx *txn) validateArchivedOrganization(a *state.ArrivingOrganization, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
 		return directory.Errorf(directory.KindInvalid, "", "unknown arrival kind %d", kind)
 	}

@@ -17,7 +17,7 @@ func countAttempt(tx *txn, cmd *command.CountAttempt) (command.Result, *director
 	newKeys := 0
 	for i, count := range cmd.Counts {
 		next := directory.AttemptCounter{Key: count.Key, Expires: cmd.Expires}
-		if current, ok := tx.state.Attempt(count.Key); !ok {
+		if current, ok := tx.state.AttemptCounter(count.Key); !ok {
 			newKeys++
 		} else if !current.Expired(tx.now) {
 			next = *current

@@ -43,7 +43,7 @@ func (tx *txn) writeAuditRow() {
 	row.Seq = tx.seq
 	row.At = tx.now
 	row.Actor = tx.actor
-	o, refusal := tx.organization()
+	o, refusal := tx.writableOrganization()
 	if refusal == nil {
 		o.AppendAudit(tx.chainAuditRow(row.Truncate(), o.LastAuditRow))
 	}

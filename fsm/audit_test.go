@@ -63,7 +63,7 @@ func TestAudit_recordsAdministrativeChanges(t *testing.T) {
 func TestAudit_recordsCredentialChanges(t *testing.T) {
 	const address = "root@acme.example"
 	l := newSessionLedger(t, 0)
-	l.invite("a", "a@acme.example")
+	l.inviteUser("a", "a@acme.example")
 	l.updateAcme(func(f *command.OrganizationFields) { f.BreakGlass = []string{"glass@acme.example"} })
 	before := len(l.auditLines())
 	l.mustApply("acme", &command.PutSetupLink{Email: address, Handle: "handle", Hash: testHash(1), Expires: l.now + 60_000_000})
@@ -85,7 +85,7 @@ func TestAudit_recordsCredentialChanges(t *testing.T) {
 }
 
 // A ledger at level 1 must match the first release, which had no audit log.
-func TestAudit_isEmptyAtLevelOne(t *testing.T) {
+func TestAudit_isEmptyAtLevel1(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	if n := len(slices.Collect(l.organization("acme").AuditRows())); n != 0 {
 		t.Errorf("%d rows in a ledger of level 1", n)

@@ -59,7 +59,7 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 			continue
 		}
 		if len(old)+len(next) > maxFullListItems {
-			old, next = subtractItems(old, next), subtractItems(next, old)
+			old, next = listDifference(old, next), listDifference(next, old)
 		}
 		all = append(all, directory.AuditChange{Field: v.field, Old: strings.Join(old, ", "), New: strings.Join(next, ", ")})
 	}
@@ -70,8 +70,8 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 // items than this, only the added and removed items are logged.
 const maxFullListItems = 20
 
-// subtractItems returns the items of the first list that are not in the second.
-func subtractItems(items, others []string) []string {
+// listDifference returns the items of the first list that are not in the second.
+func listDifference(items, others []string) []string {
 	known := make(map[string]bool, len(others))
 	for _, item := range others {
 		known[item] = true
@@ -119,9 +119,9 @@ func timeValue(field string, at directory.Time) auditValue {
 
 func durationValue(field string, d directory.Time) auditValue { return intValue(field, d/1_000_000) }
 
-// originValue returns the scheme and host of a URL. It omits the user info, path, query and fragment, because they may
+// urlOriginValue returns the scheme and host of a URL. It omits the user info, path, query and fragment, because they may
 // contain secrets.
-func originValue(field, address string) auditValue {
+func urlOriginValue(field, address string) auditValue {
 	if address == "" {
 		return auditValue{field: field}
 	}
@@ -173,7 +173,7 @@ func userAuditValues(u *directory.User) []auditValue {
 	}
 }
 
-func registrationAuditValues(c *directory.Connection) []auditValue {
+func connectionAuditValues(c *directory.Connection) []auditValue {
 	return []auditValue{
 		stringValue("issuer", c.Issuer),
 		stringValue("client_id", c.ClientID),
@@ -193,8 +193,8 @@ func registrationAuditValues(c *directory.Connection) []auditValue {
 	}
 }
 
-func requestAuditValues(r *directory.ConnectionRequest) []auditValue {
-	return append(registrationAuditValues(r.ToConnection()), listValue("break_glass", r.BreakGlass),
+func connectionRequestAuditValues(r *directory.ConnectionRequest) []auditValue {
+	return append(connectionAuditValues(r.ToConnection()), listValue("break_glass", r.BreakGlass),
 		boolValue("phone.may_change", r.Phone.MayChange),
 		boolValue("phone.must_confirm", r.Phone.MustConfirm), boolValue("directory_sync", r.DirectorySync))
 }
@@ -238,14 +238,14 @@ func apiKeyAuditValues(k *directory.Key) []auditValue {
 	}
 	return []auditValue{
 		stringValue("name", k.Name), listValue("rights", k.Rights), listValue("organizations", orgIDs),
-		originValue("return_url", k.ReturnURL), timeValue("expires_at", k.Expires),
+		urlOriginValue("return_url", k.ReturnURL), timeValue("expires_at", k.Expires),
 		listValue("attributes", k.Attributes),
 	}
 }
 
 func webhookAuditValues(w *directory.Webhook) []auditValue {
 	return []auditValue{
-		stringValue("name", w.Name), originValue("url", w.URL), listValue("types", w.Types),
+		stringValue("name", w.Name), urlOriginValue("url", w.URL), listValue("types", w.Types),
 		boolValue("paused", w.Paused), secretValue("secret", string(w.Secret)),
 		listValue("attributes", w.Attributes),
 	}

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// mustChangeAs applies a command as the given actor, and fails the test unless the command changes something.
-func (l *ledger) mustChangeAs(actor string, organization directory.OrganizationID, p command.Payload) {
+// mustApplyChangeAs applies a command as the given actor, and fails the test unless the command changes something.
+func (l *ledger) mustApplyChangeAs(actor string, organization directory.OrganizationID, p command.Payload) {
 	l.Helper()
 	c := l.newCommand(organization, p)
 	c.Actor = actor
@@ -43,14 +43,14 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 		f.Emails = []string{"eve@acme.example"}
 		return f
 	}
-	l.mustChangeAs("user:1", "acme", &command.CreateUser{ID: "eve", Source: directory.SourceInvited, UserFields: person("Eve")})
-	l.mustChangeAs("user:1", "acme", &command.ReplaceUser{ID: "eve", UserFields: person("Eve Adams")})
-	l.mustChangeAs("token:1", "acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)})
-	l.mustChangeAs("operator", "acme", &command.PutWebhook{
+	l.mustApplyChangeAs("user:1", "acme", &command.CreateUser{ID: "eve", Source: directory.SourceInvited, UserFields: person("Eve")})
+	l.mustApplyChangeAs("user:1", "acme", &command.ReplaceUser{ID: "eve", UserFields: person("Eve Adams")})
+	l.mustApplyChangeAs("token:1", "acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)})
+	l.mustApplyChangeAs("operator", "acme", &command.PutWebhook{
 		ID: "hook", Secret: []byte("sealed-1"),
 		WebhookFields: directory.WebhookFields{Name: "Chat", URL: "https://chat.example/hidden/path"},
 	})
-	l.mustChangeAs("user:1", "acme", &command.DeleteUser{ID: "eve"})
+	l.mustApplyChangeAs("user:1", "acme", &command.DeleteUser{ID: "eve"})
 	rows := slices.Collect(l.organization("acme").AuditRows())
 	for i, want := range []string{
 		"user:1 user.deleted eve user_name[eve@acme.example>] display_name[Eve Adams>] emails[eve@acme.example>] active[true>]",
@@ -62,7 +62,7 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 			t.Errorf("row %d is\n%s, want\n%s", i, got, want)
 		}
 	}
-	l.mustChangeAs("user:1", "acme", &command.EraseUser{ID: "eve"})
+	l.mustApplyChangeAs("user:1", "acme", &command.EraseUser{ID: "eve"})
 	for row := range l.organization("acme").AuditRows() {
 		if text := fmt.Sprint(*row); strings.Contains(text, "eve@") || strings.Contains(text, "Adams") ||
 			strings.Contains(text, "sealed") {
@@ -78,7 +78,7 @@ func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.withAcme(0)
-	l.mustChangeAs("user:1", "acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	l.mustApplyChangeAs("user:1", "acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme Corporation", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 		Plan:   "gold",
 		SignIn: directory.SignInPolicy{SessionIdle: 3600_000_000},
@@ -94,14 +94,14 @@ func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 
 // The region has its own audit log. When an organization is deleted, that log records who deleted it and when, and
 // keeps the row for a year.
-func TestRegionAudit_keepsDeletionRecordsForAYear(t *testing.T) {
+func TestRegionAudit_keepsDeletionRecordsForOneYear(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.withAcme(1)
-	l.mustChangeAs("operator", "", &command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 50}})
-	l.mustChangeAs("key:1", "", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
-	l.mustChangeAs("key:1", "", &command.NoteBackup{Began: l.now, Seq: 7, Size: 8})
-	l.mustChangeAs("operator", "acme", &command.DeleteOrganization{})
+	l.mustApplyChangeAs("operator", "", &command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 50}})
+	l.mustApplyChangeAs("key:1", "", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
+	l.mustApplyChangeAs("key:1", "", &command.NoteBackup{Began: l.now, Seq: 7, Size: 8})
+	l.mustApplyChangeAs("operator", "acme", &command.DeleteOrganization{})
 	regionRows := func() (all []string) {
 		for row := range l.fsm.View().RegionAuditRows() {
 			all = append(all, formatAuditRow(row)+" "+string(row.Organization))
@@ -124,7 +124,7 @@ func TestRegionAudit_keepsDeletionRecordsForAYear(t *testing.T) {
 		t.Error("the digest differs after a restore")
 	}
 	l.now += directory.RegionAuditRetention
-	l.mustChangeAs("operator", "", &command.PutRole{ID: "other", RoleFields: directory.RoleFields{Name: "Other"}})
+	l.mustApplyChangeAs("operator", "", &command.PutRole{ID: "other", RoleFields: directory.RoleFields{Name: "Other"}})
 	if all := regionRows(); len(all) != 1 {
 		t.Errorf("rows after a year: %q, want only the newest", all)
 	}
@@ -134,7 +134,7 @@ func TestRegionAudit_keepsDeletionRecordsForAYear(t *testing.T) {
 }
 
 // The parts of a URL that may contain a password or token are left out of the audit log.
-func TestOriginValue_omitsSecretParts(t *testing.T) {
+func TestURLOriginValue_omitsSecrets(t *testing.T) {
 	for address, want := range map[string]string{
 		"": "", "https://chat.example": "https://chat.example", "https://chat.example/": "https://chat.example",
 		"https://chat.example:8443/hidden":     "https://chat.example:8443/…",
@@ -142,7 +142,7 @@ func TestOriginValue_omitsSecretParts(t *testing.T) {
 		"https://hook:hidden@chat.example/a@b": "https://chat.example/…",
 		"https://chat.example#hidden":          "https://chat.example/…",
 	} {
-		if got := strings.Join(originValue("url", address).items, ""); got != want {
+		if got := strings.Join(urlOriginValue("url", address).items, ""); got != want {
 			t.Errorf("%s is logged as %s, want %s", address, got, want)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
+func TestChecksum_isMaintainedFromLevel9(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level8})
 	seen := map[state.Checksum]bool{l.fsm.View().Checksum(): true}
@@ -35,7 +35,7 @@ func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
 	}
 }
 
-func TestEmptyEntry_isNoOpAndRequiresLevelNine(t *testing.T) {
+func TestEmptyEntry_isIgnoredFromLevel9(t *testing.T) {
 	marker := &raft.Log{Index: 100, Type: raft.LogCommand}
 	if applied := New(testIdentity, func(error) {}).Apply(marker).(ApplyResult); applied.Err == nil {
 		t.Error("a ledger at level 1 accepted an empty entry")

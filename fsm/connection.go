@@ -42,7 +42,7 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 	changed := changedConnectionFields(old, next)
 	tx.notifyConnectionChange(p.ID, changed...)
 	writeConnection(tx, o, old, next)
-	tx.audit("connection.changed", string(p.ID), strings.Join(changed, ", "), auditDiff(tx, old, next, registrationAuditValues)...)
+	tx.audit("connection.changed", string(p.ID), strings.Join(changed, ", "), auditDiff(tx, old, next, connectionAuditValues)...)
 	return tx.changedResult(next.Created), nil
 }
 
@@ -143,7 +143,7 @@ func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *direc
 func changedConnectionFields(old, next *directory.Connection) []string {
 	if old == nil {
 		return append([]string{"created"}, fieldChanges{
-			{"shared_callback_trusted", next.UsesSharedRedirectWithoutIssuer()},
+			{"shared_callback_trusted", next.UsesSharedRedirectWithoutIssuerCheck()},
 		}.names()...)
 	}
 	return fieldChanges{
@@ -161,7 +161,7 @@ func changedConnectionFields(old, next *directory.Connection) []string {
 		{"shared_redirect", old.SharedRedirect != next.SharedRedirect},
 		{
 			"shared_callback_trusted",
-			next.UsesSharedRedirectWithoutIssuer() && !(old.UsesSharedRedirectWithoutIssuer() && old.Issuer == next.Issuer),
+			next.UsesSharedRedirectWithoutIssuerCheck() && !(old.UsesSharedRedirectWithoutIssuerCheck() && old.Issuer == next.Issuer),
 		},
 		{"just_in_time", old.JustInTime != next.JustInTime},
 		{"vouches_for_domains", old.Authoritative != next.Authoritative},
@@ -181,12 +181,12 @@ func pinSignInAlgorithm(tx *txn, o *state.Organization, connection *directory.Co
 	if connection.Algorithm != "" {
 		tx.notifyConnectionChange(connection.ID, directory.DetailAlgorithmChanged)
 	}
-	writeAlgorithm(tx, o, connection, directory.Truncate(algorithm, directory.MaxAlgorithm))
+	setConnectionAlgorithm(tx, o, connection, directory.Truncate(algorithm, directory.MaxAlgorithm))
 }
 
-// writeAlgorithm sets a connection's signing algorithm. It also changes the connection's version, so that sign-ins in
+// setConnectionAlgorithm sets a connection's signing algorithm. It also changes the connection's version, so that sign-ins in
 // progress are checked again.
-func writeAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
+func setConnectionAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
 	detail := cmp.Or(algorithm, "none")
 	if connection.Algorithm != "" && connection.Algorithm != algorithm {
 		detail += ", before " + connection.Algorithm
@@ -238,7 +238,7 @@ func pinAlgorithm(tx *txn, o *state.Organization, p *command.PinAlgorithm) (comm
 	if p.Algorithm != connection.Algorithm {
 		tx.notifyConnectionChange(connection.ID, "algorithm")
 	}
-	writeAlgorithm(tx, o, connection, p.Algorithm)
+	setConnectionAlgorithm(tx, o, connection, p.Algorithm)
 	return tx.changedResult(connection.Created), nil
 }
 
@@ -250,6 +250,6 @@ func deleteConnection(tx *txn, o *state.Organization, c *command.DeleteConnectio
 	disableActiveRequest(tx, o, c.ID)
 	tx.notifyConnectionChange(c.ID, "deleted")
 	tx.state.DeleteConnection(o, connection)
-	tx.audit("connection.deleted", string(c.ID), "", auditDiff(tx, connection, nil, registrationAuditValues)...)
+	tx.audit("connection.deleted", string(c.ID), "", auditDiff(tx, connection, nil, connectionAuditValues)...)
 	return tx.changedResult(connection.Created), nil
 }

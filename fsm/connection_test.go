@@ -169,7 +169,7 @@ func TestConnection_firstSignInPinsAlgorithm(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 }
 
-func TestConnection_pinsNoAlgorithmAtLevelOne(t *testing.T) {
+func TestConnection_skipsAlgorithmPinningAtLevel1(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	cmd := l.signInCommand(0, 0)
 	cmd.Algorithm = "RS256"

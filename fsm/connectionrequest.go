@@ -42,7 +42,7 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 		})
 	}
 	state.ConnectionRequests.Put(o, next)
-	tx.audit("request.changed", string(p.ID), "", auditDiff(tx, old, next, requestAuditValues)...)
+	tx.audit("request.changed", string(p.ID), "", auditDiff(tx, old, next, connectionRequestAuditValues)...)
 	return tx.changedResult(next.Created), nil
 }
 
@@ -121,8 +121,8 @@ func transitionConnectionRequest(
 	}
 	switch r.To {
 	case directory.ConnectionRequestActive:
-		put := activateRequest
-		if old.State == directory.ConnectionRequestDisabled && !isSuperseded(o, old) {
+		put := activateConnectionRequest
+		if old.State == directory.ConnectionRequestDisabled && !isRequestSuperseded(o, old) {
 			put = enableConnection
 		}
 		if refusal := put(tx, o, &next); refusal != nil {
@@ -144,9 +144,9 @@ func transitionConnectionRequest(
 	return tx.changedResult(old.Created), nil
 }
 
-// activateRequest applies a request's settings to its connection. It moves the client secret to the connection instead
+// activateConnectionRequest applies a request's settings to its connection. It moves the client secret to the connection instead
 // of copying it. Otherwise, reactivating the request later would bring back an outdated secret.
-func activateRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
+func activateConnectionRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, refusal := findOrganizationConnection(tx, request.Connection)
 	if refusal != nil {
 		return refusal
@@ -198,8 +198,8 @@ func carryOverSecret(old, next *directory.Connection) {
 	}
 }
 
-// isSuperseded reports whether the request's connection has been deleted or now has a different active request.
-func isSuperseded(o *state.Organization, request *directory.ConnectionRequest) bool {
+// isRequestSuperseded reports whether the request's connection has been deleted or now has a different active request.
+func isRequestSuperseded(o *state.Organization, request *directory.ConnectionRequest) bool {
 	for other := range o.ConnectionRequests() {
 		if other.Connection == request.Connection && other.State == directory.ConnectionRequestActive {
 			return true
@@ -257,7 +257,7 @@ func deleteConnectionRequest(
 			"cannot delete an active connection request; disable it first")
 	}
 	state.ConnectionRequests.Delete(o, request)
-	tx.audit("request.deleted", string(r.ID), "", auditDiff(tx, request, nil, requestAuditValues)...)
+	tx.audit("request.deleted", string(r.ID), "", auditDiff(tx, request, nil, connectionRequestAuditValues)...)
 	return tx.changedResult(request.Created), nil
 }
 

@@ -213,7 +213,7 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 
 // A newer request for a connection replaces the active request and rotates the secret. Sessions and links that become
 // invalid are deleted.
-func TestStepConnectionRequest_newerRequestReplacesActiveOne(t *testing.T) {
+func TestStepConnectionRequest_replacesActiveRequest(t *testing.T) {
 	l := newLedger(t).withAcme(1).raiseToLevel2()
 	same := func(p *command.PutConnectionRequest) { p.Issuer, p.ClientID = "https://idp.example", "client" }
 	l.putActiveRequest(putConnectionRequestCommand("first", "connection", same))
@@ -336,7 +336,7 @@ func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
 }
 
 // When a break-glass address or the root user's email address is removed, its sessions end immediately.
-func TestUpdateOrganization_endsSessionsOfRemovedEmails(t *testing.T) {
+func TestUpdateOrganization_endsSessionsForRemovedEmails(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,

@@ -41,7 +41,7 @@ func putEnrollmentLink(tx *txn, o *state.Organization, p *command.PutSetupLink) 
 // consumeEnrollmentLink uses up the enrollment link, if any, that authorized a credential change. It also invalidates
 // the account's other links, which are no longer needed.
 func consumeEnrollmentLink(c *directory.Credentials, setup command.Setup, now directory.Time) *directory.Error {
-	link, valid := c.EnrollmentLink(setup.Link, now)
+	link, valid := c.FindEnrollmentLink(setup.Link, now)
 	if setup.Link != (directory.Hash{}) && !valid {
 		return directory.Errorf(directory.KindStale, "link",
 			"the enrollment link has already been used, has expired, or was replaced by a newer one")

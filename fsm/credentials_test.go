@@ -19,8 +19,8 @@ func (l *ledger) putPasskeyCommand(email string, n int) *command.PutPasskey {
 
 func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 	l := newSessionLedger(t, 0)
-	l.invite("a", "a@acme.example")
-	l.invite("b", "b@acme.example")
+	l.inviteUser("a", "a@acme.example")
+	l.inviteUser("b", "b@acme.example")
 	l.mustApply("other", &command.CreateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "other", RootEmail: "a@acme.example"},
 	})
@@ -113,7 +113,7 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 // reused.
 func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	l := newSessionLedger(t, 0)
-	l.invite("a", "a@acme.example")
+	l.inviteUser("a", "a@acme.example")
 	l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 0))
 	l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 1))
 	missing := &command.DeletePasskey{Email: "a@acme.example", ID: "key-2"}
@@ -136,10 +136,10 @@ func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 }
 
-func TestPutRecovery_validatesAndReplacesCodes(t *testing.T) {
+func TestPutRecoveryCodes_validatesAndReplacesCodes(t *testing.T) {
 	l := newSessionLedger(t, 0)
-	l.invite("a", "a@acme.example")
-	l.invite("b", "b@acme.example")
+	l.inviteUser("a", "a@acme.example")
+	l.inviteUser("b", "b@acme.example")
 	codes := func(numbers ...int) (hashes []directory.Hash) {
 		for _, n := range numbers {
 			hashes = append(hashes, testHash(n))
@@ -260,7 +260,7 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 0)
-			l.invite("a", address)
+			l.inviteUser("a", address)
 			for _, p := range c.before {
 				l.mustApply("acme", p)
 			}
@@ -292,7 +292,7 @@ func TestDeleteCredentials_endsSessions(t *testing.T) {
 		RootEmail:  "root@acme.example",
 		BreakGlass: []string{"one@acme.example", "two@acme.example"},
 	}})
-	l.invite("a", "a@acme.example")
+	l.inviteUser("a", "a@acme.example")
 	addresses := []string{"root@acme.example", "one@acme.example", "two@acme.example", "a@acme.example"}
 	for n, address := range addresses {
 		l.mustApply("acme", l.putPasskeyCommand(address, n))
@@ -335,13 +335,13 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 		l.mustApply("nowhere", count(0, 3, end))
 	}
 	l.mustReject("", count(0, 3, end+1), directory.KindTooLarge)
-	if a, _ := l.fsm.View().Attempt(testHash(0)); a.Tries != 3 || a.Expires != end {
+	if a, _ := l.fsm.View().AttemptCounter(testHash(0)); a.Tries != 3 || a.Expires != end {
 		t.Errorf("attempt %+v", a)
 	}
 	both := count(1, 3, end)
 	both.Counts = append(both.Counts, command.AttemptCount{Key: testHash(0), Limit: 3})
 	l.mustReject("", both, directory.KindTooLarge)
-	if _, ok := l.fsm.View().Attempt(testHash(1)); ok {
+	if _, ok := l.fsm.View().AttemptCounter(testHash(1)); ok {
 		t.Error("a rejected attempt was counted for one of its keys")
 	}
 	l.mustApply("", count(0, 4, end)) // each command carries its own limit, so a higher limit allows another attempt
@@ -349,17 +349,17 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 	l.now = end
 	l.mustApply("", count(0, 3, end+1000))
-	if a, ok := l.fsm.View().Attempt(testHash(0)); !ok || a.Tries != 1 || a.Expires != end+1000 {
+	if a, ok := l.fsm.View().AttemptCounter(testHash(0)); !ok || a.Tries != 1 || a.Expires != end+1000 {
 		t.Errorf("the counter did not restart after it expired: %+v", a)
 	}
-	if _, ok := l.fsm.View().Attempt(testHash(1)); ok {
+	if _, ok := l.fsm.View().AttemptCounter(testHash(1)); ok {
 		t.Error("an expired counter was not deleted")
 	}
 	l.checkAndReloadFromSnapshot()
 }
 
 // An attempt for an unknown email address is validated like any other, but is not stored.
-func TestCountAttempt_doesNotStoreAttemptsForUnknownAddress(t *testing.T) {
+func TestCountAttempt_storesNothingForUnknownEmail(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	cmd := &command.CountAttempt{
 		Counts: []command.AttemptCount{{Key: testHash(0), Limit: 1}}, Expires: l.now + 60_000_000, Void: true,
@@ -406,7 +406,7 @@ func TestCountAttempt_limitsNumberOfCounters(t *testing.T) {
 func TestEnrollmentLinks_areSingleUseAndExpire(t *testing.T) {
 	const address = "a@acme.example"
 	l := newSessionLedger(t, 0)
-	l.invite("a", address)
+	l.inviteUser("a", address)
 	link := func(n int) *command.PutSetupLink {
 		return &command.PutSetupLink{
 			Email: address, Handle: "handle-" + address, Hash: testHash(n), Expires: l.now + 60_000_000,

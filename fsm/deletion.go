@@ -21,8 +21,8 @@ func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganiz
 	return command.Result{Version: next.Seq, Changed: true}, nil
 }
 
-// checkNotDeleting rejects writes while an organization is being copied in preparation for its deletion.
-func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
+// checkNotBeingDeleted rejects writes while an organization is being copied in preparation for its deletion.
+func (tx *txn) checkNotBeingDeleted(kind command.Kind) *directory.Error {
 	if _, frozen := tx.state.ActiveFreeze(tx.organizationID); !frozen {
 		return nil
 	}

@@ -16,7 +16,7 @@ func (l *ledger) reportDNSCheck(found bool) command.Result {
 	return l.mustApply("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: found})
 }
 
-func TestDomains_canBeVerifiedLostAndReclaimed(t *testing.T) {
+func TestDomains_followVerificationLifecycle(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	l.mustApply("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"})
 	claim := func() *directory.Domain {

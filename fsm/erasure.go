@@ -17,10 +17,10 @@ func (tx *txn) dropTestCopyErasureRecords() {
 	}
 }
 
-// encodeForRetry encodes a result so that it can be returned if the request is retried. From level 10 on, quoted values
+// encodeResultForRetry encodes a result so that it can be returned if the request is retried. From level 10 on, quoted values
 // are removed from the error message. They might identify a person, who could be erased while the result is still
 // stored.
-func (tx *txn) encodeForRetry(result command.Result) string {
+func (tx *txn) encodeResultForRetry(result command.Result) string {
 	if result.Error != nil && tx.state.Level() >= command.Level10 {
 		result.Error = result.Error.WithoutValues()
 	}

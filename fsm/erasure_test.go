@@ -197,7 +197,7 @@ func (l *ledger) auditHashes() (hashes []directory.Hash) {
 	return hashes
 }
 
-func TestErasure_appliesToLogRowsThatArriveLate(t *testing.T) {
+func TestErasure_coversLateLogRows(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	l.seedPersonalData()
 	before := l.now
@@ -219,7 +219,7 @@ func TestErasure_appliesToLogRowsThatArriveLate(t *testing.T) {
 	}
 }
 
-func TestErasure_keepsDataOfNewUserWithSameAddress(t *testing.T) {
+func TestErasure_ignoresNewUserWithSameEmail(t *testing.T) {
 	const address = "shared@acme.example"
 	for _, deleted := range []bool{false, true} {
 		l := newLedgerAt(t, command.Level10)
@@ -320,7 +320,7 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 	}
 }
 
-func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
+func TestErasure_ignoresOtherUsersWithSameName(t *testing.T) {
 	const name, reason = "John Smith", "title must be a string"
 	l := newLedgerAt(t, command.Level10)
 	for _, id := range []directory.ResourceID{"first", "second"} {
@@ -422,7 +422,7 @@ func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
 }
 
 // An upgrade must preserve stored data, so it does not remove rows that an earlier erasure left behind.
-func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
+func TestUpgrade_doesNotRepeatErasure(t *testing.T) {
 	l := newLedgerAt(t, command.Level9)
 	l.applyAsSCIMRequest(&command.CreateUser{
 		ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker"),
@@ -440,7 +440,7 @@ func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 }
 
 // Before level 10, erasing a person in a test copy also marked their ID as erased in the original organization.
-func TestErasure_doesNotAffectOriginalOfOldTestCopy(t *testing.T) {
+func TestLegacyTestCopy_erasureLeavesOriginalIntact(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.Level10} {
 		l := newLedgerAt(t, command.Level9)
 		var archive bytes.Buffer
@@ -480,7 +480,7 @@ func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
 	}
 }
 
-func TestFormerNames_oldestIsDroppedAtLimit(t *testing.T) {
+func TestFormerNames_dropsOldestAtLimit(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	for i := range directory.MaxFormerNames + 2 {
 		next := testUserFields(0, true)
@@ -496,7 +496,7 @@ func TestFormerNames_oldestIsDroppedAtLimit(t *testing.T) {
 	}
 }
 
-func TestRetry_omitsValuesFromRememberedError(t *testing.T) {
+func TestRetry_redactsValuesInCachedError(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	c := l.newCommand("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true)})
 	first, retry := l.send(c)[0], l.send(c)[0]

@@ -24,7 +24,7 @@ func (l *ledger) eventsAfter(after directory.EventPosition) (list []string) {
 
 // When users join a group, the feed reports all resulting changes, whether or not the users' access had to be
 // recomputed.
-func TestFeed_reportsEffectsOfJoiningAGroup(t *testing.T) {
+func TestFeed_reportsEffectsOfJoiningGroup(t *testing.T) {
 	type steps = []command.Payload
 	add := func(fields *command.GroupFields, users ...int) *command.UpdateGroup {
 		update := &command.UpdateGroup{ID: "staff", Mode: command.MembersDelta, Fields: fields}

@@ -216,7 +216,7 @@ func TestFeed_reproducesState(t *testing.T) {
 	}
 }
 
-func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
+func TestFeed_handlesMappingChangeAfterGroupDeletion(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.withAcme(2)

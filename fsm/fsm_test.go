@@ -71,7 +71,7 @@ func TestRetry_duplicateInSameEntryIsAppliedOnce(t *testing.T) {
 	}
 }
 
-func TestDeadline_isRejectedIfExpiredOrTooDistant(t *testing.T) {
+func TestApply_rejectsDeadlineOutOfRange(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	for name, deadline := range map[string]directory.Time{"past": l.now - 1, "too far": l.now + maxDeadline + 1} {
 		c := l.newCommand("acme", createUserCommand(0))
@@ -162,7 +162,7 @@ func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 
 // A corrupted or truncated entry never causes a panic and is never partly applied. It is either applied in full or
 // halts the FSM.
-func TestApply_neverPartlyAppliesDamagedEntries(t *testing.T) {
+func TestApply_isAtomicForCorruptEntries(t *testing.T) {
 	h := recordHistory(t, 42, 30)
 	r := rand.New(rand.NewPCG(3, 4))
 	for i := range 1500 {

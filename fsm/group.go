@@ -35,7 +35,7 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 		tx.addMember(o, group.Number, member)
 	}
 	tx.dropStagedChange(o, change.staged)
-	tx.subject = groupSubject(group)
+	tx.subject = groupSyncSubject(group)
 	return tx.changedResult(tx.now), nil
 }
 
@@ -70,7 +70,7 @@ func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (comman
 	}
 	changed := tx.changeMembers(o, old.Number, g.Mode, change)
 	tx.dropStagedChange(o, change.staged)
-	tx.subject = groupSubject(&next)
+	tx.subject = groupSyncSubject(&next)
 	if g.Fields == nil {
 		tx.subject = tx.subject.withoutDocument()
 	}
@@ -78,14 +78,14 @@ func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (comman
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
 	next.Modified, next.Version = tx.now, tx.seq
-	tx.cause = groupUpdateCause(o.Rules(), old, &next)
+	tx.cause = lossCauseForGroupUpdate(o.Rules(), old, &next)
 	o.PutGroup(old, &next)
 	tx.syncTeamName(o, &next)
 	return tx.changedResult(old.Created), nil
 }
 
-// groupUpdateCause returns the cause to record when users lose access because their group was updated.
-func groupUpdateCause(rules *directory.Rules, old, next *directory.Group) directory.LossStep {
+// lossCauseForGroupUpdate returns the cause to record when users lose access because their group was updated.
+func lossCauseForGroupUpdate(rules *directory.Rules, old, next *directory.Group) directory.LossStep {
 	cause := directory.LossStep{Cause: directory.LossRemovedFromGroup, Group: old.Number, GroupName: old.DisplayName}
 	if rules.HasAutoTeam(old) && !rules.HasAutoTeam(next) {
 		cause.Cause, cause.NewGroupName, cause.Filter = directory.LossRenamed, next.DisplayName, rules.Settings().Auto.FilterSummary()
@@ -141,7 +141,7 @@ func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (comman
 		return command.Result{}, refusal
 	}
 	tx.cause = directory.LossStep{Cause: directory.LossGroupDeleted, Group: group.Number, GroupName: group.DisplayName}
-	touchGroupsOf(tx, o, group.Number)
+	touchParentGroups(tx, o, group.Number)
 	if current, ok := o.Group(d.ID); ok {
 		tx.syncTeamName(o, current)
 		o.DeleteTeamIfUnused(current.Team)
@@ -150,7 +150,7 @@ func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (comman
 		tx.recordFormerGroup(o, current, members)
 		tx.recordMembershipLoss(o, current.Number, members)
 	}
-	tx.subject = groupSubject(group).withoutDocument()
+	tx.subject = groupSyncSubject(group).withoutDocument()
 	tx.auditManual("group.deleted", string(d.ID), group.DisplayName)
 	return tx.changedResult(group.Created), nil
 }
@@ -241,14 +241,14 @@ func resolveMemberChange(
 
 // lookupResourceNumbers maps resource IDs to their internal numbers, skipping IDs that do not exist.
 func lookupResourceNumbers(o *state.Organization, ids []directory.ResourceID) []directory.Number {
-	numbers, _ := o.ResolveNumbers(ids)
+	numbers, _ := o.ResolveIDsToNumbers(ids)
 	return numbers
 }
 
 // resolveMemberNumbers maps resource IDs to their internal numbers, sorted and without duplicates. If an ID is unknown, the
 // returned error includes that ID.
 func resolveMemberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directory.Number, *directory.Error) {
-	numbers, unknown := o.ResolveNumbers(ids)
+	numbers, unknown := o.ResolveIDsToNumbers(ids)
 	if len(unknown) > 0 {
 		return nil, directory.Errorf(directory.KindInvalid, "members",
 			"user or group %q not found in this organization", unknown[0])

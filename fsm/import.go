@@ -64,7 +64,7 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 //   - The identity provider creates a user who matches an imported user that it does not manage yet. The SCIM service
 //     then hands the imported user over to the identity provider instead.
 func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser) *directory.Error {
-	if tx.importing && tx.state.IsImportedAnywhere(c.ID) {
+	if tx.importing && tx.state.IsImportedInAnyOrganization(c.ID) {
 		return directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", c.ID)
 	}
 	if c.Source != directory.SourceSCIM {
@@ -112,7 +112,7 @@ func putSCIMID(tx *txn, o *state.Organization, p *command.PutSCIMID) (command.Re
 		o.IsIDInUse(directory.ResourceID(p.SCIMID)) && p.SCIMID != string(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id", "SCIM ID %q is already used by another user or group", p.SCIMID)
 	}
-	if _, importedHere := o.ImportRecord(p.ID); !importedHere && tx.state.IsImportedAnywhere(p.ID) {
+	if _, importedHere := o.ImportRecord(p.ID); !importedHere && tx.state.IsImportedInAnyOrganization(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", p.ID)
 	}
 	state.Imports.Put(o, &directory.ImportRecord{Organization: tx.organizationID, ID: p.ID, Group: isGroup, SCIMID: p.SCIMID})

@@ -112,7 +112,7 @@ func TestInvitations_expiryRemovesOnlyPendingUsers(t *testing.T) {
 
 // Each log entry removes only a limited number of expired invitations. An expired invitation must be unusable even
 // before it is removed.
-func TestInvitations_areUnusableAsSoonAsTheyExpire(t *testing.T) {
+func TestInvitations_areUnusableImmediatelyAfterExpiry(t *testing.T) {
 	l := newInvitationLedger(t)
 	for i := range 300 {
 		c := createUserWithEmailCommand(userID(i), directory.SourceInvited, fmt.Sprintf("user.%d@acme.example", i))

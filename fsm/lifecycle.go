@@ -46,7 +46,7 @@ func restoreUser(tx *txn, o *state.Organization, u *command.RestoreUser) (comman
 		}
 	}
 	tx.state.DropStaleOverrides(o, user.Number)
-	tx.subject = userSubject(&user, user.Attributes.Text())
+	tx.subject = userSyncSubject(&user, user.Attributes.Text())
 	tx.audit("user.restored", string(u.ID), "", auditDiff(tx, nil, &user, userAuditValues)...)
 	return tx.changedResult(user.Created), nil
 }
@@ -57,7 +57,7 @@ func eraseUser(tx *txn, o *state.Organization, u *command.EraseUser) (command.Re
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", u.ID)
 	}
 	tx.state.EraseDeletedUser(o, deleted)
-	tx.subject = userSubject(deleted.User, "")
+	tx.subject = userSyncSubject(deleted.User, "")
 	tx.audit("user.erased", string(u.ID), "")
 	return tx.changedResult(deleted.User.Created), nil
 }
@@ -70,7 +70,7 @@ func convertUsers(tx *txn, o *state.Organization, c *command.ConvertUsers) (comm
 	tx.subject = syncSubject{resource: "User"}
 	if len(c.IDs) == 1 {
 		user, _ := o.User(c.IDs[0])
-		tx.subject = userSubject(user, "")
+		tx.subject = userSyncSubject(user, "")
 	}
 	if converted == 0 {
 		return command.Result{}, nil
@@ -116,7 +116,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		next.Modified = tx.now
 		next.Version = tx.seq
 		if tx.state.Level() >= command.Level4 && user.Source == directory.SourceSCIM {
-			tx.convertGroupAccess(o, user)
+			tx.convertGroupAccessToGrants(o, user)
 			o.RemoveMembershipsRestoredFrom(0, user.Number) // drop the memberships that an owner restored, since grants now replace them too
 		}
 		if to == directory.SourceSCIM {
@@ -130,7 +130,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		tx.state.DropInvitation(o, user.ID)
 		preventProviderTakeover(o, user.ID)
 		tx.releaseFormerNames(o, user)
-		touchGroupsOf(tx, o, user.Number) // SCIM lists only provisioned users as members, so the user's groups change too
+		touchParentGroups(tx, o, user.Number) // SCIM lists only provisioned users as members, so the user's groups change too
 		converted++
 	}
 	return converted

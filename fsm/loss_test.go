@@ -49,7 +49,7 @@ func (l *ledger) removeFromStaff(i int) {
 	l.applyAsProvider(&command.UpdateGroup{ID: "staff", Mode: command.MembersDelta, Remove: []directory.ResourceID{userID(i)}})
 }
 
-func (l *ledger) lossEmailCount() (n int) {
+func (l *ledger) countLossAlertEmails() (n int) {
 	for message := range l.fsm.View().Messages() {
 		if message.Kind == directory.MessageLoss {
 			n++
@@ -78,26 +78,26 @@ func TestMassLossAlert_isSentOncePerLoss(t *testing.T) {
 	for i := range 10 {
 		l.removeFromStaff(i)
 	}
-	if l.lossEmailCount() != 0 {
+	if l.countLossAlertEmails() != 0 {
 		t.Fatal("got an email for ten users, which does not exceed the threshold")
 	}
 	for i := 10; i < 30; i++ {
 		l.removeFromStaff(i)
 	}
-	if l.lossEmailCount() != 1 {
-		t.Errorf("got %d emails for one loss, want 1", l.lossEmailCount())
+	if l.countLossAlertEmails() != 1 {
+		t.Errorf("got %d emails for one loss, want 1", l.countLossAlertEmails())
 	}
 	l = newLossLedger(t, 50)
 	for i := range 20 { // at most ten removals per hour
 		l.now += 7 * 60_000_000
 		l.removeFromStaff(i)
 	}
-	if l.lossEmailCount() != 0 {
+	if l.countLossAlertEmails() != 0 {
 		t.Error("got an email for removals that were spread over time")
 	}
 	l = newLossLedger(t, 50)
 	l.mustApply("acme", &command.DeleteGroup{ID: "staff"}) // by the operator, not the identity provider
-	if _, lost := newestLoss(l.organization("acme")); lost || l.lossEmailCount() != 0 {
+	if _, lost := newestLoss(l.organization("acme")); lost || l.countLossAlertEmails() != 0 {
 		t.Error("a manual deletion was recorded as a loss")
 	}
 }

@@ -43,9 +43,9 @@ func (m *model) writeOrganization(id directory.OrganizationID, o *modelOrg, next
 	})
 }
 
-// areModelDomainsValid is a simplified check of a domain list. It assumes that the generator puts a space in every invalid
+// isValidModelDomainList is a simplified check of a domain list. It assumes that the generator puts a space in every invalid
 // domain.
-func areModelDomainsValid(list []string) bool {
+func isValidModelDomainList(list []string) bool {
 	for i, domain := range list {
 		if strings.Contains(domain, " ") || slices.Contains(list[:i], domain) {
 			return false
@@ -54,9 +54,9 @@ func areModelDomainsValid(list []string) bool {
 	return true
 }
 
-// areModelBreakGlassAddressesValid is a simplified check of break-glass addresses. It assumes that the generator omits the @ from
+// isValidModelBreakGlassList is a simplified check of break-glass addresses. It assumes that the generator omits the @ from
 // every malformed address.
-func areModelBreakGlassAddressesValid(list, domains []string) bool {
+func isValidModelBreakGlassList(list, domains []string) bool {
 	for i, address := range list {
 		_, domain, ok := strings.Cut(address, "@")
 		if !ok || !slices.Contains(domains, domain) || slices.Contains(list[:i], address) {
@@ -73,7 +73,7 @@ func (m *model) checkConnectionOwnership(o *modelOrg, connection directory.Conne
 	}
 }
 
-func (m *model) checkRegistrationUnused(c *directory.Connection) {
+func (m *model) checkIssuerAndClientIDUnused(c *directory.Connection) {
 	for _, org := range m.orgs {
 		for _, other := range org.connections {
 			rejectIf(other.ID != c.ID && other.Issuer == c.Issuer && other.ClientID == c.ClientID, directory.KindConflict)
@@ -81,10 +81,10 @@ func (m *model) checkRegistrationUnused(c *directory.Connection) {
 	}
 }
 
-// modelCheckDomains rejects the command if c has invalid domains, or if c is enabled and shares a domain with another
+// checkModelDomains rejects the command if c has invalid domains, or if c is enabled and shares a domain with another
 // enabled connection.
-func modelCheckDomains(o *modelOrg, c *directory.Connection) {
-	rejectIf(!areModelDomainsValid(c.Domains), directory.KindInvalid)
+func checkModelDomains(o *modelOrg, c *directory.Connection) {
+	rejectIf(!isValidModelDomainList(c.Domains), directory.KindInvalid)
 	for _, other := range o.connections {
 		both := func(domain string) bool { return slices.Contains(other.Domains, domain) }
 		rejectIf(c.Enabled && other.Enabled && other.ID != c.ID && slices.ContainsFunc(c.Domains, both), directory.KindConflict)
@@ -125,8 +125,8 @@ func (m *model) notifyOwner(id directory.OrganizationID, connection directory.Co
 	}
 }
 
-// ownerVisibleFields formats the fields of a connection that an owner can see.
-func ownerVisibleFields(c directory.Connection) string {
+// formatOwnerVisibleFields formats the fields of a connection that an owner can see.
+func formatOwnerVisibleFields(c directory.Connection) string {
 	return fmt.Sprint(c.Issuer, c.ClientID, string(c.ClientSecret), c.SecretExpires, c.Domains, c.Enabled,
 		func() directory.ConnectionSettings {
 			settings := c.ConnectionSettings

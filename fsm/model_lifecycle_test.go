@@ -260,7 +260,7 @@ func (m *model) convertUsers(o *modelOrg, c *command.ConvertUsers) command.Resul
 			u.Modified = m.at
 			u.Version = m.seq
 			o.users[id] = u
-			m.touchGroupsOf(o, id)
+			m.touchParentGroups(o, id)
 			changed = true
 		}
 	}
@@ -270,7 +270,7 @@ func (m *model) convertUsers(o *modelOrg, c *command.ConvertUsers) command.Resul
 	return m.changedResult(m.at)
 }
 
-func (m *model) touchGroupsOf(o *modelOrg, member directory.ResourceID) {
+func (m *model) touchParentGroups(o *modelOrg, member directory.ResourceID) {
 	for pair := range o.members {
 		if pair.member == member {
 			g := o.groups[pair.group]

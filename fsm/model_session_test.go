@@ -119,7 +119,7 @@ func (m *model) applySessionCommand(id directory.OrganizationID, o *modelOrg, pa
 	case *command.EndSessions:
 		return m.applyEndSessions(id, p)
 	case *command.JoinSession:
-		return m.joinSession(id, p)
+		return m.addApplicationToSession(id, p)
 	case *command.PutSetupLink, *command.PutPasskey, *command.DeletePasskey, *command.PutRecovery, *command.DeleteCredentials:
 		return m.applyCredentialsCommand(id, o, payload)
 	case *command.OpenLocalSession:
@@ -158,7 +158,7 @@ func (m *model) applyEndSessions(id directory.OrganizationID, e *command.EndSess
 	return m.changedResult(m.at)
 }
 
-func (m *model) joinSession(id directory.OrganizationID, j *command.JoinSession) command.Result {
+func (m *model) addApplicationToSession(id directory.OrganizationID, j *command.JoinSession) command.Result {
 	m.checkSingleUse(j.Code, j.CodeExpiry)
 	s, ok := m.sessions[j.Session]
 	rejectIf(!ok || s.Organization != id || m.isExpired(s), directory.KindUnauthenticated)

@@ -28,7 +28,7 @@ func (m *model) recordSignIn(o *modelOrg, s directory.Session, email string, lin
 	})
 }
 
-func (m *model) recordRefusals(o *modelOrg, r *command.RecordRefusals) command.Result {
+func (m *model) recordSignInRefusals(o *modelOrg, r *command.RecordRefusals) command.Result {
 	for _, row := range r.Rows {
 		rejectIf(row.Reason == "" || row.Method < directory.SignInProvider || row.Method > directory.SignInBreakGlass,
 			directory.KindInvalid)

@@ -200,7 +200,7 @@ func (m *model) dispatch(id directory.OrganizationID, payload command.Payload) c
 	case *command.OpenSession:
 		return m.openSession(id, o, p)
 	case *command.RecordRefusals:
-		return m.recordRefusals(o, p)
+		return m.recordSignInRefusals(o, p)
 	case *command.EndSessions, *command.JoinSession, *command.PutPasskey, *command.DeletePasskey, *command.PutRecovery,
 		*command.PutSetupLink, *command.DeleteCredentials,
 		*command.OpenLocalSession, *command.DeleteLink:
@@ -222,7 +222,7 @@ func (m *model) putOrganization(id directory.OrganizationID, f *command.Organiza
 	}
 	rejectIf(f.SCIM > directory.SCIMActive || f.DeletePolicy > directory.PolicyDeactivate, directory.KindInvalid)
 	unchanged := o != nil && slices.Equal(o.record.BreakGlass, f.BreakGlass)
-	rejectIf(!unchanged && !areModelBreakGlassAddressesValid(f.BreakGlass, f.Domains), directory.KindInvalid)
+	rejectIf(!unchanged && !isValidModelBreakGlassList(f.BreakGlass, f.Domains), directory.KindInvalid)
 	rejectIf(o != nil && f.SCIM != o.record.SCIM && !o.record.SCIM.CanTransitionTo(f.SCIM), directory.KindConflict)
 	next := directory.Organization{
 		ID: id, OrganizationFields: directory.OrganizationFields{
@@ -275,9 +275,9 @@ func (m *model) applyConnectionCommand(id directory.OrganizationID, o *modelOrg,
 		ConnectionSettings: p.ConnectionSettings,
 		Enabled:            p.Enabled, SecretExpires: p.SecretExpires, PreviousSecret: p.PreviousSecret, Domains: p.Domains,
 	}
-	m.checkRegistrationUnused(&next)
-	modelCheckDomains(o, &next)
-	if !existed || ownerVisibleFields(old) != ownerVisibleFields(next) {
+	m.checkIssuerAndClientIDUnused(&next)
+	checkModelDomains(o, &next)
+	if !existed || formatOwnerVisibleFields(old) != formatOwnerVisibleFields(next) {
 		m.notifyOwner(id, p.ID)
 	}
 	return m.changedResult(m.writeConnection(id, o, next).Created)

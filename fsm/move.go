@@ -38,7 +38,7 @@ func (tx *txn) checkNotMoving(kind command.Kind) *directory.Error {
 	return nil
 }
 
-func transitionMove(tx *txn, o *state.Organization, m *command.StepMove) (command.Result, *directory.Error) {
+func transitionMoveState(tx *txn, o *state.Organization, m *command.StepMove) (command.Result, *directory.Error) {
 	old := tx.state.LatestMove(tx.organizationID)
 	if refusal := checkVersion(m.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal

@@ -108,8 +108,8 @@ func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.
 // sessions and sends enrollment links as needed. It also sends a notification if the break-glass addresses changed.
 func writeOrganization(tx *txn, old, next *directory.Organization) {
 	tx.state.PutOrganization(next)
-	republishAffectedUsers(tx, old, next)
-	signOutRemovedAddresses(tx, old, next)
+	emitEventsForAffectedUsers(tx, old, next)
+	endSessionsForRemovedEmails(tx, old, next)
 	sendEnrollmentLinks(tx, old, next)
 	if !slices.Equal(old.BreakGlass, next.BreakGlass) {
 		tx.enqueueMessage(directory.Message{
@@ -118,9 +118,9 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// republishAffectedUsers emits feed events for users whose data now looks different to applications. That happens if
+// emitEventsForAffectedUsers emits feed events for users whose data now looks different to applications. That happens if
 // the list of withheld attributes changes, or if an email address becomes verified or unverified.
-func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
+func emitEventsForAffectedUsers(tx *txn, old, next *directory.Organization) {
 	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) &&
 		slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
 			return r.FollowsFeed && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
@@ -138,15 +138,15 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	o, _ := tx.state.WritableOrganization(next.ID)
 	for user := range o.AllUsers() {
 		if affectsRecipient || old.IsEmailVerified(user) != next.IsEmailVerified(user) ||
-			withheldChanged && hasDisclosureChanged(user, old, next) {
+			withheldChanged && haveDisclosedAttributesChanged(user, old, next) {
 			o.RepublishUser(user)
 		}
 	}
 }
 
-// hasDisclosureChanged reports whether an update to the organization changes which of the user's attributes are
+// haveDisclosedAttributesChanged reports whether an update to the organization changes which of the user's attributes are
 // withheld.
-func hasDisclosureChanged(user *directory.User, old, next *directory.Organization) bool {
+func haveDisclosedAttributesChanged(user *directory.User, old, next *directory.Organization) bool {
 	for name := range user.AllAttributes() {
 		if directory.ContainsAttribute(old.Withheld, name) != directory.ContainsAttribute(next.Withheld, name) {
 			return true
@@ -171,13 +171,13 @@ func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// signOutRemovedAddresses handles email addresses that no longer belong to the root user or a break-glass account. It
+// endSessionsForRemovedEmails handles email addresses that no longer belong to the root user or a break-glass account. It
 // ends their sessions and deletes their credentials.
-func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
+func endSessionsForRemovedEmails(tx *txn, old, next *directory.Organization) {
 	if old.RootEmail == next.RootEmail && slices.Equal(old.BreakGlass, next.BreakGlass) {
 		return
 	}
-	o, refusal := tx.organization()
+	o, refusal := tx.writableOrganization()
 	if refusal != nil {
 		return
 	}

@@ -24,10 +24,10 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 	}
 	at := min(p.Fetched, tx.now) // the service's clock may be ahead of the ledger's
 	textChanged := p.Text != "" && p.Text != cached.Text
-	if at <= cached.Fetched || !textChanged && !p.Document.ShouldTouch(cached, at) {
+	if at <= cached.Fetched || !textChanged && !p.Document.ShouldUpdateFetchTime(cached, at) {
 		return command.Result{Version: next.Version}, nil
 	}
-	if refusal := makeRoomForProvider(tx, exists); refusal != nil {
+	if refusal := ensureProviderCacheSpace(tx, exists); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if textChanged {
@@ -70,9 +70,9 @@ func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	return nil
 }
 
-// makeRoomForProvider ensures that a new issuer fits in the cache. If the cache is full, it evicts unused issuers. It
+// ensureProviderCacheSpace ensures that a new issuer fits in the cache. If the cache is full, it evicts unused issuers. It
 // returns an error if the cache is still full.
-func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
+func ensureProviderCacheSpace(tx *txn, exists bool) *directory.Error {
 	if exists || state.Providers.Count(tx.state) < directory.MaxProviders {
 		return nil
 	}

@@ -26,7 +26,7 @@ func (gen *generator) randomSessionCommand(org directory.OrganizationID) command
 		p := &command.PutPasskey{Email: gen.randomEmail(org), Handle: gen.randomName("handle", 12), Passkey: directory.Passkey{
 			ID: gen.randomName("key", 20), PublicKey: gen.randomName("public", 9), SignCount: uint32(gen.IntN(9)), Name: "key",
 		}}
-		p.Setup = gen.randomSetup(org, p.Email)
+		p.Setup = gen.randomEnrollmentLinkRef(org, p.Email)
 		return p
 	case n < 21:
 		return &command.PutSetupLink{
@@ -39,7 +39,7 @@ func (gen *generator) randomSessionCommand(org directory.OrganizationID) command
 		return &command.DeleteCredentials{Email: gen.randomEmail(org)}
 	case n < 25:
 		p := &command.PutRecovery{Email: gen.randomEmail(org), Handle: gen.randomName("handle", 12)}
-		p.Setup = gen.randomSetup(org, p.Email)
+		p.Setup = gen.randomEnrollmentLinkRef(org, p.Email)
 		for range gen.IntN(4) {
 			p.Hashes = append(p.Hashes, gen.randomHash(40))
 		}
@@ -115,9 +115,9 @@ func (gen *generator) randomEmail(org directory.OrganizationID) string {
 	return gen.randomName("mail", 6) + "@d0.example"
 }
 
-// randomSetup returns a command.Setup that usually refers to an enrollment link for the given email address. Sometimes the
+// randomEnrollmentLinkRef returns a command.Setup that usually refers to an enrollment link for the given email address. Sometimes the
 // link is unknown or missing.
-func (gen *generator) randomSetup(org directory.OrganizationID, email string) (by command.Setup) {
+func (gen *generator) randomEnrollmentLinkRef(org directory.OrganizationID, email string) (by command.Setup) {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) > 0 {
 		if credentials, ok := o.Credentials(email); ok && len(credentials.Links) > 0 {
 			by.Link = credentials.Links[gen.IntN(len(credentials.Links))].Hash

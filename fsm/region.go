@@ -55,7 +55,7 @@ func allowNodeToRejoin(tx *txn, n *command.AllowNode) (command.Result, *director
 	return tx.changedResult(0), nil
 }
 
-func recordKeptNode(tx *txn, n *command.KeepNode) (command.Result, *directory.Error) {
+func recordDivergenceResolution(tx *txn, n *command.KeepNode) (command.Result, *directory.Error) {
 	tx.auditManual("member.kept", n.Name, "")
 	return tx.changedResult(0), nil
 }

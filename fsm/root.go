@@ -101,8 +101,8 @@ func setRootEmail(
 	next.Modified = tx.now
 	next.Version = tx.seq
 	tx.state.PutOrganization(&next)
-	signOutRemovedAddresses(tx, old, &next)
-	if o, refusal := tx.organization(); refusal == nil {
+	endSessionsForRemovedEmails(tx, old, &next)
+	if o, refusal := tx.writableOrganization(); refusal == nil {
 		if root, ok := o.RootUser(); ok && root.Active {
 			_, _ = ensureRootUser(tx, o, root.ID)
 		}

@@ -83,7 +83,7 @@ func TestChangeRootEmail(t *testing.T) {
 
 func TestChangeRootEmail_rejectsInvalidChanges(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.invite("guest", "guest@contractor.org")
+	l.inviteUser("guest", "guest@contractor.org")
 	org := l.organization("acme").Record()
 	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: org.Slug, Name: org.Name, Domains: org.Domains, Profile: org.Profile, RootEmail: founder,
@@ -140,7 +140,7 @@ func TestRevertRootEmail_locksOutNewAddress(t *testing.T) {
 }
 
 // Reverting also signs out an attacker who changed the email address and then changed it back.
-func TestRevertRootEmail_endsSessionsEvenIfEmailIsUnchanged(t *testing.T) {
+func TestRevertRootEmail_alwaysEndsSessions(t *testing.T) {
 	l := newRootUserLedger(t)
 	first := l.mustApply("acme", l.changeRootEmailCommand(founder, "eve@evil.example", 1)).Seq
 	l.mustApply("acme", l.changeRootEmailCommand("eve@evil.example", founder, 2))

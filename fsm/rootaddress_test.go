@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// fieldsWithEmails returns the fields of an active user with the given name and email addresses.
-func fieldsWithEmails(name string, addresses ...string) command.UserFields {
+// userFieldsWithEmails returns the fields of an active user with the given name and email addresses.
+func userFieldsWithEmails(name string, addresses ...string) command.UserFields {
 	return command.UserFields{Active: true, UserName: name, UserNameKey: name, Emails: addresses, Attributes: "{}"}
 }
 
@@ -20,14 +20,14 @@ func (l *ledger) replaceUserCommand(id directory.ResourceID, f command.UserField
 func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level9})
-	l.mustApply("acme", &command.CreateUser{ID: "former", Source: directory.SourceSCIM, UserFields: fieldsWithEmails(founder)})
+	l.mustApply("acme", &command.CreateUser{ID: "former", Source: directory.SourceSCIM, UserFields: userFieldsWithEmails(founder)})
 	l.mustApply("acme", &command.DeleteUser{ID: "former"})
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.mustApply("acme", &command.CreateUser{
-		ID: "bo", Source: directory.SourceSCIM, UserFields: fieldsWithEmails("bo", "bo@acme.example", founder),
+		ID: "bo", Source: directory.SourceSCIM, UserFields: userFieldsWithEmails("bo", "bo@acme.example", founder),
 	})
 
-	for _, f := range []command.UserFields{fieldsWithEmails(founder), fieldsWithEmails("ada", founder)} {
+	for _, f := range []command.UserFields{userFieldsWithEmails(founder), userFieldsWithEmails("ada", founder)} {
 		for _, source := range []directory.Source{directory.SourceSCIM, directory.SourceInvited, directory.SourceJIT} {
 			create := &command.CreateUser{ID: "ada", Source: source, UserFields: f}
 			l.mustReject("acme", create, directory.KindConflict)
@@ -35,7 +35,7 @@ func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 		}
 		l.mustReject("acme", l.replaceUserCommand("bo", f), directory.KindConflict)
 	}
-	move := l.replaceUserCommand("bo", fieldsWithEmails(founder, "other@acme.example"))
+	move := l.replaceUserCommand("bo", userFieldsWithEmails(founder, "other@acme.example"))
 	l.mustReject("acme", &command.MoveUser{ID: "bo", ExpectVersion: move.ExpectVersion, UserFields: move.UserFields},
 		directory.KindConflict)
 	l.mustReject("acme", &command.RestoreUser{ID: "former"}, directory.KindConflict)
@@ -50,10 +50,10 @@ func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 
 // The operator can give the root user an email address that another user already has, for example if the root user's
 // mailbox is lost. The other user can still be updated and deleted.
-func TestRootEmail_doesNotBlockUpdatesToExistingUser(t *testing.T) {
+func TestRootEmail_allowsUpdatingUserWithSameEmail(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
-	f := fieldsWithEmails("bo", "bo@acme.example")
+	f := userFieldsWithEmails("bo", "bo@acme.example")
 	l.mustApply("acme", &command.CreateUser{ID: "bo", Source: directory.SourceSCIM, UserFields: f})
 	l.setRootEmail("bo@acme.example")
 	for _, active := range []bool{false, true} {

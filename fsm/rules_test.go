@@ -33,7 +33,7 @@ func TestSessions_endWhenAccessIsRevoked(t *testing.T) {
 	}
 }
 
-func TestSessions_unrelatedSessionsRemain(t *testing.T) {
+func TestSessions_surviveUnrelatedChanges(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.mustApply("acme", l.signInCommand(0, 0))
 	l.mustApply("acme", l.signInCommand(1, 1))
@@ -67,7 +67,7 @@ func TestSessions_oldestAreEvictedAtLimit(t *testing.T) {
 }
 
 // Expired sessions are removed from the ledger. Each log entry removes only a limited number of them.
-func TestSessions_expiredSessionsAreSwept(t *testing.T) {
+func TestSessions_areDeletedAfterExpiry(t *testing.T) {
 	l := newLedger(t).withAcme(10)
 	for n := range 400 {
 		l.mustApply("acme", l.signInCommand(n%10, n))

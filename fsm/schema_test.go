@@ -102,7 +102,7 @@ func TestDeleteSchema_rejectsSchemaInUse(t *testing.T) {
 	l.assertConsistent()
 }
 
-func TestPutSchema_rejectsRemovingOrRetypingAttributes(t *testing.T) {
+func TestPutSchema_rejectsAttributeRemovalOrTypeChange(t *testing.T) {
 	const (
 		badge = `{"name":"badge","type":"string","description":"a \"},{\" b"}`
 		desk  = `{"name":"desk","type":"complex","subAttributes":[{"name":"floor","type":"integer"},{"name":"room","type":"string"}]}`

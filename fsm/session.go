@@ -288,7 +288,7 @@ func rotateRefreshToken(tx *txn, o *state.Organization, r *command.RotateRefresh
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain",
 			"the refresh token is no longer valid")
 	}
-	if used, ok := chain.UseTimeIfInGracePeriod(r.TokenIndex, tx.now); ok {
+	if used, ok := chain.FindUseInGracePeriod(r.TokenIndex, tx.now); ok {
 		return command.Result{Modified: used}, nil
 	}
 	if r.TokenIndex != chain.TokenIndex {

@@ -19,8 +19,8 @@ func (l *ledger) localSignInCommand(n int, address string) *command.OpenLocalSes
 	}
 }
 
-// invite creates an invited user, with the given email address as the user name.
-func (l *ledger) invite(id directory.ResourceID, address string) {
+// inviteUser creates an invited user, with the given email address as the user name.
+func (l *ledger) inviteUser(id directory.ResourceID, address string) {
 	l.mustApply("acme", &command.CreateUser{ID: id, Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: address, UserNameKey: address, Emails: []string{address}, Attributes: "{}",
 	}})
@@ -105,7 +105,7 @@ func TestRootUser_cannotBeDeletedConvertedOrRenamed(t *testing.T) {
 
 func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 	l := newSessionLedger(t, 1)
-	l.invite("ann", "ann@acme.example")
+	l.inviteUser("ann", "ann@acme.example")
 	l.mustApply("acme", l.localSignInCommand(0, "root@acme.example"))
 	l.mustApply("acme", &command.PutRecovery{Email: "ann@acme.example", Handle: "h", Hashes: []directory.Hash{testHash(500)}})
 	for name, c := range map[string]struct {
@@ -147,8 +147,8 @@ func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 
 func TestOpenLocalSession_signsInInvitedUser(t *testing.T) {
 	l := newSessionLedger(t, 0)
-	l.invite("ann", "ann@acme.example")
-	l.invite("bob", "bob@elsewhere.example")
+	l.inviteUser("ann", "ann@acme.example")
+	l.inviteUser("bob", "bob@elsewhere.example")
 	signInAs := func(n int, id directory.ResourceID, address string) *command.OpenLocalSession {
 		cmd := l.localSignInCommand(n, address)
 		cmd.User = id
@@ -195,7 +195,7 @@ func TestOpenLocalSession_signsInBreakGlassAccount(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 }
 
-func TestOpenLocalSession_recordsUseOfCredentials(t *testing.T) {
+func TestOpenLocalSession_recordsCredentialUse(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	codes := []directory.Hash{testHash(500), testHash(501)}
 	l.mustApply("acme", &command.PutRecovery{Email: "root@acme.example", Handle: "h", Hashes: codes})

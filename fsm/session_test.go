@@ -247,7 +247,7 @@ func TestTouchSessions(t *testing.T) {
 
 // A session is extended if it was used before its idle timeout, even if the ledger learns of the use only later. A use
 // after the timeout does not extend the session.
-func TestTouchSessions_extendsOnlyIfUsedBeforeIdleTimeout(t *testing.T) {
+func TestTouchSessions_ignoresUseAfterIdleTimeout(t *testing.T) {
 	for at, want := range map[directory.Time]bool{599_999_999: true, 600_000_000: false} {
 		l := newSessionLedger(t, 1)
 		l.mustApply("acme", l.signInCommandWithDetails(0, 0))
@@ -299,7 +299,7 @@ func TestJoinSession(t *testing.T) {
 }
 
 // When a session ends for any reason, the applications that used it are notified.
-func TestSessions_applicationsAreNotifiedWhenSessionEnds(t *testing.T) {
+func TestSessionEnd_notifiesApplications(t *testing.T) {
 	for name, end := range map[string]command.Payload{
 		"deactivated":          &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)},
 		"deleted":              &command.DeleteUser{ID: userID(0)},

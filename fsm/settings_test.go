@@ -80,7 +80,7 @@ func TestPut_rejectsSecondWriteWithoutVersion(t *testing.T) {
 }
 
 // The ledger enforces the order of the steps for activating SCIM. The services decide who may take each step.
-func TestOrganizations_enforceOrderOfProvisioningSteps(t *testing.T) {
+func TestUpdateOrganization_enforcesProvisioningOrder(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	put := func(state directory.ProvisioningState) *command.UpdateOrganization {
 		return &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", SCIM: state}}

@@ -27,7 +27,7 @@ func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, emai
 	}.Truncate(), tx.now, tx.state.Level())
 }
 
-func recordRefusals(tx *txn, o *state.Organization, r *command.RecordRefusals) (command.Result, *directory.Error) {
+func recordSignInRefusals(tx *txn, o *state.Organization, r *command.RecordRefusals) (command.Result, *directory.Error) {
 	if len(r.Rows) > directory.MaxRefusalBatch {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows",
 			"at most %d refused sign-ins can be recorded at once", directory.MaxRefusalBatch)
@@ -40,7 +40,7 @@ func recordRefusals(tx *txn, o *state.Organization, r *command.RecordRefusals) (
 	}
 	written := false
 	for i, row := range r.Rows {
-		if row.User != "" && !isExistingOrRestorable(o, row.User) {
+		if row.User != "" && !userExistsOrIsRestorable(o, row.User) {
 			continue // the user has since been erased, so drop the row
 		}
 		if row.User == "" && tx.state.IsNameErasedSince(o, row.Email, row.At) {
@@ -60,8 +60,8 @@ func recordRefusals(tx *txn, o *state.Organization, r *command.RecordRefusals) (
 	return tx.changedResult(tx.now), nil
 }
 
-// isExistingOrRestorable reports whether a user exists, or was deleted and can still be restored.
-func isExistingOrRestorable(o *state.Organization, id directory.ResourceID) bool {
+// userExistsOrIsRestorable reports whether a user exists, or was deleted and can still be restored.
+func userExistsOrIsRestorable(o *state.Organization, id directory.ResourceID) bool {
 	if _, ok := o.User(id); ok {
 		return true
 	}

@@ -33,7 +33,7 @@ func readStoredFormats(t *testing.T) (table map[string]string) {
 	return table
 }
 
-func TestStoredFormats_matchTheSource(t *testing.T) {
+func TestStoredFormats_matchSourceCode(t *testing.T) {
 	table := readStoredFormats(t)
 	unused := maps.Clone(table)
 	use := func(format string, at token.Position) {
@@ -44,7 +44,7 @@ func TestStoredFormats_matchTheSource(t *testing.T) {
 	}
 	use(directory.RootAddressReserved, token.Position{Filename: "directory/rootaddress.go"})
 	indirect := []string{"directory.RootAddressReserved", "r.missing", "r.exists", "r.tooMany"}
-	uitest.Inspect(t, func(n ast.Node, at token.Position) bool {
+	uitest.InspectGoFiles(t, func(n ast.Node, at token.Position) bool {
 		if at.Filename == "directory/error.go" || at.Filename == "directory/storedformats.go" {
 			return false
 		}

@@ -15,11 +15,11 @@ type syncSubject struct {
 	document string // the stored document; empty if the command stored none
 }
 
-func userSubject(u *directory.User, document string) syncSubject {
+func userSyncSubject(u *directory.User, document string) syncSubject {
 	return syncSubject{"User", u.ID, u.UserName, document}
 }
 
-func groupSubject(g *directory.Group) syncSubject {
+func groupSyncSubject(g *directory.Group) syncSubject {
 	return syncSubject{"Group", g.ID, g.DisplayName, g.Attributes}
 }
 
@@ -45,7 +45,7 @@ func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 
 // appendSyncRow appends a row to the organization's sync log. It does nothing if the organization no longer exists.
 func (tx *txn) appendSyncRow(row directory.SyncRow) {
-	o, refusal := tx.organization()
+	o, refusal := tx.writableOrganization()
 	if refusal != nil {
 		return
 	}

@@ -162,7 +162,7 @@ func TestCreateToken_enforcesLimits(t *testing.T) {
 
 // With SingleToken set, each new bearer token replaces all earlier ones, even if the organization is at its token
 // limit.
-func TestCreateToken_singleTokenReplacesOthers(t *testing.T) {
+func TestCreateToken_replacesOldTokensInSingleTokenMode(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	for n := range directory.MaxTokens {
 		l.mustApply("acme", bearerTokenCommand(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
@@ -186,7 +186,7 @@ func TestCreateToken_singleTokenReplacesOthers(t *testing.T) {
 }
 
 // Later log entries remove expired tokens from all indexes. Each entry removes only a limited number of tokens.
-func TestTokens_expiredTokensAreSwept(t *testing.T) {
+func TestTokens_areRemovedAfterExpiry(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.mustApply("acme", bearerTokenCommand("forever", 9000))
 	for o := range 4 {

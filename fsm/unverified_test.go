@@ -74,7 +74,7 @@ func TestUnverifiedEmail_takeoverDropsOnlyUnverifiedLinks(t *testing.T) {
 	}
 }
 
-func TestUnverifiedEmail_flagAppliesOnlyToThatAddress(t *testing.T) {
+func TestUnverifiedEmail_flagIsPerAddress(t *testing.T) {
 	l := newUnverifiedEmailLedger(t)
 	renamed := testUserFields(1, true)
 	renamed.DisplayName = "Another name"

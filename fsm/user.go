@@ -52,7 +52,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 	} else {
 		tx.createInvitation(o, user, c.Expires)
 	}
-	tx.subject = userSubject(user, c.Attributes)
+	tx.subject = userSyncSubject(user, c.Attributes)
 	if user.Source == directory.SourceInvited && tx.state.Level() >= command.Level2 {
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	}
@@ -113,12 +113,12 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 	}
 	next.EmailUnverified = !u.VerifyEmail && isEmailUnverified(o, old, next.Email())
 	if equalUsers(old, next) && !adopted {
-		tx.subject = userSubject(old, u.Attributes)
+		tx.subject = userSyncSubject(old, u.Attributes)
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
 	o.PutUser(old, next)
 	tx.releaseFormerNames(o, old)
-	tx.subject = userSubject(next, u.Attributes)
+	tx.subject = userSyncSubject(next, u.Attributes)
 	if old.Active && !next.Active {
 		tx.state.DeleteSessionsOf(o, old.Number, nil)
 		tx.cancelInvitations(o, old)
@@ -161,7 +161,7 @@ func changeUserEmail(tx *txn, o *state.Organization, u *command.MoveUser) (comma
 	if next.Source == directory.SourceInvited {
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: next.UserNameKey})
 	}
-	tx.subject = userSubject(next, u.Attributes)
+	tx.subject = userSyncSubject(next, u.Attributes)
 	tx.audit("user.moved", string(u.ID), "", auditDiff(tx, old, next, userAuditValues)...)
 	return tx.changedResult(old.Created), nil
 }
@@ -209,7 +209,7 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 	if !d.KeepInvitations {
 		tx.cancelInvitations(o, user)
 	}
-	tx.subject = userSubject(user, "")
+	tx.subject = userSyncSubject(user, "")
 	if d.Erase {
 		tx.auditManual("user.erased", string(d.ID), "")
 	} else {
@@ -221,7 +221,7 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 // removeUser deletes a user. The user can be restored later unless erase is true.
 func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase bool) {
 	groups := slices.Collect(o.GroupsOf(user.Number))
-	touchGroupsOf(tx, o, user.Number)
+	touchParentGroups(tx, o, user.Number)
 	tx.state.DeleteUser(o, user)
 	tx.releaseFormerNames(o, user)
 	if erase {
@@ -231,9 +231,9 @@ func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase boo
 	}
 }
 
-// touchGroupsOf updates the version of every group that contains the given member. Call it when the member leaves those
+// touchParentGroups updates the version of every group that contains the given member. Call it when the member leaves those
 // groups, or becomes visible or hidden in their member lists.
-func touchGroupsOf(tx *txn, o *state.Organization, member directory.Number) {
+func touchParentGroups(tx *txn, o *state.Organization, member directory.Number) {
 	for _, number := range slices.Collect(o.GroupsOf(member)) {
 		if group, ok := o.GroupByNumber(number); ok {
 			touchGroup(tx, o, group)

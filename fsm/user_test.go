@@ -48,7 +48,7 @@ func TestChangeUserEmail_transfersPendingInvitation(t *testing.T) {
 }
 
 // The old email address can no longer be used to access the account. Existing sessions and passkeys are revoked.
-func TestChangeUserEmail_revokesAccessOfOldAddress(t *testing.T) {
+func TestChangeUserEmail_revokesAccessViaOldAddress(t *testing.T) {
 	l := newEmailChangeLedger(t)
 	l.mustApply("acme", &command.PutPasskey{
 		Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},

@@ -9,9 +9,9 @@ import (
 // defaultClientHeader is the default header in which trusted proxies send the client's IP address.
 const defaultClientHeader = "X-Forwarded-For"
 
-// normalizeClientHeader rewrites the named header as a single comma-separated list of IP addresses without ports. This
+// normalizeClientIPHeader rewrites the named header as a single comma-separated list of IP addresses without ports. This
 // is needed because some proxies add a second header line instead of appending to the first, and some include a port.
-func normalizeClientHeader(header http.Header, name string) {
+func normalizeClientIPHeader(header http.Header, name string) {
 	lines := header[name]
 	if len(lines) == 0 {
 		return

@@ -64,7 +64,7 @@ func TestApplications_canBeCreatedUpdatedAndDeleted(t *testing.T) {
 }
 
 // A secret is rotated in two steps. A public application has no secret to rotate.
-func TestApplications_rotateSecretInTwoSteps(t *testing.T) {
+func TestApplications_supportTwoStepSecretRotation(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
 	path := applicationsPath + "/" + created["id"].(string)

@@ -172,7 +172,7 @@ func TestEvents_snapshotEndsWithFeedCursor(t *testing.T) {
 }
 
 // A long poll returns as soon as an event occurs. A stream resumes from Last-Event-ID and delivers new events.
-func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
+func TestEvents_supportLongPollingAndStreaming(t *testing.T) {
 	env, path, organization := newEventsFixture(t)
 	env.server = httptest.NewUnstartedServer(env.nodes[0])
 	env.server.Config.ReadTimeout = 100 * time.Millisecond // a long poll must outlast the read timeout

@@ -80,7 +80,7 @@ func (p *provisionedOrg) getLatestLoss() (path string, byUser map[string][]map[s
 }
 
 // Renaming a group so that it no longer matches the filter is recorded as a loss.
-func TestLosses_areRecordedWhenRenamedGroupNoLongerMatchesFilter(t *testing.T) {
+func TestLosses_areRecordedWhenFilterExcludesRenamedGroup(t *testing.T) {
 	p := newProvisionedOrg(t, 20)
 	group := p.createGroup("site-a", p.users)
 	p.applyMappings(`{"auto":{"filter":["site-*"]}}`)
@@ -160,7 +160,7 @@ func TestLosses_areRecordedWhenMappingsChange(t *testing.T) {
 
 // The identity provider deletes a group and recreates it without an externalId. The mapping remembers the group's name,
 // so a single request can point the mapping to the new group.
-func TestMappings_switchToRecreatedGroup(t *testing.T) {
+func TestMappings_canBePointedToRecreatedGroup(t *testing.T) {
 	p := newProvisionedOrg(t, 2)
 	old := p.createGroup("IT", p.users)
 	p.applyMappings(`{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`)

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestNodes_supportListingLeadershipTransferAndRemoval(t *testing.T) {
+func TestNodeEndpoints_manageCluster(t *testing.T) {
 	env := newAdminEnv(t)
 	list := func() map[string]bool { // maps each node name to whether it is the leader
 		isLeader := make(map[string]bool)
@@ -59,7 +59,7 @@ func TestNodeEndpoints_requireOperatorToken(t *testing.T) {
 			env.wantProblem(a, http.StatusUnauthorized, "")
 		}
 	}
-	if len(env.cluster.SurveyMembers(t.Context())) != 3 {
+	if len(env.cluster.FetchMemberStatus(t.Context())) != 3 {
 		t.Error("an unauthenticated caller removed a node")
 	}
 }

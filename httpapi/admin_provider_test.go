@@ -30,7 +30,7 @@ func (f *orgFixture) signInWithAlgorithm(algorithm string) {
 	})
 }
 
-func (f *orgFixture) offerAlgorithm(algorithm string) {
+func (f *orgFixture) recordOfferedAlgorithm(algorithm string) {
 	f.env.t.Helper()
 	f.propose(&command.OfferAlgorithm{Connection: directory.ConnectionID(f.params["connection"]), Algorithm: algorithm})
 }
@@ -53,7 +53,7 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "", "")
 	env.wantProblem(pin(f.owner, "RS256"), http.StatusConflict, "algorithm")
 	f.signInWithAlgorithm("RS256")
-	f.offerAlgorithm("ES256")
+	f.recordOfferedAlgorithm("ES256")
 	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path, session: f.owner}), "RS256", "ES256")
 
 	env.wantProblem(pin(f.owner, "PS256"), http.StatusConflict, "algorithm")
@@ -75,7 +75,7 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "RS256", "ES256")
 
 	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.owner, "RS256")), "RS256", "") // pinning RS256 again dismisses the proposed switch to ES256
-	f.offerAlgorithm("ES256")
+	f.recordOfferedAlgorithm("ES256")
 	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.breakGlass, "ES256")), "ES256", "")
 	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.breakGlass, "ES256")), "ES256", "") // repeating the request changes nothing
 	checkAlgorithm(env.mustDo(http.StatusOK, pin("", "")), "", "")

@@ -213,7 +213,7 @@ func TestSCIMClients_canBeCreatedApprovedAndDeleted(t *testing.T) {
 	env.wantProblem(adminRequest{method: "GET", path: clientPath}, http.StatusNotFound, "")
 }
 
-func TestExtensionSchemas_areStoredValidatedAndDeleted(t *testing.T) {
+func TestExtensionSchemas_canBeCreatedAndDeleted(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme") + "/schemas"
 	const urn = "urn:example:scim:schemas:Badge:1.0:User"
@@ -370,7 +370,7 @@ func TestUsers_canBeInvitedConvertedAndRestored(t *testing.T) {
 	}
 }
 
-func TestUsers_renameReportsCollisions(t *testing.T) {
+func TestRenameUsers_reportsCollisions(t *testing.T) {
 	s := newSCIMOrg(t)
 	for _, name := range []string{"ann", "bob"} {
 		body := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"` + name +
@@ -442,7 +442,7 @@ func TestSyncLog_recordsAndReplaysRequests(t *testing.T) {
 	s.wantProblem(adminRequest{method: "POST", path: s.path + "/sync-log/x/replay"}, http.StatusNotFound, "")
 }
 
-func TestDryRun_reportsEffectsWithoutApplyingThem(t *testing.T) {
+func TestDryRun_onlyReportsEffects(t *testing.T) {
 	s := newSCIMOrg(t)
 	id := s.provisionUser("ann@acme.example")
 	dryRunPath := s.path + "/scim/dry-run"

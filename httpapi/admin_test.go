@@ -374,7 +374,7 @@ func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 		a.body = strings.Repeat(" ", 70<<10)
 		env.wantProblem(a, http.StatusRequestEntityTooLarge, "")
 	}
-	if members := env.cluster.SurveyMembers(t.Context()); len(members) != 3 || !members[0].Leader {
+	if members := env.cluster.FetchMemberStatus(t.Context()); len(members) != 3 || !members[0].Leader {
 		t.Errorf("a request with an unexpected body was executed: %+v", members)
 	}
 	for _, body := range []string{"", "{}", " { }\n"} {

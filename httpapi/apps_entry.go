@@ -47,14 +47,14 @@ func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 	if err != nil { // the session has just ended
 		return redirect(c, srv.signInURL(next.Target, returnTo))
 	}
-	page := ui.ChooseAccount{
+	page := ui.AccountChooser{
 		Frame:               srv.frame("Choose an account"),
 		Application:         next.AccountChoice.Application,
 		Organization:        next.AccountChoice.Organization,
 		UnknownOrganization: next.Target.UnknownOrganization,
 		CurrentOrganization: principal.Organization.Name,
 		SwitchURL:           srv.signInURL(next.Target, returnTo),
-		BackURL:             cancelSignInURL(returnTo),
+		BackURL:             signInCancellationURL(returnTo),
 	}
 	page.Self = returnTo
 	name, email := displayNameAndEmail(principal)
@@ -73,7 +73,7 @@ func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 // because the other region cannot read the pending authorization request in returnTo. The result is "" if no request is
 // pending or the application has no such URL.
 func (srv *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
-	id, _ := srv.pendingApplication(c, returnTo)
+	id, _ := srv.findPendingApplication(c, returnTo)
 	if id == "" {
 		return ""
 	}

@@ -71,7 +71,7 @@ func (srv *server) handleForwardAuth(c *gin.Context) error {
 func (srv *server) writeSignInRequired(c *gin.Context) error {
 	start := srv.Apps.StartURL()
 	if rest := strings.TrimPrefix(c.Request.URL.RequestURI(), apps.PathVerify); strings.HasPrefix(rest, "/") {
-		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnTo(rest)) // the proxy appended the original path to this route's path
+		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnURL(rest)) // the proxy appended the original path to this route's path
 	}
 	h := c.Writer.Header()
 	h.Set(apps.HeaderStart, start)
@@ -87,7 +87,7 @@ func (srv *server) writeSignInRequired(c *gin.Context) error {
 // startProxySignIn handles GET /auth/start. It signs the user in if necessary, and then redirects to the target in the
 // rd parameter. The target is either a local path or an application URL.
 func (srv *server) startProxySignIn(c *gin.Context) error {
-	target, err := srv.safeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
+	target, err := srv.sanitizeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
 	if err == nil {
 		_, err = srv.currentUser(c)
 	}
@@ -112,11 +112,11 @@ func toReturnPath(target string) string {
 	return apps.PathStart + "?to=" + base64.RawURLEncoding.EncodeToString([]byte(target))
 }
 
-// safeReturnURL returns the given URL if it is a local path or belongs to a registered application. Otherwise it
+// sanitizeReturnURL returns the given URL if it is a local path or belongs to a registered application. Otherwise it
 // returns "/".
-func (srv *server) safeReturnURL(c *gin.Context, address string) (string, error) {
+func (srv *server) sanitizeReturnURL(c *gin.Context, address string) (string, error) {
 	if strings.HasPrefix(address, "/") {
-		return oidc.SanitizeReturnTo(address), nil
+		return oidc.SanitizeReturnURL(address), nil
 	}
 	ok, err := srv.Apps.IsAllowedReturnURL(c.Request.Context(), address)
 	if !ok {

@@ -264,7 +264,7 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 			t.Fatalf("%s: %d to %q", rd, a.status, location)
 		}
 		if got := env.followFinalRedirects(b,
-			env.signInUntilCallback(b, appUserEmail, location.Query().Get("return_to"))); got != want {
+			env.obtainCallbackURL(b, appUserEmail, location.Query().Get("return_to"))); got != want {
 			t.Errorf("%s: redirected to %q after sign-in, want %q", rd, got, want)
 		}
 	}

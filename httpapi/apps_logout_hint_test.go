@@ -21,7 +21,7 @@ func (env *appEnv) openAnonymousLogoutPage(b *oidctest.Browser, hint string) url
 		strings.Contains(a.body, "acme.example") || strings.Contains(a.body, hint) {
 		env.testEnv.t.Fatalf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
-	return hiddenFields(a.body)
+	return extractHiddenFields(a.body)
 }
 
 func (env *appEnv) wantPostLogoutRedirect(a reply) {
@@ -65,7 +65,7 @@ func TestAppLogout_usesHintWhenCookieIsMissing(t *testing.T) {
 	env.wantPostLogoutRedirect(env.get(cookieless, appLogoutPath(hint))) // The session has ended, so no confirmation is needed.
 }
 
-func TestAppLogout_doesNotEndSessionOfAnotherUser(t *testing.T) {
+func TestAppLogout_keepsOtherUserSignedIn(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	env.addProvisionedUser("sam", "sam@acme.example")
 	sam := env.newSignedInBrowser("sam@acme.example")
@@ -77,7 +77,7 @@ func TestAppLogout_doesNotEndSessionOfAnotherUser(t *testing.T) {
 	}
 }
 
-func TestAppLogout_doesNotFalselyReportSignOut(t *testing.T) {
+func TestAppLogout_reportsSignOutAccurately(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	env.addProvisionedUser("sam", "sam@acme.example")
 	sam := env.newSignedInBrowser("sam@acme.example")
@@ -97,7 +97,7 @@ func TestAppLogout_endsBothSessionsOfSameUser(t *testing.T) {
 	b := env.newSignedInBrowser(appUserEmail)
 	laptop := env.newSignedInBrowser(appUserEmail)
 	env.wantProviderLogoutRedirect(b,
-		env.do(b, http.MethodPost, apps.PathLogout, hiddenFields(env.get(b, appLogoutPath(hint)).body)))
+		env.do(b, http.MethodPost, apps.PathLogout, extractHiddenFields(env.get(b, appLogoutPath(hint)).body)))
 	env.wantSignedIn(phone, false)
 	env.wantSignedIn(laptop, true)
 }

@@ -31,7 +31,7 @@ func (env *appEnv) registerNativeApp() {
 
 // A native application can sign in a user with the unmodified go-oidc and oauth2 libraries, even if the application
 // accepts only RS256. It can refresh tokens on either node until the user is deactivated.
-func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
+func TestNativeApp_canSignInAndRefreshTokens(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	key, err := oidc.NewSigningKey(env.parts.Keyring, testIdentity, env.ledger.Now(), directory.KeyIDTokenRSA, "")
@@ -79,7 +79,7 @@ func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 
 // Once a native application is registered, the Content Security Policy allows forms to redirect to that application.
 // The HTML templates must not replace the application's URLs with a placeholder for unsafe links.
-func TestApps_nativeClientRelaxesFormActionPolicy(t *testing.T) {
+func TestNativeApp_isAllowedByFormActionPolicy(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	b := env.newSignedInBrowser(appUserEmail)

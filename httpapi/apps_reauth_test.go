@@ -36,9 +36,9 @@ func (env *appEnv) wantSignInRedirect(a reply) string {
 	return returnTo
 }
 
-// startSignInReturningTo starts a sign-in with the given return URL, and returns the identity provider's authorization
+// startSignInWithReturnURL starts a sign-in with the given return URL, and returns the identity provider's authorization
 // URL.
-func (env *appEnv) startSignInReturningTo(b *oidctest.Browser, returnTo string) *url.URL {
+func (env *appEnv) startSignInWithReturnURL(b *oidctest.Browser, returnTo string) *url.URL {
 	env.testEnv.t.Helper()
 	idpURL, page := env.startSignIn(b, url.Values{"email": {appUserEmail}, "return_to": {returnTo}})
 	if idpURL == "" {
@@ -124,7 +124,7 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 			}
 			returnTo := env.startPendingRequest(b, test.pairs...)
 			env.activeNode.Store(1)
-			idpURL := env.startSignInReturningTo(b, returnTo)
+			idpURL := env.startSignInWithReturnURL(b, returnTo)
 			if q := idpURL.Query(); q.Get("prompt") != test.prompt || q.Get("max_age") != test.maxAge {
 				t.Errorf("the identity provider received prompt %q, max_age %q", q.Get("prompt"), q.Get("max_age"))
 			}
@@ -160,22 +160,22 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 		run   func(env *appEnv, b *oidctest.Browser, returnTo string) reply
 	}{
 		"different return URL": {"", func(env *appEnv, b *oidctest.Browser, returnTo string) reply {
-			return env.signInAndResume(b, env.startSignInReturningTo(b, "/"), returnTo)
+			return env.signInAndResume(b, env.startSignInWithReturnURL(b, "/"), returnTo)
 		}},
 		"different return URL, no auth_time": {
 			oidctest.AuthTimeMissing,
 			func(env *appEnv, b *oidctest.Browser, returnTo string) reply {
-				return env.signInAndResume(b, env.startSignInReturningTo(b, "/"), returnTo)
+				return env.signInAndResume(b, env.startSignInWithReturnURL(b, "/"), returnTo)
 			},
 		},
 		"modified return URL, no auth_time": {
 			oidctest.AuthTimeMissing,
 			func(env *appEnv, b *oidctest.Browser, returnTo string) reply {
-				return env.signInAndResume(b, env.startSignInReturningTo(b, returnTo+"&x=1"), returnTo)
+				return env.signInAndResume(b, env.startSignInWithReturnURL(b, returnTo+"&x=1"), returnTo)
 			},
 		},
 		"prompt removed from the IdP request": {"", func(env *appEnv, b *oidctest.Browser, returnTo string) reply {
-			idpURL := env.startSignInReturningTo(b, returnTo)
+			idpURL := env.startSignInWithReturnURL(b, returnTo)
 			q := idpURL.Query()
 			q.Del("prompt")
 			idpURL.RawQuery = q.Encode()
@@ -207,7 +207,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 		b := env.newSignedInBrowser(appUserEmail)
 		env.ledger.Advance(time.Hour)
 		returnTo := env.startPendingRequest(b, "prompt", "login")
-		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndResume(b, env.startSignInReturningTo(b, returnTo),
+		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndResume(b, env.startSignInWithReturnURL(b, returnTo),
 			returnTo)).Get("code"))
 	})
 	t.Run("max_age", func(t *testing.T) {
@@ -215,8 +215,8 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 		env.configureIdP("", oidctest.AuthTimeMissing)
 		b := env.newBrowser()
 		returnTo := env.startPendingRequest(b, "max_age", "600")
-		secondReturnTo := env.wantSignInRedirect(env.signInAndResume(b, env.startSignInReturningTo(b, returnTo), returnTo))
-		idpURL := env.startSignInReturningTo(b, secondReturnTo)
+		secondReturnTo := env.wantSignInRedirect(env.signInAndResume(b, env.startSignInWithReturnURL(b, returnTo), returnTo))
+		idpURL := env.startSignInWithReturnURL(b, secondReturnTo)
 		if idpURL.Query().Get("prompt") != "login" {
 			t.Fatalf("the identity provider received %v", idpURL.Query())
 		}
@@ -225,8 +225,8 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 		// A browser that skips the second round trip gets no code.
 		b = env.newBrowser()
 		returnTo = env.startPendingRequest(b, "max_age", "600")
-		secondReturnTo = env.wantSignInRedirect(env.signInAndResume(b, env.startSignInReturningTo(b, returnTo), returnTo))
-		if params := env.appCallbackParams(env.signInAndResume(b, env.startSignInReturningTo(b, "/"),
+		secondReturnTo = env.wantSignInRedirect(env.signInAndResume(b, env.startSignInWithReturnURL(b, returnTo), returnTo))
+		if params := env.appCallbackParams(env.signInAndResume(b, env.startSignInWithReturnURL(b, "/"),
 			secondReturnTo)); params.Get("error") != "login_required" {
 			t.Errorf("the application received %v", params)
 		}
@@ -236,7 +236,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 // Google supports neither prompt=login nor auth_time, so it receives prompt=select_account instead. Selecting an
 // account does not count as reauthentication. The application therefore gets a login_required error, and the user is
 // not stranded on a Google page.
-func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
+func TestApps_returnsLoginRequiredForGoogleReauthentication(t *testing.T) {
 	for name, test := range map[string]struct {
 		connPrompt string // the connection's prompt setting
 		pairs      []string
@@ -265,7 +265,7 @@ func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
 				if round > 0 {
 					returnTo = env.wantSignInRedirect(last)
 				}
-				idpURL := env.startSignInReturningTo(b, returnTo)
+				idpURL := env.startSignInWithReturnURL(b, returnTo)
 				if got := idpURL.Query().Get("prompt"); got != prompt {
 					t.Errorf("the identity provider received prompt %q, want %q", got, prompt)
 				}
@@ -297,7 +297,7 @@ func checkRefusedReauthentication(t *testing.T, env *appEnv, b *oidctest.Browser
 	t.Helper()
 	returnTo := env.startPendingRequest(b, "prompt", "login")
 	env.provider.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseError}})
-	page := env.testEnv.completeSignIn(b, env.startSignInReturningTo(b, returnTo).String(), appUserEmail)
+	page := env.testEnv.completeSignIn(b, env.startSignInWithReturnURL(b, returnTo).String(), appUserEmail)
 	form := findHiddenFormFields(t, page.body, "connection")
 	abandonURL := form.Get("return_to") + "&abandon=yes"
 	if page.status != http.StatusForbidden ||

@@ -237,7 +237,7 @@ func TestDirectSignIn_redirectsToIdPOnlyOnce(t *testing.T) {
 		`value="`+appUserEmail+`"`)
 }
 
-func TestAccountChooser_appearsIfHintNamesAnotherUser(t *testing.T) {
+func TestAccountChooser_appearsOnLoginHintMismatch(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	env.addProvisionedUser("alan", colleagueEmail)
@@ -345,7 +345,7 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 
 // A sign-in that starts from a tile on the identity provider's dashboard can end at any registered application, but at
 // no other site.
-func TestIdPInitiatedSignIn_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
+func TestIdPInitiatedSignIn_ignoresUnregisteredTargets(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	env.setInitiateLoginURI("https://www.shop.example/login", false)

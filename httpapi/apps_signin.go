@@ -209,9 +209,9 @@ func (srv *server) postAppLogout(c *gin.Context) error {
 	})
 }
 
-// postLogoutRedirectURL returns the application's post-logout redirect URL, or "" if there is none. It is called when the
+// redirectURLAfterLogout returns the application's post-logout redirect URL, or "" if there is none. It is called when the
 // browser returns from signing out at the identity provider.
-func (srv *server) postLogoutRedirectURL(c *gin.Context) string {
+func (srv *server) redirectURLAfterLogout(c *gin.Context) string {
 	value := cookieValue(c.Request, srv.cookieName(postLogoutCookie))
 	if value == "" || srv.Apps == nil {
 		return ""

@@ -51,7 +51,7 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 				t.Fatalf("%d to %v", page.status, loginURL)
 			}
 			env.activeNode.Store(1)
-			back := env.get(b, env.signInUntilCallback(b, appUserEmail, loginURL.Query().Get("return_to")))
+			back := env.get(b, env.obtainCallbackURL(b, appUserEmail, loginURL.Query().Get("return_to")))
 			env.activeNode.Store(0)
 			back = env.get(b, back.header.Get("Location"))
 			if location := back.header.Get("Location"); location != loginURL.Query().Get("return_to") {
@@ -274,7 +274,7 @@ func TestApps_deactivationRevokesAccessToken(t *testing.T) {
 
 // Errors are sent to the application only after the application and its redirect URI have been validated. Until then,
 // the user sees a page with a fixed error message.
-func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
+func TestApps_sendsErrorsOnlyToValidRedirectURIs(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newSignedInBrowser(appUserEmail)
 	for name, path := range map[string]string{
@@ -380,7 +380,7 @@ func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 
 // A new signing key is published before it is used. An application can therefore verify every signature, even if it
 // caches the key set for as long as allowed.
-func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
+func TestApps_publishesSigningKeyBeforeUse(t *testing.T) {
 	env := newAppEnv(t, false)
 	ctx, provider, _ := env.newStandardClient(oauth2.AuthStyleInParams)
 	check := func(verifier *oidc.IDTokenVerifier) string {

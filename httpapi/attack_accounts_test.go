@@ -44,7 +44,7 @@ func (e *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 // An attacker tries to set up an account with the victim's email address before the victim's first sign-in. The
 // attacker must not end up controlling the victim's account. A user-chosen name must never be enough to link an
 // identity to an account.
-func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
+func TestAttack30_preventsAccountPreHijacking(t *testing.T) {
 	const address = "victim@acme.example"
 	attackAsOutsider := func(t *testing.T, e *testEnv) {
 		t.Helper()
@@ -134,7 +134,7 @@ func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 
 // If a user was deactivated or deleted through SCIM, signing in does not restore the user, even with just-in-time
 // provisioning enabled.
-func TestAttack33_jitProvisioningDoesNotRestoreRemovedUsers(t *testing.T) {
+func TestAttack33_removedUsersCannotReturnViaJIT(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.settings.JustInTime = true
@@ -182,7 +182,7 @@ func (tn *tenant) provisionUser(token, jsonFields string) string {
 
 // An externalId is an opaque string that belongs to the identity provider. It is never treated as a number or as one of
 // our IDs. Neither kind of ID gives access to another organization's data.
-func TestAttack34_externalIDsAreOpaqueAndScopedToOrganization(t *testing.T) {
+func TestAttack34_externalIDsAreOpaqueAndIsolated(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")

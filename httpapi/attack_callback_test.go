@@ -31,7 +31,7 @@ func (tn *tenant) countTokenAndUserinfoCalls() int {
 // authorization endpoint forwards the victim to acme's identity provider with acme's client ID. That identity provider
 // returns a code and identifies itself in the iss parameter. The issuer does not match the one that the sign-in started
 // with, so the code must not be sent to "evil" or anywhere else.
-func TestAttack15_mixUpAtSharedRedirectURIFails(t *testing.T) {
+func TestAttack15_preventsMixUpWithSharedRedirectURI(t *testing.T) {
 	for name, test := range map[string]struct {
 		advertisedIss bool // whether the malicious provider advertised the iss parameter when its connection was created
 		faults        []oidctest.Fault
@@ -101,7 +101,7 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 				"empty":    func(string) string { return "" },
 			} {
 				b := e.newBrowser()
-				callback := mustParseURL(t, e.signInUntilCallback(b, "alice@acme.example", "/"))
+				callback := mustParseURL(t, e.obtainCallbackURL(b, "alice@acme.example", "/"))
 				first := callback.Query().Get(name)
 				if first == "" {
 					t.Fatalf("there is no %s in %s", name, callback)
@@ -194,8 +194,8 @@ func TestAttack46_plantedCookieCannotHijackSignIn(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
 			mallory, victim := e.newBrowser(), e.newBrowser()
-			theirs := mustParseURL(t, e.signInUntilCallback(mallory, "mallory@acme.example", "/"))
-			own := mustParseURL(t, e.signInUntilCallback(victim, "alice@acme.example", "/"))
+			theirs := mustParseURL(t, e.obtainCallbackURL(mallory, "mallory@acme.example", "/"))
+			own := mustParseURL(t, e.obtainCallbackURL(victim, "alice@acme.example", "/"))
 			target := test.plant(victim, own, e.cookiesMatching(mallory, "domicile_tx_")[0], theirs)
 			e.wantRefusal(victim, e.get(victim, target), test.want)
 		})
@@ -203,7 +203,7 @@ func TestAttack46_plantedCookieCannotHijackSignIn(t *testing.T) {
 	t.Run("in addition to the victim's", func(t *testing.T) {
 		e.t = t
 		mallory, victim := e.newBrowser(), e.newBrowser()
-		e.signInUntilCallback(mallory, "mallory@acme.example", "/")
+		e.obtainCallbackURL(mallory, "mallory@acme.example", "/")
 		planted := e.cookiesMatching(mallory, "domicile_tx_")[0]
 		e.plantCookie(victim, planted.Name, planted.Value)
 		if done := e.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {

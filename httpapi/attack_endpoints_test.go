@@ -107,7 +107,7 @@ func (m *maliciousIdP) resetForNextSignIn() {
 // The attacker uses DNS rebinding to point the host name of a working identity provider at an internal IP address. This
 // happens either before the sign-in or after one of the identity provider's responses. The node must resolve and check
 // the name again for every network connection.
-func TestAttack40_dnsRebindingDuringSignInIsBlocked(t *testing.T) {
+func TestAttack40_blocksDNSRebindingDuringSignIn(t *testing.T) {
 	m := newMaliciousIdP(t)
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for _, internalIP := range []string{
@@ -146,7 +146,7 @@ func (c idpCall) previousPath() string {
 
 // The discovery document of a valid issuer lists an endpoint on an internal host. The node must not connect to that
 // host. The test is repeated for each endpoint.
-func TestAttack38_internalURLsInDiscoveryDocumentAreBlocked(t *testing.T) {
+func TestAttack38_blocksInternalURLsInDiscoveryDocument(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
@@ -167,7 +167,7 @@ func TestAttack38_internalURLsInDiscoveryDocumentAreBlocked(t *testing.T) {
 
 // An endpoint of a valid issuer redirects to an internal host. The node must not follow the redirect. The test is
 // repeated for each endpoint.
-func TestAttack39_redirectToInternalAddressIsNotFollowed(t *testing.T) {
+func TestAttack39_blocksRedirectToInternalHost(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
@@ -188,7 +188,7 @@ func TestAttack39_redirectToInternalAddressIsNotFollowed(t *testing.T) {
 
 // An owner registers a valid issuer whose discovery URL redirects to an internal host. The node must not follow the
 // redirect.
-func TestAttack39_redirectDuringRegistrationIsNotFollowed(t *testing.T) {
+func TestAttack39_blocksRedirectDuringRegistration(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -197,7 +197,7 @@ func TestAttack39_redirectDuringRegistrationIsNotFollowed(t *testing.T) {
 		m.withLock(func() {
 			m.redirects["/.well-known/openid-configuration"] = "https://" + internalHost + "/latest/meta-data/"
 		})
-		for _, a := range f.issuerRequests(m.issuer) {
+		for _, a := range f.buildIssuerRequests(m.issuer) {
 			if detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
 				"unexpected status 307" {
 				t.Errorf("%s: %q", internalHost, detail)
@@ -206,7 +206,7 @@ func TestAttack39_redirectDuringRegistrationIsNotFollowed(t *testing.T) {
 	}
 	trap.checkNoConnections(t)
 	m.resetBehavior()
-	env.mustDo(http.StatusCreated, f.issuerRequests(m.issuer)[0])
+	env.mustDo(http.StatusCreated, f.buildIssuerRequests(m.issuer)[0])
 }
 
 // newInvalidCertificates returns certificates that must fail verification. Each map key is the subdomain of acme.example
@@ -225,7 +225,7 @@ func (m *maliciousIdP) newInvalidCertificates(t *testing.T) map[string]tls.Certi
 
 // An identity provider's endpoint presents an invalid certificate. The node must not send a request to that endpoint,
 // because the request could leak a code or the client secret. The test is repeated for each endpoint.
-func TestAttack58_invalidCertificateIsRejectedAtEachEndpoint(t *testing.T) {
+func TestAttack58_rejectsInvalidTLSCertificates(t *testing.T) {
 	m := newMaliciousIdP(t)
 	certs := m.newInvalidCertificates(t)
 	env := newAdminEnv(t)
@@ -235,7 +235,7 @@ func TestAttack58_invalidCertificateIsRejectedAtEachEndpoint(t *testing.T) {
 		host := name + ".acme.example"
 		m.withLock(func() { m.certs[host] = certificate })
 		m.dns.SetAddresses(host, mustParseAddrs("127.0.0.1"))
-		for _, a := range f.issuerRequests("https://" + host + ":" + m.port) {
+		for _, a := range f.buildIssuerRequests("https://" + host + ":" + m.port) {
 			if detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
 				"certificate is not trusted" {
 				t.Errorf("%s: %q", name, detail)

@@ -59,7 +59,7 @@ func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv
 	tn.settings.AuthMethod = directory.AuthPost
 	address := ""
 	for range 10 { // retry, because another process may take the port before we listen on it
-		address = freeListenAddress(t)
+		address = findFreeListenAddress(t)
 		tn.provider, err = oidctest.New(oidctest.Config{
 			Addr: address, Issuer: issuer, TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTPClient(),
 			Clients: []oidctest.Client{{ID: "client-acme", Secret: "client secret of acme"}},
@@ -85,7 +85,7 @@ func (p *knownIdPEnv) newBrowser() *oidctest.Browser {
 	return oidctest.NewBrowser(&hostRewriter{hosts: p.hosts, next: plain})
 }
 
-func freeListenAddress(t *testing.T) string {
+func findFreeListenAddress(t *testing.T) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -160,7 +160,7 @@ func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientI
 }
 
 // No email contains a host name or IP address that the client supplied in a header.
-func TestAttack49_forgedHeadersDoNotReachEmails(t *testing.T) {
+func TestAttack49_emailsIgnoreForgedHeaders(t *testing.T) {
 	env := newLocalEnv(t)
 	for name, headers := range forgedHeaderSets {
 		form := url.Values{"email": {invitedEmail}, "organization": {"acme"}}

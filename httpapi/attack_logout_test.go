@@ -64,7 +64,7 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 		t.Run(string(fault)+" as an ID token", func(t *testing.T) {
 			e.t = t
 			b := e.newBrowser()
-			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 			acme.configureIdP("", fault)
 			e.wantRefusal(b, e.get(b, callback), oidc.ReasonTokenType)
 			acme.configureIdP("")

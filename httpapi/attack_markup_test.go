@@ -93,7 +93,7 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 	}
 	acme.configureIdP("", oidctest.ResponseError)
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "sub-a@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "sub-a@acme.example", "/")
 	page := e.get(b, callback)
 	e.wantRefusal(b, page, oidc.ReasonProviderRefused)
 	e.checkSecurityHeaders(page, "the provider's error", false)

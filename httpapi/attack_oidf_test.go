@@ -288,7 +288,7 @@ func TestOIDF_passesConfigPlan(t *testing.T) {
 	wantSignIn := func(t *testing.T, env *oidfEnv, beforeCallback func()) {
 		t.Helper()
 		b := env.newBrowser()
-		callback := env.signInUntilCallback(b, "alice@acme.example", "/")
+		callback := env.obtainCallbackURL(b, "alice@acme.example", "/")
 		beforeCallback()
 		if done := env.get(b, callback); done.status != http.StatusSeeOther {
 			t.Errorf("callback: %d %v", done.status, env.logs.lastEntry("sign-in refused"))

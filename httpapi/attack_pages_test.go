@@ -123,7 +123,7 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	e.wantSignedIn(attacker, true) // the logout requests ignored the planted cookie too
 
 	// Without the prefix, the cookie for the attacker's own pending sign-in is ignored too.
-	callback := e.signInUntilCallback(attacker, "mallory@acme.example", "/")
+	callback := e.obtainCallbackURL(attacker, "mallory@acme.example", "/")
 	tx := e.cookiesMatching(attacker, "domicile_tx_")[0]
 	bare, ok := strings.CutPrefix(tx.Name, "__Host-")
 	if !ok {
@@ -179,9 +179,9 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 // refusalReferencePattern matches the reference code on the page for a refused sign-in.
 var refusalReferencePattern = regexp.MustCompile(`[0-9A-F]{8}`)
 
-// responseFingerprint returns everything that an outside observer can see in a response. Values that change with every request
+// fingerprintResponse returns everything that an outside observer can see in a response. Values that change with every request
 // are replaced by their length or removed.
-func responseFingerprint(a reply) string {
+func fingerprintResponse(a reply) string {
 	var text strings.Builder
 	location := parseURLOrEmpty(a.header.Get("Location"))
 	query := location.Query()
@@ -224,7 +224,7 @@ func (e *testEnv) runAndFingerprint(tn *tenant, try func() reply) string {
 	idpRequests := len(tn.provider.Requests())
 	a := try()
 	e.waitForEmails()
-	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", responseFingerprint(a), e.ledger.FSM.View().Seq()-seq,
+	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprintResponse(a), e.ledger.FSM.View().Seq()-seq,
 		len(tn.provider.Requests())-idpRequests)
 }
 
@@ -249,8 +249,8 @@ func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
 	return e, acme
 }
 
-// enumerationEmails returns the email addresses of current, former and nonexistent users.
-func enumerationEmails() []string {
+// emailsToProbe returns the email addresses of current, former and nonexistent users.
+func emailsToProbe() []string {
 	return []string{
 		"never@acme.example", "alice@acme.example", "bob@acme.example", "carol@acme.example", "nobody@acme.example",
 		"guest@acme.example",
@@ -271,7 +271,7 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	}
 	groups := make(map[string][]func() reply)
 	add := func(name string, try func() reply) { groups[name] = append(groups[name], try) }
-	for _, address := range enumerationEmails() {
+	for _, address := range emailsToProbe() {
 		add("email in a domain with SSO", post("/login/start", url.Values{"email": {address}}))
 		add("email on the organization's sign-in page",
 			post("/login/start", url.Values{"organization": {"acme"}, "email": {address}}))
@@ -340,7 +340,7 @@ func TestAttack54_refusalsAreIndistinguishable(t *testing.T) {
 		}
 		first := ""
 		for _, login := range logins {
-			got := responseFingerprint(acme.signInViaOrgLink(e.newBrowser(), login))
+			got := fingerprintResponse(acme.signInViaOrgLink(e.newBrowser(), login))
 			if first == "" {
 				first = got
 			}

@@ -38,7 +38,7 @@ func rewriteQuery(u *url.URL, pairs ...string) string {
 // forwarded request uses the code challenge and nonce from a sign-in that the attacker started. Acme's identity
 // provider does not send the iss parameter, so the code could end up at the attacker's token endpoint. The attack fails
 // because acme's identity provider rejects the malicious organization's redirect URI.
-func TestAttack16_mixUpFailsEvenWithoutIssuerParameter(t *testing.T) {
+func TestAttack16_preventsMixUpWithoutIssuerParameter(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
@@ -147,7 +147,7 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 
 // An identity provider uses the shared redirect URI and advertises the iss parameter. The parameter must remain
 // required even if the identity provider later stops advertising it.
-func TestAttack16_issuerParameterStaysRequiredForSharedRedirectURI(t *testing.T) {
+func TestAttack16_issuerParameterRemainsRequired(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.settings.SharedRedirect, acme.settings.NamesIssuer = true, true
@@ -162,12 +162,12 @@ func TestAttack16_issuerParameterStaysRequiredForSharedRedirectURI(t *testing.T)
 	acme.configureIdP("", oidctest.IssNotSupported)
 	e.ledger.Advance(25 * time.Hour) // expire the cached discovery document
 	b := e.newBrowser()
-	e.wantRefusal(b, e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/")), oidc.ReasonResponseIssuer)
+	e.wantRefusal(b, e.get(b, e.obtainCallbackURL(b, "alice@acme.example", "/")), oidc.ReasonResponseIssuer)
 }
 
 // Users can sign in through an identity provider that does not check the PKCE verifier. Even then, a code stolen from
 // one browser is useless in another, because the ID token contains the first browser's nonce.
-func TestAttack23_stolenCodeIsUselessEvenWithoutPKCE(t *testing.T) {
+func TestAttack23_rejectsStolenCodeWithoutPKCE(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -190,9 +190,9 @@ func TestAttack23_stolenCodeIsUselessEvenWithoutPKCE(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
 			acme.configureIdP("", test.faults...)
-			stolen := mustParseURL(t, e.signInUntilCallback(e.newBrowser(), "alice@acme.example", "/")).Query().Get("code")
+			stolen := mustParseURL(t, e.obtainCallbackURL(e.newBrowser(), "alice@acme.example", "/")).Query().Get("code")
 			attacker := e.newBrowser()
-			own := mustParseURL(t, e.signInUntilCallback(attacker, "alice@acme.example", "/"))
+			own := mustParseURL(t, e.obtainCallbackURL(attacker, "alice@acme.example", "/"))
 			e.wantRefusal(attacker, e.get(attacker, rewriteQuery(own, "code", stolen)), test.want)
 		})
 	}
@@ -323,7 +323,7 @@ func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 
 // Anyone can have a Google account, and all accounts have the same issuer. Only the hosted domain (the hd claim) shows
 // which organization an account belongs to.
-func TestAttack27_googleAccountOutsideHostedDomainIsRefused(t *testing.T) {
+func TestAttack27_refusesGoogleAccountOutsideHostedDomain(t *testing.T) {
 	p := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example", "acme.test")
 	p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	for name, hosted := range map[string]any{

@@ -27,7 +27,7 @@ type returnURLInput struct {
 
 // This test submits more than a thousand return URLs to every input that accepts one, at both the start and the end of
 // a sign-in. No URL may redirect the browser to another origin, and accepted URLs must be used unchanged.
-func TestAttack45_returnURLsCannotRedirectToOtherOrigins(t *testing.T) {
+func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -126,7 +126,7 @@ func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
 		{
 			name: "callback of a sign-in started by a faulty node", maxLen: 2 << 10,
 			submit: func(b *oidctest.Browser, target string) string {
-				callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+				callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 				e.overwriteReturnURL(b, target)
 				return e.get(b, callback).header.Get("Location")
 			},

@@ -159,7 +159,7 @@ const (
 
 // If an identity provider's token or JWKS endpoint hangs, only a limited number of sign-ins wait for it. Users of other
 // organizations are not affected.
-func TestAttack41_slowProviderDoesNotAffectOtherOrganizations(t *testing.T) {
+func TestAttack41_isolatesSlowIdentityProvider(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]oidctest.Fault{"code": oidctest.TokenHang, "keys": oidctest.KeysHang} {
 		t.Run(name, func(t *testing.T) {
@@ -173,7 +173,7 @@ func TestAttack41_slowProviderDoesNotAffectOtherOrganizations(t *testing.T) {
 			globex := e.addTenant("globex", "globex.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			globex.addProvisionedUser("sub-bob", "bob@globex.example")
-			code := mustParseURL(t, e.signInUntilCallback(e.newBrowser(), "alice@acme.example", "/")).Query().Get("code")
+			code := mustParseURL(t, e.obtainCallbackURL(e.newBrowser(), "alice@acme.example", "/")).Query().Get("code")
 			acme.configureIdP("", fault, oidctest.CodeReusable, oidctest.PKCEIgnored) // lets all callbacks use the same code
 
 			ctx, cancel := context.WithCancel(t.Context())

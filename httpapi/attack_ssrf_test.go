@@ -23,8 +23,8 @@ func (env *adminEnv) setEgress(cfg egress.Config) {
 	env.replaceNodes(1)
 }
 
-// issuerRequests returns every kind of request through which an owner or operator can set an issuer URL.
-func (f *orgFixture) issuerRequests(issuer string) []adminRequest {
+// buildIssuerRequests returns every kind of request through which an owner or operator can set an issuer URL.
+func (f *orgFixture) buildIssuerRequests(issuer string) []adminRequest {
 	body := fmt.Sprintf(`{"issuer":%q,"client_id":"x","client_secret":"y"}`, issuer)
 	return []adminRequest{
 		{method: "POST", path: f.path + "/connection-requests", session: f.owner, site: "same-origin", body: body},
@@ -47,7 +47,7 @@ const unallocatedIP = "3000::1"
 
 // The issuer's host name resolves first to a public IP address and later to an internal one, or to both at once. The
 // error tells the owner only that the IP address is not allowed.
-func TestAttack40_dnsRebindingAtRegistrationIsBlocked(t *testing.T) {
+func TestAttack40_blocksDNSRebindingDuringRegistration(t *testing.T) {
 	env := newAdminEnv(t)
 	f, trap := env.newOrgFixture("acme"), newTrapListener(t)
 	env.setEgress(egress.Config{AllowPorts: []uint16{trap.portNumber}, AllowHTTP: true, ConnectTimeout: 200 * time.Millisecond})
@@ -71,7 +71,7 @@ func TestAttack40_dnsRebindingAtRegistrationIsBlocked(t *testing.T) {
 	} {
 		t.Run(internalIP, func(t *testing.T) {
 			env.dns.SetAddresses(host, mustParseAddrs(internalIP))
-			for _, a := range f.issuerRequests(issuer) {
+			for _, a := range f.buildIssuerRequests(issuer) {
 				if detail := register(t, a); detail != addressNotAllowedError {
 					t.Errorf("%s: %q", a.path, detail)
 				}
@@ -90,7 +90,7 @@ func TestAttack40_dnsRebindingAtRegistrationIsBlocked(t *testing.T) {
 		} {
 			t.Run(internalIP+" "+name, func(t *testing.T) {
 				env.dns.SetAddresses(host, answers...)
-				a := f.issuerRequests(issuer)[0]
+				a := f.buildIssuerRequests(issuer)[0]
 				if detail := register(t, a); !slices.Contains(first, detail) {
 					t.Errorf("first attempt: %q", detail)
 				}
@@ -128,7 +128,7 @@ func TestAttack38_internalIssuersAreRejected(t *testing.T) {
 			for _, host := range hosts {
 				for _, scheme := range []string{"https://", "http://", "HTTPS://", "ftp://", "file://", "gopher://"} {
 					for _, path := range []string{"", "/latest/meta-data", "/.well-known/openid-configuration"} {
-						a := f.issuerRequests(scheme + host + path)[0]
+						a := f.buildIssuerRequests(scheme + host + path)[0]
 						detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
 						if strings.Contains(detail, trap.port) || strings.Contains(detail, "169.254") ||
 							strings.Contains(detail, "refused") {

@@ -28,8 +28,8 @@ const (
 // accepts, or "" for no organization.
 func setBrandOrganization(c *gin.Context, name string) { c.Set(keyBrandOrganization, name) }
 
-// brandOrganization returns the name of the organization to use for branding, or "" if the organization is unknown.
-func (srv *server) brandOrganization(c *gin.Context) string {
+// resolveBrandOrganization returns the name of the organization to use for branding, or "" if the organization is unknown.
+func (srv *server) resolveBrandOrganization(c *gin.Context) string {
 	if name, ok := c.Get(keyBrandOrganization); ok {
 		return name.(string)
 	}
@@ -48,7 +48,7 @@ func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 	if login, ok := page.(ui.SignIn); ok { // the slug is empty on the general sign-in page, so that page is unbranded
 		setBrandOrganization(c, login.Slug)
 	}
-	name := srv.brandOrganization(c)
+	name := srv.resolveBrandOrganization(c)
 	if name == "" {
 		return page
 	}
@@ -58,7 +58,7 @@ func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 // setBrandCookie stores the request's organization in a cookie if the organization has a brand. A later page reads the
 // cookie with restoreBrand.
 func (srv *server) setBrandCookie(c *gin.Context) {
-	if o, ok := srv.brands.FindOrganizationWithBrand(c.Request.Context(), srv.brandOrganization(c)); ok {
+	if o, ok := srv.brands.FindOrganizationWithBrand(c.Request.Context(), srv.resolveBrandOrganization(c)); ok {
 		srv.setCookie(c, srv.cookieName(brandCookie), o.Slug, brandMaxAge)
 	} else {
 		srv.deleteCookiesIfSet(c, srv.cookieName(brandCookie))
@@ -70,10 +70,10 @@ func (srv *server) restoreBrandFromCookie(c *gin.Context) {
 	setBrandOrganization(c, cookieValue(c.Request, srv.cookieName(brandCookie)))
 }
 
-// brandedLink rewrites a link to a sign-in page so that the page shows the current brand. It returns other links
+// addBrandToLink rewrites a link to a sign-in page so that the page shows the current brand. It returns other links
 // unchanged.
-func (srv *server) brandedLink(c *gin.Context, link string) string {
-	o, branded := srv.brands.FindOrganizationWithBrand(c.Request.Context(), srv.brandOrganization(c))
+func (srv *server) addBrandToLink(c *gin.Context, link string) string {
+	o, branded := srv.brands.FindOrganizationWithBrand(c.Request.Context(), srv.resolveBrandOrganization(c))
 	to, err := url.Parse(link)
 	if !branded || err != nil || to.Host != "" {
 		return link

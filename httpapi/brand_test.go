@@ -216,7 +216,7 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 
 // The stored logo is not validated again, because it may have been uploaded before the current checks existed and could
 // fail them.
-func TestBrand_storedLogoDoesNotBlockOtherChanges(t *testing.T) {
+func TestBrand_skipsValidationOfStoredLogo(t *testing.T) {
 	t.Parallel()
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestMoveConsent_requiresOwnerOrTheirAPIKey(t *testing.T) {
+func TestMoveConsent_requiresOwnerCredentials(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	f.propose(&command.StepMove{

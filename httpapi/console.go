@@ -56,9 +56,9 @@ func (srv *server) pageRoutes(root string, all []pages.Page) []route {
 	return routes
 }
 
-// managementLinks returns a link to the organization if the user can manage it. Otherwise it returns links to the teams
+// buildManagementLinks returns a link to the organization if the user can manage it. Otherwise it returns links to the teams
 // that the user administers.
-func (srv *server) managementLinks(ctx context.Context, principal oidc.Principal) ([]ui.Destination, error) {
+func (srv *server) buildManagementLinks(ctx context.Context, principal oidc.Principal) ([]ui.Destination, error) {
 	caller, err := srv.Console.ResolveSessionCaller(ctx, principal.User, principal.Session)
 	if err != nil {
 		return nil, err
@@ -76,9 +76,9 @@ func (srv *server) managementLinks(ctx context.Context, principal oidc.Principal
 	return links, err
 }
 
-// callerOrganization returns the caller and the caller's organization. The organization is nil for a region-wide
+// resolveCallerOrganization returns the caller and the caller's organization. The organization is nil for a region-wide
 // caller. If the browser has both a session and a link cookie, the session takes precedence.
-func (srv *server) callerOrganization(c *gin.Context) (*directory.Organization, api.Caller, error) {
+func (srv *server) resolveCallerOrganization(c *gin.Context) (*directory.Organization, api.Caller, error) {
 	caller, err := srv.authenticateCaller(c, func(api.Caller) bool { return false })
 	if err != nil || caller.Organization == "" {
 		return nil, caller, err
@@ -89,7 +89,7 @@ func (srv *server) callerOrganization(c *gin.Context) (*directory.Organization, 
 
 // redirectToConsole handles GET /console. It redirects to the caller's organization console or to the region console.
 func (srv *server) redirectToConsole(c *gin.Context) error {
-	o, caller, err := srv.callerOrganization(c)
+	o, caller, err := srv.resolveCallerOrganization(c)
 	switch {
 	case err == nil && o == nil:
 		return redirect(c, pages.RootURL(""))
@@ -301,7 +301,7 @@ func (srv *server) withLayout(
 	content.Operator = req.Caller.Authority == api.Operator
 	content.ViaSetupLink = req.Caller.ViaSetupLink
 	content.Suspended = req.Organization.Suspended
-	content.APICall, content.IsForbidden = req.APIEndpoint(page, srv.Region.URL), pages.ForbiddenPathFunc(all, req.Caller,
+	content.APICall, content.IsForbidden = req.APIEndpoint(page, srv.Region.URL), pages.NewForbiddenPathMatcher(all, req.Caller,
 		req.Organization.Slug)
 	return content
 }
@@ -344,7 +344,7 @@ func (srv *server) popFlash(c *gin.Context) (text, undo string) {
 	decoded, _ := base64.RawURLEncoding.DecodeString(cookie.Value)
 	text, undo, hasUndo := strings.Cut(string(decoded), flashSeparator)
 	if hasUndo {
-		undo = oidc.SanitizeReturnTo(undo)
+		undo = oidc.SanitizeReturnURL(undo)
 	}
 	return text, undo
 }
@@ -362,7 +362,7 @@ func (srv *server) setLanguage(c *gin.Context) error {
 		return err
 	}
 	srv.setCookie(c, srv.cookieName(languageCookie), srv.pages.LanguageFor(formValue("language"), "").Code, languageMaxAge)
-	return redirect(c, oidc.SanitizeReturnTo(formValue("page")))
+	return redirect(c, oidc.SanitizeReturnURL(formValue("page")))
 }
 
 // unknownActionError returns the error for an unsupported form action.

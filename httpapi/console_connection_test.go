@@ -291,7 +291,7 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 // A connection that lists no domains serves all of the organization's domains. The form for a second connection must
 // not prefill a domain, or submitting the defaults would move users to the new connection. After the form is submitted,
 // the page reports that the new connection is unused.
-func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
+func TestConsole_omitsDefaultDomainForSecondConnection(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme/connect/generic").body}, "create")
 	if form.Get("domains") != "" {

@@ -29,7 +29,7 @@ func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *
 		if !form.Matches(req.Form) {
 			continue
 		}
-		untouched, conflicts := form.Merge(req.Form)
+		untouched, conflicts := form.MergeSubmission(req.Form)
 		req.Untouched = untouched
 		var errs []error
 		for _, field := range conflicts {

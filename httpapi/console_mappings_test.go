@@ -18,8 +18,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// hiddenFields returns the values of a page's hidden form fields.
-func hiddenFields(page string) url.Values {
+// extractHiddenFields returns the values of a page's hidden form fields.
+func extractHiddenFields(page string) url.Values {
 	values := make(url.Values)
 	for _, field := range regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]*)"`).FindAllStringSubmatch(page, -1) {
 		values.Set(field[1], html.UnescapeString(field[2]))
@@ -70,7 +70,7 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 
 	review := f.submitAsOwner("/rules", withFormValues(form, "do", "review"))
 	wantPage(review, http.StatusOK, "Changes", name, "sam", "Enter 2")
-	draft := hiddenFields(review.body)
+	draft := extractHiddenFields(review.body)
 	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply")), http.StatusBadRequest,
 		"Enter 2 to confirm")
 	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2", "preview", "")),
@@ -82,7 +82,7 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	if strings.Contains(teams(), "Süd") {
 		t.Fatal("mappings were applied without a review")
 	}
-	draft = hiddenFields(outdated.body)
+	draft = extractHiddenFields(outdated.body)
 	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "edit")), http.StatusBadRequest,
 		"does not support the requested action")
 	wantPage(f.submitAsOwner("/rules", withFormValues(draft, "do", "edit")), http.StatusOK, name, "Sales")
@@ -97,12 +97,12 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	})
 	wantPage(defaultRoleReview, http.StatusOK, "Enter administrator to confirm")
 	wantPage(f.submitAsOwner("/rules/review",
-		withFormValues(hiddenFields(defaultRoleReview.body), "do", "apply", "losing", "1")), http.StatusBadRequest,
+		withFormValues(extractHiddenFields(defaultRoleReview.body), "do", "apply", "losing", "1")), http.StatusBadRequest,
 		"everyone a higher role")
 
 	before := env.do(adminRequest{method: "GET", path: "/console/acme/rules/review?version=0", session: f.owner})
 	wantPage(before, http.StatusOK, "Enter 1 ")
-	wantPage(f.submitAsOwner("/rules/review", withFormValues(hiddenFields(before.body), "do", "apply", "losing", "1")),
+	wantPage(f.submitAsOwner("/rules/review", withFormValues(extractHiddenFields(before.body), "do", "apply", "losing", "1")),
 		http.StatusOK, "Previous versions")
 	if strings.Contains(teams(), "Süd") || !strings.Contains(teams(), "Sales") {
 		t.Errorf("the previous mappings were not restored: %s", teams())
@@ -111,7 +111,7 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 
 // A preview evaluates every user, which takes seconds in a large organization. The review step therefore runs only one
 // preview. Saving runs one more, to check that the review is still accurate.
-func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
+func TestConsole_previewsMappingsOncePerRequest(t *testing.T) {
 	env := newAdminEnv(t)
 	var previews atomic.Int32
 	env.parts.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
@@ -130,7 +130,7 @@ func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
 		}
 		return got.body
 	}
-	draft := hiddenFields(submitWithOnePreview("/rules", url.Values{"do": {"review"}, "mode": {"manual"}}, "Enter 1 "))
+	draft := extractHiddenFields(submitWithOnePreview("/rules", url.Values{"do": {"review"}, "mode": {"manual"}}, "Enter 1 "))
 	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "review"), "Enter 1 ")
 	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "apply", "losing", "7"), "Enter 1 ")
 	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "apply", "losing", "1"), "Previous versions")
@@ -159,7 +159,7 @@ func TestConsole_formSupportsHundredsOfMappings(t *testing.T) {
 
 // The page stays small even with 1,000 groups and 100 teams, all with long names. Any group or team can still be
 // entered by name.
-func TestConsole_mappingsPageStaysSmallWithManyGroups(t *testing.T) {
+func TestMappingsPage_staysSmallWithManyGroups(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	long := strings.Repeat("a long name ", 12)

@@ -61,7 +61,7 @@ func TestRecovery_regionAPIKeyCanRestoreOwner(t *testing.T) {
 	}
 }
 
-func TestKeyring_listsKeyUsedByDeletedOrganizationCopy(t *testing.T) {
+func TestKeyring_listsKeyNeededToUndoDeletion(t *testing.T) {
 	env := newAdminEnv(t)
 	env.enableBackups()
 	env.parts.Backups.ReadKeyIDs = func(io.Reader) ([]string, error) { return []string{"key-of-the-copy"}, nil }
@@ -71,7 +71,7 @@ func TestKeyring_listsKeyUsedByDeletedOrganizationCopy(t *testing.T) {
 	}
 }
 
-func TestRestorePage_listsChangesDespiteManyDeletedUsers(t *testing.T) {
+func TestRestorePage_listsChangesWithManyDeletedUsers(t *testing.T) {
 	env := newAdminEnv(t)
 	env.enableBackups()
 	id := directory.OrganizationID(path.Base(env.createOrganization("acme")))

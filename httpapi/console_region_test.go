@@ -97,7 +97,7 @@ func (env *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...s
 
 // The operator's forms apply valid input. For invalid input, they show the error on the form so that it can be
 // corrected.
-func TestRegionForms_saveValidInputAndShowErrors(t *testing.T) {
+func TestRegionForms_saveOnlyValidInput(t *testing.T) {
 	env := newAdminEnv(t)
 	operator := env.signInAsOperator()
 	for _, c := range []struct {

@@ -51,7 +51,7 @@ func TestConsole_requiresConfirmationToAddOwner(t *testing.T) {
 
 // The page that confirms a suspension is accurate even if the organization is empty. A secret's expiry date is shown as
 // it was entered, and is not converted to the user's time zone.
-func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
+func TestConsole_describesSuspensionAndExpiryAccurately(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	empty := env.mustDo(http.StatusCreated, adminRequest{
@@ -164,7 +164,7 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 }
 
 // The holder of a setup link sees only the actions that the link allows. Lists explain the lock icon in visible text.
-func TestConsole_hidesForbiddenActionsAndExplainsLockIcon(t *testing.T) {
+func TestConsole_hidesOrExplainsUnavailableActions(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	f.putSCIMGroup("Sales", f.provisionUser("sam")) // simulate a first sync by the identity provider
@@ -220,7 +220,7 @@ func TestConsole_hidesForbiddenActionsAndExplainsLockIcon(t *testing.T) {
 
 // A rejected form shows every error next to its field, and focuses the first one. A secret that was entered is carried
 // over to the next submission, but never appears in the page.
-func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
+func TestRejectedForm_showsErrorsAndKeepsSecret(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	settings := withFormValues(defaultFormValues(t, f.openPage("/settings"), "save"), "name", "Mine", "scim_principal",

@@ -36,7 +36,7 @@ func TestRevokeKey_cascadesOnlyOnRequest(t *testing.T) {
 	env.wantProblem(adminRequest{method: "GET", path: f.path + "/keys", token: child}, http.StatusUnauthorized, "")
 }
 
-func TestConsole_asksAboutChildKeysBeforeRevokingKey(t *testing.T) {
+func TestConsole_offersToRevokeChildKeys(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	for button, want := range map[string]int{"revoke-only": http.StatusOK, "revoke-all": http.StatusUnauthorized} {

@@ -72,11 +72,11 @@ func (srv *server) renderLocalSignIn(
 	if slug := formValue("organization"); directory.ValidateSlug(slug) == nil {
 		page.Organization = slug
 	}
-	if target := oidc.SanitizeReturnTo(formValue("return_to")); target != "/" {
+	if target := oidc.SanitizeReturnURL(formValue("return_to")); target != "/" {
 		page.ReturnTo = target
 	}
-	page.BackURL, page.Self = withReturnTo(pathLogin, page.ReturnTo), srv.brandedLink(c, withReturnTo(p.path, page.ReturnTo))
-	if link := srv.brandedLink(c, page.BackURL); !strings.HasPrefix(link, pathLocal+"?") {
+	page.BackURL, page.Self = withReturnTo(pathLogin, page.ReturnTo), srv.addBrandToLink(c, withReturnTo(p.path, page.ReturnTo))
+	if link := srv.addBrandToLink(c, page.BackURL); !strings.HasPrefix(link, pathLocal+"?") {
 		// The organization has an identity provider, so go back to its own sign-in page.
 		page.BackURL = link
 	}
@@ -199,8 +199,8 @@ func (srv *server) renderCodePage(c *gin.Context, p *localSignInPage, status int
 	page := ui.EmailCodePrompt{
 		Frame:    srv.frame(p.title),
 		Action:   p.codePath(),
-		ReturnTo: oidc.SanitizeReturnTo(returnTo),
-		BackURL:  srv.brandedLink(c, withReturnTo(p.path, returnTo)),
+		ReturnTo: oidc.SanitizeReturnURL(returnTo),
+		BackURL:  srv.addBrandToLink(c, withReturnTo(p.path, returnTo)),
 		Notice:   notice,
 	}
 	page.Self = withReturnTo(p.codePath(), returnTo)

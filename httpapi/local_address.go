@@ -75,9 +75,9 @@ func (srv *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue 
 	})
 }
 
-// getUndoEmailChangePage handles GET /account/address/:token. This undo link is emailed to the previous address. The
+// getEmailChangeUndoPage handles GET /account/address/:token. This undo link is emailed to the previous address. The
 // handler only shows a confirmation page, because email scanners also follow links.
-func (srv *server) getUndoEmailChangePage(c *gin.Context) error {
+func (srv *server) getEmailChangeUndoPage(c *gin.Context) error {
 	found, err := srv.Local.PreviewEmailChangeUndo(c.Request.Context(), c.Param("token"))
 	if err != nil {
 		return srv.renderLocalRefusal(c, err, c.Request.URL.Path, "")

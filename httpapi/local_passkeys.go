@@ -128,8 +128,8 @@ func (srv *server) removePasskey(c *gin.Context, p local.Caller, formValue func(
 	return redirect(c, pathKeys)
 }
 
-// renewRecoveryCodes handles POST /account/keys/codes.
-func (srv *server) renewRecoveryCodes(c *gin.Context, p local.Caller, _ func(string) string) error {
+// regenerateRecoveryCodes handles POST /account/keys/codes.
+func (srv *server) regenerateRecoveryCodes(c *gin.Context, p local.Caller, _ func(string) string) error {
 	renewed, err := srv.Local.RegenerateRecoveryCodes(c.Request.Context(), p)
 	if err != nil {
 		return err

@@ -36,7 +36,7 @@ func (srv *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo 
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(refusal.Reason))
 	if refusal.Reason == local.ReasonReplayed && srv.isSignedIn(c) { // the user double-clicked or pressed Back
-		return redirect(c, oidc.SanitizeReturnTo(returnTo))
+		return redirect(c, oidc.SanitizeReturnURL(returnTo))
 	}
 	response := refusals.LocalSignInPage(refusal)
 	if refusal.Reason == local.ReasonChallengeMissing && len(c.Request.Cookies()) == 0 {
@@ -46,7 +46,7 @@ func (srv *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo 
 	page.Frame = srv.frame(page.Heading)
 	page.Reference = refusal.Reference
 	if page.Action != "" && page.Link == "" {
-		page.Link = srv.brandedLink(c, withReturnTo(back, returnTo))
+		page.Link = srv.addBrandToLink(c, withReturnTo(back, returnTo))
 	}
 	if response.Status == http.StatusServiceUnavailable {
 		c.Writer.Header().Set("Retry-After", pageRetrySeconds)

@@ -103,7 +103,7 @@ func (srv *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollR
 	if enrolled.ClearCookie != "" {
 		srv.deleteCookie(c, enrolled.ClearCookie)
 	}
-	next = srv.brandedLink(c, next)
+	next = srv.addBrandToLink(c, next)
 	if len(enrolled.Recovery) == 0 {
 		return srv.render(c, http.StatusOK, ui.Message{
 			Frame:   srv.frame("Passkey added"),

@@ -396,7 +396,7 @@ func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
 }
 
 // A node that is cut off from the cluster responds with 503. The logs contain no email addresses, codes or tokens.
-func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
+func TestLocal_reportsOutageWithoutLeakingSecrets(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
 	codes := env.enroll(rootEmail, key)

@@ -121,9 +121,9 @@ func (srv *server) setLogoutHint(c *gin.Context, done oidc.SignInResult) {
 // application started the logout, finishLogout redirects to that application. Otherwise it shows the signed-out page.
 func (srv *server) finishLogout(c *gin.Context) error {
 	name := srv.SignIn.LogoutStateCookieName()
-	mismatch := srv.SignIn.RecordLogoutReturn(c.Query("state"), cookieValue(c.Request, name))
+	mismatch := srv.SignIn.RecordLogoutCallback(c.Query("state"), cookieValue(c.Request, name))
 	srv.deleteCookiesIfSet(c, name, srv.cookieName(postLogoutCookie))
-	if location := srv.postLogoutRedirectURL(c); location != "" && !mismatch {
+	if location := srv.redirectURLAfterLogout(c); location != "" && !mismatch {
 		return redirectExternal(c, location)
 	}
 	return srv.showSignedOut(c, "Your session has ended. You were also signed out at your identity provider.")
@@ -133,7 +133,7 @@ func (srv *server) showSignedOut(c *gin.Context, text string) error {
 	srv.restoreBrandFromCookie(c)
 	return srv.render(c, http.StatusOK, ui.Message{
 		Frame: srv.frame("Signed out"), Tone: ui.ToneCalm, Heading: "You are signed out", Text: text,
-		Action: "Sign in", Link: srv.brandedLink(c, pathLogin),
+		Action: "Sign in", Link: srv.addBrandToLink(c, pathLogin),
 	})
 }
 

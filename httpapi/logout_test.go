@@ -119,7 +119,7 @@ func wantJSONError(t *testing.T, a reply, status int, code string) {
 }
 
 // If the browser has no session, logout succeeds even while the ledger is unavailable.
-func TestLogout_succeedsWithoutSessionDuringLedgerOutage(t *testing.T) {
+func TestAnonymousLogout_succeedsDuringLedgerOutage(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	e.ledger.SetUnavailable(true)
@@ -477,7 +477,7 @@ func TestRevocation_rejectsInvalidRequests(t *testing.T) {
 
 // The local session ends even if the identity provider does not support logout or is unreachable. The session stays
 // valid if the node is cut off from the cluster, or if the request comes from another site.
-func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
+func TestLogout_endsSessionWithoutIdPLogout(t *testing.T) {
 	t.Run("no end_session_endpoint", func(t *testing.T) {
 		e := newTestEnv(t, false)
 		acme := e.addTenant("acme", "acme.example")

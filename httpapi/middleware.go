@@ -160,7 +160,7 @@ func (srv *server) registerUnmatchedHandlers(engine *gin.Engine) {
 			cl := *classUnmatched
 			cl.protocol = errorProtocolForRoot(root)
 			handle := func(c *gin.Context) error {
-				if status == http.StatusNotFound && isConsolePathWithSlash(c.Request) {
+				if status == http.StatusNotFound && isConsolePathWithTrailingSlash(c.Request) {
 					return redirect(c, strings.TrimRight(c.Request.URL.EscapedPath(), "/"))
 				}
 				return routingError(status)
@@ -179,9 +179,9 @@ func (srv *server) registerUnmatchedHandlers(engine *gin.Engine) {
 	engine.NoMethod(newHandler(http.StatusMethodNotAllowed))
 }
 
-// isConsolePathWithSlash reports whether r is a GET request for a console path with a trailing slash. Users often type
+// isConsolePathWithTrailingSlash reports whether r is a GET request for a console path with a trailing slash. Users often type
 // such URLs.
-func isConsolePathWithSlash(r *http.Request) bool {
+func isConsolePathWithTrailingSlash(r *http.Request) bool {
 	path := r.URL.Path
 	return r.Method == http.MethodGet && strings.HasSuffix(path, "/") &&
 		(strings.HasPrefix(path, pathConsole+"/") || strings.HasPrefix(path, pages.RootURL("")+"/"))

@@ -34,7 +34,7 @@ func (srv *server) oauthRoutes() []route {
 		{http.MethodGet, oauth.PathAuthorize, classSignIn, srv.getConsent, nil},
 		{http.MethodPost, oauth.PathAuthorize, classSignIn, srv.postConsent, nil},
 		{http.MethodPost, oauth.PathToken, classOAuth, srv.issueOAuthTokens, nil},
-		{http.MethodPost, oauth.PathRevoke, classOAuth, srv.revokeGrant, nil},
+		{http.MethodPost, oauth.PathRevoke, classOAuth, srv.revokeOAuthToken, nil},
 	}
 }
 
@@ -68,8 +68,8 @@ func (srv *server) issueOAuthTokens(c *gin.Context) error {
 	})
 }
 
-// revokeGrant handles POST /oauth/revoke (RFC 7009 §2.2). The response is empty, whether or not the token existed.
-func (srv *server) revokeGrant(c *gin.Context) error {
+// revokeOAuthToken handles POST /oauth/revoke (RFC 7009 §2.2). The response is empty, whether or not the token existed.
+func (srv *server) revokeOAuthToken(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err != nil {
 		return err

@@ -79,8 +79,8 @@ func (env *oauthEnv) oauth2Config() *oauth2.Config {
 	}
 }
 
-// requestUserListStatus requests the organization's SCIM users with an authenticated client and returns the status code.
-func (env *oauthEnv) requestUserListStatus(client *http.Client) int {
+// fetchUserListStatus requests the organization's SCIM users with an authenticated client and returns the status code.
+func (env *oauthEnv) fetchUserListStatus(client *http.Client) int {
 	env.t.Helper()
 	return env.roundTrip(client.Do, env.newRequest(http.MethodGet, "/scim/v2/"+string(env.org)+"/Users", "")).status
 }
@@ -121,7 +121,7 @@ func TestOAuth_supportsClientCredentialsGrant(t *testing.T) {
 				left < 59*time.Minute || left > time.Hour {
 				t.Errorf("a %s token for %s", token.Type(), left)
 			}
-			if status := env.requestUserListStatus(config.Client(env.oauth2Context())); status != http.StatusOK {
+			if status := env.fetchUserListStatus(config.Client(env.oauth2Context())); status != http.StatusOK {
 				t.Errorf("SCIM request: status %d", status)
 			}
 		})
@@ -149,13 +149,13 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") {
 		t.Errorf("policy %q", policy)
 	}
-	form := hiddenFields(page.body)
+	form := extractHiddenFields(page.body)
 	form.Set(oauth.FieldApproval, "wrong")
 	rejected := env.do(browser, http.MethodPost, "/oauth/authorize", form)
 	if rejected.status != http.StatusForbidden || !strings.Contains(rejected.body, "approval code is not valid") {
 		t.Errorf("a wrong approval: %d\n%s", rejected.status, rejected.body)
 	}
-	form = hiddenFields(rejected.body)
+	form = extractHiddenFields(rejected.body)
 	form.Set(oauth.FieldApproval, env.createApprovalCode())
 	if foreign := env.do(browser, http.MethodPost, "/oauth/authorize", form, "Sec-Fetch-Site",
 		"cross-site"); foreign.status != http.StatusForbidden {
@@ -176,20 +176,20 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status := env.requestUserListStatus(config.Client(env.oauth2Context(), token)); status != http.StatusOK {
+	if status := env.fetchUserListStatus(config.Client(env.oauth2Context(), token)); status != http.StatusOK {
 		t.Errorf("SCIM request: status %d", status)
 	}
 	env.ledger.Advance(oauth.AccessTokenTTL)
-	old := env.requestUserListStatus(oauth2.NewClient(env.oauth2Context(), oauth2.StaticTokenSource(token)))
+	old := env.fetchUserListStatus(oauth2.NewClient(env.oauth2Context(), oauth2.StaticTokenSource(token)))
 	token.Expiry = time.Now()
 	fresh := config.Client(env.oauth2Context(), token)
-	if status := env.requestUserListStatus(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
+	if status := env.fetchUserListStatus(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
 		t.Errorf("after an hour, SCIM returned %d for the old token and %d for the refreshed one", old, status)
 	}
 	revoked := env.post("/oauth/revoke", url.Values{
 		"token": {token.RefreshToken}, "client_id": {string(env.client)}, "client_secret": {oauthSecret},
 	})
-	if status := env.requestUserListStatus(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
+	if status := env.fetchUserListStatus(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
 		status != http.StatusUnauthorized {
 		t.Errorf("the revocation returned %d %q, and SCIM then returned %d", revoked.status, revoked.body, status)
 	}

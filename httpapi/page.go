@@ -44,7 +44,7 @@ func (srv *server) pageCSP(c *gin.Context, page ui.Page) string {
 	policy := srv.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
 		policy += "; connect-src 'self'" // console pages fetch live updates
-	} else if srv.Apps != nil && srv.Apps.HasURIWithOtherScheme(c.Request.Context(), srv.allowedFormSchemes()) {
+	} else if srv.Apps != nil && srv.Apps.HasURIWithUnlistedScheme(c.Request.Context(), srv.allowedFormSchemes()) {
 		policy = buildCSP("")
 	}
 	if ui.UsesScript(page) {
@@ -84,9 +84,9 @@ func (srv *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 		Frame: srv.frame("Temporarily unavailable"), Tone: ui.ToneTrouble, Heading: "Temporarily unavailable",
 		Text: "The service is temporarily unavailable. This usually lasts only a few seconds, and you are still signed in.",
 	}
-	page.Action, page.Link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
+	page.Action, page.Link = "Try again", oidc.SanitizeReturnURL(c.Request.URL.EscapedPath())
 	if autoRetry {
-		page.Advice, page.Link = "This page will reload automatically.", oidc.SanitizeReturnTo(c.Request.URL.RequestURI())
+		page.Advice, page.Link = "This page will reload automatically.", oidc.SanitizeReturnURL(c.Request.URL.RequestURI())
 	}
 	return srv.render(c, http.StatusServiceUnavailable, page)
 }

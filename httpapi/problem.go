@@ -86,26 +86,26 @@ func toHTTPError(err error) *httpError {
 		return &httpError{status: e.Status, title: http.StatusText(e.Status), detail: e.Detail}
 	}
 	if e, ok := errors.AsType[*directory.Error](err); ok {
-		httpErr := httpErrorFromDirectoryError(e)
+		httpErr := convertDirectoryError(e)
 		if outdated, ok := errors.AsType[*api.StalePreviewError](err); ok {
 			httpErr.preview = &outdated.Preview
 		}
 		return httpErr
 	}
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return httpErrorFromDirectoryError(directory.Errorf(directory.KindTooLarge, "",
+		return convertDirectoryError(directory.Errorf(directory.KindTooLarge, "",
 			"the request body must be at most %d bytes", tooLarge.Limit))
 	}
 	switch {
 	case errors.Is(err, context.Canceled): // the client disconnected and will not see the response
 		return &httpError{status: http.StatusRequestTimeout, title: http.StatusText(http.StatusRequestTimeout)}
 	case errors.Is(err, context.DeadlineExceeded):
-		return httpErrorFromDirectoryError(directory.Unavailable(time.Second, err, "the request timed out"))
+		return convertDirectoryError(directory.Unavailable(time.Second, err, "the request timed out"))
 	}
-	return httpErrorFromDirectoryError(&directory.Error{Kind: directory.KindInternal, Err: err})
+	return convertDirectoryError(&directory.Error{Kind: directory.KindInternal, Err: err})
 }
 
-func httpErrorFromDirectoryError(e *directory.Error) *httpError {
+func convertDirectoryError(e *directory.Error) *httpError {
 	v, known := statusByKind[e.Kind]
 	if !known {
 		e, v = &directory.Error{Kind: directory.KindInternal, Err: e}, statusByKind[directory.KindInternal]

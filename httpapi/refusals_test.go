@@ -20,7 +20,7 @@ var sentenceLike = regexp.MustCompile(`^[“%A-Z][^_/]*$`)
 // Every user-facing string in this package must be translated into every language.
 func TestPageStrings_areTranslated(t *testing.T) {
 	found := 0
-	uitest.Inspect(t, func(n ast.Node, at token.Position) bool {
+	uitest.InspectGoFiles(t, func(n ast.Node, at token.Position) bool {
 		check := func(e ast.Expr) {
 			if text, ok := uitest.StringConstant(e); ok && sentenceLike.MatchString(text) {
 				found++

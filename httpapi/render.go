@@ -101,7 +101,7 @@ func writeProblem(_ *server, c *gin.Context, httpErr *httpError, requestID strin
 
 func writeSCIMError(_ *server, c *gin.Context, httpErr *httpError, _ string) {
 	scimErr := scim.Error{Status: httpErr.status, ScimType: httpErr.scimType, Detail: httpErr.detail}
-	c.Writer.Header()["Content-Type"] = []string{scimResponseType(c.Request)}
+	c.Writer.Header()["Content-Type"] = []string{negotiateSCIMContentType(c.Request)}
 	c.Writer.WriteHeader(httpErr.status)
 	_, _ = c.Writer.Write(scimErr.Body())
 }
@@ -119,7 +119,7 @@ func writeErrorPage(srv *server, c *gin.Context, httpErr *httpError, requestID s
 		// the error is temporary, so let the user submit the form again
 		action, form = "", c.Request.PostForm
 	case httpErr.status == http.StatusServiceUnavailable:
-		action, link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
+		action, link = "Try again", oidc.SanitizeReturnURL(c.Request.URL.EscapedPath())
 	default: // the remaining errors occur only for signed-in users
 		action, link = "Back to the console", pathConsole
 	}

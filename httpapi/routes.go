@@ -65,7 +65,7 @@ func (srv *server) scimRoutes() []route {
 	s := &scimAPI{server: srv, engine: srv.SCIM, large: make(largeBodySemaphore, maxLargeRequests)}
 	users, groups := scim.Users, scim.Groups
 	s.canonical = []route{
-		{http.MethodGet, pathSCIM, classSCIMRead, s.handlerWithoutBody(s.listAll), nil},
+		{http.MethodGet, pathSCIM, classSCIMRead, s.handlerWithoutBody(s.listAllResources), nil},
 		{http.MethodPost, pathSCIM + "/.search", classSCIM, s.searchAllHandler(), nil},
 		{http.MethodPost, pathSCIM + "/Bulk", classSCIM, s.bulkHandler(), nil},
 
@@ -166,11 +166,11 @@ func (srv *server) localRoutes() []route {
 		{http.MethodGet, pathKeys, classSignIn, srv.getPasskeysPage, nil},
 		{http.MethodPost, pathKeys + "/passkey", classSignIn, srv.credentialFormHandler(srv.addPasskey), nil},
 		{http.MethodPost, pathKeys + "/remove", classSignIn, srv.credentialFormHandler(srv.removePasskey), nil},
-		{http.MethodPost, pathKeys + "/codes", classSignIn, srv.credentialFormHandler(srv.renewRecoveryCodes), nil},
+		{http.MethodPost, pathKeys + "/codes", classSignIn, srv.credentialFormHandler(srv.regenerateRecoveryCodes), nil},
 		{http.MethodPost, pathKeys + "/address", classSignIn, throttle(srv.credentialFormHandler(srv.requestEmailChange)), nil},
 		{http.MethodGet, pathAddress, classSignIn, srv.getEmailChangeForm, nil},
 		{http.MethodPost, pathAddress, classSignIn, throttle(srv.credentialFormHandler(srv.confirmEmailChange)), nil},
-		{http.MethodGet, undo, classSignIn, throttle(srv.getUndoEmailChangePage), nil},
+		{http.MethodGet, undo, classSignIn, throttle(srv.getEmailChangeUndoPage), nil},
 		{http.MethodPost, undo, classSignIn, throttle(srv.undoEmailChange), nil},
 	}
 	for _, p := range []*localSignInPage{invitedSignIn, breakGlassSignIn} {

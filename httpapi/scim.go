@@ -178,7 +178,7 @@ func (s *scimAPI) discoveryHandler(run scimDiscoveryOperation) handler {
 
 func (s *scimAPI) getHandler(kind scim.Kind) handler {
 	return s.handlerWithoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return s.engine.Get(c.Request.Context(), call.actor, kind, c.Param("id"), call.query, parseConditions(c))
+		return s.engine.Get(c.Request.Context(), call.actor, kind, c.Param("id"), call.query, parseConditionalHeaders(c))
 	})
 }
 
@@ -188,7 +188,7 @@ func (s *scimAPI) listHandler(kind scim.Kind) handler {
 	})
 }
 
-func (s *scimAPI) listAll(c *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) listAllResources(c *gin.Context, call *scimCall) (scim.Response, error) {
 	return s.engine.ListAll(c.Request.Context(), call.actor, call.query)
 }
 
@@ -212,19 +212,19 @@ func (s *scimAPI) createHandler(kind scim.Kind) handler {
 
 func (s *scimAPI) replaceHandler(kind scim.Kind) handler {
 	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return s.engine.Replace(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
+		return s.engine.Replace(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditionalHeaders(c))
 	})
 }
 
 func (s *scimAPI) patchHandler(kind scim.Kind) handler {
 	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return s.engine.Patch(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
+		return s.engine.Patch(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditionalHeaders(c))
 	})
 }
 
 func (s *scimAPI) deleteHandler(kind scim.Kind) handler {
 	return s.handlerWithoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return s.engine.Delete(c.Request.Context(), call.actor, kind, c.Param("id"), parseConditions(c))
+		return s.engine.Delete(c.Request.Context(), call.actor, kind, c.Param("id"), parseConditionalHeaders(c))
 	})
 }
 
@@ -295,7 +295,7 @@ func (call *scimCall) readBody(r *http.Request) error {
 	return nil
 }
 
-func parseConditions(c *gin.Context) scim.Conditions {
+func parseConditionalHeaders(c *gin.Context) scim.Conditions {
 	h := c.Request.Header
 	return scim.Conditions{
 		IfMatch:     strings.Join(h.Values("If-Match"), ","),
@@ -304,8 +304,8 @@ func parseConditions(c *gin.Context) scim.Conditions {
 	}
 }
 
-// scimResponseType returns application/scim+json, unless the client accepts only application/json (RFC 7644 §3.8).
-func scimResponseType(r *http.Request) string {
+// negotiateSCIMContentType returns application/scim+json, unless the client accepts only application/json (RFC 7644 §3.8).
+func negotiateSCIMContentType(r *http.Request) string {
 	accept := strings.ToLower(strings.Join(r.Header.Values("Accept"), ","))
 	if !strings.Contains(accept, mediaJSON) {
 		return mediaSCIM
@@ -343,7 +343,7 @@ func (s *scimAPI) writeResponse(c *gin.Context, r *scim.Response) {
 		c.Writer.WriteHeaderNow()
 		return
 	}
-	set("Content-Type", scimResponseType(c.Request))
+	set("Content-Type", negotiateSCIMContentType(c.Request))
 	set("Content-Length", strconv.Itoa(len(r.Body)))
 	c.Status(r.Status)
 	_, _ = c.Writer.Write(r.Body) // fails only if the client disconnected

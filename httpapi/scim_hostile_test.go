@@ -32,7 +32,7 @@ const maxAllocBytes = 1 << 30
 // must also have a scimType.
 func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	t.Helper()
-	defer scimtest.LimitCPUTime(t, h.method+" "+h.path)()
+	defer scimtest.StartCPUTimeCheck(t, h.method+" "+h.path)()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	r := env.send(t, h.method, h.path, h.body, h.headers)
@@ -137,7 +137,7 @@ func TestSCIM_rejectsMaliciousBodies(t *testing.T) {
 }
 
 // Every malicious filter, PATCH path and query parameter must be rejected without changing anything.
-func TestSCIM_rejectsMaliciousFiltersPathsAndParameters(t *testing.T) {
+func TestSCIM_rejectsMaliciousQueriesAndPatchPaths(t *testing.T) {
 	env, user, _, state := newPopulatedSCIMEnv(t)
 	before := state()
 	for _, in := range scimtest.HostileFilters() {

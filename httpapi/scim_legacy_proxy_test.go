@@ -14,7 +14,7 @@ import (
 
 // A reverse proxy appends the original request path to the forward-auth path. The combined path must not be routed to
 // SCIM, or a SCIM token would pass the forward-auth check.
-func TestLegacySCIMPaths_doNotRewriteForwardAuthRequests(t *testing.T) {
+func TestLegacySCIMPaths_ignoreForwardAuthRequests(t *testing.T) {
 	env := newAdminEnv(t)
 	id := directory.OrganizationID(path.Base(env.createOrganization("acme")))
 	token := strings.Repeat("a", 40)

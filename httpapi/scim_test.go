@@ -107,7 +107,7 @@ func TestSCIMConversations_passWithStrictProfile(t *testing.T) {
 
 // This test covers the SCIM behavior that the HTTP layer implements, such as routing, media types, size limits and
 // response headers.
-func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
+func TestSCIMOverHTTP_validatesAndRoutesRequests(t *testing.T) {
 	env := newSCIMEnv(t)
 	const user = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"%s"}`
 	first := env.send(t, "POST", "/Users", fmt.Sprintf(user, "first"), nil)
@@ -236,7 +236,7 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 }
 
 // The sync log records each request's ID and user agent, even if the HTTP layer rejects the request.
-func TestSCIMHTTP_recordsRequestsInSyncLog(t *testing.T) {
+func TestSCIMOverHTTP_recordsRequestsInSyncLog(t *testing.T) {
 	env := newSCIMEnv(t)
 	agent := map[string]string{"User-Agent": "Okta SCIM Client 1.0.0 (Linux)"}
 	created := env.send(t, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a"}`, agent)

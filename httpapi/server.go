@@ -147,7 +147,7 @@ type requestNormalizer struct {
 const scimRoot = "/scim/"
 
 func (n requestNormalizer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	normalizeClientHeader(r.Header, n.clientHeader)
+	normalizeClientIPHeader(r.Header, n.clientHeader)
 	path := r.URL.Path
 	if strings.HasPrefix(path, scimRoot) && (strings.Contains(path, "//") || path[len(path)-1] == '/') {
 		r.URL.Path, r.URL.RawPath = removeExtraSlashes(path), removeExtraSlashes(r.URL.RawPath)

@@ -77,7 +77,7 @@ func (srv *server) getHome(c *gin.Context) error {
 	if page.Name, page.Email = displayNameAndEmail(principal); page.Email == page.Name {
 		page.Email = ""
 	}
-	if page.ConsoleLinks, err = srv.managementLinks(c.Request.Context(), principal); err != nil {
+	if page.ConsoleLinks, err = srv.buildManagementLinks(c.Request.Context(), principal); err != nil {
 		return srv.renderUnavailable(c, true)
 	}
 	if srv.Apps != nil && !page.Suspended {

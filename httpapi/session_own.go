@@ -40,11 +40,11 @@ func (srv *server) listOwnSessions(c *gin.Context) error {
 
 // endOwnSession handles DELETE /api/v1/session/sessions/:session.
 func (srv *server) endOwnSession(c *gin.Context) error {
-	principal, err := srv.currentUserForWrite(c)
+	principal, err := srv.authenticateWriteRequest(c)
 	if err != nil {
 		return err
 	}
-	id, err := openapi.PathID(c, "session")
+	id, err := openapi.ParsePathID(c, "session")
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (srv *server) endOwnSession(c *gin.Context) error {
 // endOtherSessions handles DELETE /api/v1/session/sessions, which ends all of the user's sessions except the current
 // one.
 func (srv *server) endOtherSessions(c *gin.Context) error {
-	principal, err := srv.currentUserForWrite(c)
+	principal, err := srv.authenticateWriteRequest(c)
 	if err != nil {
 		return err
 	}
@@ -71,8 +71,8 @@ func (srv *server) endOtherSessions(c *gin.Context) error {
 	return openapi.Respond(c, http.StatusOK, api.EndedSessions{Ended: ended})
 }
 
-// currentUserForWrite is like currentUser, but also rejects cross-origin requests.
-func (srv *server) currentUserForWrite(c *gin.Context) (oidc.Principal, error) {
+// authenticateWriteRequest is like currentUser, but also rejects cross-origin requests.
+func (srv *server) authenticateWriteRequest(c *gin.Context) (oidc.Principal, error) {
 	if !srv.isSameOrigin(c.Request) {
 		return oidc.Principal{}, directory.Errorf(directory.KindForbidden, "", "cross-origin requests are not allowed")
 	}

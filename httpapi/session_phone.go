@@ -57,7 +57,7 @@ func (srv *server) getPhone(c *gin.Context) error {
 }
 
 func (srv *server) putPhone(c *gin.Context) error {
-	call, err := newPhoneCall(srv.currentUserForWrite(c))
+	call, err := newPhoneCall(srv.authenticateWriteRequest(c))
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (srv *server) putPhone(c *gin.Context) error {
 }
 
 func (srv *server) deletePhone(c *gin.Context) error {
-	call, err := newPhoneCall(srv.currentUserForWrite(c))
+	call, err := newPhoneCall(srv.authenticateWriteRequest(c))
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (srv *server) deletePhone(c *gin.Context) error {
 }
 
 func (srv *server) sendPhoneCode(c *gin.Context) error {
-	call, err := newPhoneCall(srv.currentUserForWrite(c))
+	call, err := newPhoneCall(srv.authenticateWriteRequest(c))
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (srv *server) sendPhoneCode(c *gin.Context) error {
 }
 
 func (srv *server) confirmPhone(c *gin.Context) error {
-	call, err := newPhoneCall(srv.currentUserForWrite(c))
+	call, err := newPhoneCall(srv.authenticateWriteRequest(c))
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func (srv *server) newLoginPageWithReturnTo(c *gin.Context, notice, returnTo str
 		Remembered: srv.hasRegionCookie(c),
 		Notice:     notice,
 	}
-	if target := oidc.SanitizeReturnTo(returnTo); target != "/" {
+	if target := oidc.SanitizeReturnURL(returnTo); target != "/" {
 		page.ReturnTo = target
 	}
 	if hint := c.Query(fieldHint); directory.EmailDomain(normalizeEmail(hint)) != "" {
@@ -70,7 +70,7 @@ func (srv *server) newLoginPageWithReturnTo(c *gin.Context, notice, returnTo str
 		page.Email = directory.Truncate(email, maxInputLength)
 	}
 	page.LocalURL, page.BackURL, page.Self = srv.localSignInURL("",
-		page.ReturnTo), cancelSignInURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
+		page.ReturnTo), signInCancellationURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
 	return page
 }
 
@@ -137,7 +137,7 @@ func (srv *server) startSignIn(c *gin.Context) error {
 	if !request.Requirements.Select && srv.isAlreadySignedIn(c, request) && srv.resumeIfSignedIn(c, request.ReturnTo) {
 		return nil
 	}
-	return srv.redirectToProviderOrShowError(c, request)
+	return srv.handleProviderRedirect(c, request)
 }
 
 // switchRegion redirects the browser to another region's sign-in page. If returnTo refers to an application's pending
@@ -172,8 +172,8 @@ func (srv *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) 
 		email != "" && (email == principal.User.Email() || email == directory.Fold(principal.User.UserName))
 }
 
-// redirectToProviderOrShowError redirects the browser to the identity provider, or renders an error page.
-func (srv *server) redirectToProviderOrShowError(c *gin.Context, request oidc.StartRequest) error {
+// handleProviderRedirect redirects the browser to the identity provider, or renders an error page.
+func (srv *server) handleProviderRedirect(c *gin.Context, request oidc.StartRequest) error {
 	if err := srv.redirectToProvider(c, request); err != nil {
 		return srv.renderSignInRefusal(c, err, request)
 	}
@@ -184,7 +184,7 @@ func (srv *server) redirectToProviderOrShowError(c *gin.Context, request oidc.St
 // response.
 func (srv *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
 	target := srv.shortenReturnURL(c, request.ReturnTo)
-	_, demand := srv.pendingApplication(c, request.ReturnTo)
+	_, demand := srv.findPendingApplication(c, request.ReturnTo)
 	demand.ForceLogin = demand.ForceLogin || request.Requirements.ForceLogin
 	demand.Select = demand.Select || request.Requirements.Select
 	request.Requirements = demand
@@ -276,10 +276,10 @@ func (srv *server) handleFailedCallback(c *gin.Context, err error, connection di
 	if !ok {
 		return err
 	}
-	_, demand := srv.pendingApplication(c, refusal.ReturnTo)
+	_, demand := srv.findPendingApplication(c, refusal.ReturnTo)
 	switch {
 	case refusals.MayBeRepeatedCallback(refusal) && demand == (oidc.AuthRequirements{}) && srv.isSignedIn(c):
-		return redirect(c, oidc.SanitizeReturnTo(refusal.ReturnTo))
+		return redirect(c, oidc.SanitizeReturnURL(refusal.ReturnTo))
 	case refusal.Retry != nil:
 		retry := *refusal.Retry
 		retry.Cookies = c.Request.Cookies()
@@ -342,8 +342,8 @@ func (srv *server) renderSignInRefusal(c *gin.Context, err error, request oidc.S
 	page := response.Message
 	page.Frame = srv.frame(page.Heading)
 	page.Reference = refusal.Reference
-	returnTo := oidc.SanitizeReturnTo(cmp.Or(refusal.ReturnTo, request.ReturnTo))
-	page.BackURL = cancelSignInURL(returnTo)
+	returnTo := oidc.SanitizeReturnURL(cmp.Or(refusal.ReturnTo, request.ReturnTo))
+	page.BackURL = signInCancellationURL(returnTo)
 	if page.Link == "" {
 		page.Link = pathLogin + buildSafeQuery(url.Values{"return_to": {returnTo}})
 		connection := string(cmp.Or(request.Connection, refusal.Connection))

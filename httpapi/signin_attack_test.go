@@ -169,7 +169,7 @@ func TestAttack13_callbackFromAnotherBrowserIsRefused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	callback := e.signInUntilCallback(e.newBrowser(), "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(e.newBrowser(), "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
@@ -210,7 +210,7 @@ func TestAttack14_callbackForAnotherConnectionIsRefused(t *testing.T) {
 	evil := e.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	e.wantRefusal(b, e.get(b, strings.Replace(callback, string(acme.connection), string(evil.connection), 1)),
 		oidc.ReasonOtherConnection)
 	if acme.provider.CountRequests(oidctest.EndpointToken)+evil.provider.CountRequests(oidctest.EndpointToken) != 0 {
@@ -240,7 +240,7 @@ func TestAttack20_replayedCallbackIsRefused(t *testing.T) {
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.CodeReusable) // the IdP now accepts reused codes, so only the ledger can prevent a replay
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	thief := e.newBrowser()
 	thief.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_tx_"))
 	if done := e.get(b, callback); done.status != http.StatusSeeOther {
@@ -250,18 +250,18 @@ func TestAttack20_replayedCallbackIsRefused(t *testing.T) {
 	e.ledger.Advance(11 * time.Minute)
 	late := e.newBrowser()
 	late.SetCookies(e.serverURL(), e.cookiesMatching(thief, "domicile_tx_"))
-	if done := e.get(late, callback); done.status < 400 && !startsNewAttempt(done) {
+	if done := e.get(late, callback); done.status < 400 && !isSignInRetryRedirect(done) {
 		t.Errorf("the replay works later: %d", done.status)
 	}
 }
 
-func TestAttack20_replayOnTwoNodesAtOnceIsRefused(t *testing.T) {
+func TestAttack20_refusesReplayOnTwoNodesAtOnce(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.CodeReusable)
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
@@ -327,7 +327,7 @@ func TestAttack21_connectionChangeAbortsPendingSignIn(t *testing.T) {
 			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b := e.newBrowser()
-			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 			change(acme)
 			e.wantRefusal(b, e.get(b, callback), oidc.ReasonConnectionChanged)
 			if acme.provider.CountRequests(oidctest.EndpointToken) != 0 {
@@ -376,7 +376,7 @@ func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
 			b := e.newBrowser()
-			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 			cookie := e.cookiesMatching(b, "domicile_tx_")[0]
 			test.tamper(b, cookie)
 			// A browser would drop an expired cookie, but an attacker can keep sending it.
@@ -411,7 +411,7 @@ func differentChar(c byte) string {
 }
 
 // An identity provider cannot sign in another tenant's user by asserting that user's email address.
-func TestAttack24_providerCannotSignInUserOfAnotherTenant(t *testing.T) {
+func TestAttack24_preventsCrossTenantSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
@@ -518,7 +518,7 @@ func TestAttack33_deactivatedUserCannotSignIn(t *testing.T) {
 }
 
 // A sign-in must not redirect to another site. The full list of malicious URLs is tested in package oidc.
-func TestAttack45_signInDoesNotRedirectToOtherSites(t *testing.T) {
+func TestAttack45_preventsOpenRedirectAfterSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	for _, target := range []string{
@@ -526,7 +526,7 @@ func TestAttack45_signInDoesNotRedirectToOtherSites(t *testing.T) {
 		"/%2fevil.example",
 	} {
 		b := e.newBrowser()
-		done := e.get(b, e.signInUntilCallback(b, "alice@acme.example", target))
+		done := e.get(b, e.obtainCallbackURL(b, "alice@acme.example", target))
 		if done.header.Get("Location") != "/" || len(done.header.Values("Set-Cookie")) > 3 {
 			t.Errorf("%q redirects to %q", target, done.header.Get("Location"))
 		}
@@ -534,7 +534,7 @@ func TestAttack45_signInDoesNotRedirectToOtherSites(t *testing.T) {
 }
 
 // A session that an attacker planted before the sign-in must not become the victim's session.
-func TestAttack46_sessionFixationFails(t *testing.T) {
+func TestAttack46_preventsSessionFixation(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -584,7 +584,7 @@ func TestAttack_prefetchDoesNotConsumeCode(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	if a := e.do(b, http.MethodHead, callback, nil); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("HEAD: %d", a.status)
 	}

@@ -159,7 +159,7 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 	})
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	withID := strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)
 	if withID == callback {
 		t.Fatalf("the callback is %q", callback)
@@ -168,13 +168,13 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 		t.Errorf("callback: %d\n%s", done.status, done.body)
 	}
 	b = e.newBrowser()
-	callback = e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback = e.obtainCallbackURL(b, "alice@acme.example", "/")
 	e.wantRefusal(b,
 		e.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)),
 		oidc.ReasonOtherConnection)
 	// The error page offers a retry with the same connection, even though the callback URL contains no connection ID.
 	acme.configureIdP("", oidctest.NonceOther)
-	page := e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/"))
+	page := e.get(b, e.obtainCallbackURL(b, "alice@acme.example", "/"))
 	if !strings.Contains(page.body, `name="connection" value="`+string(acme.connection)+`"`) {
 		t.Errorf("the page offers no retry:\n%s", page.body)
 	}
@@ -209,7 +209,7 @@ func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
 }
 
 // Users can list and end their own sessions. Cross-site requests cannot end them.
-func TestSessions_canBeListedAndEndedByTheirUser(t *testing.T) {
+func TestOwnSessions_canBeListedAndEnded(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")

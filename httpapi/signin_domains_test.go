@@ -55,7 +55,7 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 
 	for _, email := range []string{"alice@acme.example", "bob@sub.example"} {
 		b := e.newBrowser()
-		e.get(b, e.signInUntilCallback(b, email, "/"))
+		e.get(b, e.obtainCallbackURL(b, email, "/"))
 		if status, session := e.fetchSession(b); status != http.StatusOK {
 			t.Errorf("%s: %d %v", email, status, session)
 		}

@@ -182,9 +182,9 @@ func (e *testEnv) startSignIn(b *oidctest.Browser, form url.Values) (string, rep
 	return page.header.Get("Location"), page
 }
 
-// signInUntilCallback starts a sign-in and authenticates at the identity provider. It returns the callback URL without
+// obtainCallbackURL starts a sign-in and authenticates at the identity provider. It returns the callback URL without
 // requesting it.
-func (e *testEnv) signInUntilCallback(b *oidctest.Browser, email, returnTo string) string {
+func (e *testEnv) obtainCallbackURL(b *oidctest.Browser, email, returnTo string) string {
 	e.t.Helper()
 	authURL, page := e.startSignIn(b, url.Values{"email": {email}, "return_to": {returnTo}})
 	if authURL == "" {
@@ -222,7 +222,7 @@ func (e *testEnv) completeSignIn(b *oidctest.Browser, authURL, login string) rep
 // signIn performs a complete sign-in and returns the response to the callback request.
 func (e *testEnv) signIn(b *oidctest.Browser, email string) reply {
 	e.t.Helper()
-	return e.get(b, e.signInUntilCallback(b, email, "/"))
+	return e.get(b, e.obtainCallbackURL(b, email, "/"))
 }
 
 // fetchSession returns the status and the decoded body of GET /api/v1/session.
@@ -246,7 +246,7 @@ func (e *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 		e.t.Errorf("reason %q, want %q (status %d)", got, want, a.status)
 	}
 	reference, _ := line["reference"].(string)
-	if reference == "" || !startsNewAttempt(a) && (a.status < 400 || !strings.Contains(a.body, reference)) {
+	if reference == "" || !isSignInRetryRedirect(a) && (a.status < 400 || !strings.Contains(a.body, reference)) {
 		e.t.Errorf("status %d, and the page does not show reference %q:\n%s", a.status, reference, a.body)
 	}
 	if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
@@ -254,8 +254,8 @@ func (e *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 	}
 }
 
-// startsNewAttempt reports whether the response redirects to the identity provider for a new sign-in attempt.
-func startsNewAttempt(a reply) bool {
+// isSignInRetryRedirect reports whether the response redirects to the identity provider for a new sign-in attempt.
+func isSignInRetryRedirect(a reply) bool {
 	return a.status == http.StatusSeeOther && strings.Contains(a.header.Get("Location"), "code_challenge=")
 }
 

@@ -51,7 +51,7 @@ func (srv *server) redirectToParentPage(c *gin.Context) error {
 // buildSafeQuery returns a query string, including the leading "?", for a link to one of our pages. It omits the return_to
 // parameter if that parameter points to another site or to the home page.
 func buildSafeQuery(query url.Values) string {
-	if oidc.SanitizeReturnTo(query.Get("return_to")) == "/" {
+	if oidc.SanitizeReturnURL(query.Get("return_to")) == "/" {
 		query.Del("return_to")
 	}
 	if len(query) == 0 {

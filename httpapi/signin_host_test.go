@@ -64,7 +64,7 @@ func TestSignIn_redirectsGetRequestsBackToForm(t *testing.T) {
 
 // If a user signs in with an IdP account that has no access yet, the user can try another account. The application's
 // request remains pending.
-func TestApps_authorizationStaysPendingIfUserIsNotProvisioned(t *testing.T) {
+func TestApps_keepsRequestPendingForUnprovisionedUser(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.tenant.addIdPUser("eve", "eve@acme.example", nil)
 	b := env.newBrowser()
@@ -80,11 +80,11 @@ func TestApps_authorizationStaysPendingIfUserIsNotProvisioned(t *testing.T) {
 	if form := env.get(b, retryURL); !strings.Contains(form.body, `name="return_to" value="`+shortReturnTo+`"`) {
 		t.Errorf("%d\n%s", form.status, form.body)
 	}
-	env.startSignInReturningTo(b, shortReturnTo)
+	env.startSignInWithReturnURL(b, shortReturnTo)
 }
 
 // After a local sign-in, the signed-out page does not mention an identity provider.
-func TestLogout_doesNotMentionProviderAfterLocalSignIn(t *testing.T) {
+func TestSignedOutPage_omitsIdPForLocalSession(t *testing.T) {
 	env := newLocalEnv(t)
 	b := env.newBrowser()
 	key := env.newAuthenticator()
@@ -101,7 +101,7 @@ func TestLogout_doesNotMentionProviderAfterLocalSignIn(t *testing.T) {
 }
 
 // Error pages do not capitalize a parameter name at the start of a sentence.
-func TestErrorPages_doNotCapitalizeParameterNames(t *testing.T) {
+func TestErrorPages_preserveCaseOfParameterNames(t *testing.T) {
 	env := newAppEnv(t, false)
 	a := env.get(env.newBrowser(), env.authorizePath("redirect_uri", "https://evil.example/"))
 	if !strings.Contains(a.body, "redirect_uri is not registered") {

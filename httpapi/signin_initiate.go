@@ -26,7 +26,7 @@ func (srv *server) startIdPInitiatedSignIn(c *gin.Context) error {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	form := c.Request.Form
-	target, err := srv.targetLinkPath(c, form.Get(fieldTarget))
+	target, err := srv.resolveTargetLink(c, form.Get(fieldTarget))
 	if err != nil {
 		return srv.renderUnavailable(c, c.Request.Method == http.MethodGet)
 	}
@@ -37,17 +37,17 @@ func (srv *server) startIdPInitiatedSignIn(c *gin.Context) error {
 	if request.Connection == "" && request.Issuer == "" {
 		return srv.render(c, http.StatusOK, srv.newLoginPage(c, ""))
 	}
-	return srv.redirectToProviderOrShowError(c, request)
+	return srv.handleProviderRedirect(c, request)
 }
 
-// targetLinkPath returns the local path that leads to a target_link_uri. It returns "/" unless the URI belongs to this
+// resolveTargetLink returns the local path that leads to a target_link_uri. It returns "/" unless the URI belongs to this
 // service or to a registered application.
-func (srv *server) targetLinkPath(c *gin.Context, target string) (string, error) {
+func (srv *server) resolveTargetLink(c *gin.Context, target string) (string, error) {
 	u, err := url.Parse(target)
 	if err != nil || srv.Apps == nil || strings.EqualFold(u.Scheme+"://"+u.Host, srv.loginOrigin()) {
-		return oidc.SanitizeReturnTo(strings.TrimPrefix(target, srv.loginOrigin())), nil
+		return oidc.SanitizeReturnURL(strings.TrimPrefix(target, srv.loginOrigin())), nil
 	}
-	target, err = srv.safeReturnURL(c, target)
+	target, err = srv.sanitizeReturnURL(c, target)
 	return toReturnPath(target), err
 }
 

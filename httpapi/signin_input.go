@@ -37,4 +37,4 @@ func extractSlug(text string) string {
 }
 
 // trimInput removes leading and trailing white space and invisible characters.
-func trimInput(input string) string { return strings.TrimFunc(input, text.IsBlank) }
+func trimInput(input string) string { return strings.TrimFunc(input, text.IsInvisible) }

@@ -49,7 +49,7 @@ func TestAttacks_invalidDiscoveryDocumentIsRejected(t *testing.T) {
 }
 
 // The key set must not be fetched again for every token that has an unknown key ID.
-func TestAttack42_unknownKeyIDsDoNotTriggerRepeatedFetches(t *testing.T) {
+func TestAttack42_limitsFetchesForUnknownKeyIDs(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")

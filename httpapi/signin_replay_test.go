@@ -68,7 +68,7 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			acme.configureIdP("", oidctest.CodeReusable, oidctest.NonceOther)
 			b, outsider := e.newBrowser(), e.newBrowser()
-			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 			cookie := e.cookiesMatching(b, "domicile_tx_")[0]
 
 			page := e.sendCallback(outsider, callback, test.method)
@@ -88,7 +88,7 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 			b.SetCookies(e.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
 			page = e.sendCallback(b, callback, test.method)
 			e.wantRefusal(b, page, oidc.ReasonReplayed)
-			if !startsNewAttempt(page) {
+			if !isSignInRetryRedirect(page) {
 				t.Errorf("the browser has no session, but was not redirected to a new sign-in: %d\n%s", page.status, page.body)
 			}
 			if n := acme.provider.CountRequests(oidctest.EndpointToken); n != 0 || !page.deletesCookie(cookie.Name) {
@@ -109,7 +109,7 @@ func TestSignIn_reliesOnIdPToRejectCrossNodeReplay(t *testing.T) {
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.NonceOther)
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	cookie := e.cookiesMatching(b, "domicile_tx_")[0]
 	e.wantRefusal(b, e.get(b, callback), oidc.ReasonTokenNonce)
 	acme.configureIdP("")
@@ -124,7 +124,7 @@ func TestSignIn_allowsRetryOnlyIfCodeIsUnused(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	cookie := e.cookiesMatching(b, "domicile_tx_")[0].Name
 	e.ledger.SetUnavailable(true)
 	if page := e.get(b, callback); page.status != http.StatusServiceUnavailable || page.deletesCookie(cookie) {

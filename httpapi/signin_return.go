@@ -39,12 +39,12 @@ type returnURL struct {
 
 // shortenReturnURL converts returnTo to a form that is short enough to pass through the identity provider.
 func (srv *server) shortenReturnURL(c *gin.Context, returnTo string) returnURL {
-	returnTo = oidc.SanitizeReturnTo(returnTo)
+	returnTo = oidc.SanitizeReturnURL(returnTo)
 	if len(returnTo) <= maxShortReturnURL || srv.Apps == nil || srv.Apps.IsUpgrading(c.Request.Context()) {
 		return returnURL{short: returnTo}
 	}
 	query := url.Values{}
-	id, demand := srv.pendingApplication(c, returnTo)
+	id, demand := srv.findPendingApplication(c, returnTo)
 	for name, value := range map[string]string{
 		fieldApp: string(id), "prompt": promptParam(demand), "max_age": maxAgeParam(demand),
 	} {
@@ -72,10 +72,10 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 	return strconv.FormatInt(demand.MaxAge, 10)
 }
 
-// pendingApplication returns the application and the sign-in requirements of the pending authorization request in
+// findPendingApplication returns the application and the sign-in requirements of the pending authorization request in
 // returnTo. It returns zero values if no request is pending. A user could tamper with a shortened return URL, but this
 // is harmless because the sign-in is later checked against the sealed request.
-func (srv *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
+func (srv *server) findPendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
 	if srv.Apps == nil {
 		return "", oidc.AuthRequirements{}
 	}
@@ -130,23 +130,23 @@ func (srv *server) returnCookieName() string {
 // followReturnURL handles GET /login/back/:id. It redirects to the long return URL in the cookie, or to the application
 // if the cookie is missing.
 func (srv *server) followReturnURL(c *gin.Context) error {
-	long := oidc.SanitizeReturnTo(cookieValue(c.Request, srv.returnCookieName()))
+	long := oidc.SanitizeReturnURL(cookieValue(c.Request, srv.returnCookieName()))
 	if long == "/" {
-		id, _ := srv.pendingApplication(c, c.Request.URL.RequestURI())
-		return srv.restartInApplication(c, id)
+		id, _ := srv.findPendingApplication(c, c.Request.URL.RequestURI())
+		return srv.redirectToAppStartPage(c, id)
 	}
 	srv.setReturnCookie(c, c.Request.URL.Path, "")
 	if c.Request.URL.Query().Has(fieldAbandon) {
-		if back := cancelSignInURL(long); back != "" {
+		if back := signInCancellationURL(long); back != "" {
 			long = back
 		}
 	}
 	return redirect(c, long)
 }
 
-// cancelSignInURL returns a URL that cancels the sign-in and notifies the requesting application. It returns "" if no
+// signInCancellationURL returns a URL that cancels the sign-in and notifies the requesting application. It returns "" if no
 // application requested the sign-in.
-func cancelSignInURL(returnTo string) string {
+func signInCancellationURL(returnTo string) string {
 	if !strings.HasPrefix(returnTo, resumePath) && !strings.HasPrefix(returnTo, pathBack) {
 		return ""
 	}
@@ -157,9 +157,9 @@ func cancelSignInURL(returnTo string) string {
 	return returnTo + separator + fieldAbandon + "=yes"
 }
 
-// restartInApplication redirects the user to an application's start page. It is used when the original authorization
+// redirectToAppStartPage redirects the user to an application's start page. It is used when the original authorization
 // request has been lost.
-func (srv *server) restartInApplication(c *gin.Context, id directory.ApplicationID) error {
+func (srv *server) redirectToAppStartPage(c *gin.Context, id directory.ApplicationID) error {
 	app, err := srv.findApplication(c, func(place *apps.ApplicationLink) bool { return place.Application == id })
 	switch {
 	case err != nil:
@@ -196,7 +196,7 @@ func (srv *server) findApplication(c *gin.Context, match func(*apps.ApplicationL
 // redirectAfterSignIn redirects to returnTo. If the sign-in has no destination, as when it starts from the identity
 // provider's dashboard, the user goes to the default application.
 func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
-	if returnTo = oidc.SanitizeReturnTo(returnTo); returnTo == "/" {
+	if returnTo = oidc.SanitizeReturnURL(returnTo); returnTo == "/" {
 		// If the lookup fails, fall back to our home page, which also lists the applications.
 		if app, err := srv.findApplication(c, func(place *apps.ApplicationLink) bool { return place.Default }); err == nil &&
 			app.URL != "" {
@@ -219,5 +219,5 @@ func (srv *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected
 		return err == nil && next.Location != "" && redirectExternal(c, next.Location) == nil
 	}
 	return strings.HasPrefix(returnTo, apps.PathStart+"?") && srv.isSignedIn(c) &&
-		redirect(c, oidc.SanitizeReturnTo(returnTo)) == nil
+		redirect(c, oidc.SanitizeReturnURL(returnTo)) == nil
 }

@@ -69,7 +69,7 @@ func (env *appEnv) submitSignInForm(b *oidctest.Browser, returnTo string) reply 
 	return page
 }
 
-func TestReturnToApp_worksInMultipleTabsAfterSessionEnds(t *testing.T) {
+func TestReturnToApp_supportsMultipleTabs(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newBrowser()
 	var returnURLs [4]string
@@ -94,7 +94,7 @@ func TestReturnToApp_worksInMultipleTabsAfterSessionEnds(t *testing.T) {
 	}
 }
 
-func TestReturnToApp_worksAfterTabWasIdleOvernight(t *testing.T) {
+func TestReturnToApp_worksAfterLongIdlePeriod(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b)
@@ -142,7 +142,7 @@ func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
 	if location := env.followToExternalURL(b, env.submitSignInForm(b, "/")); location.String() != want {
 		t.Errorf("the sign-in page ends at %s", location)
 	}
-	if a := env.get(b, env.signInUntilCallback(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
+	if a := env.get(b, env.obtainCallbackURL(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
 		t.Errorf("a sign-in for one of our own pages ends at %s", a.header.Get("Location"))
 	}
 	// If an authorization request is old, the application has probably discarded its state, so the sign-in restarts at
@@ -166,7 +166,7 @@ func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env := newAppEnv(t, false)
 			b := env.newBrowser()
-			callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b, "state", state))
+			callback := env.obtainCallbackURL(b, appUserEmail, env.startPendingRequest(b, "state", state))
 			env.ledger.Advance(25 * time.Minute) // the user is slow to complete the second factor
 			env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback)), state)
 
@@ -202,7 +202,7 @@ func TestReturnToApp_keepsCookiesSmall(t *testing.T) {
 		var callbacks []string
 		for range 5 {
 			returnTo := env.startPendingRequest(b, "state", strings.Repeat("s", length))
-			callbacks = append(callbacks, env.signInUntilCallback(b, appUserEmail, returnTo))
+			callbacks = append(callbacks, env.obtainCallbackURL(b, appUserEmail, returnTo))
 			env.checkCookieSize(b, "/login")
 			env.checkCookieSize(b, callbacks[0])
 		}
@@ -217,7 +217,7 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newSignedInBrowser(appUserEmail)
 	env.ledger.Advance(time.Hour)
-	callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b, "prompt", "login"))
+	callback := env.obtainCallbackURL(b, appUserEmail, env.startPendingRequest(b, "prompt", "login"))
 	env.ledger.Advance(11 * time.Minute)
 	retry := env.get(b, callback)
 	// The existing session does not satisfy the request, so the browser must be sent to sign in again.
@@ -247,7 +247,7 @@ func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
 	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 || len(env.cookiesMatching(b, "domicile_request_"+name)) != 1 {
 		t.Errorf("return URL = %s, cookies = %v", returnTo, env.cookiesMatching(b, ""))
 	}
-	authURL := env.startSignInReturningTo(b, returnTo)
+	authURL := env.startSignInWithReturnURL(b, returnTo)
 	if authURL.Query().Get("prompt") != "login" {
 		t.Errorf("prompt=login was lost: %s", authURL)
 	}
@@ -264,7 +264,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 	t.Run("Keycloak's authentication_expired", func(t *testing.T) {
 		env := newAppEnv(t, false)
 		b := env.newBrowser()
-		callback := mustParseURL(t, env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b)))
+		callback := mustParseURL(t, env.obtainCallbackURL(b, appUserEmail, env.startPendingRequest(b)))
 		callback.RawQuery = withOverrides(callback.Query(), "code", "", "error", "temporarily_unavailable",
 			"error_description", "authentication_expired").Encode()
 		env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback.String())), "the state")
@@ -272,7 +272,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 	t.Run("a double click at the provider", func(t *testing.T) {
 		env := newAppEnv(t, false)
 		b := env.newBrowser()
-		callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b))
+		callback := env.obtainCallbackURL(b, appUserEmail, env.startPendingRequest(b))
 		twin := env.cloneBrowser(b) // the clone receives the first response, so the original browser never sees it
 		if a := env.get(twin, callback); a.status != http.StatusSeeOther {
 			t.Fatalf("first callback: %d", a.status)
@@ -283,7 +283,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 	t.Run("a browser that prefetches", func(t *testing.T) {
 		env := newAppEnv(t, false)
 		b := env.newBrowser()
-		callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b))
+		callback := env.obtainCallbackURL(b, appUserEmail, env.startPendingRequest(b))
 		for _, purpose := range []string{"prefetch", "prefetch;prerender"} {
 			a := env.do(b, http.MethodGet, callback, nil, "Sec-Purpose", purpose)
 			if a.status != http.StatusTooEarly || len(a.header.Values("Set-Cookie")) != 0 {
@@ -304,7 +304,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 				"authentication_expired").Encode()
 			return env.get(b, u.String())
 		}
-		a := expired(env.signInUntilCallback(b, appUserEmail, "/"))
+		a := expired(env.obtainCallbackURL(b, appUserEmail, "/"))
 		if a.status != http.StatusSeeOther {
 			t.Fatalf("first callback: %d", a.status)
 		}
@@ -320,7 +320,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 // that cookies are required.
 func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 	env := newAppEnv(t, false)
-	callback := env.signInUntilCallback(env.newBrowser(), appUserEmail, env.startPendingRequest(env.newBrowser()))
+	callback := env.obtainCallbackURL(env.newBrowser(), appUserEmail, env.startPendingRequest(env.newBrowser()))
 	a := env.get(env.newBrowser(), callback)
 	if a.status != http.StatusSeeOther {
 		t.Fatalf("first callback: %d", a.status)
@@ -381,7 +381,7 @@ func findHiddenFormFields(t *testing.T, page, field string) url.Values {
 }
 
 // Unprovisioned and deactivated users see the same message, which must be accurate in both cases.
-func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
+func TestRefusalPage_hidesWhetherUserExists(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.tenant.addIdPUser("outsider", "outsider@acme.example", nil)
 	env.deactivateAppUser()
@@ -405,7 +405,7 @@ func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 
 // Every sign-in page preserves the return URL, even a long one, so that users without an identity provider also return
 // to the application.
-func TestReturnToApp_everySignInPageKeepsReturnURL(t *testing.T) {
+func TestSignInPages_preserveReturnURL(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b, "state", strings.Repeat("s", 1900))

@@ -21,7 +21,7 @@ func TestSignIn_opensSession(t *testing.T) {
 			acme := e.addTenant("acme", "acme.example")
 			id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b := e.newBrowser()
-			done := e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/projects?tab=1"))
+			done := e.get(b, e.obtainCallbackURL(b, "alice@acme.example", "/projects?tab=1"))
 			if done.status != http.StatusSeeOther || done.header.Get("Location") != "/projects?tab=1" {
 				t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
 			}
@@ -53,7 +53,7 @@ func TestSignIn_canStartAndFinishOnDifferentNodes(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	e.activeNode.Store(1)
 	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Fatalf("callback on the other node: %d\n%s", done.status, done.body)
@@ -122,7 +122,7 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b, late := e.newBrowser(), e.newBrowser()
-			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 			late.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_tx_")) // simulates a reload before the first response arrives
 			if done := e.get(b, callback); done.status != http.StatusSeeOther {
 				t.Fatalf("callback: %d", done.status)
@@ -133,7 +133,7 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 				t.Errorf("with a session: %d to %q\n%s", page.status, page.header.Get("Location"), page.body)
 			}
 			page := e.get(late, callback)
-			if left := e.cookiesMatching(late, "domicile_tx_"); !startsNewAttempt(page) || len(left) != 1 {
+			if left := e.cookiesMatching(late, "domicile_tx_"); !isSignInRetryRedirect(page) || len(left) != 1 {
 				t.Errorf("without a session: %d to %q, with cookies %v", page.status, page.header.Get("Location"), left)
 			}
 			if status, _ := e.fetchSession(b); status != http.StatusOK || e.cookiesMatching(b, "domicile_session")[0].Value != session {
@@ -145,7 +145,7 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 			if n := acme.provider.CountRequests(oidctest.EndpointToken); n != 1 {
 				t.Errorf("%d codes were sent to the provider", n)
 			}
-			if page := e.get(e.newBrowser(), callback); !startsNewAttempt(page) {
+			if page := e.get(e.newBrowser(), callback); !isSignInRetryRedirect(page) {
 				t.Errorf("another browser was not redirected to a new sign-in:\n%s", page.body)
 			}
 		})
@@ -156,8 +156,8 @@ func TestSignIn_worksInParallelTabs(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.newBrowser()
-	first := e.signInUntilCallback(b, "alice@acme.example", "/first")
-	second := e.signInUntilCallback(b, "alice@acme.example", "/second")
+	first := e.obtainCallbackURL(b, "alice@acme.example", "/first")
+	second := e.obtainCallbackURL(b, "alice@acme.example", "/second")
 	for target, callback := range map[string]string{"/first": first, "/second": second} {
 		if done := e.get(b, callback); done.header.Get("Location") != target {
 			t.Errorf("%d to %q, want %q", done.status, done.header.Get("Location"), target)
@@ -199,11 +199,11 @@ func TestSignIn_worksThroughOrganizationLink(t *testing.T) {
 }
 
 // If an organization's plan does not include single sign-on, new sign-ins cannot start, and pending ones cannot finish.
-func TestSignIn_requiresPlanThatIncludesSSO(t *testing.T) {
+func TestSignIn_requiresPlanWithSSO(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	plans := command.SettingsFields{Plans: []directory.Plan{{Name: "free"}}, DefaultPlan: "free"}
 	e.ledger.MustApply("", &command.PutSettings{SettingsFields: plans})
 	e.wantRefusal(b, e.get(b, callback), oidc.ReasonPlan)
@@ -229,7 +229,7 @@ func TestSignIn_offersOtherRegions(t *testing.T) {
 }
 
 // Looking up the identity provider for an email address must not reveal which users exist.
-func TestSignIn_doesNotRevealWhichUsersExist(t *testing.T) {
+func TestSignIn_preventsUserEnumeration(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	known, first := e.startSignIn(e.newBrowser(), url.Values{"email": {"alice@acme.example"}})
@@ -291,12 +291,12 @@ func TestSession_expires(t *testing.T) {
 
 // A node that is cut off from the cluster cannot check sessions. It responds with 503, never 401, and does not delete
 // the cookie.
-func TestSession_returns503WhenNodeIsCutOff(t *testing.T) {
+func TestSession_returns503OnPartitionedNode(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.newBrowser()
 	e.signIn(b, "alice@acme.example")
-	late := e.signInUntilCallback(b, "alice@acme.example", "/")
+	late := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	e.ledger.SetUnavailable(true)
 	api := e.get(b, "/api/v1/session")
 	if api.status != http.StatusServiceUnavailable || api.header.Get("Retry-After") == "" ||
@@ -380,7 +380,7 @@ func TestSignIn_logsNoPersonalData(t *testing.T) {
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addIdPUser("sub-mallory", "mallory@acme.example", nil)
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 	e.get(b, callback)
 	e.get(b, callback)
 	e.signIn(e.newBrowser(), "mallory@acme.example")
@@ -410,7 +410,7 @@ func TestSignIn_acceptsUserProvisionedDuringSignIn(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addIdPUser("sub-bob", "bob@acme.example", nil)
 	b := e.newBrowser()
-	callback := e.signInUntilCallback(b, "bob@acme.example", "/")
+	callback := e.obtainCallbackURL(b, "bob@acme.example", "/")
 	acme.addUser(directory.SourceSCIM, "bob@acme.example", "bob@acme.example")
 	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Errorf("callback: %d", done.status)
@@ -423,7 +423,7 @@ func TestSignIn_concurrentCallbacksSucceed(t *testing.T) {
 	var group sync.WaitGroup
 	for range 8 {
 		b := e.newBrowser()
-		callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+		callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
 		group.Go(func() {
 			if done := e.get(b, callback); done.status != http.StatusSeeOther {
 				t.Errorf("callback: %d", done.status)

@@ -30,7 +30,7 @@ func (srv *server) startTestSignIn(c *gin.Context, req *pages.Request, test *pag
 // finishTestSignIn handles the callback of a test sign-in and shows the result. The user who started the test must
 // still be signed in and have permission to run it.
 func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.Callback) error {
-	if _, _, err := srv.callerOrganization(c); err != nil {
+	if _, _, err := srv.resolveCallerOrganization(c); err != nil {
 		return redirect(c, pathLogin)
 	}
 	slug, request, _ := strings.Cut(name, ".")

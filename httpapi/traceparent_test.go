@@ -118,7 +118,7 @@ func TestTraceparent_continuesTraceOfTrustedCaller(t *testing.T) {
 	}
 }
 
-func TestTraceparent_untrustedTraceIsLinkedButNotContinued(t *testing.T) {
+func TestTraceparent_onlyLinksToUntrustedTrace(t *testing.T) {
 	for name, request := range untrustedCallers {
 		request.config.Sample = 1
 		spans, log, requestID := request.send(t)
@@ -142,7 +142,7 @@ func TestTraceparent_untrustedCallerCannotForceSampling(t *testing.T) {
 	}
 }
 
-func TestTraceparent_affectsSamplingOnlyWithParentBasedSampler(t *testing.T) {
+func TestTraceparent_affectsOnlyParentBasedSampler(t *testing.T) {
 	for request, want := range map[tracedRequest]bool{
 		{config: telemetry.TraceConfig{Sample: 0}}:                                     false,
 		{config: telemetry.TraceConfig{Sample: 1}, unsampled: true}:                    true,

@@ -163,7 +163,7 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 }
 
 // If the server rejects an email because of its declared size, other emails are not affected.
-func TestSend_sizeLimitRejectsOnlyThatEmail(t *testing.T) {
+func TestSend_sizeLimitAffectsOnlyOversizedEmail(t *testing.T) {
 	server := new(mailtest.Sink).Server()
 	server.MaxMessageBytes = 100
 	err := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, server, false)}).Send(t.Context(), testMessage())

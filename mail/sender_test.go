@@ -239,7 +239,7 @@ func unusedListenAddress(t *testing.T) string {
 }
 
 // If the server stops responding at any step, Send returns as soon as its context is done.
-func TestSend_returnsOnCancelIfServerHangs(t *testing.T) {
+func TestSend_returnsWhenContextIsCanceled(t *testing.T) {
 	replies := []string{"220 hello\r\n", "250 hello\r\n", "250 sender\r\n", "250 recipient\r\n", "354 go on\r\n", ""}
 	for step := range replies {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")

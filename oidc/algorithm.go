@@ -68,7 +68,7 @@ func (s *Service) checkPinnedAlgorithm(ctx context.Context, connection *director
 	if connection.AlgorithmOffered != signed.algorithm {
 		s.recordOfferedAlgorithm(ctx, connection, signed.algorithm)
 	}
-	return refuse(ReasonAlgorithmChanged, nil)
+	return newRefusal(ReasonAlgorithmChanged, nil)
 }
 
 func (s *Service) recordOfferedAlgorithm(ctx context.Context, connection *directory.Connection, algorithm string) {

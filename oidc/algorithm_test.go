@@ -36,8 +36,8 @@ func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.Sig
 	f.Advance(time.Minute) // wait until the rate limit allows the IdP's documents to be fetched again
 }
 
-// wantPinnedAlgorithm checks which algorithm the connection has pinned, and which new algorithm is awaiting an owner's approval.
-func (f *flow) wantPinnedAlgorithm(algorithm, offered string) {
+// assertPinnedAlgorithm checks which algorithm the connection has pinned, and which new algorithm is awaiting an owner's approval.
+func (f *flow) assertPinnedAlgorithm(algorithm, offered string) {
 	f.t.Helper()
 	if conn := f.storedConnection(); conn.Algorithm != algorithm || conn.AlgorithmOffered != offered {
 		f.t.Errorf("pinned and offered algorithms = %q, %q; want %q, %q", conn.Algorithm, conn.AlgorithmOffered,
@@ -61,34 +61,34 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
-	f.wantPinnedAlgorithm("RS256", "")
+	f.assertPinnedAlgorithm("RS256", "")
 
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
 	before := f.storedConnection().Version
-	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
-	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
-	f.wantPinnedAlgorithm("RS256", "ES256")
+	f.assertSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
+	f.assertSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
+	f.assertPinnedAlgorithm("RS256", "ES256")
 	if f.countNotifications(directory.DetailAlgorithmOffered) != 1 || f.storedConnection().Version != before {
 		t.Errorf("%d emails and version %d, want 1 email and version %d",
 			f.countNotifications(directory.DetailAlgorithmOffered), f.storedConnection().Version, before)
 	}
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
-	f.wantPinnedAlgorithm("RS256", "ES256") // ES256 is still awaiting approval
+	f.assertPinnedAlgorithm("RS256", "ES256") // ES256 is still awaiting approval
 
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustApply(&command.PinAlgorithm{Connection: connection, Algorithm: "ES256"})
 	f.mustSignIn("alice@acme.example")
-	f.wantPinnedAlgorithm("ES256", "")
+	f.assertPinnedAlgorithm("ES256", "")
 
 	f.setAlgorithms(jose.PS256, jose.PS256, jose.RS256) // the IdP stops advertising the pinned algorithm
 	f.mustSignIn("alice@acme.example")
-	f.wantPinnedAlgorithm("PS256", "")
+	f.assertPinnedAlgorithm("PS256", "")
 	if f.countNotifications(directory.DetailAlgorithmChanged) != 1 {
 		t.Errorf("got %d emails, want 1", f.countNotifications(directory.DetailAlgorithmChanged))
 	}
 	f.putConnection(flowSecret, "")
-	f.wantPinnedAlgorithm("PS256", "")
+	f.assertPinnedAlgorithm("PS256", "")
 	var rows []string
 	for row := range f.organization().AuditRows() {
 		if row.Event == "connection.algorithm" {
@@ -102,7 +102,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 
 // Every supported algorithm can be pinned. A token that uses a different algorithm is refused, and that algorithm is
 // recorded for an owner to approve.
-func TestAlgorithm_anySupportedAlgorithmCanBePinned(t *testing.T) {
+func TestAlgorithmPin_supportsAllAlgorithms(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	all := []jose.SignatureAlgorithm{
@@ -113,10 +113,10 @@ func TestAlgorithm_anySupportedAlgorithmCanBePinned(t *testing.T) {
 		f.mustApply(&command.PinAlgorithm{Connection: connection})
 		f.setAlgorithms(algorithm, all...)
 		f.mustSignIn("alice@acme.example")
-		f.wantPinnedAlgorithm(string(algorithm), "")
+		f.assertPinnedAlgorithm(string(algorithm), "")
 		f.setAlgorithms(other, all...)
-		f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
-		f.wantPinnedAlgorithm(string(algorithm), string(other))
+		f.assertSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
+		f.assertPinnedAlgorithm(string(algorithm), string(other))
 	}
 }
 
@@ -129,7 +129,7 @@ func TestAlgorithm_isAcceptedOnceAdvertised(t *testing.T) {
 	f.setAlgorithms(jose.ES256)
 	f.provider.ResetRequests()
 	f.mustSignIn("alice@acme.example")
-	f.wantPinnedAlgorithm("ES256", "")
+	f.assertPinnedAlgorithm("ES256", "")
 	if n := f.provider.CountRequests(oidctest.EndpointDiscovery); n != 1 {
 		t.Errorf("the discovery document was fetched %d times, want 1", n)
 	}
@@ -140,12 +140,12 @@ func TestAlgorithm_isAcceptedOnceAdvertised(t *testing.T) {
 	f.provider.AdvertiseAlgorithms(jose.ES256)
 	f.provider.ResetRequests()
 	for range 3 {
-		f.wantSignInRefused("alice@acme.example", ReasonTokenAlgorithm)
+		f.assertSignInRefused("alice@acme.example", ReasonTokenAlgorithm)
 	}
 	if n := f.provider.CountRequests(oidctest.EndpointDiscovery); n > 1 {
 		t.Errorf("the discovery document was fetched %d times, want at most 1", n)
 	}
-	f.wantPinnedAlgorithm("ES256", "")
+	f.assertPinnedAlgorithm("ES256", "")
 }
 
 func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
@@ -159,13 +159,13 @@ func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
 		oidctest.AlgHS256Public: ReasonTokenAlgorithm, oidctest.AlgNone: ReasonTokenAlgorithm,
 	} {
 		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
-		f.wantSignInRefused("alice@acme.example", want)
-		f.wantPinnedAlgorithm("RS256", "")
+		f.assertSignInRefused("alice@acme.example", want)
+		f.assertPinnedAlgorithm("RS256", "")
 	}
 }
 
 // A sign-in with an unapproved algorithm is refused even if that algorithm cannot be recorded in the ledger.
-func TestAlgorithm_mismatchIsRefusedEvenIfRecordingFails(t *testing.T) {
+func TestAlgorithmPin_isEnforcedWhenLedgerWriteFails(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
@@ -177,18 +177,18 @@ func TestAlgorithm_mismatchIsRefusedEvenIfRecordingFails(t *testing.T) {
 		}
 		return nil
 	})
-	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
+	f.assertSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
 	if !strings.Contains(f.logs.String(), "failed to record the signing algorithm offered by the identity provider") {
 		t.Errorf("logs %s", f.logs)
 	}
 	f.SetBeforeApplyHook(nil)
-	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
-	f.wantPinnedAlgorithm("RS256", "ES256")
+	f.assertSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
+	f.assertPinnedAlgorithm("RS256", "ES256")
 }
 
 // Logout tokens must also use the pinned algorithm. If a logout token uses another algorithm, that algorithm is not
 // recorded for approval, as it would be for an ID token.
-func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
+func TestAlgorithmPin_appliesToLogoutTokens(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
@@ -202,8 +202,8 @@ func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 		return f.service.BackchannelLogout(t.Context(), connection, token)
 	}
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256)
-	f.wantRefusal(logout(), ReasonAlgorithmChanged)
-	f.wantPinnedAlgorithm("RS256", "")
+	f.assertRefusal(logout(), ReasonAlgorithmChanged)
+	f.assertPinnedAlgorithm("RS256", "")
 	if n := len(slices.Collect(f.organization().Sessions())); n != 1 {
 		t.Errorf("%d sessions", n)
 	}
@@ -218,7 +218,7 @@ func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 
 // If a connection's first two sign-ins finish concurrently, one of them pins the algorithm. The other sign-in is then
 // checked against that pin.
-func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
+func TestAlgorithmPin_isSetOnceByConcurrentSignIns(t *testing.T) {
 	for name, second := range map[string]jose.SignatureAlgorithm{
 		"same algorithm": jose.RS256, "different algorithms": jose.ES256,
 	} {
@@ -268,7 +268,7 @@ func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 			for _, err := range errs {
 				if err != nil {
 					refused++
-					f.wantRefusal(err, ReasonAlgorithmChanged)
+					f.assertRefusal(err, ReasonAlgorithmChanged)
 				}
 			}
 			if want := map[bool]int{true: 0, false: 1}[second == jose.RS256]; refused != want {

@@ -116,15 +116,15 @@ func (s *Service) ClientCertificate(ctx context.Context) ([]byte, error) {
 	if len(keys) == 0 {
 		return nil, directory.Errorf(directory.KindNotFound, "", "the region has no certificate yet")
 	}
-	public, err := parseCertifiedKey(keys[0])
+	public, err := parseJWKWithCertificate(keys[0])
 	if err != nil {
 		return nil, err
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: public.Certificates[0].Raw}), nil
 }
 
-// parseCertifiedKey parses the public JWK of a signing key. It returns an error if the key has no certificate.
-func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
+// parseJWKWithCertificate parses the public JWK of a signing key. It returns an error if the key has no certificate.
+func parseJWKWithCertificate(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 	var public jose.JSONWebKey
 	if err := json.Unmarshal([]byte(key.Public), &public); err != nil {
 		return nil, fmt.Errorf("cannot read signing key %s: %w", key.ID, err)
@@ -150,7 +150,7 @@ func (s *Service) buildAssertionCredentials(
 ) ([]clientCredential, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return nil, refuse(ReasonUnavailable, err)
+		return nil, newRefusal(ReasonUnavailable, err)
 	}
 	var keys []*directory.SigningKey
 	audience := connection.Issuer
@@ -161,14 +161,14 @@ func (s *Service) buildAssertionCredentials(
 		keys = append(keys, key)
 	}
 	if len(keys) == 0 {
-		return nil, refuse(ReasonNoSigningKey, errNoKey)
+		return nil, newRefusal(ReasonNoSigningKey, errNoKey)
 	}
 	var credentials []clientCredential
 	newest := slices.MaxFunc(keys, func(a, b *directory.SigningKey) int { return cmp.Compare(a.Created, b.Created) })
 	for _, key := range keys {
 		assertion, err := s.signClientAssertion(key, connection, audience)
 		if err != nil {
-			return nil, refuse(ReasonInternal, err)
+			return nil, newRefusal(ReasonInternal, err)
 		}
 		credentials = append(credentials, clientCredential{assertion: assertion, previous: key != newest})
 	}
@@ -205,7 +205,7 @@ func (s *Service) signJWS(key *directory.SigningKey, payload []byte) (string, er
 	jwk := jose.JSONWebKey{Key: parsed, KeyID: key.ID}
 	header := (&jose.SignerOptions{}).WithType("JWT")
 	if key.Use == directory.KeyCertificate {
-		public, err := parseCertifiedKey(key)
+		public, err := parseJWKWithCertificate(key)
 		if err != nil {
 			return "", err
 		}

@@ -37,12 +37,12 @@ func TestFlow_authenticatesWithPrivateKeyJWT(t *testing.T) {
 	f.putConnection("", "")
 	f.addAlice(nil)
 	f.provider.SetClient(oidctest.Client{ID: "client", KeysURL: f.server.URL + "/keys"})
-	f.wantSignInRefused("alice@acme.example", ReasonNoSigningKey)
+	f.assertSignInRefused("alice@acme.example", ReasonNoSigningKey)
 	if keys, err := f.service.ClientKeys(t.Context()); err != nil || string(keys) != `{"keys":[]}` {
 		t.Errorf("%s, %v", keys, err)
 	}
 	f.addSigningKey(directory.KeyIDToken)
-	f.wantSignInRefused("alice@acme.example", ReasonNoSigningKey)
+	f.assertSignInRefused("alice@acme.example", ReasonNoSigningKey)
 	f.addSigningKey(directory.KeyClientAssertion)
 	f.mustSignIn("alice@acme.example")
 	f.addSigningKey(directory.KeyClientAssertion)
@@ -57,7 +57,7 @@ func TestFlow_authenticatesWithPrivateKeyJWT(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.provider.SetClient(oidctest.Client{ID: "client", Keys: &set})
-	f.wantSignInRefused("alice@acme.example", ReasonClientSecret)
+	f.assertSignInRefused("alice@acme.example", ReasonClientSecret)
 }
 
 func TestClientAssertion(t *testing.T) {

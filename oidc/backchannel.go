@@ -49,10 +49,10 @@ func (s *Service) processBackchannelLogout(ctx context.Context, id directory.Con
 	}
 	logout, reason := validateLogoutClaims(claims, s.deps.Now(), connection)
 	if reason != "" {
-		return refuse(reason, nil)
+		return newRefusal(reason, nil)
 	}
 	if signed.violatesPin(connection) { // unlike a sign-in, do not offer the algorithm to an owner, who might pin one that ID tokens do not use
-		return refuse(ReasonAlgorithmChanged, nil)
+		return newRefusal(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
 		Connection: connection.ID, Subject: logout.subject, ProviderSID: logout.session, Cause: "back-channel logout",
@@ -86,15 +86,15 @@ func (s *Service) loadEnabledConnection(
 ) (*state.Organization, *directory.Connection, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
-		return nil, nil, refuse(ReasonUnavailable, err)
+		return nil, nil, newRefusal(ReasonUnavailable, err)
 	}
 	connection, ok := view.Connection(id)
 	if !ok || !connection.Enabled {
-		return nil, nil, refuse(ReasonNoConnection, nil)
+		return nil, nil, newRefusal(ReasonNoConnection, nil)
 	}
 	o, ok := view.Organization(connection.Organization)
 	if !ok {
-		return nil, nil, refuse(ReasonNoConnection, nil)
+		return nil, nil, newRefusal(ReasonNoConnection, nil)
 	}
 	return o, connection, nil
 }
@@ -106,7 +106,7 @@ func (s *Service) verifyProviderJWT(
 ) (claimSet, signingInfo, *Refusal) {
 	var signed signingInfo
 	if len(raw) > maxProviderJWTSize || strings.Count(raw, ".") != 2 {
-		return nil, signed, refuse(ReasonTokenForm, &tokenError{size: len(raw)}) // fail before contacting the identity provider
+		return nil, signed, newRefusal(ReasonTokenForm, &tokenError{size: len(raw)}) // fail before contacting the identity provider
 	}
 	meta, refusal := s.fetchMetadata(ctx, connection.Issuer)
 	if refusal != nil {
@@ -115,7 +115,7 @@ func (s *Service) verifyProviderJWT(
 	p := s.providers.Provider(connection.Issuer)
 	release, ok := p.TryAcquire()
 	if !ok {
-		return nil, signed, refuse(ReasonProviderBusy, nil)
+		return nil, signed, newRefusal(ReasonProviderBusy, nil)
 	}
 	defer release()
 	meta = fetchMetadataForToken(ctx, p, connection, meta, raw)
@@ -127,13 +127,13 @@ func (s *Service) verifyProviderJWT(
 	payload, err := keys.VerifySignature(ctx, raw)
 	switch {
 	case keys.LoadErr != nil:
-		return nil, signed, refuse(providerErrorReason(keys.LoadErr), keys.LoadErr)
+		return nil, signed, newRefusal(providerErrorReason(keys.LoadErr), keys.LoadErr)
 	case err != nil:
-		return nil, signed, refuse(ReasonTokenSignature, err)
+		return nil, signed, newRefusal(ReasonTokenSignature, err)
 	}
 	claims, err := parseClaims(payload)
 	if err != nil {
-		return nil, signed, refuse(ReasonTokenClaims, err)
+		return nil, signed, newRefusal(ReasonTokenClaims, err)
 	}
 	return claims, signingInfo{alg, meta.Algorithms}, nil
 }
@@ -256,7 +256,7 @@ func (s *Service) endSessions(ctx context.Context, connection *directory.Connect
 		Payload:      end,
 	})
 	if err != nil {
-		return refuse(ledgerErrorReason(err), err)
+		return newRefusal(ledgerErrorReason(err), err)
 	}
 	return nil
 }

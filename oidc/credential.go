@@ -36,7 +36,7 @@ func (s *Service) loadClientCredentials(
 		}
 		secret, err := s.deps.Keyring.Open(ClientSecretScope(s.deps.Identity, connection.Organization, connection.ID), sealed)
 		if err != nil {
-			return nil, refuse(ReasonInternal, err)
+			return nil, newRefusal(ReasonInternal, err)
 		}
 		credentials = append(credentials, clientCredential{secret: secret, previous: i > 0})
 	}
@@ -46,13 +46,13 @@ func (s *Service) loadClientCredentials(
 // credentialCheckTimeout is the timeout for testing a connection's client credentials.
 const credentialCheckTimeout = 5 * time.Second
 
-// CheckRejectedSecrets tests a connection's client credentials. The first result reports whether the identity provider
+// ProbeClientCredentials tests a connection's client credentials. The first result reports whether the identity provider
 // rejects the newest credential. The second reports whether it rejects all credentials. Both are false if the identity
 // provider does not respond.
 //
 // The test tries to redeem a random authorization code. This works because identity providers check client
 // authentication before they check the code (RFC 6749 §5.2).
-func (s *Service) CheckRejectedSecrets(ctx context.Context, connection *directory.Connection) (newest, all bool) {
+func (s *Service) ProbeClientCredentials(ctx context.Context, connection *directory.Connection) (newest, all bool) {
 	ctx, cancel := context.WithTimeout(ctx, credentialCheckTimeout)
 	defer cancel()
 	meta, refusal := s.fetchMetadata(ctx, connection.Issuer)
@@ -119,8 +119,8 @@ func newCredentialOrder() *credentialOrder {
 	return &credentialOrder{accepted: make(map[directory.ConnectionID]acceptedCredential)}
 }
 
-// reorder moves the most recently accepted credential to the front of the slice, and returns the slice.
-func (o *credentialOrder) reorder(connection *directory.Connection, credentials []clientCredential) []clientCredential {
+// moveAcceptedToFront moves the most recently accepted credential to the front of the slice, and returns the slice.
+func (o *credentialOrder) moveAcceptedToFront(connection *directory.Connection, credentials []clientCredential) []clientCredential {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if last, known := o.accepted[connection.ID]; known && last.fingerprint == credentialFingerprint(connection) &&

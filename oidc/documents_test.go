@@ -24,7 +24,7 @@ var providerDown = oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryF
 
 // A node that has just started can sign users in while the IdP's discovery and JWKS endpoints are down. It uses the
 // documents that another node stored in the ledger, as long as they are recent enough.
-func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
+func TestAttack43_restartedNodeUsesStoredMetadata(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
@@ -38,11 +38,11 @@ func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 	f.mustSignIn("alice@acme.example")
 	f.Advance(2 * time.Minute)
 	f.restart()
-	f.wantSignInRefused("alice@acme.example", ReasonProviderDown) // the keys are too old
+	f.assertSignInRefused("alice@acme.example", ReasonProviderDown) // the keys are too old
 	f.Advance(metadataStale - keysStale)
 	f.restart()
 	_, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
-	f.wantRefusal(err, ReasonProviderDown)
+	f.assertRefusal(err, ReasonProviderDown)
 
 	f.provider.SetFaults(oidctest.Faults{})
 	f.restart()
@@ -50,7 +50,7 @@ func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 }
 
 // An unresponsive IdP delays the sign-in only briefly.
-func TestAttack43_coldNodeToleratesHangingProvider(t *testing.T) {
+func TestAttack43_restartedNodeToleratesUnresponsiveIdP(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")

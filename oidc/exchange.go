@@ -16,7 +16,7 @@ import (
 func (s *Service) fetchMetadata(ctx context.Context, issuer string) (*provider.Metadata, *Refusal) {
 	meta, err := s.providers.Metadata(ctx, issuer)
 	if err != nil {
-		return nil, refuse(providerErrorReason(err), err)
+		return nil, newRefusal(providerErrorReason(err), err)
 	}
 	return meta, nil
 }
@@ -46,10 +46,10 @@ func (s *Service) exchangeCode(
 		return provider.Tokens{}, refusal
 	}
 	if !s.usedCodes.add(t.ID, s.deps.Now()) {
-		return provider.Tokens{}, refuse(ReasonReplayed, nil)
+		return provider.Tokens{}, newRefusal(ReasonReplayed, nil)
 	}
 	var first *Refusal
-	for attempt, credential := range s.order.reorder(connection, credentials) {
+	for attempt, credential := range s.order.moveAcceptedToFront(connection, credentials) {
 		tokens, err := s.providers.ExchangeCode(ctx, meta, &provider.ExchangeRequest{
 			Code:        code,
 			Verifier:    t.Verifier,
@@ -68,7 +68,7 @@ func (s *Service) exchangeCode(
 			first = cmp.Or(first, refusal)
 		case refusal.Reason == ReasonExchange && attempt > 0:
 			s.recordAcceptedCredential(ctx, connection, credential, attempt)
-			return provider.Tokens{}, refuse(ReasonCodeSpent, refusal.Err) // the previous attempt consumed the code
+			return provider.Tokens{}, newRefusal(ReasonCodeSpent, refusal.Err) // the previous attempt consumed the code
 		default:
 			return provider.Tokens{}, refusal
 		}
@@ -105,14 +105,14 @@ func classifyExchangeError(connection *directory.Connection, err error) *Refusal
 	providerErr, ok := errors.AsType[*provider.Error](err)
 	switch {
 	case !ok || providerErr.Kind != provider.Rejected:
-		return refuse(providerErrorReason(err), err)
+		return newRefusal(providerErrorReason(err), err)
 	case idp.ByIssuer(connection.Issuer).ClassifyError(providerErr.Description) == idp.FailureSecretExpired:
-		return refuse(ReasonClientSecretExpired, err)
+		return newRefusal(ReasonClientSecretExpired, err)
 	case providerErr.Code == "invalid_client", providerErr.Status == http.StatusUnauthorized:
 		// Status 401 also counts, because some identity providers omit the invalid_client error code or send a
 		// different one.
-		return refuse(ReasonClientSecret, err)
+		return newRefusal(ReasonClientSecret, err)
 	default:
-		return refuse(ReasonExchange, err)
+		return newRefusal(ReasonExchange, err)
 	}
 }

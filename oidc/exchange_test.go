@@ -39,17 +39,17 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 		t.Errorf("%d requests, counted %v", n, f.counterValue(previous))
 	}
 	f.provider.SetClient(oidctest.Client{ID: "client", Secret: "a third one"})
-	f.wantSignInRefused("alice@acme.example", ReasonClientSecret)
+	f.assertSignInRefused("alice@acme.example", ReasonClientSecret)
 	f.provider.ResetRequests()
 	f.putConnection("wrong", "")
-	f.wantSignInRefused("alice@acme.example", ReasonClientSecret)
+	f.assertSignInRefused("alice@acme.example", ReasonClientSecret)
 	if n := f.provider.CountRequests(oidctest.EndpointToken); n != 1 {
 		t.Errorf("%d requests with one secret", n)
 	}
 }
 
 // RejectsSecrets determines which of two secrets an IdP accepts, without a sign-in.
-func TestCheckRejectedSecrets(t *testing.T) {
+func TestProbeClientCredentials(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	for name, c := range map[string]struct {
 		newest, previous string
@@ -67,7 +67,7 @@ func TestCheckRejectedSecrets(t *testing.T) {
 		f.provider.SetFaults(oidctest.Faults{Lasting: c.faults})
 		o, _ := f.ledger.FSM.View().Organization(acme)
 		conn, _ := o.Connection(connection)
-		if newest, all := f.service.CheckRejectedSecrets(t.Context(), conn); newest != c.wantNewest || all != c.all {
+		if newest, all := f.service.ProbeClientCredentials(t.Context(), conn); newest != c.wantNewest || all != c.all {
 			t.Errorf("%s: newest %v, all %v", name, newest, all)
 		}
 	}
@@ -80,13 +80,13 @@ func TestFlow_remembersWhichSecretWorks(t *testing.T) {
 	f.addAlice(nil)
 	f.putConnection("a newer secret", flowSecret)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeBurned}})
-	f.wantSignInRefused("alice@acme.example", ReasonCodeSpent)
+	f.assertSignInRefused("alice@acme.example", ReasonCodeSpent)
 	if ReasonCodeSpent.Class() != ClassExpired {
 		t.Error("the user is not prompted to start again")
 	}
 	f.mustSignIn("alice@acme.example")
 	f.restart() // a restarted node does not know which secret to try first
-	f.wantSignInRefused("alice@acme.example", ReasonCodeSpent)
+	f.assertSignInRefused("alice@acme.example", ReasonCodeSpent)
 	f.mustSignIn("alice@acme.example")
 }
 
@@ -101,7 +101,7 @@ func TestFlow_triesPreviousSecretOnlyAfterRejection(t *testing.T) {
 	} {
 		f.provider.ResetRequests()
 		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
-		f.wantSignInRefused("alice@acme.example", want)
+		f.assertSignInRefused("alice@acme.example", want)
 		if n := f.provider.CountRequests(oidctest.EndpointToken); n != 1 {
 			t.Errorf("%s: %d requests", fault, n)
 		}

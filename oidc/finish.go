@@ -72,7 +72,7 @@ func (s *Service) TransactionCookieName(values url.Values) string {
 
 func (s *Service) processCallback(ctx context.Context, callback Callback) (SignInResult, *Refusal) {
 	if !isWellFormedCallback(callback.Values) {
-		return SignInResult{}, refuse(ReasonRequest, nil)
+		return SignInResult{}, newRefusal(ReasonRequest, nil)
 	}
 	t, refusal := s.loadTransaction(callback)
 	if refusal != nil {
@@ -140,7 +140,7 @@ func (s *Service) signInWithIdentity(
 			return SignInResult{}, refusal
 		}
 	}
-	return SignInResult{}, refuse(ReasonConnectionChanged, nil)
+	return SignInResult{}, newRefusal(ReasonConnectionChanged, nil)
 }
 
 // isWellFormedCallback reports whether the callback parameters could come from a legitimate identity provider. The
@@ -180,17 +180,17 @@ func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 		}
 	}
 	if !found {
-		return nil, refuse(ReasonTransactionMissing, nil)
+		return nil, newRefusal(ReasonTransactionMissing, nil)
 	}
 	t, err := s.openTransaction(name, value)
 	if err != nil {
-		return nil, refuse(ReasonTransactionInvalid, err)
+		return nil, newRefusal(ReasonTransactionInvalid, err)
 	}
 	if t.isExpired(s.deps.Now()) {
-		return nil, refuse(ReasonTransactionExpired, nil).withConnection(t.Connection)
+		return nil, newRefusal(ReasonTransactionExpired, nil).withConnection(t.Connection)
 	}
 	if subtle.ConstantTimeCompare([]byte(t.State), []byte(stateParam)) != 1 {
-		return nil, refuse(ReasonTransactionInvalid, nil).withConnection(t.Connection)
+		return nil, newRefusal(ReasonTransactionInvalid, nil).withConnection(t.Connection)
 	}
 	// The callback must arrive at the redirect URI that the sign-in requested. That is either the connection's own URI
 	// or the shared URI.
@@ -199,7 +199,7 @@ func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 		redirectURI = s.deps.Region.DedicatedRedirectURI(callback.Connection)
 	}
 	if t.RedirectURI != redirectURI {
-		return nil, refuse(ReasonOtherConnection, nil).withConnection(t.Connection)
+		return nil, newRefusal(ReasonOtherConnection, nil).withConnection(t.Connection)
 	}
 	return t, nil
 }
@@ -212,20 +212,20 @@ func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*di
 	// partitioned node must not consume the authorization code.
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
-		return nil, refuse(ReasonUnavailable, err)
+		return nil, newRefusal(ReasonUnavailable, err)
 	}
 	if view.IsTransactionUsed(seal.HashToken(t.ID)) {
-		return nil, refuse(ReasonReplayed, nil)
+		return nil, newRefusal(ReasonReplayed, nil)
 	}
 	connection, ok := view.Connection(t.Connection)
 	// Skip the settings comparison for a test sign-in. Its connection is recreated for the callback, so the comparison
 	// would always fail.
 	if !ok || !connection.Enabled || s.test == nil && !t.matchesConnection(connection) || connection.Issuer != t.Issuer ||
 		t.RedirectURI != s.deps.Region.RedirectURI(connection) {
-		return nil, refuse(ReasonConnectionChanged, nil)
+		return nil, newRefusal(ReasonConnectionChanged, nil)
 	}
 	if !planAllowsSignIn(view, connection) {
-		return nil, refuse(ReasonPlan, nil)
+		return nil, newRefusal(ReasonPlan, nil)
 	}
 	return connection, nil
 }
@@ -235,16 +235,16 @@ func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*di
 func validateAuthResponse(values url.Values, meta *provider.Metadata, requireIssuer bool) *Refusal {
 	issuer := values.Get("iss")
 	if (values.Has("iss") || meta.SendsIssuer || requireIssuer) && issuer != meta.Issuer {
-		return refuse(ReasonResponseIssuer, nil)
+		return newRefusal(ReasonResponseIssuer, nil)
 	}
 	if values.Has("error") {
 		failure := idp.ByIssuer(meta.Issuer).ClassifyError(values.Get("error_description"))
-		refusal := refuse(failureReasons[failure], nil)
+		refusal := newRefusal(failureReasons[failure], nil)
 		refusal.Provider = sanitizeErrorCode(values.Get("error"))
 		return refusal
 	}
 	if values.Get("code") == "" {
-		return refuse(ReasonRequest, nil)
+		return newRefusal(ReasonRequest, nil)
 	}
 	return nil
 }
@@ -256,7 +256,7 @@ func (s *Service) authenticate(
 	p := s.providers.Provider(connection.Issuer)
 	release, ok := p.TryAcquire()
 	if !ok {
-		return identity{}, refuse(ReasonProviderBusy, nil)
+		return identity{}, newRefusal(ReasonProviderBusy, nil)
 	}
 	defer release()
 	tokens, refusal := s.exchangeCode(ctx, connection, meta, t, code)

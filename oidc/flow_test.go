@@ -178,14 +178,14 @@ func (f *flow) mustSignIn(email string) *directory.Session {
 	return session
 }
 
-// wantSignInRefused attempts a sign-in and checks that it is refused for the given reason.
-func (f *flow) wantSignInRefused(email string, want Reason) {
+// assertSignInRefused attempts a sign-in and checks that it is refused for the given reason.
+func (f *flow) assertSignInRefused(email string, want Reason) {
 	f.t.Helper()
 	_, err := f.signIn(email)
-	f.wantRefusal(err, want)
+	f.assertRefusal(err, want)
 }
 
-func (f *flow) wantRefusal(err error, want Reason) {
+func (f *flow) assertRefusal(err error, want Reason) {
 	f.t.Helper()
 	refusal, ok := err.(*Refusal)
 	if !ok || refusal.Reason != want {
@@ -266,15 +266,15 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 
 	for _, fault := range []oidctest.Fault{oidctest.AuthTimeMissing, oidctest.AuthTimeOld} {
 		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
-		f.wantSignInRefused("alice@acme.example", ReasonTokenAuthTime)
+		f.assertSignInRefused("alice@acme.example", ReasonTokenAuthTime)
 	}
 	f.provider.SetFaults(oidctest.Faults{})
 	for _, acr := range []any{"phr2", "", nil, []string{"phr"}, 2} {
 		f.addAlice(map[string]any{"acr": acr})
-		f.wantSignInRefused("alice@acme.example", ReasonTokenContext)
+		f.assertSignInRefused("alice@acme.example", ReasonTokenContext)
 	}
 	f.addAlice(nil)
-	f.wantSignInRefused("alice@acme.example", ReasonTokenContext)
+	f.assertSignInRefused("alice@acme.example", ReasonTokenContext)
 }
 
 func TestFlow_omitsOptionalParametersByDefault(t *testing.T) {
@@ -354,14 +354,14 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 		f.provider.Issuer() + "/", "https://foreign.example", strings.ToUpper(f.provider.Issuer()), "x",
 	} {
 		_, err := f.service.StartSignIn(t.Context(), StartRequest{Issuer: issuer, Email: "alice@acme.example"})
-		f.wantRefusal(err, ReasonNoConnection)
+		f.assertRefusal(err, ReasonNoConnection)
 	}
 	f.mustApply(&command.PutConnection{
 		ID: "second", Issuer: f.provider.Issuer(), ClientID: "another client", ClientSecret: f.sealSecret("x"), Enabled: true,
 		ConnectionSettings: f.settings,
 	})
 	_, err = f.service.StartSignIn(t.Context(), StartRequest{Issuer: f.provider.Issuer()})
-	f.wantRefusal(err, ReasonNoConnection)
+	f.assertRefusal(err, ReasonNoConnection)
 	if _, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection, Issuer: f.provider.Issuer()}); err != nil {
 		t.Errorf("start by connection ID: %v", err)
 	}
@@ -370,7 +370,7 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	_, err = f.service.FinishSignIn(t.Context(), Callback{
 		Connection: connection, Values: url.Values{"code": {"code"}, "state": {"state"}, "iss": {f.provider.Issuer()}},
 	})
-	f.wantRefusal(err, ReasonTransactionMissing)
+	f.assertRefusal(err, ReasonTransactionMissing)
 	if f.provider.CountRequests(oidctest.EndpointToken) != before {
 		t.Error("an unsolicited code was sent to the provider")
 	}
@@ -378,13 +378,13 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 
 // A connection is configured to use either the shared redirect URI or its own. It accepts callbacks only at the
 // configured URI.
-func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
+func TestFlow_requiresConfiguredRedirectURI(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	_, own := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	own.Connection = ""
 	_, err := f.service.FinishSignIn(t.Context(), own)
-	f.wantRefusal(err, ReasonOtherConnection)
+	f.assertRefusal(err, ReasonOtherConnection)
 
 	f.settings.SharedRedirect = true
 	f.putConnection(flowSecret, "")
@@ -395,7 +395,7 @@ func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 	misdirected := shared
 	misdirected.Connection = connection
 	_, err = f.service.FinishSignIn(t.Context(), misdirected)
-	f.wantRefusal(err, ReasonOtherConnection)
+	f.assertRefusal(err, ReasonOtherConnection)
 	if _, err := f.service.FinishSignIn(t.Context(), shared); err != nil {
 		t.Error(err)
 	}
@@ -403,7 +403,7 @@ func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 		oidctest.ResponseIssMissing: ReasonResponseIssuer, oidctest.ResponseIssWrong: ReasonResponseIssuer,
 	} {
 		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
-		f.wantSignInRefused("alice@acme.example", want)
+		f.assertSignInRefused("alice@acme.example", want)
 	}
 	// The setting changes while the user is at the IdP.
 	f.provider.SetFaults(oidctest.Faults{})
@@ -411,7 +411,7 @@ func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 	f.settings.SharedRedirect = false
 	f.putConnection(flowSecret, "")
 	_, err = f.service.FinishSignIn(t.Context(), late)
-	f.wantRefusal(err, ReasonConnectionChanged)
+	f.assertRefusal(err, ReasonConnectionChanged)
 	if refusal := err.(*Refusal); refusal.Connection != connection {
 		t.Errorf("a retry would use connection %q", refusal.Connection)
 	}

@@ -120,19 +120,19 @@ func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 	id.userinfo = nil
 	release, ok := s.providers.Provider(id.issuer).TryAcquire()
 	if !ok {
-		return refuse(ReasonProviderBusy, nil)
+		return newRefusal(ReasonProviderBusy, nil)
 	}
 	defer release()
 	body, err := s.providers.FetchUserInfo(ctx, req.meta, req.accessToken)
 	if err != nil {
-		return refuse(ReasonUserinfo, err)
+		return newRefusal(ReasonUserinfo, err)
 	}
 	claims, err := parseClaims(body)
 	if err != nil {
-		return refuse(ReasonUserinfo, &tokenError{size: len(body), cause: err})
+		return newRefusal(ReasonUserinfo, &tokenError{size: len(body), cause: err})
 	}
 	if subject, ok := claims.stringClaim("sub"); !ok || subject != id.subject {
-		return refuse(ReasonUserinfoSubject, errors.New("the UserInfo subject does not match the ID token's subject"))
+		return newRefusal(ReasonUserinfoSubject, errors.New("the UserInfo subject does not match the ID token's subject"))
 	}
 	s.test.recordClaims(claims)
 	if len(id.usernames) == 0 {

@@ -12,8 +12,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// wantLogged checks that the last log line contains each of the given substrings.
-func (f *flow) wantLogged(substrings ...string) {
+// assertLogged checks that the last log line contains each of the given substrings.
+func (f *flow) assertLogged(substrings ...string) {
 	f.t.Helper()
 	lines := strings.Split(strings.TrimSpace(f.logs.String()), "\n")
 	for _, text := range substrings {
@@ -31,8 +31,8 @@ func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 	thin := []oidctest.Fault{oidctest.ThinToken}
 	broken := append(thin, oidctest.UserinfoFails)
 	f.provider.SetFaults(oidctest.Faults{Lasting: broken})
-	f.wantSignInRefused("alice@acme.example", ReasonUserinfo)
-	f.wantLogged(`"status":500`, `"content_type":"text/plain"`)
+	f.assertSignInRefused("alice@acme.example", ReasonUserinfo)
+	f.assertLogged(`"status":500`, `"content_type":"text/plain"`)
 	f.provider.SetFaults(oidctest.Faults{Lasting: thin})
 	f.mustSignIn("alice@acme.example")
 	f.provider.ResetRequests()
@@ -48,13 +48,13 @@ func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 
 // Just-in-time provisioning requires an email address but not a username, so a UserInfo failure matters only if the ID
 // token has no email address.
-func TestJIT_requiresEmailButNotUsername(t *testing.T) {
+func TestJIT_requiresOnlyEmailAddress(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.settings.JustInTime = true
 	f.putConnection(flowSecret, "")
 	f.addAccount("sub-carol", "carol@acme.example", map[string]any{"preferred_username": 7})
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails, oidctest.ThinToken}})
-	f.wantSignInRefused("carol@acme.example", ReasonUserinfo)
+	f.assertSignInRefused("carol@acme.example", ReasonUserinfo)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails}})
 	f.mustSignIn("carol@acme.example")
 }
@@ -69,12 +69,12 @@ func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
 	for _, name := range []string{"guest@acme.example", "other@acme.example", "away@elsewhere.example"} {
 		f.addUser(directory.SourceInvited, name, "", true, name)
 	}
-	f.wantSignInRefused("guest@acme.example", ReasonNotProvisioned)
+	f.assertSignInRefused("guest@acme.example", ReasonNotProvisioned)
 	f.settings.Authoritative = true
 	f.putConnection(flowSecret, "")
 	f.mustSignIn("guest@acme.example")
-	f.wantSignInRefused("other@acme.example", ReasonNotProvisioned)
-	f.wantSignInRefused("away@elsewhere.example", ReasonNotProvisioned)
+	f.assertSignInRefused("other@acme.example", ReasonNotProvisioned)
+	f.assertSignInRefused("away@elsewhere.example", ReasonNotProvisioned)
 }
 
 // The sign-in log shows the IdP's clock offset and details of why a sign-in was refused.
@@ -85,7 +85,7 @@ func TestSignInLog_includesDiagnostics(t *testing.T) {
 		f.addAlice(nil)
 		f.mustSignIn("alice@acme.example")
 		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.TokenFails}})
-		f.wantSignInRefused("alice@acme.example", ReasonProviderDown)
+		f.assertSignInRefused("alice@acme.example", ReasonProviderDown)
 		f.service.flushRefusals(t.Context())
 		var rows []string
 		for row := range f.organization().SignInsAndRefusals() {
@@ -108,8 +108,8 @@ func TestFlow_acceptsLargeTokensUpToLimit(t *testing.T) {
 	f.addAlice(map[string]any{"groups": groups})
 	f.mustSignIn("alice@acme.example")
 	f.addAlice(map[string]any{"groups": append(groups, groups...)})
-	f.wantSignInRefused("alice@acme.example", ReasonTokenForm)
-	f.wantLogged(`"bytes":`)
+	f.assertSignInRefused("alice@acme.example", ReasonTokenForm)
+	f.assertLogged(`"bytes":`)
 }
 
 // A token that was issued to this client may have additional audiences. A token that was issued to another client is
@@ -135,8 +135,8 @@ func TestIsIssuedTo_requiresAZPForMultipleAudiences(t *testing.T) {
 	f.addAlice(map[string]any{"aud": []string{"client", "account"}, "azp": "client"})
 	f.mustSignIn("alice@acme.example")
 	f.addAlice(map[string]any{"aud": []string{"client", "account"}})
-	f.wantSignInRefused("alice@acme.example", ReasonTokenAudience)
-	f.wantLogged(`"audiences":2`)
+	f.assertSignInRefused("alice@acme.example", ReasonTokenAudience)
+	f.assertLogged(`"audiences":2`)
 }
 
 // An IdP's clock may be off by up to five minutes. The time since authentication is measured on the IdP's clock, so
@@ -153,14 +153,14 @@ func TestFlow_toleratesClockSkew(t *testing.T) {
 			f.drift = drift
 			f.addAlice(nil)
 			if !ok {
-				f.wantSignInRefused("alice@acme.example", ReasonTokenTime)
-				f.wantLogged(fmt.Sprintf(`"iat_from_now":%d`, int(drift.Seconds())))
+				f.assertSignInRefused("alice@acme.example", ReasonTokenTime)
+				f.assertLogged(fmt.Sprintf(`"iat_from_now":%d`, int(drift.Seconds())))
 				return
 			}
 			f.mustSignIn("alice@acme.example")
 			staleAuthTime := f.Now().Add(drift - 3*time.Minute).Unix()
 			f.addAlice(map[string]any{"auth_time": staleAuthTime})
-			f.wantSignInRefused("alice@acme.example", ReasonTokenAuthTime)
+			f.assertSignInRefused("alice@acme.example", ReasonTokenAuthTime)
 		})
 	}
 }
@@ -180,17 +180,17 @@ func TestClientAssertion_usesProviderClock(t *testing.T) {
 
 // A malformed discovery document and a server error have different refusal reasons, and both are logged with
 // diagnostics.
-func TestStartSignIn_distinguishesMalformedResponseFromOutage(t *testing.T) {
+func TestStartSignIn_classifiesDiscoveryFailures(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHTML}})
 	_, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
-	f.wantRefusal(err, ReasonProviderUnreadable)
-	f.wantLogged(`"status":200`, `"bytes":`)
+	f.assertRefusal(err, ReasonProviderUnreadable)
+	f.assertLogged(`"status":200`, `"bytes":`)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryFails}})
 	f.restart()
 	_, err = f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
-	f.wantRefusal(err, ReasonProviderDown)
-	f.wantLogged(`"status":500`)
+	f.assertRefusal(err, ReasonProviderDown)
+	f.assertLogged(`"status":500`)
 }
 
 // When an account is recreated at the IdP, it keeps its email address but gets a new subject. The user regains access
@@ -210,7 +210,7 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 			t.Error("the old account still has a session")
 		}
 		f.provider.SetFaults(oidctest.Faults{})
-		f.wantSignInRefused("alice@acme.example", ReasonLinkConflict) // sign-in with the old account
+		f.assertSignInRefused("alice@acme.example", ReasonLinkConflict) // sign-in with the old account
 	})
 	t.Run("owner deletes the link", func(t *testing.T) {
 		f := newFlow(t, command.Level2)
@@ -218,7 +218,7 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 		f.mustSignIn("alice@acme.example")
 		f.provider.SetFaults(newSubject)
 		_, err := f.signIn("alice@acme.example")
-		f.wantRefusal(err, ReasonLinkConflict)
+		f.assertRefusal(err, ReasonLinkConflict)
 		if refusal, ok := err.(*Refusal); !ok || refusal.logUser != "alice@acme.example" {
 			t.Errorf("%+v does not name the user", err)
 		}

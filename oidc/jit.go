@@ -34,11 +34,11 @@ func (s *Service) findOrCreateUser(
 		// Use a confirmed view to see users that were just provisioned through another node.
 		view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
-			return resolvedUser{}, refuse(ReasonUnavailable, err)
+			return resolvedUser{}, newRefusal(ReasonUnavailable, err)
 		}
 		o, ok := view.Organization(connection.Organization)
 		if !ok {
-			return resolvedUser{}, refuse(ReasonConnectionChanged, nil)
+			return resolvedUser{}, newRefusal(ReasonConnectionChanged, nil)
 		}
 		found := resolvedUser{policy: o.Record().SignIn, level: view.Level()}
 		var refusal *Refusal
@@ -50,7 +50,7 @@ func (s *Service) findOrCreateUser(
 			return resolvedUser{}, refusal
 		}
 		if o.Record().Suspended {
-			return resolvedUser{}, refuse(ReasonSuspended, nil)
+			return resolvedUser{}, newRefusal(ReasonSuspended, nil)
 		}
 		fields, refusal := buildJITUserFields(o, connection, id)
 		if refusal != nil {
@@ -62,12 +62,12 @@ func (s *Service) findOrCreateUser(
 			return found, nil
 		case directory.KindConflict: // a concurrent request created the user, so retry
 		case directory.KindUnavailable, directory.KindExpired:
-			return resolvedUser{}, refuse(ReasonUnavailable, err)
+			return resolvedUser{}, newRefusal(ReasonUnavailable, err)
 		default:
-			return resolvedUser{}, refuse(ReasonInternal, err)
+			return resolvedUser{}, newRefusal(ReasonInternal, err)
 		}
 	}
-	return resolvedUser{}, refuse(ReasonNewcomerTaken, nil)
+	return resolvedUser{}, newRefusal(ReasonNewcomerTaken, nil)
 }
 
 // findUser returns the user that an identity belongs to. It calls the UserInfo endpoint only if the ID token's claims
@@ -97,7 +97,7 @@ func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connect
 		})
 		if err != nil && directory.KindOf(err) != directory.KindNotFound {
 			// KindNotFound is ignored, because it means that the link was deleted concurrently.
-			return refuse(ledgerErrorReason(err), err).withUser(link.User)
+			return newRefusal(ledgerErrorReason(err), err).withUser(link.User)
 		}
 	}
 	return nil
@@ -117,14 +117,14 @@ func buildJITUserFields(o *state.Organization, connection *directory.Connection,
 	}
 	for _, key := range keys {
 		if org.AccountKind(key) != directory.AccountNone {
-			return command.UserFields{}, refuse(ReasonNewcomerReserved, nil)
+			return command.UserFields{}, newRefusal(ReasonNewcomerReserved, nil)
 		}
 	}
 	if reason := checkEmailTrusted(o, connection, id); reason != "" {
-		return command.UserFields{}, refuse(reason, nil)
+		return command.UserFields{}, newRefusal(reason, nil)
 	}
 	if reason, user := findConflictingUser(o, id.external, keys); reason != "" {
-		return command.UserFields{}, refuse(reason, nil).withUser(user)
+		return command.UserFields{}, newRefusal(reason, nil).withUser(user)
 	}
 	person := directory.Person{
 		UserName: id.chooseUserName(address), ExternalID: id.external, DisplayName: sanitizeDisplayName(id.name), Email: address,

@@ -90,7 +90,7 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 			f.t = t
 			f.provider.RemoveUser("sub-alice")
 			f.addAccount(test.subject, test.email, test.claims)
-			f.wantSignInRefused(test.email, test.want)
+			f.assertSignInRefused(test.email, test.want)
 			f.provider.RemoveUser(test.subject)
 			if test.want.Class() != ClassNotProvisioned {
 				t.Error("the error page would reveal whether the user exists")
@@ -104,7 +104,7 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 	f.settings.JustInTime = false
 	f.putConnection(flowSecret, "")
 	f.addAccount("sub-x", "x@acme.example", nil)
-	f.wantSignInRefused("x@acme.example", ReasonNotProvisioned)
+	f.assertSignInRefused("x@acme.example", ReasonNotProvisioned)
 }
 
 func TestJIT_concurrentSignInsCreateOneUser(t *testing.T) {

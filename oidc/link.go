@@ -21,31 +21,31 @@ import (
 func matchUser(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	org := o.Record()
 	if id.shared && !isOrganizationDomain(org, id.domain) {
-		return nil, refuse(ReasonForeignAccount, nil) // refuse even a linked account, because it may have left the organization
+		return nil, newRefusal(ReasonForeignAccount, nil) // refuse even a linked account, because it may have left the organization
 	}
 	byID, found := findByExternalID(o, id.external)
 	if link, ok := o.Link(connection.ID, id.issuer, id.subject); ok && !(found && isStaleLink(o, link, byID)) {
 		user, ok := o.User(link.User)
 		if !ok || user.Source == directory.SourceRoot {
-			return nil, refuse(ReasonLinkConflict, nil).withUser(link.User)
+			return nil, newRefusal(ReasonLinkConflict, nil).withUser(link.User)
 		}
 		return requireActive(user)
 	}
 	if found {
 		return requireActive(byID)
 	}
-	refusal := refuse(ReasonNotProvisioned, nil)
+	refusal := newRefusal(ReasonNotProvisioned, nil)
 	if user, ok := findByUserName(o, connection, id); ok {
 		if !hasLinkOnConnection(o, connection, user) {
 			return requireActive(user)
 		}
-		refusal = refuse(ReasonLinkConflict, nil).withUser(user.ID)
+		refusal = newRefusal(ReasonLinkConflict, nil).withUser(user.ID)
 	}
 	if user, ok := findByEmail(o, connection, id); ok {
 		if !hasAnyLink(o, user) {
 			return requireActive(user)
 		}
-		refusal = refuse(ReasonLinkConflict, nil).withUser(user.ID)
+		refusal = newRefusal(ReasonLinkConflict, nil).withUser(user.ID)
 	}
 	return nil, refusal
 }
@@ -93,7 +93,7 @@ func belongsToOtherConnection(o *state.Organization, connection *directory.Conne
 
 func requireActive(user *directory.User) (*directory.User, *Refusal) {
 	if !user.Active {
-		return nil, refuse(ReasonInactive, nil).withUser(user.ID)
+		return nil, newRefusal(ReasonInactive, nil).withUser(user.ID)
 	}
 	return user, nil
 }
@@ -142,16 +142,16 @@ func findByEmail(o *state.Organization, connection *directory.Connection, id *id
 	if !id.emailVerified || address == o.Record().RootEmail || !o.IsAuthoritative(connection, emailDomain(id.email)) {
 		return nil, false
 	}
-	if user, ok := o.UserByName(address); ok && isClaimable(user) {
+	if user, ok := o.UserByName(address); ok && canLinkByNameOrEmail(user) {
 		return user, true
 	}
-	return findUnique(o.UsersByEmail(address), isClaimable)
+	return findUnique(o.UsersByEmail(address), canLinkByNameOrEmail)
 }
 
-// isClaimable reports whether a matching username or email address is enough to link an identity to the user. It
+// canLinkByNameOrEmail reports whether a matching username or email address is enough to link an identity to the user. It
 // returns false for the root user, who signs in by other means. It also returns false if the user's email address was
 // imported as unverified.
-func isClaimable(user *directory.User) bool {
+func canLinkByNameOrEmail(user *directory.User) bool {
 	switch user.Source {
 	case directory.SourceSCIM, directory.SourceInvited, directory.SourceJIT:
 		return !user.EmailUnverified

@@ -51,7 +51,7 @@ func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	if !ok || callback.Connection != "" && callback.Connection != login.Connection {
 		return
 	}
-	refusal.Connection, refusal.ReturnTo, refusal.SelectAccount = login.Connection, SanitizeReturnTo(login.ReturnTo), login.SelectAccount
+	refusal.Connection, refusal.ReturnTo, refusal.SelectAccount = login.Connection, SanitizeReturnURL(login.ReturnTo), login.SelectAccount
 	if !isRetryable(refusal) {
 		return
 	}

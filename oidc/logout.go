@@ -94,10 +94,10 @@ func (s *Service) buildLogoutRedirect(
 	return LogoutRedirect{URL: meta.EndSessionEndpoint + separator + query.Encode(), State: state}
 }
 
-// RecordLogoutReturn updates the metrics when a browser returns from the identity provider's logout page. It reports
+// RecordLogoutCallback updates the metrics when a browser returns from the identity provider's logout page. It reports
 // whether the returned state parameter conflicts with the one in the logout cookie. A mismatch does not affect the
 // session, because the session ended before the redirect.
-func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch bool) {
+func (s *Service) RecordLogoutCallback(stateParam, cookieValue string) (mismatch bool) {
 	switch {
 	case stateParam == "" || cookieValue == "":
 		s.countLogout(logoutReturn, "no_state")
@@ -149,14 +149,14 @@ func (s *Service) FrontchannelLogout(ctx context.Context, id directory.Connectio
 func (s *Service) processFrontchannelLogout(ctx context.Context, id directory.ConnectionID, query url.Values) (string, *Refusal) {
 	sid := query.Get("sid")
 	if len(query["iss"]) != 1 || len(query["sid"]) != 1 || sid == "" || len(sid) > maxSessionID {
-		return "", refuse(ReasonRequest, nil)
+		return "", newRefusal(ReasonRequest, nil)
 	}
 	o, connection, refusal := s.loadEnabledConnection(ctx, id)
 	if refusal != nil {
 		return "", refusal
 	}
 	if query.Get("iss") != connection.Issuer {
-		return "", refuse(ReasonResponseIssuer, nil)
+		return "", newRefusal(ReasonResponseIssuer, nil)
 	}
 	origin := directory.Origin(connection.Issuer)
 	if strings.ContainsAny(origin, " ;,*'\"") {

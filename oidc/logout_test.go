@@ -14,7 +14,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestSealHint_bindsToSessionIssuerAndRegion(t *testing.T) {
+func TestSealHint_opensOnlyInOriginalContext(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	newService := func(region string, dev bool) *Service {
 		identity := testIdentity()

@@ -49,16 +49,16 @@ func (r *region) flushAllNodes() {
 	}
 }
 
-// takeFetchCounts returns how often the discovery document and the key set were fetched, and resets both counts.
-func (r *region) takeFetchCounts() (discovery, keys int) {
+// readAndResetFetchCounts returns how often the discovery document and the key set were fetched, and resets both counts.
+func (r *region) readAndResetFetchCounts() (discovery, keys int) {
 	discovery, keys = r.provider.CountRequests(oidctest.EndpointDiscovery), r.provider.CountRequests(oidctest.EndpointKeys)
 	r.provider.ResetRequests()
 	return discovery, keys
 }
 
-func (r *region) wantFetches(step string, discovery, keys int) {
+func (r *region) assertFetchCounts(step string, discovery, keys int) {
 	r.t.Helper()
-	if d, k := r.takeFetchCounts(); d != discovery || k != keys {
+	if d, k := r.readAndResetFetchCounts(); d != discovery || k != keys {
 		r.t.Errorf("%s: fetched the discovery document %d times and the keys %d times, want %d and %d", step, d, k,
 			discovery, keys)
 	}
@@ -71,7 +71,7 @@ func TestNodes_fetchEachDocumentOnce(t *testing.T) {
 		r.useNode(n).mustSignIn("alice@acme.example")
 		r.flushAllNodes()
 	}
-	r.wantFetches("the first sign-ins of three nodes", 1, 1)
+	r.assertFetchCounts("the first sign-ins of three nodes", 1, 1)
 
 	if err := r.provider.RotateKey(); err != nil {
 		t.Fatal(err)
@@ -81,18 +81,18 @@ func TestNodes_fetchEachDocumentOnce(t *testing.T) {
 		r.useNode(n).mustSignIn("alice@acme.example")
 		r.flushAllNodes()
 	}
-	r.wantFetches("after a key rotation", 0, 1)
+	r.assertFetchCounts("after a key rotation", 0, 1)
 
 	r.Advance(keysFresh + time.Second)
 	for n := range r.nodes {
 		r.useNode(n).mustSignIn("alice@acme.example")
 		r.flushAllNodes()
 	}
-	r.wantFetches("keys that are no longer fresh", 0, 1)
+	r.assertFetchCounts("keys that are no longer fresh", 0, 1)
 }
 
 // In steady state, only the leader fetches documents, and it writes to the ledger once per fetch.
-func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
+func TestNodes_onlyLeaderRefreshesDocuments(t *testing.T) {
 	r := newRegion(t, 2)
 	r.runRefreshJob()
 	start, writes := r.FSM.View().Seq(), 0
@@ -108,7 +108,7 @@ func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
 			r.flushAllNodes()
 		}
 	}
-	d, k := r.takeFetchCounts()
+	d, k := r.readAndResetFetchCounts()
 	if k < 96 || k > 98 || d < 23 || d > 26 {
 		t.Errorf("fetched the discovery document %d times and the keys %d times in one day", d, k)
 	}
@@ -128,7 +128,7 @@ func TestNodes_honorCacheControl(t *testing.T) {
 	r.provider.SetCacheControl(oidctest.EndpointDiscovery, "max-age=1") // treated as five minutes, which is the minimum
 	r.runRefreshJob()
 	r.useNode(1).mustSignIn("alice@acme.example")
-	r.wantFetches("initially", 1, 1)
+	r.assertFetchCounts("initially", 1, 1)
 	if p, _ := r.FSM.View().Provider(r.provider.Issuer()); p.Keys.TTL != 21600_000_000 || p.Metadata.TTL != 300_000_000 {
 		t.Fatalf("the ledger has %+v, %+v", p.Metadata.TTL, p.Keys.TTL)
 	}
@@ -138,27 +138,27 @@ func TestNodes_honorCacheControl(t *testing.T) {
 		r.useNode(1).flushDocuments()
 		r.useNode(0).mustSignIn("alice@acme.example")
 	}
-	r.wantFetches("discovery document cached for five minutes", 3, 0)
+	r.assertFetchCounts("discovery document cached for five minutes", 3, 0)
 	for range 20 {
 		r.Advance(15 * time.Minute)
 		r.runRefreshJob()
 	}
-	r.wantFetches("five hours into the six-hour key lifetime", 20, 0)
+	r.assertFetchCounts("five hours into the six-hour key lifetime", 20, 0)
 	r.Advance(45 * time.Minute)
 	r.runRefreshJob()
 	r.useNode(1).mustSignIn("alice@acme.example")
-	r.wantFetches("shortly before the keys expire", 1, 1)
+	r.assertFetchCounts("shortly before the keys expire", 1, 1)
 }
 
 func TestNodes_newLeaderReusesStoredDocuments(t *testing.T) {
 	r := newRegion(t, 1)
 	r.runRefreshJob()
-	r.takeFetchCounts()
+	r.readAndResetFetchCounts()
 	r.Advance(time.Minute)
 	r.restart()
 	r.nodes = []*Service{r.service}
 	r.runRefreshJob()
-	r.wantFetches("a minute later", 0, 0)
+	r.assertFetchCounts("a minute later", 0, 0)
 }
 
 // An endpoint change is recorded only once, even if several nodes observe it.

@@ -75,7 +75,7 @@ func (s *Service) openSession(ctx context.Context, p sessionParams) (SignInResul
 		Organization: p.connection.Organization, Actor: "user:" + string(p.user.ID), Payload: payload,
 	})
 	if err != nil {
-		return SignInResult{}, refuse(ledgerErrorReason(err), err).withUser(p.user.ID)
+		return SignInResult{}, newRefusal(ledgerErrorReason(err), err).withUser(p.user.ID)
 	}
 	return SignInResult{
 		SessionToken:      token,
@@ -83,7 +83,7 @@ func (s *Service) openSession(ctx context.Context, p sessionParams) (SignInResul
 		Lifetime:          p.lifetime(now),
 		User:              p.user,
 		Organization:      p.connection.Organization,
-		ReturnTo:          SanitizeReturnTo(p.transaction.ReturnTo),
+		ReturnTo:          SanitizeReturnURL(p.transaction.ReturnTo),
 		TransactionCookie: s.transactionCookieName(p.transaction.State),
 		LogoutHint:        s.sealHint(payload.ID, p.connection.Issuer, p.identity.token),
 	}, nil

@@ -208,9 +208,9 @@ func (r *Refusal) Unwrap() []error {
 	return []error{own, r.Err}
 }
 
-// refuse returns a Refusal with a new reference code.
-func refuse(reason Reason, cause error) *Refusal {
-	return &Refusal{Reason: reason, Reference: newReference(), Err: cause}
+// newRefusal returns a Refusal with a new reference code.
+func newRefusal(reason Reason, cause error) *Refusal {
+	return &Refusal{Reason: reason, Reference: newReferenceCode(), Err: cause}
 }
 
 // withConnection sets the connection to record in the sign-in log and returns r.
@@ -225,8 +225,8 @@ func (r *Refusal) withUser(user directory.ResourceID) *Refusal {
 	return r
 }
 
-// newReference returns a random reference code that is short enough to read out over the phone.
-func newReference() string { return strings.ToUpper(seal.NewID()[:8]) }
+// newReferenceCode returns a random reference code that is short enough to read out over the phone.
+func newReferenceCode() string { return strings.ToUpper(seal.NewID()[:8]) }
 
 // diagnosticError is an error that provides numeric diagnostics, such as sizes and clock offsets.
 type diagnosticError interface {

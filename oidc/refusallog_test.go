@@ -39,7 +39,7 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	want := make(map[string]string) // keyed by reference code
 	wantRefusal := func(err error, reason Reason, details string) {
 		t.Helper()
-		f.wantRefusal(err, reason)
+		f.assertRefusal(err, reason)
 		if refusal, ok := err.(*Refusal); ok {
 			want[refusal.Reference] = string(reason) + " " + details
 		}
@@ -94,13 +94,13 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 	const many = maxUnmergedRefusals + 10
 	for range many {
 		_, err := f.service.FinishSignIn(t.Context(), unsolicitedCallback())
-		f.wantRefusal(err, ReasonTransactionMissing)
+		f.assertRefusal(err, ReasonTransactionMissing)
 	}
 	malformed := unsolicitedCallback()
 	malformed.Values.Set("id_token", "x")
 	for range 2 {
 		_, err := f.service.FinishSignIn(t.Context(), malformed)
-		f.wantRefusal(err, ReasonRequest)
+		f.assertRefusal(err, ReasonRequest)
 	}
 	writes := f.FSM.View().Seq()
 	counts := make(map[string][]int)
@@ -159,9 +159,9 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	at := directory.Time(f.Now().UnixMicro())
 	f.SetUnavailable(true)
 	_, err := f.service.FinishSignIn(t.Context(), callback)
-	f.wantRefusal(err, ReasonUnavailable)
+	f.assertRefusal(err, ReasonUnavailable)
 	_, err = f.service.FinishSignIn(t.Context(), unsolicitedCallback()) // the organization cannot be determined during the partition
-	f.wantRefusal(err, ReasonTransactionMissing)
+	f.assertRefusal(err, ReasonTransactionMissing)
 	f.service.flushRefusals(t.Context())
 	f.Advance(time.Minute)
 	f.SetUnavailable(false)
@@ -256,7 +256,7 @@ func TestRefusalLog_survivesConnectionDeletion(t *testing.T) {
 	f := newFlow(t, command.Level6)
 	f.addAccount("sub-nobody", "Nobody@acme.example", nil)
 	_, err := f.signIn("nobody@acme.example")
-	f.wantRefusal(err, ReasonNotProvisioned)
+	f.assertRefusal(err, ReasonNotProvisioned)
 	f.MustApply(f.organization().Record().ID, &command.DeleteConnection{ID: connection})
 	rows := f.flushAndListRefusals()
 	if len(rows) != 1 || rows[0].Reason != string(ReasonNotProvisioned) || rows[0].Email != "nobody@acme.example" {

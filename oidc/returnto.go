@@ -7,14 +7,14 @@ import (
 
 const maxReturnTo = 4 << 10 // large enough for an application's encrypted authorization request
 
-// SanitizeReturnTo returns the given URL if redirecting to it would keep the browser on this origin, and "/" otherwise.
+// SanitizeReturnURL returns the given URL if redirecting to it would keep the browser on this origin, and "/" otherwise.
 // It is called both when a sign-in starts and when it finishes.
 //
 // The URL must be a path with an optional query, and must consist of at most 4 KiB of printable ASCII. The path must
 // start with a slash. It must not contain consecutive slashes, backslashes, dot segments or a fragment, even in
 // percent-encoded form, because the path might be decoded again. Encoded control characters and overlong UTF-8
 // sequences (such as %C0) are also rejected.
-func SanitizeReturnTo(target string) string {
+func SanitizeReturnURL(target string) string {
 	if !isSafePath(target) {
 		return "/"
 	}

@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-func TestAttack45_returnToStaysOnOrigin(t *testing.T) {
+func TestAttack45_sanitizesReturnURL(t *testing.T) {
 	for _, target := range []string{
 		"/", "/projects", "/projects/7/edit", "/a?b=c", "/a?b=c&d=%20e", "/a-b_c~d.e", "/search?q=a/b", "/%E2%82%AC",
 		"/a?next=/b",
 	} {
-		if got := SanitizeReturnTo(target); got != target {
+		if got := SanitizeReturnURL(target); got != target {
 			t.Errorf("%q became %q", target, got)
 		}
 	}
@@ -27,13 +27,13 @@ func TestAttack45_returnToStaysOnOrigin(t *testing.T) {
 		"/%00", "/A%0", "/%09/evil", "/%0d%0a/evil", "/%1f", "/%7f", "/%252f%252fevil.example", "/%c0%af%c0%afevil",
 		"/%C1%9cevil", "/" + strings.Repeat("a", maxReturnTo), "\x00", "/\u2028", "/\x7f", "?a=b", "#a", " /a", "/\u3002evil",
 	} {
-		if got := SanitizeReturnTo(target); got != "/" {
+		if got := SanitizeReturnURL(target); got != "/" {
 			t.Errorf("%q became %q", target, got)
 		}
 	}
 }
 
-func FuzzSanitizeReturnTo(f *testing.F) {
+func FuzzSanitizeReturnURL(f *testing.F) {
 	for _, seed := range []string{"/a", "//a", "/\\a", "/%2fa", "/a?b#c", "/.a"} {
 		f.Add(seed)
 	}
@@ -42,12 +42,12 @@ func FuzzSanitizeReturnTo(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, target string) {
-		got := SanitizeReturnTo(target)
+		got := SanitizeReturnURL(target)
 		u, err := base.Parse(got)
 		if err != nil || u.Scheme != base.Scheme || u.Host != base.Host || u.User != nil {
 			t.Errorf("%q leads to %v (%v)", target, u, err)
 		}
-		if SanitizeReturnTo(got) != got {
+		if SanitizeReturnURL(got) != got {
 			t.Errorf("sanitizing %q again changed it", got)
 		}
 	})

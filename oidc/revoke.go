@@ -67,15 +67,15 @@ func (s *Service) processRevocation(ctx context.Context, id directory.Connection
 	tokenID, expires, reason := validateRevocationClaims(claims, s.deps.Now(), connection,
 		s.deps.Region.RevocationURI(connection.ID))
 	if reason != "" {
-		return refuse(reason, nil)
+		return newRefusal(reason, nil)
 	}
 	subject, ok := parseSubject(body)
 	if !ok {
-		return refuse(ReasonRequest, nil)
+		return newRefusal(ReasonRequest, nil)
 	}
 	user, reason := subject.findUser(o, connection)
 	if reason != "" {
-		return refuse(reason, nil)
+		return newRefusal(reason, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
 		User: user.ID, Cause: "provider revocation",

@@ -29,9 +29,9 @@ type Principal struct {
 // user is inactive. KindUnavailable means that this node is partitioned and cannot check the session. In that case,
 // callers must respond with 503, never 401.
 func (s *Service) ResolveSession(ctx context.Context, cookieValue string) (Principal, error) {
-	principal, ok, err := s.resolveWithFreshness(ctx, cookieValue, state.Local())
+	principal, ok, err := s.resolveSessionWithFreshness(ctx, cookieValue, state.Local())
 	if err == nil && !ok && strings.HasPrefix(cookieValue, s.SessionTokenPrefix()) {
-		principal, ok, err = s.resolveWithFreshness(ctx, cookieValue, state.Confirmed())
+		principal, ok, err = s.resolveSessionWithFreshness(ctx, cookieValue, state.Confirmed())
 	}
 	if err != nil {
 		s.deps.Metrics.checkUnavailable.Inc()
@@ -48,7 +48,7 @@ func (s *Service) ResolveSession(ctx context.Context, cookieValue string) (Princ
 // SessionTokenPrefix returns the prefix of all session tokens in this region.
 func (s *Service) SessionTokenPrefix() string { return "dom_" + s.deps.Identity.Region + "_session_" }
 
-func (s *Service) resolveWithFreshness(ctx context.Context, cookieValue string, f state.Freshness) (Principal, bool, error) {
+func (s *Service) resolveSessionWithFreshness(ctx context.Context, cookieValue string, f state.Freshness) (Principal, bool, error) {
 	view, err := s.deps.Viewer.View(ctx, f)
 	if err != nil {
 		return Principal{}, false, err

@@ -58,7 +58,7 @@ func TestReasonClass_hidesWhetherUserExists(t *testing.T) {
 			t.Errorf("%s reveals whether the user exists", reason)
 		}
 	}
-	refusal := refuse(ReasonUnavailable, nil)
+	refusal := newRefusal(ReasonUnavailable, nil)
 	if directory.KindOf(refusal) != directory.KindUnavailable || len(refusal.Reference) != 8 {
 		t.Errorf("%v", refusal)
 	}

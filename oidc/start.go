@@ -78,7 +78,7 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 	if refusal != nil {
 		return Redirect{}, refusal.withConnection(connection.ID)
 	}
-	now, returnTo := s.deps.Now(), SanitizeReturnTo(req.ReturnTo)
+	now, returnTo := s.deps.Now(), SanitizeReturnURL(req.ReturnTo)
 	state, err := s.sealState(loginState{
 		Connection:    connection.ID,
 		ReturnTo:      returnTo,
@@ -87,7 +87,7 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 		Started:       now.Unix(),
 	})
 	if err != nil {
-		return Redirect{}, refuse(ReasonInternal, err).withConnection(connection.ID)
+		return Redirect{}, newRefusal(ReasonInternal, err).withConnection(connection.ID)
 	}
 	t := &transaction{
 		Format:            transactionFormat,
@@ -109,7 +109,7 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 	name := s.transactionCookieName(t.State)
 	value, err := s.sealTransaction(name, t)
 	if err != nil {
-		return Redirect{}, refuse(ReasonInternal, err).withConnection(connection.ID)
+		return Redirect{}, newRefusal(ReasonInternal, err).withConnection(connection.ID)
 	}
 	return Redirect{
 		URL:         buildAuthorizationURL(meta, connection, t, req),
@@ -117,7 +117,7 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 		CookieValue: value,
 		CrossSite:   connection.ResponseMode == directory.ResponseFormPost,
 		MaxAge:      transactionLifetime,
-		Drop:        s.CookiesToDrop(req.Cookies, len(name)+len(value)+req.ExtraCookieBytes),
+		Drop:        s.SelectCookiesToDelete(req.Cookies, len(name)+len(value)+req.ExtraCookieBytes),
 	}, nil
 }
 
@@ -127,16 +127,16 @@ func (s *Service) resolveConnection(ctx context.Context, req StartRequest) (*dir
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
 		view, err := s.deps.Viewer.View(ctx, freshness)
 		if err != nil {
-			return nil, refuse(ReasonUnavailable, err)
+			return nil, newRefusal(ReasonUnavailable, err)
 		}
 		if connection, ok := findConnection(view, req); ok {
 			if !planAllowsSignIn(view, connection) {
-				return nil, refuse(ReasonPlan, nil).withConnection(connection.ID)
+				return nil, newRefusal(ReasonPlan, nil).withConnection(connection.ID)
 			}
 			return connection, nil
 		}
 	}
-	return nil, refuse(ReasonNoConnection, nil)
+	return nil, newRefusal(ReasonNoConnection, nil)
 }
 
 // planAllowsSignIn reports whether single sign-on is included in the plan of the connection's organization.

@@ -62,7 +62,7 @@ func (s *Service) TouchSession(session *directory.Session) { s.touchSession(sess
 
 // touchSession buffers activity on a session. It does nothing if activity was recorded for the session recently.
 func (s *Service) touchSession(session *directory.Session, now directory.Time) {
-	if session.ShouldTouch(now) && !s.touches.add(session.Hash, now) {
+	if session.ShouldUpdateLastUsed(now) && !s.touches.add(session.Hash, now) {
 		s.deps.Metrics.touchesDropped.Inc()
 	}
 }

@@ -21,7 +21,7 @@ func (f *flow) setSignInPolicy(policy directory.SignInPolicy) {
 const minute = directory.Time(60_000_000)
 
 // A session lasts for the organization's session lifetime, unless the IdP's session_expiry claim is earlier.
-func TestSession_lifetimeFollowsPolicyAndSessionExpiry(t *testing.T) {
+func TestSession_usesEarliestExpiry(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	if session := f.mustSignIn("alice@acme.example"); session.Idle != 0 ||
@@ -47,7 +47,7 @@ func TestSession_lifetimeFollowsPolicyAndSessionExpiry(t *testing.T) {
 	}
 	for _, past := range []any{f.Now().Add(-time.Second).Unix(), 0, "tomorrow", nil} {
 		f.addAlice(map[string]any{"session_expiry": past})
-		f.wantSignInRefused("alice@acme.example", ReasonTokenTime)
+		f.assertSignInRefused("alice@acme.example", ReasonTokenTime)
 	}
 }
 
@@ -157,7 +157,7 @@ func TestTouchBuffer_limitsBufferAndBatchSize(t *testing.T) {
 	}
 }
 
-func TestSessions_canBeManagedOnlyByTheirUser(t *testing.T) {
+func TestSessions_usersManageOnlyTheirOwn(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.addAccount("sub-bob", "bob@acme.example", nil)

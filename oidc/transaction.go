@@ -89,11 +89,11 @@ func (s *Service) openTransaction(name, value string) (*transaction, error) {
 	return &t, nil
 }
 
-// CookiesToDrop returns the names of the transaction cookies to delete before setting a new cookie of newSize bytes.
+// SelectCookiesToDelete returns the names of the transaction cookies to delete before setting a new cookie of newSize bytes.
 // The result always includes invalid and expired cookies. It also includes the oldest cookies if the count or total
 // size would exceed the limits. A user whose cookie was dropped can still continue, because the state parameter holds
 // the return URL.
-func (s *Service) CookiesToDrop(cookies []*http.Cookie, newSize int) []string {
+func (s *Service) SelectCookiesToDelete(cookies []*http.Cookie, newSize int) []string {
 	type liveCookie struct {
 		name    string
 		size    int

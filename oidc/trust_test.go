@@ -13,7 +13,7 @@ import (
 
 // If a connection is updated while the user is at the IdP, the sign-in fails only if it depends on a setting that
 // changed.
-func TestFlow_detectsRelevantChangesBeforeCallback(t *testing.T) {
+func TestFlow_detectsConnectionChangeBeforeCallback(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(put *command.PutConnection)
 		want   Reason
@@ -43,7 +43,7 @@ func TestFlow_detectsRelevantChangesBeforeCallback(t *testing.T) {
 			f.mustApply(put)
 			_, err := f.service.FinishSignIn(t.Context(), callback)
 			if test.want != "" {
-				f.wantRefusal(err, test.want)
+				f.assertRefusal(err, test.want)
 			} else if err != nil {
 				t.Error(err)
 			}
@@ -66,7 +66,7 @@ func (f *flow) currentConnectionCommand() *command.PutConnection {
 
 // If a connection is updated while the session is being opened, the sign-in fails only if it depends on a setting that
 // changed.
-func TestFlow_detectsRelevantChangesWhileOpeningSession(t *testing.T) {
+func TestFlow_detectsConnectionChangeWhileOpeningSession(t *testing.T) {
 	for name, test := range map[string]struct {
 		times  int
 		change func(put *command.PutConnection)
@@ -96,7 +96,7 @@ func TestFlow_detectsRelevantChangesWhileOpeningSession(t *testing.T) {
 			})
 			_, err := f.signIn("alice@acme.example")
 			if test.want != "" {
-				f.wantRefusal(err, test.want)
+				f.assertRefusal(err, test.want)
 			} else if err != nil {
 				t.Error(err)
 			}
@@ -136,7 +136,7 @@ func TestTransaction_usesVersionIfFingerprintIsMissing(t *testing.T) {
 	stripFingerprint(&callback)
 	f.putConnection(flowSecret, "")
 	_, err := f.service.FinishSignIn(t.Context(), callback)
-	f.wantRefusal(err, ReasonConnectionChanged)
+	f.assertRefusal(err, ReasonConnectionChanged)
 }
 
 func jsonKeys(t *testing.T, object []byte) (names []string) {
@@ -159,21 +159,21 @@ func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	f.SetUnavailable(true)
 	_, err := f.service.FinishSignIn(t.Context(), callback)
-	f.wantRefusal(err, ReasonUnavailable)
+	f.assertRefusal(err, ReasonUnavailable)
 	if err.(*Refusal).CodeUsed {
 		t.Error("an unsent code was marked as used")
 	}
 	f.SetUnavailable(false)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable, oidctest.NonceOther}})
 	_, err = f.service.FinishSignIn(t.Context(), callback)
-	f.wantRefusal(err, ReasonTokenNonce)
+	f.assertRefusal(err, ReasonTokenNonce)
 	if !err.(*Refusal).CodeUsed {
 		t.Error("a sent code was not marked as used")
 	}
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
 	f.provider.ResetRequests()
 	_, err = f.service.FinishSignIn(t.Context(), callback)
-	f.wantRefusal(err, ReasonReplayed)
+	f.assertRefusal(err, ReasonReplayed)
 	if n := f.provider.CountRequests(oidctest.EndpointToken); n != 0 {
 		t.Errorf("got %d more token requests, want 0", n)
 	}

@@ -62,19 +62,19 @@ func (s *Service) verifyToken(
 	_, err := verifier.Verify(ctx, raw)
 	switch {
 	case keys.LoadErr != nil:
-		return nil, "", refuse(providerErrorReason(keys.LoadErr), keys.LoadErr)
+		return nil, "", newRefusal(providerErrorReason(keys.LoadErr), keys.LoadErr)
 	case keys.Payload == nil:
-		return nil, "", refuse(ReasonTokenSignature, &tokenError{size: len(raw), cause: err})
+		return nil, "", newRefusal(ReasonTokenSignature, &tokenError{size: len(raw), cause: err})
 	}
 	claims, parseErr := parseClaims(keys.Payload)
 	if parseErr != nil {
-		return nil, "", refuse(ReasonTokenClaims, &tokenError{size: len(raw), cause: parseErr})
+		return nil, "", newRefusal(ReasonTokenClaims, &tokenError{size: len(raw), cause: parseErr})
 	}
 	if reason := validateIDTokenClaims(claims, alg, now, want); reason != "" {
-		return nil, "", refuse(reason, &tokenError{len(raw), claims, now, err})
+		return nil, "", newRefusal(reason, &tokenError{len(raw), claims, now, err})
 	}
 	if err != nil {
-		return nil, "", refuse(ReasonTokenClaims, &tokenError{len(raw), claims, now, err})
+		return nil, "", newRefusal(ReasonTokenClaims, &tokenError{len(raw), claims, now, err})
 	}
 	return claims, alg, nil
 }
@@ -113,27 +113,27 @@ func (e *tokenError) LogAttrs() []slog.Attr {
 // returns the algorithm and the key ID. If the typ header is present, it must be "JWT" or one of the given types.
 func checkTokenFormat(raw string, algorithms []string, types ...string) (alg, keyID string, refusal *Refusal) {
 	if len(raw) > maxTokenSize || strings.Count(raw, ".") != 2 {
-		return "", "", refuse(ReasonTokenForm, &tokenError{size: len(raw)})
+		return "", "", newRefusal(ReasonTokenForm, &tokenError{size: len(raw)})
 	}
 	header, err := parseHeader(raw)
 	if err != nil {
-		return "", "", refuse(ReasonTokenForm, &tokenError{size: len(raw), cause: err})
+		return "", "", newRefusal(ReasonTokenForm, &tokenError{size: len(raw), cause: err})
 	}
 	alg, _ = header.stringClaim("alg")
 	if _, ok := provider.LookupAlgorithm(alg); !ok || !slices.Contains(algorithms, alg) {
-		return "", "", refuse(ReasonTokenAlgorithm, nil)
+		return "", "", newRefusal(ReasonTokenAlgorithm, nil)
 	}
 	typ, _ := header.stringClaim("typ")
 	isTyp := func(known string) bool { return strings.EqualFold(typ, known) }
 	if header.has("typ") && !isTyp("JWT") && !slices.ContainsFunc(types, isTyp) {
-		return "", "", refuse(ReasonTokenType, nil)
+		return "", "", newRefusal(ReasonTokenType, nil)
 	}
 	if header.has("crit") {
-		return "", "", refuse(ReasonTokenForm, nil)
+		return "", "", newRefusal(ReasonTokenForm, nil)
 	}
 	keyID, ok := header.stringClaim("kid")
 	if header.has("kid") && !ok {
-		return "", "", refuse(ReasonTokenForm, nil)
+		return "", "", newRefusal(ReasonTokenForm, nil)
 	}
 	return alg, keyID, nil
 }

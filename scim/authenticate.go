@@ -50,7 +50,7 @@ func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID,
 	if !ok {
 		return Actor{}, unauthenticatedError("missing bearer token; send the organization's SCIM token as 'Authorization: Bearer <token>'")
 	}
-	region, ownFormat := seal.TokenRegion(bearer)
+	region, ownFormat := seal.ParseTokenRegion(bearer)
 	if ownFormat && region != e.Region.ID {
 		return Actor{}, e.wrongRegionError(region)
 	}
@@ -89,7 +89,7 @@ func (e *Engine) lookupActor(
 		return Actor{}, err
 	}
 	if move := view.LatestMove(org); move.State == directory.MoveLeft {
-		return Actor{}, e.movedError(move)
+		return Actor{}, e.organizationMovedError(move)
 	}
 	token, ok := view.TokenByHash(hash)
 	if !ok || token.Organization != org || !token.CanAuthenticate(e.now()) {
@@ -142,10 +142,10 @@ func checkSCIMAvailability(o *directory.Organization, settings *directory.Settin
 // may still route its requests here for a while.
 const movedRetrySeconds = 30
 
-// movedError returns the error for an organization that has moved to another cluster. The response is not a redirect,
+// organizationMovedError returns the error for an organization that has moved to another cluster. The response is not a redirect,
 // because a redirect would send the token and the data to another region. The status is not 404 or 410, because
 // identity providers would conclude that the user was deleted.
-func (e *Engine) movedError(move *directory.Move) error {
+func (e *Engine) organizationMovedError(move *directory.Move) error {
 	to := &move.Other.Region
 	if to.URL == e.Region.URL {
 		return &Error{

@@ -24,7 +24,7 @@ func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 	if first.exclusive {
 		return steps
 	}
-	first.tryAcquireClaims(claimed)
+	first.tryReserveIdentifiers(claimed)
 	for _, operation := range j.operations[start+1:] {
 		if operation.done {
 			continue
@@ -34,7 +34,7 @@ func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 			break
 		}
 		next := j.newStep(ctx, operation)
-		if next.exclusive || !next.tryAcquireClaims(claimed) {
+		if next.exclusive || !next.tryReserveIdentifiers(claimed) {
 			operation.done = false
 			break
 		}
@@ -55,9 +55,9 @@ func (j *bulkJob) maxBatchSize() int {
 	return maxConcurrentSteps
 }
 
-// tryAcquireClaims adds the IDs, names and email addresses that the step affects to the given set. If any of them is already in
-// the set, tryAcquireClaims adds nothing and returns false.
-func (s *bulkStep) tryAcquireClaims(claimed map[string]bool) bool {
+// tryReserveIdentifiers adds the IDs, names and email addresses that the step affects to the given set. If any of them is already in
+// the set, tryReserveIdentifiers adds nothing and returns false.
+func (s *bulkStep) tryReserveIdentifiers(claimed map[string]bool) bool {
 	if slices.ContainsFunc(s.claims, func(text string) bool { return claimed[text] }) {
 		return false
 	}

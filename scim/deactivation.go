@@ -8,9 +8,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// findStillActiveUser returns the user that a failed request tried to deactivate or delete, if that user is still
+// findUserLeftActive returns the user that a failed request tried to deactivate or delete, if that user is still
 // active. Requests are all-or-nothing (RFC 7644 §3.5.2), so even an unrelated error leaves the user with access.
-func (r *request) findStillActiveUser() (*directory.User, bool) {
+func (r *request) findUserLeftActive() (*directory.User, bool) {
 	if r.kind != Users || r.lastOrganization == nil {
 		return nil, false
 	}

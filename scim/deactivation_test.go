@@ -57,7 +57,7 @@ func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 	check("Bulk", true)
 }
 
-func TestSyncLog_keepsFailedDeactivationDuringErrorBurst(t *testing.T) {
+func TestSyncLog_neverDropsFailedDeactivations(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	env.ledger.Stop(time.Now())
 	anna := env.create(t, scim.Users, userJSON("anna"))

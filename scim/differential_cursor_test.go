@@ -29,13 +29,13 @@ func checkCursorPagination(t *testing.T, seed uint64) {
 	kinds := [][]scim.Kind{{scim.Users}, {scim.Users}, {scim.Groups}, {scim.Users, scim.Groups}}[env.IntN(4)]
 	q := scim.Query{HasCursor: true, HasCount: true, Count: 1 + env.IntN(6)}
 	if env.IntN(2) == 0 {
-		q.Filter = env.choose("meta.created pr", `displayName pr or externalId pr`, `not (id eq "x")`)
+		q.Filter = env.randomChoice("meta.created pr", `displayName pr or externalId pr`, `not (id eq "x")`)
 		q.HasFilter = true
 	}
 	if env.IntN(3) > 0 {
-		q.SortBy, q.SortOrder = env.choose("displayName", "externalId", "meta.created", "id"), env.choose("", "descending")
+		q.SortBy, q.SortOrder = env.randomChoice("displayName", "externalId", "meta.created", "id"), env.randomChoice("", "descending")
 		if kinds[0] == scim.Users && len(kinds) == 1 {
-			q.SortBy = env.choose("userName", "emails", "emails.value", "title", "active", "name.familyName",
+			q.SortBy = env.randomChoice("userName", "emails", "emails.value", "title", "active", "name.familyName",
 				schema.EnterpriseURN+":department")
 		}
 	}

@@ -96,9 +96,9 @@ func (env *randomEnv) applyRandomChange(t testing.TB, model membershipModel, use
 		model[id] = setOf(members)
 		return "create"
 	}
-	id := env.choose(groups...)
+	id := env.randomChoice(groups...)
 	if env.IntN(12) == 0 {
-		return env.deleteResource(t, model, users, env.choose(candidates...))
+		return env.deleteResource(t, model, users, env.randomChoice(candidates...))
 	}
 	candidates = slices.DeleteFunc(candidates, func(other string) bool { return other == id }) // a group cannot contain itself
 	if env.IntN(12) == 0 {
@@ -124,7 +124,7 @@ func (env *randomEnv) applyRandomChange(t testing.TB, model membershipModel, use
 
 func (env *randomEnv) randomSample(candidates []string) (some []string) {
 	for range env.IntN(4) {
-		some = append(some, env.choose(candidates...))
+		some = append(some, env.randomChoice(candidates...))
 	}
 	return some
 }
@@ -161,12 +161,12 @@ func (env *randomEnv) deleteResource(t testing.TB, model membershipModel, users 
 // randomMembersOp applies a random PATCH operation to a set of members. It returns the operation as JSON, in a form
 // that real clients use.
 func (env *randomEnv) randomMembersOp(members map[string]bool, candidates []string) string {
-	a, b := env.choose(candidates...), env.choose(candidates...)
+	a, b := env.randomChoice(candidates...), env.randomChoice(candidates...)
 	list := fmt.Sprintf(`[{"$ref":null,"value":%q},{"value":%q}]`, a, b)
 	switch env.IntN(9) {
 	case 0, 1, 2:
 		members[a], members[b] = true, true
-		return env.choose(`{"op":"Add","path":"members","value":`+list+`}`, `{"op":"add","value":{"members":`+list+`}}`)
+		return env.randomChoice(`{"op":"Add","path":"members","value":`+list+`}`, `{"op":"add","value":{"members":`+list+`}}`)
 	case 3:
 		delete(members, a)
 		delete(members, b)
@@ -181,7 +181,7 @@ func (env *randomEnv) randomMembersOp(members map[string]bool, candidates []stri
 	case 6:
 		clear(members)
 		members[a], members[b] = true, true
-		return env.choose(`{"op":"replace","path":"members","value":`+list+`}`, `{"op":"Replace","value":{"members":`+list+`}}`)
+		return env.randomChoice(`{"op":"replace","path":"members","value":`+list+`}`, `{"op":"Replace","value":{"members":`+list+`}}`)
 	case 7:
 		maps.DeleteFunc(members, func(id string, _ bool) bool { return id != a })
 		return fmt.Sprintf(`{"op":"remove","path":"members[not (value eq \"%s\")]"}`, a)

@@ -44,7 +44,7 @@ var sampleWords = []string{
 
 func (env *randomEnv) randomWord() string { return sampleWords[env.IntN(len(sampleWords))] }
 
-func (env *randomEnv) choose(from ...string) string { return from[env.IntN(len(from))] }
+func (env *randomEnv) randomChoice(from ...string) string { return from[env.IntN(len(from))] }
 
 // randomUser returns the JSON of a random user. Its userName is unique even after case folding.
 func (env *randomEnv) randomUser(i int) string {
@@ -61,7 +61,7 @@ func (env *randomEnv) randomUser(i int) string {
 		list, primary := []any{}, env.IntN(4)
 		for i := range env.IntN(4) {
 			list = append(list, schema.Object{
-				"value": env.randomWord() + env.choose("@x", "@X", ""), "type": env.choose("work", "home", "Other"),
+				"value": env.randomWord() + env.randomChoice("@x", "@X", ""), "type": env.randomChoice("work", "home", "Other"),
 				"primary": i == primary,
 			})
 		}
@@ -123,7 +123,7 @@ func decodeResources(t testing.TB, r scim.Response) []schema.Object {
 // an index.
 func (env *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 	t.Helper()
-	op := env.choose("eq", "eq", "eq", "ne", "co", "sw", "ew", "gt", "ge", "lt", "le", "pr")
+	op := env.randomChoice("eq", "eq", "eq", "ne", "co", "sw", "ew", "gt", "ge", "lt", "le", "pr")
 	indexed := map[scim.Kind][]string{
 		scim.Users:  {"id", "userName", "externalId", "emails.value", "groups.value", "emails", "USERNAME"},
 		scim.Groups: {"id", "displayName", "externalId", "members.value", "members"},
@@ -140,9 +140,9 @@ func (env *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 			"members.display", "members.type", "meta.created", "meta.location", schema.GroupURN + ":displayName", "meta",
 		},
 	}[kind]
-	name := env.choose(indexed...)
+	name := env.randomChoice(indexed...)
 	if env.IntN(3) == 0 {
-		name = env.choose(others...)
+		name = env.randomChoice(others...)
 	}
 	if op == "pr" {
 		return name + " pr"
@@ -166,16 +166,16 @@ func (env *randomEnv) randomOperand(t testing.TB, name string) string {
 		if name == "groups.value" || env.IntN(4) == 0 {
 			kind = scim.Groups
 		}
-		return env.choose(existingValue(kind, "id"), existingValue(kind, "id"),
+		return env.randomChoice(existingValue(kind, "id"), existingValue(kind, "id"),
 			strings.ToUpper(existingValue(kind, "id")), "nobody")
 	case strings.HasPrefix(name, "meta."):
 		return existingValue(scim.Users, name)
 	case strings.EqualFold(name, "userName") && env.IntN(2) == 0:
-		return env.choose(strings.ToUpper(existingValue(scim.Users, "userName")), existingValue(scim.Users, "userName"))
+		return env.randomChoice(strings.ToUpper(existingValue(scim.Users, "userName")), existingValue(scim.Users, "userName"))
 	case name == "displayName" && env.IntN(2) == 0:
 		return strings.ToLower(existingValue(scim.Groups, "displayName"))
 	case strings.HasPrefix(name, "emails"):
-		return env.randomWord() + env.choose("@x", "@X", "")
+		return env.randomWord() + env.randomChoice("@x", "@X", "")
 	}
 	return env.randomWord()
 }
@@ -185,16 +185,16 @@ func (env *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) stri
 	t.Helper()
 	switch n := env.IntN(10); {
 	case depth > 0 && n < 4:
-		return env.randomFilter(t, kind, depth-1) + env.choose(" and ", " and ", " or ") + env.randomFilter(t, kind, depth-1)
+		return env.randomFilter(t, kind, depth-1) + env.randomChoice(" and ", " and ", " or ") + env.randomFilter(t, kind, depth-1)
 	case depth > 0 && n == 4:
 		return "not (" + env.randomFilter(t, kind, depth-1) + ")"
 	case depth > 0 && n == 5:
 		return "(" + env.randomFilter(t, kind, depth-1) + ")"
 	case n == 6 && kind == scim.Users:
-		return fmt.Sprintf("emails[type eq %q and value %s %q]", env.choose("work", "HOME"), env.choose("eq", "eq", "sw"),
-			env.randomWord()+env.choose("@x", ""))
+		return fmt.Sprintf("emails[type eq %q and value %s %q]", env.randomChoice("work", "HOME"), env.randomChoice("eq", "eq", "sw"),
+			env.randomWord()+env.randomChoice("@x", ""))
 	case n == 7 && kind == scim.Groups:
-		return fmt.Sprintf("members[value eq %q%s]", env.randomOperand(t, "id"), env.choose("", ` and type eq "User"`))
+		return fmt.Sprintf("members[value eq %q%s]", env.randomOperand(t, "id"), env.randomChoice("", ` and type eq "User"`))
 	}
 	return env.randomComparison(t, kind)
 }
@@ -222,8 +222,8 @@ func checkAgainstFullScan(t *testing.T, seed uint64) {
 		text := env.randomFilter(t, kinds[env.IntN(len(kinds))], 2)
 		sortBy, sortOrder := "", ""
 		if env.IntN(2) == 0 {
-			sortBy, sortOrder = env.choose("userName", "displayName", "emails", "title", "meta.created", "active",
-				"externalId", "name.familyName", "id"), env.choose("ascending", "descending", "")
+			sortBy, sortOrder = env.randomChoice("userName", "displayName", "emails", "title", "meta.created", "active",
+				"externalId", "name.familyName", "id"), env.randomChoice("ascending", "descending", "")
 		}
 		where := fmt.Sprintf("seed %d: %v: %s, sortBy %s %s", seed, kinds, text, sortBy, sortOrder)
 		want, wantErr := env.listByFullScan(t, kinds, text, sortBy, sortOrder)
@@ -377,11 +377,11 @@ var trickyFragments = []string{
 }
 
 func (env *randomEnv) randomEdgeCaseString(minFragments int) string {
-	text := env.choose("", " ")
+	text := env.randomChoice("", " ")
 	for range minFragments + env.IntN(3) {
-		text += env.choose(trickyFragments...)
+		text += env.randomChoice(trickyFragments...)
 	}
-	return text + env.choose("", " ")
+	return text + env.randomChoice("", " ")
 }
 
 // Substring filters on names and email addresses use the ledger's search index. They must give the same results as a
@@ -410,11 +410,11 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 	}
 	all, found := env.listAllResources(t, scim.Users), 0
 	for range 800 {
-		text := fmt.Sprintf("%s %s %s", env.choose("displayName", "userName", "emails.value", "emails"),
-			env.choose("co", "sw", "ew"),
+		text := fmt.Sprintf("%s %s %s", env.randomChoice("displayName", "userName", "emails.value", "emails"),
+			env.randomChoice("co", "sw", "ew"),
 			schema.AppendString(nil, env.randomEdgeCaseString(1)))
 		if env.IntN(4) == 0 {
-			text += fmt.Sprintf(" and displayName co %s", schema.AppendString(nil, env.choose(trickyFragments...)))
+			text += fmt.Sprintf(" and displayName co %s", schema.AppendString(nil, env.randomChoice(trickyFragments...)))
 		}
 		n, _, err := filter.Parse(env.types[scim.Users], text, schema.Interop())
 		if err != nil {

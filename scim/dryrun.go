@@ -136,15 +136,15 @@ func (e *Engine) Replay(ctx context.Context, call api.Call, _ api.None) (api.Sci
 		return api.ScimRehearsal{}, directory.Errorf(directory.KindNotFound, "",
 			"sync log entry %q not found; it may have expired", call.ID)
 	}
-	t, err := requestFromRow(row)
+	t, err := requestFromSyncRow(row)
 	if err != nil {
 		return api.ScimRehearsal{}, err
 	}
 	return e.DryRun(ctx, call, t)
 }
 
-// requestFromRow reconstructs the request that a sync log row describes.
-func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
+// requestFromSyncRow reconstructs the request that a sync log row describes.
+func requestFromSyncRow(row *directory.SyncRow) (api.ScimTrial, error) {
 	t := api.ScimTrial{Method: row.Method.String(), Body: []byte(row.Document)}
 	for kind := range kinds {
 		if kind.String() == row.Resource {

@@ -55,7 +55,7 @@ func (r *request) newFailureSyncRow(scimErr *Error) directory.SyncRow {
 	if o, ok := body.(schema.Object); ok && row.Name == "" && r.kind < kinds {
 		row.Name, _ = getField(o, nameAttribute(r.kind)).(string)
 	}
-	if user, ok := r.findStillActiveUser(); ok {
+	if user, ok := r.findUserLeftActive(); ok {
 		row.ID = user.ID
 		row.Name = user.UserName
 		row.Detail = directory.NotDeactivated + row.Detail

@@ -28,7 +28,7 @@ func FuzzQuery(f *testing.F) {
 	for _, raw := range scimtest.EmbeddedSeeds(f).Queries {
 		f.Add(raw)
 	}
-	for _, in := range slices.Concat(scimtest.HostileFilters(), scimtest.ExtremeFilters()) {
+	for _, in := range slices.Concat(scimtest.HostileFilters(), scimtest.EdgeCaseFilters()) {
 		if len(in.Text) < 4<<10 {
 			f.Add(filterQuery(in.Text))
 		}
@@ -36,7 +36,7 @@ func FuzzQuery(f *testing.F) {
 	f.Add("sortBy=emails&sortOrder=descending&count=3&cursor=&attributes=emails.value,id")
 	env := newRandomEnv(f, 1, 12, 4)
 	f.Fuzz(func(t *testing.T, raw string) {
-		defer scimtest.LimitCPUTime(t, raw)()
+		defer scimtest.StartCPUTimeCheck(t, raw)()
 		q, err := scim.ParseQuery(raw)
 		if err != nil {
 			requireClientError(t, raw, err)
@@ -56,7 +56,7 @@ func FuzzSearch(f *testing.F) {
 	f.Add([]byte(`{"filter":"userName pr","sortBy":"title","startIndex":2,"count":"3","attributes":["emails.value"],"cursor":null}`))
 	env := newRandomEnv(f, 1, 12, 4)
 	f.Fuzz(func(t *testing.T, body []byte) {
-		defer scimtest.LimitCPUTime(t, string(body))()
+		defer scimtest.StartCPUTimeCheck(t, string(body))()
 		r, err := env.Search(context.Background(), env.actor, scim.Users, body)
 		if err != nil {
 			requireClientError(t, string(body), err)
@@ -111,7 +111,7 @@ func FuzzCursor(f *testing.F) {
 	f.Add(issued, 7, byte(1))
 	f.Add(issued, len(issued)-1, byte(1)) // change the unused trailing bits of the base64 encoding
 	f.Fuzz(func(t *testing.T, text string, pos int, flip byte) {
-		defer scimtest.LimitCPUTime(t, text)()
+		defer scimtest.StartCPUTimeCheck(t, text)()
 		tampered := []byte(text)
 		if pos >= 0 && pos < len(tampered) {
 			tampered[pos] ^= flip
@@ -191,7 +191,7 @@ func FuzzBulk(f *testing.F) {
 		f.Add([]byte(`{"schemas":["` + scim.BulkRequestURN + `"],"failOnErrors":2,"Operations":[` + operations + `]}`))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		defer scimtest.LimitCPUTime(t, string(body))()
+		defer scimtest.StartCPUTimeCheck(t, string(body))()
 		env := newRandomEnv(t, 1, 2, 1)
 		before := env.ledger.FSM.View().Seq()
 		r, err := env.Bulk(context.Background(), env.actor, body)
@@ -247,7 +247,7 @@ func trimBOM(body []byte) []byte {
 func TestEngine_rejectsMaliciousInputQuickly(t *testing.T) {
 	env := newRandomEnv(t, 1, 30, 3)
 	for _, in := range scimtest.HostileFilters() {
-		done := scimtest.LimitCPUTime(t, in.Name)
+		done := scimtest.StartCPUTimeCheck(t, in.Name)
 		if r, err := env.List(t.Context(), env.actor, scim.Users, scim.Query{Filter: in.Text, HasFilter: true}); err == nil {
 			t.Errorf("filter, %s: %.200s", in.Name, r.Body)
 		} else {
@@ -255,15 +255,15 @@ func TestEngine_rejectsMaliciousInputQuickly(t *testing.T) {
 		}
 		done()
 	}
-	for _, in := range scimtest.ExtremeFilters() {
-		done := scimtest.LimitCPUTime(t, in.Name)
+	for _, in := range scimtest.EdgeCaseFilters() {
+		done := scimtest.StartCPUTimeCheck(t, in.Name)
 		if _, err := env.List(t.Context(), env.actor, scim.Users, scim.Query{Filter: in.Text, HasFilter: true}); err != nil {
 			t.Errorf("filter, %s: %v", in.Name, err)
 		}
 		done()
 	}
 	for _, in := range scimtest.HostileJSON() {
-		done := scimtest.LimitCPUTime(t, in.Name)
+		done := scimtest.StartCPUTimeCheck(t, in.Name)
 		if _, err := env.Bulk(t.Context(), env.actor, []byte(in.Text)); err == nil {
 			t.Errorf("bulk, %s: accepted", in.Name)
 		} else {

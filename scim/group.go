@@ -124,7 +124,7 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 	if err != nil {
 		return Response{}, markStaleIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", fields.DisplayName, err))
 	}
-	created := record{kind: Groups, source: directory.SourceSCIM, id: id, links: members}.afterWrite(fields.Attributes, result)
+	created := record{kind: Groups, source: directory.SourceSCIM, id: id, links: members}.withWriteApplied(fields.Attributes, result)
 	return r.resourceResponse(&v, &created, v.types.compileSelection(q), statusCreated)
 }
 
@@ -168,7 +168,7 @@ func (r *request) replaceGroup(ctx context.Context, v *view, current record, o s
 	}
 	current.links = members
 	if changed {
-		current = current.afterWrite(fields.Attributes, result)
+		current = current.withWriteApplied(fields.Attributes, result)
 	}
 	response, err := r.resourceResponse(v, &current, s, statusOK)
 	response.NoOp = !changed

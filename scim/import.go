@@ -14,7 +14,7 @@ import (
 // uses the organization's schemas. It also returns the attributes that were ignored because no schema defines them. The
 // error has KindInvalid if the resource is invalid.
 func (e *Engine) ParseImportedUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error) {
-	t, user, ignored, err := e.parseImported(o, Users, resource)
+	t, user, ignored, err := e.parseImportedResource(o, Users, resource)
 	if err != nil {
 		return fields, nil, err
 	}
@@ -27,7 +27,7 @@ func (e *Engine) ParseImportedUser(o *state.Organization, resource []byte) (fiel
 
 // ParseImportedGroup is like ParseImportedUser, but parses a group. It ignores the members.
 func (e *Engine) ParseImportedGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error) {
-	t, group, ignored, err := e.parseImported(o, Groups, resource)
+	t, group, ignored, err := e.parseImportedResource(o, Groups, resource)
 	if err != nil {
 		return fields, nil, err
 	}
@@ -35,7 +35,7 @@ func (e *Engine) ParseImportedGroup(o *state.Organization, resource []byte) (fie
 	return fields, ignored, err
 }
 
-func (e *Engine) parseImported(
+func (e *Engine) parseImportedResource(
 	o *state.Organization, kind Kind, resource []byte,
 ) (t *resourceTypes, parsed schema.Object, leftOut []string, err error) {
 	if t, err = e.types.get(o); err != nil {
@@ -46,7 +46,7 @@ func (e *Engine) parseImported(
 		return nil, nil, nil, directory.Errorf(directory.KindInvalid, "resource", "%s", ToError(err).Detail)
 	}
 	for _, quirk := range quirks {
-		if quirk.IsOmission() {
+		if quirk.IgnoresInput() {
 			leftOut = appendUnique(leftOut, quirk.Path)
 		}
 	}

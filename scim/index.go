@@ -22,7 +22,7 @@ var indexes = [kinds][]index{
 		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return lookupByID(o, Users, v) }},
 		{"userName", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
 			u, ok := o.UserByName(directory.Fold(v))
-			return visibleRecords(yieldIfOK(u, ok), userRecord)
+			return visibleRecords(optionalSeq(u, ok), userRecord)
 		}},
 		{"externalId", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
 			return visibleRecords(o.UsersByExternalID(v), userRecord)
@@ -48,7 +48,7 @@ var indexes = [kinds][]index{
 			if !ok {
 				return func(func(record) bool) {}
 			}
-			return resolveNumbers(o, o.GroupsOf(member.number), findGroupByNumber)
+			return recordsByNumber(o, o.GroupsOf(member.number), findGroupByNumber)
 		}},
 		{"displayName", filter.Sw, func(o *state.Organization, v string) iter.Seq[record] {
 			return visibleRecords(o.GroupsByNamePrefix(directory.Fold(v)), groupRecord)
@@ -73,7 +73,7 @@ func findIndex(kind Kind, path string, op filter.Op, value string) (x *index, ra
 	return nil, -1
 }
 
-func yieldIfOK[T any](item T, ok bool) iter.Seq[T] {
+func optionalSeq[T any](item T, ok bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		if ok {
 			yield(item)
@@ -83,7 +83,7 @@ func yieldIfOK[T any](item T, ok bool) iter.Seq[T] {
 
 func lookupByID(o *state.Organization, kind Kind, id string) iter.Seq[record] {
 	r, ok := findRecord(o, kind, id)
-	return yieldIfOK(r, ok)
+	return optionalSeq(r, ok)
 }
 
 // transitiveMembers returns an iterator over the users in a group, including those in nested groups.
@@ -96,7 +96,7 @@ func transitiveMembers(o *state.Organization, id string) iter.Seq[record] {
 		queue := []directory.Number{top.number}
 		seen := map[directory.Number]bool{top.number: true}
 		for i := 0; i < len(queue) && i < maxIndirect; i++ {
-			for r := range resolveNumbers(o, o.MembersOf(queue[i]), findByNumber) {
+			for r := range recordsByNumber(o, o.MembersOf(queue[i]), findByNumber) {
 				if seen[r.number] {
 					continue
 				}

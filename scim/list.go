@@ -79,7 +79,7 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 	}
 	b := r.newBuffer()
 	var found page
-	if q.isPlainList() {
+	if q.isUnfilteredAndUnsorted() {
 		found = listUnfiltered(v.Organization, q, pos, b)
 	} else if q.isSortedByName() {
 		found = listByName(v.Organization, q, b)
@@ -178,8 +178,8 @@ func compileSort(t *resourceTypes, queried []Kind, params *Query, q *compiledQue
 	return nil
 }
 
-// isPlainList reports whether the query has neither a filter nor a sort order.
-func (q *compiledQuery) isPlainList() bool {
+// isUnfilteredAndUnsorted reports whether the query has neither a filter nor a sort order.
+func (q *compiledQuery) isUnfilteredAndUnsorted() bool {
 	return q.sortText == "" && !slices.ContainsFunc(q.plans, func(p plan) bool { return p.hasFilter() })
 }
 

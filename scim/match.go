@@ -179,7 +179,7 @@ func (m *matcher) encodeSortValue(r record) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return schema.Marshal(m.v.types.byKind[r.kind], s.MinimalObject(o)), nil
+	return schema.Marshal(m.v.types.byKind[r.kind], s.ExtractSortValue(o)), nil
 }
 
 func (m *matcher) sortOrderFor(kind Kind) filter.Sort {

@@ -68,7 +68,7 @@ func (r *request) patch(ctx context.Context, id string, q *Query, c Conditions) 
 func (r *request) patchUser(
 	ctx context.Context, v *view, current record, change *patch.Change, opts responseOptions,
 ) (Response, error) {
-	response, err := r.putUser(ctx, v, current, change.Attributes, opts.selection)
+	response, err := r.replaceUser(ctx, v, current, change.Attributes, opts.selection)
 	if err == nil && opts.minimal {
 		response.Release()
 		response.Status = statusNoContent
@@ -109,7 +109,7 @@ func (r *request) patchGroup(
 		if update.Fields != nil {
 			attributes = update.Fields.Attributes
 		}
-		current = current.afterWrite(attributes, result)
+		current = current.withWriteApplied(attributes, result)
 	}
 	response, err := r.groupPatchResponse(ctx, v, current, len(update.Remove), result.Seq, opts)
 	response.NoOp = !changed

@@ -79,7 +79,7 @@ func newPlan(kind Kind, n filter.Node) plan {
 				p.index, p.value, best, indexedTerm = x, value, rank, len(rest)
 			}
 		}
-		if substring := requiredSubstring(kind, &compare, value); len(substring) > len(p.substring) {
+		if substring := extractRequiredSubstring(kind, &compare, value); len(substring) > len(p.substring) {
 			p.substring = substring
 		}
 		rest = append(rest, term)
@@ -119,9 +119,9 @@ func newPlan(kind Kind, n filter.Node) plan {
 // searchableAttributes are the attributes that the ledger's search index covers.
 var searchableAttributes = []string{"userName", "displayName", "emails.value"}
 
-// requiredSubstring returns the case-folded substring that a name or email address must contain to satisfy a comparison.
+// extractRequiredSubstring returns the case-folded substring that a name or email address must contain to satisfy a comparison.
 // It returns "" if the search index does not apply. Surrounding spaces are trimmed, as they are in the index.
-func requiredSubstring(kind Kind, compare *filter.Compare, value string) string {
+func extractRequiredSubstring(kind Kind, compare *filter.Compare, value string) string {
 	if kind != Users || value == "" || !compare.Op.IsSubstring() ||
 		!slices.Contains(searchableAttributes, compare.Ref.String()) {
 		return ""

@@ -149,8 +149,8 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 	}
 }
 
-// TestFilters_matchSameResourcesWithEveryPlan checks that the fast path, parsed filters and scans find the same resources.
-func TestFilters_matchSameResourcesWithEveryPlan(t *testing.T) {
+// TestQueryPlans_returnSameResults checks that the fast path, parsed filters and scans find the same resources.
+func TestQueryPlans_returnSameResults(t *testing.T) {
 	env := newTestEnv(t)
 	body := func(name, external, email string, active bool) string {
 		return fmt.Sprintf(`{"schemas":[%q],"userName":%q,"externalId":%q,"active":%t,"title":"T %s","emails":[{"value":%q,"type":"work"}]}`,
@@ -384,9 +384,9 @@ func TestListAll(t *testing.T) {
 	}
 }
 
-// TestRender_givesSameOutputWithAndWithoutDecoding checks that a resource is rendered the same way whether or not its
+// TestRender_fastPathMatchesSlowPath checks that a resource is rendered the same way whether or not its
 // stored JSON is decoded first.
-func TestRender_givesSameOutputWithAndWithoutDecoding(t *testing.T) {
+func TestRender_fastPathMatchesSlowPath(t *testing.T) {
 	env := newTestEnv(t)
 	u := env.create(t, scim.Users, fmt.Sprintf(benchUser, 1))
 	g := env.create(t, scim.Groups, groupJSON("g", u))

@@ -55,9 +55,9 @@ func (r record) decode(rt *schema.ResourceType) (schema.Object, error) {
 	return schema.Decode(rt, []byte(r.storedJSON()))
 }
 
-// afterWrite returns a copy of the record as it will be after a write. It does not wait for this node to apply the
+// withWriteApplied returns a copy of the record as it will be after a write. It does not wait for this node to apply the
 // write.
-func (r record) afterWrite(attributes string, result command.Result) record {
+func (r record) withWriteApplied(attributes string, result command.Result) record {
 	r.attributes = attributes
 	r.created = result.Created
 	r.modified = result.Modified

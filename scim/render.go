@@ -122,7 +122,7 @@ func (v *view) appendGroups(out []byte, r *record) []byte {
 	mark := len(out)
 	out = append(out, `"groups":[`...)
 	start := len(out)
-	out = v.appendLinks(out, resolveNumbers(v.Organization, slices.Values(direct), findGroupByNumber), "direct")
+	out = v.appendLinks(out, recordsByNumber(v.Organization, slices.Values(direct), findGroupByNumber), "direct")
 	if len(out) == start {
 		return out[:mark] // the user has no visible groups
 	}
@@ -138,11 +138,11 @@ func (v *view) members(r *record) iter.Seq[record] {
 	if r.isNew() || r.links != nil {
 		return slices.Values(r.links)
 	}
-	return resolveNumbers(v.Organization, v.MembersOf(r.number), findByNumber)
+	return recordsByNumber(v.Organization, v.MembersOf(r.number), findByNumber)
 }
 
-// resolveNumbers returns an iterator over the visible records with the given ledger numbers.
-func resolveNumbers(
+// recordsByNumber returns an iterator over the visible records with the given ledger numbers.
+func recordsByNumber(
 	o *state.Organization, numbers iter.Seq[directory.Number], find func(*state.Organization, directory.Number) (record, bool),
 ) iter.Seq[record] {
 	return func(yield func(record) bool) {
@@ -280,7 +280,7 @@ func (v *view) addAttribute(o schema.Object, r *record, name string) {
 			return
 		}
 		direct := slices.Collect(v.GroupsOf(r.number))
-		if links := v.linkObjects(resolveNumbers(v.Organization, slices.Values(direct), findGroupByNumber),
+		if links := v.linkObjects(recordsByNumber(v.Organization, slices.Values(direct), findGroupByNumber),
 			"direct"); len(links) > 0 {
 			indirect := v.linkObjects(slices.Values(findIndirectGroups(v.Organization, direct)), "indirect")
 			o[name] = append(links, indirect...)

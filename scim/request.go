@@ -47,7 +47,7 @@ func (r *request) finish(resp *Response, err *error) {
 // recordOutcome adds a sync log entry if the request failed, or if it changed nothing and some of its input was
 // ignored. Successful writes are logged by their ledger command instead.
 func (r *request) recordOutcome(resp *Response, err error) {
-	r.copyQuirksToNote()
+	r.addQuirksToSyncNote()
 	switch {
 	case err != nil:
 		r.recordFailure(err)
@@ -64,13 +64,13 @@ func (r *request) hasIgnoredInput() bool {
 		r.note.Method == directory.SyncPatch && slices.Contains(r.note.Quirks, schema.LabelsOnly.Name())
 }
 
-// copyQuirksToNote adds the tolerated quirks to the sync log note, along with the attributes that were ignored because
+// addQuirksToSyncNote adds the tolerated quirks to the sync log note, along with the attributes that were ignored because
 // of them.
-func (r *request) copyQuirksToNote() {
+func (r *request) addQuirksToSyncNote() {
 	r.note.Quirks, r.note.Ignored = nil, nil
 	for _, u := range r.quirks {
 		r.note.Quirks = appendUnique(r.note.Quirks, u.Name())
-		if u.IsOmission() && r.level >= command.Level3 {
+		if u.IgnoresInput() && r.level >= command.Level3 {
 			r.note.Ignored = appendUnique(r.note.Ignored, u.Path)
 		}
 	}
@@ -109,7 +109,7 @@ func (r *request) actorName() string { return "token:" + string(r.Token) }
 
 // propose proposes a write together with its sync log note.
 func (r *request) propose(ctx context.Context, p command.Payload) (command.Result, error) {
-	r.copyQuirksToNote()
+	r.addQuirksToSyncNote()
 	note := r.note
 	return r.proposeCommand(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Note: &note, Payload: p})
 }

@@ -92,9 +92,9 @@ func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 	}
 }
 
-// TestCustomSchemas_behaveLikeStandardAttributes checks that an organization's custom attributes work like standard
+// TestCustomAttributes_behaveLikeStandardOnes checks that an organization's custom attributes work like standard
 // ones, and that other organizations cannot use them.
-func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
+func TestCustomAttributes_behaveLikeStandardOnes(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)
 	env.defineSchema(t, env.org, "User", deskURN, deskAttributes)
@@ -268,7 +268,7 @@ func TestWrite_reparsesBodyAfterSchemaChange(t *testing.T) {
 }
 
 // Each organization gets its own resource types, even if many organizations send requests concurrently.
-func TestCustomSchemas_supportConcurrentOrganizations(t *testing.T) {
+func TestCustomSchemas_stayIsolatedUnderConcurrentLoad(t *testing.T) {
 	env := newTestEnv(t)
 	var wg sync.WaitGroup
 	for i := range 20 {

@@ -51,7 +51,7 @@ func (r *request) stageMembershipChange(ctx context.Context, add, remove []direc
 		part.Remove, remove = splitAt(remove, directory.MaxStagedIDs-len(part.Add))
 		parts.Go(func() error { return r.proposeWithoutLogEntry(ctx, &part) })
 	}
-	return change, markTemporaryIfStagingFull(parts.Wait(), total)
+	return change, markRetryableIfStagingFull(parts.Wait(), total)
 }
 
 // isStagingExpired reports whether err means that the ledger no longer has a staged change.
@@ -60,9 +60,9 @@ func isStagingExpired(err error) bool {
 	return ok && ledgerErr.Kind == directory.KindStale && ledgerErr.Field == "members"
 }
 
-// markTemporaryIfStagingFull converts err to a temporary error if the staging area is full because of other changes. It returns
+// markRetryableIfStagingFull converts err to a temporary error if the staging area is full because of other changes. It returns
 // any other error unchanged.
-func markTemporaryIfStagingFull(err error, members int) error {
+func markRetryableIfStagingFull(err error, members int) error {
 	if directory.KindOf(err) == directory.KindTooLarge && members <= directory.MaxStagedNumbers {
 		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err,
 			"too many large membership changes are pending")

@@ -47,9 +47,9 @@ func memberValuesJSON(ids []string) string {
 // largeChange is a member count that is too large for one command.
 const largeChange = 2*directory.MaxStagedIDs + 1
 
-// checkGroupSizesBeforeEachCommand checks the size of every group before each command. It fails the test if a size is not in the
+// watchGroupSizes checks the size of every group before each command. It fails the test if a size is not in the
 // allowed list, because an unexpected size means that a change was partially applied.
-func (env *testEnv) checkGroupSizesBeforeEachCommand(t testing.TB, allowed ...int) {
+func (env *testEnv) watchGroupSizes(t testing.TB, allowed ...int) {
 	env.ledger.SetBeforeApplyHook(func(command.Command) error {
 		for g := range env.currentOrganization().AllGroups() {
 			if n := env.currentOrganization().CountMembersUpTo(g.Number, 1<<30); !slices.Contains(allowed, n) {
@@ -65,7 +65,7 @@ func (env *testEnv) checkGroupSizesBeforeEachCommand(t testing.TB, allowed ...in
 func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	users := env.seedUsers(t, 2*largeChange)
-	env.checkGroupSizesBeforeEachCommand(t)
+	env.watchGroupSizes(t)
 	q := scim.Query{Excluded: []string{"members"}}
 	r, err := env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("g", users[:largeChange]...)), q)
 	if err != nil {
@@ -75,7 +75,7 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	if got := env.memberIDs(t, g); !slices.Equal(got, users[:largeChange]) {
 		t.Fatalf("%d members", len(got))
 	}
-	env.checkGroupSizesBeforeEachCommand(t, largeChange)
+	env.watchGroupSizes(t, largeChange)
 	if _, err := env.Replace(t.Context(), env.actor, scim.Groups, g, []byte(groupJSON("h", users[largeChange:]...)), q,
 		scim.Conditions{}); err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	if got := env.memberIDs(t, g); !slices.Equal(got, users[largeChange:]) {
 		t.Fatalf("%d members", len(got))
 	}
-	env.checkGroupSizesBeforeEachCommand(t, largeChange, 2*largeChange)
+	env.watchGroupSizes(t, largeChange, 2*largeChange)
 	env.patch(t, scim.Groups, g,
 		`{"op":"add","path":"members","value":`+memberValuesJSON(users)+`},{"op":"replace","path":"displayName","value":"i"}`)
 	env.patch(t, scim.Groups, g, `{"op":"Remove","path":"members","value":`+memberValuesJSON(users[:largeChange])+`}`)
@@ -139,7 +139,7 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 
 // If the group name is already taken, a large change is rejected before any of its parts are written. If too many large
 // changes are pending, the client is told to retry.
-func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
+func TestStaging_failsOnNameConflictOrFullQueue(t *testing.T) {
 	env := newTestEnv(t)
 	users := env.seedUsers(t, largeChange)
 	if n := len(env.memberIDs(t, env.create(t, scim.Groups, groupJSON("all", append(users, "nobody")...)))); n != largeChange {

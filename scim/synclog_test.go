@@ -38,9 +38,9 @@ func newTestEnvWithRecorder(t testing.TB) *testEnv {
 	return env
 }
 
-// TestSyncLog_recordsWritesButNotNoOps checks that a write adds one row if it changes something, and that reads and
+// TestSyncLog_omitsNoOpWrites checks that a write adds one row if it changes something, and that reads and
 // no-op writes add none.
-func TestSyncLog_recordsWritesButNotNoOps(t *testing.T) {
+func TestSyncLog_omitsNoOpWrites(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	id := env.create(t, scim.Users,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"anna","password":"secret-1","nickName":"n","active":"True"}`, userURN))

@@ -92,7 +92,7 @@ func (r *request) proposeNewUser(ctx context.Context, id directory.ResourceID, u
 		return Response{}, err
 	}
 	v := view{r.BaseURL(r.Organization), user.types, nil}
-	created := record{kind: Users, source: directory.SourceSCIM, id: id}.afterWrite(user.Attributes, result)
+	created := record{kind: Users, source: directory.SourceSCIM, id: id}.withWriteApplied(user.Attributes, result)
 	return r.resourceResponse(&v, &created, user.types.compileSelection(q), statusCreated)
 }
 
@@ -163,13 +163,13 @@ func (r *request) resolveCreateConflict(
 	if err != nil {
 		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)
 	}
-	restored := userRecord(existing).afterWrite(fields.Attributes, result)
+	restored := userRecord(existing).withWriteApplied(fields.Attributes, result)
 	return r.resourceResponse(&v, &restored, v.types.compileSelection(q), statusCreated)
 }
 
-// putUser replaces the user's document with o if the two differ. The "active" attribute cannot be removed, so its
+// replaceUser replaces the user's document with o if the two differ. The "active" attribute cannot be removed, so its
 // current value is kept if o omits it.
-func (r *request) putUser(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
+func (r *request) replaceUser(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
 	if _, ok := schema.GetActive(o); !ok {
 		o["active"] = current.user.Active
 	}
@@ -189,6 +189,6 @@ func (r *request) putUser(ctx context.Context, v *view, current record, o schema
 	if err != nil {
 		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)
 	}
-	current = current.afterWrite(fields.Attributes, result)
+	current = current.withWriteApplied(fields.Attributes, result)
 	return r.resourceResponse(v, &current, s, statusOK)
 }

@@ -141,7 +141,7 @@ func (e *Engine) Replace(
 }
 
 func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions) (Response, error) {
-	replace := r.putUser
+	replace := r.replaceUser
 	if r.kind == Groups {
 		replace = r.replaceGroup
 	}
@@ -156,7 +156,7 @@ func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions
 		try: func(v *view, current record) (Response, error) {
 			r.quirks = tolerated[:len(tolerated):len(tolerated)]
 			o := schema.Clone(parsed)
-			if err := r.preserveOmitted(v.types.byKind[r.kind], current, o); err != nil {
+			if err := r.preserveOmittedAttributes(v.types.byKind[r.kind], current, o); err != nil {
 				return Response{}, err
 			}
 			return replace(ctx, v, current, o, v.types.compileSelection(q))
@@ -164,12 +164,12 @@ func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions
 	})
 }
 
-// preserveOmitted prevents a PUT from removing certain values. If o omits any of the following, they are copied from
+// preserveOmittedAttributes prevents a PUT from removing certain values. If o omits any of the following, they are copied from
 // the current resource:
 //   - immutable attributes
 //   - sub-attributes such as "type", if a multi-valued attribute was sent as a plain string
 //   - externalId, if the client's dialect preserves it
-func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o schema.Object) error {
+func (r *request) preserveOmittedAttributes(rt *schema.ResourceType, current record, o schema.Object) error {
 	externalID := current.externalID()
 	if _, ok := o["externalId"]; !ok && externalID != "" && r.tolerate(schema.KeepExternalID, "externalId") {
 		o["externalId"] = externalID

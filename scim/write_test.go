@@ -79,7 +79,7 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 }
 
 // Changing members by ID takes one command and needs no version check, so concurrent changes do not conflict.
-func TestMembers_canBeChangedByIDWithoutConflict(t *testing.T) {
+func TestMembers_changesByIDNeverConflict(t *testing.T) {
 	env := newTestEnv(t)
 	a := env.create(t, scim.Users, userJSON("a"))
 	b := env.create(t, scim.Users, userJSON("b"))
@@ -222,7 +222,7 @@ func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 
 // If the body of a PUT omits the "active" attribute, the current value is kept. The same applies to externalId, unless
 // the dialect is strict.
-func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
+func TestReplaceUser_preservesActiveAndExternalID(t *testing.T) {
 	env := newTestEnv(t)
 	id := env.create(t, scim.Users,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"u","externalId":"e","active":false,"title":"T"}`, userURN))
@@ -252,7 +252,7 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 
 // A PATCH on a small group returns the whole group. A PATCH on a large group returns no body. The Prefer header
 // overrides these defaults.
-func TestPatch_responseDependsOnSizeAndPreferHeader(t *testing.T) {
+func TestPatch_omitsBodyForLargeGroupsByDefault(t *testing.T) {
 	env := newTestEnv(t)
 	var users []string
 	for i := range 201 {

@@ -71,15 +71,15 @@ func ParseEmail(text string) (string, error) {
 		address, _, _ = strings.Cut(inner, ">")
 	}
 	if scheme, rest, found := strings.Cut(address, ":"); found &&
-		strings.EqualFold(strings.TrimFunc(scheme, IsBlank), "mailto") {
+		strings.EqualFold(strings.TrimFunc(scheme, IsInvisible), "mailto") {
 		address, _, _ = strings.Cut(rest, "?")
 	}
 	address = strings.TrimFunc(address, func(r rune) bool {
-		return IsBlank(r) || strings.ContainsRune(quoteMarks+".,;:!?()<>[]。", r)
+		return IsInvisible(r) || strings.ContainsRune(quoteMarks+".,;:!?()<>[]。", r)
 	})
 	if at := strings.LastIndexByte(address, '@'); at > 0 {
-		domain, ok := toASCII(strings.TrimFunc(address[at+1:], IsBlank))
-		address = strings.TrimFunc(address[:at], IsBlank) + "@" + domain
+		domain, ok := toASCII(strings.TrimFunc(address[at+1:], IsInvisible))
+		address = strings.TrimFunc(address[:at], IsInvisible) + "@" + domain
 		if ok && directory.EmailDomain(address) != "" {
 			return address, nil
 		}
@@ -109,7 +109,7 @@ func splitAddresses(text string) []string {
 // splitOnSpaces splits a list of email addresses that are separated only by spaces. A single address with spaces around
 // its @ is left intact.
 func splitOnSpaces(text string) []string {
-	fields := strings.FieldsFunc(text, IsBlank)
+	fields := strings.FieldsFunc(text, IsInvisible)
 	for _, field := range fields {
 		if at := strings.IndexAny(field, "@＠"); at < 1 || at == len(field)-1 {
 			return []string{text}
@@ -144,7 +144,7 @@ func ParseURI(text string) (string, error) {
 	}
 	before, _, _ := strings.Cut(address, "?")
 	switch {
-	case strings.ContainsFunc(address, IsBlank) || strings.Count(before, "://") > 1 && strings.ContainsAny(before, ",;|"):
+	case strings.ContainsFunc(address, IsInvisible) || strings.Count(before, "://") > 1 && strings.ContainsAny(before, ",;|"):
 		return "", message.Errorf("%q contains a space or multiple URLs; specify each URL separately", truncate(address))
 	case strings.ContainsRune(before, '*'):
 		return "", message.Errorf("%q contains a wildcard, which is not supported; list each exact URL separately", truncate(address))
@@ -158,7 +158,7 @@ func ParseURI(text string) (string, error) {
 // link.
 func ParseContact(text string) (string, error) {
 	input := trimInput(text)
-	if strings.HasPrefix(input, "mailto:") && !strings.ContainsFunc(input, IsBlank) {
+	if strings.HasPrefix(input, "mailto:") && !strings.ContainsFunc(input, IsInvisible) {
 		// Keep the mailto link unchanged, because it may include a subject.
 		return input, nil
 	}

@@ -88,11 +88,11 @@ func parseExact(text string) (string, error) { return text, nil }
 
 // splitWords splits text at commas, semicolons and spaces.
 func splitWords(text string) []string {
-	return strings.FieldsFunc(text, func(r rune) bool { return IsBlank(r) || strings.ContainsRune(",;，；、", r) })
+	return strings.FieldsFunc(text, func(r rune) bool { return IsInvisible(r) || strings.ContainsRune(",;，；、", r) })
 }
 
-// IsBlank reports whether r is invisible, that is, any kind of space or a zero-width format character.
-func IsBlank(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
+// IsInvisible reports whether r is invisible, that is, any kind of space or a zero-width format character.
+func IsInvisible(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
 
 // quotes lists the pairs of quotation marks that keyboards and word processors produce in various locales.
 var quotes = [...]struct{ open, close string }{
@@ -106,7 +106,7 @@ const quoteMarks = "\"'`“”„‘’‚«»‹›「」"
 // trimInput removes leading and trailing invisible characters, and any quotes that enclose the whole text.
 func trimInput(text string) string {
 	for {
-		text = strings.TrimFunc(text, IsBlank)
+		text = strings.TrimFunc(text, IsInvisible)
 		inner := unquote(text)
 		if inner == text {
 			return text

@@ -27,7 +27,7 @@ func ParseName(text string) (string, error) {
 // ParseWord parses a value that must not contain spaces.
 func ParseWord(text string) (string, error) {
 	word := strings.TrimRight(trimInput(text), ",;")
-	if strings.ContainsFunc(word, IsBlank) {
+	if strings.ContainsFunc(word, IsInvisible) {
 		return "", message.Errorf("%q must be one word, without spaces", truncate(word))
 	}
 	return word, nil
@@ -62,7 +62,7 @@ const credentialChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz012
 // quotes contains only credentialChars, the quotes must have been added during copying and are removed. Otherwise they
 // are kept, because they may be part of the value.
 func ParseCredential(text string) (string, error) {
-	value := strings.TrimFunc(text, IsBlank)
+	value := strings.TrimFunc(text, IsInvisible)
 	if inner := unquote(value); inner != "" && strings.Trim(inner, credentialChars) == "" {
 		return inner, nil
 	}

@@ -142,8 +142,8 @@ func TestParseChoices(t *testing.T) {
 	}
 }
 
-// FuzzKinds checks that every parser is idempotent, and that it stays fast when the input is repeated ten times.
-func FuzzKinds(f *testing.F) {
+// FuzzKindParse checks that every parser is idempotent, and that it stays fast when the input is repeated ten times.
+func FuzzKindParse(f *testing.F) {
 	for kind, spellings := range texttest.Spellings {
 		for given := range spellings {
 			f.Add(kind, given)

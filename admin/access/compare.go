@@ -74,7 +74,7 @@ func Compare(before, after *state.Organization, opts CompareOptions) Difference 
 		c.People = collections.Count(before.AllUsers())
 		return c.result()
 	}
-	c.compareAutomaticTeams()
+	c.compareGroupDerivedTeams()
 	for user := range before.AllUsers() {
 		c.compareUser(&UserDifference{
 			User: user, Before: before.DeriveAccess(user, opts.Now), After: userAccess(after, user.Number, opts.Now),
@@ -109,8 +109,8 @@ type comparison struct {
 	gains, loses bool // whether the current user gains or loses access
 }
 
-// compareAutomaticTeams records the group-derived teams that the change adds or removes.
-func (c *comparison) compareAutomaticTeams() {
+// compareGroupDerivedTeams records the group-derived teams that the change adds or removes.
+func (c *comparison) compareGroupDerivedTeams() {
 	for group := range c.before.AllGroups() {
 		id, before := c.before.Rules().AutoTeamOf(group)
 		other, after := c.after.Rules().AutoTeamOf(group)

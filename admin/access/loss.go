@@ -34,12 +34,12 @@ func toAPILoss(o *state.Organization, l *directory.Loss) api.Loss {
 		Until:         (l.Begun + directory.LossRetention).UTC(),
 	}
 	if largest := FindLargestLossStep(o, l); largest != nil {
-		out.LossCause = toAPILossReason(largest)
+		out.LossCause = toAPILossCause(largest)
 	}
 	return out
 }
 
-func toAPILossReason(step *directory.LossStep) api.LossCause {
+func toAPILossCause(step *directory.LossStep) api.LossCause {
 	text, values := step.Describe()
 	return api.LossCause{Description: fmt.Sprintf(text, values...), Reason: text, Values: values}
 }
@@ -110,16 +110,16 @@ func (s *Service) GetLoss(ctx context.Context, call api.Call, in api.Paging) (ap
 		return paging.FormatNumber(uint32(p.user.Number))
 	})
 	return api.LossWithPeople{
-		Loss: toAPILoss(o, loss), Steps: summarizeSteps(o, loss), NextPage: next,
+		Loss: toAPILoss(o, loss), Steps: mergeLossSteps(o, loss), NextPage: next,
 		Users: collections.Map(page, func(p affectedUser) api.LossOfUser {
 			return toAPIAffectedUser(o, loss, &p)
 		}),
 	}, nil
 }
 
-// summarizeSteps merges loss steps that have the same cause and happened at about the same time. An identity provider
+// mergeLossSteps merges loss steps that have the same cause and happened at about the same time. An identity provider
 // sends a separate request for each user, so one change can produce many steps.
-func summarizeSteps(o *state.Organization, loss *directory.Loss) (steps []api.LossStep) {
+func mergeLossSteps(o *state.Organization, loss *directory.Loss) (steps []api.LossStep) {
 	const maxSteps, maxGap = 200, 10 * time.Second
 	type cause struct {
 		reason string
@@ -128,7 +128,7 @@ func summarizeSteps(o *state.Organization, loss *directory.Loss) (steps []api.Lo
 	}
 	last := make(map[cause]int)
 	for raw := range o.LossSteps(loss.Seq) {
-		reason, at := toAPILossReason(raw), raw.At.UTC()
+		reason, at := toAPILossCause(raw), raw.At.UTC()
 		key := cause{reason.Description, raw.Actor, raw.Group}
 		if i, ok := last[key]; ok && at.Sub(steps[i].Last) < maxGap {
 			steps[i].Last = at
@@ -259,7 +259,7 @@ func withLossCause(item api.LostThing, step *directory.LossStep) api.LostThing {
 	item.At = step.At.UTCOrNil()
 	item.Actor = step.Actor
 	item.Request = step.Request
-	item.LossCause = toAPILossReason(step)
+	item.LossCause = toAPILossCause(step)
 	return item
 }
 
@@ -430,8 +430,8 @@ func findLossGroups(o *state.Organization, loss *directory.Loss, name string) (f
 	return found
 }
 
-// EndRestoration removes the access that was restored from a loss.
-func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.RestorationEnd) (api.None, error) {
+// RevokeRestoredAccess removes the access that was restored from a loss.
+func (s *Service) RevokeRestoredAccess(ctx context.Context, call api.Call, in api.RestorationEnd) (api.None, error) {
 	o, loss, err := s.findLoss(ctx, call)
 	if err != nil {
 		return api.None{}, err

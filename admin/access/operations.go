@@ -9,11 +9,11 @@ import (
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
 	return []api.Handler{
-		api.Bind(do.GetAccess, ledger.WithOrganization(s.Ledger, s.GetSettings)),
-		api.Bind(do.PreviewAccess, s.PreviewSettings),
-		api.Bind(do.PutAccess, s.PutSettings),
+		api.Bind(do.GetAccess, ledger.WithOrganization(s.Ledger, s.GetGroupMappings)),
+		api.Bind(do.PreviewAccess, s.PreviewGroupMappings),
+		api.Bind(do.PutAccess, s.PutGroupMappings),
 		api.Bind(do.TakeOverGroups, s.ReplaceDeletedGroups),
-		api.Bind(do.ListAccessVersions, ledger.WithOrganization(s.Ledger, s.ListVersions)),
+		api.Bind(do.ListAccessVersions, ledger.WithOrganization(s.Ledger, s.ListGroupMappingVersions)),
 		api.Bind(do.ListGroups, s.ListGroups),
 		api.Bind(do.GetUserAccess, s.GetUserAccess),
 		api.Bind(do.GiveRole, s.AssignRole),
@@ -22,14 +22,14 @@ func (s *Service) Operations() []api.Handler {
 		api.Bind(do.ListLosses, s.ListLosses),
 		api.Bind(do.GetLoss, s.GetLoss),
 		api.Bind(do.RestoreLoss, s.RestoreLoss),
-		api.Bind(do.EndLossRestoration, s.EndRestoration),
+		api.Bind(do.EndLossRestoration, s.RevokeRestoredAccess),
 		api.Bind(do.ListTeams, s.ListTeams),
 		api.Bind(do.CreateTeam, s.CreateTeam),
 		api.Bind(do.GetTeam, s.GetTeam),
 		api.Bind(do.UpdateTeam, s.UpdateTeam),
 		api.Bind(do.DeleteTeam, s.DeleteTeam),
-		api.Bind(do.ListTeamMembers, s.ListMembers),
-		api.Bind(do.PutTeamMember, s.PutMember),
-		api.Bind(do.RemoveTeamMember, s.RemoveMember),
+		api.Bind(do.ListTeamMembers, s.ListTeamMembers),
+		api.Bind(do.PutTeamMember, s.PutTeamMember),
+		api.Bind(do.RemoveTeamMember, s.RemoveTeamMember),
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"domicile/internal/message"
 )
 
-// PreviewSettings reports how new group mappings would change users' access. It does not apply the mappings. The error
+// PreviewGroupMappings reports how new group mappings would change users' access. It does not apply the mappings. The error
 // is KindForbidden if the caller is not allowed to make the change.
-func (s *Service) PreviewSettings(ctx context.Context, call api.Call, in api.AccessTrial) (api.AccessPreview, error) {
+func (s *Service) PreviewGroupMappings(ctx context.Context, call api.Call, in api.AccessTrial) (api.AccessPreview, error) {
 	call.Permissions = nil // Let a read-only API key preview changes that would require teams:write.
 	c, err := s.parseMappingChange(ctx, call, &in.AccessFields, in.Convert)
 	if err != nil {

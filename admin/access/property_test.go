@@ -88,7 +88,7 @@ func deriveExpectedAccess(o *state.Organization, s *directory.AccessSettings, us
 				join(mapping.Team, mapping.Role)
 			}
 		}
-		if groupCreatesTeam(s, group) {
+		if shouldCreateTeam(s, group) {
 			join(directory.AutomaticTeamID(acme, group.Origin()), cmp.Or(rules.TeamRole, directory.RoleMember))
 		}
 	}
@@ -109,7 +109,7 @@ func deriveExpectedAccess(o *state.Organization, s *directory.AccessSettings, us
 	return found
 }
 
-func groupCreatesTeam(s *directory.AccessSettings, group *directory.Group) bool {
+func shouldCreateTeam(s *directory.AccessSettings, group *directory.Group) bool {
 	passes := len(s.Auto.Filter) == 0
 	for _, name := range s.Auto.Filter {
 		pattern := strings.ReplaceAll(regexp.QuoteMeta(name), `\*`, ".*")
@@ -126,14 +126,14 @@ func expectedTeamNames(o *state.Organization, s *directory.AccessSettings) map[d
 		teams[stored.ID] = stored.Name
 	}
 	for group := range o.AllGroups() {
-		if groupCreatesTeam(s, group) {
+		if shouldCreateTeam(s, group) {
 			teams[directory.AutomaticTeamID(acme, group.Origin())] = group.DisplayName
 		}
 	}
 	return teams
 }
 
-func scanTeamNames(o *state.Organization) map[directory.TeamID]string {
+func currentTeamNames(o *state.Organization) map[directory.TeamID]string {
 	return expectedTeamNames(o, o.Rules().Settings())
 }
 
@@ -222,7 +222,7 @@ func userIDsInPage(page []access.UserDifference) (ids []directory.ResourceID) {
 func computeExpectedDifference(before, after *state.Organization, now directory.Time) (d access.Difference) {
 	accessBefore := deriveAllAccess(before, now)
 	accessAfter := deriveAllAccess(after, now)
-	old, current := scanTeamNames(before), scanTeamNames(after)
+	old, current := currentTeamNames(before), currentTeamNames(after)
 	teams := make(map[directory.TeamID]*access.TeamDifference)
 	roles := make(map[directory.RoleID]*access.RoleDifference)
 	for id, name := range old {
@@ -342,7 +342,7 @@ func TestPutAccess_preservesManualGrants(t *testing.T) {
 }
 
 // Commands that affect different users produce the same result in either order.
-func TestCommands_orderDoesNotMatterForDifferentUsers(t *testing.T) {
+func TestCommands_commuteAcrossUsers(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		for range 10 {
 			one, other := r.randomUser(), r.randomUser()
@@ -360,10 +360,10 @@ func TestCommands_orderDoesNotMatterForDifferentUsers(t *testing.T) {
 	})
 }
 
-func TestMembers_matchesFullScan(t *testing.T) {
+func TestTeamMembers_matchesFullScan(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		o := r.organization()
-		for id := range scanTeamNames(o) {
+		for id := range currentTeamNames(o) {
 			var want []directory.ResourceID
 			for user := range o.AllUsers() {
 				if _, in := withoutReasons(o.DeriveAccess(user, r.now())).teams[id]; in {
@@ -432,11 +432,11 @@ func TestFilter_matchesFullScan(t *testing.T) {
 	})
 }
 
-func TestTeams_matchesFullScan(t *testing.T) {
+func TestIterateTeams_matchesFullScan(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		o := r.organization()
 		names := make(map[string]int)
-		want := scanTeamNames(o)
+		want := currentTeamNames(o)
 		for _, name := range want {
 			names[directory.Fold(name)]++
 		}

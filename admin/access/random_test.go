@@ -70,7 +70,7 @@ func (r *randomOrg) randomRole(team directory.TeamID) directory.RoleID {
 
 func (r *randomOrg) randomTeam() directory.TeamID {
 	ids := []directory.TeamID{"team0"}
-	for id := range scanTeamNames(r.organization()) {
+	for id := range currentTeamNames(r.organization()) {
 		ids = append(ids, id)
 	}
 	slices.Sort(ids)

@@ -14,13 +14,13 @@ import (
 	"domicile/internal/collections"
 )
 
-// GetSettings returns an organization's group mappings.
-func (s *Service) GetSettings(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.Access, error) {
+// GetGroupMappings returns an organization's group mappings.
+func (s *Service) GetGroupMappings(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.Access, error) {
 	return toAPIAccessSettings(o, o.Rules().Settings()), nil
 }
 
-// ListVersions returns the previous versions of the group mappings, newest first.
-func (s *Service) ListVersions(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.AccessVersions, error) {
+// ListGroupMappingVersions returns the previous versions of the group mappings, newest first.
+func (s *Service) ListGroupMappingVersions(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.AccessVersions, error) {
 	before := slices.Clone(o.AccessHistory())
 	slices.Reverse(before)
 	return api.AccessVersions{
@@ -30,10 +30,10 @@ func (s *Service) ListVersions(_ context.Context, _ api.Call, o *state.Organizat
 	}, nil
 }
 
-// PutSettings applies new group mappings. If their effect no longer matches the preview, it returns an
+// PutGroupMappings applies new group mappings. If their effect no longer matches the preview, it returns an
 // *api.StalePreviewError with the kind KindConflict. The error is KindStale if the request specifies an outdated
 // version.
-func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessChange) (out api.Access, err error) {
+func (s *Service) PutGroupMappings(ctx context.Context, call api.Call, in api.AccessChange) (out api.Access, err error) {
 	var staleErr error
 	err = ledger.RetryIfStale(func() error {
 		c, err := s.parseMappingChange(ctx, call, &in.AccessFields, in.Convert)

@@ -134,7 +134,7 @@ var sentences = []struct {
 	}},
 	{`an owner puts (\w+) into team (\w+)(?: as (\w+))?( for an hour)?`, func(s *scenarioRunner, w ...string) {
 		s.putGrant(command.Grant{
-			User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Role: roleOrMember(w[2]), Expires: s.parseExpiry(w[3]),
+			User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Role: roleOrDefault(w[2]), Expires: s.parseExpiry(w[3]),
 		})
 	}},
 	{`an owner takes (\w+) out of team (\w+)`, func(s *scenarioRunner, w ...string) {
@@ -144,16 +144,16 @@ var sentences = []struct {
 	}},
 	{`an owner makes (\w+), who is in team (\w+), its (\w+)( for an hour)?`, func(s *scenarioRunner, w ...string) {
 		s.putGrant(command.Grant{
-			User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Override: true, Role: roleOrMember(w[2]),
+			User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Override: true, Role: roleOrDefault(w[2]),
 			Expires: s.parseExpiry(w[3]),
 		})
 	}},
 	{`an owner makes (\w+) (administrator|owner|billing)( for an hour)?`, func(s *scenarioRunner, w ...string) {
-		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1]), Expires: s.parseExpiry(w[2])})
+		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Role: roleOrDefault(w[1]), Expires: s.parseExpiry(w[2])})
 	}},
 	{`(\w+) is (administrator|owner|billing) by hand no more`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.ChangeGrants{
-			Drop: []command.Grant{{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1])}},
+			Drop: []command.Grant{{User: directory.ResourceID(w[0]), Role: roleOrDefault(w[1])}},
 		})
 	}},
 
@@ -176,11 +176,11 @@ var sentences = []struct {
 		s.updateSettings(func(a *directory.AccessSettings) { a.Mode = directory.AccessManual })
 	}},
 	{`group (\w+) leads to team (\w+)(?: as (\w+))?`, func(s *scenarioRunner, w ...string) {
-		mapping := directory.GroupTeam{Group: s.groupByName(w[0]).Origin(), Team: s.teamID(w[1]), Role: roleOrMember(w[2])}
+		mapping := directory.GroupTeam{Group: s.groupByName(w[0]).Origin(), Team: s.teamID(w[1]), Role: roleOrDefault(w[2])}
 		s.updateSettings(func(a *directory.AccessSettings) { a.Manual.Teams = append(slices.Clip(a.Manual.Teams), mapping) })
 	}},
 	{`group (\w+) makes people (\w+)`, func(s *scenarioRunner, w ...string) {
-		mapping := directory.GroupRole{Group: s.groupByName(w[0]).Origin(), Role: roleOrMember(w[1])}
+		mapping := directory.GroupRole{Group: s.groupByName(w[0]).Origin(), Role: roleOrDefault(w[1])}
 		s.updateSettings(func(a *directory.AccessSettings) {
 			in := a.ActiveRules()
 			in.Roles = append(slices.Clip(in.Roles), mapping)
@@ -188,7 +188,7 @@ var sentences = []struct {
 		})
 	}},
 	{`everybody is (\w+)`, func(s *scenarioRunner, w ...string) {
-		s.updateSettings(func(a *directory.AccessSettings) { a.ActiveRules().DefaultRole = roleOrMember(w[0]) })
+		s.updateSettings(func(a *directory.AccessSettings) { a.ActiveRules().DefaultRole = roleOrDefault(w[0]) })
 	}},
 	{
 		`groups give nothing yet`,
@@ -326,7 +326,7 @@ func (s *scenarioRunner) parseExpiry(hour string) directory.Time {
 	return directory.Time(s.Now().Add(time.Hour).UnixMicro())
 }
 
-func roleOrMember(name string) directory.RoleID {
+func roleOrDefault(name string) directory.RoleID {
 	return cmp.Or(directory.RoleID(name), directory.RoleMember)
 }
 

@@ -26,16 +26,16 @@ func compareTeams(a, b *Team) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp
 // FindTeam returns the team with the given ID and reports whether it exists.
 func FindTeam(o *state.Organization, id directory.TeamID) (Team, bool) {
 	if group, ok := findSourceGroup(o, id); ok {
-		return markDuplicateName(o, teamFromGroup(o, group, id)), true
+		return markIfNameIsDuplicate(o, teamFromGroup(o, group, id)), true
 	}
 	stored, ok := o.StoredTeam(id)
 	if !ok {
 		return Team{}, false
 	}
-	return markDuplicateName(o, teamFromStored(stored)), true
+	return markIfNameIsDuplicate(o, teamFromRecord(stored)), true
 }
 
-func markDuplicateName(o *state.Organization, team Team) Team {
+func markIfNameIsDuplicate(o *state.Organization, team Team) Team {
 	for other := range mergeTeams(o, team.Key) {
 		if other.Key != team.Key {
 			break
@@ -56,7 +56,7 @@ func teamFromGroup(o *state.Organization, group *directory.Group, id directory.T
 	}
 }
 
-func teamFromStored(stored *directory.Team) Team {
+func teamFromRecord(stored *directory.Team) Team {
 	return Team{ID: stored.ID, TeamFields: stored.TeamFields, Key: stored.NameKey, Stored: stored}
 }
 
@@ -120,7 +120,7 @@ func teamsWithoutSourceGroup(o *state.Organization, key string) iter.Seq[Team] {
 	return collections.MapSeq(collections.Filter(o.StoredTeamsStartingAt(key), func(stored *directory.Team) bool {
 		_, derived := findSourceGroup(o, stored.ID)
 		return !derived
-	}), teamFromStored)
+	}), teamFromRecord)
 }
 
 // findSourceGroup returns the group that a team is currently derived from.

@@ -81,9 +81,9 @@ func findCandidateTeams(o *state.Organization, from string, reference *string) i
 	}
 }
 
-// findManagedTeam returns the team that a call refers to. The error is KindForbidden unless the caller is an
+// findTeamForAdministrator returns the team that a call refers to. The error is KindForbidden unless the caller is an
 // administrator of the organization or of that team.
-func (s *Service) findManagedTeam(ctx context.Context, call api.Call) (*state.Organization, Team, error) {
+func (s *Service) findTeamForAdministrator(ctx context.Context, call api.Call) (*state.Organization, Team, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return nil, Team{}, err
@@ -110,7 +110,7 @@ func (s *Service) isTeamAdministrator(o *state.Organization, userID string, id d
 
 // GetTeam returns a team. The caller must be an administrator of the organization or of the team.
 func (s *Service) GetTeam(ctx context.Context, call api.Call, _ api.None) (api.Team, error) {
-	o, team, err := s.findManagedTeam(ctx, call)
+	o, team, err := s.findTeamForAdministrator(ctx, call)
 	if err != nil {
 		return api.Team{}, err
 	}
@@ -128,7 +128,7 @@ func (s *Service) CreateTeam(ctx context.Context, call api.Call, in api.TeamFiel
 // from a group.
 func (s *Service) UpdateTeam(ctx context.Context, call api.Call, in api.Patch[api.TeamFields]) (out api.Team, err error) {
 	err = ledger.RetryIfStale(func() error {
-		_, team, err := s.findManagedTeam(ctx, call)
+		_, team, err := s.findTeamForAdministrator(ctx, call)
 		if err != nil {
 			return err
 		}
@@ -170,13 +170,13 @@ func (s *Service) DeleteTeam(ctx context.Context, call api.Call, _ api.None) (ap
 	return api.None{}, err
 }
 
-// ListMembers returns a page of a team's members, with the reasons for each membership.
-func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging) (api.TeamMembers, error) {
+// ListTeamMembers returns a page of a team's members, with the reasons for each membership.
+func (s *Service) ListTeamMembers(ctx context.Context, call api.Call, in api.Paging) (api.TeamMembers, error) {
 	size, number, err := paging.ParseNumber(in)
 	if err != nil {
 		return api.TeamMembers{}, err
 	}
-	o, team, err := s.findManagedTeam(ctx, call)
+	o, team, err := s.findTeamForAdministrator(ctx, call)
 	if err != nil {
 		return api.TeamMembers{}, err
 	}
@@ -194,11 +194,11 @@ func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging)
 	})}, nil
 }
 
-// PutMember adds a user to a team or changes a member's role. The request may identify the user by email address,
+// PutTeamMember adds a user to a team or changes a member's role. The request may identify the user by email address,
 // because team administrators cannot list users to find their IDs. The error is KindConflict if the request sets a role
 // override for a user who is not in the team.
-func (s *Service) PutMember(ctx context.Context, call api.Call, in api.Given) (api.UserAccess, error) {
-	o, _, err := s.findManagedTeam(ctx, call)
+func (s *Service) PutTeamMember(ctx context.Context, call api.Call, in api.Given) (api.UserAccess, error) {
+	o, _, err := s.findTeamForAdministrator(ctx, call)
 	if err != nil {
 		return api.UserAccess{}, err
 	}
@@ -226,10 +226,10 @@ func resolveUserID(o *state.Organization, name string) string {
 	return name
 }
 
-// RemoveMember removes a user's manual membership and role override in a team. The error is KindConflict if the user
+// RemoveTeamMember removes a user's manual membership and role override in a team. The error is KindConflict if the user
 // remains in the team through a group.
-func (s *Service) RemoveMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	o, team, err := s.findManagedTeam(ctx, call)
+func (s *Service) RemoveTeamMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	o, team, err := s.findTeamForAdministrator(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}

@@ -36,8 +36,8 @@ func (c *FakeCluster) SetError(err error) {
 	c.err = err
 }
 
-// SurveyMembers implements admin.Operator. It reports every node as up.
-func (c *FakeCluster) SurveyMembers(context.Context) []directory.Member {
+// FetchMemberStatus implements admin.Operator. It reports every node as up.
+func (c *FakeCluster) FetchMemberStatus(context.Context) []directory.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	members := slices.Clone(c.members)

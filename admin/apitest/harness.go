@@ -58,7 +58,7 @@ func New(t *testing.T) *Harness {
 // Restart replaces the service with a new one that uses the given DNS servers.
 func (h *Harness) Restart(t *testing.T, servers ...*dnstest.Server) {
 	t.Helper()
-	d := Deps(t, h)
+	d := NewDeps(t, h)
 	cfg := egress.DNSConfig{Timeout: 500 * time.Millisecond}
 	for _, server := range servers {
 		cfg.Servers = append(cfg.Servers, server.Address)
@@ -89,7 +89,7 @@ func (h *Harness) StoredOrganization(org string) *state.Organization {
 // PutSettings replaces all settings of the region.
 func (h *Harness) PutSettings(t *testing.T, s api.Settings) {
 	t.Helper()
-	Run(t, h, api.Do.PutSettings, AsOperator(), SettingsPatch(s))
+	Run(t, h, api.Do.PutSettings, AsOperator(), NewSettingsPatch(s))
 }
 
 // SignIn signs a user in with the given connection and subject, and returns the session ID.
@@ -130,10 +130,10 @@ func (h *Harness) ClaimDomain(t *testing.T, org, name string) api.Domain {
 	return Run(t, h, api.Do.ClaimDomain, AsOwner(org), api.NewDomain{Name: name})
 }
 
-// CreateRequest creates a connection request and runs the named steps on it.
-func (h *Harness) CreateRequest(t *testing.T, org string, in api.NewConnectionRequest, names ...string) api.ConnectionRequest {
+// CreateConnectionRequest creates a connection request and runs the named steps on it.
+func (h *Harness) CreateConnectionRequest(t *testing.T, org string, in api.NewConnectionRequest, names ...string) api.ConnectionRequest {
 	t.Helper()
-	return h.RunSteps(t, Run(t, h, api.Do.CreateConnectionRequest, AsOwner(org), FullPatch(in)), names...)
+	return h.RunSteps(t, Run(t, h, api.Do.CreateConnectionRequest, AsOwner(org), NewFullPatch(in)), names...)
 }
 
 // RunSteps runs the named steps on a connection request, and fails the test if a step is rejected.
@@ -161,8 +161,8 @@ var Steps = map[string]StepFunc{
 	"enable": newStepFunc(api.Do.EnableConnectionRequest),
 }
 
-// Deps returns the dependencies of the harness's service, without a DNS resolver.
-func Deps(t testing.TB, h *Harness) admin.Deps {
+// NewDeps returns the dependencies of the harness's service, without a DNS resolver.
+func NewDeps(t testing.TB, h *Harness) admin.Deps {
 	return admin.Deps{
 		Proposer: h.Ledger, Viewer: h.Ledger, Operator: h.Cluster, Keyring: h.Keyring, Identity: admintest.Identity,
 		Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"},
@@ -258,8 +258,8 @@ func ParseOrganizationPatch(text string) (patch api.Patch[api.OrganizationChange
 	return patch
 }
 
-// SettingsPatch returns a patch that sets every setting to its value in s.
-func SettingsPatch(s api.Settings) api.Patch[api.Settings] {
+// NewSettingsPatch returns a patch that sets every setting to its value in s.
+func NewSettingsPatch(s api.Settings) api.Patch[api.Settings] {
 	s.NewSCIM = cmp.Or(s.NewSCIM, "off")
 	patch, err := api.NewPatch[api.Settings](s)
 	if err != nil {
@@ -268,8 +268,8 @@ func SettingsPatch(s api.Settings) api.Patch[api.Settings] {
 	return patch
 }
 
-// FullPatch returns a patch that sets every field that appears in the given value's JSON encoding.
-func FullPatch[T any](in T) api.Patch[T] {
+// NewFullPatch returns a patch that sets every field that appears in the given value's JSON encoding.
+func NewFullPatch[T any](in T) api.Patch[T] {
 	patch, err := api.NewPatch[T](in)
 	if err != nil {
 		panic(err)

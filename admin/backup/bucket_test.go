@@ -33,7 +33,7 @@ func newBucketFixture(t *testing.T, c BucketConfig) *fixture {
 
 func TestBucket_supportsObjectLock(t *testing.T) {
 	f := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: true})))
-	f.runHours(t, 1)
+	f.runForHours(t, 1)
 	if files := f.listFileNames(t); len(files) != 1 {
 		t.Errorf("the bucket has %q", files)
 	}
@@ -51,7 +51,7 @@ func TestBucket_supportsGoogleCloudStorage(t *testing.T) {
 	c := newBucketConfig(server)
 	c.Endpoint, c.Transport = "https://storage.googleapis.com", transport
 	f := newBucketFixture(t, c)
-	f.runHours(t, 4)
+	f.runForHours(t, 4)
 	if files := f.listFileNames(t); len(files) != 3 {
 		t.Errorf("the bucket has %q", files)
 	}
@@ -61,10 +61,10 @@ func TestBucket_warnsAboutDeleteMarkers(t *testing.T) {
 	for _, versioned := range []bool{false, true} {
 		f := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: versioned})))
 		f.Retention.Hours = 0
-		if f.runHours(t, 1); f.log.Len() > 0 {
+		if f.runForHours(t, 1); f.log.Len() > 0 {
 			t.Errorf("before the first deletion: %s", &f.log)
 		}
-		f.runHours(t, 2)
+		f.runForHours(t, 2)
 		if got, want := strings.Count(f.log.String(), "lifecycle rule"), map[bool]int{true: 1}[versioned]; got != want {
 			t.Errorf("versioned %t: %d warnings, want %d", versioned, got, want)
 		}
@@ -80,7 +80,7 @@ func TestBucket_errorsExplainCause(t *testing.T) {
 	for want, change := range map[string]func(*BucketConfig){
 		"the bucket does not exist": func(c *BucketConfig) { c.Name = "another" },
 		"rejected the credentials":  func(c *BucketConfig) { c.AccessKey = "another" },
-		"do not have permission":         func(c *BucketConfig) { c.Endpoint = denying.URL },
+		"do not have permission":    func(c *BucketConfig) { c.Endpoint = denying.URL },
 		"host cannot be reached":    func(c *BucketConfig) { c.Endpoint = hangUp.URL },
 		"backup.s3.allow_private": func(c *BucketConfig) {
 			c.Transport = egress.New(egress.Config{AllowHTTP: true}).HTTPClient().Transport

@@ -32,10 +32,10 @@ func (s *Store) ParseCopyName(name string) (Backup, bool) {
 // ListCopies returns the copies of deleted organizations, newest first. It returns within QuickTimeout.
 func (s *Store) ListCopies(ctx context.Context) ([]Backup, error) {
 	list, err := s.listFilesWithTimeout(ctx)
-	return s.extractCopies(list), err
+	return s.parseCopyNames(list), err
 }
 
-func (s *Store) extractCopies(list listing) (copies []Backup) {
+func (s *Store) parseCopyNames(list listing) (copies []Backup) {
 	for _, name := range slices.Backward(list.names) {
 		if b, ok := s.ParseCopyName(name); ok {
 			copies = append(copies, b)
@@ -76,7 +76,7 @@ func (s *Scheduler) findExpiredCopies(ctx context.Context, list listing, lineage
 			names = append(names, name)
 		}
 	}
-	for _, b := range s.extractCopies(list) {
+	for _, b := range s.parseCopyNames(list) {
 		if s.Now().Sub(b.At) <= s.Retention.maxAge() || b.At.Before(lineage.Since.Truncate(time.Second)) {
 			continue
 		}

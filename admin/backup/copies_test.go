@@ -20,7 +20,7 @@ func (f *fixture) addCopy(t *testing.T) (Backup, error) {
 	})
 }
 
-func TestCopy_expiresAndIsNotListedAsBackup(t *testing.T) {
+func TestCopy_isManagedSeparatelyFromBackups(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	f := newFixture(location)
 	saved, err := f.addCopy(t)
@@ -37,12 +37,12 @@ func TestCopy_expiresAndIsNotListedAsBackup(t *testing.T) {
 	if f.run(t); f.taken != 1 {
 		t.Error("the scheduler treated the copy as a backup")
 	}
-	f.runHours(t, 2)
+	f.runForHours(t, 2)
 	if copies, err := f.ListCopies(t.Context()); err != nil || !slices.Equal(copies, []Backup{saved}) ||
 		!slices.Contains(f.listFileNames(t), partial) {
 		t.Errorf("files within the retention period: %q, %v", f.listFileNames(t), err)
 	}
-	if f.runHours(t, 1); slices.Contains(f.listFileNames(t), saved.Name) || slices.Contains(f.listFileNames(t), partial) {
+	if f.runForHours(t, 1); slices.Contains(f.listFileNames(t), saved.Name) || slices.Contains(f.listFileNames(t), partial) {
 		t.Errorf("files after the retention period: %q", f.listFileNames(t))
 	}
 }
@@ -55,7 +55,7 @@ func TestCopy_isNotDeletedByAnotherLedger(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if successor.runHours(t, 5); !slices.Contains(successor.listFileNames(t), saved.Name) {
+	if successor.runForHours(t, 5); !slices.Contains(successor.listFileNames(t), saved.Name) {
 		t.Error("another ledger deleted the copy")
 	}
 	_, err = lost.addCopy(t)

@@ -27,7 +27,7 @@ func newRegionWithBackups(t *testing.T) (lost *fixture, backups []string) {
 	t.Helper()
 	lost = newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.seq = 1000
-	lost.runHours(t, 3)
+	lost.runForHours(t, 3)
 	return lost, lost.listFileNames(t)
 }
 
@@ -125,7 +125,7 @@ func TestScheduler_rechecksWhenLocationChanges(t *testing.T) {
 	lost, backups := newRegionWithBackups(t)
 	empty := lost.newEmptyReplacementRegion()
 	empty.Location = Directory{Path: t.TempDir(), AllowLocalDisk: true}
-	empty.runHours(t, 1)
+	empty.runForHours(t, 1)
 	empty.Location = lost.Location
 	wantEarlierRegionError(t, empty.Run(t.Context()), backups[2])
 }
@@ -149,7 +149,7 @@ func TestScheduler_reportsUnresponsiveLocation(t *testing.T) {
 	})
 }
 
-func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
+func TestStartOver_allowsBootstrapOnlyOnce(t *testing.T) {
 	first, firstBackups := newRegionWithBackups(t)
 	second := first.newEmptyReplacementRegion()
 	errDeclined := errors.New("no")
@@ -158,10 +158,10 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 		t.Fatalf("without consent: %v, %q", err, second.listFileNames(t))
 	}
 	second.startOver(t)
-	second.runHours(t, 5)
+	second.runForHours(t, 5)
 	second.wantBlocked(t, "")
 	second = second.newNodeInSameRegion()
-	second.runHours(t, 5)
+	second.runForHours(t, 5)
 	second.wantFiles(t, firstBackups)
 	all, err := second.List(t.Context())
 	if err != nil || len(all) != 6 {
@@ -176,7 +176,7 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	// Restore each region in turn. Neither may delete the other region's backups, or backups that have keep files.
 	for _, restored := range []*fixture{first.newNodeInSameRegion(), second.newNodeInSameRegion()} {
 		restored.now, restored.lineage.Restored = third.now, true
-		restored.runHours(t, 5)
+		restored.runForHours(t, 5)
 		third.now = restored.now.Add(day)
 		restored.wantFiles(t, firstBackups)
 		if restored.taken != 5 {
@@ -208,7 +208,7 @@ func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
 		f.lineage = lineage
 		f.run(t) // The other region's backup is recent, but must not count as this region's.
 		f.now = f.now.Add(time.Minute)
-		f.runHours(t, 5)
+		f.runForHours(t, 5)
 		f.wantFiles(t, backups)
 		if files := f.listFileNames(t); f.taken != 6 || len(files) != 6 {
 			t.Errorf("%s: took %d backups, and left %q", name, f.taken, files)
@@ -218,10 +218,10 @@ func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
 
 // The region was bootstrapped without data while a node was running an earlier release, so neither ledger records a
 // bootstrap time.
-func TestScheduler_keepsBackupsThatAreAheadOfLedger(t *testing.T) {
+func TestScheduler_keepsBackupsAheadOfLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 1000
-	lost.runHours(t, 3)
+	lost.runForHours(t, 3)
 	backups := lost.listFileNames(t)
 	empty := lost.newEmptyReplacementRegion()
 	empty.lineage = Lineage{}
@@ -234,7 +234,7 @@ func TestScheduler_keepsBackupsThatAreAheadOfLedger(t *testing.T) {
 		t.Fatal(err)
 	}
 	empty.Store.Lineage = lineage
-	empty.runHours(t, 5)
+	empty.runForHours(t, 5)
 	empty.wantFiles(t, backups)
 }
 
@@ -243,11 +243,11 @@ func TestScheduler_keepsBackupsThatAreAheadOfLedger(t *testing.T) {
 func TestScheduler_keepsBackupsOlderThanUpgradedLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 40
-	lost.runHours(t, 3)
+	lost.runForHours(t, 3)
 	backups := lost.listFileNames(t)
 	empty := lost.newEmptyReplacementRegion()
 	empty.lineage, empty.seq = Lineage{}, 50
-	empty.runHours(t, 5)
+	empty.runForHours(t, 5)
 	empty.wantFiles(t, backups)
 }
 
@@ -262,7 +262,7 @@ func TestScheduler_deletesExpiredArchivedBackups(t *testing.T) {
 	if found, _, err := f.Select(t.Context(), Latest); err != nil || found.Name != backups[2] {
 		t.Errorf("latest is %s, %v", found.Name, err)
 	}
-	f.runHours(t, 1)
+	f.runForHours(t, 1)
 	if slices.Contains(f.listFileNames(t), backups[0]) {
 		t.Error("the archived backup is kept")
 	}
@@ -278,7 +278,7 @@ func TestScheduler_keepsArchivedBackupsOlderThanLedger(t *testing.T) {
 		}
 		return nil
 	}}
-	empty.runHours(t, 5)
+	empty.runForHours(t, 5)
 	empty.wantFiles(t, backups)
 }
 
@@ -286,10 +286,10 @@ func TestScheduler_retentionIgnoresOtherLedgers(t *testing.T) {
 	own, backups := newRegionWithBackups(t)
 	other := own.newNodeInSameRegion()
 	other.lineage = Lineage{Founded: start.Add(time.Minute), Restored: true}
-	other.runHours(t, 1)
+	other.runForHours(t, 1)
 	own.now = own.now.Add(day)
 	own.Retention = Retention{Hours: 1, Days: 7}
-	own.runHours(t, 1)
+	own.runForHours(t, 1)
 	own.wantFiles(t, backups[2:])
 }
 
@@ -301,11 +301,11 @@ func TestScheduler_keepsUnrelatedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f.runHours(t, 5)
+	f.runForHours(t, 5)
 	f.wantFiles(t, files)
 }
 
-func TestStore_repeatedBackupsAreNotDatedInTheFuture(t *testing.T) {
+func TestStore_avoidsFutureTimestamps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 		for range 5 {

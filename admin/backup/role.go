@@ -50,8 +50,8 @@ var roleSources = map[string]struct {
 	}},
 }
 
-// URL returns the endpoint that provides the credentials. It does not contact the endpoint.
-func (r Role) URL() (*url.URL, error) {
+// CredentialsURL returns the endpoint that provides the credentials. It does not contact the endpoint.
+func (r Role) CredentialsURL() (*url.URL, error) {
 	source, ok := roleSources[r.Source]
 	if !ok {
 		return nil, fmt.Errorf("unknown credential source %q", r.Source)
@@ -108,11 +108,11 @@ func (r Role) containerURL() (string, error) {
 type roleProvider struct {
 	credentials.IAM
 	source string
-	err    error // error from Role.URL
+	err    error // error from Role.CredentialsURL
 }
 
 func (r Role) newCredentials() *credentials.Credentials {
-	u, err := r.URL()
+	u, err := r.CredentialsURL()
 	p := &roleProvider{source: r.Source, err: err}
 	if err == nil {
 		p.Endpoint, p.Client = u.String(), egress.NewEndpointClient(egress.ToCredentials, u)

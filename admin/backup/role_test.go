@@ -112,7 +112,7 @@ func TestRole_providesAndRenewsCredentials(t *testing.T) {
 			}
 			i.lifetime.Store(int64(time.Hour))
 			i.issued.Store(0)
-			f.runHours(t, 1)
+			f.runForHours(t, 1)
 			if got := i.issued.Load(); got != 1 {
 				t.Errorf("expired credentials were renewed %d times, want once", got)
 			}
@@ -157,14 +157,14 @@ func TestRole_errorsExplainCause(t *testing.T) {
 	}
 }
 
-// Role.URL only builds a string, so this test sends no requests.
+// Role.CredentialsURL only builds a string, so this test sends no requests.
 func TestRole_usesRegionalTokenService(t *testing.T) {
 	setEnv(t, map[string]string{envTokenFile: "token", envRoleARN: "role"})
 	for location, want := range map[string]string{
 		"eu-central-1": "sts.eu-central-1.amazonaws.com", "cn-north-1": "sts.cn-north-1.amazonaws.com.cn", "": "",
 		"a.example/b": "",
 	} {
-		if u, err := (Role{Source: WebIdentity, Region: location}).URL(); (err != nil) != (want == "") ||
+		if u, err := (Role{Source: WebIdentity, Region: location}).CredentialsURL(); (err != nil) != (want == "") ||
 			err == nil && u.Host != want {
 			t.Errorf("%q: got %v, %v; want %q", location, u, err, want)
 		}

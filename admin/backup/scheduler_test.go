@@ -67,8 +67,8 @@ func newFixture(location Location) *fixture {
 	return f
 }
 
-// runHours advances the clock by the given number of hours, and runs the scheduler after each hour.
-func (f *fixture) runHours(t *testing.T, hours int) {
+// runForHours advances the clock by the given number of hours, and runs the scheduler after each hour.
+func (f *fixture) runForHours(t *testing.T, hours int) {
 	t.Helper()
 	for range hours {
 		f.now = f.now.Add(time.Hour)
@@ -183,7 +183,7 @@ func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	}
 }
 
-func TestScheduler_rejectsLocationOfOtherRegionOrCluster(t *testing.T) {
+func TestScheduler_rejectsForeignLocation(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	newFixture(location).run(t)
 	for _, other := range []seal.Identity{{Region: "us", Cluster: "c1"}, {Region: "eu", Cluster: "c2"}} {
@@ -267,7 +267,7 @@ func newFailingLocation(location Location, failOp string, names ...string) Locat
 func TestScheduler_continuesPruningAfterErrors(t *testing.T) {
 	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	f.Retention.Hours = 100
-	f.runHours(t, 5)
+	f.runForHours(t, 5)
 	old := f.listFileNames(t)
 	f.Retention.Hours, f.Location = 0, newFailingLocation(f.Location, "delete", old[1], old[3])
 	f.now = f.now.Add(time.Hour)

@@ -31,7 +31,7 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 			lost.lineage, lost.seq = test.lost, 1001
-			lost.runHours(t, 3)
+			lost.runForHours(t, 3)
 			last := backupFileName("eu", lost.now)
 			f := lost.newEmptyReplacementRegion()
 			f.lineage = test.next
@@ -43,7 +43,7 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 			if test.next == (Lineage{}) {
 				f.Store.Lineage = nil // Earlier releases do not check the lineage.
 			}
-			f.runHours(t, 3)
+			f.runForHours(t, 3)
 			newest := backupFileName("eu", f.now)
 			for _, wanted := range []string{Latest, f.now.Add(time.Minute).Format(time.RFC3339)} {
 				found, gap, err := f.Select(t.Context(), wanted)

@@ -92,12 +92,12 @@ func (s *Store) Add(ctx context.Context, now time.Time, take WriteFunc) (Backup,
 	return s.addWithTimeout(ctx, now, 0, take)
 }
 
-// maxAhead limits how far in the future AddWithoutWaiting may set a backup's timestamp.
+// maxAhead limits how far in the future AddImmediately may set a backup's timestamp.
 const maxAhead = time.Minute
 
-// AddWithoutWaiting is like Add, but is meant for request handlers. Backup names contain a timestamp in seconds. If the
-// name for the current second is taken, AddWithoutWaiting uses the next unused second instead of waiting.
-func (s *Store) AddWithoutWaiting(ctx context.Context, now time.Time, take WriteFunc) (Backup, error) {
+// AddImmediately is like Add, but is meant for request handlers. Backup names contain a timestamp in seconds. If the
+// name for the current second is taken, AddImmediately uses the next unused second instead of waiting.
+func (s *Store) AddImmediately(ctx context.Context, now time.Time, take WriteFunc) (Backup, error) {
 	return s.addWithTimeout(ctx, now, maxAhead, take)
 }
 

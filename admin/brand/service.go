@@ -20,7 +20,7 @@ type Service struct{ ledger.Ledger }
 // Operations returns the API operations that the service implements.
 func (s Service) Operations() []api.Handler {
 	return []api.Handler{
-		api.Bind(api.Do.GetBrand, s.get), api.Bind(api.Do.UpdateBrand, s.update), api.Bind(api.Do.DeleteBrand, s.delete),
+		api.Bind(api.Do.GetBrand, s.getBrand), api.Bind(api.Do.UpdateBrand, s.updateBrand), api.Bind(api.Do.DeleteBrand, s.deleteBrand),
 	}
 }
 
@@ -32,8 +32,8 @@ func toAPIBrand(b *directory.Brand) api.Brand {
 	return resp
 }
 
-// get returns an organization's brand.
-func (s Service) get(ctx context.Context, call api.Call, _ api.None) (api.Brand, error) {
+// getBrand returns an organization's brand.
+func (s Service) getBrand(ctx context.Context, call api.Call, _ api.None) (api.Brand, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.Brand{}, err
@@ -41,9 +41,9 @@ func (s Service) get(ctx context.Context, call api.Call, _ api.None) (api.Brand,
 	return toAPIBrand(o.Brand()), nil
 }
 
-// update changes the brand fields that the patch contains.
-func (s Service) update(ctx context.Context, call api.Call, in api.Patch[api.BrandFields]) (api.Brand, error) {
-	return s.put(ctx, call, func(current *directory.Brand) (directory.BrandFields, error) {
+// updateBrand changes the brand fields that the patch contains.
+func (s Service) updateBrand(ctx context.Context, call api.Call, in api.Patch[api.BrandFields]) (api.Brand, error) {
+	return s.modifyBrand(ctx, call, func(current *directory.Brand) (directory.BrandFields, error) {
 		fields, err := ledger.ApplyPatch(in, toAPIBrand(current).BrandFields)
 		if err != nil {
 			return directory.BrandFields{}, err
@@ -61,14 +61,14 @@ func (s Service) update(ctx context.Context, call api.Call, in api.Patch[api.Bra
 	})
 }
 
-// delete removes an organization's brand. It succeeds if the organization has none.
-func (s Service) delete(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	_, err := s.put(ctx, call, func(*directory.Brand) (directory.BrandFields, error) { return directory.BrandFields{}, nil })
+// deleteBrand removes an organization's brand. It succeeds if the organization has none.
+func (s Service) deleteBrand(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.modifyBrand(ctx, call, func(*directory.Brand) (directory.BrandFields, error) { return directory.BrandFields{}, nil })
 	return api.None{}, err
 }
 
-// put calls a function to compute the new brand from the current one, and stores the result.
-func (s Service) put(
+// modifyBrand calls a function to compute the new brand from the current one, and stores the result.
+func (s Service) modifyBrand(
 	ctx context.Context, call api.Call, change func(*directory.Brand) (directory.BrandFields, error),
 ) (api.Brand, error) {
 	var next directory.Brand

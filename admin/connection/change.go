@@ -9,9 +9,9 @@ import (
 	"domicile/internal/api"
 )
 
-// diffRequest lists the changes that activating a connection request would make. Activation never removes a domain from
+// diffConnectionRequest lists the changes that activating a connection request would make. Activation never removes a domain from
 // the organization, so only added domains are listed. Each domain is added as soon as it is verified.
-func diffRequest(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
+func diffConnectionRequest(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
 	next := request.ToConnection()
 	next.Enabled = true
 	if active == nil {

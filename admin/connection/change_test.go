@@ -9,12 +9,12 @@ import (
 )
 
 // Every field that a review can show must have a label in the console.
-func TestDiffRequest_everyFieldHasLabel(t *testing.T) {
+func TestDiffConnectionRequest_everyFieldHasLabel(t *testing.T) {
 	all := slices.Concat(connectionDisplayFields(new(directory.Connection)), organizationDisplayFields(nil, nil, directory.PhonePolicy{}))
 	request := &directory.ConnectionRequest{
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{DirectorySync: true, ClientSecret: []byte("x")},
 	}
-	for _, change := range diffRequest(request, nil, new(directory.Organization)) {
+	for _, change := range diffConnectionRequest(request, nil, new(directory.Organization)) {
 		all = append(all, displayField{name: change.Field})
 	}
 	for _, f := range all {

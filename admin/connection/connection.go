@@ -183,7 +183,7 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 		if err := s.applyRegistration(next, &r); err != nil {
 			return err
 		}
-		return checkNameAndDomainsUnused(o, next)
+		return checkNameAndDomainsAvailable(o, next)
 	}
 	if call.ID != "" {
 		_, err = s.updateConnection(ctx, call, replace)
@@ -238,7 +238,7 @@ func (s *Service) checkCanPutConnection(ctx context.Context, call api.Call, enab
 // checkPlanAllowsSignIn returns an error if the organization's plan does not include sign-in.
 func checkPlanAllowsSignIn(view *state.View, o *state.Organization, field string) error {
 	if allowed := view.Settings().EffectivePlan(o.Record().Plan); !allowed.SignIn {
-		return input.NotInPlanError(field, "sign-in", allowed.Name)
+		return input.FeatureNotInPlanError(field, "sign-in", allowed.Name)
 	}
 	return nil
 }
@@ -490,13 +490,13 @@ func connectionName(o *state.Organization, c *directory.Connection) string {
 	return directory.ConnectionDisplayNames(all)[c.ID]
 }
 
-// checkNameAndDomainsUnused returns an error if a connection shares its name or a domain with another connection in the
+// checkNameAndDomainsAvailable returns an error if a connection shares its name or a domain with another connection in the
 // organization.
-func checkNameAndDomainsUnused(o *state.Organization, next *directory.Connection) error {
-	return directory.JoinErrors(checkNameUnused(o, next), checkDomainsUnused(o, next))
+func checkNameAndDomainsAvailable(o *state.Organization, next *directory.Connection) error {
+	return directory.JoinErrors(checkNameAvailable(o, next), checkDomainsAvailable(o, next))
 }
 
-func checkNameUnused(o *state.Organization, next *directory.Connection) error {
+func checkNameAvailable(o *state.Organization, next *directory.Connection) error {
 	for id, name := range directory.ConnectionDisplayNames(sortedConnections(o)) {
 		if id != next.ID && next.Name != "" && directory.Fold(name) == directory.Fold(next.Name) {
 			return directory.Errorf(directory.KindConflict, "name",
@@ -506,9 +506,9 @@ func checkNameUnused(o *state.Organization, next *directory.Connection) error {
 	return nil
 }
 
-// checkDomainsUnused rejects domains that belong to other connections. The error lists each such domain and its
+// checkDomainsAvailable rejects domains that belong to other connections. The error lists each such domain and its
 // connection.
-func checkDomainsUnused(o *state.Organization, next *directory.Connection) error {
+func checkDomainsAvailable(o *state.Organization, next *directory.Connection) error {
 	var errs []error
 	names := directory.ConnectionDisplayNames(sortedConnections(o))
 	for _, domain := range next.Domains {
@@ -539,8 +539,8 @@ func (r *registration) normalizeAndValidate(now time.Time) error {
 	if r.AuthMethod == "" {
 		r.AuthMethod = directory.AuthBasic
 	}
-	r.Issuer = NormalizeAuthority(r.Issuer)
-	r.ClientID, r.ClientSecret = strings.TrimFunc(r.ClientID, text.IsBlank), trimSecret(r.ClientSecret)
+	r.Issuer = NormalizeIssuerURL(r.Issuer)
+	r.ClientID, r.ClientSecret = strings.TrimFunc(r.ClientID, text.IsInvisible), trimSecret(r.ClientSecret)
 	fields := directory.Connection{Issuer: r.Issuer, ClientID: r.ClientID, ConnectionSettings: r.ConnectionSettings}
 	errs := []error{fields.Validate()}
 	if errs[0] == nil {
@@ -572,7 +572,7 @@ func validateScopes(scopes []string) error {
 // trimSecret removes white space that was pasted along with a secret. Otherwise the identity provider would reject
 // every sign-in.
 func trimSecret(secret seal.Secret) seal.Secret {
-	return seal.NewSecret(strings.TrimFunc(secret.Reveal(), text.IsBlank))
+	return seal.NewSecret(strings.TrimFunc(secret.Reveal(), text.IsInvisible))
 }
 
 // validateSecret validates a client secret and its expiry. Both are optional.

@@ -16,9 +16,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// openSecrets decrypts a connection's newest and previous client secrets. It also verifies that they were sealed with
+// decryptSecrets decrypts a connection's newest and previous client secrets. It also verifies that they were sealed with
 // the expected context.
-func (h *harness) openSecrets(t *testing.T, org, id string) (plain [2]string) {
+func (h *harness) decryptSecrets(t *testing.T, org, id string) (plain [2]string) {
 	t.Helper()
 	c := h.StoredConnection(t, org, id)
 	for i, sealed := range []seal.Sealed{c.ClientSecret, c.PreviousSecret} {
@@ -38,12 +38,12 @@ func (h *harness) openSecrets(t *testing.T, org, id string) (plain [2]string) {
 
 func (h *harness) wantSecrets(t *testing.T, org, id, newest, previous string) {
 	t.Helper()
-	if got := h.openSecrets(t, org, id); got != [2]string{newest, previous} {
+	if got := h.decryptSecrets(t, org, id); got != [2]string{newest, previous} {
 		t.Fatalf("the client secrets are %q", got)
 	}
 }
 
-func TestConnection_canBeCreatedReplacedAndDeleted(t *testing.T) {
+func TestConnection_lifecycle(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
@@ -70,7 +70,7 @@ func TestConnection_canBeCreatedReplacedAndDeleted(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.GetConnection, apitest.AsOperator(org, created.ID), directory.KindNotFound, "")
 }
 
-func TestAttack44_connectionDoesNotReuseSecretForAnotherClient(t *testing.T) {
+func TestAttack44_preventsSecretReuseInConnection(t *testing.T) {
 	h := newHarness(t)
 	issuer := admintest.NewIssuer(t)
 	other := admintest.NewIssuer(t)
@@ -94,7 +94,7 @@ func TestAttack44_connectionDoesNotReuseSecretForAnotherClient(t *testing.T) {
 }
 
 // Two enabled connections cannot share a domain, and a connection keeps its domains when its secret is rotated.
-func TestPutConnection_connectionsCannotShareDomain(t *testing.T) {
+func TestPutConnection_rejectsDuplicateDomain(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnection(issuer)
@@ -355,7 +355,7 @@ func TestRotateSecret_onlyOneConcurrentRotationSucceeds(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := h.openSecrets(t, org, id); succeeded != 1 || !strings.HasPrefix(got[0], "new ") || got[1] != "hush" {
+	if got := h.decryptSecrets(t, org, id); succeeded != 1 || !strings.HasPrefix(got[0], "new ") || got[1] != "hush" {
 		t.Fatalf("%d rotations succeeded, and the secrets are %q", succeeded, got)
 	}
 }

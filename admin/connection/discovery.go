@@ -33,9 +33,9 @@ type discoveryDocument struct {
 
 const wellKnown = "/.well-known/openid-configuration"
 
-// NormalizeAuthority cleans up an issuer URL that a user entered. It removes surrounding white space and a trailing
+// NormalizeIssuerURL cleans up an issuer URL that a user entered. It removes surrounding white space and a trailing
 // slash. If the user pasted the URL of the discovery document, the document's path is removed too.
-func NormalizeAuthority(text string) string {
+func NormalizeIssuerURL(text string) string {
 	text = strings.TrimSpace(text)
 	return strings.TrimSuffix(strings.TrimSuffix(text, "/"), wellKnown)
 }

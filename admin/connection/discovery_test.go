@@ -38,14 +38,14 @@ func TestRegistration_rejectsMultiTenantIssuer(t *testing.T) {
 	}
 }
 
-func TestNormalizeAuthority(t *testing.T) {
+func TestNormalizeIssuerURL(t *testing.T) {
 	for text, want := range map[string]string{
 		"https://a.example": "https://a.example", " https://a.example/ ": "https://a.example",
 		"https://a.example/.well-known/openid-configuration":         "https://a.example",
 		"https://a.example/tenant/.well-known/openid-configuration/": "https://a.example/tenant",
 		"": "",
 	} {
-		if got := NormalizeAuthority(text); got != want {
+		if got := NormalizeIssuerURL(text); got != want {
 			t.Errorf("%q is read as %q, want %q", text, got, want)
 		}
 	}

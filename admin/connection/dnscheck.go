@@ -81,12 +81,12 @@ func containsChallenge(answer egress.Answer, challenge string) bool {
 // maxZones limits how many parent domains are searched for a misplaced record.
 const maxZones = 4
 
-// findMisplacedRecord looks for a challenge record that was created under the wrong name. If it finds one, it adds a
+// reportMisplacedRecord looks for a challenge record that was created under the wrong name. If it finds one, it adds a
 // hint with the correct name to the result. The resolvers do not have to agree, because this is only a hint.
 //
 // Two mistakes are common. Many DNS providers append the zone to the entered name, so a fully qualified name ends up
 // containing the zone twice. Some users also leave the name empty.
-func (s *Service) findMisplacedRecord(ctx context.Context, domain *directory.Domain, result *api.DomainLook) {
+func (s *Service) reportMisplacedRecord(ctx context.Context, domain *directory.Domain, result *api.DomainLook) {
 	registrable, err := publicsuffix.EffectiveTLDPlusOne(domain.Name)
 	if err != nil {
 		return

@@ -113,7 +113,7 @@ func (s *Service) findDomainClaim(ctx context.Context, call api.Call) (domainCla
 // KindConflict if it belongs to another organization.
 func (s *Service) claimDomain(ctx context.Context, call api.Call, in api.NewDomain) (api.Domain, error) {
 	call.ID = input.FoldDomain(in.Name)
-	if err := validateClaimable("name", call.ID); err != nil {
+	if err := checkDomainClaimable("name", call.ID); err != nil {
 		return api.Domain{}, err
 	}
 	o, err := s.Organization(ctx, call)
@@ -162,8 +162,8 @@ func explainDomainConflict(err error, field string) error {
 	return err
 }
 
-// validateClaimable returns an error if a domain cannot be verified, or if no single organization can own it.
-func validateClaimable(field, name string) error {
+// checkDomainClaimable returns an error if a domain cannot be verified, or if no single organization can own it.
+func checkDomainClaimable(field, name string) error {
 	if directory.ValidateDomain(name) != nil || len(name) > maxDomainLength {
 		return directory.Errorf(directory.KindInvalid, field,
 			"%q is not a valid domain name in ASCII form, such as acme.example or xn--bcher-kva.example",
@@ -211,7 +211,7 @@ func (s *Service) verifyDomain(ctx context.Context, call api.Call, o *state.Orga
 		return api.Domain{}, explainDomainConflict(err, "name")
 	}
 	if result.Outcome == checkMissing {
-		s.findMisplacedRecord(ctx, domain, &result)
+		s.reportMisplacedRecord(ctx, domain, &result)
 	}
 	resp, err := s.getDomain(ctx, call, api.None{})
 	resp.CheckResult = &result

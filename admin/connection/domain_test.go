@@ -67,7 +67,7 @@ func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 
 // A domain belongs to the first organization that verifies it. Other organizations get an error that explains what to
 // do.
-func TestDomain_belongsToFirstOrganizationToVerifyIt(t *testing.T) {
+func TestDomain_firstVerificationWins(t *testing.T) {
 	h := newHarness(t)
 	first := h.CreateOrganization(t, "first")
 	second := h.CreateOrganization(t, "second")
@@ -116,7 +116,7 @@ func TestClaimDomain_enforcesLimit(t *testing.T) {
 	h.ClaimDomain(t, org, "d7.example")
 }
 
-func TestDomain_needsNoVerificationIfAssignedByOperator(t *testing.T) {
+func TestDomain_operatorCanSkipVerification(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
@@ -172,7 +172,7 @@ func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 	}
 }
 
-func TestRecheckDomains_domainIsLostIfRecordStaysMissing(t *testing.T) {
+func TestRecheckDomains_detectsRemovedRecord(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for _, name := range []string{"a.example", "b.example", "c.example"} {

@@ -28,7 +28,7 @@ func (s *Service) Operations() []api.Handler {
 		api.Bind(do.EditConnectionRequest, s.editConnectionRequest),
 		api.Bind(do.DeleteConnectionRequest, s.deleteConnectionRequest),
 		api.Bind(do.GetConnectionSetup, ledger.WithOrganization(s.Ledger, s.getConnectionSetup)),
-		api.Bind(do.CheckConnectionRequest, ledger.WithOrganization(s.Ledger, s.checkConnectionRequest)),
+		api.Bind(do.CheckConnectionRequest, ledger.WithOrganization(s.Ledger, s.revalidateConnectionRequest)),
 		api.Bind(do.SubmitConnectionRequest, s.newStepHandler(directory.StepSubmit)),
 		api.Bind(do.WithdrawConnectionRequest, s.newStepHandler(directory.StepWithdraw)),
 		api.Bind(do.ReturnConnectionRequest, s.newStepHandler(directory.StepReturn)),

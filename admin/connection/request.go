@@ -111,7 +111,7 @@ func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.Con
 		}),
 	}
 	if r.State != directory.ConnectionRequestActive {
-		resp.Changes = diffRequest(r, active, org)
+		resp.Changes = diffConnectionRequest(r, active, org)
 	}
 	return resp
 }
@@ -163,7 +163,7 @@ func (s *Service) createConnectionRequest(
 		return api.ConnectionRequest{}, err
 	}
 	call.ID = string(next.ID)
-	return s.getRequestWithDiscovery(ctx, call, discovery)
+	return s.getRequestWithDiscoveryResult(ctx, call, discovery)
 }
 
 // editConnectionRequest changes a request and resets it to a draft. As with PutConnection, an existing client secret is kept only
@@ -195,7 +195,7 @@ func (s *Service) editConnectionRequest(
 	if err != nil {
 		return api.ConnectionRequest{}, err
 	}
-	err = ledger.RetryIfUnversioned(body.Version, func() error {
+	err = ledger.RetryUnlessVersionSpecified(body.Version, func() error {
 		o, err := s.Organization(ctx, call)
 		if err != nil {
 			return err
@@ -209,11 +209,11 @@ func (s *Service) editConnectionRequest(
 	if err != nil {
 		return api.ConnectionRequest{}, err
 	}
-	return s.getRequestWithDiscovery(ctx, call, discovery)
+	return s.getRequestWithDiscoveryResult(ctx, call, discovery)
 }
 
-// getRequestWithDiscovery returns a request together with the discovery result that was just fetched for it.
-func (s *Service) getRequestWithDiscovery(
+// getRequestWithDiscoveryResult returns a request together with the discovery result that was just fetched for it.
+func (s *Service) getRequestWithDiscoveryResult(
 	ctx context.Context, call api.Call, discovery *api.Discovery,
 ) (api.ConnectionRequest, error) {
 	resp, err := s.getConnectionRequest(ctx, call, api.None{})
@@ -262,8 +262,8 @@ func (s *Service) prepareRequest(
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := directory.JoinErrors(checkClientUnused(view, o, old, in.Issuer, in.ClientID),
-		in.checkSecretNotLost(o, old)); err != nil {
+	if err := directory.JoinErrors(checkClientAvailable(view, o, old, in.Issuer, in.ClientID),
+		in.requireSecretIfClientChanges(o, old)); err != nil {
 		return nil, nil, err
 	}
 	return &in, discovery, s.claimDomains(ctx, call, in.domains)
@@ -294,14 +294,14 @@ func (f *connectionRequestFields) normalizeAndValidate(
 		errs = append(errs, err)
 	} else {
 		for _, name := range f.domains {
-			errs = append(errs, validateClaimable("domains", name))
+			errs = append(errs, checkDomainClaimable("domains", name))
 		}
 		errs = append(errs, choices.ValidateBreakGlass(o.Record()), f.checkDomainOwnership(view, o.Record().ID))
 	}
 	next := choices.ToConnection()
 	next.ID, next.Enabled = old.Connection, true
-	if errs = append(errs, checkNameUnused(o, next)); f.requireUnusedDomains {
-		errs = append(errs, checkDomainsUnused(o, next))
+	if errs = append(errs, checkNameAvailable(o, next)); f.requireUnusedDomains {
+		errs = append(errs, checkDomainsAvailable(o, next))
 	}
 	return directory.JoinErrors(errs...)
 }
@@ -323,10 +323,10 @@ func (f *connectionRequestFields) checkDomainOwnership(view *state.View, org dir
 	return nil
 }
 
-// checkSecretNotLost rejects an edit that changes the client without providing a new secret, because the existing
+// requireSecretIfClientChanges rejects an edit that changes the client without providing a new secret, because the existing
 // secret is valid only for the old client. A user who changes the client is expected to have the new client's secret.
 // The check is skipped if neither the request nor its connection has a secret.
-func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old *directory.ConnectionRequest) error {
+func (f *connectionRequestFields) requireSecretIfClientChanges(o *state.Organization, old *directory.ConnectionRequest) error {
 	choices := f.toRequestChoices()
 	if old.Version == 0 || !f.ClientSecret.IsZero() || !f.AuthMethod.NeedsSecret() ||
 		old.ToConnection().HasSameCredentialType(choices.ToConnection()) {
@@ -344,10 +344,10 @@ func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old 
 		"client_secret cannot be reused because issuer or client_id changed. Send the new client's secret, or set auth_method to private_key_jwt")
 }
 
-// checkClientUnused rejects a client that another connection in the region already uses. This avoids reviewing a
+// checkClientAvailable rejects a client that another connection in the region already uses. This avoids reviewing a
 // request that cannot be activated. The error names the other connection only if that connection belongs to the same
 // organization.
-func checkClientUnused(
+func checkClientAvailable(
 	view *state.View, o *state.Organization, request *directory.ConnectionRequest, issuer, clientID string,
 ) error {
 	holder, taken := view.ConnectionByClient(issuer, clientID)
@@ -414,7 +414,7 @@ func (s *Service) runRequestStep(
 	if err := validateStep(step, &in); err != nil {
 		return api.ConnectionRequest{}, err
 	}
-	err := ledger.RetryIfUnversioned(in.Version, func() error {
+	err := ledger.RetryUnlessVersionSpecified(in.Version, func() error {
 		view, o, err := s.ReadOrganization(ctx, call)
 		if err != nil {
 			return err
@@ -477,7 +477,7 @@ const trustedNote = "Approved for the shared redirect URI, although the identity
 func buildStepNote(
 	step directory.ConnectionRequestStep, request *directory.ConnectionRequest, in *api.ConnectionRequestApproval,
 ) (string, error) {
-	if step != directory.StepApprove || !request.UsesSharedRedirectWithoutIssuer() {
+	if step != directory.StepApprove || !request.UsesSharedRedirectWithoutIssuerCheck() {
 		return in.Note, nil
 	}
 	if err := checkSharedCallbackTrust(&request.ConnectionSettings, in.TrustSharedCallback); err != nil {
@@ -495,7 +495,7 @@ func buildStepNote(
 // done so. Trust is required if the provider uses the shared redirect URL and does not identify itself in its
 // responses.
 func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) error {
-	if trusted || !s.UsesSharedRedirectWithoutIssuer() {
+	if trusted || !s.UsesSharedRedirectWithoutIssuerCheck() {
 		return nil
 	}
 	return directory.Errorf(directory.KindConflict, "trust_shared_callback",
@@ -514,8 +514,8 @@ func checkStepAllowed(
 	if step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate {
 		wanted := request.ToConnection()
 		wanted.Enabled = true
-		if err := directory.JoinErrors(checkClientUnused(view, o, request, request.Issuer, request.ClientID),
-			checkNameAndDomainsUnused(o, wanted)); err != nil {
+		if err := directory.JoinErrors(checkClientAvailable(view, o, request, request.Issuer, request.ClientID),
+			checkNameAndDomainsAvailable(o, wanted)); err != nil {
 			return err
 		}
 		if err := checkPlanAllowsSCIM(view, o, request.DirectorySync); err != nil {
@@ -553,9 +553,9 @@ func (s *Service) getConnectionRequest(ctx context.Context, call api.Call, _ api
 	return s.toAPIConnectionRequest(o, request), nil
 }
 
-// checkConnectionRequest refetches the discovery document for a request. If the fetch fails or the issuer has changed,
+// revalidateConnectionRequest refetches the discovery document for a request. If the fetch fails or the issuer has changed,
 // it returns a KindInvalid error for the issuer field.
-func (s *Service) checkConnectionRequest(
+func (s *Service) revalidateConnectionRequest(
 	ctx context.Context, call api.Call, o *state.Organization, _ api.None,
 ) (api.Discovery, error) {
 	request, err := findConnectionRequest(o, call, 0)
@@ -666,7 +666,7 @@ func secretState(request *directory.ConnectionRequest, active *directory.Connect
 // checkPlanAllowsSCIM returns an error if SCIM is requested but the organization's plan does not include it.
 func checkPlanAllowsSCIM(view *state.View, o *state.Organization, requested bool) error {
 	if allowed := view.Settings().EffectivePlan(o.Record().Plan); requested && !allowed.SCIM {
-		return input.NotInPlanError("directory_sync", "SCIM", allowed.Name)
+		return input.FeatureNotInPlanError("directory_sync", "SCIM", allowed.Name)
 	}
 	return nil
 }

@@ -22,10 +22,10 @@ func toRequestEdit(in api.NewConnectionRequest) api.ConnectionRequestEdit {
 
 var activationSteps = []string{"submit", "approve", "activate"}
 
-func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
+func TestConnectionRequest_lifecycle(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
+	r := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer))
 	if r.Discovery.Issuer != issuer.URL || r.State != "draft" || r.ClientSecret != "given" || r.Author != apitest.Owner {
 		t.Fatalf("created %+v with %+v", r, r.Discovery)
 	}
@@ -67,7 +67,7 @@ func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
 }
 
 // This test tries every step from every state. A step that is not allowed must be rejected and change nothing.
-func TestStepConnectionRequest_allowsOnlyValidTransitions(t *testing.T) {
+func TestRunRequestStep_allowsOnlyValidTransitions(t *testing.T) {
 	for from, test := range map[string]struct{ path, allowed []string }{
 		"draft":             {nil, []string{"submit"}},
 		"submitted":         {activationSteps[:1], []string{"withdraw", "return", "approve"}},
@@ -79,7 +79,7 @@ func TestStepConnectionRequest_allowsOnlyValidTransitions(t *testing.T) {
 		for name, step := range apitest.Steps {
 			t.Run(from+" "+name, func(t *testing.T) {
 				h := newHarness(t)
-				r := h.CreateRequest(t, h.CreateOrganization(t, "acme"),
+				r := h.CreateConnectionRequest(t, h.CreateOrganization(t, "acme"),
 					apitest.NewConnectionRequest(admintest.NewIssuer(t)), test.path...)
 				if r.State != from {
 					t.Fatalf("the request is %s", r.State)
@@ -102,10 +102,10 @@ func TestStepConnectionRequest_allowsOnlyValidTransitions(t *testing.T) {
 	}
 }
 
-func TestStepConnectionRequest_rejectsInvalidInput(t *testing.T) {
+func TestRunRequestStep_rejectsInvalidInput(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), "submit")
+	r := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer), "submit")
 	for name, test := range map[string]struct {
 		step  string
 		in    api.ConnectionRequestStep
@@ -140,10 +140,10 @@ func TestStepConnectionRequest_rejectsInvalidInput(t *testing.T) {
 func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
+	r := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
 	in := toRequestEdit(apitest.NewConnectionRequest(issuer))
 	in.ClientID = "another"
-	edited := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), apitest.FullPatch(in))
+	edited := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), apitest.NewFullPatch(in))
 	if edited.State != "draft" || edited.Connection != r.Connection {
 		t.Fatalf("edited %+v", edited)
 	}
@@ -151,28 +151,28 @@ func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 	stale := in
 	stale.Version = r.Version
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindStale, "version",
-		apitest.FullPatch(stale))
+		apitest.NewFullPatch(stale))
 	h.RunSteps(t, edited, activationSteps...)
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict,
-		"state", apitest.FullPatch(in))
+		"state", apitest.NewFullPatch(in))
 }
 
 // editAndCheckSecret edits a request and then checks the state of its client secret.
 func (h *harness) editAndCheckSecret(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
 	t.Helper()
 	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id),
-		apitest.FullPatch(toRequestEdit(in))); r.ClientSecret != secret {
+		apitest.NewFullPatch(toRequestEdit(in))); r.ClientSecret != secret {
 		t.Fatalf("the client secret is %s, want %s", r.ClientSecret, secret)
 	}
 }
 
 // A client secret must never be reused with a different issuer or client ID.
-func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
+func TestAttack44_preventsSecretReuseInRequest(t *testing.T) {
 	h := newHarness(t)
 	issuer := admintest.NewIssuer(t)
 	other := admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
+	r := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer))
 	keep := apitest.NewConnectionRequest(issuer)
 	keep.ClientSecret, keep.Issuer = "", issuer.URL+"/"
 	h.editAndCheckSecret(t, org, r.ID, keep, "given")
@@ -184,7 +184,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 			moved := keep
 			change(&moved)
 			apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid,
-				"client_secret", apitest.FullPatch(toRequestEdit(moved)))
+				"client_secret", apitest.NewFullPatch(toRequestEdit(moved)))
 			if got := apitest.Run(t, h, api.Do.GetConnectionRequest,
 				apitest.AsOperator(org, r.ID)); got.ClientSecret != "given" || got.Issuer != r.Issuer ||
 				got.ClientID != r.ClientID {
@@ -206,7 +206,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 		r := h.RunSteps(t, apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(org, r.ID)), activationSteps...)
 		change := apitest.NewConnectionRequest(other)
 		change.Connection, change.ClientSecret = r.Connection, ""
-		next := h.CreateRequest(t, org, change)
+		next := h.CreateConnectionRequest(t, org, change)
 		if next.ClientSecret != "missing" {
 			t.Fatalf("secret %s", next.ClientSecret)
 		}
@@ -214,7 +214,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 		same.ClientSecret = ""
 		h.editAndCheckSecret(t, org, next.ID, same, "kept") // same client as the active connection
 		apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid,
-			"client_secret", apitest.FullPatch(toRequestEdit(change)))
+			"client_secret", apitest.NewFullPatch(toRequestEdit(change)))
 		h.editAndCheckSecret(t, org, next.ID, apitest.NewConnectionRequest(other), "given")
 		change.AuthMethod = "private_key_jwt"
 		h.editAndCheckSecret(t, org, next.ID, change, "not_needed")
@@ -227,18 +227,18 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 
 // If another connection in the region already uses the client, the request is rejected before review. The error does
 // not reveal which organization uses the client.
-func TestConnectionRequest_rejectsClientUsedByAnotherConnection(t *testing.T) {
+func TestConnectionRequest_rejectsDuplicateClient(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	other := h.CreateOrganization(t, "other")
 	in := apitest.NewConnectionRequest(issuer)
 	in.Issuer += "/"
-	early := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
-	late := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), "submit")
-	ready := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
+	early := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer))
+	late := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer), "submit")
+	ready := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
 	taken := apitest.NewConnectionRequest(issuer)
 	taken.Domains, taken.BreakGlass = nil, nil
-	holder := h.CreateRequest(t, other, taken, activationSteps...)
+	holder := h.CreateConnectionRequest(t, other, taken, activationSteps...)
 	wantNoLeak := func(msg string) {
 		t.Helper()
 		if strings.Contains(msg, other) || strings.Contains(msg, holder.Connection) {
@@ -246,9 +246,9 @@ func TestConnectionRequest_rejectsClientUsedByAnotherConnection(t *testing.T) {
 		}
 	}
 	wantNoLeak(apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict,
-		"client_id", apitest.FullPatch(in)))
+		"client_id", apitest.NewFullPatch(in)))
 	wantNoLeak(apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID),
-		directory.KindConflict, "client_id", apitest.FullPatch(toRequestEdit(in))))
+		directory.KindConflict, "client_id", apitest.NewFullPatch(toRequestEdit(in))))
 	for step, r := range map[string]api.ConnectionRequest{"submit": early, "approve": late, "activate": ready} {
 		_, err := apitest.Steps[step](t.Context(), h.Service, apitest.AsOperator(org, r.ID),
 			api.ConnectionRequestStep{Version: r.Version})
@@ -256,16 +256,16 @@ func TestConnectionRequest_rejectsClientUsedByAnotherConnection(t *testing.T) {
 		wantNoLeak(err.Error())
 	}
 	in.ClientID = "our own"
-	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(toRequestEdit(in)))
+	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.NewFullPatch(toRequestEdit(in)))
 	// If the connection is in the same organization, the error names it. A request to change that connection is
 	// allowed.
 	if msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict,
-		"client_id", apitest.FullPatch(taken)); !strings.Contains(msg, strconv.Quote(holder.Name)) ||
+		"client_id", apitest.NewFullPatch(taken)); !strings.Contains(msg, strconv.Quote(holder.Name)) ||
 		strings.Contains(msg, holder.Connection) {
 		t.Errorf("in the same organization: %s", msg)
 	}
 	taken.Connection, taken.JustInTime = holder.Connection, true
-	h.CreateRequest(t, other, taken, activationSteps...)
+	h.CreateConnectionRequest(t, other, taken, activationSteps...)
 }
 
 // lastAuditRow returns the newest row of an organization's audit log.
@@ -281,7 +281,7 @@ func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnectionRequest(issuer)
 	in.SharedRedirect = true
-	r := h.CreateRequest(t, org, in, "submit")
+	r := h.CreateConnectionRequest(t, org, in, "submit")
 	approval := api.ConnectionRequestApproval{ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version}}
 	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindConflict,
 		"trust_shared_callback", approval)
@@ -302,7 +302,7 @@ func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	// mention trust.
 	issuer.SetField("authorization_response_iss_parameter_supported", true)
 	in.ClientID, in.Domains = "second", nil
-	if r := h.CreateRequest(t, org, in, "submit", "approve"); r.Note != "look again" {
+	if r := h.CreateConnectionRequest(t, org, in, "submit", "approve"); r.Note != "look again" {
 		t.Errorf("note %q", r.Note)
 	}
 }
@@ -335,14 +335,14 @@ func TestPutConnection_requiresTrustForSharedCallback(t *testing.T) {
 func TestConnectionRequest_updatesExistingConnection(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	id := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...).Connection
+	id := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...).Connection
 	change := apitest.NewConnectionRequest(issuer)
 	change.Connection = id
 	change.ClientSecret = "newer"
 	change.Scopes = nil
 	change.JustInTime = true
 	change.BreakGlass, change.Domains = nil, []string{"acme.test"}
-	second := h.CreateRequest(t, org, change)
+	second := h.CreateConnectionRequest(t, org, change)
 	want := []api.Change{
 		{Field: "client_secret", From: nil, To: "changed"},
 		{Field: "scopes", From: []string{"groups"}, To: nil},
@@ -355,7 +355,7 @@ func TestConnectionRequest_updatesExistingConnection(t *testing.T) {
 		t.Fatalf("changes %+v", second.Changes)
 	}
 	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict,
-		"connection", apitest.FullPatch(change))
+		"connection", apitest.NewFullPatch(change))
 	h.RunSteps(t, second, activationSteps...)
 	if c := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, id)); !c.JustInTime ||
 		!slices.Equal(c.Domains, []string{"acme.test"}) {
@@ -374,11 +374,11 @@ func TestConnectionRequest_switchingToPrivateKeyRemovesSecret(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnectionRequest(issuer)
 	in.SecretExpires = new(time.Now().Add(day))
-	in.Connection = h.CreateRequest(t, org, in, activationSteps...).Connection
+	in.Connection = h.CreateConnectionRequest(t, org, in, activationSteps...).Connection
 	in.ClientSecret = ""
 	in.SecretExpires = nil
 	in.AuthMethod = "private_key_jwt"
-	second := h.CreateRequest(t, org, in)
+	second := h.CreateConnectionRequest(t, org, in)
 	if len(second.Changes) == 0 || second.Changes[0].Field != "client_secret_expires_at" || second.Changes[0].To != nil {
 		t.Errorf("changes %+v", second.Changes)
 	}
@@ -388,7 +388,7 @@ func TestConnectionRequest_switchingToPrivateKeyRemovesSecret(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 	in.AuthMethod = "client_secret_post"
-	if third := h.CreateRequest(t, org, in); third.ClientSecret != "missing" {
+	if third := h.CreateConnectionRequest(t, org, in); third.ClientSecret != "missing" {
 		t.Errorf("after switching back without a secret, the secret is %s", third.ClientSecret)
 	}
 }
@@ -466,7 +466,7 @@ func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 			in := apitest.NewConnectionRequest(issuer)
 			test.change(&in)
 			apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), test.kind, test.field,
-				apitest.FullPatch(in))
+				apitest.NewFullPatch(in))
 		})
 	}
 	if issuer.RequestCount() != 0 {
@@ -476,7 +476,7 @@ func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 		t.Fatalf("rejected requests left claims: %+v", claims)
 	}
 	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOperator("nobody"), directory.KindNotFound, "",
-		apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
+		apitest.NewFullPatch(apitest.NewConnectionRequest(issuer)))
 }
 
 // The per-organization limit holds even if many requests are created concurrently.
@@ -488,7 +488,7 @@ func TestCreateConnectionRequest_enforcesLimit(t *testing.T) {
 	for i := range errs {
 		group.Go(func() {
 			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.CreateConnectionRequest, apitest.AsOwner(org),
-				apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
+				apitest.NewFullPatch(apitest.NewConnectionRequest(issuer)))
 		})
 	}
 	group.Wait()
@@ -506,10 +506,10 @@ func TestCreateConnectionRequest_enforcesLimit(t *testing.T) {
 }
 
 // Only one of many concurrent activations succeeds. The others fail because the request is already active.
-func TestStepConnectionRequest_onlyOneConcurrentActivationSucceeds(t *testing.T) {
+func TestConnectionRequest_oneConcurrentActivationWins(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
+	r := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
 	apitest.WantExactlyOneSuccess(t, directory.KindConflict, "state", func(int) error {
 		_, err := api.Run(t.Context(), h.Service, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID),
 			api.ConnectionRequestStep{})
@@ -523,9 +523,9 @@ func TestListAllConnectionRequests(t *testing.T) {
 		org := h.CreateOrganization(t, slug)
 		in := apitest.NewConnectionRequest(issuer)
 		in.Domains, in.BreakGlass = nil, nil
-		h.CreateRequest(t, org, in)
+		h.CreateConnectionRequest(t, org, in)
 		in.ClientID = slug
-		h.CreateRequest(t, org, in, "submit")
+		h.CreateConnectionRequest(t, org, in, "submit")
 	}
 	seen := map[string]bool{}
 	apitest.ForEachPage(2, func(p api.Paging) api.NextPage {
@@ -552,18 +552,18 @@ func TestListAllConnectionRequests(t *testing.T) {
 func TestConnectionRequest_requiresPlanWithSignIn(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
+	r := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer))
 	syncOnly := api.Plan{Name: "sync-only", SCIM: true}
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{syncOnly}, DefaultPlan: syncOnly.Name})
 	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindForbidden, "",
-		apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
+		apitest.NewFullPatch(apitest.NewConnectionRequest(issuer)))
 	apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindForbidden, "")
 }
 
-func TestCheckConnectionRequest(t *testing.T) {
+func TestRevalidateConnectionRequest(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
+	r := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer))
 	if discovery := apitest.Run(t, h, api.Do.CheckConnectionRequest,
 		apitest.AsOperator(org, r.ID)); discovery.TokenEndpoint != issuer.URL+"/token" {
 		t.Fatalf("%+v", discovery)

@@ -150,7 +150,7 @@ func TestConnectionRequest_reportsRejectedClient(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	h.RejectsSecrets = func(*directory.Connection) (newest, all bool) { return true, true }
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...)
+	r := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...)
 	if !r.Refused {
 		t.Error("the response does not report that the identity provider rejects the client")
 	}
@@ -167,32 +167,32 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnectionRequest(issuer)
 	in.Name = "Headquarters"
-	first := h.CreateRequest(t, org, in, activationSteps...)
+	first := h.CreateConnectionRequest(t, org, in, activationSteps...)
 	in.Name, in.ClientID = "", "second"
 	// Without FreeDomains, the request is accepted, because the domain may become available before activation.
-	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
+	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.NewFullPatch(in))
 	in.FreeDomains = true
 	msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict,
-		"domains", apitest.FullPatch(in))
+		"domains", apitest.NewFullPatch(in))
 	if !strings.Contains(msg, `acme.example belongs to the connection "Headquarters"`) ||
 		strings.Contains(msg, first.Connection) {
 		t.Error(msg)
 	}
 	in.Domains = nil
-	second := h.CreateRequest(t, org, in)
+	second := h.CreateConnectionRequest(t, org, in)
 	in.Domains = []string{"acme.example"}
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict,
-		"domains", apitest.FullPatch(toRequestEdit(in)))
+		"domains", apitest.NewFullPatch(toRequestEdit(in)))
 	// A request for the connection that already has the domain may include it.
 	in.Connection, in.ClientID = first.Connection, "domicile"
-	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
+	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.NewFullPatch(in))
 }
 
 // As long as the identity provider rejects the newest secret, every read of the connection reports the problem.
-func TestGetConnection_reportsRejectedSecretUntilAccepted(t *testing.T) {
+func TestGetConnection_keepsReportingRejectedSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	id := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...).Connection
+	id := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...).Connection
 	h.RejectsSecrets = func(*directory.Connection) (newest, all bool) { return true, false }
 	wantRefused := func(want bool) {
 		t.Helper()
@@ -212,12 +212,12 @@ func TestGetConnection_reportsRejectedSecretUntilAccepted(t *testing.T) {
 
 // An owner can disable and enable any of the organization's connections, and can preview who would be locked out before
 // doing so.
-func TestConnection_ownerCanDisableAndEnable(t *testing.T) {
+func TestConnection_canBeToggledByOwner(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
 		apitest.ParseOrganizationPatch(`{"domains":["acme.example"]}`))
-	byRequest := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...)
+	byRequest := h.CreateConnectionRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...)
 	f := apitest.NewConnection(issuer)
 	f.ClientID, f.Domains = "operator's", nil
 	byOperator := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f)

@@ -30,7 +30,7 @@ func createUser(l *fsmtest.Ledger, name string) {
 
 // A restore can lose events. A cursor that points to a lost event is rejected, so that the reader fetches a snapshot.
 // This holds no matter how far the ledger has advanced since the restore.
-func TestList_rejectsCursorLostInRestore(t *testing.T) {
+func TestList_rejectsStaleCursorAfterRestore(t *testing.T) {
 	l := admintest.NewLedger(t)
 	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
 	var backup bytes.Buffer

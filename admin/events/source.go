@@ -10,13 +10,13 @@ import (
 	"domicile/internal/api"
 )
 
-// getSource identifies the region, cluster and organization that a feed comes from.
+// getFeedSource identifies the region, cluster and organization that a feed comes from.
 //
 // It succeeds even for a deleted organization, because a 404 would be ambiguous: it could also mean that the API key
 // belongs to another organization. The client would then not know whether to delete its copy of the data.
 //
-// Older nodes omit some fields from events, so getSource returns KindUnavailable until all nodes have been upgraded.
-func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api.EventSource, error) {
+// Older nodes omit some fields from events, so getFeedSource returns KindUnavailable until all nodes have been upgraded.
+func (s *Service) getFeedSource(ctx context.Context, call api.Call, _ api.None) (api.EventSource, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.EventSource{}, err

@@ -18,7 +18,7 @@ func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 		// A username that is not an email address identifies a user only within the identity provider.
 		provisioned := r.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(r.UserNameKey) == "" && !slices.Contains(user.Emails, r.email()) {
-			return nil, rejectf("a user with this user name already exists but may be a different person. If it is the same person, set the existing user's reference ID to this row's ID")
+			return nil, conflictErrorf("a user with this user name already exists but may be a different person. If it is the same person, set the existing user's reference ID to this row's ID")
 		}
 		return user, nil
 	}
@@ -32,11 +32,11 @@ func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 	})
 	switch {
 	case len(users) > 1:
-		return nil, rejectf("several existing users have this email address")
+		return nil, conflictErrorf("several existing users have this email address")
 	case len(users) == 1:
 		return users[0], nil
 	case r.SCIMID == "" && p.deleted[r.email()]:
-		return nil, rejectf("a user with this email address was deleted from this organization")
+		return nil, conflictErrorf("a user with this email address was deleted from this organization")
 	}
 	return nil, nil
 }
@@ -47,9 +47,9 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	case user.EmailUnverified && p.wasImportedFromRow(user, r):
 		return nil
 	case r.isUnverified():
-		return rejectf("the email address is unverified and belongs to an existing user; " + trustHint)
+		return conflictErrorf("the email address is unverified and belongs to an existing user; " + trustHint)
 	case user.EmailUnverified && !p.needsHandover(user, r):
-		return rejectf("another user was already imported with this unverified email address and may be a different person. Erase that user or change their email address")
+		return conflictErrorf("another user was already imported with this unverified email address and may be a different person. Erase that user or change their email address")
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 			continue
 		}
 		if p.deprovisioned[name] {
-			return rejectf("a user with this name or email address was deleted by the identity provider; provision the user again through the identity provider")
+			return conflictErrorf("a user with this name or email address was deleted by the identity provider; provision the user again through the identity provider")
 		}
 		users := slices.Collect(o.UsersByEmail(name))
 		if user, ok := o.UserByName(name); ok {
@@ -85,7 +85,7 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 			// inactive and an active user with the same email address.
 			_, imported := o.ImportRecord(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
-				return rejectf("this email address also belongs to the deactivated user %s; reactivate that user at the identity provider", user.UserName)
+				return conflictErrorf("this email address also belongs to the deactivated user %s; reactivate that user at the identity provider", user.UserName)
 			}
 		}
 	}

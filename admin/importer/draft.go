@@ -83,7 +83,7 @@ func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcom
 // the data has changed since the draft was created, the error is KindStale. Earlier steps remain applied.
 func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) error {
 	for remaining := d.steps; len(remaining) > 0; {
-		steps := remaining[:batchSize(remaining)]
+		steps := remaining[:nextBatchSize(remaining)]
 		result, err := target.ProposeCommand(ctx, command.Command{
 			Organization: d.organization, Actor: actor, Payload: &command.Import{Steps: steps},
 		})
@@ -98,12 +98,12 @@ func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) 
 	return nil
 }
 
-// batchSize returns how many steps from the start of the list can be sent in one command.
-func batchSize(steps []command.Payload) int {
+// nextBatchSize returns how many steps from the start of the list can be sent in one command.
+func nextBatchSize(steps []command.Payload) int {
 	size := 0
 	for i, step := range steps {
 		size += len((&command.Command{Payload: step}).Encode())
-		if i > 0 && (needsOwnCommand(step) || needsOwnCommand(steps[0]) || size > command.MaxEntryBytes ||
+		if i > 0 && (needsSeparateCommand(step) || needsSeparateCommand(steps[0]) || size > command.MaxEntryBytes ||
 			i == command.MaxImportSteps) {
 			return i
 		}
@@ -111,8 +111,8 @@ func batchSize(steps []command.Payload) int {
 	return len(steps)
 }
 
-// needsOwnCommand reports whether a step must be proposed separately, so that it gets its own audit log entry.
-func needsOwnCommand(step command.Payload) bool {
+// needsSeparateCommand reports whether a step must be proposed separately, so that it gets its own audit log entry.
+func needsSeparateCommand(step command.Payload) bool {
 	switch step := step.(type) {
 	case *command.CreateOrganization, *command.UpdateOrganization, *command.PutConnection, *command.CreateToken,
 		*command.PutSCIMPath:

@@ -22,11 +22,11 @@ func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.Use
 	switch {
 	case !p.needsHandover(user, r):
 	case user.Source == directory.SourceRoot:
-		return nil, rejectf("the root user cannot be managed through SCIM")
+		return nil, conflictErrorf("the root user cannot be managed through SCIM")
 	case r.UserName == "":
-		return nil, rejectf("the user has no user name")
+		return nil, conflictErrorf("the user has no user name")
 	case r.isUnverified() && user.EmailUnverified:
-		return nil, rejectf("the email address is unverified, but would be treated as verified once the identity provider manages the user; " + trustHint)
+		return nil, conflictErrorf("the email address is unverified, but would be treated as verified once the identity provider manages the user; " + trustHint)
 	default:
 		fields, err := p.buildHandoverFields(user, r)
 		if err == nil {

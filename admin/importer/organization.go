@@ -15,7 +15,7 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 			return found, "reference_id", nil
 		}
 		if others := findMatchingOrganizations(view, in, true); len(others) > 0 {
-			return nil, "", rejectf("the ID belongs to organization %s, but %q refers to organization %s; correct the ID or the name", found.Slug, in.KnownAs, others[0].Slug)
+			return nil, "", conflictErrorf("the ID belongs to organization %s, but %q refers to organization %s; correct the ID or the name", found.Slug, in.KnownAs, others[0].Slug)
 		}
 		return found, "reference_id", nil
 	}
@@ -25,7 +25,7 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 	case 1:
 		return all[0], findMatchingField(all[0], in), nil
 	default:
-		return nil, "", rejectf("%q matches both %s and %s; specify the organization by its ID", in.KnownAs,
+		return nil, "", conflictErrorf("%q matches both %s and %s; specify the organization by its ID", in.KnownAs,
 			all[0].Slug, all[1].Slug)
 	}
 }
@@ -46,7 +46,7 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	if move == nil {
 		return nil
 	}
-	return rejectf("organization %s has moved to %s (cluster %s); run the import there", move.Slug,
+	return conflictErrorf("organization %s has moved to %s (cluster %s); run the import there", move.Slug,
 		move.Other.Region.URL, move.Other.ID)
 }
 

@@ -82,9 +82,9 @@ func (p *Part) apply(step command.Payload) error {
 	return err
 }
 
-// applyOptional applies a step that is not essential to the row. If the step is rejected, the row is still imported,
+// applyOptionalStep applies a step that is not essential to the row. If the step is rejected, the row is still imported,
 // with a note about the skipped step.
-func (p *Part) applyOptional(step command.Payload, row *api.ImportOutcome, description string) {
+func (p *Part) applyOptionalStep(step command.Payload, row *api.ImportOutcome, description string) {
 	if refusal, refused := errors.AsType[*directory.Error](p.apply(step)); refused {
 		addNote(row, "skipped %s: %s", description, refusal.Detail)
 	}
@@ -96,7 +96,7 @@ func (p *Part) setReferenceID(kind directory.ReferenceKind, id, value string) er
 	case value == "" || current == value:
 		return nil
 	case current != "":
-		return rejectf("a %s with this name already exists with a different reference ID (%q)", kind, current)
+		return conflictErrorf("a %s with this name already exists with a different reference ID (%q)", kind, current)
 	}
 	return p.apply(&command.PutReferences{
 		References: []directory.Reference{{Kind: kind, ID: id, Value: value}}, OnlyFirst: true,
@@ -110,7 +110,7 @@ func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 	case current == scimID:
 		return nil
 	case current != string(id):
-		return rejectf("the user or group already exists with a different SCIM ID (%q)", current)
+		return conflictErrorf("the user or group already exists with a different SCIM ID (%q)", current)
 	case p.provisioning:
 		return provisioningStartedError()
 	}
@@ -118,10 +118,10 @@ func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 }
 
 func provisioningStartedError() error {
-	return rejectf("the identity provider has already started provisioning and may have deleted this user or group. To import it anyway, revoke the SCIM token, run the import, and then create a new token")
+	return conflictErrorf("the identity provider has already started provisioning and may have deleted this user or group. To import it anyway, revoke the SCIM token, run the import, and then create a new token")
 }
 
-func rejectf(format string, args ...any) error {
+func conflictErrorf(format string, args ...any) error {
 	return directory.Errorf(directory.KindConflict, "", format, args...)
 }
 

@@ -80,14 +80,14 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 			return user, p.checkSameUser(user, r)
 		}
 		if o.IsIDInUse(id) || p.Draft.view.IsErased(p.Organization, id) {
-			return nil, rejectf("the user was deleted from this organization")
+			return nil, conflictErrorf("the user was deleted from this organization")
 		}
 	}
 	// Check for an erased person before matching by email address. Otherwise, a new user with the same email address
 	// would get the erased person's roles.
 	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID,
 		append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)...) {
-		return nil, rejectf("a user with this ID or email address was erased. If this is a different person, invite them and set their reference ID to the row's ID")
+		return nil, conflictErrorf("a user with this ID or email address was erased. If this is a different person, invite them and set their reference ID to the row's ID")
 	}
 	user, err := p.findUserByNameOrEmail(r)
 	if err != nil {
@@ -111,7 +111,7 @@ func (p *Part) checkSameUser(user *directory.User, r *personRow) error {
 		}
 	}
 	if taken && other.ID != user.ID && !slices.Contains(user.Emails, r.UserNameKey) {
-		return rejectf("the row's ID belongs to %s, but its email address or user name belongs to another user", user.UserName)
+		return conflictErrorf("the row's ID belongs to %s, but its email address or user name belongs to another user", user.UserName)
 	}
 	return nil
 }
@@ -150,18 +150,18 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	}
 	switch {
 	case r.UserName == "":
-		return nil, rejectf("the row has no email address, and no existing user has this ID")
+		return nil, conflictErrorf("the row has no email address, and no existing user has this ID")
 	case r.isUnverified() && p.Draft.view.Level() < command.Level10:
-		return nil, rejectf("cannot import an unverified email address until all nodes run this release; retry after the upgrade")
+		return nil, conflictErrorf("cannot import an unverified email address until all nodes run this release; retry after the upgrade")
 	case r.SCIMID != "":
 		cmd.Source = directory.SourceSCIM
 	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:
-		return nil, rejectf("the email address belongs to the root user or a break-glass account")
+		return nil, conflictErrorf("the email address belongs to the root user or a break-glass account")
 	case r.ProviderOnly && len(r.Accounts) > 0, r.ProviderPending:
 		// The user must sign in through an identity provider, even if that provider is not connected yet.
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(r.UserName) == "" || !slices.Equal(r.Emails, []string{r.UserNameKey}):
-		return nil, rejectf("the user would be unable to sign in; they must have exactly one email address, and their user name must match it")
+		return nil, conflictErrorf("the user would be unable to sign in; they must have exactly one email address, and their user name must match it")
 	}
 	err := p.apply(cmd)
 	user, _ := p.currentOrg().User(cmd.ID)
@@ -232,7 +232,7 @@ func (p *Part) grantRole(user *directory.User, grant command.Grant, row *api.Imp
 		User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role,
 	})
 	if !has || old.Role.Rank() < grant.Role.Rank() {
-		p.applyOptional(&command.ChangeGrants{Put: []command.Grant{grant}}, row, description)
+		p.applyOptionalStep(&command.ChangeGrants{Put: []command.Grant{grant}}, row, description)
 	}
 }
 
@@ -252,7 +252,7 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 			addNote(row,
 				"skipped a linked account because its email address is unverified and the existing user may be a different person; "+trustHint)
 		case ok:
-			p.applyOptional(&command.PutLink{
+			p.applyOptionalStep(&command.PutLink{
 				Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: r.isUnverified(),
 			}, row, "a linked account")
 		case !p.dryRun:

@@ -34,7 +34,7 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 	case err != nil:
 	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
-		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" {
+		if duplicate := p.warnIfNameIsDuplicate(found.id, row); !duplicate || found.group == "" {
 			// Skip the reference ID if this team comes from a group and a manually created team has the same name. That
 			// team may already have the ID.
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
@@ -48,10 +48,10 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 	return found, nil
 }
 
-// noteDuplicateName reports whether this team's name is used both by a team that comes from a group and by a manually
+// warnIfNameIsDuplicate reports whether this team's name is used both by a team that comes from a group and by a manually
 // created team. If so, it adds a note, because the identity provider cannot remove members from the manually created
 // team.
-func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bool {
+func (p *Part) warnIfNameIsDuplicate(id directory.TeamID, row *api.ImportOutcome) bool {
 	current, _ := access.FindTeam(p.currentOrg(), id)
 	if !current.HasDuplicateName {
 		return false
@@ -89,25 +89,25 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 	if id, known := o.ResolveReferenceID(directory.ReferenceTeam, in.ReferenceID); known {
 		existing, ok := access.FindTeam(o, directory.TeamID(id))
 		if !ok {
-			return teamIDs{}, rejectf("the team was deleted from this organization")
+			return teamIDs{}, conflictErrorf("the team was deleted from this organization")
 		}
 		for other := range access.IterateTeams(o, fields.DisplayNameKey) {
 			if other.Key == fields.DisplayNameKey && other.Key != existing.Key {
-				return teamIDs{}, rejectf("the ID belongs to team %q, but the name belongs to another team", existing.Name)
+				return teamIDs{}, conflictErrorf("the ID belongs to team %q, but the name belongs to another team", existing.Name)
 			}
 			break
 		}
 		return teamIDsFromTeam(existing), nil
 	}
 	if fields.DisplayName == "" {
-		return teamIDs{}, rejectf("the team name is missing, and no existing team has this ID")
+		return teamIDs{}, conflictErrorf("the team name is missing, and no existing team has this ID")
 	}
 	for other := range access.IterateTeams(o, fields.DisplayNameKey) {
 		if other.Key != fields.DisplayNameKey {
 			break
 		}
 		if other.HasDuplicateName {
-			return teamIDs{}, rejectf("several existing teams have this name")
+			return teamIDs{}, conflictErrorf("several existing teams have this name")
 		}
 		return teamIDsFromTeam(other), nil
 	}
@@ -132,7 +132,7 @@ func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields
 	}
 	if !known {
 		if fields.DisplayName == "" {
-			return teamIDs{}, rejectf("the group name is missing, and no existing group has this SCIM ID")
+			return teamIDs{}, conflictErrorf("the group name is missing, and no existing group has this SCIM ID")
 		}
 		id, row.Outcome = directory.ResourceID(p.NewID()), api.ImportCreated
 		if err := p.apply(&command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: *fields}); err != nil {
@@ -172,7 +172,7 @@ func (p *Part) addMember(group, member directory.ResourceID, row *api.ImportOutc
 		addNote(row,
 			"skipped a membership because the identity provider now manages group memberships through SCIM")
 	default:
-		p.applyOptional(&command.UpdateGroup{
+		p.applyOptionalStep(&command.UpdateGroup{
 			ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member},
 		}, row, "a membership")
 	}

@@ -53,8 +53,8 @@ func ValidateNote(note string, required bool) error {
 	return directory.ValidateText("note", strings.NewReplacer("\n", " ", "\t", " ").Replace(note))
 }
 
-// NotInPlanError returns the error for a feature that the organization's plan does not include.
-func NotInPlanError(field, feature, plan string) error {
+// FeatureNotInPlanError returns the error for a feature that the organization's plan does not include.
+func FeatureNotInPlanError(field, feature, plan string) error {
 	if plan == "" {
 		return directory.Errorf(directory.KindForbidden, field,
 			"the organization cannot use %s because it has no plan and the region has no default plan", feature)

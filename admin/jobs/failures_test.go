@@ -34,7 +34,7 @@ func (env *testEnv) checkRecipients(when string, want ...string) {
 	}
 }
 
-func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
+func TestFailureNotifier_sendsAtMostHourly(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
 	env.createOrganization("acme", "rosa@acme.example")
@@ -86,7 +86,7 @@ func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
 
 // If an email was sent but could not be recorded, the same leader does not resend it. The next leader resends it once
 // with the same Message-ID, so that email clients can detect the duplicate.
-func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
+func TestFailureNotifier_newLeaderReusesMessageID(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
 	env.createOrganization("acme", "rosa@acme.example")
@@ -117,7 +117,7 @@ func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
 	env.checkRecipients("later", "rosa@acme.example", "rosa@acme.example")
 }
 
-func TestFailureNotifier_retriesRecordingWithoutResending(t *testing.T) {
+func TestFailureNotifier_retriesLedgerWriteWithoutResending(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
 	env.createOrganization("acme", "rosa@acme.example")
@@ -299,7 +299,7 @@ func TestAdviceFor_matchesStatusAndType(t *testing.T) {
 
 // The email lists failed deactivations first, once per user. This holds even if the identity provider retries them or
 // other requests fail too.
-func TestFailureNotifier_listsUsersWhoAreStillActive(t *testing.T) {
+func TestFailureNotifier_listsFailedDeactivations(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
 	env.createOrganization("acme", "rosa@acme.example")

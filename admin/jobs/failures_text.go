@@ -24,7 +24,7 @@ func (c emailComposer) composeFailureEmail(o *state.Organization) mail.Message {
 		ID:           fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures),
 		To:           org.RootEmail,
 		Language:     c.Language,
-		Name:         o.NameByEmail(org.RootEmail),
+		Name:         o.PersonalNameByEmail(org.RootEmail),
 		Organization: org.ID,
 		Subject:      c.Text("Directory sync for %s: %d requests failed", org.Name, int(unreported)),
 		Text: []string{

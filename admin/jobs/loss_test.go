@@ -11,7 +11,7 @@ import (
 
 // If renaming a group removes many users from their team, the email gives the rename as the cause. Removals by an
 // identity provider are reported in the same way.
-func TestEmails_reportGroupRenameAsCauseOfLoss(t *testing.T) {
+func TestEmails_explainLossCausedByGroupRename(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
 	group := &command.CreateGroup{

@@ -98,11 +98,11 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 			ID:       fmt.Sprintf("errand.%s.%d.%d", org.ID, m.Seq, m.Ordinal),
 			To:       address,
 			Language: c.Language,
-			Name:     o.NameByEmail(address),
+			Name:     o.PersonalNameByEmail(address),
 			Subject:  render(n.subject),
 			Text:     []string{render(n.summary), render(n.advice)},
 			Facts:    c.collectFacts(o, m, n),
-			Reason:   render(c.explainWhyNotified(org, owners, address)),
+			Reason:   render(c.notificationReason(org, owners, address)),
 		}
 		if !slices.Contains(c.operators, address) {
 			email.Organization = org.ID
@@ -201,8 +201,8 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 	return false
 }
 
-// explainWhyNotified returns the sentence that tells a recipient why they receive emails about an organization.
-func (c emailComposer) explainWhyNotified(org *directory.Organization, owners []string, address string) string {
+// notificationReason returns the sentence that tells a recipient why they receive emails about an organization.
+func (c emailComposer) notificationReason(org *directory.Organization, owners []string, address string) string {
 	switch {
 	case slices.Contains(owners, address):
 		return reasonOwner

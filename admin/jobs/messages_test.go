@@ -137,7 +137,7 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 }
 
 // The operator's note on a directory sync request appears only in the email about that review step.
-func TestEmails_includeReviewNoteOnlyForMatchingStep(t *testing.T) {
+func TestEmails_includeOnlyRelevantReviewNote(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
 	env.MustApply("acme", &command.StepProvisioning{To: directory.SCIMRequested})
@@ -216,7 +216,7 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 }
 
 // The user who made a change gets either no email or a confirmation. Other recipients get a notice.
-func TestEmails_actorGetsConfirmationOrNoEmail(t *testing.T) {
+func TestEmails_distinguishActorFromOtherRecipients(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "")
 	env.MustApply("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{
@@ -285,7 +285,7 @@ func TestEmails_areNotSentWithoutRecipients(t *testing.T) {
 }
 
 // If the organization has no root user, users with the owner role are notified.
-func TestEmails_goToOwnersIfThereIsNoRootUser(t *testing.T) {
+func TestEmails_goToOwnersIfRootUserIsMissing(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "")
 	for _, name := range []string{"ann", "bob"} {

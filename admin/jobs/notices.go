@@ -45,21 +45,21 @@ var (
 // audience returns the recipients of a message, in order.
 type audience func(c emailComposer, org *directory.Organization, e *directory.Message) []string
 
-func operatorsAudience(c emailComposer, _ *directory.Organization, _ *directory.Message) []string {
+func operatorRecipients(c emailComposer, _ *directory.Organization, _ *directory.Message) []string {
 	return c.operators
 }
 
-func ownerAudience(_ emailComposer, org *directory.Organization, _ *directory.Message) []string {
+func ownerRecipients(_ emailComposer, org *directory.Organization, _ *directory.Message) []string {
 	return []string{org.RootEmail}
 }
 
-func ownerAndOperatorsAudience(c emailComposer, org *directory.Organization, _ *directory.Message) []string {
+func ownerAndOperatorRecipients(c emailComposer, org *directory.Organization, _ *directory.Message) []string {
 	return append([]string{org.RootEmail}, c.operators...)
 }
 
-// ownerAndBreakGlassAudience returns the owner's email address and the break-glass addresses, including any that were just
+// ownerAndBreakGlassRecipients returns the owner's email address and the break-glass addresses, including any that were just
 // removed.
-func ownerAndBreakGlassAudience(_ emailComposer, org *directory.Organization, m *directory.Message) []string {
+func ownerAndBreakGlassRecipients(_ emailComposer, org *directory.Organization, m *directory.Message) []string {
 	to := append([]string{org.RootEmail}, org.BreakGlass...)
 	if m.Kind == directory.MessageBreakGlassList {
 		to = append(to, strings.Split(m.Detail, ", ")...)
@@ -67,13 +67,13 @@ func ownerAndBreakGlassAudience(_ emailComposer, org *directory.Organization, m 
 	return to
 }
 
-// userAndOwnerAudience returns the email addresses of the owner and of the user whose credentials changed.
-func userAndOwnerAudience(_ emailComposer, org *directory.Organization, m *directory.Message) []string {
+// userAndOwnerRecipients returns the email addresses of the owner and of the user whose credentials changed.
+func userAndOwnerRecipients(_ emailComposer, org *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject, org.RootEmail}
 }
 
-// previousEmailAudience returns the email address that the user had before the change.
-func previousEmailAudience(_ emailComposer, _ *directory.Organization, m *directory.Message) []string {
+// previousEmailRecipients returns the email address that the user had before the change.
+func previousEmailRecipients(_ emailComposer, _ *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject}
 }
 
@@ -91,160 +91,160 @@ const contactOwnerAdvice = "If you did not expect this, contact the owner of {or
 // notices lists the email templates. It is searched in order, and the first match is used.
 var notices = [...]notice{
 	{
-		kind: directory.MessageConnectionRequest, detail: "submitted", to: operatorsAudience, page: reviewsPage,
+		kind: directory.MessageConnectionRequest, detail: "submitted", to: operatorRecipients, page: reviewsPage,
 		subject: "{organization} wants to connect an identity provider",
 		summary: "An owner of {organization} has requested single sign-on through {issuer}.",
 		advice:  "Review the request, then approve it or return it with a note.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "draft", to: ownerAudience, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "draft", to: ownerRecipients, page: requestPage,
 		subject: "Your request to connect {issuer} was returned to draft",
 		summary: "The request was withdrawn or edited. Your current settings remain active.",
 		advice:  "Submit the request again when it is ready.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "changes_requested", to: ownerAudience, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "changes_requested", to: ownerRecipients, page: requestPage,
 		subject: "Your request to connect {issuer} needs changes",
 		summary: "The service operator has reviewed your request and asked for changes.",
 		advice:  "Edit the request, and submit it again.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "approved", to: ownerAudience, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "approved", to: ownerRecipients, page: requestPage,
 		subject: "Your request to connect {issuer} was approved",
 		summary: "The connection is not active yet.",
 		advice:  "Enable the connection when you are ready.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "active", to: ownerAudience, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "active", to: ownerRecipients, page: requestPage,
 		subject: "Single sign-on through {issuer} is enabled for {organization}",
 		summary: "People in {organization} now sign in through this identity provider.",
 		advice:  "Sign in to check that it works. If you cannot sign in, use a break-glass account to fix the connection, or ask the service operator to disable it.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "disabled", to: ownerAudience, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "disabled", to: ownerRecipients, page: requestPage,
 		subject: "Single sign-on through {issuer} is disabled for {organization}",
 		summary: "The connection was disabled, and all of its sessions have ended.",
 		advice:  "If this was a mistake, ask the service operator to re-enable the connection.",
 	}, {
-		kind: directory.MessageDirectorySync, detail: "requested", to: operatorsAudience, page: reviewsPage,
+		kind: directory.MessageDirectorySync, detail: "requested", to: operatorRecipients, page: reviewsPage,
 		subject: "{organization} wants to use directory sync",
 		summary: "An owner of {organization} has requested directory sync (SCIM).",
 		advice:  "Approve the request, or return it with a note.",
 	}, {
-		kind: directory.MessageDirectorySync, detail: directory.DetailReturned, to: ownerAudience, page: directorySyncPage,
+		kind: directory.MessageDirectorySync, detail: directory.DetailReturned, to: ownerRecipients, page: directorySyncPage,
 		subject: "Your request for directory sync was returned",
 		summary: "The service operator reviewed the request for {organization} and did not approve it.",
 		advice:  "Complete any missing steps, then request directory sync again.",
 	}, {
-		kind: directory.MessageDirectorySync, detail: "approved", to: ownerAudience, page: directorySyncPage,
+		kind: directory.MessageDirectorySync, detail: "approved", to: ownerRecipients, page: directorySyncPage,
 		subject: "Directory sync is approved for {organization}",
 		summary: "You can now enable directory sync so that your identity provider can provision people and groups.",
 		advice:  "Enable directory sync, then create a token for your identity provider.",
 	}, {
-		kind: directory.MessageDirectorySync, detail: "active", to: ownerAudience, page: directorySyncPage,
+		kind: directory.MessageDirectorySync, detail: "active", to: ownerRecipients, page: directorySyncPage,
 		subject: "Directory sync is enabled for {organization}",
 		summary: "Your identity provider can now provision people and groups.",
 		advice:  "If you have not done so yet, enter the base URL and a token in your identity provider.",
 	}, {
-		kind: directory.MessageSecret, to: ownerAudience, page: signInPage,
+		kind: directory.MessageSecret, to: ownerRecipients, page: signInPage,
 		subject: "Renew the client secret for {organization} before {detail}",
 		summary: "The client secret or certificate that connects {organization} to {issuer} expires on {detail}. After that, no one will be able to sign in.",
 		advice:  "Create a new client secret at the identity provider and enter it in the console. If the connection uses a certificate, upload our latest certificate to the identity provider instead. The old one keeps working in the meantime.",
 	}, {
-		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: ownerAudience, page: signInPage,
+		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: ownerRecipients, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
 		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm, although it still advertises the previous one.",
 		advice:  "Ask your identity provider’s administrator whether this change is intended. If it is, accept the new algorithm in the connection settings.",
 	}, {
-		kind: directory.MessageConnection, detail: directory.DetailAlgorithmChanged, to: ownerAudience, page: signInPage,
+		kind: directory.MessageConnection, detail: directory.DetailAlgorithmChanged, to: ownerRecipients, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
 		summary: "{issuer} now uses a new algorithm to sign ID tokens for {organization}, and no longer advertises the previous one. People can still sign in.",
 		advice:  "If you did not expect this, contact your identity provider’s administrator.",
 	}, {
-		kind: directory.MessageConnection, to: ownerAudience, page: signInPage, listsChanges: true,
+		kind: directory.MessageConnection, to: ownerRecipients, page: signInPage, listsChanges: true,
 		subject: "Single sign-on for {organization} was changed",
 		summary: "The connection between {organization} and {issuer} was changed.",
 		advice:  "If you did not expect this, check the audit log and contact the service operator.",
 	}, {
-		kind: directory.MessageLoss, to: ownerAndOperatorsAudience, page: lossPage,
+		kind: directory.MessageLoss, to: ownerAndOperatorRecipients, page: lossPage,
 		subject: "Many people in {organization} have lost access",
 		summary: "So far, {detail} in {organization} have lost their teams, roles, group memberships or accounts.",
 		advice:  "If this was a mistake, undo the change that caused it, either at the identity provider or in the group mappings. Owners can restore some or all of the lost access within 30 days.",
 	}, {
-		kind: directory.MessageWebhook, detail: directory.DetailGone, to: ownerAudience, page: webhookPage,
+		kind: directory.MessageWebhook, detail: directory.DetailGone, to: ownerRecipients, page: webhookPage,
 		subject: "A webhook for {organization} was stopped",
 		summary: "The application responded with 410 Gone, so we stopped sending it events for {organization}.",
 		advice:  "If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. Delivery resumes where it left off.",
 	}, {
-		kind: directory.MessageWebhook, to: ownerAudience, page: webhookPage,
+		kind: directory.MessageWebhook, to: ownerRecipients, page: webhookPage,
 		subject: "A webhook for {organization} is failing",
 		summary: "Delivery of an event has been failing for 15 minutes. Later events are on hold, except those that revoke a user’s access.",
 		advice:  "Check the application’s responses and fix the problem, or skip the event. We keep retrying for two days.",
 	}, {
-		kind: directory.MessageSuspended, detail: directory.DetailResumed, to: ownerAudience, page: overviewPage,
+		kind: directory.MessageSuspended, detail: directory.DetailResumed, to: ownerRecipients, page: overviewPage,
 		subject: "{organization} is no longer suspended",
 		summary: "The service operator has lifted the suspension. Users can sign in to {organization} again.",
 		advice:  "You don’t need to do anything.",
 	}, {
-		kind: directory.MessageSuspended, to: ownerAudience, page: overviewPage,
+		kind: directory.MessageSuspended, to: ownerRecipients, page: overviewPage,
 		subject: "{organization} is suspended",
 		summary: "The service operator has suspended your organization. All users were signed out. Owners can still sign in to the console.",
 		advice:  "Contact the service operator.",
 	}, {
-		kind: directory.MessageMove, detail: directory.DetailArrived, inRegion: true, to: ownerAudience, page: movePage,
+		kind: directory.MessageMove, detail: directory.DetailArrived, inRegion: true, to: ownerRecipients, page: movePage,
 		subject: "{organization} has moved",
 		summary: "{organization} has moved to another cluster in {subject}.",
 		advice:  "Complete the remaining tasks now. Until you do, changes made at your identity provider may not be synced.",
 	}, {
-		kind: directory.MessageMove, detail: directory.DetailArrived, to: ownerAudience, page: movePage,
+		kind: directory.MessageMove, detail: directory.DetailArrived, to: ownerRecipients, page: movePage,
 		subject: "{organization} has moved",
 		summary: "{organization} has moved from {subject} to its new location.",
 		advice:  "Complete the remaining tasks now. Until you do, changes made at your identity provider may not be synced.",
 	}, {
-		kind: directory.MessageMove, inRegion: true, to: ownerAudience, page: movePage,
+		kind: directory.MessageMove, inRegion: true, to: ownerRecipients, page: movePage,
 		subject: "Your consent is needed to move {organization}",
 		summary: "The service operator wants to move {organization} to another cluster in {subject}.",
 		advice:  "Review what the move means for you. No data is moved until an owner consents.",
 	}, {
-		kind: directory.MessageMove, to: ownerAudience, page: movePage,
+		kind: directory.MessageMove, to: ownerRecipients, page: movePage,
 		subject: "Your consent is needed to move {organization}",
 		summary: "The service operator wants to move {organization} to {subject}.",
 		advice:  "Review what the move means for you. No data is moved until an owner consents.",
 	}, {
-		kind: directory.MessageBreakGlass, to: ownerAndBreakGlassAudience, page: peoplePage,
+		kind: directory.MessageBreakGlass, to: ownerAndBreakGlassRecipients, page: peoplePage,
 		subject:   "Break-glass access to {organization} was used",
 		summary:   "{subject} signed in with break-glass access. The session lasts up to an hour and allows changes only to the sign-in settings.",
 		advice:    "If you did not expect this, end the session and replace that account’s passkeys and recovery codes.",
 		actorText: "You signed in with break-glass access. We notified the owner of {organization} and its other break-glass accounts. If this wasn’t you, contact the owner immediately.",
 	}, {
-		kind: directory.MessageBreakGlassList, to: ownerAndBreakGlassAudience, page: signInPage,
+		kind: directory.MessageBreakGlassList, to: ownerAndBreakGlassRecipients, page: signInPage,
 		subject:   "The break-glass email addresses for {organization} were changed",
 		summary:   "Someone changed the list of email addresses that can sign in to {organization} during an identity provider outage.",
 		advice:    "If you did not expect this, correct the list, and check the audit log.",
 		actorText: "You changed who can sign in to {organization} during an identity provider outage. Everyone on the old and new lists was notified.",
 	}, {
-		kind: directory.MessageDomain, detail: "verified", to: ownerAudience, page: domainsPage,
+		kind: directory.MessageDomain, detail: "verified", to: ownerRecipients, page: domainsPage,
 		subject: "{subject} is verified for {organization}",
 		summary: "We found the DNS record. People with an email address in this domain now sign in to {organization}.",
 		advice:  "Do not remove the record. We check it every week.",
 	}, {
-		kind: directory.MessageDomain, detail: "missed", to: ownerAudience, page: domainsPage,
+		kind: directory.MessageDomain, detail: "missed", to: ownerRecipients, page: domainsPage,
 		subject: "The DNS record for {subject} is missing",
 		summary: "This record verifies that {subject} belongs to {organization}. If the record remains missing for a week, {organization} will lose the domain.",
 		advice:  "Restore the TXT record _domicile-challenge.{subject}.",
 	}, {
-		kind: directory.MessageDomain, detail: "lost", to: ownerAudience, page: domainsPage,
+		kind: directory.MessageDomain, detail: "lost", to: ownerRecipients, page: domainsPage,
 		subject: "{organization} has lost the domain {subject}",
 		summary: "The DNS record has been missing for a week. People with an email address in this domain are no longer redirected to the identity provider for {organization}. They are also no longer matched to their accounts by email address.",
 		advice:  "Restore the TXT record _domicile-challenge.{subject}, then verify the domain again.",
 	}, {
-		kind: directory.MessageCredentials, to: userAndOwnerAudience, page: peoplePage, listsChanges: true,
+		kind: directory.MessageCredentials, to: userAndOwnerRecipients, page: peoplePage, listsChanges: true,
 		subject:   "Passkeys or recovery codes for {subject} were changed",
 		summary:   "The passkeys or recovery codes that {subject} uses to sign in to {organization} were changed.",
 		advice:    "If this person did not make the change, remove their passkeys and end their sessions.",
 		actorText: "You changed how you sign in to {organization}. If this wasn’t you, contact an owner or the service operator immediately.",
 	}, {
-		kind: directory.MessageUserEmailChanged, to: previousEmailAudience,
+		kind: directory.MessageUserEmailChanged, to: previousEmailRecipients,
 		subject: "Your email address at {organization} was changed",
 		summary: "An administrator of {organization} changed your account’s email address. You can no longer sign in with {subject}. Use your new email address instead.",
 		advice:  "If this was a mistake, change the email address back on the People page.",
 	}, {
-		kind: directory.MessageRootEmailReverted, to: ownerAndOperatorsAudience,
+		kind: directory.MessageRootEmailReverted, to: ownerAndOperatorRecipients,
 		subject: "Someone may have taken over the root account of {organization}",
 		summary: "The account’s email address was changed to {detail}, but someone at {subject} reported the change as unauthorized. We reset the email address to {subject} and deleted the account’s passkeys and recovery codes. No one can currently sign in to the account.",
 		advice:  "The service operator should verify who owns {subject} and check the audit log for other changes. They can then run 'domicile credentials mail' to send a new enrollment link to that email address.",

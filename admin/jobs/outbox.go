@@ -103,7 +103,7 @@ func (o *outbox) run(ctx context.Context) error {
 	if local.MessageCount() == 0 && o.isIdle() {
 		return nil
 	}
-	if err := o.acknowledgeFinished(ctx); err != nil {
+	if err := o.acknowledgeFinishedMessages(ctx); err != nil {
 		return err
 	}
 	view, err := o.Viewer.View(ctx, state.Confirmed()) // the view must include the deliveries that earlier leaders made
@@ -124,8 +124,8 @@ func (o *outbox) isIdle() bool {
 	return len(o.deliveries) == 0
 }
 
-// acknowledgeFinished removes delivered and abandoned messages from the ledger.
-func (o *outbox) acknowledgeFinished(ctx context.Context) error {
+// acknowledgeFinishedMessages removes delivered and abandoned messages from the ledger.
+func (o *outbox) acknowledgeFinishedMessages(ctx context.Context) error {
 	for ids := range slices.Chunk(o.finishedMessageIDs(), command.MaxMessageIDs) {
 		if err := o.propose(ctx, "", &command.AckMessages{IDs: ids}); err != nil {
 			return fmt.Errorf("acknowledge messages: %w", err)

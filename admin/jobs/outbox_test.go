@@ -382,7 +382,7 @@ func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
 
 // A rejected recipient does not delay other recipients or messages. The outbox gives up on that recipient after two
 // days.
-func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
+func TestOutbox_abandonsRejectedRecipientAfterTwoDays(t *testing.T) {
 	env := newTestEnv(t)
 	refused := 0
 	env.sink.Reject = func(to string) *smtp.SMTPError {

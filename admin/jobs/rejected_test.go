@@ -60,7 +60,7 @@ func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
 
 // Retries of rejected logouts never take priority over a new logout. They also never occupy all workers, even if the
 // application is slow to reject them.
-func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
+func TestOutbox_prioritizesNewLogoutsOverRetries(t *testing.T) {
 	const many = 2000
 	env := newTestEnv(t)
 	env.createApplications("shop")

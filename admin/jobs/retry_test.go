@@ -14,9 +14,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// greylist makes the mail sink defer emails to one recipient until the given time. The sink also rejects
+// greylistRecipient makes the mail sink defer emails to one recipient until the given time. The sink also rejects
 // gone@acme.example as unknown. The returned counter tracks the delivery attempts to that unknown recipient.
-func (env *testEnv) greylist(address string, until time.Time) (unknown *atomic.Int64) {
+func (env *testEnv) greylistRecipient(address string, until time.Time) (unknown *atomic.Int64) {
 	unknown = new(atomic.Int64)
 	env.sink.Reject = func(to string) *smtp.SMTPError {
 		if to == "gone@acme.example" {
@@ -35,7 +35,7 @@ func (env *testEnv) greylist(address string, until time.Time) (unknown *atomic.I
 // messages.
 func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 	env := newTestEnv(t)
-	unknown := env.greylist("ana@acme.example", env.Now().Add(5*time.Minute))
+	unknown := env.greylistRecipient("ana@acme.example", env.Now().Add(5*time.Minute))
 	defer env.startMailServer()()
 	env.createOrganization("acme", "rosa@acme.example")
 	env.createOrganization("beta", "bo@beta.example")
@@ -58,7 +58,7 @@ func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 // notified immediately.
 func TestFailureNotifier_retriesGreylistedAddress(t *testing.T) {
 	env := newTestEnv(t)
-	env.greylist("rosa@acme.example", env.Now().Add(5*time.Minute))
+	env.greylistRecipient("rosa@acme.example", env.Now().Add(5*time.Minute))
 	defer env.startMailServer()()
 	env.createOrganization("acme", "rosa@acme.example")
 	env.createOrganization("beta", "bo@beta.example")
@@ -114,7 +114,7 @@ func startDisconnectingServer(t *testing.T) (address string, received *atomic.In
 }
 
 // If the mail server does not confirm an email, the email is resent only a few times a day, not every few minutes.
-func TestEmails_areRarelyResentIfDeliveryIsUnconfirmed(t *testing.T) {
+func TestEmails_limitRetriesOfUnconfirmedDeliveries(t *testing.T) {
 	env := newTestEnv(t)
 	address, received := startDisconnectingServer(t)
 	env.address = address

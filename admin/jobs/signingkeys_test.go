@@ -55,7 +55,7 @@ func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 }
 
 // If another leader creates a key first, that key is kept and the job succeeds.
-func TestSigningKeyJob_keepsKeyCreatedByAnotherLeader(t *testing.T) {
+func TestSigningKeyJob_keepsKeyFromAnotherLeader(t *testing.T) {
 	env := newTestEnv(t)
 	created := 0
 	k := env.newSigningKeysJob(&created)

@@ -185,8 +185,8 @@ func NotFoundError(kind, id string) error {
 	return directory.Errorf(directory.KindNotFound, "", "%s %q not found", kind, directory.Truncate(id, maxIDLen))
 }
 
-// RetryIfUnversioned is like RetryIfStale, but does not retry if the caller expects a specific (nonzero) version.
-func RetryIfUnversioned(version uint64, change func() error) error {
+// RetryUnlessVersionSpecified is like RetryIfStale, but does not retry if the caller expects a specific (nonzero) version.
+func RetryUnlessVersionSpecified(version uint64, change func() error) error {
 	if version != 0 {
 		return change()
 	}

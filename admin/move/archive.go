@@ -69,7 +69,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	} else {
 		move, to := view.LatestMove(o.Record().ID), &note.Destination.Region
 		if move.CheckConsent() != nil || move.Other != note.Destination {
-			return nil, conflictError("the move was canceled")
+			return nil, conflictErrorf("the move was canceled")
 		}
 		if view.QuietSince() != 0 {
 			return nil, errQuiet
@@ -127,7 +127,7 @@ func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all [
 		text, err := s.Keyring.Open(stored.Row.SealContext(s.Identity.Region, s.Identity.Cluster, o.Record().ID),
 			*stored.Sealed)
 		if err != nil {
-			return nil, conflictError("cannot decrypt the secret for %s with the current keyring; replace the secret first", stored.Row.ID)
+			return nil, conflictErrorf("cannot decrypt the secret for %s with the current keyring; replace the secret first", stored.Row.ID)
 		}
 		all = append(all, secret{Row: stored.Row.ID, Field: stored.Row.Field, Sealed: *stored.Sealed, Text: text.Reveal()})
 	}

@@ -11,7 +11,7 @@ import (
 
 // Deleting the copy would overwrite the original's tombstone. Without that tombstone, a restore would bring back
 // revoked or erased data.
-func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
+func TestCopy_cannotReplaceDeletedOriginal(t *testing.T) {
 	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
 	old := parseEnvelopes(one.writeArchive(api.ArchiveOrder{CopyFor: new(toAPIDestination(two.localCluster()))}))
 	one.moveTo(two)
@@ -24,7 +24,7 @@ func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
 	}
 }
 
-func TestCopyOfCopy_doesNotReplaceDeletedOriginal(t *testing.T) {
+func TestCopyOfCopy_cannotReplaceDeletedOriginal(t *testing.T) {
 	home := newSourceCluster(t, 0)
 	staging := newCluster(t, "us", "two")
 	development := newCluster(t, "us", "three")
@@ -53,7 +53,7 @@ func TestMove_transfersErasureRecords(t *testing.T) {
 	}
 }
 
-func TestMove_movedCopyDoesNotReplaceDeletedOriginal(t *testing.T) {
+func TestMovedCopy_cannotReplaceDeletedOriginal(t *testing.T) {
 	home := newSourceCluster(t, 0)
 	staging := newCluster(t, "us", "two")
 	development := newCluster(t, "us", "three")

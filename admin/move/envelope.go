@@ -85,15 +85,15 @@ func (s *Service) openEnvelope(e *api.Envelope, kind string) ([]byte, error) {
 	local := s.localCluster()
 	switch {
 	case e.Format > formatVersion:
-		return nil, conflictError("the archive is from a newer release; upgrade this cluster first")
+		return nil, conflictErrorf("the archive is from a newer release; upgrade this cluster first")
 	case e.Format < 1 || e.Kind != kind:
 		return nil, directory.Errorf(directory.KindInvalid, "", "the input is not an archive %s", kind)
 	case e.For != clusterName(&local):
-		return nil, conflictError("the file was created for %s, but this cluster is %s", e.For, clusterName(&local))
+		return nil, conflictErrorf("the file was created for %s, but this cluster is %s", e.For, clusterName(&local))
 	}
 	box, err := s.Keyring.SharedBox(s.Identity, e.ToKey, e.FromKey)
 	if errors.Is(err, seal.ErrUnknownKey) {
-		return nil, conflictError("the file was encrypted with a key that is not in the keyring; request the move again")
+		return nil, conflictErrorf("the file was encrypted with a key that is not in the keyring; request the move again")
 	}
 	sealed, decodeErr := encoding.DecodeString(e.Data)
 	if err != nil || decodeErr != nil {

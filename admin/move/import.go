@@ -12,7 +12,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func (s *Service) addPart(ctx context.Context, call api.Call, in api.Envelope) (api.None, error) {
+func (s *Service) addArchivePart(ctx context.Context, call api.Call, in api.Envelope) (api.None, error) {
 	content, err := s.openEnvelope(&in, api.EnvelopePart)
 	if err == nil {
 		call.Organization = in.Organization
@@ -21,7 +21,7 @@ func (s *Service) addPart(ctx context.Context, call api.Call, in api.Envelope) (
 	return api.None{}, err
 }
 
-func (s *Service) listParts(ctx context.Context, call api.Call, _ api.None) (list api.ArchiveParts, err error) {
+func (s *Service) listArchiveParts(ctx context.Context, call api.Call, _ api.None) (list api.ArchiveParts, err error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return list, err
@@ -32,7 +32,7 @@ func (s *Service) listParts(ctx context.Context, call api.Call, _ api.None) (lis
 	return list, nil
 }
 
-func (s *Service) deleteParts(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+func (s *Service) deleteArchiveParts(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	call.Organization = call.ID
 	_, err := s.Propose(ctx, call, &command.DropParts{})
 	return api.None{}, err
@@ -111,23 +111,23 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 	o, exists := view.Organization(id)
 	switch move, tombstone := view.LatestMove(id), view.Tombstone(id); {
 	case x.Level > view.Level():
-		return conflictError("the archive is from a newer release; upgrade this cluster first")
+		return conflictErrorf("the archive is from a newer release; upgrade this cluster first")
 	case exists:
-		return conflictError("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
+		return conflictErrorf("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
 	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted:
 		// The test copy would overwrite the tombstone that is needed to restore the original.
-		return conflictError("this test copy is out of date because it was created before the original organization was deleted in this cluster; create a new copy")
+		return conflictErrorf("this test copy is out of date because it was created before the original organization was deleted in this cluster; create a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
-		return conflictError("cannot import a test copy because the original organization was deleted in this cluster, and the copy would prevent restoring it; use another cluster")
+		return conflictErrorf("cannot import a test copy because the original organization was deleted in this cluster, and the copy would prevent restoring it; use another cluster")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet
 	case created+directory.ArchiveTTL < directory.Time(s.Now().UnixMicro()):
-		return conflictError("the archive's data is more than a week old; " + startOverHint)
+		return conflictErrorf("the archive's data is more than a week old; " + startOverHint)
 	case move.State == directory.MoveLeft && created <= move.Modified:
-		return conflictError("the archive is out of date because the organization has moved from this cluster to %s", clusterName(&move.Other))
+		return conflictErrorf("the archive is out of date because the organization has moved from this cluster to %s", clusterName(&move.Other))
 	case created <= tombstone.Deleted, x.Frozen != 0 && created <= tombstone.Discarded:
-		return conflictError("the archive is out of date because the organization was deleted in this cluster or its move was discarded; " + startOverHint)
+		return conflictErrorf("the archive is out of date because the organization was deleted in this cluster or its move was discarded; " + startOverHint)
 	}
 	return nil
 }

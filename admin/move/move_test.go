@@ -70,7 +70,7 @@ func wantError(t *testing.T, substr string) func(any, error) {
 	}
 }
 
-func createUserCommand(id string) *command.CreateUser {
+func newCreateUserCommand(id string) *command.CreateUser {
 	name := "real-" + id + "@acme.example"
 	return &command.CreateUser{ID: directory.ResourceID(id), Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: name, UserNameKey: name, ExternalID: "real-" + id, Emails: []string{name},
@@ -90,7 +90,7 @@ func newSourceCluster(t *testing.T, extraUsers int) *cluster {
 			Slug: acme, Name: "Acme", Domains: []string{"acme.example"}, RootEmail: "real-root@acme.example",
 			SCIM: directory.SCIMActive,
 		}},
-		createUserCommand("ann"), createUserCommand("bob"),
+		newCreateUserCommand("ann"), newCreateUserCommand("bob"),
 		&command.ChangeGrants{Put: []command.Grant{{User: "bob", Role: directory.RoleAdministrator}}},
 		&command.DeleteUser{ID: "bob"},
 		&command.CreateGroup{
@@ -121,7 +121,7 @@ func newSourceCluster(t *testing.T, extraUsers int) *cluster {
 		c.log.MustApply(acme, p)
 	}
 	for i := range extraUsers {
-		c.log.MustApply(acme, createUserCommand(fmt.Sprint(i)))
+		c.log.MustApply(acme, newCreateUserCommand(fmt.Sprint(i)))
 	}
 	return c
 }
@@ -147,7 +147,7 @@ func (c *cluster) writeArchive(order api.ArchiveOrder) []byte {
 // createFinalArchive approves a move to another cluster, freezes the organization, and returns its final archive.
 func (c *cluster) createFinalArchive(to *cluster) []api.Envelope {
 	c.approveMove(to)
-	must(c.freeze(c.t.Context(), operator, none))
+	must(c.freezeOrganization(c.t.Context(), operator, none))
 	return parseEnvelopes(c.writeArchive(api.ArchiveOrder{}))
 }
 
@@ -162,7 +162,7 @@ func parseEnvelopes(archive []byte) (all []api.Envelope) {
 
 func (c *cluster) importArchive(archive []api.Envelope) (api.Arrival, error) {
 	for _, part := range archive[:len(archive)-1] {
-		if _, err := c.addPart(c.t.Context(), operator, part); err != nil {
+		if _, err := c.addArchivePart(c.t.Context(), operator, part); err != nil {
 			return api.Arrival{}, err
 		}
 	}
@@ -290,7 +290,7 @@ func TestMove_isReportedInBothEventFeeds(t *testing.T) {
 			t.Errorf("new cluster: the feed has %q, want %q", got, want)
 		}
 		_, end := read(two, api.Call{}, "latest")
-		two.log.MustApply(acme, createUserCommand("new"))
+		two.log.MustApply(acme, newCreateUserCommand("new"))
 		if got, _ := read(two, api.Call{}, end); got != "user.created role.changed" {
 			t.Errorf("the feed continues with %q", got)
 		}
@@ -307,8 +307,8 @@ func TestMove_requiresOwnerConsent(t *testing.T) {
 	wantError(t, "invalid destination")(us.requestMove(ctx, operator, script))
 	must(us.requestMove(ctx, operator, toAPIDestination(eu.localCluster())))
 	wantError(t, "must consent to the move first")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
-	wantError(t, "must consent to the move first")(us.freeze(ctx, operator, none))
-	wantError(t, "must consent to the move first")(us.unfreeze(ctx, operator, none))
+	wantError(t, "must consent to the move first")(us.freezeOrganization(ctx, operator, none))
+	wantError(t, "must consent to the move first")(us.unfreezeOrganization(ctx, operator, none))
 	wantError(t, "the operator's API keys cannot")(us.giveConsent(ctx, operator, api.MoveConsent{Region: "eu"}))
 	wantError(t, "no move to")(us.giveConsent(ctx, owner, api.MoveConsent{Region: "ch"}))
 	us.approveMove(eu)
@@ -327,27 +327,27 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 	one := newSourceCluster(t, 0)
 	two := newCluster(t, "us", "two")
 	archive := one.createFinalArchive(two)
-	wantError(t, "is being moved")(one.Propose(ctx, operator, createUserCommand("late")))
+	wantError(t, "is being moved")(one.Propose(ctx, operator, newCreateUserCommand("late")))
 	var imports sync.WaitGroup
 	for range 4 {
 		imports.Go(func() { _, _ = two.importArchive(archive) })
 	}
 	imports.Wait()
 	receipt := *must(two.importArchive(archive)).Receipt
-	must(one.unfreeze(ctx, operator, none))
-	one.log.MustApply(acme, createUserCommand("late"))
+	must(one.unfreezeOrganization(ctx, operator, none))
+	one.log.MustApply(acme, newCreateUserCommand("late"))
 	wantError(t, "was unfrozen")(one.finishMove(ctx, operator, receipt))
-	must(one.freeze(ctx, operator, none))
+	must(one.freezeOrganization(ctx, operator, none))
 	wantError(t, "was unfrozen")(one.finishMove(ctx, operator, receipt))
 	wantError(t, "exists")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
 	two.log.MustApply(acme, &command.DeleteOrganization{})
 	wantError(t, "was deleted in this cluster")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
-	must(one.unfreeze(ctx, operator, none))
-	must(one.freeze(ctx, operator, none))
-	must(two.deleteParts(ctx, operator, none))
+	must(one.unfreezeOrganization(ctx, operator, none))
+	must(one.freezeOrganization(ctx, operator, none))
+	must(two.deleteArchiveParts(ctx, operator, none))
 	wantError(t, "discarded")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
-	must(one.unfreeze(ctx, operator, none))
-	must(one.freeze(ctx, operator, none))
+	must(one.unfreezeOrganization(ctx, operator, none))
+	must(one.freezeOrganization(ctx, operator, none))
 	arrival := must(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
 	for range 2 {
 		if move := must(one.finishMove(ctx, operator, *arrival.Receipt)); move.State != "left" || arrival.Users != 2 {
@@ -394,9 +394,9 @@ func TestArchive_sendsOnlyChangedParts(t *testing.T) {
 		t.Errorf("an archive that is not final: %+v", arrival)
 	}
 	one.log.MustApply(acme, &command.DeleteUser{ID: "5000"})
-	have := must(two.listParts(t.Context(), operator, none)).Parts
-	must(two.deleteParts(t.Context(), operator, none))
-	must(one.freeze(t.Context(), operator, none))
+	have := must(two.listArchiveParts(t.Context(), operator, none)).Parts
+	must(two.deleteArchiveParts(t.Context(), operator, none))
+	must(one.freezeOrganization(t.Context(), operator, none))
 	rest := parseEnvelopes(one.writeArchive(api.ArchiveOrder{Have: have}))
 	if len(rest) > len(first)/2 {
 		t.Errorf("%d of %d parts are sent again", len(rest), len(first))

@@ -29,14 +29,14 @@ func (s *Service) Operations() []api.Handler {
 		api.Bind(do.RequestMove, s.requestMove),
 		api.Bind(do.ConsentToMove, s.giveConsent),
 		api.Bind(do.CancelMove, s.cancelMove),
-		api.Bind(do.FreezeMove, s.freeze),
-		api.Bind(do.UnfreezeMove, s.unfreeze),
+		api.Bind(do.FreezeMove, s.freezeOrganization),
+		api.Bind(do.UnfreezeMove, s.unfreezeOrganization),
 		api.Bind(do.CreateArchive, s.createArchive),
 		api.Bind(do.FinishMove, s.finishMove),
 		api.Bind(do.GetDestination, s.getDestination),
-		api.Bind(do.AddArchivePart, s.addPart),
-		api.Bind(do.ListArchiveParts, s.listParts),
-		api.Bind(do.DeleteArchiveParts, s.deleteParts),
+		api.Bind(do.AddArchivePart, s.addArchivePart),
+		api.Bind(do.ListArchiveParts, s.listArchiveParts),
+		api.Bind(do.DeleteArchiveParts, s.deleteArchiveParts),
 		api.Bind(do.ImportArchive, s.receiveArchive),
 	}
 }
@@ -66,7 +66,7 @@ func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error)
 		return c, directory.Errorf(directory.KindInvalid, "",
 			"invalid destination; pass the description exactly as the destination cluster returned it")
 	case d.Cluster == s.Identity.Cluster:
-		return c, conflictError("the organization is already in the destination cluster")
+		return c, conflictErrorf("the organization is already in the destination cluster")
 	}
 	return c, nil
 }
@@ -79,8 +79,8 @@ func hostOf(address string) string {
 	return ""
 }
 
-var errQuiet = conflictError("cannot move organizations in quiet mode because this region may be a test copy")
+var errQuiet = conflictErrorf("cannot move organizations in quiet mode because this region may be a test copy")
 
-func conflictError(format string, args ...any) error {
+func conflictErrorf(format string, args ...any) error {
 	return directory.Errorf(directory.KindConflict, "", format, args...)
 }

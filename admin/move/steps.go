@@ -74,7 +74,7 @@ func (s *Service) requestMove(ctx context.Context, call api.Call, in api.Destina
 	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveRequested, Destination: to},
 		func(move *directory.Move) error {
 			if move.State != directory.MoveNone && move.State != directory.MoveArrived && move.Other != to {
-				return conflictError("a move to %s is in progress; cancel it first", clusterName(&move.Other))
+				return conflictErrorf("a move to %s is in progress; cancel it first", clusterName(&move.Other))
 			}
 			return nil
 		})
@@ -97,7 +97,7 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 	}
 	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {
-			return conflictError("no move to region %q is awaiting consent", in.Region)
+			return conflictErrorf("no move to region %q is awaiting consent", in.Region)
 		}
 		return nil
 	})
@@ -106,18 +106,18 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 func (s *Service) cancelMove(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.advanceMove(ctx, call, command.StepMove{To: directory.MoveNone}, func(move *directory.Move) error {
 		if move.State == directory.MoveFrozen {
-			return conflictError("the organization is frozen and may already have been imported at the destination; only the operator can unfreeze it")
+			return conflictErrorf("the organization is frozen and may already have been imported at the destination; only the operator can unfreeze it")
 		}
 		return nil
 	})
 	return api.None{}, err
 }
 
-func (s *Service) freeze(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
+func (s *Service) freezeOrganization(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
 	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveFrozen}, checkConsent)
 }
 
-func (s *Service) unfreeze(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
+func (s *Service) unfreezeOrganization(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
 	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveConsented}, checkConsent)
 }
 
@@ -136,9 +136,9 @@ func (s *Service) finishMove(ctx context.Context, call api.Call, in api.Envelope
 	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveLeft, Slug: got.Slug}, func(move *directory.Move) error {
 		switch {
 		case in.Organization != call.Organization:
-			return conflictError("the receipt belongs to another organization")
+			return conflictErrorf("the receipt belongs to another organization")
 		case in.FromKey != move.Other.Key || got.Frozen != move.Frozen:
-			return conflictError("the organization was unfrozen after this archive was created, so it may now exist in both clusters. Delete it from the destination cluster and move it again")
+			return conflictErrorf("the organization was unfrozen after this archive was created, so it may now exist in both clusters. Delete it from the destination cluster and move it again")
 		}
 		return nil
 	})

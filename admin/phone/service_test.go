@@ -244,7 +244,7 @@ func TestSendCode_isRateLimited(t *testing.T) {
 	h.requestCode("ada", provided)
 }
 
-func TestSendCode_reportsFailingOrMissingSender(t *testing.T) {
+func TestSendCode_reportsSenderErrors(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
 	h.sendErr = errors.New("the line is dead")
 	_, _, err := h.SendCode(t.Context(), callAs("ada"))

@@ -84,7 +84,7 @@ func TestRecover_findsDeletedOrganizationBySlug(t *testing.T) {
 	w.wantState(before)
 }
 
-func TestRecover_invalidatesFeedCursorAtLogEntry(t *testing.T) {
+func TestRecover_invalidatesLogEntryCursor(t *testing.T) {
 	w := newWorld(t)
 	feed := events.New(w.Ledger)
 	want := events.ReadOptions{Size: 1000, Logs: true}
@@ -100,7 +100,7 @@ func TestRecover_invalidatesFeedCursorAtLogEntry(t *testing.T) {
 	}
 }
 
-func TestDelete_copyContainsOnlyTheDeletedOrganization(t *testing.T) {
+func TestDelete_copyExcludesOtherOrganizations(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply("other", &command.CreateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "marker", Name: "marker"},
@@ -118,7 +118,7 @@ func TestDelete_copyContainsOnlyTheDeletedOrganization(t *testing.T) {
 	}
 }
 
-func TestDelete_rejectsWritesWhileTheCopyIsSaved(t *testing.T) {
+func TestDelete_rejectsWritesWhileSavingCopy(t *testing.T) {
 	w := newWorld(t)
 	var refusal error
 	w.Write = func(to io.Writer, view *state.View) error {
@@ -146,7 +146,7 @@ func TestDelete_savesNewCopyIfFreezeExpired(t *testing.T) {
 	}
 }
 
-func TestDelete_crashLeavesTheOrganizationUsable(t *testing.T) {
+func TestDelete_crashLeavesOrganizationUsable(t *testing.T) {
 	w := newWorld(t)
 	crash := func() {
 		w.SetBeforeApplyHook(func(c command.Command) error {
@@ -226,7 +226,7 @@ func TestRecover_keepsSecurityChangesIfCopyIsMissing(t *testing.T) {
 	}
 }
 
-func TestRecover_skipsPossiblyRevokedItemsOnOldLedger(t *testing.T) {
+func TestRecover_holdsBackSensitiveItemsAtLevel9(t *testing.T) {
 	w := newWorldAtLevel(t, command.Level9)
 	w.changeWebhook(func(h *command.PutWebhook) { h.Attributes = []string{"title"} })
 	before, name := w.describeState(), w.takeBackup()
@@ -239,7 +239,7 @@ func TestRecover_skipsPossiblyRevokedItemsOnOldLedger(t *testing.T) {
 	w.wantState(before)
 }
 
-func TestRecover_failsIfTheCopyIsUnreadable(t *testing.T) {
+func TestRecover_failsIfCopyIsUnreadable(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	w.deleteOrganization()
@@ -252,7 +252,7 @@ func TestRecover_failsIfTheCopyIsUnreadable(t *testing.T) {
 	}
 }
 
-func TestRecover_rejectsTheBackupOfATestCopy(t *testing.T) {
+func TestRecover_rejectsBackupOfTestCopy(t *testing.T) {
 	w := newWorld(t)
 	original, o := w.view(), w.organization()
 	arrive := func(scope state.ArchiveScope, kind directory.ArrivalKind) {
@@ -284,7 +284,7 @@ func TestRecover_rejectsTheBackupOfATestCopy(t *testing.T) {
 	wantConflict("deleted without a copy")
 }
 
-func TestDelete_warningExplainsWhyNoCopyWasSaved(t *testing.T) {
+func TestDelete_warnsIfNoCopyIsSaved(t *testing.T) {
 	w := newWorld(t)
 	var log strings.Builder
 	w.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
@@ -294,7 +294,7 @@ func TestDelete_warningExplainsWhyNoCopyWasSaved(t *testing.T) {
 	}
 }
 
-func TestRecover_requiresABackupIfTheCopyExpired(t *testing.T) {
+func TestRecover_requiresBackupIfCopyExpired(t *testing.T) {
 	w := newWorld(t)
 	w.deleteOrganization()
 	if err := os.Remove(w.savedCopyPaths()[0]); err != nil {
@@ -306,7 +306,7 @@ func TestRecover_requiresABackupIfTheCopyExpired(t *testing.T) {
 	}
 }
 
-func TestRecover_reportsRoleThatNoLongerExists(t *testing.T) {
+func TestRecover_reportsDeletedRole(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply("", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
 	w.MustApply(acme, &command.ChangeGrants{
@@ -320,7 +320,7 @@ func TestRecover_reportsRoleThatNoLongerExists(t *testing.T) {
 	}
 }
 
-func TestRecover_doesNotRestoreErasedPersonFromOldCopy(t *testing.T) {
+func TestRecover_skipsErasedPersonInOldCopy(t *testing.T) {
 	for _, withCopy := range []bool{false, true} {
 		w := newWorld(t)
 		w.deleteOrganization()

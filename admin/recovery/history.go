@@ -85,13 +85,13 @@ func (p *planner) findUsersRestoredAfterIdPDeletion() map[directory.ResourceID]b
 	return restored
 }
 
-// findDeprovisionedAddresses returns the email addresses and usernames of users that the identity provider has deactivated
+// findDeprovisionedEmails returns the email addresses and usernames of users that the identity provider has deactivated
 // or deleted since the backup.
-func (p *planner) findDeprovisionedAddresses() map[string]bool {
+func (p *planner) findDeprovisionedEmails() map[string]bool {
 	addresses := make(map[string]bool)
 	add := func(user *directory.User, seq uint64) {
 		if user.Source == directory.SourceSCIM && seq > p.then.region.Seq() {
-			for _, address := range addressesOf(user) {
+			for _, address := range userNameAndEmails(user) {
 				addresses[address] = true
 			}
 		}

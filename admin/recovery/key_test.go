@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestRecover_apiKeyKeepsItsPermissionsAndCreator(t *testing.T) {
+func TestRecover_preservesAPIKeyPermissionsAndCreator(t *testing.T) {
 	w := newWorld(t)
 	for i, id := range []directory.KeyID{"existing", "new"} {
 		fields := directory.KeyFields{

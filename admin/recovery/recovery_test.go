@@ -249,7 +249,7 @@ func TestRecover_canBeUndone(t *testing.T) {
 	w.wantState(restored)
 }
 
-func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
+func TestRecover_abortsIfUndoBackupFails(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	w.changeEveryResource()
@@ -286,7 +286,7 @@ func TestRecover_keepsRevocationsOfDeletedOrganization(t *testing.T) {
 	w.wantState(before)
 }
 
-func TestRecover_dropsFormerRootAndBreakGlassAccounts(t *testing.T) {
+func TestRecover_dropsFormerPrivilegedAccounts(t *testing.T) {
 	w := newWorld(t)
 	fields := command.OrganizationFields(w.organization().Record().OrganizationFields)
 	fields.RootEmail = "old@acme.example"
@@ -341,7 +341,7 @@ func TestRecover_restoresLargeOrganizationInSeveralRequests(t *testing.T) {
 
 // A recovery keeps the changes made by the identity provider. It also does not reclaim a client ID that another
 // organization now uses.
-func TestRecover_preservesProvisionedChangesAndOtherOrganizations(t *testing.T) {
+func TestRecover_preservesUnrelatedChanges(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteUser{ID: "bob"})

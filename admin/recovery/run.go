@@ -290,7 +290,7 @@ func (r *recovery) takeUndoBackup(ctx context.Context, now *state.View) error {
 	case r.copy != "":
 		r.result.UndoBackup = r.copy
 	case now.QuietSince() == 0:
-		saved, err := r.service.Backups.AddWithoutWaiting(ctx, r.service.Now(), r.service.Take)
+		saved, err := r.service.Backups.AddImmediately(ctx, r.service.Now(), r.service.Take)
 		if err != nil {
 			return directory.Errorf(directory.KindConflict, "without_undo",
 				"nothing was restored because the current state could not be backed up first: %v", err)

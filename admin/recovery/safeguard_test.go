@@ -88,7 +88,7 @@ func TestRecover_skipsDeletedResourceWhoseSecretChanged(t *testing.T) {
 }
 
 // If a recovery tightens a setting or revokes a credential, its result lists the IDs that an undo must select.
-func TestRecover_undoRestoresWhatTheRecoveryRevoked(t *testing.T) {
+func TestRecover_undoRestoresRevokedItems(t *testing.T) {
 	w := newWorld(t)
 	w.changeSettings(func(s *settings) {
 		s.SingleToken = true
@@ -107,7 +107,7 @@ func TestRecover_undoRestoresWhatTheRecoveryRevoked(t *testing.T) {
 	w.wantState(before)
 }
 
-func TestRecover_restoredWebhookRequiresASnapshot(t *testing.T) {
+func TestRecover_invalidatesCursorOfRestoredWebhook(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteWebhook{ID: "hook"})
@@ -149,7 +149,7 @@ func TestRecover_keepsAttributesAddedToSchema(t *testing.T) {
 	}
 }
 
-func TestPreview_listsAllStepsEvenAfterTheDeadline(t *testing.T) {
+func TestPreview_listsAllStepsAfterDeadline(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	w.changeEveryResource()

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestRecover_restoresTeamWithSameNameAsGroup(t *testing.T) {
+func TestRecover_restoresTeamSharingGroupName(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
 	name := w.takeBackup()
@@ -25,7 +25,7 @@ func TestRecover_restoresTeamWithSameNameAsGroup(t *testing.T) {
 	}
 }
 
-func TestRecover_undoPreservesTheDataOfADeletedUser(t *testing.T) {
+func TestRecover_undoPreservesDeletedUserData(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	changed := fieldsWithTitle("ann", "Chef", true)
@@ -38,7 +38,7 @@ func TestRecover_undoPreservesTheDataOfADeletedUser(t *testing.T) {
 	}
 }
 
-func TestRecover_skipsKeyWithRevokedCreatorUnlessSelected(t *testing.T) {
+func TestRecover_holdsBackKeyWithRevokedCreator(t *testing.T) {
 	for _, selected := range [][]string{nil, {"child"}} {
 		w := newWorld(t)
 		fields := directory.KeyFields{
@@ -57,7 +57,7 @@ func TestRecover_skipsKeyWithRevokedCreatorUnlessSelected(t *testing.T) {
 	}
 }
 
-func TestRecover_skipsInvitedUserWhoseEmailWasErased(t *testing.T) {
+func TestRecover_skipsInvitedUserWithErasedEmail(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
@@ -83,7 +83,7 @@ func TestRecover_exactModeKeepsTeamOfDeletedGroup(t *testing.T) {
 	}
 }
 
-func TestRecover_keepsInvitationWhenProvisionedUserIsDeleted(t *testing.T) {
+func TestRecover_restoresInvitationWithReusedEmail(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, newCreateUserCommand("dan", directory.SourceInvited))
 	name := w.takeBackup()
@@ -124,7 +124,7 @@ func TestRecover_restoresTeamNamedAfterDeletedGroup(t *testing.T) {
 	}
 }
 
-func TestRecover_errorForFrozenOrganizationMentionsTheMove(t *testing.T) {
+func TestRecover_frozenOrganizationErrorMentionsMove(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	destination := directory.Cluster{

@@ -8,7 +8,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestRecover_unverifiedAddressStaysUnverified(t *testing.T) {
+func TestRecover_keepsEmailUnverified(t *testing.T) {
 	for name, change := range map[string]func(*world){
 		"the user is deleted":         func(w *world) { w.MustApply(acme, &command.DeleteUser{ID: "kim"}) },
 		"the organization is deleted": (*world).deleteOrganization,

@@ -11,7 +11,7 @@ import (
 // restoreUsers restores manually deleted users, provided that the ledger still has their records. It also restores
 // invited users' data. Deactivated users are reactivated only if the caller selects them.
 func (p *planner) restoreUsers() {
-	deprovisioned := p.findDeprovisionedAddresses()
+	deprovisioned := p.findDeprovisionedEmails()
 	restoredBefore := p.findUsersRestoredAfterIdPDeletion()
 	for old := range p.then.AllUsers() {
 		if deleted, ok := p.now.DeletedUser(old.ID); ok && !deleted.Expired(p.now.region.Timestamp()) {
@@ -37,9 +37,9 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 		s = s.requireOptIn("the identity provider deleted this user")
 	case deleted.Actor == "" || restoredBefore:
 		s = s.requireOptIn("the identity provider may have deleted this user")
-	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return deprovisioned[address] }):
+	case slices.ContainsFunc(userNameAndEmails(user), func(address string) bool { return deprovisioned[address] }):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this email address")
-	case slices.ContainsFunc(addressesOf(user), p.wasErasedSinceBackup):
+	case slices.ContainsFunc(userNameAndEmails(user), p.wasErasedSinceBackup):
 		// The erased user may have been deleted by the identity provider, but the erasure left no record of that.
 		s = s.requireOptIn("a user with this email address was erased")
 	}
@@ -106,7 +106,7 @@ func (p *planner) findUserInBackup(id directory.ResourceID) (user *directory.Use
 	return nil, false
 }
 
-func addressesOf(user *directory.User) []string {
+func userNameAndEmails(user *directory.User) []string {
 	return append([]string{user.UserNameKey}, user.Emails...)
 }
 

@@ -53,7 +53,7 @@ func TestRecover_skipsInvitedUserWithDeprovisionedEmail(t *testing.T) {
 	}
 }
 
-func TestRecover_reactivationKeepsAttributesAndCanBeUndone(t *testing.T) {
+func TestRecover_reactivationPreservesAttributes(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
@@ -98,7 +98,7 @@ func TestRecover_keepsConcurrentIdentityProviderWrite(t *testing.T) {
 	w.wantHeldBack(done, "ann")
 }
 
-func TestRecover_restoresRoleDespiteExpiredMembership(t *testing.T) {
+func TestRecover_ignoresExpiredMembership(t *testing.T) {
 	w := newWorld(t)
 	ends := directory.Time(w.Clock.Now().Add(time.Hour).UnixMicro())
 	w.MustApply(acme, &command.ChangeGrants{
@@ -129,7 +129,7 @@ func TestRecover_lowersRoleOnlyInExactMode(t *testing.T) {
 	}
 }
 
-func TestRecover_doesNotReviveTemporaryAccessAfterLoss(t *testing.T) {
+func TestRecover_skipsRevokedTemporaryAccess(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		w := newWorld(t)
 		w.MustApply(acme, &command.PutAccess{
@@ -153,7 +153,7 @@ func TestRecover_doesNotReviveTemporaryAccessAfterLoss(t *testing.T) {
 	}
 }
 
-func TestRecover_explainsWhyTeamMembersWereNotRestored(t *testing.T) {
+func TestRecover_explainsSkippedTeamMembers(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	w.changeEveryResource()

@@ -45,7 +45,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		secret,
 		newSafeguard(id+"url", "this webhook now has a different URL", func(w *fields) *string { return &w.URL },
 			func(now, then string) bool { return now != then }),
-		newSafeguard(id+"types", reasonStricter, func(w *fields) *[]string { return &w.Types }, hasExtraEventTypes),
+		newSafeguard(id+"types", reasonStricter, func(w *fields) *[]string { return &w.Types }, wouldAddEventTypes),
 		newSafeguard(id+"attributes", reasonStricter, func(w *fields) *[]string { return &w.Attributes }, wouldAddItems),
 		newSafeguard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, wouldTurnOff),
 	}
@@ -66,9 +66,9 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 	})
 }
 
-// hasExtraEventTypes reports whether the old list includes event types that the current list does not. An empty list means all
+// wouldAddEventTypes reports whether the old list includes event types that the current list does not. An empty list means all
 // types except log events.
-func hasExtraEventTypes(current, old []string) bool {
+func wouldAddEventTypes(current, old []string) bool {
 	now := directory.Webhook{WebhookFields: directory.WebhookFields{Types: current}}
 	return len(old) == 0 && len(current) > 0 ||
 		slices.ContainsFunc(old, func(eventType string) bool { return !now.SubscribesTo(eventType) })

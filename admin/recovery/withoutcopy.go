@@ -87,7 +87,7 @@ func (d *draft) reconcileUsers() {
 				Deleted:      t.Deleted,
 				Expires:      t.Deleted + directory.DeletedRetention,
 			})
-		case user.Active && (inactive || d.isAddressUncertain(user)):
+		case user.Active && (inactive || d.mayHaveOutdatedEmail(user)):
 			if active {
 				doubted++
 			}
@@ -110,9 +110,9 @@ func (d *draft) reconcileUsers() {
 	}
 }
 
-// isAddressUncertain reports whether a user's email address in the backup may now belong to someone else. Tombstones
+// mayHaveOutdatedEmail reports whether a user's email address in the backup may now belong to someone else. Tombstones
 // written below level 10 lack the detail to decide, so it then returns true only for owners and administrators.
-func (d *draft) isAddressUncertain(user *directory.User) bool {
+func (d *draft) mayHaveOutdatedEmail(user *directory.User) bool {
 	if user.Source != directory.SourceInvited && user.Source != directory.SourceJIT {
 		return false
 	}
@@ -171,13 +171,13 @@ func (d *draft) reconcileSettings() {
 	} else {
 		d.warnf("settings and domains may have changed since the backup. As a precaution, attributes are withheld from applications. If the organization has a connection, single sign-on is also required")
 		org.SignIn.RequireSSO = org.SignIn.RequireSSO || len(slices.Collect(d.o.Connections())) > 0
-		org.Withheld = withholdAll(org.Withheld, slices.Concat(d.now.Recipients(org.ID), d.fork.Recipients(org.ID)))
+		org.Withheld = withholdAllAttributes(org.Withheld, slices.Concat(d.now.Recipients(org.ID), d.fork.Recipients(org.ID)))
 	}
 	d.fork.PutOrganization(&org)
 }
 
-// withholdAll adds every attribute that any recipient would receive to the list of withheld attributes.
-func withholdAll(withheld []string, recipients []state.Recipient) []string {
+// withholdAllAttributes adds every attribute that any recipient would receive to the list of withheld attributes.
+func withholdAllAttributes(withheld []string, recipients []state.Recipient) []string {
 	withheld = slices.Clip(withheld)
 	for _, recipient := range recipients {
 		for _, name := range recipient.Attributes {

@@ -18,8 +18,8 @@ import (
 
 // Nodes provides access to the region's nodes.
 type Nodes interface {
-	// SurveyMembers returns the nodes of the region and their states, as seen by the local node.
-	SurveyMembers(ctx context.Context) []directory.Member
+	// FetchMemberStatus returns the nodes of the region and their states, as seen by the local node.
+	FetchMemberStatus(ctx context.Context) []directory.Member
 	// Describe returns a node's api.NodeReport as JSON. The report contains one page of the node's outbound
 	// destinations, starting at the given index. An empty page means that there are no more destinations.
 	Describe(ctx context.Context, member directory.Member, from int) ([]byte, error)
@@ -98,7 +98,7 @@ func (s *Service) buildReport(ctx context.Context, _ api.Call, _ api.None) (api.
 func (s *Service) collectNodeReports(ctx context.Context) []api.NodeReport {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
-	members := s.Nodes.SurveyMembers(ctx)
+	members := s.Nodes.FetchMemberStatus(ctx)
 	reports := make([]api.NodeReport, len(members))
 	var wg sync.WaitGroup
 	for i, member := range members {

@@ -88,7 +88,7 @@ func (w *world) replaceUser(name, title string, active bool) {
 
 // A deactivated user stays deactivated even if the receiver drops duplicates. This works because the early copy of the
 // event has its own ID, and the event is later sent again in order.
-func TestWebhook_userStaysDeactivatedIfReceiverDropsDuplicates(t *testing.T) {
+func TestWebhook_deactivationSurvivesDeduplication(t *testing.T) {
 	w := newWorld(t)
 	d, r := newDedupReceiver(t)
 	poison := map[string]bool{"poison": true, "venom": true}

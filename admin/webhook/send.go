@@ -30,9 +30,9 @@ const (
 // could be delivered.
 const typeSnapshot = "snapshot.needed"
 
-// senders tracks the webhooks that this node delivers events to. Each webhook has its own goroutine, so a failing
+// senderSet tracks the webhooks that this node delivers events to. Each webhook has its own goroutine, so a failing
 // receiver does not delay the others.
-type senders struct {
+type senderSet struct {
 	mu      sync.Mutex
 	running map[webhookKey]bool
 	wg      sync.WaitGroup
@@ -43,7 +43,7 @@ type webhookKey struct {
 	id           directory.WebhookID
 }
 
-func newSenders() *senders { return &senders{running: make(map[webhookKey]bool)} }
+func newSenderSet() *senderSet { return &senderSet{running: make(map[webhookKey]bool)} }
 
 // Run starts a sender goroutine for each unpaused webhook that does not have one. The senders stop when isLeader
 // returns false or ctx is done.

@@ -88,8 +88,8 @@ func (r *receiver) withLock(change func()) {
 	change()
 }
 
-// await waits until the receiver has accepted exactly the given events, in order.
-func (r *receiver) await(t *testing.T, want ...string) {
+// waitForEvents waits until the receiver has accepted exactly the given events, in order.
+func (r *receiver) waitForEvents(t *testing.T, want ...string) {
 	t.Helper()
 	var got []string
 	for range 1000 {
@@ -168,7 +168,7 @@ func TestWebhook_deliversInOrder(t *testing.T) {
 	w.startSenders(t)
 	w.createUser("ada")
 	w.createUser("alan")
-	r.await(t, "user.created ada", "user.created alan")
+	r.waitForEvents(t, "user.created ada", "user.created alan")
 
 	r.withLock(func() {
 		r.reject = func(e api.Event) int {
@@ -180,14 +180,14 @@ func TestWebhook_deliversInOrder(t *testing.T) {
 	})
 	w.createUser("grace")
 	w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
-	r.await(t, "user.created ada", "user.created alan", "user.deleted ada")
+	r.waitForEvents(t, "user.created ada", "user.created alan", "user.deleted ada")
 	hook, err := w.Get(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
 	if err != nil || hook.FailingSince == nil ||
 		!slices.ContainsFunc(hook.Deliveries, func(d api.Delivery) bool { return d.Status == http.StatusInternalServerError }) {
 		t.Errorf("while an event is being rejected: %+v, %v", hook, err)
 	}
 	r.withLock(func() { r.reject = nil })
-	r.await(t, "user.created ada", "user.created alan", "user.deleted ada", "user.created grace", "user.deleted ada")
+	r.waitForEvents(t, "user.created ada", "user.created alan", "user.deleted ada", "user.created grace", "user.deleted ada")
 }
 
 // An event that ends a user's access is sent immediately, no matter how many events are queued behind a rejected one.
@@ -209,13 +209,13 @@ func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
 	}
 	w.startSenders(t)
 	w.ledger.MustApply(acme, &command.DeleteUser{ID: "p0"})
-	r.await(t, "user.deleted p0")
+	r.waitForEvents(t, "user.deleted p0")
 	for pausing := false; !pausing; time.Sleep(10 * time.Millisecond) {
 		r.withLock(func() { pausing = tries == 4 }) // the next retry delay is 4 seconds
 	}
 	w.ledger.MustApply(acme, &command.DeleteUser{ID: "p1"})
 	began := time.Now()
-	r.await(t, "user.deleted p0", "user.deleted p1")
+	r.waitForEvents(t, "user.deleted p0", "user.deleted p1")
 	if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: created.ID},
 		api.WebhookReplay{Skip: true}); err != nil {
 		t.Fatal(err)
@@ -257,12 +257,12 @@ func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 		}
 	}})
 	w.startSenders(t)
-	r.await(t, "user.deleted ada")
+	r.waitForEvents(t, "user.deleted ada")
 }
 
 // If the receiver rejects one expedited event, the expedited events for other users are still sent. Expedited attempts
 // appear in the delivery log.
-func TestWebhook_rejectedExpeditedEventDoesNotBlockOthers(t *testing.T) {
+func TestWebhook_keepsExpeditingAfterRejection(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	healed := false
 	r.reject = func(e api.Event) int {
@@ -277,9 +277,9 @@ func TestWebhook_rejectedExpeditedEventDoesNotBlockOthers(t *testing.T) {
 		w.ledger.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(name)})
 	}
 	w.startSenders(t)
-	r.await(t, "user.deleted ada")
+	r.waitForEvents(t, "user.deleted ada")
 	r.withLock(func() { healed = true })
-	r.await(t, "user.deleted ada", "user.deleted ill")
+	r.waitForEvents(t, "user.deleted ada", "user.deleted ill")
 	for range 1000 {
 		hook, err := w.Get(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
 		if err != nil {
@@ -331,18 +331,18 @@ func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
 	down.Close()
 	w.startSenders(t)
 	w.createUser("ada")
-	up.await(t, "user.created ada")
+	up.waitForEvents(t, "user.created ada")
 }
 
 // Events are signed with both secrets during a rotation, and can be replayed. An event can be skipped only if it was
 // rejected.
-func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
+func TestWebhook_supportsRotationAndReplay(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	created := w.create(t, r, "user.created")
 	call := api.Call{Organization: acme, ID: created.ID}
 	w.startSenders(t)
 	w.createUser("ada")
-	r.await(t, "user.created ada")
+	r.waitForEvents(t, "user.created ada")
 	rotated, err := w.RotateSecret(t.Context(), call, api.None{})
 	if err != nil || !rotated.Rotating || rotated.Secret == created.Secret {
 		t.Fatalf("%+v, %v", rotated, err)
@@ -352,7 +352,7 @@ func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
 	}
 	r.withLock(func() { r.secrets = append(r.secrets, string(rotated.Secret)) })
 	w.createUser("alan")
-	r.await(t, "user.created ada", "user.created alan")
+	r.waitForEvents(t, "user.created ada", "user.created alan")
 	if _, err := w.FinishRotation(t.Context(), call, api.None{}); err != nil {
 		t.Fatal(err)
 	}
@@ -367,7 +367,7 @@ func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.createUser("grace")
-	r.await(t, "user.created ada", "user.created alan", "user.created ada", "user.created alan", "user.created grace")
+	r.waitForEvents(t, "user.created ada", "user.created alan", "user.created ada", "user.created alan", "user.created grace")
 	if delivery, err := w.SendTestEvent(t.Context(), call, api.None{}); err != nil || delivery.Status != http.StatusOK ||
 		delivery.Type != "webhook.test" {
 		t.Errorf("a test event: %+v, %v", delivery, err)

@@ -37,11 +37,11 @@ type Deps struct {
 // *directory.Error.
 type Service struct {
 	Deps
-	*senders
+	*senderSet
 }
 
 // New creates a Service.
-func New(deps Deps) *Service { return &Service{Deps: deps, senders: newSenders()} }
+func New(deps Deps) *Service { return &Service{Deps: deps, senderSet: newSenderSet()} }
 
 // Operations returns the API operations for organization webhooks and region webhooks.
 func (s *Service) Operations() (all []api.Handler) {
@@ -148,7 +148,7 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 	if w.URL != oldURL { // a new receiver has not been granted any attributes yet
 		oldAttributes = nil
 	}
-	if err := disclosure.CheckAttributeList(call, w.Attributes, oldAttributes); err != nil {
+	if err := disclosure.ValidateAttributeListChange(call, w.Attributes, oldAttributes); err != nil {
 		return err
 	}
 	if w.SubscribesToLogs() && !call.HasScope("logs:read") {

@@ -27,7 +27,7 @@ const (
 	Split                       // a voter differs, and no checksum has a majority
 )
 
-func majority(voters int) int { return voters/2 + 1 }
+func quorumSize(voters int) int { return voters/2 + 1 }
 
 // count returns the number of voters that reported sum.
 func (p Poll) count(sum Sum) (n int) {
@@ -43,7 +43,7 @@ func (p Poll) differsFromOwn(v Vote) bool { return v.Known && v.Sum != p.Own }
 
 // Verdict counts the votes and returns the result.
 func (p Poll) Verdict() Verdict {
-	need := majority(len(p.Votes))
+	need := quorumSize(len(p.Votes))
 	switch {
 	case p.count(p.Own) >= need:
 		return Confirmed
@@ -78,7 +78,7 @@ func (p Poll) UnresponsiveVoters() (voters []string) {
 // CanDemote reports whether an unresponsive voter can be demoted. Enough voters must be responding to commit the
 // demotion.
 func (p Poll) CanDemote() bool {
-	return len(p.Votes)-len(p.UnresponsiveVoters()) >= majority(len(p.Votes)-1)
+	return len(p.Votes)-len(p.UnresponsiveVoters()) >= quorumSize(len(p.Votes)-1)
 }
 
 // NextVoterToDemote returns the next voter to demote so that this node's checksum gains a majority. The verdict must be
@@ -91,7 +91,7 @@ func (p Poll) NextVoterToDemote(down []string) string {
 	silent := p.UnresponsiveVoters()
 	differing := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !p.differsFromOwn(v) })
 	responding := len(p.Votes) - len(silent)
-	if len(differing) == 0 || responding-1 < majority(len(p.Votes)-1) {
+	if len(differing) == 0 || responding-1 < quorumSize(len(p.Votes)-1) {
 		return silent[max(0, slices.IndexFunc(silent, func(voter string) bool { return slices.Contains(down, voter) }))]
 	}
 	return slices.MaxFunc(differing, func(a, b Vote) int { return p.count(a.Sum) - p.count(b.Sum) }).Voter

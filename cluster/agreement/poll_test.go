@@ -16,7 +16,7 @@ func newTestPoll(voters string) Poll {
 	return p
 }
 
-func TestPoll_needsAMajorityOfAllVoters(t *testing.T) {
+func TestPoll_requiresMajorityOfAllVoters(t *testing.T) {
 	for voters, want := range map[string]Verdict{
 		"a": Confirmed, "aab": Confirmed, "aa-": Confirmed, "aaabb": Confirmed,
 		"b": Outvoted, "abb": Outvoted, "abbb-": Outvoted,
@@ -30,9 +30,9 @@ func TestPoll_needsAMajorityOfAllVoters(t *testing.T) {
 }
 
 // The test covers every combination of votes for up to seven voters.
-func TestPoll_demotionsKeepQuorumAndNeverLeaveNodeOutvoted(t *testing.T) {
+func TestPoll_demotionsPreserveQuorum(t *testing.T) {
 	hasQuorum := func(p Poll) bool {
-		return len(slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !v.Known })) >= majority(len(p.Votes))
+		return len(slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !v.Known })) >= quorumSize(len(p.Votes))
 	}
 	for regions := []string{"a"}; len(regions) > 0; regions = regions[1:] {
 		voters := regions[0]

@@ -40,13 +40,13 @@ type Cluster struct {
 
 	t       testing.TB
 	options Options
-	nodes   []*slot
+	nodes   []*nodeSlot
 	caPEM   []byte
 	caKey   seal.Secret
 }
 
-// slot holds the part of a node's state that persists across restarts.
-type slot struct {
+// nodeSlot holds the part of a node's state that persists across restarts.
+type nodeSlot struct {
 	name    string
 	dir     string // holds the certificate, private key and CA files
 	dataDir string
@@ -94,7 +94,7 @@ func (c *Cluster) Add() int {
 func (c *Cluster) addSlot(address string) {
 	c.t.Helper()
 	i := len(c.nodes)
-	s := &slot{name: fmt.Sprintf("node-%d", i), dir: c.t.TempDir(), dataDir: c.t.TempDir(), exits: make(chan int, 16)}
+	s := &nodeSlot{name: fmt.Sprintf("node-%d", i), dir: c.t.TempDir(), dataDir: c.t.TempDir(), exits: make(chan int, 16)}
 	c.nodes = append(c.nodes, s)
 	c.setAddress(i, address)
 	cert, key, err := seal.IssueNodeCertificate(c.caPEM, c.caKey, s.name, nil, time.Now(), time.Hour)

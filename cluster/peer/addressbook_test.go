@@ -128,7 +128,7 @@ func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 
 // After a node's disk is replaced, peers keep dialing the node's old identity until it is removed from the cluster.
 // These attempts must not be counted as rejected connections.
-func TestLink_omitsOldIncarnationFromRejectionCount(t *testing.T) {
+func TestLink_rejectionCountExcludesReplacedNodes(t *testing.T) {
 	eu, us := newTestCA(t, "eu"), newTestCA(t, "us")
 	calls := make(chan Conn, 8)
 	a := eu.listen("a", "1", calls)

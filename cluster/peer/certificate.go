@@ -29,9 +29,9 @@ type dialFailure struct {
 	own *x509.Certificate // this node's certificate at the time of the failure
 }
 
-// CertificateProblem returns an error if this node or a recently dialed peer has a certificate problem. The error
-// explains how to fix the problem. Problems older than the given duration are ignored. CertificateProblem never blocks.
-func (l *Link) CertificateProblem(within time.Duration) error {
+// CertificateError returns an error if this node or a recently dialed peer has a certificate problem. The error
+// explains how to fix the problem. Problems older than the given duration are ignored. CertificateError never blocks.
+func (l *Link) CertificateError(within time.Duration) error {
 	own := l.config.Credentials.Certificate()
 	s := &l.certificates
 	s.mu.Lock()

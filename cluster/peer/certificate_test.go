@@ -33,7 +33,7 @@ func TestThrottle_allowsEachWarningOncePerMinute(t *testing.T) {
 
 // Anyone who can reach the port can send a TLS alert, so an alert on an incoming connection does not indicate a problem
 // with this node's certificate.
-func TestCertificateProblem_ignoresIncomingConnections(t *testing.T) {
+func TestCertificateError_ignoresIncomingConnections(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	l := eu.listen("a", "1", make(chan Conn, 1))
 	if _, err := tls.Dial("tcp", l.config.Self.Host, &tls.Config{ServerName: "a", MinVersion: tls.VersionTLS13}); err == nil {
@@ -41,7 +41,7 @@ func TestCertificateProblem_ignoresIncomingConnections(t *testing.T) {
 	}
 	l.Fence()
 	l.Wait()
-	if err := l.CertificateProblem(time.Hour); err != nil {
+	if err := l.CertificateError(time.Hour); err != nil {
 		t.Error(err)
 	}
 }

@@ -151,7 +151,7 @@ func TestLink_rejectsWrongNodeAtAddress(t *testing.T) {
 }
 
 // The node name that a caller announces must match the name in its certificate.
-func TestLink_rejectsNameThatDiffersFromCertificate(t *testing.T) {
+func TestLink_rejectsCertificateNameMismatch(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
@@ -175,7 +175,7 @@ func TestLink_rejectsOtherRegion(t *testing.T) {
 	}
 }
 
-func TestFence_closesConnectionsAndBlocksNewOnes(t *testing.T) {
+func TestFence_blocksAllConnections(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)

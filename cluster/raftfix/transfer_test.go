@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func TestTransferWatch_requiresConsecutiveRejectionsInSameTerm(t *testing.T) {
+func TestTransferWatch_requiresConsecutiveRejections(t *testing.T) {
 	type result struct {
 		err  error
 		term uint64

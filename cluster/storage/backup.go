@@ -38,13 +38,13 @@ type BackupSummary struct {
 	Organizations, Users, Groups, Tokens, Connections, Sessions int
 }
 
-// backupLabel is the first line of a backup. It includes the cluster's bootstrap time, which older releases ignore.
-type backupLabel struct {
+// backupHeader is the first line of a backup. It includes the cluster's bootstrap time, which older releases ignore.
+type backupHeader struct {
 	label
 	Founded *time.Time `json:"founded,omitempty"`
 }
 
-func (l backupLabel) encode() []byte {
+func (l backupHeader) encode() []byte {
 	raw, err := json.Marshal(l)
 	if err != nil {
 		panic(err) // Marshaling strings, numbers and ledger timestamps cannot fail.
@@ -79,12 +79,12 @@ func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
 // authenticated data (AAD). The view must belong to the same region and cluster as the given identity. If WriteBackup
 // fails, the partial output must be discarded.
 func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.Identity) error {
-	if have := view.Identity(); !id.SameCluster(seal.Identity{Region: have.Region, Cluster: have.Cluster}) {
+	if have := view.Identity(); !id.IsSameCluster(seal.Identity{Region: have.Region, Cluster: have.Cluster}) {
 		return fmt.Errorf("cannot write backup because the ledger belongs to region %q (cluster %s), not region %q (cluster %s)",
 			have.Region, have.Cluster, id.Region, id.Cluster)
 	}
 	older := slices.DeleteFunc(slices.Compact(view.SecretKeyIDs()), func(id string) bool { return id == keyring.ActiveID() })
-	line := backupLabel{label: label{
+	line := backupHeader{label: label{
 		Region:    id.Region,
 		Cluster:   id.Cluster,
 		Seq:       view.Seq(),
@@ -95,7 +95,7 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 	if _, err := w.Write(line); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
-	stream, err := backupBox(keyring, id).NewWriter(w, line)
+	stream, err := newBackupBox(keyring, id).NewWriter(w, line)
 	if err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
@@ -176,15 +176,15 @@ func Summarize(view *state.View) BackupSummary {
 		Digest: view.Digest(), Organizations: view.OrganizationCount(), Sessions: view.SessionCount(),
 	}
 	for o := range view.Organizations() {
-		s.Users += count(o.AllUsers())
-		s.Groups += count(o.AllGroups())
-		s.Tokens += count(o.Tokens())
-		s.Connections += count(o.Connections())
+		s.Users += countRows(o.AllUsers())
+		s.Groups += countRows(o.AllGroups())
+		s.Tokens += countRows(o.Tokens())
+		s.Connections += countRows(o.Connections())
 	}
 	return s
 }
 
-func count[T any](rows iter.Seq[T]) int {
+func countRows[T any](rows iter.Seq[T]) int {
 	n := 0
 	for range rows {
 		n++
@@ -192,7 +192,7 @@ func count[T any](rows iter.Seq[T]) int {
 	return n
 }
 
-func backupBox(keyring *seal.Keyring, id seal.Identity) *seal.Box {
+func newBackupBox(keyring *seal.Keyring, id seal.Identity) *seal.Box {
 	return keyring.Box("backup", id.Region, id.Cluster)
 }
 
@@ -205,7 +205,7 @@ func openBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (*backupRe
 	if err := found.check(id); err != nil {
 		return nil, label{}, fmt.Errorf("cannot read backup: %w. A backup can only be restored into the cluster that created it", err)
 	}
-	plain, err := backupBox(keyring, id).NewReader(in, line)
+	plain, err := newBackupBox(keyring, id).NewReader(in, line)
 	if errors.Is(err, seal.ErrUnknownKey) {
 		return nil, label{}, fmt.Errorf("cannot read backup: %w. Add the key %s to the keyring", err, found.Key)
 	}

@@ -42,7 +42,7 @@ func mustWriteBackup(t *testing.T, view *state.View, ring *seal.Keyring) []byte 
 	return out.Bytes()
 }
 
-func TestReadBackupKeyIDs_includesKeysThatEncryptSecrets(t *testing.T) {
+func TestReadBackupKeyIDs_includesKeysUsedForSecrets(t *testing.T) {
 	old := seal.GenerateKeyring()
 	s := state.New(state.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster})
 	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().SealContext(testIdentity.Region,
@@ -195,7 +195,7 @@ func TestReadBackup_checksDigest(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
 			out.Write(line)
-			stream, err := backupBox(ring, testIdentity).NewWriter(&out, line)
+			stream, err := newBackupBox(ring, testIdentity).NewWriter(&out, line)
 			if err != nil {
 				t.Fatal(err)
 			}

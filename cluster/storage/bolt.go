@@ -59,7 +59,7 @@ func openBolt(settings Settings, dir string, logger *slog.Logger) (*raftboltdb.B
 		return nil, err
 	}
 	start := time.Now()
-	if err := compact(dir, settings.lockTimeout); err != nil {
+	if err := compactBoltFile(dir, settings.lockTimeout); err != nil {
 		// The old file is intact, so start with the uncompacted log instead of failing.
 		logger.Warn("cannot compact the log", "error", err, "file_bytes", file.Size(), "free_bytes", free)
 		_ = os.Remove(filepath.Join(dir, compactFile))
@@ -80,8 +80,8 @@ func openBoltFile(path string, lockTimeout time.Duration) (*raftboltdb.BoltStore
 	return store, nil
 }
 
-// compact copies raft.db to a new file and atomically renames the copy over the original.
-func compact(dir string, lockTimeout time.Duration) (err error) {
+// compactBoltFile copies raft.db to a new file and atomically renames the copy over the original.
+func compactBoltFile(dir string, lockTimeout time.Duration) (err error) {
 	from := filepath.Join(dir, boltFile)
 	to := filepath.Join(dir, compactFile)
 	src, err := bbolt.Open(from, 0o600, boltOptions(lockTimeout))

@@ -35,7 +35,7 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	if err := record.check(id); err != nil {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
-	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{checkSnapshotDecrypts, checkLogDecrypts} {
+	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{checkCanDecryptSnapshot, checkCanDecryptLog} {
 		if err := inspect(dir, keyring, id); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			// A running node may have deleted the file.
 			return fmt.Errorf("%s: %w", dir, err)
@@ -44,8 +44,8 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	return nil
 }
 
-// checkSnapshotDecrypts checks that the beginning of the newest snapshot can be decrypted.
-func checkSnapshotDecrypts(dir string, keyring *seal.Keyring, id seal.Identity) error {
+// checkCanDecryptSnapshot checks that the beginning of the newest snapshot can be decrypted.
+func checkCanDecryptSnapshot(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	snapshots := sealedSnapshots{dir: filepath.Join(dir, snapshotDirectory)}
 	newest, err := snapshots.newestSnapshotName()
 	if err != nil || newest == "" {
@@ -63,14 +63,14 @@ func checkSnapshotDecrypts(dir string, keyring *seal.Keyring, id seal.Identity) 
 	if err := found.check(id); err != nil {
 		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
 	}
-	if _, err := snapshotBox(keyring, id).NewReader(file, line); err != nil {
+	if _, err := newSnapshotBox(keyring, id).NewReader(file, line); err != nil {
 		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
 	}
 	return nil
 }
 
-// checkLogDecrypts checks that the last log entry can be decrypted. It skips the check if a running node has locked the log.
-func checkLogDecrypts(dir string, keyring *seal.Keyring, id seal.Identity) error {
+// checkCanDecryptLog checks that the last log entry can be decrypted. It skips the check if a running node has locked the log.
+func checkCanDecryptLog(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	path := filepath.Join(dir, boltFile)
 	if _, err := os.Stat(path); err != nil {
 		return err

@@ -53,7 +53,7 @@ func (l label) encode(kind string) []byte {
 
 // check returns an error if the file belongs to another region or cluster.
 func (l label) check(id seal.Identity) error {
-	if id.SameCluster(seal.Identity{Region: l.Region, Cluster: l.Cluster}) {
+	if id.IsSameCluster(seal.Identity{Region: l.Region, Cluster: l.Cluster}) {
 		return nil
 	}
 	return fmt.Errorf("%w: found region %q (cluster %s), but this node is in region %q (cluster %s)", errForeignFile,

@@ -51,7 +51,7 @@ func (s *sealedLog) StoreLogs(logs []*raft.Log) error {
 	start := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	size := s.seal(logs)
+	size := s.sealEntries(logs)
 	err := s.LogStore.StoreLogs(s.refs)
 	clear(s.entries)
 	if cap(s.scratch) > maxScratch {
@@ -66,8 +66,8 @@ func (s *sealedLog) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// seal fills s.refs with encrypted copies of the entries and returns their total encrypted size.
-func (s *sealedLog) seal(logs []*raft.Log) int64 {
+// sealEntries fills s.refs with encrypted copies of the entries and returns their total encrypted size.
+func (s *sealedLog) sealEntries(logs []*raft.Log) int64 {
 	size := 0
 	for _, log := range logs {
 		size += len(log.Data) + seal.Overhead
@@ -84,15 +84,15 @@ func (s *sealedLog) seal(logs []*raft.Log) int64 {
 		*entry = *log
 		entry.Extensions = nil
 		if len(log.Extensions) > 0 {
-			entry.Extensions = s.sealPart(log.Extensions, entryAAD(log, nil, true))
+			entry.Extensions = s.sealField(log.Extensions, entryAAD(log, nil, true))
 		}
-		entry.Data = s.sealPart(log.Data, entryAAD(log, entry.Extensions, false))
+		entry.Data = s.sealField(log.Data, entryAAD(log, entry.Extensions, false))
 		s.refs = append(s.refs, entry)
 	}
 	return int64(size)
 }
 
-func (s *sealedLog) sealPart(plain, aad []byte) []byte {
+func (s *sealedLog) sealField(plain, aad []byte) []byte {
 	start := len(s.scratch)
 	s.scratch = s.box.Seal(s.scratch, plain, aad)
 	return slices.Clip(s.scratch[start:])

@@ -175,7 +175,7 @@ func (s *singleRecordStore) StoreLogs(logs []*raft.Log) error {
 }
 func (s *singleRecordStore) DeleteRange(uint64, uint64) error { return nil }
 
-func TestSealedLog_isBoundToRegionClusterAndKey(t *testing.T) {
+func TestSealedLog_rejectsWrongClusterOrKey(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	bolt := openTestBolt(t)
 	storeEntries(t, newTestSealedLog(t, bolt, ring, testIdentity), newLogEntries(1, 1, 1))

@@ -24,9 +24,9 @@ const (
 // progressInterval is how often a long-running copy logs its progress.
 const progressInterval = 10 * time.Second
 
-// journal records the writes to a logFile while the file is being copied, so that the writes can be replayed on the
+// writeJournal records the writes to a logFile while the file is being copied, so that the writes can be replayed on the
 // copy.
-type journal struct {
+type writeJournal struct {
 	mu      sync.Mutex
 	keys    map[string]bool // all keys of the stable store; guarded by mu
 	pending *changeSet      // nil unless a copy is running; guarded by mu
@@ -41,14 +41,14 @@ type changeSet struct {
 }
 
 // begin starts recording writes. It marks all stable store keys as changed, because the copy does not contain them yet.
-func (j *journal) begin() {
+func (j *writeJournal) begin() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.pending = &changeSet{lowest: math.MaxUint64, keys: maps.Clone(j.keys)}
 }
 
 // takeChanges returns the changes since the last call.
-func (j *journal) takeChanges() *changeSet {
+func (j *writeJournal) takeChanges() *changeSet {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	taken := j.pending
@@ -56,13 +56,13 @@ func (j *journal) takeChanges() *changeSet {
 	return taken
 }
 
-func (j *journal) end() {
+func (j *writeJournal) end() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.pending = nil
 }
 
-func (j *journal) recordStore(logs []*raft.Log, err error) {
+func (j *writeJournal) recordStore(logs []*raft.Log, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if c := j.pending; c != nil {
@@ -73,7 +73,7 @@ func (j *journal) recordStore(logs []*raft.Log, err error) {
 	}
 }
 
-func (j *journal) recordDelete(first, last uint64, err error) {
+func (j *writeJournal) recordDelete(first, last uint64, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if c := j.pending; c != nil {
@@ -81,7 +81,7 @@ func (j *journal) recordDelete(first, last uint64, err error) {
 	}
 }
 
-func (j *journal) recordSet(key []byte, err error) {
+func (j *writeJournal) recordSet(key []byte, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.keys[string(key)] = true

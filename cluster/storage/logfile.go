@@ -23,7 +23,7 @@ type logFile struct {
 	store    *raftboltdb.BoltStore // guarded by mu
 	replaced chan struct{}         // closed and recreated when store is replaced; guarded by mu
 
-	journal *journal
+	journal *writeJournal
 }
 
 // openLogFile opens raft.db, creating it if necessary.
@@ -36,7 +36,7 @@ func openLogFile(config Config) (*logFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &logFile{store: store, replaced: make(chan struct{}), journal: &journal{keys: keys}}, nil
+	return &logFile{store: store, replaced: make(chan struct{}), journal: &writeJournal{keys: keys}}, nil
 }
 
 // readStableStoreKeys returns all keys in the stable store, so that a copy of the log can include keys that were

@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func TestReseal_leavesNoDataSealedWithOldKey(t *testing.T) {
+func TestReseal_reencryptsAllData(t *testing.T) {
 	bench := newFixture(t)
 	s := bench.open(t)
 	old := bench.ring.ActiveID()
@@ -198,7 +198,7 @@ func TestLogCopy_replaysConcurrentWrites(t *testing.T) {
 	}
 }
 
-func TestReseal_waitsForSnapshotStartedWithOldKey(t *testing.T) {
+func TestReseal_waitsForPendingSnapshot(t *testing.T) {
 	bench := newResealFixture(t)
 	s, old := bench.open(t), bench.ring.ActiveID()
 	defer closeStorage(t, s)
@@ -222,7 +222,7 @@ func TestReseal_waitsForSnapshotStartedWithOldKey(t *testing.T) {
 
 // The node stops in the middle of a reseal, with data on disk under both the old and the new key. It then restarts with
 // the old key active.
-func TestReseal_requiresFreeSpaceAndResumesAfterRestart(t *testing.T) {
+func TestReseal_resumesAfterLowSpaceAndRestart(t *testing.T) {
 	bench := newResealFixture(t)
 	var free atomic.Uint64
 	free.Store(bench.settings.minFree + 1) // enough for writes, but not for a copy

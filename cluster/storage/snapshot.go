@@ -62,7 +62,7 @@ func openSnapshots(config Config, tally *logByteCounter, metrics *metrics) (*sea
 		inner:   inner,
 		dir:     dir,
 		id:      id,
-		box:     snapshotBox(config.Keyring, id),
+		box:     newSnapshotBox(config.Keyring, id),
 		tally:   tally,
 		metrics: metrics,
 		logger:  logger,
@@ -71,7 +71,7 @@ func openSnapshots(config Config, tally *logByteCounter, metrics *metrics) (*sea
 	}, nil
 }
 
-func snapshotBox(keyring *seal.Keyring, id seal.Identity) *seal.Box {
+func newSnapshotBox(keyring *seal.Keyring, id seal.Identity) *seal.Box {
 	return keyring.Box("raft-snapshot", id.Region, id.Cluster)
 }
 
@@ -114,7 +114,7 @@ func (s *sealedSnapshots) List() ([]*raft.SnapshotMeta, error) {
 	}
 	for _, meta := range metas {
 		// A file that is too short to be a snapshot is listed with size 0. Open reports the error.
-		meta.Size, _ = plainSize(meta.Size - int64(len(s.labelLine(meta.Index, meta.Term))))
+		meta.Size, _ = plaintextSize(meta.Size - int64(len(s.labelLine(meta.Index, meta.Term))))
 	}
 	return metas, nil
 }
@@ -164,7 +164,7 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 		return nil, 0, fmt.Errorf("%w: the snapshot's header specifies entry %d in term %d, but meta.json specifies entry %d in term %d",
 			seal.ErrNotAuthentic, found.Index, found.Term, meta.Index, meta.Term)
 	}
-	size, ok := plainSize(meta.Size - int64(len(line)))
+	size, ok := plaintextSize(meta.Size - int64(len(line)))
 	if !ok {
 		return nil, 0, fmt.Errorf("%w: %d bytes is not a valid size for a sealed snapshot", seal.ErrNotAuthentic, meta.Size)
 	}
@@ -287,7 +287,7 @@ func (ss *sealedSink) finish() error {
 	if err := ss.stream.Close(); err != nil {
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
 	}
-	if size, ok := plainSize(ss.sealed); !ok || size != ss.plain {
+	if size, ok := plaintextSize(ss.sealed); !ok || size != ss.plain {
 		err := fmt.Errorf("snapshot size mismatch: wrote %d plaintext bytes, but the encrypted size (%d bytes) implies %d",
 			ss.plain, ss.sealed, size)
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
@@ -318,7 +318,7 @@ func (ss *sealedSink) Cancel() error {
 	return errors.Join(ss.file.Close(), ss.inner.Cancel())
 }
 
-// These sizes describe the stream format written by seal.Box.NewWriter. To detect a format change, plainSize is checked
+// These sizes describe the stream format written by seal.Box.NewWriter. To detect a format change, plaintextSize is checked
 // against the actual sizes whenever a snapshot is written.
 const (
 	sealedChunk  = 64 << 10
@@ -326,9 +326,9 @@ const (
 	sealedHeader = int64(seal.Overhead - 12 - sealedTag) // seal.Overhead consists of a header, a 12-byte nonce and a tag
 )
 
-// plainSize returns the plaintext size of a sealed stream of the given length. It returns 0 and false if no valid
+// plaintextSize returns the plaintext size of a sealed stream of the given length. It returns 0 and false if no valid
 // stream has that length.
-func plainSize(sealed int64) (size int64, ok bool) {
+func plaintextSize(sealed int64) (size int64, ok bool) {
 	body := sealed - sealedHeader
 	if body < sealedTag {
 		return 0, false

@@ -52,9 +52,9 @@ func (f *concatFSM) content() []byte {
 	return slices.Clone(f.state)
 }
 
-// countRestoresWithoutProgress returns the total number of snapshots restored. It returns 0 if the state machine has
+// restoreCountIfStuck returns the total number of snapshots restored. It returns 0 if the state machine has
 // made progress by applying an entry since the last restore.
-func (f *concatFSM) countRestoresWithoutProgress() int {
+func (f *concatFSM) restoreCountIfStuck() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.applied > 0 {
@@ -224,7 +224,7 @@ func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 
 	follower := startRaft(t, bench, "b", 10240)
 	leader.addAsNonvoter(t, follower)
-	pollUntil(t, "repeated snapshot installs", func() bool { return follower.machine.countRestoresWithoutProgress() >= 3 })
+	pollUntil(t, "repeated snapshot installs", func() bool { return follower.machine.restoreCountIfStuck() >= 3 })
 	follower.stop(t)
 
 	follower = startRaft(t, bench, "b", 10240)

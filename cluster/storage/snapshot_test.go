@@ -52,8 +52,8 @@ func TestSnapshot_roundTrip(t *testing.T) {
 	}
 }
 
-// plainSize must match the streams that package seal writes, and must reject all lengths that no stream can have.
-func TestPlainSize_matchesSealedStreams(t *testing.T) {
+// plaintextSize must match the streams that package seal writes, and must reject all lengths that no stream can have.
+func TestPlaintextSize_matchesSealedStreams(t *testing.T) {
 	box := seal.GenerateKeyring().Box("test")
 	known := map[int64]int64{}
 	for _, size := range []int64{
@@ -71,13 +71,13 @@ func TestPlainSize_matchesSealedStreams(t *testing.T) {
 			t.Fatal(err)
 		}
 		known[int64(out.Len())] = size
-		if got, ok := plainSize(int64(out.Len())); got != size || !ok {
+		if got, ok := plaintextSize(int64(out.Len())); got != size || !ok {
 			t.Errorf("a stream of %d bytes holds %d bytes, but plainSize returned %d, %v", out.Len(), size, got, ok)
 		}
 	}
 	last := int64(-1)
 	for sealed := int64(-5); sealed < 3*sealedChunk; sealed++ {
-		size, ok := plainSize(sealed)
+		size, ok := plaintextSize(sealed)
 		if !ok {
 			continue
 		}
@@ -274,7 +274,7 @@ func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
 	}
 }
 
-func TestOpen_restoresTheNewestSnapshot(t *testing.T) {
+func TestOpen_restoresNewestSnapshot(t *testing.T) {
 	bench := newFixture(t)
 	bench.restore = func(io.Reader) error { return errors.New("there is nothing to restore") }
 	s := bench.open(t)

@@ -119,8 +119,8 @@ func (s Settings) checkFreeSpace(dir string, size int64) error {
 	return nil // spaceMonitor logs measurement errors
 }
 
-// diskSpace returns the bytes available to this process on the disk that holds dir, and the total size of that disk.
-func diskSpace(dir string) (free, total uint64, err error) {
+// measureDiskSpace returns the bytes available to this process on the disk that holds dir, and the total size of that disk.
+func measureDiskSpace(dir string) (free, total uint64, err error) {
 	var stat unix.Statfs_t
 	if err := unix.Statfs(dir, &stat); err != nil {
 		return 0, 0, fmt.Errorf("statfs %s: %w", dir, err)

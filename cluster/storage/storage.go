@@ -85,7 +85,7 @@ func DefaultSettings() Settings {
 		minFree:            2 << 30,
 		minFreePercent:     10,
 		SpaceCheckInterval: 2 * time.Second,
-		DiskSpace:          diskSpace,
+		DiskSpace:          measureDiskSpace,
 	}
 }
 

@@ -11,9 +11,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// IsUnused reports whether dir belongs to a stopped node of the given cluster and contains neither a snapshot nor a log
+// IsDataDirUnused reports whether dir belongs to a stopped node of the given cluster and contains neither a snapshot nor a log
 // entry. If in doubt, it returns false. It does not modify the directory.
-func IsUnused(dir string, id seal.Identity) bool {
+func IsDataDirUnused(dir string, id seal.Identity) bool {
 	if _, err := ReadNodeFile(dir, id); err != nil {
 		return false
 	}

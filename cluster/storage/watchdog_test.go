@@ -129,7 +129,7 @@ func TestWatchdog_reportsStallOnlyOnce(t *testing.T) {
 }
 
 // A slow call that finishes before the stall timeout does not trigger OnStall.
-func TestWatchdog_doesNotReportSlowCallAsStall(t *testing.T) {
+func TestWatchdog_toleratesSlowCall(t *testing.T) {
 	disk := &hangingDisk{op: OpStoreLogs, release: make(chan struct{})}
 	bench, stalls := newWatchdogFixture(t, disk)
 	bench.stall = time.Hour
@@ -233,7 +233,7 @@ func TestCheckHealth_reportsLowSpace(t *testing.T) {
 // disk meets.
 func TestCheckHealth_measuresRealDisk(t *testing.T) {
 	bench := newFixture(t)
-	bench.settings.DiskSpace = diskSpace
+	bench.settings.DiskSpace = measureDiskSpace
 	bench.settings.minFreePercent = 100
 	bench.settings.minFree = 1 << 62
 	s := bench.open(t)
@@ -242,7 +242,7 @@ func TestCheckHealth_measuresRealDisk(t *testing.T) {
 		t.Errorf("got error %v, want ErrLowSpace", err)
 	}
 	bench = newFixture(t)
-	bench.settings.DiskSpace = diskSpace
+	bench.settings.DiskSpace = measureDiskSpace
 	bench.settings.minFree = 0
 	s = bench.open(t)
 	defer closeStorage(t, s)

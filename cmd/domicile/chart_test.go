@@ -35,7 +35,7 @@ func TestChart_hasNoSymlinks(t *testing.T) {
 	}
 }
 
-func TestChart_declaresAppVersionAndKubeVersion(t *testing.T) {
+func TestChart_declaresVersions(t *testing.T) {
 	number, _, _ := strings.Cut(release.Version(), "-")
 	for _, want := range []string{"\nappVersion: " + number + "\n", "\nkubeVersion: "} {
 		if !strings.Contains(readDeployFile(t, "chart/Chart.yaml"), want) {

@@ -128,7 +128,7 @@ func TestDeploy_containerfileRunsValidCommand(t *testing.T) {
 
 // The manual suggests directories for storing keys. Files in those directories must not end up in a commit or a
 // container image.
-func TestDeploy_keysAreExcludedFromCommitsAndImages(t *testing.T) {
+func TestDeploy_ignoreFilesExcludeKeys(t *testing.T) {
 	for file, wanted := range map[string][]string{
 		"../.gitignore": {"/deploy/etc/", "/pki/"}, "../.dockerignore": {"deploy/etc", "pki", ".git"},
 	} {

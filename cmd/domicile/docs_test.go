@@ -125,7 +125,7 @@ func TestDocs_dialectsAreSupported(t *testing.T) {
 }
 
 // Some tables in the manual have a last column named "quirk". Every name in that column must be a known quirk.
-func TestDocs_quirksAreKnown(t *testing.T) {
+func TestDocs_quirkNamesAreValid(t *testing.T) {
 	name := regexp.MustCompile("`([A-Za-z]+)`")
 	for path, text := range readManual(t) {
 		inTable := false

@@ -182,7 +182,7 @@ func TestDecode_rejectsMalformedInput(t *testing.T) {
 }
 
 // Decoded commands must not share memory with the encoded entry. The test overwrites the entry after decoding it.
-func TestDecodeEntry_ownsItsMemory(t *testing.T) {
+func TestDecodeEntry_copiesInput(t *testing.T) {
 	entry := sampleEntry()
 	data := entry.Encode()
 	decoded, err := command.DecodeEntry(data)

@@ -99,15 +99,15 @@ func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 			t.Errorf("kind %s has level %d, want %d; nodes of an older release halt on unknown kinds", kind, kind.Level(), want)
 		}
 	}
-	if got := findCallsToLater(t); !slices.Equal(got, releasedLevels.appends) {
+	if got := findLaterMethodCalls(t); !slices.Equal(got, releasedLevels.appends) {
 		t.Errorf("fields are appended at released levels by %q, want %q; new fields need an unreleased level", got,
 			releasedLevels.appends)
 	}
 }
 
-// findCallsToLater returns a sorted list of all calls to the method named Later, which introduces the fields added in a
+// findLaterMethodCalls returns a sorted list of all calls to the method named Later, which introduces the fields added in a
 // later level. Each entry names the calling function and the level.
-func findCallsToLater(t *testing.T) []string {
+func findLaterMethodCalls(t *testing.T) []string {
 	var found []string
 	for _, dir := range []string{".", "../record", "../state"} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
@@ -125,7 +125,7 @@ func findCallsToLater(t *testing.T) []string {
 					continue
 				}
 				ast.Inspect(function, func(n ast.Node) bool {
-					if level := levelOfLaterCall(n); level != "" {
+					if level := extractLevelArgument(n); level != "" {
 						found = append(found, fmt.Sprintf("%s.%s %s", file.Name, receiverOrFuncName(function), level))
 					}
 					return true
@@ -137,9 +137,9 @@ func findCallsToLater(t *testing.T) []string {
 	return found
 }
 
-// levelOfLaterCall returns the name of the level that n passes to the method named Later. It returns "" if n is not
+// extractLevelArgument returns the name of the level that n passes to the method named Later. It returns "" if n is not
 // such a call.
-func levelOfLaterCall(n ast.Node) string {
+func extractLevelArgument(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {
 		return ""

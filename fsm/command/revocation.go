@@ -10,9 +10,11 @@ func (c *Command) RevokesAccess() bool { return table[c.Payload.Kind()].revokes(
 func alwaysRevokes(Payload) bool { return true }
 func neverRevokes(Payload) bool  { return false }
 
-// deactivatesOrAdopts reports whether a ReplaceUser command deactivates the user or lets the identity provider take
+// deactivatesOrAdoptsUser reports whether a ReplaceUser command deactivates the user or lets the identity provider take
 // over managing the user. The latter can remove identity links and end the sessions that were opened through them.
-func deactivatesOrAdopts(p Payload) bool { return !p.(*ReplaceUser).Active || p.(*ReplaceUser).Adopt }
+func deactivatesOrAdoptsUser(p Payload) bool {
+	return !p.(*ReplaceUser).Active || p.(*ReplaceUser).Adopt
+}
 
 func disablesSCIM(p Payload) bool { return p.(*StepProvisioning).To == directory.SCIMOff }
 

@@ -54,7 +54,7 @@ var table = [...]kindInfo{
 	KindPutConnection:    {"put_connection", wire.Level1, alwaysRevokes, newPayload[PutConnection]},
 	KindDeleteConnection: {"delete_connection", wire.Level1, alwaysRevokes, newPayload[DeleteConnection]},
 	KindCreateUser:       {"create_user", wire.Level1, neverRevokes, newPayload[CreateUser]},
-	KindReplaceUser:      {"replace_user", wire.Level1, deactivatesOrAdopts, newPayload[ReplaceUser]},
+	KindReplaceUser:      {"replace_user", wire.Level1, deactivatesOrAdoptsUser, newPayload[ReplaceUser]},
 	KindDeleteUser:       {"delete_user", wire.Level1, alwaysRevokes, newPayload[DeleteUser]},
 	KindCreateGroup:      {"create_group", wire.Level1, neverRevokes, newPayload[CreateGroup]},
 	KindUpdateGroup:      {"update_group", wire.Level1, removesMembers, newPayload[UpdateGroup]},

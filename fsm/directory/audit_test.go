@@ -6,7 +6,7 @@ import (
 )
 
 // Redacting an email address must not affect a longer address that ends with the same text.
-func TestAuditRow_RedactRemovesOnlyThatPerson(t *testing.T) {
+func TestAuditRow_RedactMatchesWholeAddresses(t *testing.T) {
 	row := AuditRow{Event: "organization.changed", Subject: "acme", Detail: "ann@acme.example", Changes: []AuditChange{
 		{Field: "break_glass", Old: "joann@acme.example, ann@acme.example", New: "joann@acme.example"},
 	}}

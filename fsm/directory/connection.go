@@ -55,10 +55,10 @@ type ConnectionSettings struct {
 	Name          string // display name of the connection; defaults to the name of the IdP
 }
 
-// UsesSharedRedirectWithoutIssuer reports whether the identity provider uses the shared redirect URI and is not
+// UsesSharedRedirectWithoutIssuerCheck reports whether the identity provider uses the shared redirect URI and is not
 // required to identify itself in its responses. Such a connection has no protection against mix-up attacks (RFC 9700
 // §4.4), so the identity provider must be trusted.
-func (s *ConnectionSettings) UsesSharedRedirectWithoutIssuer() bool {
+func (s *ConnectionSettings) UsesSharedRedirectWithoutIssuerCheck() bool {
 	return s.SharedRedirect && !s.NamesIssuer
 }
 
@@ -152,7 +152,7 @@ const (
 
 // Validate validates the connection's configurable fields. The error can report several invalid fields.
 func (c *Connection) Validate() error {
-	return JoinErrors(append([]error{c.validateIssuerURL()}, c.checkFields()...)...)
+	return JoinErrors(append([]error{c.validateIssuerURL()}, c.collectFieldErrors()...)...)
 }
 
 // validateIssuerURL returns an error unless the issuer is an absolute HTTP or HTTPS URL without user info, query or
@@ -170,7 +170,7 @@ func (c *Connection) validateIssuerURL() error {
 
 // validateForLedger runs the checks that do not require parsing URLs, and returns the first error.
 func (c *Connection) validateForLedger() error {
-	for _, err := range c.checkFields() {
+	for _, err := range c.collectFieldErrors() {
 		if err != nil {
 			return err
 		}
@@ -178,8 +178,8 @@ func (c *Connection) validateForLedger() error {
 	return nil
 }
 
-// checkFields returns the result of each check that does not require parsing URLs. Checks that pass have a nil entry.
-func (c *Connection) checkFields() []error {
+// collectFieldErrors returns the result of each check that does not require parsing URLs. Checks that pass have a nil entry.
+func (c *Connection) collectFieldErrors() []error {
 	var issuerErr, clientErr error
 	if len(c.Issuer) > MaxIssuer || c.Issuer == "" {
 		issuerErr = Errorf(KindInvalid, "issuer", "%s must be 1 to %d characters long", "issuer", MaxIssuer)

@@ -24,8 +24,8 @@ func (c *Credentials) IsEmpty() bool {
 	return len(c.Passkeys) == 0 && len(c.Recovery) == 0 && len(c.Links) == 0
 }
 
-// EnrollmentLink returns the unexpired enrollment link with the given hash.
-func (c *Credentials) EnrollmentLink(hash Hash, now Time) (EnrollmentLink, bool) {
+// FindEnrollmentLink returns the unexpired enrollment link with the given hash.
+func (c *Credentials) FindEnrollmentLink(hash Hash, now Time) (EnrollmentLink, bool) {
 	for _, link := range c.Links {
 		if link.Hash == hash && now < link.Expires {
 			return link, true

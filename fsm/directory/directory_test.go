@@ -193,7 +193,7 @@ func assertInvalidField(t *testing.T, err error, field string) {
 	}
 }
 
-func TestExpired_detectsExpiredSessionsAndTokens(t *testing.T) {
+func TestSessionAndTokenExpiry(t *testing.T) {
 	session := directory.Session{Expires: 100}
 	forever, token := directory.Token{}, directory.Token{Expires: 100}
 	for now, want := range map[directory.Time]bool{99: false, 100: true, 101: true} {

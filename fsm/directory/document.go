@@ -90,11 +90,11 @@ var fragmentBuckets = func() (table [256][]int) {
 // hashToBucket hashes a few of the bytes that follow the opening quote. The text must be at least six bytes long.
 func hashToBucket(text string) byte { return text[1] ^ text[3]<<1 ^ text[4]<<2 ^ text[5]<<3 }
 
-func isCode(c byte) bool { return c <= lastControl || c >= firstHigh }
+func isFragmentCode(c byte) bool { return c <= lastControl || c >= firstHigh }
 
-// bytesBeforeCode treats word as eight little-endian bytes and returns the index of the first byte that is a fragment
+// indexFragmentCode treats word as eight little-endian bytes and returns the index of the first byte that is a fragment
 // code. It returns 8 if there is none.
-func bytesBeforeCode(word uint64) int {
+func indexFragmentCode(word uint64) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	control := (word - ones*(lastControl+1)) &^ word
 	high := (^word - ones*(0x100-firstHigh)) & word
@@ -103,10 +103,10 @@ func bytesBeforeCode(word uint64) int {
 
 // canPack reports whether text can be packed. It cannot be packed if it contains any byte that is reserved for codes.
 func canPack(text string) bool {
-	for len(text) >= 8 && bytesBeforeCode(binary.LittleEndian.Uint64([]byte(text[:8]))) == 8 {
+	for len(text) >= 8 && indexFragmentCode(binary.LittleEndian.Uint64([]byte(text[:8]))) == 8 {
 		text = text[8:]
 	}
-	return !slices.ContainsFunc([]byte(text[:min(len(text), 8)]), isCode)
+	return !slices.ContainsFunc([]byte(text[:min(len(text), 8)]), isFragmentCode)
 }
 
 // appendPacked appends text to out, replacing fragments with their codes.
@@ -222,7 +222,7 @@ func (d Document) Append(out []byte) []byte {
 		if i+8 <= len(packed) { // copy eight bytes at once, then keep only those before the first code
 			word := binary.LittleEndian.Uint64([]byte(packed[i : i+8]))
 			binary.LittleEndian.PutUint64(out[pos:], word)
-			plain := bytesBeforeCode(word)
+			plain := indexFragmentCode(word)
 			if pos, i = pos+plain, i+plain; plain == 8 {
 				continue
 			}
@@ -230,7 +230,7 @@ func (d Document) Append(out []byte) []byte {
 		switch c := packed[i]; {
 		case c == twoBytes:
 			pos, i = pos+copy(out[pos:], fragments[packed[i+1]]), i+2
-		case isCode(c):
+		case isFragmentCode(c):
 			pos, i = pos+copy(out[pos:], fragmentByCode[c]), i+1
 		default:
 			out[pos] = c
@@ -262,7 +262,7 @@ func (d Document) LookupString(name string) (text string, ok, certain bool) {
 		return "", false, true
 	}
 	end := pos + 1
-	for end < len(packed) && packed[end] != '"' && packed[end] != '\\' && !isCode(packed[end]) {
+	for end < len(packed) && packed[end] != '"' && packed[end] != '\\' && !isFragmentCode(packed[end]) {
 		end++
 	}
 	if end == len(packed) || packed[end] == '\\' {

@@ -12,7 +12,7 @@ const sampleDocument = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"
 	`"emails":[{"value":"bjensen@acme.example","type":"work","primary":true},{"value":"babs@jensen.example","type":"home"}],` +
 	`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"701984","department":"Tour Operations"}}`
 
-func FuzzToJSONB(f *testing.F) {
+func FuzzPackDocument(f *testing.F) {
 	for _, text := range []string{
 		"", "{}", sampleDocument, `"`, `""""""""`, `{"userName":"","title":"\",\"title\":\"`, "\x01\x02", "\xff\xfe",
 		"Grüße, 世界", "{\n}", strings.Repeat("x", 300), "\x00",

@@ -52,20 +52,20 @@ const (
 func CompareGrants(a, b *Grant) int {
 	switch {
 	case a.User != b.User:
-		return orderFromLess(a.User < b.User)
+		return toCompareResult(a.User < b.User)
 	case a.Team != b.Team:
-		return orderFromLess(a.Team < b.Team)
+		return toCompareResult(a.Team < b.Team)
 	case a.Override != b.Override:
-		return orderFromLess(b.Override)
+		return toCompareResult(b.Override)
 	case a.Converted != b.Converted:
-		return orderFromLess(b.Converted)
+		return toCompareResult(b.Converted)
 	case a.Team != "":
 		return 0
 	}
-	return cmp.Compare(a.Role.customID(), b.Role.customID())
+	return cmp.Compare(a.Role.customIDOrEmpty(), b.Role.customIDOrEmpty())
 }
 
-func orderFromLess(less bool) int {
+func toCompareResult(less bool) int {
 	if less {
 		return -1
 	}

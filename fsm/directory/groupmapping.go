@@ -47,9 +47,9 @@ func NewRules(settings *AccessSettings) *Rules {
 	return r
 }
 
-// IncludingConvertedUsers returns a copy of r in which groups also apply to users who were detached from the identity provider.
+// WithConvertedUsers returns a copy of r in which groups also apply to users who were detached from the identity provider.
 // This was the behavior up to v0.3.
-func (r *Rules) IncludingConvertedUsers() *Rules {
+func (r *Rules) WithConvertedUsers() *Rules {
 	all := *r
 	all.converted = true
 	return &all

@@ -22,9 +22,9 @@ type RenameCollision struct {
 	With    *User
 }
 
-// RenameTarget returns the email address that would become the user name. It returns false if the user is the root user
+// EmailAsUserName returns the email address that would become the user name. It returns false if the user is the root user
 // or has no email address, or if the user name is already the primary email address.
-func (u *User) RenameTarget() (string, bool) {
+func (u *User) EmailAsUserName() (string, bool) {
 	to := u.Email()
 	return to, to != "" && to != u.UserNameKey && u.Source != SourceRoot
 }
@@ -32,7 +32,7 @@ func (u *User) RenameTarget() (string, bool) {
 // ReplaceUserName replaces the top-level userName in a canonical SCIM document. If the document has no userName or is
 // not a JSON object, it returns the document unchanged and false.
 func ReplaceUserName(attributes, name string) (string, bool) {
-	from, to, ok := findTopLevelString(attributes, "userName")
+	from, to, ok := findTopLevelStringValue(attributes, "userName")
 	if !ok {
 		return attributes, false
 	}
@@ -41,10 +41,10 @@ func ReplaceUserName(attributes, name string) (string, bool) {
 
 // WithDisplayName returns a user's canonical SCIM document with displayName set to name.
 func WithDisplayName(attributes, name string) string {
-	if from, to, ok := findTopLevelString(attributes, "displayName"); ok {
+	if from, to, ok := findTopLevelStringValue(attributes, "displayName"); ok {
 		return attributes[:from] + quoteJSON(name) + attributes[to:]
 	}
-	if _, to, ok := findTopLevelString(attributes, "userName"); ok {
+	if _, to, ok := findTopLevelStringValue(attributes, "userName"); ok {
 		return attributes[:to] + `,"displayName":` + quoteJSON(name) + attributes[to:]
 	}
 	return attributes
@@ -72,7 +72,7 @@ func WithEmail(attributes, address string) string {
 			return attributes[:end-len(text)] + emails + attributes[findArrayEnd(attributes, end+1):]
 		}
 	}
-	if _, to, ok := findTopLevelString(attributes, "userName"); ok {
+	if _, to, ok := findTopLevelStringValue(attributes, "userName"); ok {
 		return attributes[:to] + "," + emails + attributes[to:]
 	}
 	return attributes
@@ -95,9 +95,9 @@ func findArrayEnd(s string, i int) int {
 	return len(s)
 }
 
-// findTopLevelString finds a top-level member of a JSON object, and returns the start and end positions of its string
+// findTopLevelStringValue finds a top-level member of a JSON object, and returns the start and end positions of its string
 // value.
-func findTopLevelString(s, member string) (from, to int, ok bool) {
+func findTopLevelStringValue(s, member string) (from, to int, ok bool) {
 	for text, end := range topLevelStrings(s) {
 		if text != `"`+member+`"` {
 			continue

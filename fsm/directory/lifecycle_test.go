@@ -79,7 +79,7 @@ func FuzzReplaceUserName(f *testing.F) {
 	})
 }
 
-func TestRenameTarget(t *testing.T) {
+func TestUser_EmailAsUserName(t *testing.T) {
 	for name, c := range map[string]struct {
 		user    directory.User
 		renamed bool
@@ -95,7 +95,7 @@ func TestRenameTarget(t *testing.T) {
 		},
 		"no address": {directory.User{Source: directory.SourceSCIM, UserNameKey: "a"}, false},
 	} {
-		if to, renamed := c.user.RenameTarget(); renamed != c.renamed || renamed && to != "a@x" {
+		if to, renamed := c.user.EmailAsUserName(); renamed != c.renamed || renamed && to != "a@x" {
 			t.Errorf("%s: %q %v", name, to, renamed)
 		}
 	}

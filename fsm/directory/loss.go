@@ -163,9 +163,9 @@ const (
 	MaxGuardWindow = day
 )
 
-// IsContinuedBy reports whether a revocation with the given time and actor belongs to this loss. All of the identity
+// CanIncludeRevocation reports whether a revocation with the given time and actor belongs to this loss. All of the identity
 // provider's tokens and clients count as one actor. Revocations by different actors never share a loss.
-func (l *Loss) IsContinuedBy(now Time, actor string) bool {
+func (l *Loss) CanIncludeRevocation(now Time, actor string) bool {
 	return now < l.Last+lossIdleTimeout && now < l.Begun+maxLossDuration &&
 		(l.Actor == actor || IsProviderActor(l.Actor) && IsProviderActor(actor))
 }

@@ -62,20 +62,20 @@ func (p *Provider) CachedCopy(document ProviderDocument) *ProviderCopy {
 	}
 }
 
-// touchInterval returns the minimum time between updates to an unchanged document's fetch time. The interval is long
+// fetchTimeUpdateInterval returns the minimum time between updates to an unchanged document's fetch time. The interval is long
 // enough to avoid duplicate writes when several nodes fetch the document at about the same time. It is short enough to
 // record each of the leader's scheduled refreshes, which happen every 15 minutes or every hour.
-func (d ProviderDocument) touchInterval() Time {
+func (d ProviderDocument) fetchTimeUpdateInterval() Time {
 	if d == ProviderKeys {
 		return hour / 6
 	}
 	return hour
 }
 
-// ShouldTouch reports whether a cached copy's fetch time should be updated to the given time. Call it after a fetch
+// ShouldUpdateFetchTime reports whether a cached copy's fetch time should be updated to the given time. Call it after a fetch
 // that returns an unchanged document.
-func (d ProviderDocument) ShouldTouch(cached *ProviderCopy, at Time) bool {
-	interval := d.touchInterval()
+func (d ProviderDocument) ShouldUpdateFetchTime(cached *ProviderCopy, at Time) bool {
+	interval := d.fetchTimeUpdateInterval()
 	if cached.TTL > 0 {
 		interval = min(interval, cached.TTL/2)
 	}

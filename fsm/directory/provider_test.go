@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestProviderDocument_ShouldTouch(t *testing.T) {
+func TestProviderDocument_ShouldUpdateFetchTime(t *testing.T) {
 	const minute = directory.Time(60_000_000)
 	for _, c := range []struct {
 		document directory.ProviderDocument
@@ -21,12 +21,12 @@ func TestProviderDocument_ShouldTouch(t *testing.T) {
 		{directory.ProviderMetadata, 60 * minute, 30 * minute},
 	} {
 		cached := directory.ProviderCopy{Text: "{}", Fetched: 1000, TTL: c.ttl}
-		if c.document.ShouldTouch(&cached, cached.Fetched+c.interval-1) ||
-			!c.document.ShouldTouch(&cached, cached.Fetched+c.interval) {
+		if c.document.ShouldUpdateFetchTime(&cached, cached.Fetched+c.interval-1) ||
+			!c.document.ShouldUpdateFetchTime(&cached, cached.Fetched+c.interval) {
 			t.Errorf("document %d with TTL %d: want the first touch after %d", c.document, c.ttl, c.interval)
 		}
 	}
-	if directory.ProviderKeys.ShouldTouch(new(directory.ProviderCopy), 1<<60) {
+	if directory.ProviderKeys.ShouldUpdateFetchTime(new(directory.ProviderCopy), 1<<60) {
 		t.Error("ShouldTouch is true for an empty copy")
 	}
 }

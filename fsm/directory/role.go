@@ -21,9 +21,9 @@ func (r RoleID) Rank() int {
 // IsTeamRole reports whether the role can be held in a team.
 func (r RoleID) IsTeamRole() bool { return r == RoleMember || r == RoleAdministrator }
 
-// customID returns r if it is a custom role, or "" if it is a built-in role. The built-in roles share one value because
+// customIDOrEmpty returns r if it is a custom role, or "" if it is a built-in role. The built-in roles share one value because
 // a user can have a grant for only one of them at a time.
-func (r RoleID) customID() RoleID {
+func (r RoleID) customIDOrEmpty() RoleID {
 	if r.Rank() > 0 {
 		return ""
 	}

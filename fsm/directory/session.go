@@ -82,9 +82,9 @@ func (s Session) Truncate() Session {
 	return s
 }
 
-// ShouldTouch reports whether the session's last-used time should be updated. Updates are rate-limited, so the idle
+// ShouldUpdateLastUsed reports whether the session's last-used time should be updated. Updates are rate-limited, so the idle
 // timeout is approximate.
-func (s *Session) ShouldTouch(now Time) bool {
+func (s *Session) ShouldUpdateLastUsed(now Time) bool {
 	const minute = Time(60_000_000)
 	interval := minute
 	if s.Idle > 0 {

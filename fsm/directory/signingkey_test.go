@@ -8,7 +8,7 @@ import (
 
 const hour = directory.Time(3600 * 1_000_000)
 
-func TestSigningKeys_activeAndPublishedKeysDependOnTime(t *testing.T) {
+func TestSigningKeys_rotateOverTime(t *testing.T) {
 	const first, second, third = 100 * oneDay, 130 * oneDay, 130*oneDay + 1
 	keys := []*directory.SigningKey{{ID: "1", Created: first}, {ID: "2", Created: second}, {ID: "3", Created: third}}
 	for name, c := range map[string]struct {
@@ -103,7 +103,7 @@ func TestCertificateKeysFor(t *testing.T) {
 }
 
 // Owners have half a year to upload the next certificate. During that time, both certificates must work.
-func TestCertificateKeys_overlapForHalfAYear(t *testing.T) {
+func TestCertificateKeys_overlapForSixMonths(t *testing.T) {
 	var keys []*directory.SigningKey
 	for now := directory.Time(0); now < 3000*oneDay; now += oneDay {
 		if n := len(keys); n == 0 || now >= keys[n-1].Created+directory.KeyCertificate.RotationInterval() {

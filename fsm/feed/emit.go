@@ -175,7 +175,7 @@ func (e *emitter) emitAllEvents() {
 		e.emitTeam(id, c.Teams[id])
 	}
 	e.emitGroupMembers()
-	e.emitAccess(numbers, after)
+	e.emitAccessChanges(numbers, after)
 	for _, id := range teams {
 		if c.Teams[id].Exists && !o.CurrentTeam(id).Exists {
 			e.add(&directory.EventRow{
@@ -409,8 +409,8 @@ func (a accessChange) compare(b accessChange) int {
 		slices.Compare(a.roles, b.roles))
 }
 
-// emitAccess emits role and team membership events for the affected users. Users with the same change share one row.
-func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) {
+// emitAccessChanges emits role and team membership events for the affected users. Users with the same change share one row.
+func (e *emitter) emitAccessChanges(numbers []directory.Number, after []*state.Person) {
 	var changes []accessChange
 	for i, n := range numbers {
 		before, after, prevLen := e.changes.People[n], after[i], len(changes)
@@ -423,7 +423,7 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 			changes = append(changes, accessChange{kind: kind, team: team.Team, role: team.Role, person: n})
 		})
 		if len(changes) > prevLen {
-			e.recordReduction(before, after)
+			e.recordAccessReduction(before, after)
 		}
 	}
 	if teamRole, users := e.changes.ResolveJoinedMembers(e.organization); len(users) > 0 {
@@ -461,8 +461,8 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 	}
 }
 
-// recordReduction records any access that an active user has lost.
-func (e *emitter) recordReduction(before, after *state.Person) {
+// recordAccessReduction records any access that an active user has lost.
+func (e *emitter) recordAccessReduction(before, after *state.Person) {
 	if before.User == nil || after.User == nil || !before.User.Active || !after.User.Active {
 		return
 	}

@@ -30,7 +30,7 @@ func Credentials(f wire.Fields, c *directory.Credentials) {
 	wire.Uint(f, &c.Version)
 }
 
-func Attempt(f wire.Fields, a *directory.AttemptCounter) {
+func AttemptCounter(f wire.Fields, a *directory.AttemptCounter) {
 	f.Fixed(a.Key[:])
 	wire.Int(f, &a.Tries)
 	wire.Int(f, &a.Expires)

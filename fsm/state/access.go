@@ -40,7 +40,7 @@ type teamRow struct {
 func newAccessState(level uint64) accessState {
 	rules := directory.NewRules(new(directory.AccessSettings))
 	if level < wire.Level4 {
-		rules = rules.IncludingConvertedUsers()
+		rules = rules.WithConvertedUsers()
 	}
 	return accessState{rules: rules, groups: tree.New(func(a, b teamRow) bool { return a.team < b.team })}
 }
@@ -113,7 +113,7 @@ func (o *Organization) ResetAccess(settings *directory.AccessSettings) {
 }
 
 // UpgradeAccess switches the organization to the access rules of level 4. Starting at that level, groups grant access
-// only to users who are still managed by the identity provider. See directory.Rules.IncludingConvertedUsers.
+// only to users who are still managed by the identity provider. See directory.Rules.WithConvertedUsers.
 func (o *Organization) UpgradeAccess() {
 	o.access.rules = directory.NewRules(o.access.rules.Settings())
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // In the region's audit log, rows about deleted organizations must not evict other rows, such as settings changes.
-func TestAppendRegionAudit_deletionsDoNotEvictOtherRows(t *testing.T) {
+func TestAppendRegionAudit_limitsDeletionRowsSeparately(t *testing.T) {
 	s := New(testIdentity)
 	settings := &directory.AuditRow{Seq: 1, Event: "settings.changed"}
 	s.AppendRegionAudit(settings)

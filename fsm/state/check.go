@@ -31,7 +31,7 @@ func (v *View) Check() error {
 		t.checkRegionWide(&c, v)
 	}
 	c.checkProviders(v)
-	c.checkAttempts(v)
+	c.checkAttemptCounters(v)
 	c.checkMessages(v)
 	c.checkSigningKeys(v)
 	c.checkAuditLog(v, &v.audit)

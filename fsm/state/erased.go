@@ -101,7 +101,7 @@ func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, sci
 // Use this method to detect log rows that arrive after their user was erased. This can happen because nodes log failed
 // requests and refused sign-ins in batches.
 func (t *tables) IsNameErasedSince(o *Organization, name string, since directory.Time) bool {
-	return t.isErasedSince(o.record.ID, erasedName, name, since) && o.earliestEmailUse(name) == notShared
+	return t.isErasedSince(o.record.ID, erasedName, name, since) && o.earliestEmailUseTime(name) == notShared
 }
 
 func (t *tables) isErasedSince(org directory.OrganizationID, kind, value string, since directory.Time) bool {

@@ -85,7 +85,7 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 		return
 	}
 	if !e.isFullErasure() {
-		if o.earliestEmailUse(text) == notShared {
+		if o.earliestEmailUseTime(text) == notShared {
 			name.sharedSince = notShared
 			e.names = append(e.names, name)
 		}
@@ -96,7 +96,7 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 	if text == directory.Erased || wasRoot || successor != nil && o.userHasName(successor, text) {
 		return
 	}
-	name.sharedSince = o.earliestEmailUse(key)
+	name.sharedSince = o.earliestEmailUseTime(key)
 	for other := range o.UsersByExternalID(text) {
 		name.sharedSince = min(name.sharedSince, other.Created)
 		break // only the oldest user matters, and it is listed first
@@ -104,9 +104,9 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 	e.names = append(e.names, name)
 }
 
-// earliestEmailUse returns the earliest time at which any existing user could have started using the given case-folded
+// earliestEmailUseTime returns the earliest time at which any existing user could have started using the given case-folded
 // email address or user name. It returns notShared if no existing user has it.
-func (o *Organization) earliestEmailUse(address string) directory.Time {
+func (o *Organization) earliestEmailUseTime(address string) directory.Time {
 	if o.record.AccountKind(address) != directory.AccountNone {
 		return 0
 	}

@@ -161,8 +161,8 @@ func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 	}
 }
 
-// sweepEvents removes the rows left behind by deleted organizations, once their retention period has passed.
-func (s *State) sweepEvents() {
+// sweepDeletedOrganizationEvents removes the rows left behind by deleted organizations, once their retention period has passed.
+func (s *State) sweepDeletedOrganizationEvents() {
 	retention, _ := s.settings.EventLimits()
 	for {
 		oldest, ok := s.events.rows.Min()

@@ -39,8 +39,8 @@ var (
 
 func lessImportRecord(a, b *directory.ImportRecord) bool { return a.ID < b.ID }
 
-// IsImportedAnywhere reports whether a user or group with this ID was imported into any organization.
-func (t *tables) IsImportedAnywhere(id directory.ResourceID) bool {
+// IsImportedInAnyOrganization reports whether a user or group with this ID was imported into any organization.
+func (t *tables) IsImportedInAnyOrganization(id directory.ResourceID) bool {
 	_, ok := Imports.indexTree(t, importsByID).Get(&directory.ImportRecord{ID: id})
 	return ok
 }

@@ -121,7 +121,7 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 }
 
 // Staged changes and deleted users are removed when they expire, and not earlier.
-func TestBeginEntry_sweepsStagedChangesAndDeletedUsers(t *testing.T) {
+func TestBeginEntry_removesExpiredLifecycleData(t *testing.T) {
 	s, _ := newSampleState(t)
 	for _, c := range []struct {
 		at              directory.Time

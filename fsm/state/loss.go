@@ -68,7 +68,7 @@ func (o *Organization) Loss(seq uint64) (*directory.Loss, bool) {
 // false if no such loss is still open.
 func (o *Organization) OngoingLoss(now directory.Time, actor string) (*directory.Loss, bool) {
 	for loss := range o.Losses() {
-		if loss.IsContinuedBy(now, actor) {
+		if loss.CanIncludeRevocation(now, actor) {
 			return loss, true
 		}
 		if loss.IsClosed(now) {

@@ -6,9 +6,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// NameByEmail returns the name of a user with the given case-folded email address (see directory.User.PersonalName). It
+// PersonalNameByEmail returns the name of a user with the given case-folded email address (see directory.User.PersonalName). It
 // returns "" if no matching user has a name.
-func (o *Organization) NameByEmail(address string) string {
+func (o *Organization) PersonalNameByEmail(address string) string {
 	for user := range o.UsersByEmail(address) {
 		if name := user.PersonalName(); name != "" {
 			return name

@@ -102,7 +102,7 @@ func newGroupFrame(o *Organization, group *directory.Group) *groupFrame {
 	return frame
 }
 
-func (g *groupFrame) memberSince(i int) uint32 {
+func (g *groupFrame) memberJoinTime(i int) uint32 {
 	if i >= len(g.since) {
 		return 0
 	}

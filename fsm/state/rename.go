@@ -12,13 +12,13 @@ import (
 func (o *Organization) PlanRenames() (renames []directory.UserRename, collisions []directory.RenameCollision) {
 	claims := make(map[string]*directory.User)
 	for user := range o.AllUsers() {
-		to, needsRename := user.RenameTarget()
+		to, needsRename := user.EmailAsUserName()
 		if !needsRename {
 			continue
 		}
 		other, claimed := claims[to]
 		if !claimed {
-			other = o.findUnrenamedUser(to)
+			other = o.findUserExemptFromRename(to)
 		}
 		if other != nil {
 			collisions = append(collisions, directory.RenameCollision{Address: to, User: user, With: other})
@@ -30,14 +30,14 @@ func (o *Organization) PlanRenames() (renames []directory.UserRename, collisions
 	return renames, collisions
 }
 
-// findUnrenamedUser returns the user with the given name. It returns nil if there is no such user or if that user would
+// findUserExemptFromRename returns the user with the given name. It returns nil if there is no such user or if that user would
 // be renamed.
-func (o *Organization) findUnrenamedUser(name string) *directory.User {
+func (o *Organization) findUserExemptFromRename(name string) *directory.User {
 	holder, ok := o.UserByName(name)
 	if !ok {
 		return nil
 	}
-	if _, needsRename := holder.RenameTarget(); needsRename {
+	if _, needsRename := holder.EmailAsUserName(); needsRename {
 		return nil
 	}
 	return holder

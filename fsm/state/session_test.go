@@ -58,7 +58,7 @@ func TestSessionQueries_returnStoredRecords(t *testing.T) {
 	key, _ := s.CredentialsByPasskey("second")
 	code, _ := s.CredentialsByRecoveryCode(directory.Hash{23})
 	creds, _ := o.Credentials("glass@acme.example")
-	attempt, _ := s.Attempt(directory.Hash{24})
+	attempt, _ := s.AttemptCounter(directory.Hash{24})
 	root, _ := o.RootUser()
 	for name, c := range map[string]struct{ got, want string }{
 		"sessions":                       {fmt.Sprint(all, Sessions.Count(o)), "[session named glass] 3"},
@@ -169,7 +169,7 @@ func TestSnapshot_levelOneFormatIsUnchanged(t *testing.T) {
 	}
 }
 
-func TestBeginEntry_sweepsSessionsAttemptsAndMessages(t *testing.T) {
+func TestBeginEntry_removesExpiredSessionData(t *testing.T) {
 	s, _ := newSampleState(t)
 	for _, c := range []struct {
 		at                           directory.Time

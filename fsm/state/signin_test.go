@@ -105,7 +105,7 @@ func TestSignIns_stayWithinSeparateLimits(t *testing.T) {
 }
 
 // A deleted user's sign-ins are kept while the user can be restored, and are removed when the user is erased.
-func TestSignIns_areErasedWithTheUser(t *testing.T) {
+func TestSignIns_areRemovedWhenUserIsErased(t *testing.T) {
 	s, o := newStateWithoutSignIns(t)
 	user, _ := o.User("user-1")
 	deleted := &directory.DeletedUser{Organization: "acme", User: user, Seq: s.NextSeq(), Expires: 2000}

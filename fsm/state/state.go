@@ -57,17 +57,17 @@ func (s *State) BeginEntry(at directory.Time) {
 	sweepExpired(s, Moves, func(_ *Organization, move *directory.Move) { s.deleteFromRegionTables(move.Organization) })
 	sweepExpired(s, grants, s.expireGrant)
 	sweepExpired(s, Invitations, s.expireInvitation)
-	s.sweepEvents()
+	s.sweepDeletedOrganizationEvents()
 	s.trimRegionEvents()
 }
 
 // HasExpiredRecords reports whether a grant, invitation, deleted user or session has expired but has not been swept
 // yet. Applications are not notified of the expiry until the next log entry sweeps the record.
 func (t *tables) HasExpiredRecords(now directory.Time) bool {
-	_, grant := grants.firstExpired(t, now)
-	_, invitation := Invitations.firstExpired(t, now)
-	_, user := DeletedUsers.firstExpired(t, now)
-	_, session := Sessions.firstExpired(t, now)
+	_, grant := grants.firstExpiredRecord(t, now)
+	_, invitation := Invitations.firstExpiredRecord(t, now)
+	_, user := DeletedUsers.firstExpiredRecord(t, now)
+	_, session := Sessions.firstExpiredRecord(t, now)
 	return grant || invitation || user || session
 }
 

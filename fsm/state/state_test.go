@@ -322,7 +322,7 @@ func clearTree[T any](t *tree.Of[T]) {
 	}
 }
 
-func TestStoredResult(t *testing.T) {
+func TestStoredResult_expiresAfterDeadline(t *testing.T) {
 	s := New(testIdentity)
 	id := func(i int) [16]byte { return [16]byte{byte(i), byte(i >> 8)} }
 	for i := range 40_000 {

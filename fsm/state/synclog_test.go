@@ -10,15 +10,15 @@ import (
 	"domicile/fsm/wire"
 )
 
-// fakeProvider simulates an identity provider that writes to a sync log. It has its own clock.
-type fakeProvider struct {
+// syncLogFixture simulates an identity provider that writes to a sync log. It has its own clock.
+type syncLogFixture struct {
 	*State
 	t   testing.TB
 	now directory.Time
 }
 
-func newFakeProvider(t testing.TB) *fakeProvider {
-	p := &fakeProvider{New(testIdentity), t, directory.StartOfDay(20_000)}
+func newSyncLogFixture(t testing.TB) *syncLogFixture {
+	p := &syncLogFixture{New(testIdentity), t, directory.StartOfDay(20_000)}
 	p.SetLevel(wire.Level6)
 	p.PutOrganization(&directory.Organization{ID: "acme"})
 	return p
@@ -26,7 +26,7 @@ func newFakeProvider(t testing.TB) *fakeProvider {
 
 // appendRows appends n copies of row, one millisecond apart. Each copy refers to a different user or group, whose name starts
 // with the given prefix.
-func (p *fakeProvider) appendRows(n int, name string, row directory.SyncRow) {
+func (p *syncLogFixture) appendRows(n int, name string, row directory.SyncRow) {
 	o, _ := p.WritableOrganization("acme")
 	for i := range n {
 		p.now += 1000
@@ -41,10 +41,10 @@ func (p *fakeProvider) appendRows(n int, name string, row directory.SyncRow) {
 	}
 }
 
-func (p *fakeProvider) advanceDays(days int64) { p.now += directory.StartOfDay(days) }
+func (p *syncLogFixture) advanceDays(days int64) { p.now += directory.StartOfDay(days) }
 
 // countRows checks the state for consistency and returns the number of rows whose name has the given prefix.
-func (p *fakeProvider) countRows(name string) (n int) {
+func (p *syncLogFixture) countRows(name string) (n int) {
 	p.t.Helper()
 	view := p.Publish()
 	if err := view.Check(); err != nil {
@@ -79,8 +79,8 @@ var (
 
 // Even a very large sync must not evict the rows of earlier days. Likewise, no-op requests must not evict rows that
 // record a change.
-func TestSyncLog_largeSyncDoesNotEvictEarlierDays(t *testing.T) {
-	p := newFakeProvider(t)
+func TestSyncLog_keepsEarlierDaysDuringLargeSync(t *testing.T) {
+	p := newSyncLogFixture(t)
 	p.appendRows(300, "monday", changedRow)
 	p.appendRows(50, "refused", failedRow)
 	p.advanceDays(1)
@@ -111,8 +111,8 @@ func TestSyncLog_largeSyncDoesNotEvictEarlierDays(t *testing.T) {
 }
 
 // A node that was restored from a snapshot drops the same rows as the other nodes.
-func TestSyncLog_isUnchangedByRestore(t *testing.T) {
-	p := newFakeProvider(t)
+func TestSyncLog_evictsSameRowsAfterRestore(t *testing.T) {
+	p := newSyncLogFixture(t)
 	for day := range 40 {
 		p.appendRows(directory.BaseSyncChangeLimit/10+day, "change", changedRow)
 		p.appendRows(directory.MaxSyncIdle/7, "idle", idleRow)
@@ -141,17 +141,17 @@ func BenchmarkSyncLog_heap(b *testing.B) {
 		return m.HeapAlloc
 	}
 	for b.Loop() {
-		before, p := heap(), newFakeProvider(b)
+		before, p := heap(), newSyncLogFixture(b)
 		p.appendRows(100_000, "firstname.lastname", createdRow)
 		b.ReportMetric(float64(heap()-before)/100_000, "B/row")
 		runtime.KeepAlive(p)
 	}
 }
 
-// FindSyncChange must find the same row as a full scan of the log, even if many changes occur within one second and the log
+// FindSyncRowForChange must find the same row as a full scan of the log, even if many changes occur within one second and the log
 // also contains failures.
 func TestFindSyncChange(t *testing.T) {
-	p := newFakeProvider(t)
+	p := newSyncLogFixture(t)
 	patched := directory.SyncNote{Method: directory.SyncPatch}
 	for day := range int64(3) {
 		p.appendRows(1500, "changed", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
@@ -175,11 +175,11 @@ func TestFindSyncChange(t *testing.T) {
 		t.Fatalf("%d changes", len(last))
 	}
 	for c, seq := range last {
-		if row, ok := o.FindSyncChange(c.id, c.second); !ok || row.Seq != seq {
+		if row, ok := o.FindSyncRowForChange(c.id, c.second); !ok || row.Seq != seq {
 			t.Fatalf("the change of %s in %d is %v, want %d", c.id, c.second, row, seq)
 		}
 	}
-	if row, ok := o.FindSyncChange("2819c223-7f76-453a-919d-000000000001", 1); ok {
+	if row, ok := o.FindSyncRowForChange("2819c223-7f76-453a-919d-000000000001", 1); ok {
 		t.Errorf("found %v", row)
 	}
 }

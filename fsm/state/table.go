@@ -109,19 +109,19 @@ func lessHash(a, b directory.Hash) bool { return string(a[:]) < string(b[:]) }
 type recordSets [numFrameTags]any
 
 // store is a container of records: either an organization or the region.
-type store interface{ ownSets() *recordSets }
+type store interface{ ownRecordSets() *recordSets }
 
 // writableStore is a store that can be modified: a State or one of its organizations.
 type writableStore interface {
 	store
-	regionSets() *recordSets // the sets of the region that contains the store
+	regionRecordSets() *recordSets // the sets of the region that contains the store
 }
 
-func (t *tables) ownSets() *recordSets       { return &t.sets }
-func (o *Organization) ownSets() *recordSets { return &o.sets }
+func (t *tables) ownRecordSets() *recordSets       { return &t.sets }
+func (o *Organization) ownRecordSets() *recordSets { return &o.sets }
 
-func (s *State) regionSets() *recordSets        { return &s.sets }
-func (o *Organization) regionSets() *recordSets { return o.parentSets }
+func (s *State) regionRecordSets() *recordSets        { return &s.sets }
+func (o *Organization) regionRecordSets() *recordSets { return o.parentSets }
 
 func newRecordSet[P any](t *table[P]) *recordSet[P] {
 	s := &recordSet[P]{rows: tree.New(t.order), indexes: make([]tree.Of[P], len(t.indexes))}
@@ -164,7 +164,7 @@ func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 
 // Put adds a record, replacing any record with the same primary key.
 func (t *table[P]) Put(st writableStore, record P) {
-	old, had := tree.Set(&t.writableSet(st.ownSets()).rows, record)
+	old, had := tree.Set(&t.writableSet(st.ownRecordSets()).rows, record)
 	if had {
 		t.removeFromIndexes(st, old, func(idx *index[P]) bool {
 			return idx.includes(record) && !idx.less(old, record) && !idx.less(record, old)
@@ -176,7 +176,7 @@ func (t *table[P]) Put(st writableStore, record P) {
 		}
 	}
 	if t.hashes != nil {
-		region := t.writableSet(st.regionSets())
+		region := t.writableSet(st.regionRecordSets())
 		for _, hash := range t.hashes(record) {
 			tree.Set(&region.hashes, hashRow{hash, record})
 		}
@@ -187,7 +187,7 @@ func (t *table[P]) Put(st writableStore, record P) {
 // whether it existed. Only the primary key fields need to be set.
 func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	if old, had = t.get(st, key); had {
-		tree.Delete(&t.writableSet(st.ownSets()).rows, key)
+		tree.Delete(&t.writableSet(st.ownRecordSets()).rows, key)
 		t.removeFromIndexes(st, old, nil)
 	}
 	return old, had
@@ -202,7 +202,7 @@ func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func
 		}
 	}
 	if t.hashes != nil {
-		region := t.writableSet(st.regionSets())
+		region := t.writableSet(st.regionRecordSets())
 		for _, hash := range t.hashes(old) {
 			tree.Delete(&region.hashes, hashRow{hash: hash})
 		}
@@ -215,9 +215,9 @@ func (idx *index[P]) includes(record P) bool { return idx.filter == nil || idx.f
 // index, and st's own set otherwise.
 func (t *table[P]) writableSetForIndex(st writableStore, idx *index[P]) *recordSet[P] {
 	if idx.regionWide {
-		return t.writableSet(st.regionSets())
+		return t.writableSet(st.regionRecordSets())
 	}
-	return t.writableSet(st.ownSets())
+	return t.writableSet(st.ownRecordSets())
 }
 
 // hasRegionWideIndex reports whether the table has a hash index or another index that covers all organizations.
@@ -261,36 +261,38 @@ func (t *table[P]) deleteFunc(st writableStore, match func(P) bool) {
 	}
 }
 
-func (t *table[P]) get(st store, key P) (P, bool) { return t.readOnlySet(st.ownSets()).rows.Get(key) }
+func (t *table[P]) get(st store, key P) (P, bool) {
+	return t.readOnlySet(st.ownRecordSets()).rows.Get(key)
+}
 
 // first returns the record with the smallest primary key. The last method returns the record with the largest.
-func (t *table[P]) first(st store) (P, bool) { return t.readOnlySet(st.ownSets()).rows.Min() }
-func (t *table[P]) last(st store) (P, bool)  { return t.readOnlySet(st.ownSets()).rows.Max() }
+func (t *table[P]) first(st store) (P, bool) { return t.readOnlySet(st.ownRecordSets()).rows.Min() }
+func (t *table[P]) last(st store) (P, bool)  { return t.readOnlySet(st.ownRecordSets()).rows.Max() }
 
 // Count returns the number of records in st.
-func (t *table[P]) Count(st store) int { return t.readOnlySet(st.ownSets()).rows.Len() }
+func (t *table[P]) Count(st store) int { return t.readOnlySet(st.ownRecordSets()).rows.Len() }
 
 // getByHash returns the record with the given hash. st must be the region.
 func (t *table[P]) getByHash(st store, hash directory.Hash) (P, bool) {
-	row, _ := t.readOnlySet(st.ownSets()).hashes.Get(hashRow{hash: hash})
+	row, _ := t.readOnlySet(st.ownRecordSets()).hashes.Get(hashRow{hash: hash})
 	record, ok := row.record.(P)
 	return record, ok
 }
 
 // all iterates over the records in primary key order. The from method does the same, but skips the records that sort
 // before the given key.
-func (t *table[P]) all(st store) iter.Seq[P] { return t.readOnlySet(st.ownSets()).rows.All() }
+func (t *table[P]) all(st store) iter.Seq[P] { return t.readOnlySet(st.ownRecordSets()).rows.All() }
 func (t *table[P]) from(st store, key P) iter.Seq[P] {
-	return tree.From(t.readOnlySet(st.ownSets()).rows, key)
+	return tree.From(t.readOnlySet(st.ownRecordSets()).rows, key)
 }
 
 // indexTree returns the tree for the given index. If the index is region-wide, st must be the region.
 func (t *table[P]) indexTree(st store, idx *index[P]) tree.Of[P] {
-	return t.readOnlySet(st.ownSets()).indexes[idx.position]
+	return t.readOnlySet(st.ownRecordSets()).indexes[idx.position]
 }
 
-// firstExpired returns the record with the earliest expiry and reports whether it has expired at the given time.
-func (t *table[P]) firstExpired(region *tables, now directory.Time) (P, bool) {
+// firstExpiredRecord returns the record with the earliest expiry and reports whether it has expired at the given time.
+func (t *table[P]) firstExpiredRecord(region *tables, now directory.Time) (P, bool) {
 	first, ok := t.indexTree(region, t.byExpiry).Min()
 	return first, ok && now >= t.expiry(first)
 }
@@ -303,7 +305,7 @@ const maxSweep = 256
 // records itself.
 func sweepExpired[P any](s *State, t *table[P], expire func(o *Organization, record P)) {
 	for range maxSweep {
-		record, ok := t.firstExpired(&s.tables, s.at)
+		record, ok := t.firstExpiredRecord(&s.tables, s.at)
 		if !ok {
 			return
 		}
@@ -364,7 +366,7 @@ func (t *table[P]) restore(_ *loader, st writableStore, r *wire.Reader) error {
 // check compares the indexes with a scan of the records in st. For region-wide indexes, it also counts the records, so
 // that checkRegionWide can verify the totals.
 func (t *table[P]) check(c *checker, v *View, st store) {
-	own, region := t.readOnlySet(st.ownSets()), t.readOnlySet(&v.sets)
+	own, region := t.readOnlySet(st.ownRecordSets()), t.readOnlySet(&v.sets)
 	counts := make([]int, len(t.indexes))
 	for row := range own.rows.All() {
 		for i, idx := range t.indexes {

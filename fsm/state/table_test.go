@@ -52,12 +52,12 @@ func (t *table[P]) listCorruptions(local bool) (all []corruption) {
 	if t.hashes != nil {
 		all = append(all, corruption{
 			"the hash index is empty",
-			func(s *State, o *Organization) { clearTree(&t.writableSet(storeOf(s, o).regionSets()).hashes) },
+			func(s *State, o *Organization) { clearTree(&t.writableSet(storeOf(s, o).regionRecordSets()).hashes) },
 		})
 	}
 	if len(all) > 0 {
 		all = append(all, corruption{"a record is missing", func(s *State, o *Organization) {
-			clearTree(&t.writableSet(storeOf(s, o).ownSets()).rows)
+			clearTree(&t.writableSet(storeOf(s, o).ownRecordSets()).rows)
 		}})
 	}
 	return all

@@ -31,7 +31,7 @@ type tables struct {
 	founded  directory.Time      // see BootstrappedAt
 	checksum Checksum
 
-	// eventsSwept is the position of the last event that sweepEvents removed. Such events belong to deleted or moved
+	// eventsSwept is the position of the last event that sweepDeletedOrganizationEvents removed. Such events belong to deleted or moved
 	// organizations.
 	eventsSwept directory.EventPosition
 

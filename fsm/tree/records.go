@@ -117,13 +117,13 @@ func (r *Records[T]) Len() int { return r.ids.Len() }
 func (r *Records[T]) ByID(id directory.ResourceID) (*T, bool) {
 	row, ok := r.ids.Get(idRow[T]{hash: hashID(id)})
 	if ok && r.keysOf(row.record).ID != id {
-		return r.findAmongCollisions(id)
+		return r.findCollidingID(id)
 	}
 	return row.record, ok
 }
 
-// findAmongCollisions looks up an ID that has the same hash as another ID.
-func (r *Records[T]) findAmongCollisions(id directory.ResourceID) (*T, bool) {
+// findCollidingID looks up an ID that has the same hash as another ID.
+func (r *Records[T]) findCollidingID(id directory.ResourceID) (*T, bool) {
 	hash := hashID(id)
 	for row := range From(r.ids, idRow[T]{hash: hash - 1}) {
 		if row.hash != hash {

@@ -9,7 +9,7 @@ import (
 
 // Each case corrupts one index directly, bypassing the methods of Records. The consistency check must detect all of
 // them.
-func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
+func TestCheckRecords_detectsInconsistentIndexes(t *testing.T) {
 	for name, corrupt := range map[string]func(*Records[directory.User]){
 		"nothing": func(*Records[directory.User]) {},
 		"another record by id": func(r *Records[directory.User]) {

@@ -123,14 +123,14 @@ func readTexts(r *wire.Reader) []string {
 
 type point struct{ x, y uint64 }
 
-func pointFields(f wire.Fields, p *point) {
+func readOrWritePoint(f wire.Fields, p *point) {
 	wire.Uint(f, &p.x)
 	wire.Uint(f, &p.y)
 }
 
-func pointListFields(f wire.Fields, points *[]point) { wire.List(f, points, pointFields) }
-func writePoints(w *wire.Writer, points []point)     { pointListFields(wire.ForWriter(w), &points) }
-func readPoints(r *wire.Reader) []point              { return *wire.Read(r, pointListFields) }
+func readOrWritePoints(f wire.Fields, points *[]point) { wire.List(f, points, readOrWritePoint) }
+func writePoints(w *wire.Writer, points []point)       { readOrWritePoints(wire.ForWriter(w), &points) }
+func readPoints(r *wire.Reader) []point                { return *wire.Read(r, readOrWritePoints) }
 
 func TestList(t *testing.T) {
 	points := []point{{1, 300}, {0, 0}, {7, 8}}
@@ -154,9 +154,9 @@ func TestList(t *testing.T) {
 	}
 }
 
-// FuzzWire decodes random input as a random sequence of field types. Decoding must not panic, and the decoded values
+// FuzzFieldRoundTrip decodes random input as a random sequence of field types. Decoding must not panic, and the decoded values
 // must survive a round trip.
-func FuzzWire(f *testing.F) {
+func FuzzFieldRoundTrip(f *testing.F) {
 	f.Add([]byte{0, 1, 2, 3, 4, 5}, []byte("\x01\x02\x01\x03abc\x04wxyz\x01\x01a"))
 	f.Add([]byte{6, 0}, []byte("\x02\x02\x01\x02\x01\x03\x09"))
 	f.Add([]byte{5, 5, 5}, bytes.Repeat([]byte{0xff}, 40))

@@ -25,7 +25,7 @@ func ReadBody(c *gin.Context, s *Schema, v any) error {
 	}
 	text, err := io.ReadAll(c.Request.Body)
 	if err != nil {
-		return bodyError(err)
+		return toClientError(err)
 	}
 	if len(text) == 0 {
 		return directory.Errorf(directory.KindInvalid, "", "a JSON request body is required")
@@ -43,7 +43,7 @@ func RejectBody(run Handler) Handler {
 	return func(c *gin.Context) error {
 		text, err := io.ReadAll(c.Request.Body)
 		if err != nil {
-			return bodyError(err)
+			return toClientError(err)
 		}
 		if len(bytes.TrimSpace(text)) > 0 && schemaEmptyObject.Decode(text, &struct{}{}) != nil {
 			return directory.Errorf(directory.KindInvalid, "", "this operation does not accept a request body")
@@ -52,9 +52,9 @@ func RejectBody(run Handler) Handler {
 	}
 }
 
-// bodyError converts an error from reading the request body into a client error. The body was either too large or
+// toClientError converts an error from reading the request body into a client error. The body was either too large or
 // incomplete.
-func bodyError(err error) error {
+func toClientError(err error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return err
 	}

@@ -139,7 +139,7 @@ func ParseCall(c *gin.Context) (api.Call, error) {
 			name, parseErr := text.ParseDomain(parameter.Value)
 			*targets[i], err = checkPathName(name, parseErr == nil && name != "")
 		default:
-			*targets[i], err = PathID(c, parameter.Key)
+			*targets[i], err = ParsePathID(c, parameter.Key)
 		}
 		if err != nil {
 			return call, err

@@ -14,9 +14,9 @@ import (
 // MaxPathID is the maximum length of an ID in a path, in bytes.
 const MaxPathID = 128
 
-// PathID returns the ID in the named path parameter. A malformed ID cannot identify a resource, so it results in a
+// ParsePathID returns the ID in the named path parameter. A malformed ID cannot identify a resource, so it results in a
 // KindNotFound error.
-func PathID(c *gin.Context, name string) (string, error) {
+func ParsePathID(c *gin.Context, name string) (string, error) {
 	id := c.Param(name)
 	if id == "" || len(id) > MaxPathID || id == "." || id == ".." || strings.ContainsFunc(id, isInvalidIDRune) {
 		return "", directory.Errorf(directory.KindNotFound, "", "resource %q not found", truncateInput(id))
@@ -24,7 +24,7 @@ func PathID(c *gin.Context, name string) (string, error) {
 	return id, nil
 }
 
-// checkPathName is like PathID, but for resources that are identified by name. It returns a KindNotFound error if the name
+// checkPathName is like ParsePathID, but for resources that are identified by name. It returns a KindNotFound error if the name
 // is not valid.
 func checkPathName(name string, valid bool) (string, error) {
 	if !valid {

@@ -14,7 +14,7 @@ import (
 // Every API error or warning that a form can trigger is translated into every language.
 func TestAPIErrors_areTranslated(t *testing.T) {
 	found, unused := 0, slices.Clone(unreachableFromForms)
-	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
+	uitest.InspectGoFiles(t, func(n ast.Node, pos token.Position) bool {
 		format, ok := extractMessageFormat(n)
 		if !ok {
 			return true

@@ -14,10 +14,10 @@ var applicationPages = []Page{
 	{
 		Path: "/applications/:id", Title: "Application", File: "application", Group: noMenu,
 		Requires: api.Do.GetApplication, Show: showApplication, Actions: map[string]Action{
-			"save":   formAction(api.Do.UpdateApplication, Result{Text: "The application was updated."}),
+			"save":   newFormAction(api.Do.UpdateApplication, Result{Text: "The application was updated."}),
 			"rotate": rotateApplicationSecret,
-			"finish": buttonAction(api.Do.FinishApplicationRotation, Result{Text: "The previous secret is no longer valid."}),
-			"delete": withConfirmation(deleteApplicationPrompt, buttonAction(api.Do.DeleteApplication, Result{
+			"finish": newButtonAction(api.Do.FinishApplicationRotation, Result{Text: "The previous secret is no longer valid."}),
+			"delete": withConfirmation(deleteApplicationPrompt, newButtonAction(api.Do.DeleteApplication, Result{
 				Text: "The application was deleted.", Redirect: "/applications",
 			})),
 		},

@@ -14,11 +14,11 @@ type auditRow struct {
 	api.AuditRow
 	By      actorView
 	Title   string
-	Phrases []phrase
+	Phrases []auditPhrase
 }
 
-// phrase is one part of an audit log entry's description.
-type phrase struct {
+// auditPhrase is one part of an audit log entry's description.
+type auditPhrase struct {
 	Sign, Role string // Role is the name of a role; Sign is "+" if it was assigned or "−" if it was removed
 	Label      string // an identifier from the ledger, which ui.Language.Label converts to display text
 	Name, URL  string // a resource's name and, if it has a page, the page's URL
@@ -43,7 +43,7 @@ func showAuditLog(req *Request) (any, error) {
 
 func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 	view := auditRow{AuditRow: *row, By: newActorView(row.Actor), Title: cmp.Or(auditEvents[row.Event], row.Event)}
-	known := make(map[string]phrase, len(row.Mentions))
+	known := make(map[string]auditPhrase, len(row.Mentions))
 	for _, m := range row.Mentions {
 		known[m.ID] = req.describeMention(m)
 	}
@@ -60,36 +60,36 @@ func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 	switch {
 	case row.Detail == "" || row.Detail == "suspended" || kind == "session":
 		// omit the detail if it is empty, repeats the event, or is a session ID
-		view.Phrases = []phrase{subject}
+		view.Phrases = []auditPhrase{subject}
 	case slices.Contains(eventsWithGeneratedDetail, row.Event) && len(row.Changes) > 0:
 		// Omit the detail text, because the list of changed fields says more.
-		view.Phrases = []phrase{subject}
+		view.Phrases = []auditPhrase{subject}
 	case slices.Contains(eventsWithGeneratedDetail, row.Event):
-		view.Phrases = []phrase{subject}
+		view.Phrases = []auditPhrase{subject}
 		for detail := range strings.SplitSeq(row.Detail, ", ") {
 			view.Phrases = append(view.Phrases, parseAuditDetail(detail, known))
 		}
 	case !isKnown && slices.Contains([]string{"key", "token", "webhook"}, kind) || subject.Name == row.Detail:
 		// The detail text is the name that the resource had when the entry was written.
-		view.Phrases = []phrase{{Name: row.Detail, URL: subject.URL}}
+		view.Phrases = []auditPhrase{{Name: row.Detail, URL: subject.URL}}
 	default:
-		view.Phrases = []phrase{subject, {Name: row.Detail}}
+		view.Phrases = []auditPhrase{subject, {Name: row.Detail}}
 	}
 	for _, change := range row.Changes {
 		if _, id, _ := strings.Cut(change.New, ":"); change.Field == "key_created_by" {
 			change.New = cmp.Or(known[id].Name, id)
 		}
-		isMentioned := func(p phrase) bool { return p.Name != "" && p.Name == change.Old+change.New }
+		isMentioned := func(p auditPhrase) bool { return p.Name != "" && p.Name == change.Old+change.New }
 		if !slices.ContainsFunc(view.Phrases, isMentioned) { // do not repeat the name of a created or deleted resource
 			view.Phrases = append(view.Phrases, req.describeChange(change))
 		}
 	}
-	view.Phrases = slices.DeleteFunc(view.Phrases, func(p phrase) bool { return p == phrase{} })
+	view.Phrases = slices.DeleteFunc(view.Phrases, func(p auditPhrase) bool { return p == auditPhrase{} })
 	return view
 }
 
 // describeChange returns the phrase for a changed field, with booleans translated to yes or no.
-func (req *Request) describeChange(c api.AuditChange) phrase {
+func (req *Request) describeChange(c api.AuditChange) auditPhrase {
 	for _, value := range []*string{&c.Old, &c.New} {
 		switch *value {
 		case "true":
@@ -98,18 +98,18 @@ func (req *Request) describeChange(c api.AuditChange) phrase {
 			*value = req.Language.Text("no")
 		}
 	}
-	return phrase{Label: c.Field, Change: &c}
+	return auditPhrase{Label: c.Field, Change: &c}
 }
 
 // describeMention returns a phrase with a resource's name and a link to its page.
-func (req *Request) describeMention(m api.Mention) phrase {
+func (req *Request) describeMention(m api.Mention) auditPhrase {
 	if m.Kind == "connection" || m.Kind == "connection_request" {
 		m.Name = providerForIssuer(m.Name).Name
 	}
 	if m.Kind == "deleted_team" {
-		return phrase{Name: m.Name}
+		return auditPhrase{Name: m.Name}
 	}
-	return phrase{Name: m.Name, URL: req.URL(map[string]string{
+	return auditPhrase{Name: m.Name, URL: req.URL(map[string]string{
 		"user": "/people/" + m.ID, "deleted_user": "/restore", "group": "/groups?prefix=" + url.QueryEscape(m.Name),
 		"team":       "/teams/" + m.ID,
 		"connection": "/sign-in", "connection_request": "/requests/" + m.ID, "token": "/directory-sync",
@@ -121,9 +121,9 @@ func (req *Request) describeMention(m api.Mention) phrase {
 
 // parseAuditDetail parses the detail text that the ledger generated for an audit log entry. Examples are "client_id",
 // "+member of team 4f…" and "took the place of 4f…".
-func parseAuditDetail(detail string, known map[string]phrase) phrase {
+func parseAuditDetail(detail string, known map[string]auditPhrase) auditPhrase {
 	text := detail
-	var result phrase
+	var result auditPhrase
 	if at := strings.LastIndexByte(detail, ' '); at > 0 {
 		if named, ok := known[detail[at+1:]]; ok {
 			result, text = named, detail[:at]

@@ -12,7 +12,7 @@ var brandPages = []Page{
 		APICall: api.Do.GetBrand, Show: showBrand, Actions: map[string]Action{
 			"save": saveBrand, "remove-logo": removeLogo,
 			"remove": withConfirmation(removeBrandPrompt,
-				buttonAction(api.Do.DeleteBrand, Result{Text: "The brand was removed."})),
+				newButtonAction(api.Do.DeleteBrand, Result{Text: "The brand was removed."})),
 		},
 	},
 }

@@ -14,24 +14,24 @@ var directorySyncPages = []Page{
 	{
 		Path: "/directory-sync", Title: "Directory sync", File: "directory-sync", Group: groupProvider,
 		Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
-			"request": buttonAction(api.Do.RequestDirectorySync, Result{
+			"request": newButtonAction(api.Do.RequestDirectorySync, Result{
 				Text: "Directory sync was requested. You will get an email when the request has been reviewed.",
 			}),
-			"withdraw": buttonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
-			"activate": buttonAction(api.Do.ActivateDirectorySync, Result{
+			"withdraw": newButtonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
+			"activate": newButtonAction(api.Do.ActivateDirectorySync, Result{
 				Text: "Directory sync is enabled. Now create a token.",
 			}),
 			"create-token": createSCIMToken,
 			"revoke-token": withConfirmation(revokeTokenPrompt,
-				buttonAction(api.Do.RevokeScimToken, Result{Text: "The token was revoked."}, "id")),
+				newButtonAction(api.Do.RevokeScimToken, Result{Text: "The token was revoked."}, "id")),
 			"create-client": createSCIMClient,
-			"delete-client": buttonAction(api.Do.DeleteScimClient,
+			"delete-client": newButtonAction(api.Do.DeleteScimClient,
 				Result{Text: "The client and its tokens were deleted."}, "id"),
 			"approve-client": approveSCIMClient,
-			"approve": formAction(api.Do.ApproveDirectorySync, Result{
+			"approve": newFormAction(api.Do.ApproveDirectorySync, Result{
 				Text: "Directory sync was approved. An owner can now enable it.",
 			}),
-			"return": formAction(api.Do.ReturnDirectorySync, Result{Text: "The request was returned to the owner."}),
+			"return": newFormAction(api.Do.ReturnDirectorySync, Result{Text: "The request was returned to the owner."}),
 			"pause":  pauseSync, "resume": resumeSync,
 		},
 	},

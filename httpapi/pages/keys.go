@@ -12,11 +12,11 @@ var keyPages = []Page{
 		Path: "/keys", Title: "API keys", File: "keys", Group: "Settings", Requires: api.Do.ListOrganizationKeys,
 		Show: showOrganizationKeys, Actions: map[string]Action{
 			"create":      createOrganizationKey,
-			"revoke":      confirmRevokeKey(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
-			"revoke-only": revokeKeyAction(api.Do.RevokeOrganizationKey, false),
-			"revoke-all":  revokeKeyAction(api.Do.RevokeOrganizationKey, true),
+			"revoke":      newConfirmRevokeAction(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
+			"revoke-only": newRevokeKeyAction(api.Do.RevokeOrganizationKey, false),
+			"revoke-all":  newRevokeKeyAction(api.Do.RevokeOrganizationKey, true),
 			"link":        createSetupLink,
-			"revoke-link": buttonAction(api.Do.RevokeSetupLink, Result{Text: "The link was revoked."}, "id"),
+			"revoke-link": newButtonAction(api.Do.RevokeSetupLink, Result{Text: "The link was revoked."}, "id"),
 		},
 	},
 }
@@ -26,9 +26,9 @@ var regionKeyPages = []Page{
 		Path: "/keys", Title: "API keys", File: "keys", Requires: api.Do.ListKeys, Show: showRegionKeys,
 		Actions: map[string]Action{
 			"create":      createRegionKey,
-			"revoke":      confirmRevokeKey(api.Do.ListKeyDescendants, api.Do.RevokeKey),
-			"revoke-only": revokeKeyAction(api.Do.RevokeKey, false),
-			"revoke-all":  revokeKeyAction(api.Do.RevokeKey, true),
+			"revoke":      newConfirmRevokeAction(api.Do.ListKeyDescendants, api.Do.RevokeKey),
+			"revoke-only": newRevokeKeyAction(api.Do.RevokeKey, false),
+			"revoke-all":  newRevokeKeyAction(api.Do.RevokeKey, true),
 		},
 	},
 }
@@ -44,9 +44,9 @@ type keyToRevoke struct {
 	RegionWide bool // true for a region-wide API key, which may have been used to create keys in any organization
 }
 
-// confirmRevokeKey returns an action that revokes an API key after confirmation. If the key was used to create other
+// newConfirmRevokeAction returns an action that revokes an API key after confirmation. If the key was used to create other
 // keys or links, the action lists them and asks whether to revoke them too.
-func confirmRevokeKey(
+func newConfirmRevokeAction(
 	list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None],
 ) Action {
 	return func(req *Request) (Result, error) {
@@ -60,11 +60,11 @@ func confirmRevokeKey(
 				File: "revoke-key", Data: keyToRevoke{created, id, req.Form.Get("name"), req.Organization.ID == ""},
 			}, nil
 		}
-		return withConfirmation(revokeKeyPrompt, revokeKeyAction(revoke, false))(req)
+		return withConfirmation(revokeKeyPrompt, newRevokeKeyAction(revoke, false))(req)
 	}
 }
 
-func revokeKeyAction(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Action {
+func newRevokeKeyAction(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Action {
 	result := Result{Text: "The key was revoked."}
 	if cascade {
 		result = Result{Text: "The key was revoked, along with all keys and links that were created with it."}

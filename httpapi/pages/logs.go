@@ -151,7 +151,7 @@ func showSyncRow(req *Request) (any, error) {
 		syncLogRow:  syncLogRow{row, req.lookupSender(&row, make(map[string]actorView))},
 		ResourceURL: req.syncResourceURL(&row),
 		Document:    indentJSON(row.Document),
-		Curl:        curlCommand(row, organization.SCIMBase),
+		Curl:        buildCurlCommand(row, organization.SCIMBase),
 	}, err
 }
 
@@ -190,9 +190,9 @@ func indentJSON(document json.RawMessage) string {
 	return text.String()
 }
 
-// curlCommand returns a curl command that repeats a logged request. It returns "" if the log entry lacks the necessary
+// buildCurlCommand returns a curl command that repeats a logged request. It returns "" if the log entry lacks the necessary
 // data. For example, the entry for a successful PATCH does not include the request body, only the updated resource.
-func curlCommand(row api.SyncRow, base string) string {
+func buildCurlCommand(row api.SyncRow, base string) string {
 	hasBody := row.Method == http.MethodPost || row.Method == http.MethodPut ||
 		row.Method == http.MethodPatch && row.Outcome == "failed"
 	if base == "" || row.Resource == "" || hasBody && row.Document == nil || !hasBody && row.Method != http.MethodDelete {

@@ -24,7 +24,7 @@ var mappingPages = []Page{
 	},
 	{
 		Path: "/rules/review", Title: "Review", File: "review", Group: noMenu, Requires: api.Do.PreviewAccess,
-		Show: showReview, Actions: map[string]Action{
+		Show: showMappingReview, Actions: map[string]Action{
 			"review": reviewMappings, "apply": applyMappings,
 		},
 	},
@@ -147,7 +147,7 @@ func showMappings(req *Request) (any, error) {
 		IsOwner:      req.Caller.Authority.AtLeast(api.Owner),
 		Names:        make(map[string]string),
 	}
-	roles, err := req.assignableRoles()
+	roles, err := req.listAssignableRoles()
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +157,7 @@ func showMappings(req *Request) (any, error) {
 	form.recordNames(&current.AccessFields, func(id string) string { return id })
 	form.recordDeletedGroups(&current.AccessFields)
 	if len(req.Form) > 0 {
-		submitted, _, err := readDraft(req)
+		submitted, _, err := readMappingDraft(req)
 		if err != nil {
 			return nil, err
 		}
@@ -322,13 +322,13 @@ type mappingDraft struct {
 	Version uint64 `json:"version"`
 }
 
-// readDraft returns the draft mappings from a request. The draft comes from the hidden "draft" field, from the form's
-// other fields, or from an earlier version named in the query string. If the request has none of these, readDraft
+// readMappingDraft returns the draft mappings from a request. The draft comes from the hidden "draft" field, from the form's
+// other fields, or from an earlier version named in the query string. If the request has none of these, readMappingDraft
 // returns the active mappings.
 //
-// If another user has changed the mappings since the draft was started, readDraft merges those changes into the draft.
+// If another user has changed the mappings since the draft was started, readMappingDraft merges those changes into the draft.
 // It also returns a conflict error that asks the user to review the changes.
-func readDraft(req *Request) (in mappingDraft, conflict, err error) {
+func readMappingDraft(req *Request) (in mappingDraft, conflict, err error) {
 	current, err := runOp(req, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return in, nil, err
@@ -406,7 +406,7 @@ func withoutRemovedRows(form url.Values) url.Values {
 // editMappings shows the mappings form again. This lets the user add empty rows, test the filter, or continue editing a
 // draft after a review.
 func editMappings(req *Request) (Result, error) {
-	if _, conflict, err := readDraft(req); conflict != nil || err != nil {
+	if _, conflict, err := readMappingDraft(req); conflict != nil || err != nil {
 		return Result{}, cmp.Or(err, conflict)
 	}
 	data, err := showMappings(req)

@@ -6,8 +6,8 @@ var movePages = []Page{
 	{
 		Path: "/move", Title: "Hosting region", File: "move", Group: "Settings", Requires: api.Do.ConsentToMove,
 		APICall: api.Do.GetMove, Show: showMove, Actions: map[string]Action{
-			"consent": formAction(api.Do.ConsentToMove, Result{Text: "You have consented to the move."}),
-			"cancel":  buttonAction(api.Do.CancelMove, Result{Text: "The move was canceled."}),
+			"consent": newFormAction(api.Do.ConsentToMove, Result{Text: "You have consented to the move."}),
+			"cancel":  newButtonAction(api.Do.CancelMove, Result{Text: "The move was canceled."}),
 		},
 	},
 }

@@ -10,7 +10,7 @@ var organizationListPages = []Page{
 	{
 		Path: "/organizations", Title: "Organizations", File: "organizations", Requires: api.Do.ListOrganizations,
 		Show: showOrganizations, Actions: map[string]Action{
-			"create": createOrganization, "suspend": confirmSuspend, "suspend-now": suspendOrganization,
+			"create": createOrganization, "suspend": confirmSuspension, "suspend-now": suspendOrganization,
 			"resume": resumeOrganization,
 		},
 	},
@@ -33,15 +33,15 @@ func createOrganization(req *Request) (Result, error) {
 	return Result{Text: "%s was created.", Args: []any{created.Name}, Redirect: "/organizations"}, err
 }
 
-// withFormOrganization returns a copy of the request that is scoped to the organization in the form's "id" field.
-func withFormOrganization(req *Request) *Request {
+// scopeToFormOrganization returns a copy of the request that is scoped to the organization in the form's "id" field.
+func scopeToFormOrganization(req *Request) *Request {
 	scoped := *req
 	scoped.Organization = Organization{ID: req.Form.Get("id")}
 	return &scoped
 }
 
-func confirmSuspend(req *Request) (Result, error) {
-	preview, err := previewSignInChange(withFormOrganization(req), api.SignInTrial{Suspended: true})
+func confirmSuspension(req *Request) (Result, error) {
+	preview, err := previewSignInChange(scopeToFormOrganization(req), api.SignInTrial{Suspended: true})
 	return Result{File: "question", Data: confirmPrompt{
 		Title: "Suspend %s?", TitleArg: req.Form.Get("name"),
 		Text:    "Everyone will be signed out of all applications. Only owners will be able to sign in, and only to the console. Directory sync will continue. You can lift the suspension at any time.",
@@ -58,6 +58,6 @@ func resumeOrganization(req *Request) (Result, error) {
 }
 
 func setSuspended(req *Request, value, message string) (Result, error) {
-	updated, err := runForm(withFormOrganization(req), api.Do.UpdateOrganization, url.Values{"suspended": {value}})
+	updated, err := runForm(scopeToFormOrganization(req), api.Do.UpdateOrganization, url.Values{"suspended": {value}})
 	return Result{Text: message, Args: []any{updated.Name}}, err
 }

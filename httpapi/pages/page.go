@@ -143,17 +143,17 @@ func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Val
 	return runOp(req, o, in, ids...)
 }
 
-// buttonAction returns an action that runs an operation with no input. On success, the action returns the given result.
+// newButtonAction returns an action that runs an operation with no input. On success, the action returns the given result.
 // The operation receives the page's resource ID, if any, followed by the IDs in the named form fields.
-func buttonAction[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Action {
+func newButtonAction[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Action {
 	return func(req *Request) (Result, error) {
 		_, err := runOp(req, o, api.None{}, req.collectResourceIDs(fields)...)
 		return result, err
 	}
 }
 
-// formAction is like buttonAction, but passes the form as the operation's input.
-func formAction[In, Out any](o api.Operation[In, Out], result Result, fields ...string) Action {
+// newFormAction is like newButtonAction, but passes the form as the operation's input.
+func newFormAction[In, Out any](o api.Operation[In, Out], result Result, fields ...string) Action {
 	return func(req *Request) (Result, error) {
 		_, err := runForm(req, o, req.Form, req.collectResourceIDs(fields)...)
 		return result, err
@@ -235,9 +235,9 @@ func HomeURL(all []Page, caller api.Caller, slug string) string {
 	return "/"
 }
 
-// ForbiddenPathFunc returns a function that reports whether a page path is forbidden for the caller. If the caller may open
-// every page, ForbiddenPathFunc returns nil.
-func ForbiddenPathFunc(all []Page, caller api.Caller, slug string) func(path string) bool {
+// NewForbiddenPathMatcher returns a function that reports whether a page path is forbidden for the caller. If the caller may open
+// every page, NewForbiddenPathMatcher returns nil.
+func NewForbiddenPathMatcher(all []Page, caller api.Caller, slug string) func(path string) bool {
 	if !slices.ContainsFunc(all, func(page Page) bool { return !page.Requires.Allows(caller) }) {
 		return nil
 	}

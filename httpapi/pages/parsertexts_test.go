@@ -12,7 +12,7 @@ import (
 // The parsers in package text return errors for invalid input. These errors are translated into every language.
 func TestParserErrors_areTranslated(t *testing.T) {
 	found := 0
-	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
+	uitest.InspectGoFiles(t, func(n ast.Node, pos token.Position) bool {
 		call, ok := n.(*ast.CallExpr)
 		if !ok || len(call.Args) < 2 {
 			return true

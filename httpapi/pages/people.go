@@ -15,8 +15,8 @@ var peoplePages = []Page{
 		Path: "/people", Title: "People", File: "people", Group: "Access", Requires: api.Do.ListUsers, Show: showPeople,
 		Actions: map[string]Action{
 			"invite":    withOwnerConfirmation(inviteUser),
-			"hand-over": requireSelection("ids", withConfirmation(handOverPrompt, convertUsersAction("scim"))),
-			"take":      convertUsersAction("invited"),
+			"hand-over": requireSelection("ids", withConfirmation(handOverPrompt, newConvertUsersAction("scim"))),
+			"take":      newConvertUsersAction("invited"),
 		},
 	},
 	{
@@ -28,13 +28,13 @@ var peoplePages = []Page{
 	{
 		Path: "/people/:id", Title: "Person", File: "person", Group: noMenu, Requires: api.Do.GetUser, Show: showPerson,
 		Actions: map[string]Action{
-			"save":     formAction(api.Do.UpdateUser, Result{Text: "The person was updated."}),
-			"activate": formAction(api.Do.UpdateUser, Result{Text: "The person was activated."}),
-			"reinvite": formAction(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
+			"save":     newFormAction(api.Do.UpdateUser, Result{Text: "The person was updated."}),
+			"activate": newFormAction(api.Do.UpdateUser, Result{Text: "The person was activated."}),
+			"reinvite": newFormAction(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
 			"give":     withOwnerConfirmation(assignRole),
-			"take":     buttonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
+			"take":     newButtonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
 			"delete":   deleteUser,
-			"sign-out": buttonAction(api.Do.EndUserSessions, Result{Text: "All of this person’s sessions have ended."}),
+			"sign-out": newButtonAction(api.Do.EndUserSessions, Result{Text: "All of this person’s sessions have ended."}),
 		},
 	},
 }
@@ -53,9 +53,9 @@ type peopleList struct {
 // Filter returns the value of a search filter.
 func (l peopleList) Filter(field string) string { return l.Query.Get(field) }
 
-// assignableRoles returns the roles that can be assigned to users. The built-in roles come first, from highest to
+// listAssignableRoles returns the roles that can be assigned to users. The built-in roles come first, from highest to
 // lowest, followed by the region's custom roles. The member role is omitted, because every user has it.
-func (req *Request) assignableRoles() ([]string, error) {
+func (req *Request) listAssignableRoles() ([]string, error) {
 	custom, err := runOp(req, api.Do.ListRolesToGive, api.None{})
 	all := []string{"owner", "administrator"}
 	for _, role := range custom.Roles {
@@ -66,7 +66,7 @@ func (req *Request) assignableRoles() ([]string, error) {
 
 func showPeople(req *Request) (any, error) {
 	data := peopleList{Query: req.Query}
-	roles, err := req.assignableRoles()
+	roles, err := req.listAssignableRoles()
 	if err != nil {
 		return nil, err
 	}
@@ -136,9 +136,9 @@ var handOverPrompt = confirmPrompt{
 	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. Anyone without an account there will lose access. Their names, email addresses and groups will be managed by your identity provider and cannot be edited here. You can undo this.",
 }
 
-// convertUsersAction returns an action that switches the selected users between manual management and management by the
+// newConvertUsersAction returns an action that switches the selected users between manual management and management by the
 // identity provider.
-func convertUsersAction(to string) Action {
+func newConvertUsersAction(to string) Action {
 	return func(req *Request) (Result, error) {
 		converted, err := runOp(req, api.Do.ConvertUsers, api.UserConversion{IDs: req.Form["ids"], To: to})
 		text := "%d people are now managed manually. Their access has not changed."
@@ -208,7 +208,7 @@ func showPerson(req *Request) (any, error) {
 		return nil, err
 	}
 	data := personData{UserWithGroups: user, IsOwner: req.Caller.Authority.AtLeast(api.Owner)}
-	if data.Roles, err = req.assignableRoles(); err != nil {
+	if data.Roles, err = req.listAssignableRoles(); err != nil {
 		return nil, err
 	}
 	if data.Access, err = runOp(req, api.Do.GetUserAccess, api.None{}, req.ID); err != nil {

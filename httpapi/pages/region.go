@@ -24,14 +24,14 @@ var regionPages = []Page{
 		"lead": transferLeadership, "remove": withConfirmation(confirmRemoveNode, removeNode), "allow": allowNodeToRejoin,
 		"loud": withConfirmation(confirmEndQuiet, leaveQuietMode), "loud-drop": withConfirmation(confirmEndQuietAndDiscard, leaveQuietMode),
 	}},
-	{Path: "/reviews", Title: "Reviews", File: "reviews", Requires: api.Do.ReviewRequests, Show: showReviews},
+	{Path: "/reviews", Title: "Reviews", File: "reviews", Requires: api.Do.ReviewRequests, Show: showPendingReviews},
 }
 
 var regionSettingPages = []Page{
 	{
 		Path: "/settings", Title: "Settings", File: "region-settings", Requires: api.Do.PutSettings,
 		APICall: api.Do.GetSettings, Show: showRegionSettings, Actions: map[string]Action{
-			"save": formAction(api.Do.PutSettings, Result{Text: "The settings were saved."}),
+			"save": newFormAction(api.Do.PutSettings, Result{Text: "The settings were saved."}),
 		},
 	},
 }
@@ -152,7 +152,7 @@ type reviewList struct {
 	Next string
 }
 
-func showReviews(req *Request) (any, error) {
+func showPendingReviews(req *Request) (any, error) {
 	pending, err := runForm(req, api.Do.ReviewRequests, req.Query)
 	return reviewList{pending, req.nextPageURL("/reviews", pending.NextPage)}, err
 }

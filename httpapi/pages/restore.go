@@ -12,7 +12,7 @@ var restorePages = []Page{
 		Path: "/restore", Title: "Restore", File: "restore", Group: "Access", Requires: api.Do.ListDeletedUsers,
 		Show: showRestorePage, Actions: map[string]Action{
 			"restore": restoreUser,
-			"erase":   buttonAction(api.Do.EraseUser, Result{Text: "The person was erased permanently."}, "user"),
+			"erase":   newButtonAction(api.Do.EraseUser, Result{Text: "The person was erased permanently."}, "user"),
 		},
 	},
 	{
@@ -120,15 +120,15 @@ func restoreLossStep(req *Request) (Result, error) {
 		in.Groups = []string{group}
 	}
 	restored, err := runOp(req, api.Do.RestoreLoss, in, req.ID)
-	return newLossRestoredResult(&restored), err
+	return newRestoreLossResult(&restored), err
 }
 
 func restoreLoss(req *Request) (Result, error) {
 	restored, err := runForm(req, api.Do.RestoreLoss, req.Form, req.ID)
-	return newLossRestoredResult(&restored), err
+	return newRestoreLossResult(&restored), err
 }
 
-func newLossRestoredResult(restored *api.LossRestored) Result {
+func newRestoreLossResult(restored *api.LossRestored) Result {
 	if restored.Skipped > 0 {
 		return Result{
 			Text: "Access was restored, except for %d people who are deactivated or deleted.", Args: []any{restored.Skipped},

@@ -10,9 +10,9 @@ import (
 	"domicile/internal/api"
 )
 
-// reviewData is the template data for the review page. The page shows who would gain or lose access if the draft
+// mappingReviewData is the template data for the review page. The page shows who would gain or lose access if the draft
 // mappings were applied.
-type reviewData struct {
+type mappingReviewData struct {
 	api.AccessPreview
 	Draft             string // draft mappings, encoded as JSON
 	RaisedDefaultRole string // the new default role; set only if it is higher than the current one
@@ -26,7 +26,7 @@ type reviewData struct {
 const maxTeamsShown = 100
 
 // OmittedTeams returns the number of changed teams that are not shown.
-func (r reviewData) OmittedTeams() int { return r.TotalTeams - len(r.Teams) }
+func (r mappingReviewData) OmittedTeams() int { return r.TotalTeams - len(r.Teams) }
 
 // previousCounts holds the results of an earlier review: how many users would gain access and how many would lose it.
 type previousCounts struct{ Gain, Lose string }
@@ -40,8 +40,8 @@ type userAccessChange struct {
 // scopedRole is a role in a team. If Team is empty, it is a role in the organization.
 type scopedRole struct{ Team, Name, Role string }
 
-func showReview(req *Request) (any, error) {
-	in, _, err := readDraft(req)
+func showMappingReview(req *Request) (any, error) {
+	in, _, err := readMappingDraft(req)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func showReview(req *Request) (any, error) {
 	}
 	preview, err := runOp(req, api.Do.PreviewAccess, api.AccessTrial{
 		AccessFields: in.AccessFields,
-		Conversion:   selectedUsersToConvert(req),
+		Conversion:   conversionFromForm(req),
 		Paging:       api.Paging{PageSize: 20, PageToken: req.Query.Get("page_token")},
 	})
 	if err != nil {
@@ -61,7 +61,7 @@ func showReview(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := reviewData{AccessPreview: preview, Draft: string(text), URL: req.URL("/rules/review"), FormURL: req.URL("/rules")}
+	data := mappingReviewData{AccessPreview: preview, Draft: string(text), URL: req.URL("/rules/review"), FormURL: req.URL("/rules")}
 	data.TotalTeams, data.Teams = len(preview.Teams), preview.Teams[:min(len(preview.Teams), maxTeamsShown)]
 	if next := defaultRole(&in.AccessFields); directory.RoleID(next).Rank() > directory.RoleID(
 		defaultRole(&current.AccessFields)).Rank() {
@@ -80,9 +80,9 @@ func showReview(req *Request) (any, error) {
 	return data, nil
 }
 
-// selectedUsersToConvert returns the invited users who are selected in the form. When the change is applied, the identity
+// conversionFromForm returns the invited users who are selected in the form. When the change is applied, the identity
 // provider starts managing these users.
-func selectedUsersToConvert(req *Request) api.Conversion {
+func conversionFromForm(req *Request) api.Conversion {
 	return api.Conversion{Convert: req.Form["convert"]}
 }
 
@@ -117,10 +117,10 @@ func subtractRoles(all, others []scopedRole) []scopedRole {
 }
 
 func reviewMappings(req *Request) (Result, error) {
-	if _, conflict, err := readDraft(req); conflict != nil || err != nil {
+	if _, conflict, err := readMappingDraft(req); conflict != nil || err != nil {
 		return Result{}, cmp.Or(err, conflict)
 	}
-	data, err := showReview(req)
+	data, err := showMappingReview(req)
 	return Result{Data: data, File: "review"}, err
 }
 
@@ -130,7 +130,7 @@ func reviewMappings(req *Request) (Result, error) {
 // The numbers of users who gain and lose access come from the review form, which avoids running a second preview.
 // PutAccess checks the preview's digest, so it fails if those numbers are out of date.
 func applyMappings(req *Request) (Result, error) {
-	in, conflict, err := readDraft(req)
+	in, conflict, err := readMappingDraft(req)
 	if conflict != nil || err != nil {
 		return Result{}, cmp.Or(err, conflict)
 	}
@@ -147,7 +147,7 @@ func applyMappings(req *Request) (Result, error) {
 	after, err := runOp(req, api.Do.PutAccess, api.AccessChange{
 		AccessFields: in.AccessFields,
 		Confirm:      req.Form.Get("confirm"),
-		Conversion:   selectedUsersToConvert(req),
+		Conversion:   conversionFromForm(req),
 		Version:      in.Version,
 		Preview:      req.Form.Get("preview"),
 	})

@@ -7,8 +7,8 @@ import (
 var rolePages = []Page{
 	{Path: "/roles", Title: "Roles", File: "roles", Requires: api.Do.ListRoles, Show: showRoles, Actions: map[string]Action{
 		"create": createRole,
-		"save":   formAction(api.Do.UpdateRole, Result{Text: "The role was updated."}, "id"),
-		"delete": buttonAction(api.Do.DeleteRole, Result{Text: "The role was deleted."}, "id"),
+		"save":   newFormAction(api.Do.UpdateRole, Result{Text: "The role was updated."}, "id"),
+		"delete": newButtonAction(api.Do.DeleteRole, Result{Text: "The role was deleted."}, "id"),
 	}},
 }
 

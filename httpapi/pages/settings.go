@@ -29,9 +29,9 @@ type DurationOption struct {
 	Selected bool
 }
 
-// durationOptions returns an option for each preset, and selects the current value. If the current value is not a
+// buildDurationOptions returns an option for each preset, and selects the current value. If the current value is not a
 // preset, an extra option is added for it.
-func durationOptions(current int64, presets ...int64) []DurationOption {
+func buildDurationOptions(current int64, presets ...int64) []DurationOption {
 	if !slices.Contains(presets, current) {
 		presets = append(presets, current)
 		slices.Sort(presets)
@@ -48,15 +48,15 @@ func showSettings(req *Request) (any, error) {
 	}
 	return settingsData{
 		Organization: organization,
-		Lifetimes:    durationOptions(organization.SignIn.SessionLifetime, hour, 8*hour, 12*hour, day, 7*day, 30*day),
-		IdleTimeouts: durationOptions(organization.SignIn.SessionIdle, 0, hour, 8*hour, day, 7*day),
+		Lifetimes:    buildDurationOptions(organization.SignIn.SessionLifetime, hour, 8*hour, 12*hour, day, 7*day, 30*day),
+		IdleTimeouts: buildDurationOptions(organization.SignIn.SessionIdle, 0, hour, 8*hour, day, 7*day),
 	}, err
 }
 
 // saveSettings saves the settings. If the change makes single sign-on mandatory, it asks for confirmation first,
 // because users could be locked out.
 func saveSettings(req *Request) (Result, error) {
-	save := formAction(api.Do.UpdateOrganization, Result{Text: "Saved."})
+	save := newFormAction(api.Do.UpdateOrganization, Result{Text: "Saved."})
 	if !slices.Contains(req.filterEditedFields(req.Form)["sign_in.require_sso"], "true") {
 		return save(req)
 	}

@@ -17,22 +17,22 @@ var signInPages = []Page{
 	{
 		Path: "/sign-in", Title: "Single sign-on", File: "sign-in", Group: groupProvider, Requires: api.Do.ListConnections,
 		CallsExternalHost: true, Show: showSingleSignOn, Actions: map[string]Action{
-			"replace-secret": replaceSecret,
-			"drop-secret": buttonAction(api.Do.DropPreviousSecret, Result{Text: "The old secret was removed."},
+			"replace-secret": replaceClientSecret,
+			"drop-secret": newButtonAction(api.Do.DropPreviousSecret, Result{Text: "The old secret was removed."},
 				"connection"),
-			"algorithm": formAction(api.Do.PinAlgorithm, Result{Text: "The signing algorithm was accepted."},
+			"algorithm": newFormAction(api.Do.PinAlgorithm, Result{Text: "The signing algorithm was accepted."},
 				"connection"),
 			"mail-setup": sendEnrollmentLink,
-			"stop-requiring": buttonAction(api.Do.StopRequiringSSO, Result{
+			"stop-requiring": newButtonAction(api.Do.StopRequiringSSO, Result{
 				Text: "Invited users can once again sign in with an emailed code or a passkey.",
 			}),
 			"test": testConnection, "disable": confirmDisableConnection, "disable-now": disableConnection,
-			"enable": buttonAction(api.Do.EnableConnection, Result{Text: "The connection was re-enabled."}, "connection"),
+			"enable": newButtonAction(api.Do.EnableConnection, Result{Text: "The connection was re-enabled."}, "connection"),
 		},
 	},
 	{
 		Path: "/connect/:id", Title: "Connect an identity provider", File: "connect", Group: noMenu,
-		Requires: api.Do.CreateConnectionRequest, CallsExternalHost: true, Show: showConnect, Actions: map[string]Action{
+		Requires: api.Do.CreateConnectionRequest, CallsExternalHost: true, Show: showConnectPage, Actions: map[string]Action{
 			"create": createConnectionRequest,
 		},
 	},
@@ -40,22 +40,22 @@ var signInPages = []Page{
 		Path: "/requests/:id", Title: "Connection request", File: "request", Group: noMenu,
 		Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showConnectionRequest, Actions: map[string]Action{
 			"edit": editConnectionRequest, "check": checkConnectionRequest, "test": testConnectionRequest,
-			"delete": buttonAction(api.Do.DeleteConnectionRequest, Result{
+			"delete": newButtonAction(api.Do.DeleteConnectionRequest, Result{
 				Text: "The request was deleted.", Redirect: "/sign-in",
 			}),
-			"submit": formAction(api.Do.SubmitConnectionRequest, Result{
+			"submit": newFormAction(api.Do.SubmitConnectionRequest, Result{
 				Text: "The request was submitted. You will receive an email when it has been reviewed.",
 			}),
-			"withdraw": formAction(api.Do.WithdrawConnectionRequest, Result{
+			"withdraw": newFormAction(api.Do.WithdrawConnectionRequest, Result{
 				Text: "The request was withdrawn. You can edit it.",
 			}),
 			"activate": activateConnectionRequest,
-			"approve": formAction(api.Do.ApproveConnectionRequest, Result{
+			"approve": newFormAction(api.Do.ApproveConnectionRequest, Result{
 				Text: "The request was approved. An owner can now enable it.",
 			}),
-			"return":  formAction(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked to make changes."}),
+			"return":  newFormAction(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked to make changes."}),
 			"disable": confirmDisableConnection, "disable-now": disableConnection,
-			"enable": formAction(api.Do.EnableConnectionRequest, Result{Text: "The connection was re-enabled."}),
+			"enable": newFormAction(api.Do.EnableConnectionRequest, Result{Text: "The connection was re-enabled."}),
 		},
 	},
 }
@@ -263,7 +263,7 @@ func testConnection(req *Request) (Result, error) {
 	return Result{TestSignIn: &TestSignInSetup{ledger, id, id}}, err
 }
 
-func replaceSecret(req *Request) (Result, error) {
+func replaceClientSecret(req *Request) (Result, error) {
 	changed, err := runForm(req, api.Do.RotateSecret, req.Form, req.Form.Get("connection"))
 	if changed.Refused {
 		return Result{
@@ -273,17 +273,17 @@ func replaceSecret(req *Request) (Result, error) {
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err
 }
 
-// connectData is the template data for the page that connects an identity provider. The page has a setup guide and a
+// connectPageData is the template data for the page that connects an identity provider. The page has a setup guide and a
 // form.
-type connectData struct {
+type connectPageData struct {
 	*idp.Provider
 	api.ConnectionSetup
 	InitialValues url.Values // initial values of the form
 	ExistingName  string     // name of the connection to change; empty for a new connection
 }
 
-func showConnect(req *Request) (any, error) {
-	data := connectData{Provider: idp.ByID(req.ID)}
+func showConnectPage(req *Request) (any, error) {
+	data := connectPageData{Provider: idp.ByID(req.ID)}
 	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return nil, err
@@ -358,11 +358,11 @@ func mergeConnectionForm(req *Request, initial url.Values) url.Values {
 }
 
 func createConnectionRequest(req *Request) (Result, error) {
-	data, err := showConnect(req)
+	data, err := showConnectPage(req)
 	if err != nil {
 		return Result{}, err
 	}
-	request, err := runForm(req, api.Do.CreateConnectionRequest, mergeConnectionForm(req, data.(connectData).InitialValues))
+	request, err := runForm(req, api.Do.CreateConnectionRequest, mergeConnectionForm(req, data.(connectPageData).InitialValues))
 	if directory.KindOf(err) == directory.KindConflict {
 		requests, _ := loadPendingRequests(req)
 		for _, other := range requests {

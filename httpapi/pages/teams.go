@@ -16,10 +16,10 @@ var teamPages = []Page{
 	{
 		Path: "/teams/:id", Title: "Team", File: "team", Group: noMenu, Requires: api.Do.GetTeam,
 		APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Action{
-			"put":    formAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"),
-			"remove": buttonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user"),
-			"rename": formAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
-			"delete": buttonAction(api.Do.DeleteTeam, Result{Text: "The team was deleted.", Redirect: "/teams"}),
+			"put":    newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"),
+			"remove": newButtonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user"),
+			"rename": newFormAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
+			"delete": newButtonAction(api.Do.DeleteTeam, Result{Text: "The team was deleted.", Redirect: "/teams"}),
 		},
 	},
 }

@@ -47,7 +47,7 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 	event := regexp.MustCompile(`^[a-z]+\.[a-z_]+$`)
 	english := ui.New().LanguageFor("en", "")
 	found := 0
-	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
+	uitest.InspectGoFiles(t, func(n ast.Node, pos token.Position) bool {
 		for _, expr := range findAuditEventCandidates(n) {
 			if text, ok := uitest.StringConstant(expr); ok && event.MatchString(text) {
 				if found++; auditEvents[text] == "" {

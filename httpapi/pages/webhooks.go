@@ -26,20 +26,20 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, s
 		{
 			Path: "/webhooks", Title: "Webhooks", File: "webhooks", Group: settings, Requires: do.ListWebhooks,
 			Show: newWebhookListLoader(do.ListWebhooks), Actions: map[string]Action{
-				"create": webhookSecretAction(do.CreateWebhook),
+				"create": newWebhookSecretAction(do.CreateWebhook),
 			},
 		},
 		{
 			Path: "/webhooks/:id", Title: "Webhook", File: "webhook", Group: noMenu, Requires: do.GetWebhook,
 			Show: newWebhookLoader(do.GetWebhook), Actions: map[string]Action{
-				"save":   formAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
-				"rotate": webhookSecretAction(do.RotateWebhookSecret),
-				"finish": webhookOperationAction(do.FinishWebhookRotation, api.None{},
+				"save":   newFormAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
+				"rotate": newWebhookSecretAction(do.RotateWebhookSecret),
+				"finish": newWebhookAction(do.FinishWebhookRotation, api.None{},
 					"The rotation is complete. Events are now signed only with the new secret."),
-				"start": resumeWebhookAction(do.UpdateWebhook),
-				"skip":  webhookOperationAction(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
-				"test":  sendTestEventAction(do.TestWebhook),
-				"delete": withConfirmation(confirmDeleteWebhook, buttonAction(do.DeleteWebhook, Result{
+				"start": newResumeWebhookAction(do.UpdateWebhook),
+				"skip":  newWebhookAction(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
+				"test":  newTestEventAction(do.TestWebhook),
+				"delete": withConfirmation(confirmDeleteWebhook, newButtonAction(do.DeleteWebhook, Result{
 					Text: "The webhook was deleted.", Redirect: "/webhooks",
 				})),
 			}, CallsExternalHost: true,
@@ -122,16 +122,16 @@ func newWebhookLoader(get api.Operation[api.None, api.Webhook]) func(*Request) (
 	}
 }
 
-// webhookSecretAction returns an action that creates a webhook or rotates its secret, and then shows the secret once.
-func webhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Action {
+// newWebhookSecretAction returns an action that creates a webhook or rotates its secret, and then shows the secret once.
+func newWebhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Action {
 	return func(req *Request) (Result, error) {
 		created, err := runForm(req, op, req.Form, req.ID)
 		return Result{Data: keySecret{Name: created.Name, Secret: string(created.Secret)}, File: "key", Created: true}, err
 	}
 }
 
-// resumeWebhookAction returns an action that resumes a webhook that was paused at the receiver's request.
-func resumeWebhookAction(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
+// newResumeWebhookAction returns an action that resumes a webhook that was paused at the receiver's request.
+func newResumeWebhookAction(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
 	return func(req *Request) (Result, error) {
 		patch, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
 		if err == nil {
@@ -141,14 +141,14 @@ func resumeWebhookAction(update api.Operation[api.Patch[api.WebhookFields], api.
 	}
 }
 
-func webhookOperationAction[In any](op api.Operation[In, api.Webhook], in In, successText string) Action {
+func newWebhookAction[In any](op api.Operation[In, api.Webhook], in In, successText string) Action {
 	return func(req *Request) (Result, error) {
 		_, err := runOp(req, op, in, req.ID)
 		return Result{Text: successText}, err
 	}
 }
 
-func sendTestEventAction(op api.Operation[api.None, api.Delivery]) Action {
+func newTestEventAction(op api.Operation[api.None, api.Delivery]) Action {
 	return func(req *Request) (Result, error) {
 		delivery, err := runOp(req, op, api.None{}, req.ID)
 		if delivery.Status == 0 {

@@ -118,7 +118,7 @@ func TestClient_allowsOnlyConfiguredAddressesAndPorts(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := New(tt.cfg).isAllowed(netip.MustParseAddrPort(tt.target)); got != tt.want {
+			if got := New(tt.cfg).isAllowedTarget(netip.MustParseAddrPort(tt.target)); got != tt.want {
 				t.Errorf("allowed(%s) = %v, want %v", tt.target, got, tt.want)
 			}
 		})

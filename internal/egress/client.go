@@ -137,7 +137,7 @@ func (c *Client) ValidateURL(ctx context.Context, rawURL string) error {
 		return wrapError(err)
 	}
 	for _, address := range addresses {
-		if c.isAllowed(netip.AddrPortFrom(address, uint16(port))) {
+		if c.isAllowedTarget(netip.AddrPortFrom(address, uint16(port))) {
 			return nil
 		}
 	}
@@ -202,7 +202,7 @@ func (c *Client) checkDialAddress(network, address string, _ syscall.RawConn) er
 	if err != nil {
 		return fmt.Errorf("%w: %s", ErrRefusedAddress, address)
 	}
-	if !c.isAllowed(target) {
+	if !c.isAllowedTarget(target) {
 		return fmt.Errorf("%w: %s", ErrRefusedAddress, target)
 	}
 	if c.cfg.BeforeConnect != nil {
@@ -211,7 +211,7 @@ func (c *Client) checkDialAddress(network, address string, _ syscall.RawConn) er
 	return nil
 }
 
-func (c *Client) isAllowed(target netip.AddrPort) bool {
+func (c *Client) isAllowedTarget(target netip.AddrPort) bool {
 	switch c.addresses.classify(target.Addr()) {
 	case public:
 		return c.isAllowedPort(target.Port())

@@ -2,7 +2,7 @@ package egress
 
 import "testing"
 
-func TestCollector_String_showsProxyWithoutCredentials(t *testing.T) {
+func TestCollector_String_omitsProxyCredentials(t *testing.T) {
 	t.Setenv("HTTPS_PROXY", "http://user:secret@127.0.0.1:3128")
 	t.Setenv("NO_PROXY", "direct.example")
 	for address, want := range map[string]string{

@@ -9,7 +9,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestDial_isCounted(t *testing.T) {
+func TestDial_countsConnection(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

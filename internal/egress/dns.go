@@ -42,7 +42,7 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 		}
 		if address, err := netip.ParseAddrPort(server); err == nil {
 			r.servers = append(r.servers,
-				newNameservers(func() []netip.AddrPort { return []netip.AddrPort{address} }).resolver())
+				newNameservers(func() []netip.AddrPort { return []netip.AddrPort{address} }).newResolver())
 			continue
 		}
 		r.servers = append(r.servers, &net.Resolver{
@@ -53,7 +53,7 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 		})
 	}
 	if len(r.servers) == 0 {
-		r.servers = []*net.Resolver{newNameservers(readSystemServers).resolver()}
+		r.servers = []*net.Resolver{newNameservers(readSystemServers).newResolver()}
 	}
 	return r, nil
 }

@@ -37,14 +37,14 @@ func newNameservers(list func() []netip.AddrPort) *nameservers {
 // SystemResolver returns a resolver that uses the system's name servers. Install it as net.DefaultResolver, so that the
 // process can still reach its peers, identity providers and mail servers when the first name server does not respond.
 func SystemResolver() *net.Resolver {
-	resolver := newNameservers(readSystemServers).resolver()
+	resolver := newNameservers(readSystemServers).newResolver()
 	resolver.PreferGo = false // use the native resolver on systems that require it
 	return resolver
 }
 
-// resolver returns a resolver that queries the name servers. The Go resolver still handles everything else, such as
+// newResolver returns a resolver that queries the name servers. The Go resolver still handles everything else, such as
 // /etc/hosts, search lists and truncated responses.
-func (n *nameservers) resolver() *net.Resolver { return &net.Resolver{PreferGo: true, Dial: n.dial} }
+func (n *nameservers) newResolver() *net.Resolver { return &net.Resolver{PreferGo: true, Dial: n.dial} }
 
 // dial returns a connection on which the Go resolver sends one query. The given address, which the Go resolver chose,
 // is used only if the list of servers is empty.

@@ -43,7 +43,7 @@ func TestNameservers_failOverToNextServer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			first, second := startDNSServer(t), startDNSServer(t)
 			first.SetMode(mode)
-			r := newTestNameservers(first, second).resolver()
+			r := newTestNameservers(first, second).newResolver()
 			start := time.Now()
 			found, err := r.LookupNetIP(t.Context(), "ip4", testHostname+".")
 			if err != nil || len(found) != 1 || found[0].Unmap() != netip.MustParseAddr("127.0.0.1") {
@@ -68,7 +68,7 @@ func TestNameservers_failOverToNextServer(t *testing.T) {
 func TestNameservers_retryAfterLostPacket(t *testing.T) {
 	server := startDNSServer(t)
 	server.SetMode(dnstest.Silent)
-	r := newTestNameservers(server).resolver()
+	r := newTestNameservers(server).newResolver()
 	found := make(chan error)
 	go func() {
 		_, err := r.LookupNetIP(t.Context(), "ip4", testHostname+".")

@@ -39,7 +39,7 @@ func TestCatalog_Parse(t *testing.T) {
 	}
 }
 
-func TestCatalog_Parse_limitsWorkOnLongInput(t *testing.T) {
+func TestCatalog_Parse_limitsInputLength(t *testing.T) {
 	const literal = " must be at most "
 	catalog := NewCatalog([]string{"%s" + literal + "%d"})
 	repeated := strings.Repeat(literal, maxParseLength/len(literal))

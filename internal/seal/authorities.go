@@ -77,7 +77,7 @@ func (a *Authorities) addPEMBlock(block *pem.Block) error {
 	if err != nil {
 		return err
 	}
-	if len(a.certificates) > 0 && !identity.SameCluster(a.Identity) {
+	if len(a.certificates) > 0 && !identity.IsSameCluster(a.Identity) {
 		return newWrongClusterError(identity, a.Identity)
 	}
 	a.Identity, a.certificates = identity, append(a.certificates, certificate)
@@ -163,7 +163,7 @@ func (a *Authorities) isRevoked(leaf *x509.Certificate) bool {
 // another cluster.
 func (a *Authorities) claimedIdentity(leaf *x509.Certificate) (Identity, error) {
 	node, err := CertificateIdentity(leaf)
-	if err == nil && !node.SameCluster(a.Identity) {
+	if err == nil && !node.IsSameCluster(a.Identity) {
 		return Identity{}, newWrongClusterError(node, a.Identity)
 	}
 	return node, err

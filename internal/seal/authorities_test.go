@@ -7,7 +7,7 @@ import (
 )
 
 // caFileWithRevocations returns a copy of the region's CA file in which the given certificates are revoked.
-func (r region) caFileWithRevocations(t testing.TB, certificates ...[]byte) []byte {
+func (r testRegion) caFileWithRevocations(t testing.TB, certificates ...[]byte) []byte {
 	t.Helper()
 	a, err := ParseAuthorities(r.cert)
 	for _, certificate := range certificates {
@@ -22,7 +22,7 @@ func (r region) caFileWithRevocations(t testing.TB, certificates ...[]byte) []by
 }
 
 func TestRevoke(t *testing.T) {
-	us := newRegion(t, "us")
+	us := newTestRegion(t, "us")
 	lost, _ := us.issueCertificate(t, "us-1", time.Now(), time.Hour)
 	next, _ := us.issueCertificate(t, "us-1", time.Now(), time.Hour)
 	a, err := ParseAuthorities(us.caFileWithRevocations(t, lost, lost))
@@ -33,13 +33,13 @@ func TestRevoke(t *testing.T) {
 	if err := a.CheckTrusted(mustParseCertificate(t, next)); err != nil {
 		t.Errorf("the node's next certificate: %v", err)
 	}
-	foreign, _ := newRegion(t, "eu").issueCertificate(t, "eu-1", time.Now(), time.Hour)
+	foreign, _ := newTestRegion(t, "eu").issueCertificate(t, "eu-1", time.Now(), time.Hour)
 	_, err = a.Revoke(us.key, foreign, time.Now())
 	assertErrorContains(t, err, `region "eu"`)
 }
 
 func FuzzParseAuthorities(f *testing.F) {
-	us := newRegion(f, "us")
+	us := newTestRegion(f, "us")
 	lost, _ := us.issueCertificate(f, "us-1", time.Now(), time.Hour)
 	f.Add(us.caFileWithRevocations(f, lost))
 	f.Fuzz(func(t *testing.T, file []byte) {

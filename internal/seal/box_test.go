@@ -65,7 +65,7 @@ func TestBox_detectsEveryModifiedByte(t *testing.T) {
 	}
 }
 
-func TestBox_changesSaltWhenMessageLimitIsReached(t *testing.T) {
+func TestBox_changesSaltAtMessageLimit(t *testing.T) {
 	box := GenerateKeyring().Box("log")
 	box.limit = 10
 	salts := map[header]int{}

@@ -73,7 +73,7 @@ func (p *PeerCredentials) Certificate() *x509.Certificate { return p.cachedFiles
 func (p *PeerCredentials) CheckTrusted() error {
 	files := p.loadLatestFiles()
 	authorities, err := LoadAuthorities(p.caFile)
-	if err != nil || !authorities.Identity.SameCluster(files.identity) {
+	if err != nil || !authorities.Identity.IsSameCluster(files.identity) {
 		authorities = files.authorities
 	}
 	return authorities.CheckTrusted(files.pair.Leaf)
@@ -212,7 +212,7 @@ func newPeerFiles(certPEM, keyPEM, caPEM []byte) (*peerFiles, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !authorities.Identity.SameCluster(identity) {
+	if !authorities.Identity.IsSameCluster(identity) {
 		return nil, fmt.Errorf("authorities: %w", newWrongClusterError(authorities.Identity, identity))
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {

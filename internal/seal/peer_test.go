@@ -14,7 +14,7 @@ import (
 )
 
 // newPeer writes a node's certificate, key and CA files to dir and loads them.
-func newPeer(t testing.TB, dir string, r region, node string) *PeerCredentials {
+func newPeer(t testing.TB, dir string, r testRegion, node string) *PeerCredentials {
 	t.Helper()
 	cert, key := r.issueCertificate(t, node, time.Now(), time.Hour)
 	writePeer(t, dir, cert, key, r.cert)
@@ -38,9 +38,9 @@ func loadPeer(dir string) (*PeerCredentials, error) {
 	return LoadPeerCredentials(filepath.Join(dir, "cert"), filepath.Join(dir, "key"), filepath.Join(dir, "ca"))
 }
 
-// handshake connects a TLS client to a server over loopback and sends one byte in each direction. It returns the
+// runHandshake connects a TLS client to a server over loopback and sends one byte in each direction. It returns the
 // connection state and error of each side.
-func handshake(
+func runHandshake(
 	t *testing.T, server, client *tls.Config,
 ) (serverState, clientState tls.ConnectionState, serverErr, clientErr error) {
 	t.Helper()
@@ -90,12 +90,12 @@ func handshakeAndExchangeByte(ctx context.Context, conn *tls.Conn) (tls.Connecti
 }
 
 func TestPeerCredentials_acceptsPeerInSameRegion(t *testing.T) {
-	us := newRegion(t, "us")
+	us := newTestRegion(t, "us")
 	a := newPeer(t, t.TempDir(), us, "n1")
 	b := newPeer(t, t.TempDir(), us, "n2")
 	server, client := a.ServerConfig(), b.ClientConfig("n1")
 	server.NextProtos, client.NextProtos = []string{"raft", "link"}, []string{"link"}
-	serverState, clientState, serverErr, clientErr := handshake(t, server, client)
+	serverState, clientState, serverErr, clientErr := runHandshake(t, server, client)
 	if serverErr != nil || clientErr != nil {
 		t.Fatal(serverErr, clientErr)
 	}
@@ -113,12 +113,12 @@ func TestPeerCredentials_acceptsPeerInSameRegion(t *testing.T) {
 }
 
 func TestPeerCredentials_rejectsOtherClusters(t *testing.T) {
-	us := newRegion(t, "us")
-	eu := newRegion(t, "eu")
-	otherUS := newRegion(t, "us")
+	us := newTestRegion(t, "us")
+	eu := newTestRegion(t, "eu")
+	otherUS := newTestRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
 	tests := map[string]struct {
-		outsider region
+		outsider testRegion
 		want     string
 	}{
 		"other region":               {eu, `region "eu", cluster "` + eu.identity(t).Cluster},
@@ -132,7 +132,7 @@ func TestPeerCredentials_rejectsOtherClusters(t *testing.T) {
 			// The node from the other cluster connects to our node and does not verify our certificate.
 			insecureClient := outsider.ClientConfig("")
 			insecureClient.VerifyConnection = nil
-			_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), insecureClient)
+			_, _, serverErr, clientErr := runHandshake(t, server.ServerConfig(), insecureClient)
 			assertErrorContains(t, serverErr, tt.want, own)
 			if clientErr == nil {
 				t.Error("the foreign node's connection was accepted")
@@ -141,7 +141,7 @@ func TestPeerCredentials_rejectsOtherClusters(t *testing.T) {
 			// Our node connects to a node of the other cluster, and that node does not verify our certificate.
 			insecureServer := outsider.ServerConfig()
 			insecureServer.VerifyConnection = nil
-			_, _, serverErr, clientErr = handshake(t, insecureServer, server.ClientConfig(""))
+			_, _, serverErr, clientErr = runHandshake(t, insecureServer, server.ClientConfig(""))
 			assertErrorContains(t, clientErr, tt.want, own)
 			if serverErr == nil {
 				t.Error("the connection to the foreign node succeeded")
@@ -152,43 +152,43 @@ func TestPeerCredentials_rejectsOtherClusters(t *testing.T) {
 
 // An attacker can put any identity in a certificate, but cannot get the certificate signed by the region's CA.
 func TestPeerCredentials_rejectsForgedIdentity(t *testing.T) {
-	us := newRegion(t, "us")
+	us := newTestRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
 	cert, key, err := newAuthority(us.identity(t), time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	forger := newPeer(t, t.TempDir(), region{cert, key}, "n2")
+	forger := newPeer(t, t.TempDir(), testRegion{cert, key}, "n2")
 	insecureClient := forger.ClientConfig("")
 	insecureClient.VerifyConnection = nil
-	_, _, serverErr, _ := handshake(t, server.ServerConfig(), insecureClient)
+	_, _, serverErr, _ := runHandshake(t, server.ServerConfig(), insecureClient)
 	assertErrorContains(t, serverErr, "unknown authority")
 
 	insecureServer := forger.ServerConfig()
 	insecureServer.VerifyConnection = nil
-	_, _, _, clientErr := handshake(t, insecureServer, server.ClientConfig(""))
+	_, _, _, clientErr := runHandshake(t, insecureServer, server.ClientConfig(""))
 	assertErrorContains(t, clientErr, "unknown authority")
 }
 
 func TestPeerCredentials_rejectsUnexpectedNode(t *testing.T) {
-	us := newRegion(t, "us")
+	us := newTestRegion(t, "us")
 	a := newPeer(t, t.TempDir(), us, "n1")
 	b := newPeer(t, t.TempDir(), us, "n2")
-	_, _, _, err := handshake(t, a.ServerConfig(), b.ClientConfig("n3"))
+	_, _, _, err := runHandshake(t, a.ServerConfig(), b.ClientConfig("n3"))
 	assertErrorContains(t, err, `expected node "n3", but the peer is node "n1"`)
 }
 
 func TestPeerCredentials_requiresClientCertificate(t *testing.T) {
-	server := newPeer(t, t.TempDir(), newRegion(t, "us"), "n1")
+	server := newPeer(t, t.TempDir(), newTestRegion(t, "us"), "n1")
 	anonymous := &tls.Config{InsecureSkipVerify: true} // a client without a certificate
-	_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), anonymous)
+	_, _, serverErr, clientErr := runHandshake(t, server.ServerConfig(), anonymous)
 	if serverErr == nil || clientErr == nil {
 		t.Errorf("accepted a client without a certificate: %v, %v", serverErr, clientErr)
 	}
 }
 
 func TestPeerCredentials_rejectsExpiredCertificate(t *testing.T) {
-	us := newRegion(t, "us")
+	us := newTestRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
 	client := newPeer(t, t.TempDir(), us, "n2").ClientConfig("")
 	cert, key := us.issueCertificate(t, "n2", time.Now().Add(-2*time.Hour), time.Hour)
@@ -197,12 +197,12 @@ func TestPeerCredentials_rejectsExpiredCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	client.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
-	_, _, serverErr, _ := handshake(t, server.ServerConfig(), client)
+	_, _, serverErr, _ := runHandshake(t, server.ServerConfig(), client)
 	assertErrorContains(t, serverErr, "expired", "n2")
 }
 
 func TestLoadPeerCredentials_rejectsInvalidFiles(t *testing.T) {
-	us, eu := newRegion(t, "us"), newRegion(t, "eu")
+	us, eu := newTestRegion(t, "us"), newTestRegion(t, "eu")
 	cert, key := us.issueCertificate(t, "n1", time.Now(), time.Hour)
 	_, otherKey := us.issueCertificate(t, "n1", time.Now(), time.Hour)
 	old, oldKey := us.issueCertificate(t, "n1", time.Now().Add(-2*time.Hour), time.Hour)
@@ -249,12 +249,12 @@ func TestLoadPeerCredentials_rejectsInvalidFiles(t *testing.T) {
 }
 
 func TestPeerCredentials_reloadsChangedFiles(t *testing.T) {
-	us := newRegion(t, "us")
+	us := newTestRegion(t, "us")
 	dir := t.TempDir()
 	server := newPeer(t, dir, us, "n1")
 	client := newPeer(t, t.TempDir(), us, "n2")
 	config := server.ServerConfig() // created before the files change
-	_, state, serverErr, clientErr := handshake(t, config, client.ClientConfig("n1"))
+	_, state, serverErr, clientErr := runHandshake(t, config, client.ClientConfig("n1"))
 	if serverErr != nil || clientErr != nil {
 		t.Fatal(serverErr, clientErr)
 	}
@@ -262,7 +262,7 @@ func TestPeerCredentials_reloadsChangedFiles(t *testing.T) {
 
 	cert, key := us.issueCertificate(t, "n1", time.Now(), 2*time.Hour)
 	writePeer(t, dir, cert, key, us.cert)
-	_, state, serverErr, clientErr = handshake(t, config, client.ClientConfig("n1"))
+	_, state, serverErr, clientErr = runHandshake(t, config, client.ClientConfig("n1"))
 	if serverErr != nil || clientErr != nil {
 		t.Fatal(serverErr, clientErr)
 	}
@@ -279,7 +279,7 @@ func TestPeerCredentials_reloadsChangedFiles(t *testing.T) {
 		"PEM":         {"", key.Reveal()},
 	} {
 		writePeer(t, dir, []byte(content[0]), NewSecret(content[1]), us.cert)
-		if _, _, serverErr, clientErr = handshake(t, config, client.ClientConfig("n1")); serverErr != nil || clientErr != nil {
+		if _, _, serverErr, clientErr = runHandshake(t, config, client.ClientConfig("n1")); serverErr != nil || clientErr != nil {
 			t.Error(serverErr, clientErr)
 		}
 		assertErrorContains(t, server.Refresh(), want)
@@ -291,19 +291,19 @@ func TestPeerCredentials_reloadsChangedFiles(t *testing.T) {
 }
 
 func TestPeerCredentials_connectsDuringCARotation(t *testing.T) {
-	old := newRegion(t, "us")
+	old := newTestRegion(t, "us")
 	cert, key, err := RenewAuthority(old.cert, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	renewed := region{cert, key}
+	renewed := testRegion{cert, key}
 	both := concatBytes(old.cert, renewed.cert)
 	dirA, dirB := t.TempDir(), t.TempDir()
 	a, b := newPeer(t, dirA, old, "n1"), newPeer(t, dirB, old, "n2")
 	steps := []struct {
 		dir    string
 		node   string
-		signer region
+		signer testRegion
 		ca     []byte
 	}{
 		{dirA, "n1", old, both}, {dirB, "n2", old, both}, // 1. both nodes trust both CAs
@@ -314,13 +314,13 @@ func TestPeerCredentials_connectsDuringCARotation(t *testing.T) {
 	for i, step := range steps {
 		cert, key := step.signer.issueCertificate(t, step.node, time.Now(), time.Hour)
 		writePeer(t, step.dir, cert, key, step.ca)
-		if _, _, serverErr, clientErr := handshake(t, server, client); serverErr != nil || clientErr != nil {
+		if _, _, serverErr, clientErr := runHandshake(t, server, client); serverErr != nil || clientErr != nil {
 			t.Fatalf("step %d: %v, %v", i, serverErr, clientErr)
 		}
 	}
 	stale := newPeer(t, t.TempDir(), old, "n3").ClientConfig("")
 	stale.VerifyConnection = nil
-	_, _, serverErr, _ := handshake(t, server, stale)
+	_, _, serverErr, _ := runHandshake(t, server, stale)
 	assertErrorContains(t, serverErr, "unknown authority")
 }
 

@@ -35,8 +35,8 @@ type Identity struct{ Region, Cluster, Node string }
 // String returns the URI form.
 func (i Identity) String() string { return i.uri().String() }
 
-// SameCluster reports whether two identities belong to the same region and cluster.
-func (i Identity) SameCluster(other Identity) bool {
+// IsSameCluster reports whether two identities belong to the same region and cluster.
+func (i Identity) IsSameCluster(other Identity) bool {
 	return i.Region == other.Region && i.Cluster == other.Cluster
 }
 

@@ -11,22 +11,22 @@ import (
 	"time"
 )
 
-// region holds the CA certificate and key of a test region.
-type region struct {
+// testRegion holds the CA certificate and key of a test region.
+type testRegion struct {
 	cert []byte
 	key  Secret
 }
 
-func newRegion(t testing.TB, name string) region {
+func newTestRegion(t testing.TB, name string) testRegion {
 	t.Helper()
 	cert, key, err := NewAuthority(name, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return region{cert, key}
+	return testRegion{cert, key}
 }
 
-func (r region) issueCertificate(t testing.TB, node string, now time.Time, validity time.Duration) (certPEM []byte, keyPEM Secret) {
+func (r testRegion) issueCertificate(t testing.TB, node string, now time.Time, validity time.Duration) (certPEM []byte, keyPEM Secret) {
 	t.Helper()
 	certPEM, keyPEM, err := IssueNodeCertificate(r.cert, r.key, node, []string{"localhost", "127.0.0.1", "::1"}, now, validity)
 	if err != nil {
@@ -35,7 +35,7 @@ func (r region) issueCertificate(t testing.TB, node string, now time.Time, valid
 	return certPEM, keyPEM
 }
 
-func (r region) identity(t testing.TB) Identity {
+func (r testRegion) identity(t testing.TB) Identity {
 	t.Helper()
 	identity, err := AuthorityIdentity(mustParseCertificate(t, r.cert))
 	if err != nil {
@@ -55,7 +55,7 @@ func mustParseCertificate(t testing.TB, certPEM []byte) *x509.Certificate {
 }
 
 func TestIssueNodeCertificate(t *testing.T) {
-	us := newRegion(t, "us")
+	us := newTestRegion(t, "us")
 	authority := us.identity(t)
 	if authority.Region != "us" || len(authority.Cluster) != 36 || authority.Node != "" {
 		t.Fatalf("authority %+v", authority)
@@ -68,7 +68,7 @@ func TestIssueNodeCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := Identity{Region: "us", Cluster: authority.Cluster, Node: "node-1.us"}
-	if identity != want || !identity.SameCluster(authority) {
+	if identity != want || !identity.IsSameCluster(authority) {
 		t.Errorf("got %+v, want %+v", identity, want)
 	}
 	if got := cert.URIs[0].String(); got != "domicile://"+want.Cluster+"/us/node/node-1.us" {
@@ -99,7 +99,7 @@ func TestIssueNodeCertificate(t *testing.T) {
 }
 
 func TestIssueNodeCertificate_rejectsInvalidInput(t *testing.T) {
-	us, eu := newRegion(t, "us"), newRegion(t, "eu")
+	us, eu := newTestRegion(t, "us"), newTestRegion(t, "eu")
 	now := time.Now()
 	nodeCert, nodeKey := us.issueCertificate(t, "n1", now, time.Hour)
 	tests := map[string]func() error{
@@ -138,7 +138,7 @@ func TestIssueNodeCertificate_rejectsInvalidInput(t *testing.T) {
 }
 
 func TestIssueNodeCertificate_doesNotOutliveCA(t *testing.T) {
-	us := newRegion(t, "us")
+	us := newTestRegion(t, "us")
 	certPEM, _ := us.issueCertificate(t, "n1", time.Now(), 20*authorityValidity)
 	if got, limit := mustParseCertificate(t, certPEM).NotAfter, mustParseCertificate(t, us.cert).NotAfter; !got.Equal(limit) {
 		t.Errorf("certificate expires at %s, want the CA's expiry %s", got, limit)
@@ -146,12 +146,12 @@ func TestIssueNodeCertificate_doesNotOutliveCA(t *testing.T) {
 }
 
 func TestRenewAuthority(t *testing.T) {
-	us := newRegion(t, "us")
+	us := newTestRegion(t, "us")
 	cert, key, err := RenewAuthority(us.cert, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	renewed := region{cert, key}
+	renewed := testRegion{cert, key}
 	if renewed.identity(t) != us.identity(t) || renewed.key.Equal(us.key) {
 		t.Error("the renewed CA must have the same identity and a new key")
 	}

@@ -63,7 +63,7 @@ func TestKeys_areNeverPrinted(t *testing.T) {
 		key = k
 	}
 	dir := t.TempDir()
-	creds := newPeer(t, dir, newRegion(t, "us"), "n1")
+	creds := newPeer(t, dir, newTestRegion(t, "us"), "n1")
 	for _, value := range []any{ring, *ring, ring.Box("cookie"), creds, []any{ring}, struct{ K *Keyring }{ring}} {
 		for _, verb := range []string{"%v", "%+v", "%#v", "%x", "%d"} {
 			got := fmt.Sprintf(verb, value)

@@ -18,7 +18,7 @@ func mustSign(t testing.TB, node *PeerCredentials, at time.Time) []byte {
 }
 
 func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
-	node := newPeer(t, t.TempDir(), newRegion(t, "eu"), "eu-1")
+	node := newPeer(t, t.TempDir(), newTestRegion(t, "eu"), "eu-1")
 	signed := mustSign(t, node, time.Now())
 	for _, saved := range [][]byte{
 		signed, bytes.TrimSpace(signed), append(bytes.ReplaceAll(signed, []byte("\n"), []byte("\r\n")), "\r\n"...),
@@ -31,7 +31,7 @@ func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
 		"changed after": bytes.Replace(signed, []byte("Ireland"), []byte("Iceland"), 1),
 		"truncated":     signed[:len(signed)-9],
 		"was added":     append(bytes.Clone(signed), "And in Ohio.\n"...),
-		"not trusted":   mustSign(t, newPeer(t, t.TempDir(), newRegion(t, "eu"), "eu-1"), time.Now()),
+		"not trusted":   mustSign(t, newPeer(t, t.TempDir(), newTestRegion(t, "eu"), "eu-1"), time.Now()),
 		"expired":       mustSign(t, node, time.Now().AddDate(5, 0, 0)),
 	} {
 		_, err := node.Authorities().Verify(forged)
@@ -40,7 +40,7 @@ func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
 }
 
 func FuzzVerifyStatement(f *testing.F) {
-	node := newPeer(f, f.TempDir(), newRegion(f, "eu"), "eu-1")
+	node := newPeer(f, f.TempDir(), newTestRegion(f, "eu"), "eu-1")
 	f.Add(mustSign(f, node, time.Now()))
 	f.Fuzz(func(t *testing.T, signed []byte) {
 		if s, err := node.Authorities().Verify(signed); err == nil && string(s.Text) != statementText {

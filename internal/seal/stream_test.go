@@ -14,7 +14,7 @@ const sealedChunk = chunkSize + tagSize
 func TestStream_roundTrip(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot", "us")
 	for _, size := range []int{0, 1, chunkSize - 1, chunkSize, chunkSize + 1, 2 * chunkSize, 3*chunkSize + 5} {
-		plain := patternBytes(size)
+		plain := newBytePattern(size)
 		sealed := sealStream(t, box, plain)
 		chunks := max(1, (size+chunkSize-1)/chunkSize)
 		if want := headerSize + size + chunks*tagSize; len(sealed) != want {
@@ -35,7 +35,7 @@ func TestStream_roundTrip(t *testing.T) {
 
 func TestStream_conformsToIOReader(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
-	plain := patternBytes(chunkSize + 100)
+	plain := newBytePattern(chunkSize + 100)
 	r, err := box.NewReader(bytes.NewReader(sealStream(t, box, plain)), []byte("aad"))
 	if err != nil {
 		t.Fatal(err)
@@ -47,9 +47,9 @@ func TestStream_conformsToIOReader(t *testing.T) {
 
 func TestStream_detectsTampering(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
-	sealed := sealStream(t, box, patternBytes(3*chunkSize+100))
-	short := sealStream(t, box, patternBytes(100))
-	other := sealStream(t, box, patternBytes(3*chunkSize+100))
+	sealed := sealStream(t, box, newBytePattern(3*chunkSize+100))
+	short := sealStream(t, box, newBytePattern(100))
+	other := sealStream(t, box, newBytePattern(3*chunkSize+100))
 	chunk := func(from []byte, i int) []byte {
 		begin := headerSize + i*sealedChunk
 		return from[begin:min(begin+sealedChunk, len(from))]
@@ -75,14 +75,14 @@ func TestStream_detectsTampering(t *testing.T) {
 		"only the header":              head,
 		"half a header":                head[:10],
 		"nothing":                      nil,
-		"message in place of a stream": box.Seal(nil, patternBytes(100), []byte("aad")),
+		"message in place of a stream": box.Seal(nil, newBytePattern(100), []byte("aad")),
 	}
 	for name, altered := range tests {
 		got, err := openStream(box, bytes.NewReader(altered))
 		if !errors.Is(err, ErrNotAuthentic) {
 			t.Errorf("%s: got %d bytes, %v", name, len(got), err)
 		}
-		if !bytes.HasPrefix(patternBytes(4*chunkSize), got) {
+		if !bytes.HasPrefix(newBytePattern(4*chunkSize), got) {
 			t.Errorf("%s: returned bytes that are not a prefix of the plaintext", name)
 		}
 	}
@@ -90,7 +90,7 @@ func TestStream_detectsTampering(t *testing.T) {
 
 func TestStream_detectsEveryModifiedByte(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
-	sealed := sealStream(t, box, patternBytes(100))
+	sealed := sealStream(t, box, newBytePattern(100))
 	for i := range sealed {
 		altered := bytes.Clone(sealed)
 		altered[i] ^= 1
@@ -103,10 +103,10 @@ func TestStream_detectsEveryModifiedByte(t *testing.T) {
 	}
 }
 
-func TestStream_requiresSameAADAndKey(t *testing.T) {
+func TestStream_rejectsWrongKeyOrAAD(t *testing.T) {
 	ring := GenerateKeyring()
 	box := ring.Box("snapshot", "us")
-	sealed := sealStream(t, box, patternBytes(10))
+	sealed := sealStream(t, box, newBytePattern(10))
 	r, err := box.NewReader(bytes.NewReader(sealed), []byte("other"))
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +138,7 @@ func TestStream_rejectsEmptyLastChunk(t *testing.T) {
 		t.Fatal(err)
 	}
 	sw := w.(*streamWriter)
-	if _, err := sw.Write(patternBytes(chunkSize)); err != nil {
+	if _, err := sw.Write(newBytePattern(chunkSize)); err != nil {
 		t.Fatal(err)
 	}
 	sw.flush(false)
@@ -155,7 +155,7 @@ func TestStream_rejectsUnclosedStream(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.Write(patternBytes(3 * chunkSize)); err != nil {
+	if _, err := w.Write(newBytePattern(3 * chunkSize)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := openStream(box, &out); !errors.Is(err, ErrNotAuthentic) {
@@ -203,7 +203,7 @@ func TestStream_reportsIOErrors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.Write(patternBytes(3 * chunkSize)); !errors.Is(err, errDisk) {
+	if _, err := w.Write(newBytePattern(3 * chunkSize)); !errors.Is(err, errDisk) {
 		t.Errorf("write: %v", err)
 	}
 	if _, err := w.Write([]byte("x")); !errors.Is(err, errDisk) {
@@ -213,7 +213,7 @@ func TestStream_reportsIOErrors(t *testing.T) {
 		t.Errorf("close: %v", err)
 	}
 
-	sealed := sealStream(t, box, patternBytes(2*chunkSize))
+	sealed := sealStream(t, box, newBytePattern(2*chunkSize))
 	for _, n := range []int{5, headerSize, headerSize + 5, headerSize + sealedChunk} {
 		r := io.MultiReader(bytes.NewReader(sealed[:n]), iotest.ErrReader(errDisk))
 		if _, err := openStream(box, r); !errors.Is(err, errDisk) || errors.Is(err, ErrNotAuthentic) {
@@ -224,13 +224,13 @@ func TestStream_reportsIOErrors(t *testing.T) {
 
 func FuzzStreamReader(f *testing.F) {
 	box := GenerateKeyring().Box("snapshot")
-	seeds := [][]byte{patternBytes(0), patternBytes(100), patternBytes(chunkSize), patternBytes(chunkSize + 1)}
+	seeds := [][]byte{newBytePattern(0), newBytePattern(100), newBytePattern(chunkSize), newBytePattern(chunkSize + 1)}
 	for _, seed := range seeds {
 		f.Add(sealStream(f, box, seed))
 	}
 	f.Fuzz(func(t *testing.T, sealed []byte) {
 		got, err := openStream(box, bytes.NewReader(sealed))
-		if !bytes.HasPrefix(patternBytes(2*chunkSize), got) {
+		if !bytes.HasPrefix(newBytePattern(2*chunkSize), got) {
 			t.Fatal("returned bytes that were never sealed")
 		}
 		if err != nil {
@@ -247,7 +247,7 @@ func FuzzStreamReader(f *testing.F) {
 
 func BenchmarkStream(b *testing.B) {
 	box := GenerateKeyring().Box("snapshot")
-	plain := patternBytes(1 << 20)
+	plain := newBytePattern(1 << 20)
 	sealed := sealStream(b, box, plain)
 	b.Run("seal 1 MB", func(b *testing.B) {
 		b.SetBytes(1 << 20)
@@ -268,8 +268,8 @@ func BenchmarkStream(b *testing.B) {
 	})
 }
 
-// patternBytes returns n bytes that vary with their offset. A shorter pattern is a prefix of every longer one.
-func patternBytes(n int) []byte {
+// newBytePattern returns n bytes that vary with their offset. A shorter pattern is a prefix of every longer one.
+func newBytePattern(n int) []byte {
 	out := make([]byte, n)
 	for i := range out {
 		out[i] = byte(i ^ i>>8 ^ i>>16)

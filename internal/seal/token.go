@@ -35,9 +35,9 @@ func HashToken(s string) [32]byte { return sha256.Sum256([]byte(s)) }
 // EqualHash compares two token hashes in constant time.
 func EqualHash(a, b [32]byte) bool { return subtle.ConstantTimeCompare(a[:], b[:]) == 1 }
 
-// TokenRegion extracts the region from a token of the form "dom_{region}_…". It is used to tell a client that it has
+// ParseTokenRegion extracts the region from a token of the form "dom_{region}_…". It is used to tell a client that it has
 // called the wrong region. It does not look up or validate the token.
-func TokenRegion(s string) (region string, ok bool) {
+func ParseTokenRegion(s string) (region string, ok bool) {
 	rest, ok := strings.CutPrefix(s, tokenScheme)
 	if !ok {
 		return "", false

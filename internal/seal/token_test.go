@@ -27,7 +27,7 @@ func TestMintToken(t *testing.T) {
 		if tokenChecksum(body) != token[len(body):] {
 			t.Fatal("the checksum does not match")
 		}
-		if region, ok := TokenRegion(token); region != "us" || !ok {
+		if region, ok := ParseTokenRegion(token); region != "us" || !ok {
 			t.Fatalf("region %q, %v", region, ok)
 		}
 	}
@@ -58,7 +58,7 @@ func TestRandomBase62_isUniform(t *testing.T) {
 	}
 }
 
-func TestTokenRegion(t *testing.T) {
+func TestParseTokenRegion(t *testing.T) {
 	tests := []struct {
 		token, region string
 		ok            bool
@@ -77,7 +77,7 @@ func TestTokenRegion(t *testing.T) {
 		{"dom_" + strings.Repeat("a", 64) + "_x", "", false},
 	}
 	for _, tt := range tests {
-		if region, ok := TokenRegion(tt.token); region != tt.region || ok != tt.ok {
+		if region, ok := ParseTokenRegion(tt.token); region != tt.region || ok != tt.ok {
 			t.Errorf("TokenRegion(%q) = %q, %v", tt.token, region, ok)
 		}
 	}
@@ -119,7 +119,7 @@ func TestRandomText(t *testing.T) {
 }
 
 // IDs are passed as command-line arguments, where a leading hyphen would be parsed as a flag.
-func TestIDs_neverBeginWithAHyphen(t *testing.T) {
+func TestIDs_neverStartWithHyphen(t *testing.T) {
 	for range 2000 { // 1 in 64 random base64url strings starts with a hyphen
 		for _, id := range []string{RandomText(32), RandomText(9), RandomBase32(10), NewID()} {
 			if id[0] == '-' {

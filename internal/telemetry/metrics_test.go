@@ -11,9 +11,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
 
-// scrape returns the value of each series, keyed by "name{labels}". A histogram has two entries, with the suffixes
+// scrapeMetrics returns the value of each series, keyed by "name{labels}". A histogram has two entries, with the suffixes
 // _count and _sum.
-func scrape(t *testing.T, reg *prometheus.Registry) map[string]float64 {
+func scrapeMetrics(t *testing.T, reg *prometheus.Registry) map[string]float64 {
 	t.Helper()
 	families, err := reg.Gather()
 	if err != nil {
@@ -64,7 +64,7 @@ func lintMetrics(t *testing.T, reg *prometheus.Registry) {
 }
 
 func TestNewRegistry(t *testing.T) {
-	got := scrape(t, NewRegistry())
+	got := scrapeMetrics(t, NewRegistry())
 	found := map[string]bool{}
 	for series := range got {
 		found[series[:strings.IndexByte(series, '{')]] = true
@@ -87,7 +87,7 @@ func TestHTTPMetrics(t *testing.T) {
 	scim.EndRequest("GET", 204, 20*time.Millisecond)
 	console.StartRequest()
 	console.EndRequest("BREW", 999, time.Second)
-	assertSeries(t, scrape(t, reg), map[string]float64{
+	assertSeries(t, scrapeMetrics(t, reg), map[string]float64{
 		"domicile_http_requests_total{class=scim,method=GET,status=2xx}":        2,
 		"domicile_http_requests_total{class=console,method=other,status=other}": 1,
 		"domicile_http_requests_in_flight{class=scim}":                          1,
@@ -96,7 +96,7 @@ func TestHTTPMetrics(t *testing.T) {
 		"domicile_http_request_seconds{class=scim}_sum":                         0.03,
 	})
 	requests := 0
-	for series := range scrape(t, reg) {
+	for series := range scrapeMetrics(t, reg) {
 		if strings.HasPrefix(series, "domicile_http_requests_total") {
 			requests++
 		}
@@ -107,7 +107,7 @@ func TestHTTPMetrics(t *testing.T) {
 	lintMetrics(t, reg)
 }
 
-func TestMethodAndStatusIndexes_matchLabelNames(t *testing.T) {
+func TestLabelIndexes_matchLabelNames(t *testing.T) {
 	for i, name := range methodNames() {
 		if got := methodIndex(name); got != i {
 			t.Errorf("methodIndex(%s) = %d, want %d", name, got, i)
@@ -142,7 +142,7 @@ func TestRaftSink(t *testing.T) {
 	armon.SetGauge([]string{"raft", "boltdb", "freelistBytes"}, 4096)
 	armon.AddSample([]string{"raft", "boltdb", "logsPerBatch"}, 7)
 
-	got := scrape(t, reg)
+	got := scrapeMetrics(t, reg)
 	assertSeries(t, got, map[string]float64{
 		"domicile_raft_peers{}":                           3,
 		"domicile_raft_leaderships_total{}":               2,
@@ -172,5 +172,5 @@ func TestNewDroppedLinesCounter(t *testing.T) {
 	w.Write([]byte("too long"))
 	reg := prometheus.NewPedanticRegistry()
 	reg.MustRegister(NewDroppedLinesCounter(w))
-	assertSeries(t, scrape(t, reg), map[string]float64{"domicile_log_lines_dropped_total{}": 1})
+	assertSeries(t, scrapeMetrics(t, reg), map[string]float64{"domicile_log_lines_dropped_total{}": 1})
 }

@@ -9,7 +9,7 @@ import (
 
 const sampledParent = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-01"
 
-func TestExtractParent_ignoresHeaderWithoutExporter(t *testing.T) {
+func TestExtractParent_ignoresHeaderIfExportIsDisabled(t *testing.T) {
 	if parent := new(Tracing).ExtractParent(http.Header{"Traceparent": {sampledParent}}); parent.IsValid() {
 		t.Errorf("got %v", parent)
 	}

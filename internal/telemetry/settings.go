@@ -37,7 +37,7 @@ type Settings struct {
 // with a warning. Unlike in the specification, there is no default collector. The SDK reads additional variables
 // itself, but none of them selects a destination.
 func ResolveSettings(file FileSettings, getenv func(string) string) Settings {
-	env := &environment{getenv: getenv}
+	env := &envReader{getenv: getenv}
 	if env.getEnum("OTEL_SDK_DISABLED", "true", "false") == "true" {
 		env.getenv = nil
 		if file.Traces+file.Metrics+file.Logs != "" {
@@ -60,28 +60,28 @@ func ResolveSettings(file FileSettings, getenv func(string) string) Settings {
 	return s
 }
 
-// environment reads environment variables and collects warnings. Warnings never include a value, because a URL may
+// envReader reads environment variables and collects warnings. Warnings never include a value, because a URL may
 // contain a secret.
-type environment struct {
+type envReader struct {
 	getenv   func(string) string
 	warnings []string
 }
 
-func (e *environment) get(name string) string {
+func (e *envReader) get(name string) string {
 	if e.getenv == nil {
 		return ""
 	}
 	return strings.TrimSpace(e.getenv(name))
 }
 
-func (e *environment) warn(format string, args ...any) {
+func (e *envReader) warn(format string, args ...any) {
 	if warning := fmt.Sprintf(format, args...); !slices.Contains(e.warnings, warning) {
 		e.warnings = append(e.warnings, warning)
 	}
 }
 
 // getEnum returns the lowercased value of a variable if it is one of the known values, and "" otherwise.
-func (e *environment) getEnum(name string, known ...string) string {
+func (e *envReader) getEnum(name string, known ...string) string {
 	value := strings.ToLower(e.get(name))
 	if value != "" && !slices.Contains(known, value) {
 		e.warn("ignoring %s: the value must be one of %s", name, strings.Join(known, ", "))
@@ -92,7 +92,7 @@ func (e *environment) getEnum(name string, known ...string) string {
 
 // resolveCollectorURL returns the URL to which a signal (traces, metrics or logs) is exported, or "" if the signal is not
 // exported.
-func (e *environment) resolveCollectorURL(signal, file string) string {
+func (e *envReader) resolveCollectorURL(signal, file string) string {
 	if file != "" {
 		return withDefaultPath(file, "/v1/"+signal)
 	}
@@ -126,7 +126,7 @@ func (e *environment) resolveCollectorURL(signal, file string) string {
 
 // isOTLPEnabled reports whether the exporter list in the named environment variable allows OTLP. It returns true if the
 // variable is unset.
-func (e *environment) isOTLPEnabled(name string) bool {
+func (e *envReader) isOTLPEnabled(name string) bool {
 	list := strings.ToLower(e.get(name))
 	for exporter := range strings.SplitSeq(list, ",") {
 		if strings.TrimSpace(exporter) == "otlp" {
@@ -140,7 +140,7 @@ func (e *environment) isOTLPEnabled(name string) bool {
 }
 
 // resourceAttribute returns the value of key in OTEL_RESOURCE_ATTRIBUTES.
-func (e *environment) resourceAttribute(key string) (value string) {
+func (e *envReader) resourceAttribute(key string) (value string) {
 	for pair := range strings.SplitSeq(e.get("OTEL_RESOURCE_ATTRIBUTES"), ",") {
 		if k, v, _ := strings.Cut(pair, "="); strings.TrimSpace(k) == key {
 			value, _ = url.PathUnescape(strings.TrimSpace(v)) // An invalid value is ignored.
@@ -149,14 +149,14 @@ func (e *environment) resourceAttribute(key string) (value string) {
 	return value
 }
 
-// sampler describes the sampling behavior selected by OTEL_TRACES_SAMPLER.
-type sampler struct {
+// samplerConfig describes the sampling behavior selected by OTEL_TRACES_SAMPLER.
+type samplerConfig struct {
 	ratio       float64
 	parentBased bool
 	off         bool // if true, no spans are exported, even for failed operations
 }
 
-var samplers = map[string]sampler{
+var samplers = map[string]samplerConfig{
 	"always_on":                {ratio: 1},
 	"always_off":               {off: true},
 	"traceidratio":             {ratio: 1},
@@ -165,14 +165,14 @@ var samplers = map[string]sampler{
 	"parentbased_traceidratio": {ratio: 1, parentBased: true},
 }
 
-func (e *environment) resolveSampler(file *float64) sampler {
+func (e *envReader) resolveSampler(file *float64) samplerConfig {
 	if file != nil {
 		// A ratio of 0 or 1 overrides the sampling decision of the parent span.
-		return sampler{ratio: *file, parentBased: *file > 0 && *file < 1}
+		return samplerConfig{ratio: *file, parentBased: *file > 0 && *file < 1}
 	}
 	name := e.getEnum("OTEL_TRACES_SAMPLER", slices.Sorted(maps.Keys(samplers))...)
 	if name == "" {
-		return sampler{ratio: defaultSample, parentBased: true}
+		return samplerConfig{ratio: defaultSample, parentBased: true}
 	}
 	selected := samplers[name]
 	if arg := e.get("OTEL_TRACES_SAMPLER_ARG"); arg != "" && strings.HasSuffix(name, "traceidratio") {

@@ -36,8 +36,8 @@ func (s *fakeSink) String() string {
 	return s.buf.String()
 }
 
-// eventually polls until ok returns true, and fails the test after 5 seconds.
-func eventually(t *testing.T, description string, ok func() bool) {
+// waitUntil polls until ok returns true, and fails the test after 5 seconds.
+func waitUntil(t *testing.T, description string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(5 * time.Second)
 	for !ok() {
@@ -55,7 +55,7 @@ func TestBufferedWriter_flushesPeriodically(t *testing.T) {
 	for i := range 3 {
 		line := fmt.Sprintf("line %d\n", i)
 		fmt.Fprint(w, line)
-		eventually(t, line, func() bool { return strings.HasSuffix(s.String(), line) })
+		waitUntil(t, line, func() bool { return strings.HasSuffix(s.String(), line) })
 	}
 }
 
@@ -65,7 +65,7 @@ func TestBufferedWriter_flushesEarlyWhenHalfFull(t *testing.T) {
 	defer w.Close()
 	begin := time.Now()
 	fmt.Fprint(w, strings.Repeat("x", 60))
-	eventually(t, "flush", func() bool { return len(s.String()) == 60 })
+	waitUntil(t, "flush", func() bool { return len(s.String()) == 60 })
 	if took := time.Since(begin); took > 900*time.Millisecond {
 		t.Errorf("flushed after %s", took)
 	}

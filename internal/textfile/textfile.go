@@ -47,11 +47,11 @@ func read(path string, checkMode func(fs.FileMode) error) ([]byte, error) {
 	if err := checkMode(info.Mode().Perm()); err != nil {
 		return nil, err
 	}
-	return ReadFrom(file, path)
+	return ReadStream(file, path)
 }
 
-// ReadFrom reads and decodes text from a stream, such as standard input. Errors refer to the stream by the given name.
-func ReadFrom(in io.Reader, name string) ([]byte, error) {
+// ReadStream reads and decodes text from a stream, such as standard input. Errors refer to the stream by the given name.
+func ReadStream(in io.Reader, name string) ([]byte, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, MaxSize+1))
 	if err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func ReadFrom(in io.Reader, name string) ([]byte, error) {
 // ReadFileOrStdin is like Read, but reads from stdin if path is "-".
 func ReadFileOrStdin(path string, stdin io.Reader) ([]byte, error) {
 	if path == "-" {
-		return ReadFrom(stdin, "standard input")
+		return ReadStream(stdin, "standard input")
 	}
 	return Read(path)
 }

@@ -14,9 +14,9 @@ type ApplicationSignOut struct {
 
 func (ApplicationSignOut) template() string { return "leave.html" }
 
-// ChooseAccount is the page that asks which account to use. It is shown when the signed-in user is not the user that an
+// AccountChooser is the page that asks which account to use. It is shown when the signed-in user is not the user that an
 // application expects.
-type ChooseAccount struct {
+type AccountChooser struct {
 	Frame
 	Application         string // application name
 	ExpectedEmail       string // email address that the application expects, if any
@@ -29,4 +29,4 @@ type ChooseAccount struct {
 	BackURL             string // URL to return to the application without signing in
 }
 
-func (ChooseAccount) template() string { return "who.html" }
+func (AccountChooser) template() string { return "who.html" }

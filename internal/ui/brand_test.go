@@ -56,7 +56,7 @@ func TestBrand_appearsOnPages(t *testing.T) {
 
 // An organization inherits the region's color and support URL unless it sets its own. The name and logo are either both
 // inherited or both replaced.
-func TestBrand_organizationInheritsFromRegion(t *testing.T) {
+func TestBrand_inheritsRegionSettings(t *testing.T) {
 	region, err := NewBrand(BrandSettings{
 		Name: "Harbour", Color: "#7a1fa2", Support: "https://harbour.example/help", Logo: newPNG(t, 8),
 	})

@@ -34,32 +34,32 @@ func parseColor(text string) (color, bool) {
 // and lightened in dark mode. Buttons use the color unchanged, unless it has too little contrast in dark mode. The CSS
 // classes "in-light" and "in-dark" force one of the modes, so that a preview can show both.
 func buildBrandStyleSheet(c color) []byte {
-	light := c.mixToReachContrast(black, lightBackground, minTextContrast)
-	dark := c.mixToReachContrast(white, darkBackground, targetContrast)
+	light := c.blendForContrast(black, lightBackground, minTextContrast)
+	dark := c.blendForContrast(white, darkBackground, targetContrast)
 	darkVariables := formatCSSVariables(dark, dark, white, darkBackground)
 	return fmt.Appendf(nil, ":root, .in-light { %s }\n@media (prefers-color-scheme: dark) { :root { %s } }\n.in-dark { %s }\n",
 		formatCSSVariables(light, c, black, white), darkVariables, darkVariables)
 }
 
 func formatCSSVariables(accent, button, deeper, background color) string {
-	hover, edge := button.mix(black, 0.25), button
+	hover, edge := button.blend(black, 0.25), button
 	if button.textColor() == black {
-		hover = button.mix(white, 0.25)
+		hover = button.blend(white, 0.25)
 	}
 	if contrastRatio(button, background) < minButtonContrast {
-		hover, edge = button.mix(black, 0.08), button.mix(black, 0.25)
+		hover, edge = button.blend(black, 0.08), button.blend(black, 0.25)
 	}
 	return fmt.Sprintf("--accent: %s; --accent-deep: %s; --accent-wash: %s; --glow: %[3]s; --on-accent: %s; "+
 		"--button: %s; --button-hover: %s; --button-edge: %s; --on-button: %s;",
-		accent, accent.mix(deeper, 0.25), background.mix(button, 0.1), accent.textColor(), button, hover, edge,
+		accent, accent.blend(deeper, 0.25), background.blend(button, 0.1), accent.textColor(), button, hover, edge,
 		button.textColor())
 }
 
-// mixToReachContrast blends c with another color, just enough to reach the desired contrast against the background.
-func (c color) mixToReachContrast(other, background color, wanted float64) color {
+// blendForContrast blends c with another color, just enough to reach the desired contrast against the background.
+func (c color) blendForContrast(other, background color, wanted float64) color {
 	mixed := c
 	for share := 0.0; contrastRatio(mixed, background) < wanted; share += 0.05 {
-		mixed = c.mix(other, share)
+		mixed = c.blend(other, share)
 	}
 	return mixed
 }
@@ -78,8 +78,8 @@ func (c color) String() string {
 	return fmt.Sprintf("#%02x%02x%02x", int(math.Round(c[0]*255)), int(math.Round(c[1]*255)), int(math.Round(c[2]*255)))
 }
 
-// mix blends c with another color in the given proportion. A proportion of 0 yields c, and 1 yields the other color.
-func (c color) mix(other color, share float64) color {
+// blend blends c with another color in the given proportion. A proportion of 0 yields c, and 1 yields the other color.
+func (c color) blend(other color, share float64) color {
 	for i := range c {
 		c[i] = math.Round((c[i]+(other[i]-c[i])*share)*255) / 255 // round to 8 bits, as in the CSS output
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // For any brand color, links and button labels have enough contrast in light mode, in dark mode and on hover.
-func TestBuildBrandStyleSheet_ensuresEnoughContrast(t *testing.T) {
+func TestBuildBrandStyleSheet_ensuresSufficientContrast(t *testing.T) {
 	variable := regexp.MustCompile(`--([a-z-]+): (#[0-9a-f]{6});`)
 	for rgb := range 1 << 12 {
 		brandColor, _ := parseColor(fmt.Sprintf("#%02x%02x%02x", rgb>>8*17, rgb>>4&15*17, rgb&15*17))

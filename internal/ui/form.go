@@ -17,7 +17,7 @@ import (
 //
 // A form's hidden fields identify the resource, and its other fields hold the resource's values.
 type Form struct {
-	parts    []part // markup from <form> to </form>
+	parts    []htmlPart // markup from <form> to </form>
 	controls []*control
 	hidden   url.Values // hidden fields that identify the resource
 	buttons  url.Values
@@ -40,8 +40,8 @@ type control struct {
 	label   string // text of the enclosing label
 }
 
-// value returns the value that a control has in the rendered HTML, and reports whether a browser would submit it.
-func (f *Form) value(c *control) (string, bool) {
+// controlValue returns the value that a control has in the rendered HTML, and reports whether a browser would submit it.
+func (f *Form) controlValue(c *control) (string, bool) {
 	tag := &f.parts[c.start]
 	switch c.kind {
 	case "checkbox", "radio":
@@ -56,7 +56,7 @@ func (f *Form) value(c *control) (string, bool) {
 		}
 		return "", true
 	case "select":
-		option := f.selectedOption(c)
+		option := f.selectedOptionIndex(c)
 		if option < 0 {
 			return "", false
 		}
@@ -66,8 +66,8 @@ func (f *Form) value(c *control) (string, bool) {
 	}
 }
 
-// selectedOption returns the index in f.parts of the selected option, or -1 if there are no options.
-func (f *Form) selectedOption(c *control) int {
+// selectedOptionIndex returns the index in f.parts of the selected option, or -1 if there are no options.
+func (f *Form) selectedOptionIndex(c *control) int {
 	for _, option := range slices.Backward(c.options) {
 		if f.parts[option].hasAttr("selected") {
 			return option
@@ -108,7 +108,7 @@ func (f *Form) Fields() []string {
 func (f *Form) Values(name string) (values []string) {
 	for _, c := range f.controls {
 		if c.name == name {
-			if value, sent := f.value(c); sent {
+			if value, sent := f.controlValue(c); sent {
 				values = append(values, value)
 			}
 		}
@@ -120,14 +120,14 @@ func (f *Form) Values(name string) (values []string) {
 func (f *Form) DisplayValue(name string) string {
 	var texts []string
 	for _, c := range f.controls {
-		value, sent := f.value(c)
+		value, sent := f.controlValue(c)
 		switch {
 		case c.name != name || !sent || c.kind == "hidden":
 			continue
 		case c.kind == "checkbox" || c.kind == "radio":
 			value = strings.Join(strings.Fields(cmp.Or(c.label, f.parts[c.start].getAttr("aria-label"))), " ")
 		case c.kind == "select":
-			value = f.optionText(f.selectedOption(c))
+			value = f.optionText(f.selectedOptionIndex(c))
 		case c.kind == "textarea":
 			value = strings.Join(strings.FieldsFunc(value, func(r rune) bool { return r == '\n' || r == '\r' }), ", ")
 		}
@@ -180,10 +180,10 @@ func hashValues(values []string) string {
 	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:6])
 }
 
-// Merge compares the submitted values with the current state of the form, and returns the untouched fields and the
+// MergeSubmission compares the submitted values with the current state of the form, and returns the untouched fields and the
 // conflicting ones. A field is untouched if the user did not change it. Its submitted value is then replaced with the
 // current value. A field conflicts if the user and someone else changed it to different values.
-func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
+func (f *Form) MergeSubmission(submitted url.Values) (untouched, conflicts []string) {
 	digests, err := url.ParseQuery(submitted.Get(fieldDigests))
 	if err != nil || f.hasDynamicRows() {
 		return nil, nil

@@ -62,7 +62,7 @@ func (f *Form) restoreInput(submitted url.Values) {
 		values, tag := submitted[c.name], &f.parts[c.start]
 		if c.kind == "checkbox" || c.kind == "radio" {
 			tag.removeAttr("checked")
-			if value, _ := f.value(c); slices.Contains(values, value) {
+			if value, _ := f.controlValue(c); slices.Contains(values, value) {
 				tag.setAttr("checked", "")
 			}
 			continue
@@ -170,7 +170,7 @@ func (f *Form) findControl(formErr *FormError) *control {
 		}
 		if strings.HasPrefix(c.name, name+".") || strings.HasSuffix(c.name, "."+name) {
 			near = cmp.Or(near, c)
-			if value, _ := f.value(c); value != "" && quoted == nil && strings.Contains(formErr.Text, strconv.Quote(value)) {
+			if value, _ := f.controlValue(c); value != "" && quoted == nil && strings.Contains(formErr.Text, strconv.Quote(value)) {
 				quoted = c
 			}
 		}

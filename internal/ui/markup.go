@@ -9,9 +9,9 @@ import (
 	"golang.org/x/net/html"
 )
 
-// part is a piece of HTML that splitAtTags returns. It is either a tag at which the page was split, or the markup
+// htmlPart is a piece of HTML that splitAtTags returns. It is either a tag at which the page was split, or the markup
 // between two such tags.
-type part struct {
+type htmlPart struct {
 	raw  []byte
 	kind html.TokenType // html.TextToken for the markup between tags
 	tag  string
@@ -21,16 +21,16 @@ type part struct {
 // splitAtTags splits a page at the given tags. For speed, it does not parse other tags, because tables contain many of
 // them. It is safe to find tags by searching for < and >, because templates escape both characters in text and
 // attributes.
-func splitAtTags(page []byte, tags ...string) []part {
-	var parts []part
+func splitAtTags(page []byte, tags ...string) []htmlPart {
+	var parts []htmlPart
 	var tagMarkup []byte
 	for len(page) > 0 {
 		begin, end, tag := nextTag(page, tags)
 		if begin > 0 {
-			parts = append(parts, part{raw: page[:begin], kind: html.TextToken})
+			parts = append(parts, htmlPart{raw: page[:begin], kind: html.TextToken})
 		}
 		if tag != "" {
-			parts, tagMarkup = append(parts, part{raw: page[begin:end], tag: tag}), append(tagMarkup, page[begin:end]...)
+			parts, tagMarkup = append(parts, htmlPart{raw: page[begin:end], tag: tag}), append(tagMarkup, page[begin:end]...)
 		}
 		page = page[end:]
 	}
@@ -74,21 +74,21 @@ var (
 )
 
 // text returns the text that a browser displays for a part between two tags.
-func (p *part) text() string {
+func (p *htmlPart) text() string {
 	return html.UnescapeString(lineEnds.Replace(anyTag.ReplaceAllString(string(p.raw), "")))
 }
 
-func (p *part) getAttr(name string) string {
+func (p *htmlPart) getAttr(name string) string {
 	value, _ := p.lookupAttr(name)
 	return value
 }
 
-func (p *part) hasAttr(name string) bool {
+func (p *htmlPart) hasAttr(name string) bool {
 	_, ok := p.lookupAttr(name)
 	return ok
 }
 
-func (p *part) lookupAttr(name string) (string, bool) {
+func (p *htmlPart) lookupAttr(name string) (string, bool) {
 	i := slices.IndexFunc(p.attr, func(a html.Attribute) bool { return a.Key == name })
 	if i < 0 {
 		return "", false
@@ -97,17 +97,17 @@ func (p *part) lookupAttr(name string) (string, bool) {
 }
 
 // setAttr sets an attribute of a tag, replacing any existing value.
-func (p *part) setAttr(name, value string) {
+func (p *htmlPart) setAttr(name, value string) {
 	p.removeAttr(name)
 	p.attr = append(p.attr, html.Attribute{Key: name, Val: value})
 	p.updateRaw()
 }
 
-func (p *part) removeAttr(name string) {
+func (p *htmlPart) removeAttr(name string) {
 	p.attr = slices.DeleteFunc(p.attr, func(a html.Attribute) bool { return a.Key == name })
 	p.updateRaw()
 }
 
-func (p *part) updateRaw() {
+func (p *htmlPart) updateRaw() {
 	p.raw = []byte(html.Token{Type: p.kind, Data: p.tag, Attr: p.attr}.String())
 }

@@ -43,10 +43,10 @@ func samplePages() map[string]Page {
 		"leave": ApplicationSignOut{
 			Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}},
 		},
-		"who": ChooseAccount{
+		"who": AccountChooser{
 			Frame: frame, Application: evil, ExpectedEmail: evil, CurrentUser: evil, CurrentOrganization: evil, SwitchURL: evil, ContinueURL: evil, BackURL: evil,
 		},
-		"who, other organization": ChooseAccount{
+		"who, other organization": AccountChooser{
 			Frame: frame, Application: evil, Organization: evil, CurrentUser: evil, CurrentOrganization: evil, SwitchURL: evil, BackURL: evil,
 		},
 		"connect": OAuthConsent{
@@ -125,7 +125,7 @@ func TestRender(t *testing.T) {
 
 // The recovery codes can be downloaded without a script or a request to the server, even if the values contain special
 // characters.
-func TestRecoveryCodes_canBeDownloadedAsDataURL(t *testing.T) {
+func TestRecoveryCodes_DataURL(t *testing.T) {
 	codes := RecoveryCodes{
 		Email: `o"#%@acme.example`, Codes: []string{"AAAA-BBBB", "CCCC-DDDD"}, SignInURL: "https://eu.example/login/emergency",
 	}
@@ -143,7 +143,7 @@ func TestRecoveryCodes_canBeDownloadedAsDataURL(t *testing.T) {
 	}
 }
 
-func TestRender_everyVisibleFieldHasLabel(t *testing.T) {
+func TestRender_labelsAllVisibleFields(t *testing.T) {
 	pages := New()
 	for name, page := range samplePages() {
 		var out bytes.Buffer

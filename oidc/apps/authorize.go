@@ -53,7 +53,7 @@ func (s *Service) Authorize(ctx context.Context, session string, values url.Valu
 }
 
 func (s *Service) processAuthorization(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
-	if authErr := authserver.RejectDuplicates(values); authErr != nil {
+	if authErr := authserver.RejectDuplicateParams(values); authErr != nil {
 		return AuthorizeResult{}, authErr
 	}
 	id := directory.ApplicationID(values.Get("client_id"))
@@ -201,24 +201,24 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	case signedOut:
 		return s.requireSignIn(r, r.signInTarget(view))
 	case !r.isExpectedUser(principal):
-		return s.promptAccountChoice(r, view, principal)
+		return s.promptForAccount(r, view, principal)
 	}
 	if reason := principal.denialReason(); reason != "" {
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeAccessDenied, "%s", reason))
 	}
 	if !r.isSatisfiedBy(principal) {
-		return s.reauthenticate(r, principal.Session, r.reauthTarget(view, principal))
+		return s.requireReauthentication(r, principal.Session, r.reauthTarget(view, principal))
 	}
 	location, err := s.issueCode(r, principal)
 	return AuthorizeResult{Location: location}, err
 }
 
-// reauthenticate starts a new sign-in because the current session does not satisfy the request. If the user has already
+// requireReauthentication starts a new sign-in because the current session does not satisfy the request. If the user has already
 // signed in for this request, another attempt would not help, so the application gets an error instead.
 //
 // There is one exception. Some identity providers never send auth_time, so the session's authentication time may be
 // unknown. In that case, the identity provider is asked once to reauthenticate the user.
-func (s *Service) reauthenticate(r *request, session *directory.Session, target SignInTarget) (AuthorizeResult, error) {
+func (s *Service) requireReauthentication(r *request, session *directory.Session, target SignInTarget) (AuthorizeResult, error) {
 	authTimeUnknown := r.MaxAge > 0 && !r.ForceLogin && knownAuthTime(session) == 0
 	switch {
 	case authTimeUnknown:

@@ -223,7 +223,7 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 			if err != nil || next.Request == "" {
 				t.Fatalf("%+v, %v", next, err)
 			}
-			if got := h.requirementsOf(next.Request); got != test.want {
+			if got := h.authRequirements(next.Request); got != test.want {
 				t.Errorf("unexpected sign-in requirements %+v", got)
 			}
 			if resumed, err := h.ResumeAuthorization(t.Context(), old, next.Request); err != nil || resumed.Location != "" {
@@ -246,16 +246,16 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 
 // If the IdP omits auth_time, it is asked once to reauthenticate the user. If the authentication time is still unknown,
 // the request fails.
-func TestAuthorize_forcesLoginWhenAuthTimeIsUnknown(t *testing.T) {
+func TestAuthorize_reauthenticatesWithoutAuthTime(t *testing.T) {
 	h := newHarness(t)
 	next, err := h.Authorize(t.Context(), "", authorizeParams("max_age", "600"))
-	if err != nil || h.requirementsOf(next.Request) != (apps.AuthRequirements{MaxAge: 600}) {
+	if err != nil || h.authRequirements(next.Request) != (apps.AuthRequirements{MaxAge: 600}) {
 		t.Fatalf("%+v, %v", next, err)
 	}
 	noAuthTime := h.signIn(rosa, time.Time{})
 	for range 3 { // resuming with the same session does not count as another attempt
 		next, err = h.ResumeAuthorization(t.Context(), noAuthTime, next.Request)
-		if err != nil || h.requirementsOf(next.Request) != (apps.AuthRequirements{ForceLogin: true, MaxAge: 600}) {
+		if err != nil || h.authRequirements(next.Request) != (apps.AuthRequirements{ForceLogin: true, MaxAge: 600}) {
 			t.Fatalf("%+v, %v", next, err)
 		}
 	}
@@ -278,7 +278,7 @@ func TestAuthorize_selectAccountRequiresNewSession(t *testing.T) {
 	old := h.signIn(rosa, h.Now().Add(-time.Hour))
 	h.mustAuthorize(old, "prompt", "consent")
 	next, err := h.Authorize(t.Context(), old, authorizeParams("prompt", "select_account"))
-	if err != nil || h.requirementsOf(next.Request) != (apps.AuthRequirements{Select: true}) {
+	if err != nil || h.authRequirements(next.Request) != (apps.AuthRequirements{Select: true}) {
 		t.Fatalf("%+v, %v", next, err)
 	}
 	if resumed, err := h.ResumeAuthorization(t.Context(), old, next.Request); err != nil || resumed.Location != "" {
@@ -301,15 +301,15 @@ func TestCancelAuthorization(t *testing.T) {
 	if err := h.CancelAuthorization(t.Context(), "garbage"); !errors.Is(err, apps.ErrRequest) {
 		t.Errorf("garbage: %v", err)
 	}
-	if got := h.requirementsOf("garbage"); got != (apps.AuthRequirements{}) {
+	if got := h.authRequirements("garbage"); got != (apps.AuthRequirements{}) {
 		t.Errorf("an invalid request has requirements %+v", got)
 	}
 	h.Advance(12 * time.Hour) // the sign-in page was open overnight
 	wantOAuthError(t, h.CancelAuthorization(t.Context(), next.Request), authserver.CodeAccessDenied, true)
 }
 
-// requirementsOf returns the sign-in requirements of a sealed request.
-func (h *harness) requirementsOf(sealed string) apps.AuthRequirements {
+// authRequirements returns the sign-in requirements of a sealed request.
+func (h *harness) authRequirements(sealed string) apps.AuthRequirements {
 	_, requirements := h.InspectRequest(sealed)
 	return requirements
 }

@@ -95,7 +95,7 @@ func (h *harness) resolveSession(ctx context.Context, cookie string) (apps.Princ
 
 // touchSession stands in for the sign-in service's activity tracking, but writes immediately.
 func (h *harness) touchSession(session *directory.Session) {
-	if now := directory.Time(h.Now().UnixMicro()); session.ShouldTouch(now) {
+	if now := directory.Time(h.Now().UnixMicro()); session.ShouldUpdateLastUsed(now) {
 		h.MustApply("", &command.TouchSessions{Uses: []command.SessionUse{{Hash: session.Hash, At: now}}})
 	}
 }

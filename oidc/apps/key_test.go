@@ -16,8 +16,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// algorithmAndKeyID verifies a token's signature and returns its algorithm and key ID, separated by a space.
-func (h *harness) algorithmAndKeyID(text string) string {
+// describeSigningKey verifies a token's signature and returns its algorithm and key ID, separated by a space.
+func (h *harness) describeSigningKey(text string) string {
 	h.t.Helper()
 	h.verifyJWT(text)
 	token, _ := jose.ParseSignedCompact(text, []jose.SignatureAlgorithm{jose.ES256, jose.RS256})
@@ -41,25 +41,25 @@ func TestToken_usesRS256WhenConfigured(t *testing.T) {
 		t.Fatalf("keys %s, %v", set.Keys, err)
 	}
 	after := h.obtainTokens(cookie).ID.Reveal()
-	if h.algorithmAndKeyID(before) != "ES256 "+ec.ID || h.algorithmAndKeyID(after) != "RS256 "+rsa {
-		t.Errorf("signed by %s, then by %s", h.algorithmAndKeyID(before), h.algorithmAndKeyID(after))
+	if h.describeSigningKey(before) != "ES256 "+ec.ID || h.describeSigningKey(after) != "RS256 "+rsa {
+		t.Errorf("signed by %s, then by %s", h.describeSigningKey(before), h.describeSigningKey(after))
 	}
 	for _, hint := range []string{before, after} {
 		if res, err := h.Logout(t.Context(), cookie, url.Values{"id_token_hint": {hint}}); err != nil || res.NeedsConfirmation {
-			t.Errorf("a token signed by %s was not accepted as a hint: %+v, %v", h.algorithmAndKeyID(hint), res, err)
+			t.Errorf("a token signed by %s was not accepted as a hint: %+v, %v", h.describeSigningKey(hint), res, err)
 		}
 	}
 	if err := h.DeliverLogout(t.Context(),
 		&directory.Message{Application: billing, Subject: "rosa", Detail: "sid"}); err != nil {
 		t.Fatal(err)
 	}
-	if got := h.algorithmAndKeyID(strings.TrimPrefix(posts()[0], "logout_token=")); got != "RS256 "+rsa {
+	if got := h.describeSigningKey(strings.TrimPrefix(posts()[0], "logout_token=")); got != "RS256 "+rsa {
 		t.Errorf("the logout is signed by %s", got)
 	}
 
 	next := h.addSigningKeyFor(directory.KeyIDTokenRSA)
 	for _, want := range []string{rsa, next} {
-		if got := h.algorithmAndKeyID(h.obtainTokens(cookie).ID.Reveal()); got != "RS256 "+want {
+		if got := h.describeSigningKey(h.obtainTokens(cookie).ID.Reveal()); got != "RS256 "+want {
 			t.Errorf("signed by %s, want %s", got, want)
 		}
 		h.Advance(time.Hour + time.Minute)

@@ -43,14 +43,14 @@ type AccountChoice struct {
 // parseExpectedUser parses the login_hint and organization parameters. It may fail with KindUnavailable.
 func (s *Service) parseExpectedUser(ctx context.Context, values url.Values) (expectedUser, error) {
 	var e expectedUser
-	if hint := strings.TrimFunc(values.Get("login_hint"), text.IsBlank); len(hint) <= maxLoginHint {
+	if hint := strings.TrimFunc(values.Get("login_hint"), text.IsInvisible); len(hint) <= maxLoginHint {
 		// A hint that exceeds the limit is ignored, because it cannot match any user.
 		e.Hint = hint
 		if address, err := text.ParseEmail(hint); err == nil {
 			e.Hint = address
 		}
 	}
-	name := strings.TrimFunc(values.Get("organization"), text.IsBlank)
+	name := strings.TrimFunc(values.Get("organization"), text.IsInvisible)
 	if name == "" {
 		return e, nil
 	}
@@ -110,9 +110,9 @@ func (r *request) isExpectedUser(principal Principal) bool {
 		hint == principal.User.UserNameKey || hint == principal.Session.Email || slices.Contains(principal.User.Emails, hint)
 }
 
-// promptAccountChoice returns a result that prompts the user to choose an account. The prompt always requires a click,
+// promptForAccount returns a result that prompts the user to choose an account. The prompt always requires a click,
 // so an identity provider that returns the wrong user cannot cause a redirect loop.
-func (s *Service) promptAccountChoice(r *request, view *state.View, principal Principal) (AuthorizeResult, error) {
+func (s *Service) promptForAccount(r *request, view *state.View, principal Principal) (AuthorizeResult, error) {
 	if r.Silent {
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeLoginRequired,
 			"the signed-in user does not match the login_hint or organization parameter"))

@@ -64,7 +64,7 @@ func (r *postLogoutRedirect) location() string {
 // empty.
 func (s *Service) Logout(ctx context.Context, session string, values url.Values) (res LogoutResult, err error) {
 	defer s.countRequest("logout", &err)
-	if authErr := authserver.RejectDuplicates(values); authErr != nil {
+	if authErr := authserver.RejectDuplicateParams(values); authErr != nil {
 		return LogoutResult{}, authErr
 	}
 	view, err := s.Viewer.View(ctx, state.Local())

@@ -8,10 +8,10 @@ import (
 	"domicile/fsm/state"
 )
 
-// HasURIWithOtherScheme reports whether any application has a redirect, logout or initiate-login URI whose scheme is not in
+// HasURIWithUnlistedScheme reports whether any application has a redirect, logout or initiate-login URI whose scheme is not in
 // the given list. Each scheme must include the colon, as in "https:". The result is false if this node cannot serve
 // reads, because the node then issues no redirects.
-func (s *Service) HasURIWithOtherScheme(ctx context.Context, schemes []string) bool {
+func (s *Service) HasURIWithUnlistedScheme(ctx context.Context, schemes []string) bool {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return false

@@ -22,7 +22,7 @@ const PathReferenceID = directory.PathIssuer + "/reference-id"
 // SetReferenceID fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is empty.
 func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err error) {
 	defer s.countRequest("reference_id", &err)
-	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {
+	if authErr := authserver.RejectDuplicateParams(r.Form); authErr != nil {
 		return authErr
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())

@@ -180,8 +180,8 @@ func TestRefresh_tokenSurvivesOutage(t *testing.T) {
 	h.mustRefresh(spa, h.mustRefresh(spa, token).Refresh)
 }
 
-// resetAndUpdateAcmeSettings resets the settings of the acme organization to their defaults and then applies the given change.
-func (h *harness) resetAndUpdateAcmeSettings(change func(*command.OrganizationFields)) {
+// replaceAcmeSettings resets the settings of the acme organization to their defaults and then applies the given change.
+func (h *harness) replaceAcmeSettings(change func(*command.OrganizationFields)) {
 	h.t.Helper()
 	o, _ := h.FSM.View().Organization(acme)
 	fields := command.OrganizationFields{
@@ -200,8 +200,8 @@ func TestRefresh_failsAfterSessionEnds(t *testing.T) {
 		"deactivated":  func(h *harness, _ string) { h.deactivateUser(rosa) },
 		"organization": func(h *harness, _ string) { h.MustApply(acme, &command.DeleteOrganization{}) },
 		"suspended and then resumed": func(h *harness, _ string) {
-			h.resetAndUpdateAcmeSettings(func(o *command.OrganizationFields) { o.Suspended = true })
-			h.resetAndUpdateAcmeSettings(func(*command.OrganizationFields) {})
+			h.replaceAcmeSettings(func(o *command.OrganizationFields) { o.Suspended = true })
+			h.replaceAcmeSettings(func(*command.OrganizationFields) {})
 		},
 		"switched off": func(h *harness, _ string) {
 			h.updateApplication(billing, func(a *directory.ApplicationFields) { a.RefreshTokens = false })
@@ -283,7 +283,7 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 
 // A refresh token is issued only if the application's settings allow it, and the scopes in the response reflect this. A
 // refresh may request fewer scopes without affecting later refreshes.
-func TestRefresh_followsSettingsAndRequestedScopes(t *testing.T) {
+func TestRefresh_honorsSettingsAndScopes(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, h.Now())
 	var tokens apps.Tokens

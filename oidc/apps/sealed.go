@@ -17,14 +17,14 @@ const maxSealed = 4 << 10
 
 var errSealed = errors.New("invalid sealed value")
 
-// sealer is the Seal or SealDeterministic method of a seal.Box.
-type sealer func(dst, plaintext, aad []byte) []byte
+// sealFunc is the Seal or SealDeterministic method of a seal.Box.
+type sealFunc func(dst, plaintext, aad []byte) []byte
 
 func sealJSON(box *seal.Box, v any, aad string) (string, error) {
 	return sealJSONWith(box.Seal, v, aad)
 }
 
-func sealJSONWith(encrypt sealer, v any, aad string) (string, error) {
+func sealJSONWith(encrypt sealFunc, v any, aad string) (string, error) {
 	plain, err := json.Marshal(v)
 	if err != nil {
 		return "", &directory.Error{Kind: directory.KindInternal, Err: err}

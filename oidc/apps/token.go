@@ -48,7 +48,7 @@ func (s *Service) openAccessToken(token string) (t accessToken, ok bool) {
 // field is empty.
 func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	defer s.countRequest("token", &err)
-	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {
+	if authErr := authserver.RejectDuplicateParams(r.Form); authErr != nil {
 		return Tokens{}, authErr
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())
@@ -95,7 +95,7 @@ func (s *Service) redeemCode(
 	if err != nil {
 		return Tokens{}, err
 	}
-	seq, err := s.joinSession(ctx, a, principal.Session, &c)
+	seq, err := s.addApplicationToSession(ctx, a, principal.Session, &c)
 	if err != nil {
 		return Tokens{}, err
 	}
@@ -125,9 +125,9 @@ func verifyCodeBinding(r *authserver.Request, c *authCode) *authserver.Error {
 	return nil
 }
 
-// joinSession consumes the authorization code and registers the application to be notified when the session ends. It
+// addApplicationToSession consumes the authorization code and registers the application to be notified when the session ends. It
 // returns the command's sequence number in the ledger.
-func (s *Service) joinSession(
+func (s *Service) addApplicationToSession(
 	ctx context.Context, a *directory.Application, session *directory.Session, c *authCode,
 ) (uint64, error) {
 	result, err := s.proposeAsApplication(ctx, a, session, &command.JoinSession{
@@ -158,7 +158,7 @@ type tokenParams struct {
 	scopes []string
 	nonce  string
 	issued directory.Time
-	seal   sealer // encrypts the access token
+	seal   sealFunc // encrypts the access token
 }
 
 // mintTokens creates the access token and the ID token.

@@ -37,7 +37,7 @@ type account struct {
 // without the identity provider. The ledger checks this again when the session opens.
 func findLocalAccount(o *state.Organization, email string) (account, bool) {
 	acct, ok := findAccount(o, email)
-	return acct, ok && !acct.mustUseProvider()
+	return acct, ok && !acct.requiresSSO()
 }
 
 // CanSignIn reports whether a user can sign in with a passkey or a code.
@@ -56,7 +56,7 @@ func findAccount(o *state.Organization, email string) (account, bool) {
 	if kind == directory.AccountNone || kind == directory.AccountInvited && !user.Active {
 		return account{}, false
 	}
-	acct := account{kind: kind, organization: o.Record(), email: email, name: o.NameByEmail(email), orgState: o}
+	acct := account{kind: kind, organization: o.Record(), email: email, name: o.PersonalNameByEmail(email), orgState: o}
 	if user != nil {
 		acct.user = user.ID
 		acct.invitation, _ = o.Invitation(user.ID)
@@ -64,7 +64,7 @@ func findAccount(o *state.Organization, email string) (account, bool) {
 	return acct, true
 }
 
-func (a *account) mustUseProvider() bool {
+func (a *account) requiresSSO() bool {
 	return a.kind == directory.AccountInvited && a.orgState.RequiresSSO(a.email)
 }
 

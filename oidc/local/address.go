@@ -42,7 +42,7 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 	case len(root.account.organization.RevertibleRootEmailChanges(s.now())) >= directory.MaxRootEmailChanges:
 		return Cookie{}, refuse(ReasonTooManyChanges, nil)
 	case !s.canSendEmail():
-		return Cookie{}, s.refuseEmail(ctx)
+		return Cookie{}, s.reportEmailUnavailable(ctx)
 	}
 	// Limit emails per organization rather than per recipient, so that this form cannot be used to send bulk email.
 	allowed, refusal := s.allowEmail(ctx, "", "address", string(root.account.organization.ID))
@@ -59,7 +59,7 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 		return Cookie{}, refusal
 	}
 	if !s.queue.tryAcquire() {
-		return Cookie{}, s.refuseEmail(ctx)
+		return Cookie{}, s.reportEmailUnavailable(ctx)
 	}
 	s.sendInBackground(ctx, s.buildConfirmationCodeEmail(root.account.organization, &c, cmp.Or(p.Language, s.deps.Language)),
 		challengeLifetime)
@@ -197,59 +197,59 @@ func (s *Service) findEmailChange(org *directory.Organization, seq uint64) (dire
 	return directory.RootEmailChange{}, false
 }
 
-// UndoableChange describes a reversible change to the root user's email address.
-type UndoableChange struct {
+// UndoableEmailChange describes a reversible change to the root user's email address.
+type UndoableEmailChange struct {
 	Organization string // organization name
 	Previous     string // the email address that would be restored
 	Current      string
 }
 
 // PreviewEmailChangeUndo returns the change that an undo link refers to, without undoing it. Any error is a *Refusal.
-func (s *Service) PreviewEmailChangeUndo(ctx context.Context, token string) (UndoableChange, error) {
+func (s *Service) PreviewEmailChangeUndo(ctx context.Context, token string) (UndoableEmailChange, error) {
 	_, change, refusal := s.openUndoLink(ctx, token)
 	return change, s.logRefusal(ctx, "take an address back", refusal)
 }
 
 // UndoEmailChange restores the root user's previous email address. It also deletes all of that user's credentials and
 // ends their sessions. Any error is a *Refusal.
-func (s *Service) UndoEmailChange(ctx context.Context, token string) (UndoableChange, error) {
+func (s *Service) UndoEmailChange(ctx context.Context, token string) (UndoableEmailChange, error) {
 	change, refusal := s.undoEmailChange(ctx, token)
 	return change, s.logRefusal(ctx, "take an address back", refusal)
 }
 
-func (s *Service) undoEmailChange(ctx context.Context, token string) (UndoableChange, *Refusal) {
+func (s *Service) undoEmailChange(ctx context.Context, token string) (UndoableEmailChange, *Refusal) {
 	l, change, refusal := s.openUndoLink(ctx, token)
 	if refusal != nil {
-		return UndoableChange{}, refusal
+		return UndoableEmailChange{}, refusal
 	}
 	_, err := s.propose(ctx, l.Organization, "address before", &command.MoveRoot{RevertSeq: l.Seq})
 	switch directory.KindOf(err) {
 	case 0:
 		return change, nil
 	case directory.KindStale, directory.KindNotFound:
-		return UndoableChange{}, refuse(ReasonUndoLink, err)
+		return UndoableEmailChange{}, refuse(ReasonUndoLink, err)
 	default:
-		return UndoableChange{}, refuse(reasonForLedgerError(err), err)
+		return UndoableEmailChange{}, refuse(reasonForLedgerError(err), err)
 	}
 }
 
-func (s *Service) openUndoLink(ctx context.Context, token string) (undoLink, UndoableChange, *Refusal) {
+func (s *Service) openUndoLink(ctx context.Context, token string) (undoLink, UndoableEmailChange, *Refusal) {
 	var l undoLink
 	if err := s.box.OpenJSON(token, maxLinkBytes, []byte(undoLinkLabel), &l); err != nil || l.Format != undoLinkFormat {
-		return l, UndoableChange{}, refuse(ReasonUndoLink, err)
+		return l, UndoableEmailChange{}, refuse(ReasonUndoLink, err)
 	}
 	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
-		return l, UndoableChange{}, refusal
+		return l, UndoableEmailChange{}, refusal
 	}
 	o, ok := view.Organization(l.Organization)
 	if !ok {
-		return l, UndoableChange{}, refuse(ReasonUndoLink, nil)
+		return l, UndoableEmailChange{}, refuse(ReasonUndoLink, nil)
 	}
 	org := o.Record()
 	move, ok := s.findEmailChange(org, l.Seq)
 	if !ok {
-		return l, UndoableChange{}, refuse(ReasonUndoLink, nil)
+		return l, UndoableEmailChange{}, refuse(ReasonUndoLink, nil)
 	}
-	return l, UndoableChange{Organization: org.Name, Previous: move.From, Current: org.RootEmail}, nil
+	return l, UndoableEmailChange{Organization: org.Name, Previous: move.From, Current: org.RootEmail}, nil
 }

@@ -33,8 +33,8 @@ func (h *harness) signInAsRoot() (Caller, *localtest.Authenticator) {
 	return h.signIn(key), key
 }
 
-// undoableEmailChangeSeqs returns the sequence numbers of the email address changes that can still be undone.
-func (h *harness) undoableEmailChangeSeqs() []uint64 {
+// listUndoableEmailChanges returns the sequence numbers of the email address changes that can still be undone.
+func (h *harness) listUndoableEmailChanges() []uint64 {
 	o, _ := h.FSM.View().Organization(acme)
 	var seqs []uint64
 	for _, move := range o.Record().RootMoves {
@@ -99,7 +99,7 @@ func TestEmailChange_requiresConfirmationCode(t *testing.T) {
 	h.wantRefusal(err, ReasonReplayed)
 }
 
-func TestEmailChange_requiresRecentSignInAndUnusedEmail(t *testing.T) {
+func TestEmailChange_rejectsInvalidRequests(t *testing.T) {
 	h := newHarness(t)
 	root, _ := h.signInAsRoot()
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
@@ -181,8 +181,8 @@ func TestEmailChange_concurrentConfirmationsSucceedOnce(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if succeeded.Load() != 1 || len(h.undoableEmailChangeSeqs()) != 1 {
-		t.Errorf("%d confirmations succeeded, changes %v", succeeded.Load(), h.undoableEmailChangeSeqs())
+	if succeeded.Load() != 1 || len(h.listUndoableEmailChanges()) != 1 {
+		t.Errorf("%d confirmations succeeded, changes %v", succeeded.Load(), h.listUndoableEmailChanges())
 	}
 }
 
@@ -192,7 +192,7 @@ func TestUndoEmailChange(t *testing.T) {
 	h := newHarness(t)
 	root, key := h.signInAsRoot()
 	h.changeRootEmail(root, sharedAddress)
-	seq := h.undoableEmailChangeSeqs()[0]
+	seq := h.listUndoableEmailChanges()[0]
 	link := func() string {
 		t.Helper()
 		if err := h.SendEmailChangeNotice(t.Context(), acme, seq); err != nil {
@@ -239,7 +239,7 @@ func TestUndoEmailChange(t *testing.T) {
 
 	root, _ = h.signInAsRoot()
 	h.changeRootEmail(root, sharedAddress)
-	seq = h.undoableEmailChangeSeqs()[0]
+	seq = h.listUndoableEmailChanges()[0]
 	token = link()
 	h.Advance(7 * 24 * time.Hour)
 	_, err = h.PreviewEmailChangeUndo(t.Context(), token)

@@ -132,7 +132,7 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 			rank = 5
 		case o.IsLockedOut(user, now):
 			rank = 1
-		case o.HasSignedInSinceLastChange(user):
+		case o.HasLocalSignInSinceLastChange(user):
 			rank = 4
 		case acct.invitation == nil:
 			// Rank this organization below those where the user has signed in, because the user may have been added
@@ -163,7 +163,7 @@ func (s *Service) issueCode(
 	ctx context.Context, c *challenge, acct *account, browser *Browser, network string,
 ) (Cookie, *Refusal) {
 	if !s.canSendEmail() {
-		return Cookie{}, s.refuseEmail(ctx)
+		return Cookie{}, s.reportEmailUnavailable(ctx)
 	}
 	stage := "" // emails that follow a successful first step have a separate limit
 	if c.FirstFactor.isSet() {
@@ -180,7 +180,7 @@ func (s *Service) issueCode(
 	case refusal != nil:
 		return Cookie{}, refusal
 	case allowed && !s.queue.tryAcquire():
-		return Cookie{}, s.refuseEmail(ctx)
+		return Cookie{}, s.reportEmailUnavailable(ctx)
 	case allowed:
 		s.sendInBackground(ctx, s.buildSignInCodeEmail(acct, c, cmp.Or(browser.Language, s.deps.Language)), challengeLifetime)
 	default:
@@ -193,9 +193,9 @@ func (s *Service) issueCode(
 // issueDecoyCode mimics issueCode for an unknown email address, but sends no email.
 func (s *Service) issueDecoyCode(ctx context.Context, c *challenge, org directory.OrganizationID, email string) (Cookie, *Refusal) {
 	if !s.canSendEmail() {
-		return Cookie{}, s.refuseEmail(ctx)
+		return Cookie{}, s.reportEmailUnavailable(ctx)
 	}
-	if refusal := s.simulateCountAttempt(ctx); refusal != nil {
+	if refusal := s.countDecoyAttempt(ctx); refusal != nil {
 		return Cookie{}, refusal
 	}
 	if org == "" {

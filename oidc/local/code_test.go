@@ -88,7 +88,7 @@ func TestRecoveryCode_concurrentUseSucceedsOnce(t *testing.T) {
 }
 
 // Whatever the cause of a failed first step, the response is the same as on success. No email is sent.
-func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
+func TestFirstSignInStep_doesNotRevealFailure(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
 	h.takeEmails()
@@ -218,7 +218,7 @@ func (h *harness) signInByEmail(email string) directory.OrganizationID {
 	return h.sessionForSignIn(&result).Organization
 }
 
-func TestEmailCode_prefersOrganizationThatOwnsDomain(t *testing.T) {
+func TestEmailCode_prefersDomainOwner(t *testing.T) {
 	h := newHarness(t)
 	h.Advance(time.Minute)
 	h.invite(globex, "zoe@acme.example")
@@ -241,7 +241,7 @@ func TestEmailCode_prefersOrganizationThatOwnsDomain(t *testing.T) {
 	}
 }
 
-func TestEmailCode_prefersAcceptedInvitationToNewerOne(t *testing.T) {
+func TestEmailCode_prefersAcceptedInvitation(t *testing.T) {
 	h := newHarness(t)
 	h.signInByEmail(guestAddress) // accepts the invitation
 	h.Advance(time.Minute)
@@ -301,7 +301,7 @@ func TestEmailCode_isRejectedAfterPromotionToRoot(t *testing.T) {
 
 // A challenge allows five attempts. The response to a wrong code does not reveal whether the limit was reached, or
 // whether the challenge is a decoy.
-func TestCode_limitsAttempts(t *testing.T) {
+func TestEmailCode_limitsAttempts(t *testing.T) {
 	h := newHarness(t)
 	for email, want := range map[string]Reason{staffAddress: ReasonTooManyAttempts, "outsider@acme.example": ReasonCodeWrong} {
 		cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: email})
@@ -348,7 +348,7 @@ func (h *harness) mustRequestCode(email, organization, network string) {
 
 // The number of emails per recipient is limited, whether or not the request names the organization. The response does
 // not reveal that the limit was reached.
-func TestEmails_areLimitedPerAddress(t *testing.T) {
+func TestEmails_areLimitedPerRecipient(t *testing.T) {
 	h := newHarness(t)
 	for i := range 2 * maxEmailsPerNetwork {
 		h.mustRequestCode(staffAddress, []string{"", "acme"}[i%2], "")
@@ -396,7 +396,7 @@ func TestEmails_areLimitedPerNetwork(t *testing.T) {
 }
 
 // Requests with unknown email addresses or made-up codes store nothing in the ledger.
-func TestEmails_storeNothingForUnknownRecipients(t *testing.T) {
+func TestCodeRequest_storesNothingForUnknownUsers(t *testing.T) {
 	h := newHarness(t)
 	for i := range 100 {
 		email := fmt.Sprintf("outsider-%d@acme.example", i)
@@ -417,7 +417,7 @@ func TestEmails_storeNothingForUnknownRecipients(t *testing.T) {
 }
 
 // An attacker who guesses recovery codes cannot lock out a user who has a valid one.
-func TestRecoveryCode_guessingCannotLockOutUser(t *testing.T) {
+func TestRecoveryCode_wrongGuessesDoNotCauseLockout(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(breakGlassAddress, newAuthenticator()).Recovery
 	try := func(code string) {

@@ -80,7 +80,7 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 		return none, directory.Errorf(directory.KindNotFound, "", "organization not found")
 	}
 	acct, ok := findAccount(o, normalizeEmail(in.Email))
-	if !ok || acct.mustUseProvider() && acct.invitation == nil {
+	if !ok || acct.requiresSSO() && acct.invitation == nil {
 		return none, directory.Errorf(directory.KindInvalid, "email",
 			"the recipient must be the root user, a break-glass address, or an invited user who can sign in without an identity provider")
 	}
@@ -91,7 +91,7 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 	if !allowed {
 		return none, ErrTooManyEmails
 	}
-	if acct.mustUseProvider() {
+	if acct.requiresSSO() {
 		return none, s.sendWithRetryableErrors(ctx, s.buildSSOInvitationEmail(&acct))
 	}
 	l := &link{Format: enrollmentLinkFormat, Organization: org, Email: acct.email, ID: seal.NewID()}
@@ -144,7 +144,7 @@ func (s *Service) openEnrollmentLink(ctx context.Context, token string) (*enroll
 	if !ok {
 		return nil, refuse(ReasonLink, nil)
 	}
-	if _, valid := creds.EnrollmentLink(l.hash(), s.now()); !valid {
+	if _, valid := creds.FindEnrollmentLink(l.hash(), s.now()); !valid {
 		return nil, refuse(ReasonLink, nil)
 	}
 	acct, ok := findLocalAccount(o, l.Email)

@@ -278,7 +278,7 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 
 // Users can manage only their own credentials. Access is refused for break-glass sessions, sessions from an identity
 // provider, and sessions opened before the root user's email address changed.
-func TestCredentials_canBeManagedOnlyByTheirUser(t *testing.T) {
+func TestCredentials_rejectUnauthorizedCallers(t *testing.T) {
 	h := newHarness(t)
 	breakGlass := newAuthenticator()
 	key := newAuthenticator()

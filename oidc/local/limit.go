@@ -40,9 +40,9 @@ func (s *Service) allowAttempt(ctx context.Context, c *challenge) (bool, *Refusa
 		attemptCounter{maxAttempts, []string{"try", c.ID}})
 }
 
-// simulateCountAttempt proposes a command that has no effect, so that the response time is the same for known and unknown
+// countDecoyAttempt proposes a command that has no effect, so that the response time is the same for known and unknown
 // email addresses.
-func (s *Service) simulateCountAttempt(ctx context.Context) *Refusal {
+func (s *Service) countDecoyAttempt(ctx context.Context) *Refusal {
 	_, refusal := s.countAttempt(ctx, true, s.deps.Now().Add(emailWindow),
 		attemptCounter{maxEmailsPerNetwork, []string{"nothing"}})
 	return refusal

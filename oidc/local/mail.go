@@ -131,7 +131,7 @@ func (a *account) addInvitation(msg *mail.Message) {
 	msg.Subject, msg.Text = l.Text("You are invited to %s", name), []string{l.Text("You are invited to join %s.", name)}
 	if inviter, ok := a.orgState.UserByActor(a.invitation.Actor); ok {
 		address := inviter.Email()
-		inviterName := cmp.Or(inviter.PersonalName(), a.orgState.NameByEmail(address), address, inviter.UserName)
+		inviterName := cmp.Or(inviter.PersonalName(), a.orgState.PersonalNameByEmail(address), address, inviter.UserName)
 		msg.Subject = l.Text("%s invited you to %s", inviterName, name)
 		msg.Text = []string{l.Text("%s invited you to join %s.", inviterName, name)}
 		if address != "" && address != inviterName {

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-func TestTexts_areTranslated(t *testing.T) { uitest.CheckTranslated(t, "mail.go") }
+func TestEmails_areTranslated(t *testing.T) { uitest.CheckTranslated(t, "mail.go") }
 
 // A user who must use the identity provider gets an invitation that links to the organization's sign-in page.
 func TestEnrollmentEmail_linksToSSOWhenRequired(t *testing.T) {

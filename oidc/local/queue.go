@@ -60,9 +60,9 @@ func (s *Service) canSendEmail() bool {
 	return s.deps.Mail != nil && len(s.queue.slots) < cap(s.queue.slots)
 }
 
-// refuseEmail records in the log and the metrics that an email cannot be sent now. It returns the refusal to show to
+// reportEmailUnavailable records in the log and the metrics that an email cannot be sent now. It returns the refusal to show to
 // the user.
-func (s *Service) refuseEmail(ctx context.Context) *Refusal {
+func (s *Service) reportEmailUnavailable(ctx context.Context) *Refusal {
 	s.deps.Metrics.emails.WithLabelValues(emailDropped).Inc()
 	s.deps.Logger.WarnContext(ctx, "cannot send sign-in email because no mail server is configured or the queue is full",
 		slog.Int("waiting", len(s.queue.slots)))

@@ -41,7 +41,7 @@ func (h *harness) startMailServer(sink *mailtest.Sink) {
 	h.deps.Mail = sender.Send
 }
 
-func (h *harness) requestAcmeCode(address string) (Cookie, error) {
+func (h *harness) requestAcmeEmailCode(address string) (Cookie, error) {
 	return h.RequestEmailCode(h.Context(), EmailCodeRequest{Email: address, Organization: "acme"})
 }
 
@@ -61,10 +61,10 @@ func TestCodeEmail_retriesTemporaryFailures(t *testing.T) {
 	}}
 	h.startMailServer(sink)
 	h.queue.retryDelay = time.Millisecond
-	if _, err := h.requestAcmeCode(staffAddress); err != nil {
+	if _, err := h.requestAcmeEmailCode(staffAddress); err != nil {
 		t.Fatal(err)
 	}
-	cookie, err := h.requestAcmeCode(guestAddress)
+	cookie, err := h.requestAcmeEmailCode(guestAddress)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +114,7 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 
 // If no email can be sent, known and unknown email addresses get the same refusal. The request does not count toward
 // the recipient's email limit.
-func TestCode_isRefusedWhenQueueIsFull(t *testing.T) {
+func TestCodeRequest_failsWhenQueueIsFull(t *testing.T) {
 	h := newHarness(t)
 	h.queue.slots = make(chan struct{}, 2)
 	var once sync.Once
@@ -126,14 +126,14 @@ func TestCode_isRefusedWhenQueueIsFull(t *testing.T) {
 	}
 	defer once.Do(func() { close(unblock) })
 	for range 2 {
-		if _, err := h.requestAcmeCode(guestAddress); err != nil {
+		if _, err := h.requestAcmeEmailCode(guestAddress); err != nil {
 			t.Fatal(err)
 		}
 	}
 	wantAllRefused := func(when string) {
 		t.Helper()
 		for _, address := range []string{guestAddress, staffAddress, "nobody@acme.example"} {
-			if _, err := h.requestAcmeCode(address); classOf(err) != ClassEmail {
+			if _, err := h.requestAcmeEmailCode(address); classOf(err) != ClassEmail {
 				t.Errorf("%s: %s gets %v", when, address, err)
 			}
 		}
@@ -144,7 +144,7 @@ func TestCode_isRefusedWhenQueueIsFull(t *testing.T) {
 	once.Do(func() { close(unblock) })
 	h.queue.wg.Wait()
 	h.takeEmails()
-	if _, err := h.requestAcmeCode(staffAddress); err != nil {
+	if _, err := h.requestAcmeEmailCode(staffAddress); err != nil {
 		t.Errorf("after the queue drained: %v", err)
 	}
 	h.takeCode(staffAddress)

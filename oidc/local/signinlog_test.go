@@ -34,7 +34,7 @@ func (h *harness) captureFailures() func() []string {
 
 // Failed attempts for a known email address appear in the organization's sign-in log. Attempts for unknown email
 // addresses are never logged there.
-func TestSignInLog_recordsFailuresOnlyForKnownAccounts(t *testing.T) {
+func TestSignInLog_omitsUnknownAccounts(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	codes := h.enroll(breakGlassAddress, key).Recovery
 	takeRows := h.captureFailures()

@@ -207,7 +207,7 @@ func (p *Provider) sendAuthResponse(w http.ResponseWriter, a authRequest, params
 		params.Set("state", a.state)
 	}
 	params.Set("iss", p.issuer)
-	if p.shouldInject(ResponseIssMissing) || p.isScripted(IssNotSupported) {
+	if p.shouldInject(ResponseIssMissing) || p.hasFault(IssNotSupported) {
 		params.Del("iss")
 	}
 	if p.shouldInject(ResponseIssWrong) {

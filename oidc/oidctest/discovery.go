@@ -104,10 +104,10 @@ func (p *Provider) buildMetadata() map[string]any {
 	if p.shouldInject(PKCENotAnnounced) {
 		delete(doc, "code_challenge_methods_supported")
 	}
-	if p.isScripted(EndSessionNotAnnounced) {
+	if p.hasFault(EndSessionNotAnnounced) {
 		delete(doc, "end_session_endpoint")
 	}
-	if p.isScripted(IssNotSupported) {
+	if p.hasFault(IssNotSupported) {
 		delete(doc, "authorization_response_iss_parameter_supported")
 	}
 	return doc

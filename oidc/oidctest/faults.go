@@ -161,9 +161,9 @@ func (p *Provider) shouldInject(f Fault) bool {
 	return true
 }
 
-// isScripted reports whether f is in the script. Unlike shouldInject, it never removes f. Use it for faults that affect
+// hasFault reports whether f is in the script. Unlike shouldInject, it never removes f. Use it for faults that affect
 // the whole provider rather than a single response.
-func (p *Provider) isScripted(f Fault) bool {
+func (p *Provider) hasFault(f Fault) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Contains(p.script.Lasting, f) || slices.Contains(p.script.Once, f)

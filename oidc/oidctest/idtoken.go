@@ -70,7 +70,7 @@ func (p *Provider) buildIDToken(g grant, accessToken, code string) (string, erro
 // function is SHA-512.
 func (p *Provider) leftHalfHash(value string) string {
 	h := sha256.New()
-	switch name := p.currentKey(); {
+	switch name := p.currentKeyName(); {
 	case name == keyName(jose.EdDSA) || strings.HasSuffix(string(name), "512"):
 		h = sha512.New()
 	case strings.HasSuffix(string(name), "384"):
@@ -134,7 +134,7 @@ func (p *Provider) sign(typ string, c claims) (string, error) {
 	case p.shouldInject(AlgHS256Public):
 		return p.signWithPublicKey(payload)
 	}
-	s := signOptions{key: p.currentKey(), typ: typ}
+	s := signOptions{key: p.currentKeyName(), typ: typ}
 	for _, f := range signatureFaults() {
 		if p.shouldInject(f.fault) {
 			f.apply(&s)
@@ -150,7 +150,7 @@ func (p *Provider) sign(typ string, c claims) (string, error) {
 	case p.shouldInject(SigBad):
 		return p.breakSignature(signed)
 	case p.shouldInject(PayloadSwapped):
-		return p.swapPayload(signed, c)
+		return p.tamperWithPayload(signed, c)
 	}
 	return signed.CompactSerialize()
 }
@@ -228,7 +228,7 @@ func (p *Provider) breakSignature(signed *jose.JSONWebSignature) (string, error)
 	return token[:dot+1] + base64.RawURLEncoding.EncodeToString(signature), nil
 }
 
-func (p *Provider) swapPayload(signed *jose.JSONWebSignature, c claims) (string, error) {
+func (p *Provider) tamperWithPayload(signed *jose.JSONWebSignature, c claims) (string, error) {
 	token, err := signed.CompactSerialize()
 	if err != nil {
 		return "", err

@@ -50,11 +50,11 @@ func (p *Provider) RotateKey() error {
 	p.mu.Lock()
 	p.keys = map[keyName]*signingKey{}
 	p.mu.Unlock()
-	_, err := p.findOrCreateKey(p.currentKey())
+	_, err := p.findOrCreateKey(p.currentKeyName())
 	return err
 }
 
-func (p *Provider) currentKey() keyName {
+func (p *Provider) currentKeyName() keyName {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return keyName(p.algorithm)

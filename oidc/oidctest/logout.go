@@ -119,7 +119,7 @@ func (p *Provider) LogoutToken(clientID, sub, sid string) (string, error) {
 	if p.shouldInject(LogoutAlgNone) {
 		return newUnsignedToken("none", payload), nil
 	}
-	opts := signOptions{key: p.currentKey(), typ: "logout+jwt"}
+	opts := signOptions{key: p.currentKeyName(), typ: "logout+jwt"}
 	if p.shouldInject(LogoutWrongTyp) {
 		opts.typ = "at+jwt"
 	}

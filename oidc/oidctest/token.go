@@ -136,7 +136,7 @@ func (p *Provider) authenticateClient(r *http.Request) (Client, bool) {
 	case used > 1:
 		return Client{}, false
 	case basic:
-		return p.authenticateWithSecret(unescape(id), unescape(secret))
+		return p.authenticateWithSecret(formUnescape(id), formUnescape(secret))
 	case form.Has("client_secret"):
 		return p.authenticateWithSecret(form.Get("client_id"), form.Get("client_secret"))
 	case assertion != "":
@@ -151,8 +151,8 @@ func (p *Provider) authenticateWithSecret(id, secret string) (Client, bool) {
 	return c, ok && c.Secret != "" && c.Secret == secret
 }
 
-// unescape undoes the form encoding of RFC 6749 section 2.3.1.
-func unescape(s string) string {
+// formUnescape undoes the form encoding of RFC 6749 section 2.3.1.
+func formUnescape(s string) string {
 	if plain, err := url.QueryUnescape(s); err == nil {
 		return plain
 	}

@@ -93,7 +93,7 @@ func (c *Client) newProvider(issuer string) *Provider {
 			return c.store.load(ctx, documentKey{issuer, directory.ProviderMetadata})
 		},
 		save: func(ctx context.Context, old, latest rawDocument) {
-			c.store.logMovedEndpoints(ctx, issuer, old, latest)
+			c.store.logEndpointHostChanges(ctx, issuer, old, latest)
 			c.store.enqueue(ctx, documentKey{issuer, directory.ProviderMetadata}, latest)
 		},
 	})

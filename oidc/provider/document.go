@@ -47,7 +47,7 @@ type document[T any] struct {
 	current  parsedDocument[T] // this and all following fields are guarded by mu
 	lastErr  error             // error from the last attempt
 	failedAt time.Time         // time of the last failed attempt
-	forcedAt time.Time         // time of the last fetch that tryFetchNewer forced
+	forcedAt time.Time         // time of the last fetch that tryFetchNewerCopy forced
 }
 
 // parsedDocument is a document together with its parsed value.
@@ -71,10 +71,10 @@ func (d *document[T]) get(ctx context.Context) (T, error) {
 	return d.renew(ctx, cached.fetched, d.isFresh)
 }
 
-// tryFetchNewer tries to fetch a newer copy of the document. Callers use it when the cached copy lacks something they need.
+// tryFetchNewerCopy tries to fetch a newer copy of the document. Callers use it when the cached copy lacks something they need.
 // It contacts the identity provider at most once every 30 seconds, regardless of the number of callers. Otherwise it
 // returns the cached copy.
-func (d *document[T]) tryFetchNewer(ctx context.Context) (T, error) {
+func (d *document[T]) tryFetchNewerCopy(ctx context.Context) (T, error) {
 	cached, _ := d.peek()
 	return d.renew(ctx, cached.fetched, nil)
 }
@@ -83,7 +83,7 @@ func (d *document[T]) tryFetchNewer(ctx context.Context) (T, error) {
 // it returns false. It never contacts the identity provider.
 func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	cached, _ := d.peek()
-	stored, ok := d.loadNewer(ctx, cached.fetched)
+	stored, ok := d.loadNewerCopy(ctx, cached.fetched)
 	if !ok {
 		var zero T
 		return zero, false
@@ -168,7 +168,7 @@ func (d *document[T]) renew(ctx context.Context, knownAt time.Time, accept func(
 	if usable && (cached.fetched.After(knownAt) || (accept == nil && d.isWithinRetryInterval(&d.forcedAt))) {
 		return cached.value, nil
 	}
-	if stored, ok := d.loadNewer(ctx, cached.fetched); ok {
+	if stored, ok := d.loadNewerCopy(ctx, cached.fetched); ok {
 		cached, usable = stored, true
 		if accept != nil && accept(stored.rawDocument) {
 			d.recordAttempt(stored, nil)
@@ -212,8 +212,8 @@ func (d *document[T]) recordAttempt(doc parsedDocument[T], failure error) {
 	}
 }
 
-// loadNewer returns the ledger's copy if it was fetched after the given time and may still be served.
-func (d *document[T]) loadNewer(ctx context.Context, since time.Time) (parsedDocument[T], bool) {
+// loadNewerCopy returns the ledger's copy if it was fetched after the given time and may still be served.
+func (d *document[T]) loadNewerCopy(ctx context.Context, since time.Time) (parsedDocument[T], bool) {
 	stored := d.load(ctx)
 	if !d.isUsable(stored) || !stored.fetched.After(since) {
 		return parsedDocument[T]{}, false

@@ -50,12 +50,12 @@ func (s *fakeSource) checkGet(t *testing.T, name string, get func(context.Contex
 	}
 }
 
-func TestDocument_cachesAndRenews(t *testing.T) {
+func TestDocument_isCachedAndRenewed(t *testing.T) {
 	s := &fakeSource{now: time.Unix(1e9, 0), value: 1, down: true}
 	d := s.newCache()
 	s.checkGet(t, "down from the start", d.get, 0, 1)
 	s.checkGet(t, "get returns the cached failure", d.get, 0, 0)
-	s.checkGet(t, "getNewer returns the cached failure", d.tryFetchNewer, 0, 0)
+	s.checkGet(t, "getNewer returns the cached failure", d.tryFetchNewerCopy, 0, 0)
 	s.now = s.now.Add(failureTTL - time.Second)
 	s.checkGet(t, "just before the cached failure expires", d.get, 0, 0)
 	s.now = s.now.Add(time.Second)
@@ -65,11 +65,11 @@ func TestDocument_cachesAndRenews(t *testing.T) {
 	s.checkGet(t, "provider has recovered", d.get, 1, 1)
 	s.value = 2
 	s.checkGet(t, "fresh", d.get, 1, 0)
-	s.checkGet(t, "forced fetch", d.tryFetchNewer, 2, 1)
+	s.checkGet(t, "forced fetch", d.tryFetchNewerCopy, 2, 1)
 	s.value = 3
-	s.checkGet(t, "forced fetch within the retry interval", d.tryFetchNewer, 2, 0)
+	s.checkGet(t, "forced fetch within the retry interval", d.tryFetchNewerCopy, 2, 0)
 	s.now = s.now.Add(31 * time.Second)
-	s.checkGet(t, "forced fetch after the retry interval", d.tryFetchNewer, 3, 1)
+	s.checkGet(t, "forced fetch after the retry interval", d.tryFetchNewerCopy, 3, 1)
 	s.now, s.value = s.now.Add(2*time.Hour), 4
 	s.checkGet(t, "no longer fresh", d.get, 4, 1)
 	s.now, s.down = s.now.Add(2*time.Hour), true
@@ -103,7 +103,7 @@ func TestDocument_fetchSurvivesCancellation(t *testing.T) {
 	s.checkGet(t, "get is canceled during the fetch", canceling(d.get), 1, 1)
 	s.checkGet(t, "the next get uses the fetched copy", canceling(d.get), 1, 0)
 	s.value = 2
-	s.checkGet(t, "getNewer is canceled during the fetch", canceling(d.tryFetchNewer), 2, 1)
+	s.checkGet(t, "getNewer is canceled during the fetch", canceling(d.tryFetchNewerCopy), 2, 1)
 	s.checkGet(t, "the next get uses the newer copy", canceling(d.get), 2, 0)
 }
 
@@ -156,7 +156,7 @@ func TestDocument_usesLedgerCopy(t *testing.T) {
 	d := s.newCache()
 	s.checkGet(t, "no usable copy in the ledger", d.get, 1, 1)
 	s.now, s.down, s.stored = now.Add(time.Minute), true, rawDocument{"3", now.Add(30 * time.Second), 0}
-	s.checkGet(t, "another node has a newer copy", d.tryFetchNewer, 3, 1)
+	s.checkGet(t, "another node has a newer copy", d.tryFetchNewerCopy, 3, 1)
 	if err := d.refresh(t.Context(), time.Second, 0); err == nil {
 		t.Error("a failed refresh returned no error")
 	}

@@ -136,7 +136,7 @@ func FuzzParseTokenResponse(f *testing.F) {
 
 // The refresh timeout must be long enough for a lost packet to be resent, which takes one second while connecting. The
 // ledger write timeout must be long enough for a leader election.
-func TestTimeouts_allowForRetries(t *testing.T) {
+func TestTimeouts_allowForPacketLoss(t *testing.T) {
 	if renewTimeout < 3*time.Second || storeTimeout < 10*time.Second {
 		t.Error("a timeout expires before the first retry of its operation")
 	}

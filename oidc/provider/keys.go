@@ -178,7 +178,7 @@ func (s *KeySet) VerifySignature(ctx context.Context, token string) ([]byte, err
 		keys, _ := s.keys.syncFromLedger(ctx)
 		return keys, nil
 	}
-	for _, get := range []func(context.Context) ([]verificationKey, error){s.keys.get, fromLedger, s.keys.tryFetchNewer} {
+	for _, get := range []func(context.Context) ([]verificationKey, error){s.keys.get, fromLedger, s.keys.tryFetchNewerCopy} {
 		keys, err := get(ctx)
 		if err != nil {
 			s.LoadErr = err

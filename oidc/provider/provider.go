@@ -100,7 +100,7 @@ func (p *Provider) EstimatedTime(now time.Time) time.Time {
 // they need. It contacts the identity provider at most once every 30 seconds, and otherwise returns the cached
 // document.
 func (p *Provider) FetchNewerMetadata(ctx context.Context) (*Metadata, error) {
-	return p.meta.tryFetchNewer(ctx)
+	return p.meta.tryFetchNewerCopy(ctx)
 }
 
 // KeySet returns a KeySet for verifying one token with the given alg and kid headers.

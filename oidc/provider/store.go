@@ -59,23 +59,23 @@ func (s *ledgerStore) load(ctx context.Context, key documentKey) rawDocument {
 	if err != nil {
 		return rawDocument{} // the local state is unavailable
 	}
-	stored := storedCopy(view, key)
+	stored := findStoredDocument(view, key)
 	if stored.Text == "" {
 		return rawDocument{}
 	}
 	return rawDocument{stored.Text, time.UnixMicro(int64(stored.Fetched)), time.Duration(stored.TTL) * time.Microsecond}
 }
 
-func storedCopy(view *state.View, key documentKey) directory.ProviderCopy {
+func findStoredDocument(view *state.View, key documentKey) directory.ProviderCopy {
 	if provider, ok := view.Provider(key.issuer); ok {
 		return *provider.CachedCopy(key.document)
 	}
 	return directory.ProviderCopy{}
 }
 
-// logMovedEndpoints logs a warning and increments a metric if any endpoint has moved to another host.
-func (s *ledgerStore) logMovedEndpoints(ctx context.Context, issuer string, old, latest rawDocument) {
-	moves := findMovedEndpoints(old.text, latest.text)
+// logEndpointHostChanges logs a warning and increments a metric if any endpoint has moved to another host.
+func (s *ledgerStore) logEndpointHostChanges(ctx context.Context, issuer string, old, latest rawDocument) {
+	moves := findEndpointHostChanges(old.text, latest.text)
 	view, err := s.viewer.View(ctx, state.Local())
 	if err != nil || len(moves) == 0 {
 		return
@@ -110,7 +110,7 @@ func (s *ledgerStore) enqueue(ctx context.Context, key documentKey, doc rawDocum
 // newPutCommand returns the command that stores a document. It returns nil if the ledger is up to date or cannot store
 // the document.
 func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
-	stored := storedCopy(view, doc.documentKey)
+	stored := findStoredDocument(view, doc.documentKey)
 	put := &command.PutProvider{
 		Issuer: doc.issuer, Document: doc.document, Seen: stored.Hash(),
 		Fetched: directory.Time(doc.fetched.UnixMicro()), TTL: directory.Time(doc.ttl / time.Microsecond),
@@ -119,14 +119,14 @@ func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
 		return nil
 	}
 	if doc.text == stored.Text {
-		if !doc.document.ShouldTouch(&stored, put.Fetched) {
+		if !doc.document.ShouldUpdateFetchTime(&stored, put.Fetched) {
 			return nil
 		}
 		return put
 	}
 	put.Text = doc.text
 	if doc.document == directory.ProviderMetadata {
-		put.Moves = findMovedEndpoints(stored.Text, put.Text)
+		put.Moves = findEndpointHostChanges(stored.Text, put.Text)
 	}
 	return put
 }
@@ -192,8 +192,8 @@ func (s *ledgerStore) writeWithRetry(ctx context.Context, doc pendingDocument) e
 	return err
 }
 
-// findMovedEndpoints returns the endpoints whose host differs between two discovery documents.
-func findMovedEndpoints(old, latest string) []directory.EndpointMove {
+// findEndpointHostChanges returns the endpoints whose host differs between two discovery documents.
+func findEndpointHostChanges(old, latest string) []directory.EndpointMove {
 	before, err := decodeMetadata([]byte(old))
 	if err != nil {
 		return nil

@@ -33,7 +33,7 @@ func FuzzFilter(f *testing.F) {
 	for _, text := range append(scimtest.EmbeddedSeeds(f).Filters, scimtest.FuzzSeeds(scimtest.HostileFilters())...) {
 		f.Add(text)
 	}
-	for _, text := range scimtest.FuzzSeeds(scimtest.ExtremeFilters()) {
+	for _, text := range scimtest.FuzzSeeds(scimtest.EdgeCaseFilters()) {
 		f.Add(text)
 	}
 	for _, text := range []string{
@@ -47,7 +47,7 @@ func FuzzFilter(f *testing.F) {
 	group := schema.Group()
 	objects := sampleUsers(f)
 	f.Fuzz(func(t *testing.T, text string) {
-		defer scimtest.LimitCPUTime(t, text)()
+		defer scimtest.StartCPUTimeCheck(t, text)()
 		if _, _, err := ParseRoot([]*schema.ResourceType{user, group}, text, schema.Strict()); !isNilOrFilterError(err) {
 			t.Fatalf("%q at the root: %v", text, err)
 		}
@@ -99,7 +99,7 @@ func FuzzPath(f *testing.F) {
 	f.Add(`urn:ietf:params:scim:schemas:core:2.0:User:emails[type eq "work" and not (primary eq true)].displayName`)
 	user := schema.User()
 	f.Fuzz(func(t *testing.T, text string) {
-		defer scimtest.LimitCPUTime(t, text)()
+		defer scimtest.StartCPUTimeCheck(t, text)()
 		p, _, err := ParsePath(user, text, schema.Interop())
 		if err != nil {
 			if scimType(err) != schema.InvalidPath && scimType(err) != schema.InvalidFilter {
@@ -124,14 +124,14 @@ func TestParse_rejectsMaliciousInput(t *testing.T) {
 	user := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
 		for _, in := range scimtest.HostileFilters() {
-			done := scimtest.LimitCPUTime(t, in.Name)
+			done := scimtest.StartCPUTimeCheck(t, in.Name)
 			if _, _, err := Parse(user, in.Text, d); err == nil || !isNilOrFilterError(err) {
 				t.Errorf("filter, %s: %v", in.Name, err)
 			}
 			done()
 		}
 		for _, in := range scimtest.HostilePaths() {
-			done := scimtest.LimitCPUTime(t, in.Name)
+			done := scimtest.StartCPUTimeCheck(t, in.Name)
 			_, _, err := ParsePath(user, in.Text, d)
 			if readOnly := in.Name == "readOnly" || in.Name == "readOnly, deep"; (err == nil) != readOnly {
 				t.Errorf("path, %s: %v", in.Name, err)
@@ -139,7 +139,7 @@ func TestParse_rejectsMaliciousInput(t *testing.T) {
 			done()
 		}
 	}
-	for _, in := range scimtest.ExtremeFilters() {
+	for _, in := range scimtest.EdgeCaseFilters() {
 		if _, _, err := Parse(user, in.Text, schema.Interop()); err != nil {
 			t.Errorf("filter, %s: %v", in.Name, err)
 		}

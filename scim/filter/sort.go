@@ -84,8 +84,8 @@ func (s Sort) Key(o schema.Object) Key {
 	return s.keyForValue(v)
 }
 
-// MinimalObject returns an object that contains only the sort value of o, for storing in a cursor.
-func (s Sort) MinimalObject(o schema.Object) schema.Object {
+// ExtractSortValue returns an object that contains only the sort value of o, for storing in a cursor.
+func (s Sort) ExtractSortValue(o schema.Object) schema.Object {
 	if s.IsZero() {
 		return schema.Object{}
 	}

@@ -91,7 +91,7 @@ func (s *Service) CompleteAuthorization(ctx context.Context, values url.Values) 
 // validateAuthorization validates an authorization request. Errors that occur before the redirect URI has been verified
 // are shown to the user. Later errors are redirected to the client.
 func (s *Service) validateAuthorization(view *state.View, values url.Values) (*ConsentRequest, error) {
-	if err := authserver.RejectDuplicates(values); err != nil {
+	if err := authserver.RejectDuplicateParams(values); err != nil {
 		return nil, err
 	}
 	client, ok := view.SCIMClient(directory.SCIMClientID(values.Get("client_id")))

@@ -193,7 +193,7 @@ func TestClientAuthentication(t *testing.T) {
 
 // Tokens are issued only if SCIM is enabled for the organization and included in its plan. They are still issued while
 // SCIM is paused.
-func TestService_requiresSCIMEnabled(t *testing.T) {
+func TestService_requiresSCIMToBeEnabled(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*command.OrganizationFields)
 		plans  []directory.Plan
@@ -351,7 +351,7 @@ func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	}
 }
 
-func TestAuthorizationCode_concurrentExchangesSucceedOnlyOnce(t *testing.T) {
+func TestAuthorizationCode_concurrentUseSucceedsOnce(t *testing.T) {
 	h := newHarness(t)
 	code := h.obtainCode(h.createApprovalCode())
 	var mu sync.Mutex
@@ -409,7 +409,7 @@ func TestApproval_rejectsInvalidCodesAndClients(t *testing.T) {
 }
 
 // An error is sent to the redirect URI only if that URI is known to belong to the client.
-func TestAuthorize_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
+func TestAuthorize_neverRedirectsToUnregisteredURI(t *testing.T) {
 	h := newHarness(t)
 	short := base64.RawURLEncoding.EncodeToString(make([]byte, sha256.Size-1))
 	for name, c := range map[string]struct {

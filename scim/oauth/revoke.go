@@ -18,7 +18,7 @@ import (
 // Revoke fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is empty.
 func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) {
 	defer s.recordRequestOutcome("revoke", &err)
-	if err := authserver.RejectDuplicates(r.Form); err != nil {
+	if err := authserver.RejectDuplicateParams(r.Form); err != nil {
 		return err
 	}
 	view, err := s.confirmedView(ctx)

@@ -52,7 +52,7 @@ func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens
 		grantType = "other"
 	}
 	defer s.recordRequestOutcome(grantType, &err)
-	if err := authserver.RejectDuplicates(r.Form); err != nil {
+	if err := authserver.RejectDuplicateParams(r.Form); err != nil {
 		return Tokens{}, err
 	}
 	view, err := s.confirmedView(ctx)

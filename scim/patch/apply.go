@@ -160,7 +160,7 @@ func applySingleValued(parent schema.Object, s step) {
 func applySubAttribute(parent schema.Object, s step) {
 	name := s.path.Attr.Name
 	old, _ := parent[name].(schema.Object)
-	merged := s.applyToComplex(old)
+	merged := s.applyToComplexValue(old)
 	if len(merged) == 0 {
 		delete(parent, name)
 	} else {
@@ -168,8 +168,8 @@ func applySubAttribute(parent schema.Object, s step) {
 	}
 }
 
-// applyToComplex applies the step to a sub-attribute of a complex value, and returns the updated value.
-func (s *step) applyToComplex(old schema.Object) schema.Object {
+// applyToComplexValue applies the step to a sub-attribute of a complex value, and returns the updated value.
+func (s *step) applyToComplexValue(old schema.Object) schema.Object {
 	name, value := s.path.Sub.Name, s.value
 	existing, isList := old[name].([]any)
 	switch {

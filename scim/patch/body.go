@@ -12,7 +12,7 @@ import (
 func ReadResource(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	paths := schema.Object{}
 	if body, ok := v.(schema.Object); ok {
-		v = extractPaths(rt, nil, body, paths)
+		v = extractPathEntries(rt, nil, body, paths)
 	}
 	o, quirks, err := schema.Read(rt, v, d)
 	if err != nil || len(paths) == 0 {
@@ -37,10 +37,10 @@ func ReadResource(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Obje
 	return change.Attributes, change.Quirks, nil
 }
 
-// extractPaths copies the entries whose keys are attribute paths, such as name.givenName, from the body to the paths
+// extractPathEntries copies the entries whose keys are attribute paths, such as name.givenName, from the body to the paths
 // object. It returns an object with the remaining entries. The body is not modified, because it may be read again. If
 // the body is nested under a schema URN, the caller must pass that schema.
-func extractPaths(rt *schema.ResourceType, within *schema.Schema, body, paths schema.Object) schema.Object {
+func extractPathEntries(rt *schema.ResourceType, within *schema.Schema, body, paths schema.Object) schema.Object {
 	rest, cloned := body, false
 	cloneOnce := func() {
 		if !cloned {
@@ -57,7 +57,7 @@ func extractPaths(rt *schema.ResourceType, within *schema.Schema, body, paths sc
 		switch {
 		case !known:
 		case ref.Attr == nil && nested:
-			if remaining := extractPaths(rt, rt.Schema(ref.URN), inner, paths); len(paths) > countBefore {
+			if remaining := extractPathEntries(rt, rt.Schema(ref.URN), inner, paths); len(paths) > countBefore {
 				cloneOnce()
 				rest[key] = remaining
 			}

@@ -116,7 +116,7 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	if v == add && value == "" && !path.Attr.Linked {
 		v = remove // some IdPs clear an attribute by adding an empty string; this never applies to group members
 	}
-	s := step{verb: v, path: path, hasValue: isValueGiven(v, path, value), bare: isList(path) && isBareValue(value)}
+	s := step{verb: v, path: path, hasValue: hasOperationValue(v, path, value), bare: isList(path) && isSingleScalar(value)}
 	if v == remove && s.hasValue {
 		s.hasValue = c.tolerate(schema.RemoveByValue, path.String())
 	}
@@ -155,14 +155,14 @@ func isList(path filter.Path) bool {
 	return path.Target().MultiValued && (path.Sub != nil || path.Filter == nil)
 }
 
-// isValueGiven reports whether the operation has a value. Null and "" do not count as values. When elements are removed
+// hasOperationValue reports whether the operation has a value. Null and "" do not count as values. When elements are removed
 // from a list, an empty list counts as a value that matches no elements.
-func isValueGiven(v verb, path filter.Path, value any) bool {
+func hasOperationValue(v verb, path filter.Path, value any) bool {
 	return !schema.IsUnassigned(value) || v == remove && isList(path) && value != nil && value != ""
 }
 
-// isBareValue reports whether value is a string or a number, either alone or as the only element of a list.
-func isBareValue(value any) bool {
+// isSingleScalar reports whether value is a string or a number, either alone or as the only element of a list.
+func isSingleScalar(value any) bool {
 	if list, ok := value.([]any); ok && len(list) == 1 {
 		value = list[0]
 	}

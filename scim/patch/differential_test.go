@@ -19,7 +19,7 @@ func TestApply_matchesReference(t *testing.T) {
 	}
 }
 
-func FuzzApply_differential(f *testing.F) {
+func FuzzApplyMatchesReference(f *testing.F) {
 	f.Add(uint64(1))
 	f.Fuzz(func(t *testing.T, seed uint64) { compareWithReference(t, seed) })
 }
@@ -138,7 +138,7 @@ func (g generator) randomOperation() (verb string, t target, value any, given bo
 	case 3:
 		t.attr, value = "userName", "u"
 	default:
-		t, value = g.randomMultiValued(verb)
+		t, value = g.randomMultiValuedOperation(verb)
 	}
 	if verb == "remove" && (t.where != nil || t.sub != "" || t.attr != "emails" && t.attr != "addresses") {
 		value, given = nil, false
@@ -146,8 +146,8 @@ func (g generator) randomOperation() (verb string, t target, value any, given bo
 	return verb, t, value, given
 }
 
-// randomMultiValued returns a random target and value for an operation on a multi-valued attribute.
-func (g generator) randomMultiValued(verb string) (t target, value any) {
+// randomMultiValuedOperation returns a random target and value for an operation on a multi-valued attribute.
+func (g generator) randomMultiValuedOperation(verb string) (t target, value any) {
 	t.attr = pick(g, multiValuedAttributes...)
 	main := map[string]string{"emails": "value", "addresses": "locality"}[t.attr]
 	element := func() map[string]any {

@@ -11,9 +11,9 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// FuzzToJSONB checks that every PATCH document has one of two outcomes. Either it is rejected with a SCIM error and
+// FuzzDocument checks that every PATCH document has one of two outcomes. Either it is rejected with a SCIM error and
 // changes nothing, or it produces a valid resource whose stored form is stable.
-func FuzzToJSONB(f *testing.F) {
+func FuzzDocument(f *testing.F) {
 	for _, body := range append(scimtest.EmbeddedSeeds(f).Patches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
 	}
@@ -33,7 +33,7 @@ func FuzzToJSONB(f *testing.F) {
 	}
 	user, group := schema.User(), schema.Group()
 	f.Fuzz(func(t *testing.T, body []byte) {
-		defer scimtest.LimitCPUTime(t, string(body))()
+		defer scimtest.StartCPUTimeCheck(t, string(body))()
 		for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
 			checkCompile(t, user, body, mustParseResource(t, user, ann), d)
 			checkCompile(t, group, body, mustParseResource(t, group, `{"displayName":"G","externalId":"x"}`), d)
@@ -51,7 +51,7 @@ func FuzzReadResource(f *testing.F) {
 		`":{"name.givenName":["G"]},"manager":[]}`))
 	user := schema.User()
 	f.Fuzz(func(t *testing.T, body []byte) {
-		defer scimtest.LimitCPUTime(t, string(body))()
+		defer scimtest.StartCPUTimeCheck(t, string(body))()
 		v, err := schema.DecodeJSON(body)
 		if err != nil {
 			return
@@ -129,7 +129,7 @@ func TestCompile_rejectsMaliciousInput(t *testing.T) {
 	rt := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
 		for _, in := range scimtest.HostileJSON() {
-			done := scimtest.LimitCPUTime(t, in.Name)
+			done := scimtest.StartCPUTimeCheck(t, in.Name)
 			if _, err := Compile(rt, []byte(in.Text), mustParseResource(t, rt, ann), d); scimType(err) == "" {
 				t.Errorf("body, %s: %v", in.Name, err)
 			}
@@ -189,7 +189,7 @@ func TestCompile_takesLinearTime(t *testing.T) {
 			times(MaxOperations, `{"op":"remove","path":"members[value eq \"x\"]"}`), false,
 		},
 	} {
-		done := scimtest.LimitCPUTime(t, name)
+		done := scimtest.StartCPUTimeCheck(t, name)
 		_, err := Compile(c.rt, c.body, c.current, schema.Interop())
 		var limit *LimitError
 		if errors.As(err, &limit) != c.limit || err != nil && !c.limit {

@@ -138,19 +138,19 @@ func (c *membersChangeBuilder) apply(s step) {
 		c.removeMatching(s.path.Filter)
 	case s.verb == remove:
 		for _, m := range s.members {
-			c.setPresence(m, false)
+			c.setMembership(m, false)
 		}
 	case s.verb == replace:
 		*c = membersChangeBuilder{touched: true, replaced: true}
 		fallthrough
 	default:
 		for _, m := range s.members {
-			c.setPresence(m, true)
+			c.setMembership(m, true)
 		}
 	}
 }
 
-func (c *membersChangeBuilder) setPresence(m schema.Member, present bool) {
+func (c *membersChangeBuilder) setMembership(m schema.Member, present bool) {
 	if existing, ok := c.state[m.ID]; ok {
 		*existing = pendingMember{member: m, present: present}
 		return

@@ -129,7 +129,7 @@ func (e *editor) applyToMatches(v *valueList, s step) error {
 	case !whole:
 		for _, i := range matches {
 			if o, ok := v.list[i].(schema.Object); ok {
-				v.set(i, s.applyToComplex(o))
+				v.set(i, s.applyToComplexValue(o))
 			}
 		}
 	default:

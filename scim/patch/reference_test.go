@@ -86,7 +86,7 @@ func (u referenceUser) apply(verb string, t target, value any, given bool) error
 		delete(parent, t.attr)
 	case isObject:
 		old, _ := parent[t.attr].(map[string]any)
-		parent[t.attr] = overlay(old, object)
+		parent[t.attr] = mergeFields(old, object)
 		referenceUser(parent).dropEmpty(t.attr)
 	default:
 		parent[t.attr] = value
@@ -120,8 +120,8 @@ func hasOnlyLabels(element map[string]any) bool {
 	return true
 }
 
-// overlay returns a copy of the old map with the updated fields applied. A null or an empty string removes the field.
-func overlay(old, update map[string]any) map[string]any {
+// mergeFields returns a copy of the old map with the updated fields applied. A null or an empty string removes the field.
+func mergeFields(old, update map[string]any) map[string]any {
 	out := maps.Clone(old)
 	if out == nil {
 		out = map[string]any{}
@@ -176,7 +176,7 @@ func applyToMultiValuedAttribute(parent map[string]any, verb string, t target, v
 				update := maps.Clone(e)
 				delete(update, "value")
 				delete(update, "type")
-				list[at] = overlay(list[at], update)
+				list[at] = mergeFields(list[at], update)
 			}
 			touched[at] = true
 		}
@@ -184,7 +184,7 @@ func applyToMultiValuedAttribute(parent map[string]any, verb string, t target, v
 		list = newElements
 	case given && value != nil:
 		list = slices.DeleteFunc(list, func(e map[string]any) bool {
-			return slices.ContainsFunc(asList(value), func(v any) bool { return matchesDescription(v.(map[string]any), e) })
+			return slices.ContainsFunc(asList(value), func(v any) bool { return matchesIdentifyingFields(v.(map[string]any), e) })
 		})
 	default:
 		list = nil
@@ -195,10 +195,10 @@ func applyToMultiValuedAttribute(parent map[string]any, verb string, t target, v
 	return storeList(parent, t.attr, list, touched)
 }
 
-// matchesDescription reports whether an element matches all identifying sub-attributes of the given description. The
+// matchesIdentifyingFields reports whether an element matches all identifying sub-attributes of the given description. The
 // "primary" and "display" sub-attributes are compared only if the description has no others.
-func matchesDescription(description, element map[string]any) bool {
-	criteria := overlay(nil, description)
+func matchesIdentifyingFields(description, element map[string]any) bool {
+	criteria := mergeFields(nil, description)
 	identifying := maps.Clone(criteria)
 	delete(identifying, "primary")
 	delete(identifying, "display")
@@ -231,13 +231,13 @@ func applyToMatchingElements(
 		case t.sub == "" && (verb == "remove" || verb == "replace" && value == nil):
 			continue
 		case verb == "remove":
-			e = overlay(e, map[string]any{t.sub: nil})
+			e = mergeFields(e, map[string]any{t.sub: nil})
 		case t.sub != "":
-			e = overlay(e, map[string]any{t.sub: value})
+			e = mergeFields(e, map[string]any{t.sub: value})
 		case verb == "replace":
-			e = overlay(t.where.impliedElement(), object)
+			e = mergeFields(t.where.impliedElement(), object)
 		default:
-			e = overlay(e, object)
+			e = mergeFields(e, object)
 		}
 		touched[i] = true
 		kept = append(kept, e)
@@ -256,9 +256,9 @@ func applyToMatchingElements(
 		return kept, nil
 	}
 	if object, ok := value.(map[string]any); ok {
-		created = overlay(created, object)
+		created = mergeFields(created, object)
 	} else {
-		created = overlay(created, map[string]any{t.sub: value})
+		created = mergeFields(created, map[string]any{t.sub: value})
 	}
 	touched[len(kept)] = true
 	return append(kept, created), nil
@@ -290,7 +290,7 @@ func parseElements(value any) ([]map[string]any, error) {
 	primaries := 0
 	for _, v := range asList(value) {
 		if o, ok := v.(map[string]any); ok {
-			if o = overlay(nil, o); hasOnlyLabels(o) {
+			if o = mergeFields(nil, o); hasOnlyLabels(o) {
 				continue
 			}
 			if o["primary"] == true {
@@ -315,7 +315,7 @@ func dedupeElements(list []map[string]any) []map[string]any {
 		case at < 0:
 			kept = append(kept, e)
 		case e["primary"] == true:
-			kept[at] = overlay(kept[at], map[string]any{"primary": true})
+			kept[at] = mergeFields(kept[at], map[string]any{"primary": true})
 		}
 	}
 	return kept
@@ -336,7 +336,7 @@ func storeList(parent map[string]any, attr string, list []map[string]any, touche
 	}
 	for i := range list {
 		if winner >= 0 && i != winner && list[i]["primary"] == true {
-			list[i] = overlay(list[i], map[string]any{"primary": false})
+			list[i] = mergeFields(list[i], map[string]any{"primary": false})
 		}
 	}
 	delete(parent, attr)

@@ -13,7 +13,7 @@ func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	nameSets := map[string][]string{} // distinct sets of identifying sub-attribute names, keyed by the joined names
 	keys := map[string]bool{}
 	for _, g := range given {
-		names := identifyingNames(a, g)
+		names := identifyingSubAttributes(a, g)
 		nameSets[strings.Join(names, " ")] = names
 		keys[identityKey(a, names, g)] = true
 	}
@@ -27,10 +27,10 @@ func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	}
 }
 
-// identifyingNames returns the names of the sub-attributes that identify the given element, in schema order. The
+// identifyingSubAttributes returns the names of the sub-attributes that identify the given element, in schema order. The
 // descriptive sub-attributes (primary, display and $ref) may have changed since the client read them. They are
 // therefore used only if the element has no other sub-attributes.
-func identifyingNames(a *schema.Attribute, given any) []string {
+func identifyingSubAttributes(a *schema.Attribute, given any) []string {
 	o, _ := given.(schema.Object)
 	var names, descriptive []string
 	for i := range a.SubAttributes {
@@ -50,7 +50,7 @@ func identifyingNames(a *schema.Attribute, given any) []string {
 
 // matchesValue reports whether the value given in a remove operation matches the current value.
 func matchesValue(a *schema.Attribute, given, current any) bool {
-	names := identifyingNames(a, given)
+	names := identifyingSubAttributes(a, given)
 	return current != nil && identityKey(a, names, given) == identityKey(a, names, current)
 }
 

@@ -125,9 +125,9 @@ func (a *Attribute) IsStored() bool {
 	return !a.Linked && a.Mutability != ReadOnly && a.Mutability != WriteOnly
 }
 
-// findExact returns the attribute with exactly the given name, or nil. It is a fast path, since nearly all clients
+// findByExactName returns the attribute with exactly the given name, or nil. It is a fast path, since nearly all clients
 // spell names as the schema does.
-func findExact(list []Attribute, name string) *Attribute {
+func findByExactName(list []Attribute, name string) *Attribute {
 	for i := range list {
 		if list[i].Name == name {
 			return &list[i]
@@ -137,7 +137,7 @@ func findExact(list []Attribute, name string) *Attribute {
 }
 
 func findAttribute(list []Attribute, name string) *Attribute {
-	if a := findExact(list, name); a != nil {
+	if a := findByExactName(list, name); a != nil {
 		return a
 	}
 	for i := range list {

@@ -19,7 +19,7 @@ func (a *Attribute) isCanonical(v any) bool {
 		return a.Type == TypeBoolean
 	case Object:
 		for name, inner := range v {
-			sub := findExact(a.SubAttributes, name)
+			sub := findByExactName(a.SubAttributes, name)
 			if sub == nil || sub.MultiValued || sub.Mutability == ReadOnly || !sub.isCanonical(inner) {
 				return false
 			}
@@ -36,7 +36,7 @@ func (a *Attribute) isCanonical(v any) bool {
 // already canonical and the attribute has not been set under another spelling. It reports whether it set the attribute.
 func (p *parser) trySetCanonical(o Object, in *Schema, key string, v any) bool {
 	in = cmp.Or(in, p.rt.Core)
-	a := findExact(in.Attributes, key)
+	a := findByExactName(in.Attributes, key)
 	if a == nil || a.MultiValued || !a.IsStored() || !p.canUseAsIs(a, v) {
 		return false
 	}

@@ -15,7 +15,7 @@ func TestDocs_matchQuirkTable(t *testing.T) {
 		"|---|---|---|---|---|---|\n"
 	for i, row := range schema.QuirkTable() {
 		want += "| `" + row.Name + "` | " + row.Description + " | " + row.NeededBy + " | " + row.Source + " | " +
-			strings.Join(row.Fixtures, ", ") + " | " + profilesAllowing(schema.Quirk(i)) + " |\n"
+			strings.Join(row.Fixtures, ", ") + " | " + listProfilesThatAllow(schema.Quirk(i)) + " |\n"
 	}
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "scim-compatibility.md"))
 	if err != nil {
@@ -26,8 +26,8 @@ func TestDocs_matchQuirkTable(t *testing.T) {
 	}
 }
 
-// profilesAllowing returns the names of the profiles that allow a quirk.
-func profilesAllowing(quirk schema.Quirk) string {
+// listProfilesThatAllow returns the names of the profiles that allow a quirk.
+func listProfilesThatAllow(quirk schema.Quirk) string {
 	var names []string
 	for _, profile := range []struct {
 		name    string

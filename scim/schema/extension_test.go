@@ -295,7 +295,7 @@ func TestExtension_parsesAndEncodesResource(t *testing.T) {
 }
 
 // Unqualified attribute names keep their meaning when a custom schema is added.
-func TestExtension_keepsMeaningOfUnqualifiedNames(t *testing.T) {
+func TestExtension_doesNotShadowUnqualifiedNames(t *testing.T) {
 	custom := mustParseExtension(t,
 		`{"id":"urn:example:own","attributes":[{"name":"department"},{"name":"shoe"},{"name":"title"}]}`)
 	rt := schema.User().With(schema.Extension{Schema: custom})
@@ -355,7 +355,7 @@ func TestExtension_supportsProjection(t *testing.T) {
 	}
 }
 
-func TestImmutable_valuesCannotChange(t *testing.T) {
+func TestImmutableAttributes_cannotChange(t *testing.T) {
 	const urn = "urn:example:scim:Badge"
 	rt := schema.User().With(schema.Extension{Schema: mustParseExtension(t, badge)})
 	before := schema.Object{

@@ -15,7 +15,7 @@ func Fold(s string) string {
 		if lower {
 			return s
 		}
-		return lowerASCII(s)
+		return toLowerASCII(s)
 	}
 	// cases.Fold swaps uppercase and lowercase Cherokee letters; ToLower maps both to the same form.
 	return strings.ToLower(cases.Fold().String(norm.NFKC.String(s)))
@@ -29,7 +29,7 @@ func ContainsFolded(text, folded string) bool {
 	}
 	for start := 0; start+len(folded) <= len(text); start++ {
 		same := 0
-		for same < len(folded) && lowerByte(text[start+same]) == folded[same] {
+		for same < len(folded) && toLowerByte(text[start+same]) == folded[same] {
 			same++
 		}
 		if same == len(folded) {
@@ -39,17 +39,17 @@ func ContainsFolded(text, folded string) bool {
 	return false
 }
 
-func lowerByte(c byte) byte {
+func toLowerByte(c byte) byte {
 	if 'A' <= c && c <= 'Z' {
 		return c + ('a' - 'A')
 	}
 	return c
 }
 
-// foldForDuplicates is a stricter variant of Fold for detecting duplicates in a list. It distinguishes characters that
+// foldForDeduplication is a stricter variant of Fold for detecting duplicates in a list. It distinguishes characters that
 // merely look alike, such as x² and x2. An extra match is harmless in a search, but treating two different values as
 // duplicates would lose one of them.
-func foldForDuplicates(s string) string {
+func foldForDeduplication(s string) string {
 	if plain, _ := classifyASCII(s); plain {
 		return Fold(s)
 	}
@@ -69,10 +69,10 @@ func classifyASCII(s string) (isASCII, lower bool) {
 	return true, lower
 }
 
-func lowerASCII(s string) string {
+func toLowerASCII(s string) string {
 	b := []byte(s)
 	for i, c := range b {
-		b[i] = lowerByte(c)
+		b[i] = toLowerByte(c)
 	}
 	return string(b)
 }

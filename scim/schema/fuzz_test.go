@@ -18,7 +18,7 @@ func FuzzDecodeJSON(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		defer scimtest.LimitCPUTime(t, string(data))()
+		defer scimtest.StartCPUTimeCheck(t, string(data))()
 		v, err := DecodeJSON(data)
 		if err != nil {
 			if scimType(err) != InvalidSyntax {
@@ -46,7 +46,7 @@ func FuzzUser(f *testing.F) {
 	}
 	f.Add([]byte(`{"userName":"u","emails":[{"value":"x","primary":"True"}],"name":{"givenName":null}}`))
 	f.Add([]byte(`{"userName":["u"],"roles":"[{\"value\":\"{\\\"value\\\":\\\"x\\\"}\"}]","manager":"m"}`))
-	fuzzResource(f, User())
+	runResourceFuzzer(f, User())
 }
 
 func FuzzGroup(f *testing.F) {
@@ -54,17 +54,17 @@ func FuzzGroup(f *testing.F) {
 		f.Add([]byte(body))
 	}
 	f.Add([]byte(`{"displayName":1,"members":["a",{"value":"b","type":"User","operation":"delete"}]}`))
-	fuzzResource(f, Group())
+	runResourceFuzzer(f, Group())
 }
 
-func fuzzResource(f *testing.F, rt *ResourceType) {
+func runResourceFuzzer(f *testing.F, rt *ResourceType) {
 	for _, text := range scimtest.FuzzSeeds(scimtest.HostileJSON()) {
 		f.Add([]byte(text))
 	}
 	plain := Strict()
 	plain = plain.Without(JSONText) // do not parse JSON inside string values a second time
 	f.Fuzz(func(t *testing.T, body []byte) {
-		defer scimtest.LimitCPUTime(t, string(body))()
+		defer scimtest.StartCPUTimeCheck(t, string(body))()
 		for _, d := range []Dialect{Strict(), Interop()} {
 			o, _, err := Parse(rt, body, d)
 			if err != nil {
@@ -109,7 +109,7 @@ func TestParse_rejectsMaliciousInput(t *testing.T) {
 	for _, rt := range []*ResourceType{User(), Group()} {
 		for _, d := range []Dialect{Interop(), Strict()} {
 			for _, in := range scimtest.HostileJSON() {
-				done := scimtest.LimitCPUTime(t, in.Name)
+				done := scimtest.StartCPUTimeCheck(t, in.Name)
 				if _, _, err := Parse(rt, []byte(in.Text), d); scimType(err) != InvalidSyntax && scimType(err) != InvalidValue {
 					t.Errorf("%s, %s: %v", rt.Name, in.Name, err)
 				}

@@ -10,8 +10,8 @@ type QuirkUse struct {
 	Path string
 }
 
-// IsOmission reports whether the quirk caused part of the request to be ignored. Path identifies that part.
-func (u QuirkUse) IsOmission() bool {
+// IgnoresInput reports whether the quirk caused part of the request to be ignored. Path identifies that part.
+func (u QuirkUse) IgnoresInput() bool {
 	return u.Quirk == UnknownAttribute || u.Quirk == UnknownMember
 }
 

@@ -68,7 +68,7 @@ func scalarKey(a *Attribute, v any) string {
 		if a.CaseExact {
 			return v
 		}
-		return foldForDuplicates(v)
+		return foldForDeduplication(v)
 	case json.Number:
 		digits, exponent := splitDecimal(v)
 		return digits + "e" + strconv.Itoa(exponent)

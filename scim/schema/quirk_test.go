@@ -134,7 +134,7 @@ func patchResource(
 
 // Each quirk has an example input. If only that quirk is allowed, the input must be accepted and the quirk recorded. If
 // all other quirks are allowed instead, the input must be rejected or give a different result.
-func TestQuirks_allHaveAnEffect(t *testing.T) {
+func TestQuirks_affectParsing(t *testing.T) {
 	const (
 		userHead  = `{"schemas":["` + schema.UserURN + `"],"userName":"u"`
 		patchHead = `{"schemas":["` + patch.URN + `"],"Operations":[`
@@ -223,7 +223,7 @@ func TestQuirks_allHaveAnEffect(t *testing.T) {
 }
 
 // Every quirk in the table is used by the code, and the code has no special case for a particular identity provider.
-func TestQuirks_areUsedByCode(t *testing.T) {
+func TestQuirks_areImplemented(t *testing.T) {
 	constants := exportedConstants(t, "quirk.go")
 	if len(constants) != len(schema.QuirkTable()) {
 		t.Fatalf("%d constants, %d rows", len(constants), len(schema.QuirkTable()))

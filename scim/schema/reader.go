@@ -36,9 +36,9 @@ func (r *Reader) ReadSelector(a *Attribute, path string, v any) (any, error) {
 	return value, err
 }
 
-// handleUnknown returns an error for an unknown sub-attribute, unless the dialect ignores unknown attributes. The
+// handleUnknownSubAttribute returns an error for an unknown sub-attribute, unless the dialect ignores unknown attributes. The
 // reported path has no list index, so each unknown sub-attribute is recorded only once per list.
-func (r *Reader) handleUnknown(path, key string, v any) error {
+func (r *Reader) handleUnknownSubAttribute(path, key string, v any) error {
 	path, _, _ = strings.Cut(path, "[")
 	path += "." + key
 	r.SawUnknown = r.SawUnknown || !IsUnassigned(v)
@@ -188,7 +188,7 @@ func (r *Reader) readComplex(a *Attribute, path string, v any) (any, error) {
 	for _, key := range sortedKeys(o) {
 		sub := a.SubAttribute(key)
 		if sub == nil {
-			if err := r.handleUnknown(path, key, o[key]); err != nil {
+			if err := r.handleUnknownSubAttribute(path, key, o[key]); err != nil {
 				return nil, err
 			}
 			continue

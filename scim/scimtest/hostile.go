@@ -56,8 +56,8 @@ func HostileFilters() []Input {
 	}
 }
 
-// ExtremeFilters returns valid filters that resemble attacks. A server must evaluate them quickly.
-func ExtremeFilters() []Input {
+// EdgeCaseFilters returns valid filters that resemble attacks. A server must evaluate them quickly.
+func EdgeCaseFilters() []Input {
 	return []Input{
 		{"a nested quantifier", `userName co "` + strings.Repeat("(a+)+", 1_000) + `$"`},
 		{"a long needle", `userName co "` + strings.Repeat("a", 4_000) + `b"`},

@@ -15,7 +15,7 @@ func evalPath(document any, path string) ([]any, error) {
 	}
 	list := []any{document}
 	for rest != "" {
-		selector, after, err := cutSelector(rest)
+		selector, after, err := parseNextSelector(rest)
 		if err != nil {
 			return nil, fmt.Errorf("invalid path %q: %w", path, err)
 		}
@@ -31,7 +31,7 @@ func evalPath(document any, path string) ([]any, error) {
 // selector is a function that selects some of a node's children.
 type selector func(node any) []any
 
-func cutSelector(path string) (selector, string, error) {
+func parseNextSelector(path string) (selector, string, error) {
 	if name, ok := strings.CutPrefix(path, "."); ok {
 		end := strings.IndexAny(name, ".[")
 		if end < 0 {

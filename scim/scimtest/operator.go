@@ -63,14 +63,14 @@ func checkAssertion(path string, list []any, operator string, want any) string {
 	case operator == "absent":
 		return fmt.Sprintf("%s is %s, want it absent", path, formatNodes(list))
 	}
-	return fmt.Sprintf("%s is %s, want %s %s", path, formatNodes(list), operator, shorten(fmt.Sprintf("%#v", want)))
+	return fmt.Sprintf("%s is %s, want %s %s", path, formatNodes(list), operator, truncateForMessage(fmt.Sprintf("%#v", want)))
 }
 
 func formatNodes(list []any) string {
 	if len(list) == 0 {
 		return "absent"
 	}
-	return shorten(fmt.Sprintf("%#v", list))
+	return truncateForMessage(fmt.Sprintf("%#v", list))
 }
 
 func equalFold(node, want any) bool {

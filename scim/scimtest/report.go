@@ -74,8 +74,8 @@ func (r Report) MarkExpected(isExpected func(Failure) bool) {
 	}
 }
 
-// shorten truncates s for use in a failure message.
-func shorten(s string) string {
+// truncateForMessage truncates s for use in a failure message.
+func truncateForMessage(s string) string {
 	const limit = 400
 	s = strings.ToValidUTF8(s, "\ufffd")
 	if runes := []rune(s); len(runes) > limit {

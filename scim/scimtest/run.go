@@ -296,7 +296,7 @@ func (p *player) buildBody(s Step) (body []byte, has bool, err error) {
 func (p *player) checkResponse(s Step, response *http.Response, body []byte) []string {
 	status := response.StatusCode
 	if !slices.Contains(s.Expect.Status, status) {
-		return []string{fmt.Sprintf("status %d, want %v; the body is %s", status, s.Expect.Status, shorten(string(body)))}
+		return []string{fmt.Sprintf("status %d, want %v; the body is %s", status, s.Expect.Status, truncateForMessage(string(body)))}
 	}
 	var failures []string
 	fail := func(text string) {
@@ -305,7 +305,7 @@ func (p *player) checkResponse(s Step, response *http.Response, body []byte) []s
 		}
 	}
 	if s.Expect.NoBody && len(body) > 0 {
-		fail("the body is " + shorten(string(body)) + ", want none")
+		fail("the body is " + truncateForMessage(string(body)) + ", want none")
 	}
 	for name, conditions := range s.Expect.Headers {
 		var list []any
@@ -321,7 +321,7 @@ func (p *player) checkResponse(s Step, response *http.Response, body []byte) []s
 	checkJSON := s.Expect.JSONIfStatus == 0 || s.Expect.JSONIfStatus == status
 	if checkJSON && len(s.Expect.JSON) > 0 {
 		if parseErr != nil {
-			return append(failures, "the body is not JSON: "+shorten(string(body)))
+			return append(failures, "the body is not JSON: "+truncateForMessage(string(body)))
 		}
 		for _, a := range s.Expect.JSON {
 			list, path, err := p.selectNodes(document, a.Path)

@@ -113,12 +113,12 @@ func EmbeddedSeeds(t testing.TB) Seeds {
 // cpuTimeLimit is far more CPU time than any input within the size limits should need.
 const cpuTimeLimit = 5 * time.Second
 
-// LimitCPUTime starts measuring the process's CPU time and returns a function that ends the measurement. That function
+// StartCPUTimeCheck starts measuring the process's CPU time and returns a function that ends the measurement. That function
 // fails the test if cpuTimeLimit was exceeded. Unlike wall-clock time, CPU time is not affected by load from other
 // processes. Typical use:
 //
-//	defer scimtest.LimitCPUTime(t, input)()
-func LimitCPUTime(t testing.TB, input string) func() {
+//	defer scimtest.StartCPUTimeCheck(t, input)()
+func StartCPUTimeCheck(t testing.TB, input string) func() {
 	t.Helper()
 	start := cpuTime(t)
 	return func() {

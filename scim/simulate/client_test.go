@@ -211,7 +211,7 @@ func TestRateLimiter_spacesRequests(t *testing.T) {
 }
 
 // If a run cannot start, it returns an error immediately and sends no further requests.
-func TestRun_failsImmediatelyIfItCannotStart(t *testing.T) {
+func TestRun_failsFastOnStartupError(t *testing.T) {
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

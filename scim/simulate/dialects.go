@@ -83,7 +83,7 @@ func entraDialect() Dialect {
 	return Dialect{
 		Name: "entra", Title: "Microsoft Entra ID with the default settings of a new application", Concurrency: 16,
 		Quirks:       "Capitalizes operation names and sends the string \"False\" instead of a boolean. Uses filtered paths to set values that do not exist yet. Sends no User-Agent header. Sends one PATCH per membership change, and removes members by listing them in the operation's value. Looks up each resource before creating or updating it.",
-		httpBehavior: m, connectionTest: probeEntra,
+		httpBehavior: m, connectionTest: entraProbeSteps,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")},
 				profileAttrs(), employmentAttrs(), []attribute{managerAttr()}),
@@ -99,7 +99,7 @@ func entraDialect() Dialect {
 				attr: "displayName", operator: "eq", beforeCreate: true, query: []parameter{{"excludedAttributes", "members"}},
 			},
 			readsFirst: true, readQuery: []parameter{{"excludedAttributes", "members"}},
-			create: createEntraGroup, update: updateEntraGroup, batchSize: 100, requestPerMember: true,
+			create: newEntraGroupRequest, update: updateEntraGroup, batchSize: 100, requestPerMember: true,
 		},
 	}
 }
@@ -135,7 +135,7 @@ func oktaDialect() Dialect {
 			retryDelay:        500 * time.Millisecond,
 			throttleDelay:     5 * time.Minute,
 		},
-		connectionTest: probeOkta,
+		connectionTest: oktaProbeSteps,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work"), localeAttr()}, profileAttrs(),
 				employmentAttrs()),
@@ -152,7 +152,7 @@ func oktaDialect() Dialect {
 		},
 		groups: &groupBehavior{
 			find:   lookup{attr: "displayName", operator: "eq", beforeCreate: true, query: pageParams(1, 100), pageSize: 100},
-			create: createEmptyGroup, update: updateOktaGroup, batchSize: 100, listsAll: true,
+			create: newEmptyGroupRequest, update: updateOktaGroup, batchSize: 100, listsAll: true,
 		},
 	}
 }
@@ -181,7 +181,7 @@ func oneLoginDialect() Dialect {
 	return Dialect{
 		Name: "onelogin", Title: "OneLogin, SCIM v2 with a JSON template", Concurrency: 8,
 		Quirks:       "Sends booleans as strings, missing values as empty strings, a null ID, and SCIM 1 schema URNs. Uses the application/json content type. Leaves a trailing \"?\" in PUT URLs. Starts by listing all groups.",
-		httpBehavior: m, connectionTest: probeOneLogin,
+		httpBehavior: m, connectionTest: oneLoginProbeSteps,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(),
 				employmentAttrs(), []attribute{managerAttr()}),
@@ -196,7 +196,7 @@ func oneLoginDialect() Dialect {
 		},
 		groups: &groupBehavior{
 			find:      lookup{attr: "displayName", pageSize: 100},
-			create:    createGroupWithName,
+			create:    newGroupRequestWithName,
 			update:    updateOneLoginGroup,
 			batchSize: 100,
 			listsAll:  true,
@@ -213,7 +213,7 @@ func jumpCloudDialect() Dialect {
 	return Dialect{
 		Name: "jumpcloud", Title: "JumpCloud, custom SCIM", Concurrency: 8,
 		Quirks:       "Tests the connection by creating and deleting a user and a group. Sends one operation per attribute. Adds members who are already in the group. Deactivates users before deleting them.",
-		httpBehavior: defaultHTTPBehavior("JumpCloud"), connectionTest: probeJumpCloud,
+		httpBehavior: defaultHTTPBehavior("JumpCloud"), connectionTest: jumpCloudProbeSteps,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
 			externalID:   prefixedExternalID("jc-"),
@@ -224,7 +224,7 @@ func jumpCloudDialect() Dialect {
 		},
 		groups: &groupBehavior{
 			find:   lookup{attr: "displayName", operator: "eq", beforeCreate: true},
-			create: createEmptyGroup, update: updateJumpCloudGroup, batchSize: 100,
+			create: newEmptyGroupRequest, update: updateJumpCloudGroup, batchSize: 100,
 		},
 	}
 }
@@ -233,7 +233,7 @@ func googleDialect() Dialect {
 	return Dialect{
 		Name: "google", Title: "Google Workspace with a catalog application", Concurrency: 4,
 		Quirks:       "Provisions only users, not groups.",
-		httpBehavior: defaultHTTPBehavior("Google-Auto-Provisioning"), connectionTest: probeGoogle,
+		httpBehavior: defaultHTTPBehavior("Google-Auto-Provisioning"), connectionTest: googleProbeSteps,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs()),
 			externalID:   prefixedExternalID("1"),
@@ -253,7 +253,7 @@ func keycloakDialect() Dialect {
 			userAgent: "Apache-HttpClient/4.5.14 (Java/21)", accept: mediaSCIM, contentType: mediaSCIM, spaceAsPlus: true,
 			timeout: 5 * time.Second, maxAttempts: 10, retryDelay: 500 * time.Millisecond, ignoresRetryAfter: true,
 		},
-		connectionTest: probeServiceProviderConfig,
+		connectionTest: serviceProviderConfigProbeSteps,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
 			externalID:   guidExternalID,
@@ -264,7 +264,7 @@ func keycloakDialect() Dialect {
 		},
 		groups: &groupBehavior{
 			find:               lookup{attr: "displayName", pageSize: 100},
-			create:             createGroupWithMemberRefs,
+			create:             newGroupRequestWithMemberRefs,
 			createsWithMembers: true,
 			update:             updateKeycloakGroup,
 			batchSize:          100,
@@ -278,7 +278,7 @@ func authentikDialect() Dialect {
 	return Dialect{
 		Name: "authentik", Title: "authentik, SCIM provider", Concurrency: 8,
 		Quirks:       "Reads ServiceProviderConfig first and relies on it. Sends email addresses of type \"other\". Looks up resources only after a 409 response. Includes \"schemas\" in PATCH values. Checks a group's current members before adding new ones, and sends one operation per member.",
-		httpBehavior: m, connectionTest: probeServiceProviderConfig,
+		httpBehavior: m, connectionTest: serviceProviderConfigProbeSteps,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("other")}),
 			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: newSchemasSetter(userSchema), update: replaceUser,
@@ -287,7 +287,7 @@ func authentikDialect() Dialect {
 		groups: &groupBehavior{
 			find:       lookup{attr: "displayName", operator: "eq"},
 			readsFirst: true,
-			create:     createGroupWithExternalID,
+			create:     newGroupRequestWithExternalID,
 			update:     updateAuthentikGroup,
 		},
 	}
@@ -307,7 +307,7 @@ func auth0Dialect() Dialect {
 			retryDelay:        250 * time.Millisecond,
 			ignoresRetryAfter: true,
 		},
-		connectionTest: probeAuth0,
+		connectionTest: auth0ProbeSteps,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")}, profileAttrs()),
 			externalID:   prefixedExternalID("auth0|"),
@@ -325,7 +325,7 @@ func pingDialect() Dialect {
 	return Dialect{
 		Name: "ping", Title: "PingFederate, SCIM provisioner", Concurrency: 4,
 		Quirks:       "Capitalizes filter operators. Uses PUT for all updates. Finds a group by listing all groups.",
-		httpBehavior: defaultHTTPBehavior("PingFederate"), connectionTest: probePing,
+		httpBehavior: defaultHTTPBehavior("PingFederate"), connectionTest: pingProbeSteps,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
 			externalID:   prefixedExternalID(""),
@@ -337,7 +337,7 @@ func pingDialect() Dialect {
 		},
 		groups: &groupBehavior{
 			find:      lookup{attr: "displayName", beforeCreate: true, pageSize: 100},
-			create:    createEmptyGroup,
+			create:    newEmptyGroupRequest,
 			update:    replaceGroup,
 			batchSize: 100,
 		},
@@ -348,7 +348,7 @@ func pocketIDDialect() Dialect {
 	return Dialect{
 		Name: "pocket-id", Title: "Pocket ID", Concurrency: 1,
 		Quirks:       "Reads all resources in pages of 1,000 before each cycle, matches them by externalId, and updates them with PUT. The real product deletes all unknown resources, but the simulator deletes only its own.",
-		httpBehavior: defaultHTTPBehavior("pocket-id"), connectionTest: probePocketID,
+		httpBehavior: defaultHTTPBehavior("pocket-id"), connectionTest: pocketIDProbeSteps,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
 			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: newSchemasSetter(userSchema), update: replaceUser,
@@ -356,7 +356,7 @@ func pocketIDDialect() Dialect {
 		},
 		groups: &groupBehavior{
 			find:               lookup{attr: "externalId", pageSize: 1000},
-			create:             createGroupWithMembers,
+			create:             newGroupRequestWithMembers,
 			createsWithMembers: true,
 			update:             replaceGroup,
 			listsAll:           true,

@@ -43,7 +43,7 @@ func withGroupSchema(body resource) resource {
 	return body
 }
 
-func toMembersWithID(refs []memberRef) []member {
+func toIDOnlyMembers(refs []memberRef) []member {
 	members := []member{}
 	for _, r := range refs {
 		members = append(members, member{Value: r.id})
@@ -70,32 +70,32 @@ func toMembersWithRef(refs []memberRef) []member {
 
 func memberFilterPath(id string) string { return "members[value eq " + quote(id) + "]" }
 
-func createEntraGroup(g groupState) request {
+func newEntraGroupRequest(g groupState) request {
 	return newPost(groupsPath, resource{
 		"schemas":    []string{groupSchema, "http://schemas.microsoft.com/2006/11/ResourceManagement/ADSCIM/2.0/Group"},
 		"externalId": g.externalID, "displayName": g.name, "meta": resource{"resourceType": "Group"}, "members": []member{},
 	})
 }
 
-func createEmptyGroup(g groupState) request {
+func newEmptyGroupRequest(g groupState) request {
 	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "members": []member{}}))
 }
 
-func createGroupWithName(g groupState) request {
+func newGroupRequestWithName(g groupState) request {
 	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name}))
 }
 
-func createGroupWithExternalID(g groupState) request {
+func newGroupRequestWithExternalID(g groupState) request {
 	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "externalId": g.externalID}))
 }
 
-func createGroupWithMembers(g groupState) request {
+func newGroupRequestWithMembers(g groupState) request {
 	return newPost(groupsPath, withGroupSchema(resource{
-		"displayName": g.name, "externalId": g.externalID, "members": toMembersWithID(g.members),
+		"displayName": g.name, "externalId": g.externalID, "members": toIDOnlyMembers(g.members),
 	}))
 }
 
-func createGroupWithMemberRefs(g groupState) request {
+func newGroupRequestWithMemberRefs(g groupState) request {
 	return newPost(groupsPath, withGroupSchema(resource{
 		"displayName": g.name, "externalId": g.externalID, "members": toMembersWithRef(g.members),
 	}))
@@ -177,7 +177,7 @@ func updateOktaGroup(c groupChange) []request {
 func updateOneLoginGroup(c groupChange) []request {
 	requests := renameGroup(&c)
 	for batch := range slices.Chunk(c.added, c.batchSize) {
-		requests = append(requests, newPatch(c.path(), operation{"add", "members", toMembersWithID(batch)}))
+		requests = append(requests, newPatch(c.path(), operation{"add", "members", toIDOnlyMembers(batch)}))
 	}
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
@@ -191,10 +191,10 @@ func updateJumpCloudGroup(c groupChange) []request {
 		toAdd = append([]memberRef{c.members[0]}, toAdd...)
 	}
 	for batch := range slices.Chunk(toAdd, c.batchSize) {
-		requests = append(requests, newPatch(c.path(), operation{"add", "members", toMembersWithID(batch)}))
+		requests = append(requests, newPatch(c.path(), operation{"add", "members", toIDOnlyMembers(batch)}))
 	}
 	for batch := range slices.Chunk(c.removed, c.batchSize) {
-		requests = append(requests, newPatch(c.path(), operation{"remove", "members", toMembersWithID(batch)}))
+		requests = append(requests, newPatch(c.path(), operation{"remove", "members", toIDOnlyMembers(batch)}))
 	}
 	return requests
 }
@@ -215,10 +215,10 @@ func updateAuthentikGroup(c groupChange) []request {
 	}
 	var ops []operation
 	for _, r := range c.added {
-		ops = append(ops, operation{"add", "members", toMembersWithID([]memberRef{r})})
+		ops = append(ops, operation{"add", "members", toIDOnlyMembers([]memberRef{r})})
 	}
 	for _, r := range c.removed {
-		ops = append(ops, operation{"remove", "members", toMembersWithID([]memberRef{r})})
+		ops = append(ops, operation{"remove", "members", toIDOnlyMembers([]memberRef{r})})
 	}
 	for batch := range slices.Chunk(ops, c.batchSize) {
 		requests = append(requests, newPatch(c.path(), batch...))

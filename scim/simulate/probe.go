@@ -28,7 +28,7 @@ func expectEmptyList(r request) probeStep {
 // unusedUserName returns a user name that is not in use.
 func unusedUserName(domain string) string { return "nobody-has-this-name@probe." + domain }
 
-func probeEntra(domain string) []probeStep {
+func entraProbeSteps(domain string) []probeStep {
 	guid := guidExternalID(1, len(domain))
 	return []probeStep{
 		expectEmptyList(newGet(usersPath, eqFilter("userName", "AzureAD_Test-"+guid))),
@@ -38,7 +38,7 @@ func probeEntra(domain string) []probeStep {
 	}
 }
 
-func probeOkta(domain string) []probeStep {
+func oktaProbeSteps(domain string) []probeStep {
 	return []probeStep{
 		expectEmptyList(newGet(usersPath,
 			append([]parameter{eqFilter("userName", unusedUserName(domain))}, pageParams(1, 100)...)...)),
@@ -47,7 +47,7 @@ func probeOkta(domain string) []probeStep {
 	}
 }
 
-func probeOneLogin(domain string) []probeStep {
+func oneLoginProbeSteps(domain string) []probeStep {
 	r := newGet(usersPath, eqFilter("userName", unusedUserName(domain)))
 	r.suffix = "&"
 	return []probeStep{expectEmptyList(r), expectOK(newGet(groupsPath))}
@@ -56,8 +56,8 @@ func probeOneLogin(domain string) []probeStep {
 // connectionTestGroupName returns the name of the group that a connection test creates.
 func connectionTestGroupName(domain string) string { return "Connection test of " + domain }
 
-// probeJumpCloud creates, updates and deletes a user and a group, as JumpCloud's "Test Connection" button does.
-func probeJumpCloud(domain string) []probeStep {
+// jumpCloudProbeSteps creates, updates and deletes a user and a group, as JumpCloud's "Test Connection" button does.
+func jumpCloudProbeSteps(domain string) []probeStep {
 	name := fmt.Sprintf("jumpcloud-test@probe.%s", domain)
 	user := func(given string, active bool) resource {
 		return resource{
@@ -97,24 +97,24 @@ func probeJumpCloud(domain string) []probeStep {
 	}
 }
 
-func probeAuth0(domain string) []probeStep {
+func auth0ProbeSteps(domain string) []probeStep {
 	return []probeStep{expectEmptyList(newGet(usersPath, eqFilter("externalId", "auth0|"+unusedUserName(domain))))}
 }
 
-func probeGoogle(string) []probeStep {
+func googleProbeSteps(string) []probeStep {
 	return []probeStep{expectOK(newGet(usersPath, parameter{"count", "1"}))}
 }
 
-func probeServiceProviderConfig(string) []probeStep {
+func serviceProviderConfigProbeSteps(string) []probeStep {
 	return []probeStep{expectOK(newGet("/ServiceProviderConfig"))}
 }
 
-func probePing(domain string) []probeStep {
+func pingProbeSteps(domain string) []probeStep {
 	r := newGet(usersPath, parameter{"filter", "userName Eq " + quote(unusedUserName(domain))})
 	return []probeStep{expectEmptyList(r)}
 }
 
-func probePocketID(string) []probeStep {
+func pocketIDProbeSteps(string) []probeStep {
 	return []probeStep{
 		expectOK(newGet(usersPath, pageParams(1, 1000)...)), expectOK(newGet(groupsPath, pageParams(1, 1000)...)),
 	}

@@ -38,8 +38,8 @@ type Roster struct {
 	Teams  []Team
 }
 
-// plan holds the parameters for generating rosters. The same plan always produces the same rosters.
-type plan struct {
+// rosterPlan holds the parameters for generating rosters. The same plan always produces the same rosters.
+type rosterPlan struct {
 	seed          uint64
 	people, teams int
 	domain        string // domain of all user names; no real directory uses it
@@ -59,7 +59,7 @@ const (
 )
 
 // initialRoster returns the roster for the initial cycle.
-func (p *plan) initialRoster() Roster {
+func (p *rosterPlan) initialRoster() Roster {
 	var r Roster
 	for range p.people {
 		r.People = append(r.People, p.newPerson(len(r.People)))
@@ -70,7 +70,7 @@ func (p *plan) initialRoster() Roster {
 	return r
 }
 
-func (p *plan) newPerson(key int) Person {
+func (p *rosterPlan) newPerson(key int) Person {
 	d := newRNG(p.seed, forPeople, uint64(key))
 	person := Person{
 		Key: key, ExternalID: p.externalID(p.seed, key), Manager: noManager, Active: d.intN(50) != 0,
@@ -92,18 +92,18 @@ func (p *plan) newPerson(key int) Person {
 
 // setName sets a person's name and derives a user name, which includes the person's key to make it unique. Every
 // thirteenth user name contains a "+", to detect servers that decode a URL twice.
-func (p *plan) setName(person *Person, given, family string) {
-	person.Given, person.Family = displayForm(given), displayForm(family)
+func (p *rosterPlan) setName(person *Person, given, family string) {
+	person.Given, person.Family = displaySpelling(given), displaySpelling(family)
 	separator := "."
 	if person.Key%13 == 12 {
 		separator = "+"
 	}
-	person.UserName = fmt.Sprintf("%s%s%s%d@%s", userNameForm(given), separator, userNameForm(family), person.Key, p.domain)
+	person.UserName = fmt.Sprintf("%s%s%s%d@%s", userNameSpelling(given), separator, userNameSpelling(family), person.Key, p.domain)
 }
 
 // newTeam generates a team. The first team contains a quarter of all people, and each later team is smaller, down to a
 // minimum of three members.
-func (p *plan) newTeam(r *Roster, key int) Team {
+func (p *rosterPlan) newTeam(r *Roster, key int) Team {
 	d := newRNG(p.seed, forTeams, uint64(key))
 	t := Team{Key: key, Members: make(map[int]bool), ExternalID: p.externalID(p.seed, -1-key)}
 	t.Name = p.teamName(d, key)
@@ -115,7 +115,7 @@ func (p *plan) newTeam(r *Roster, key int) Team {
 	return t
 }
 
-func (p *plan) teamName(d *rng, key int) string {
+func (p *rosterPlan) teamName(d *rng, key int) string {
 	return fmt.Sprintf("%s %s %d %s", pick(d, cities), pick(d, departments), key+1, p.groupSuffix)
 }
 
@@ -151,7 +151,7 @@ func (r *Roster) clone() Roster {
 func percentOf(n, percent int) int { return min(n, max(1, n*percent/100)) }
 
 // nextRoster returns a copy of r with the changes of one incremental cycle applied.
-func (p *plan) nextRoster(r Roster, cycle int) Roster {
+func (p *rosterPlan) nextRoster(r Roster, cycle int) Roster {
 	r, d := r.clone(), newRNG(p.seed, forCycle, uint64(cycle))
 	headcount := len(r.findPersonKeys(func(n *Person) bool { return !n.Deleted }))
 	p.changePeople(&r, d, headcount)
@@ -168,7 +168,7 @@ func (p *plan) nextRoster(r Roster, cycle int) Roster {
 
 // changePeople applies random changes to some people: a new name, a promotion, a suspension or a new manager. Each
 // person gets at most one of these changes.
-func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
+func (p *rosterPlan) changePeople(r *Roster, d *rng, headcount int) {
 	rest := r.findPersonKeys(func(n *Person) bool { return n.Active && !n.Deleted })
 	var chosen []int
 	chosen, rest = pickN(d, rest, percentOf(headcount, 2))
@@ -198,7 +198,7 @@ func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 
 // applyLifecycleChanges reactivates some suspended people and, if the IdP deletes users, deletes some others. It also
 // restores one previously deleted person.
-func (p *plan) applyLifecycleChanges(r *Roster, d *rng) {
+func (p *rosterPlan) applyLifecycleChanges(r *Roster, d *rng) {
 	deleted := r.findPersonKeys(func(n *Person) bool { return n.Deleted })
 	suspended := r.findPersonKeys(func(n *Person) bool { return !n.Active && !n.Deleted })
 	reactivated, rest := pickN(d, suspended, percentOf(len(suspended), 33))
@@ -241,7 +241,7 @@ func (r *Roster) replaceManagers(d *rng) {
 	}
 }
 
-func (p *plan) changeTeams(r *Roster, d *rng) {
+func (p *rosterPlan) changeTeams(r *Roster, d *rng) {
 	rest := r.findTeamKeys(func(t *Team) bool { return !t.Deleted })
 	count := len(rest)
 	if count == 0 {
@@ -283,14 +283,14 @@ func (t *Team) changeRandomMembers(d *rng, staff []int) {
 	}
 }
 
-// displayForm returns the display spelling of a name, given an entry such as "Žofie/zofie" or "Ada". userNameForm
+// displaySpelling returns the display spelling of a name, given an entry such as "Žofie/zofie" or "Ada". userNameSpelling
 // returns the spelling that is used in user names.
-func displayForm(entry string) string {
+func displaySpelling(entry string) string {
 	name, _, _ := strings.Cut(entry, "/")
 	return name
 }
 
-func userNameForm(entry string) string {
+func userNameSpelling(entry string) string {
 	name, short, ok := strings.Cut(entry, "/")
 	if !ok {
 		short = name

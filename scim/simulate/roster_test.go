@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-func newTestPlan(d Dialect, seed uint64, people, teams int) plan {
-	return plan{
+func newTestPlan(d Dialect, seed uint64, people, teams int) rosterPlan {
+	return rosterPlan{
 		seed: seed, people: people, teams: teams, domain: "x.example", groupSuffix: "(x)", externalID: d.users.externalID,
 		deletes: !d.users.neverDeletes, clears: d.users.clears,
 	}
@@ -51,7 +51,7 @@ func TestRoster_isConsistent(t *testing.T) {
 	}
 }
 
-func checkRoster(t *testing.T, p *plan, r *Roster) {
+func checkRoster(t *testing.T, p *rosterPlan, r *Roster) {
 	t.Helper()
 	names, ids := make(map[string]bool), make(map[string]bool)
 	for i := range r.People {
@@ -113,8 +113,8 @@ func TestRoster_generatesEveryKindOfChange(t *testing.T) {
 			a, b := &before.Teams[i], &after.Teams[i]
 			for kind, occurred := range map[string]bool{
 				"team renamed": a.Name != b.Name, "dissolved": !a.Deleted && b.Deleted,
-				"joined": len(setDifference(b.Members, a.Members)) > 0,
-				"left":   !b.Deleted && len(setDifference(a.Members, b.Members)) > 0,
+				"joined": len(keysNotIn(b.Members, a.Members)) > 0,
+				"left":   !b.Deleted && len(keysNotIn(a.Members, b.Members)) > 0,
 			} {
 				if occurred {
 					counts[kind]++

@@ -40,7 +40,7 @@ type Progress struct {
 // session holds the state of one run.
 type session struct {
 	Config
-	plan     plan
+	plan     rosterPlan
 	client   *scimClient
 	findings differenceCollector
 	report   *Report
@@ -122,7 +122,7 @@ func newSession(c Config) (*session, error) {
 	c.Base = strings.TrimRight(strings.TrimSuffix(c.Base, "?"+base.RawQuery), "/")
 	return &session{
 		Config: c,
-		plan: plan{
+		plan: rosterPlan{
 			seed: c.Seed, people: c.Users, teams: c.Groups, domain: name + ".simulated.example", groupSuffix: "(" + name + ")",
 			externalID: c.Dialect.users.externalID, deletes: !c.Dialect.users.neverDeletes, clears: c.Dialect.users.clears,
 		},

@@ -130,7 +130,7 @@ func (s *session) updateGroup(ctx context.Context, key int) error {
 	c := groupChange{
 		groupState: groupState{t.Name, t.ExternalID, s.memberRefs(sortedKeys(t.Members))},
 		id:         k.id, renamed: k.name != t.Name, batchSize: s.batchSize,
-		added: s.memberRefs(setDifference(t.Members, k.members)), removed: s.memberRefs(setDifference(k.members, t.Members)),
+		added: s.memberRefs(keysNotIn(t.Members, k.members)), removed: s.memberRefs(keysNotIn(k.members, t.Members)),
 	}
 	if !c.renamed && len(c.added)+len(c.removed) == 0 {
 		k.confirmed = true
@@ -151,8 +151,8 @@ func (s *session) updateGroup(ctx context.Context, key int) error {
 	return nil
 }
 
-// setDifference returns the keys that are in the first set but not in the second, in sorted order.
-func setDifference(set, other map[int]bool) []int {
+// keysNotIn returns the keys that are in the first set but not in the second, in sorted order.
+func keysNotIn(set, other map[int]bool) []int {
 	var keys []int
 	for _, k := range sortedKeys(set) {
 		if !other[k] {

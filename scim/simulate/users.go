@@ -69,7 +69,7 @@ func (u *userChange) changedAttrs() []attribute {
 	return changedAttrs(u.behavior.mapping, u.after, u.before)
 }
 
-func (u *userChange) value(a *attribute) string { return u.after[a.path()] }
+func (u *userChange) newValue(a *attribute) string { return u.after[a.path()] }
 
 // asJSONBoolean and asStringBoolean encode b as a JSON boolean and as a string, respectively.
 func asJSONBoolean(b bool) any { return b }
@@ -100,7 +100,7 @@ func replaceUserFromTemplate(u userChange) []request {
 func patchByPath(u userChange) []request {
 	var ops []operation
 	for _, a := range u.changedAttrs() {
-		switch value := u.value(&a); {
+		switch value := u.newValue(&a); {
 		case a.isActive():
 			ops = append(ops, operation{"replace", a.path(), value == "true"})
 		case value == "":
@@ -117,7 +117,7 @@ func patchByPath(u userChange) []request {
 func patchEntraUser(u userChange) []request {
 	var ops []operation
 	for _, a := range u.changedAttrs() {
-		path, value := entraPath(&a), u.value(&a)
+		path, value := entraPath(&a), u.newValue(&a)
 		switch old := u.before[a.path()]; {
 		case a.isActive() && value == "true":
 			ops = append(ops, operation{"Replace", path, "True"})
@@ -141,7 +141,7 @@ func patchEntraCompliantUser(u userChange) []request {
 	var ops []operation
 	combined := make(resource)
 	for _, a := range u.changedAttrs() {
-		path, value := entraPath(&a), u.value(&a)
+		path, value := entraPath(&a), u.newValue(&a)
 		switch old := u.before[a.path()]; {
 		case a.isActive():
 			ops = append(ops, operation{"replace", path, value == "true"})
@@ -180,7 +180,7 @@ func updateOktaUser(u userChange) []request {
 			profileChanged = true
 			continue
 		}
-		status := resource{"active": u.value(&a) == "true"}
+		status := resource{"active": u.newValue(&a) == "true"}
 		requests = append(requests, newPatch(userPath(u.id), operation{Op: "replace", Value: status}))
 	}
 	if profileChanged {
@@ -193,7 +193,7 @@ func updateOktaUser(u userChange) []request {
 // status as a string.
 func updateKeycloakUser(u userChange) []request {
 	if attrs := u.changedAttrs(); len(attrs) == 1 && attrs[0].isActive() {
-		return []request{newPatch(userPath(u.id), operation{"replace", "active", asStringBoolean(u.value(&attrs[0]) == "true")})}
+		return []request{newPatch(userPath(u.id), operation{"replace", "active", asStringBoolean(u.newValue(&attrs[0]) == "true")})}
 	}
 	return replaceUser(u)
 }

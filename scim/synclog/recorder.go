@@ -222,15 +222,15 @@ func (r *Recorder) Flush(ctx context.Context) {
 func (r *Recorder) flush(ctx context.Context, endOfCycle bool) {
 	r.flushMu.Lock()
 	defer r.flushMu.Unlock()
-	if !r.send(ctx) {
+	if !r.sendPending(ctx) {
 		return
 	}
 	r.enqueueDueCommands(endOfCycle)
-	r.send(ctx)
+	r.sendPending(ctx)
 }
 
-// send proposes the unsent commands in order, and reports whether all of them were sent.
-func (r *Recorder) send(ctx context.Context) bool {
+// sendPending proposes the unsent commands in order, and reports whether all of them were sent.
+func (r *Recorder) sendPending(ctx context.Context) bool {
 	for len(r.unsent) > 0 {
 		c := r.unsent[0]
 		_, err := r.proposer.Propose(ctx, c)
@@ -278,7 +278,7 @@ func (r *Recorder) enqueueDueCommands(endOfCycle bool) {
 func (r *Recorder) enqueueRows() {
 	second := r.now().Unix()
 	for org, f := range r.failures {
-		r.summarizeSuppressed(f, second)
+		r.noteSuppressedRows(f, second)
 		for rows := f.rows; len(rows) > 0; {
 			n := countRowsThatFit(rows)
 			r.enqueue(org, &command.AppendSyncLog{Rows: rows[:n:n]})
@@ -291,10 +291,10 @@ func (r *Recorder) enqueueRows() {
 	}
 }
 
-// summarizeSuppressed appends the number of rows that exceeded the limit to the detail text of the last buffered row.
+// noteSuppressedRows appends the number of rows that exceeded the limit to the detail text of the last buffered row.
 // If the buffer is empty, the most recently suppressed row is buffered to carry the count, but only once a new
 // one-second window has begun.
-func (r *Recorder) summarizeSuppressed(f *rowBuffer, second int64) {
+func (r *Recorder) noteSuppressedRows(f *rowBuffer, second int64) {
 	if f.suppressed == 0 {
 		return
 	}

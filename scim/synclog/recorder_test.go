@@ -281,7 +281,7 @@ func TestRecorder_writesLatestTokenUse(t *testing.T) {
 
 // If many tokens become active at once, they are reported early. They are not reported again until the end of the next
 // cycle.
-func TestRecorder_reportsManyTokensEarly(t *testing.T) {
+func TestRecorder_flushesEarlyWhenManyTokensAreUsed(t *testing.T) {
 	r := newManualRecorder(t)
 	use := func(n int, at directory.Time) {
 		for i := range n {

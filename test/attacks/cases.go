@@ -22,35 +22,35 @@ const (
 	oidc       = "oidc"
 )
 
-// responseTests returns a reference to the sign-in subtests in which the identity provider sends a malicious response.
+// maliciousResponseTests returns a reference to the sign-in subtests in which the identity provider sends a malicious response.
 // The names of these subtests start with the attack number.
-func responseTests(number, minCount int) testRef {
+func maliciousResponseTests(number, minCount int) testRef {
 	return testRef{httpapi, fmt.Sprintf("TestAttacks_maliciousProviderResponsesAreRejected/%02d_", number), minCount}
 }
 
-// discoveryTests is like responseTests, but for the identity provider's discovery document.
-func discoveryTests(number, minCount int) testRef {
+// maliciousDiscoveryTests is like maliciousResponseTests, but for the identity provider's discovery document.
+func maliciousDiscoveryTests(number, minCount int) testRef {
 	return testRef{httpapi, fmt.Sprintf("TestAttacks_invalidDiscoveryDocumentIsRejected/%02d_", number), minCount}
 }
 
 // cases lists the attacks by number. Test names contain these numbers, so do not renumber them.
 var cases = [...]attack{
-	1: {"unsigned token, or signed with the public key as a shared secret", []testRef{responseTests(1, 3)}},
-	2: {"token signed with the key of another tenant's provider under the same kid", []testRef{responseTests(2, 4)}},
-	3: {"keys that are weak, meant for encryption, or for another algorithm", []testRef{responseTests(3, 3)}},
-	4: {"issuer that differs by slash, letter case or tenant", []testRef{responseTests(4, 3), discoveryTests(4, 2)}},
-	5: {"audience or authorized party is another client", []testRef{responseTests(5, 4)}},
+	1: {"unsigned token, or signed with the public key as a shared secret", []testRef{maliciousResponseTests(1, 3)}},
+	2: {"token signed with the key of another tenant's provider under the same kid", []testRef{maliciousResponseTests(2, 4)}},
+	3: {"keys that are weak, meant for encryption, or for another algorithm", []testRef{maliciousResponseTests(3, 3)}},
+	4: {"issuer that differs by slash, letter case or tenant", []testRef{maliciousResponseTests(4, 3), maliciousDiscoveryTests(4, 2)}},
+	5: {"audience or authorized party is another client", []testRef{maliciousResponseTests(5, 4)}},
 	6: {
 		"nonce that is missing, wrong, or from another browser",
-		[]testRef{responseTests(6, 2), {httpapi, "TestAttack06_nonceFromAnotherBrowserIsRejected", 1}},
+		[]testRef{maliciousResponseTests(6, 2), {httpapi, "TestAttack06_nonceFromAnotherBrowserIsRejected", 1}},
 	},
-	7:  {"token from the future, from long ago, or without timestamps", []testRef{responseTests(7, 6)}},
-	8:  {"subject missing, empty, too long or a number", []testRef{responseTests(8, 4)}},
-	9:  {"duplicate claims, or claim names with look-alike characters", []testRef{responseTests(9, 2)}},
-	10: {"access token hash or code hash does not match", []testRef{responseTests(10, 2)}},
-	11: {"userinfo that describes another user or overrides the token", []testRef{responseTests(11, 4)}},
+	7:  {"token from the future, from long ago, or without timestamps", []testRef{maliciousResponseTests(7, 6)}},
+	8:  {"subject missing, empty, too long or a number", []testRef{maliciousResponseTests(8, 4)}},
+	9:  {"duplicate claims, or claim names with look-alike characters", []testRef{maliciousResponseTests(9, 2)}},
+	10: {"access token hash or code hash does not match", []testRef{maliciousResponseTests(10, 2)}},
+	11: {"userinfo that describes another user or overrides the token", []testRef{maliciousResponseTests(11, 4)}},
 	12: {"logout or access token used as an ID token, and vice versa", []testRef{
-		responseTests(12, 6), {httpapi, "TestAttack12_tokensOfWrongTypeAreRejected", 12},
+		maliciousResponseTests(12, 6), {httpapi, "TestAttack12_tokensOfWrongTypeAreRejected", 12},
 	}},
 	13: {
 		"callback from another browser, or without a transaction",
@@ -61,23 +61,23 @@ var cases = [...]attack{
 		[]testRef{{httpapi, "TestAttack14_callbackForAnotherConnectionIsRefused", 1}},
 	},
 	15: {"mix-up at a shared redirect URI; the honest provider sends its issuer", []testRef{
-		responseTests(15, 1), {httpapi, "TestAttack15_mixUpAtSharedRedirectURIFails", 3},
+		maliciousResponseTests(15, 1), {httpapi, "TestAttack15_preventsMixUpWithSharedRedirectURI", 3},
 	}},
 	16: {"mix-up where the provider does not send its issuer", []testRef{
-		{httpapi, "TestAttack16_mixUpFailsEvenWithoutIssuerParameter", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
-		{httpapi, "TestAttack16_issuerParameterStaysRequiredForSharedRedirectURI", 1},
+		{httpapi, "TestAttack16_preventsMixUpWithoutIssuerParameter", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
+		{httpapi, "TestAttack16_issuerParameterRemainsRequired", 1},
 	}},
 	17: {
 		"discovery names another provider's authorization endpoint",
 		[]testRef{{httpapi, "TestAttack17_separateRedirectURIsPreventMixUp", 1}},
 	},
-	18: {"response has no issuer although the provider advertises it", []testRef{responseTests(18, 1)}},
+	18: {"response has no issuer although the provider advertises it", []testRef{maliciousResponseTests(18, 1)}},
 	19: {
 		"duplicate callback parameters",
-		[]testRef{responseTests(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}},
+		[]testRef{maliciousResponseTests(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}},
 	},
 	20: {"replayed callback, including on two nodes at once", []testRef{
-		{httpapi, "TestAttack20_replayedCallbackIsRefused", 1}, {httpapi, "TestAttack20_replayOnTwoNodesAtOnceIsRefused", 1},
+		{httpapi, "TestAttack20_replayedCallbackIsRefused", 1}, {httpapi, "TestAttack20_refusesReplayOnTwoNodesAtOnce", 1},
 		{e2e, "TestAttack20_callbackSucceedsOnceAcrossNodes", 1},
 	}},
 	21: {
@@ -88,10 +88,10 @@ var cases = [...]attack{
 		"transaction cookie that is modified, expired, renamed or cross-region",
 		[]testRef{{httpapi, "TestAttack22_invalidTransactionCookieIsRefused", 7}},
 	},
-	23: {"provider that ignores the PKCE challenge", []testRef{{httpapi, "TestAttack23_stolenCodeIsUselessEvenWithoutPKCE", 4}}},
+	23: {"provider that ignores the PKCE challenge", []testRef{{httpapi, "TestAttack23_rejectsStolenCodeWithoutPKCE", 4}}},
 	24: {
 		"one tenant's provider asserts another tenant's email address",
-		[]testRef{{httpapi, "TestAttack24_providerCannotSignInUserOfAnotherTenant", 1}},
+		[]testRef{{httpapi, "TestAttack24_preventsCrossTenantSignIn", 1}},
 	},
 	25: {"same host, different directory tenant", []testRef{
 		{httpapi, "TestAttack25_otherEntraTenantCannotImpersonateUser", 5}, {httpapi, "TestAttack25_reassignedEmailCannotTakeOverAccount", 1},
@@ -99,17 +99,17 @@ var cases = [...]attack{
 	26: {"multi-tenant authority submitted", []testRef{{httpapi, "TestAttack26_multiTenantIssuerIsRejected", 1}}},
 	27: {
 		"account from outside the organization at a shared provider",
-		[]testRef{{httpapi, "TestAttack27_googleAccountOutsideHostedDomainIsRefused", 13}},
+		[]testRef{{httpapi, "TestAttack27_refusesGoogleAccountOutsideHostedDomain", 13}},
 	},
 	28: {"new subject with the email address of a linked user", []testRef{{httpapi, "TestAttack28_reusedEmailCannotTakeOverAccount", 1}}},
-	29: {"victim's email address, unverified", []testRef{responseTests(29, 1)}},
-	30: {"account preregistered with the victim's email address", []testRef{{httpapi, "TestAttack30_accountCannotBePreHijacked", 4}}},
+	29: {"victim's email address, unverified", []testRef{maliciousResponseTests(29, 1)}},
+	30: {"account preregistered with the victim's email address", []testRef{{httpapi, "TestAttack30_preventsAccountPreHijacking", 4}}},
 	31: {"look-alike email addresses", []testRef{{httpapi, "TestAttack31_lookalikeEmailAddressesDoNotMatch", 14}}},
 	32: {"user name of the administrator or the root user", []testRef{{httpapi, "TestAttack32_idpCannotSignInAsRoot", 1}}},
 	33: {"user deactivated by SCIM, valid token, just-in-time creation enabled", []testRef{
-		{httpapi, "TestAttack33_deactivatedUserCannotSignIn", 1}, {httpapi, "TestAttack33_jitProvisioningDoesNotRestoreRemovedUsers", 1},
+		{httpapi, "TestAttack33_deactivatedUserCannotSignIn", 1}, {httpapi, "TestAttack33_removedUsersCannotReturnViaJIT", 1},
 	}},
-	34: {"foreign or numeric SCIM IDs", []testRef{{httpapi, "TestAttack34_externalIDsAreOpaqueAndScopedToOrganization", 11}}},
+	34: {"foreign or numeric SCIM IDs", []testRef{{httpapi, "TestAttack34_externalIDsAreOpaqueAndIsolated", 11}}},
 	35: {
 		"SCIM changes the email address of an invited user",
 		[]testRef{{httpapi, "TestAttack35_scimCannotTakeOverInvitedUser", 4}},
@@ -118,64 +118,64 @@ var cases = [...]attack{
 		"deactivation while 100 requests are in flight on all nodes", []testRef{{e2e, "TestAttack36_deactivationEndsSessionUnderLoad", 1}},
 	},
 	37: {"node cut off from its leader while a user is deactivated", []testRef{
-		{e2e, "TestAttack37_isolatedNodeStopsServingAfterCutoff", 2}, {e2e, "TestAttack37_pausedNodeStopsAcceptingEndedSession", 1},
+		{e2e, "TestAttack37_isolatedNodeStopsServingAfterCutoff", 2}, {e2e, "TestAttack37_resumedNodeRejectsRevokedSession", 1},
 	}},
 	38: {"authority on a private, loopback or metadata address", []testRef{
 		{egress, "TestAttack38_classifiesAddresses", 1},
 		{egress, "TestAttack38_rejectsUnsafeURLsAndResponses", 19},
 		{egress, "TestAttack38_dialRejectsDisallowedAddresses", 1},
 		{httpapi, "TestAttack38_internalIssuersAreRejected", 3},
-		{httpapi, "TestAttack38_internalURLsInDiscoveryDocumentAreBlocked", 4},
+		{httpapi, "TestAttack38_blocksInternalURLsInDiscoveryDocument", 4},
 	}},
 	39: {"discovery or token endpoint that redirects", []testRef{
-		responseTests(39, 1),
-		discoveryTests(39, 1),
+		maliciousResponseTests(39, 1),
+		maliciousDiscoveryTests(39, 1),
 		{egress, "TestAttack39_redirectIsNotFollowed", 1},
 		{connection, "TestAttack39_discoveryDoesNotFollowRedirects", 1},
-		{httpapi, "TestAttack39_redirectToInternalAddressIsNotFollowed", 4},
-		{httpapi, "TestAttack39_redirectDuringRegistrationIsNotFollowed", 1},
+		{httpapi, "TestAttack39_blocksRedirectToInternalHost", 4},
+		{httpapi, "TestAttack39_blocksRedirectDuringRegistration", 1},
 	}},
 	40: {"DNS records that change between check and connection (rebinding)", []testRef{
-		{egress, "TestAttack40_blocksDNSRebinding", 1}, {httpapi, "TestAttack40_dnsRebindingAtRegistrationIsBlocked", 31},
-		{httpapi, "TestAttack40_dnsRebindingDuringSignInIsBlocked", 4},
+		{egress, "TestAttack40_blocksDNSRebinding", 1}, {httpapi, "TestAttack40_blocksDNSRebindingDuringRegistration", 31},
+		{httpapi, "TestAttack40_blocksDNSRebindingDuringSignIn", 4},
 	}},
 	41: {"endless, slow or deeply nested documents", []testRef{
-		responseTests(41, 1),
-		discoveryTests(41, 4),
+		maliciousResponseTests(41, 1),
+		maliciousDiscoveryTests(41, 4),
 		{egress, "TestAttack41_enforcesPerRequestSizeLimit", 1},
 		{egress, "TestAttack41_slowResponsesTimeOut", 3},
 		{httpapi, "TestAttack41_endlessResponsesAreCutOff", 4},
-		{httpapi, "TestAttack41_slowProviderDoesNotAffectOtherOrganizations", 2},
+		{httpapi, "TestAttack41_isolatesSlowIdentityProvider", 2},
 	}},
 	42: {"ten thousand tokens with unknown kids", []testRef{
-		{httpapi, "TestAttack42_unknownKeyIDsCannotForceKeyFetches", 1}, {httpapi, "TestAttack42_unknownKeyIDsDoNotTriggerRepeatedFetches", 1},
+		{httpapi, "TestAttack42_unknownKeyIDsCannotForceKeyFetches", 1}, {httpapi, "TestAttack42_limitsFetchesForUnknownKeyIDs", 1},
 	}},
 	43: {"key set unavailable during rotation or at a cold start", []testRef{
 		{httpapi, "TestAttack43_signInSurvivesKeyRotationAndOutage", 1},
-		{oidc, "TestAttack43_coldNodeUsesStoredDocuments", 1},
-		{oidc, "TestAttack43_coldNodeToleratesHangingProvider", 1},
+		{oidc, "TestAttack43_restartedNodeUsesStoredMetadata", 1},
+		{oidc, "TestAttack43_restartedNodeToleratesUnresponsiveIdP", 1},
 	}},
 	44: {"token endpoint changed while the stored secret is retained", []testRef{
 		{httpapi, "TestAttack44_secretIsNeverSentToAnotherIdP", 1},
-		{connection, "TestAttack44_connectionDoesNotReuseSecretForAnotherClient", 2},
-		{connection, "TestAttack44_requestDoesNotReuseSecretForAnotherClient", 3},
+		{connection, "TestAttack44_preventsSecretReuseInConnection", 2},
+		{connection, "TestAttack44_preventsSecretReuseInRequest", 3},
 	}},
 	45: {"return URLs that leave the origin", []testRef{
 		{oidc, "TestAttack45_returnTo", 1},
-		{oidc, "TestAttack45_redirectCorpusStaysOnOrigin", 1},
+		{oidc, "TestAttack45_preventsOpenRedirects", 1},
 		{httpapi, "TestAttack45_returnTo", 1},
-		{httpapi, "TestAttack45_returnURLsCannotRedirectToOtherOrigins", 9},
+		{httpapi, "TestAttack45_preventsOpenRedirectsViaReturnURL", 9},
 		{httpapi, "TestAttack45_applicationURIsMustMatchExactly", 1},
 	}},
 	46: {"session or transaction planted before sign-in", []testRef{
-		{httpapi, "TestAttack46_sessionFixationFails", 1}, {httpapi, "TestAttack46_plantedCookieCannotHijackSignIn", 6},
+		{httpapi, "TestAttack46_preventsSessionFixation", 1}, {httpapi, "TestAttack46_plantedCookieCannotHijackSignIn", 6},
 	}},
 	47: {"cookies from a sibling host", []testRef{{httpapi, "TestAttack47_siblingHostCookiesAreIgnored", 1}}},
 	48: {"markup in errors, names and claims", []testRef{
-		responseTests(48, 2), {httpapi, "TestAttack48_markupIsEscaped", 1}, {httpapi, "TestAttack48_claimsAreEscapedOnPages", 1},
+		maliciousResponseTests(48, 2), {httpapi, "TestAttack48_markupIsEscaped", 1}, {httpapi, "TestAttack48_claimsAreEscapedOnPages", 1},
 	}},
 	49: {"forged Host and forwarding headers", []testRef{
-		{httpapi, "TestAttack49_forgedHeadersAreIgnored", 14}, {httpapi, "TestAttack49_forgedHeadersDoNotReachEmails", 1},
+		{httpapi, "TestAttack49_forgedHeadersAreIgnored", 14}, {httpapi, "TestAttack49_emailsIgnoreForgedHeaders", 1},
 	}},
 	50: {
 		"forged identity headers and tricks at forward-auth",
@@ -206,13 +206,13 @@ var cases = [...]attack{
 		{httpapi, "TestAttack57_applicationFlowsLogNoSensitiveData", 1}, {e2e, "TestAttack57_nodesLeakNoSecretsOrPersonalData", 1},
 	}},
 	58: {"provider with a self-signed or wrong certificate", []testRef{
-		{egress, "TestAttack58_rejectsUntrustedCertificates", 4}, {httpapi, "TestAttack58_invalidCertificateIsRejectedAtEachEndpoint", 4},
+		{egress, "TestAttack58_rejectsUntrustedCertificates", 4}, {httpapi, "TestAttack58_rejectsInvalidTLSCertificates", 4},
 	}},
 	59: {
 		"revocation of another tenant's users, or for another audience",
 		[]testRef{{httpapi, "TestAttack59_forgedTokenRevocationIsRejected", 26}},
 	},
-	60: {"node clock off by 90 seconds", []testRef{{cluster, "TestAttack60_skewedFollowerReportsSkew", 2}, {cluster, "TestAttack60_regionSurvivesSkewedLeader", 2}}},
+	60: {"node clock off by 90 seconds", []testRef{{cluster, "TestAttack60_followerReportsClockSkew", 2}, {cluster, "TestAttack60_regionSurvivesSkewedLeader", 2}}},
 }
 
 // attackRows returns one report row for each attack.

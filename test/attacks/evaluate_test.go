@@ -76,7 +76,7 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 }
 
 // A test that is named after an attack must be listed in a row. Otherwise it could be deleted without failing the run.
-func TestUnlistedTests_findsTestsWithoutARow(t *testing.T) {
+func TestFindUnlistedTests(t *testing.T) {
 	results := parseResults(t,
 		"pass httpapi TestAttack20_replayedCallbackIsRefused", "pass oidc TestAttack20_replayedCallbackIsRefused", "pass httpapi TestAttack99_new",
 		"pass httpapi TestAttack_prefetchDoesNotConsumeCode",
@@ -94,7 +94,7 @@ func TestUnlistedTests_findsTestsWithoutARow(t *testing.T) {
 }
 
 // Every attack number must have a unique title and at least one test.
-func TestCases_haveUniqueTitlesAndTests(t *testing.T) {
+func TestAttacks_haveTestsAndUniqueTitles(t *testing.T) {
 	titles := map[string]bool{}
 	for _, r := range attackRows() {
 		if r.title == "" || titles[r.title] || len(r.tests) == 0 {

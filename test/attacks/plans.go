@@ -1,14 +1,14 @@
 package main
 
-// plan is an OpenID Foundation test plan for relying parties. Domicile uses the plans for the code flow, discovery,
+// conformancePlan is an OpenID Foundation test plan for relying parties. Domicile uses the plans for the code flow, discovery,
 // form post and logout.
-type plan struct {
+type conformancePlan struct {
 	name    string
 	test    string // name of the test in package httpapi; it has one subtest per module
 	modules []string
 }
 
-var plans = []plan{
+var plans = []conformancePlan{
 	{"Basic RP", "TestOIDF_passesBasicPlan", []string{
 		"oidcc-client-test",
 		"oidcc-client-test-invalid-iss",
@@ -80,7 +80,7 @@ var plans = []plan{
 }
 
 // rows returns one report row for each module of the plan.
-func (p plan) rows() []row {
+func (p conformancePlan) rows() []row {
 	rows := make([]row, len(p.modules))
 	for i, module := range p.modules {
 		rows[i] = row{"", module, []testRef{{httpapi, p.test + "/" + module, 1}}}

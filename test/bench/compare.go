@@ -10,16 +10,16 @@ import (
 	"text/tabwriter"
 )
 
-// products holds the regions under test: one for the executable named by the -binary flag, and optionally a second for
+// benchmarkTargets holds the regions under test: one for the executable named by the -binary flag, and optionally a second for
 // the one named by -beside. The regions take turns running each benchmark, because the machine's speed changes from
 // minute to minute.
-type products []*product
+type benchmarkTargets []*benchmarkTarget
 
-// startProducts starts a region for each binary. On error, it still returns the regions that were started, so that the
+// startBenchmarkTargets starts a region for each binary. On error, it still returns the regions that were started, so that the
 // caller can close them.
-func startProducts(ctx context.Context, s settings, dir string, users int) (all products, err error) {
+func startBenchmarkTargets(ctx context.Context, s settings, dir string, users int) (all benchmarkTargets, err error) {
 	for i, binary := range slices.DeleteFunc([]string{s.binary, s.beside}, func(path string) bool { return path == "" }) {
-		p, err := startProduct(ctx, binary, filepath.Join(dir, strconv.Itoa(i)), users)
+		p, err := startBenchmarkTarget(ctx, binary, filepath.Join(dir, strconv.Itoa(i)), users)
 		if p != nil {
 			p.label = []string{"", "beside: "}[i]
 			all = append(all, p)
@@ -31,14 +31,14 @@ func startProducts(ctx context.Context, s settings, dir string, users int) (all 
 	return all, nil
 }
 
-func (all products) close() {
+func (all benchmarkTargets) close() {
 	for _, p := range all {
 		_ = p.Close()
 	}
 }
 
 // forEach calls measure for each product and stops at the first error.
-func (all products) forEach(measure func(*product) error) error {
+func (all benchmarkTargets) forEach(measure func(*benchmarkTarget) error) error {
 	for _, p := range all {
 		if err := measure(p); err != nil {
 			return fmt.Errorf("%s%w", p.label, err)
@@ -49,21 +49,21 @@ func (all products) forEach(measure func(*product) error) error {
 
 // orderForRound returns the products in their running order for the given round. The order alternates between rounds, because
 // the first product's garbage collection and snapshots slow down the second.
-func (all products) orderForRound(round int) products {
+func (all benchmarkTargets) orderForRound(round int) benchmarkTargets {
 	first := round % len(all)
 	return slices.Concat(all[first:], all[:first])
 }
 
-// cost records how much time or memory a region used for one report row, with one value per round.
-type cost struct {
+// costSamples records how much time or memory a region used for one report row, with one value per round.
+type costSamples struct {
 	row    string
 	rounds []float64
 }
 
-func (p *product) recordCost(row string, value float64) {
-	i := slices.IndexFunc(p.costs, func(c cost) bool { return c.row == row })
+func (p *benchmarkTarget) recordCost(row string, value float64) {
+	i := slices.IndexFunc(p.costs, func(c costSamples) bool { return c.row == row })
 	if i < 0 {
-		i, p.costs = len(p.costs), append(p.costs, cost{row: row})
+		i, p.costs = len(p.costs), append(p.costs, costSamples{row: row})
 	}
 	p.costs[i].rounds = append(p.costs[i].rounds, value)
 }
@@ -74,7 +74,7 @@ var comparisonGoal = goal{max: 1.1}
 
 // printComparison prints the cost of the first region relative to the second. It includes only rows that were measured in both
 // regions.
-func (all products) printComparison(w io.Writer) {
+func (all benchmarkTargets) printComparison(w io.Writer) {
 	if len(all) < 2 {
 		return
 	}

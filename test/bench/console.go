@@ -10,7 +10,7 @@ import (
 )
 
 // signInToConsole signs in to the console as the operator and returns the session cookie.
-func (p *product) signInToConsole(ctx context.Context) (string, error) {
+func (p *benchmarkTarget) signInToConsole(ctx context.Context) (string, error) {
 	var link api.ConsoleLink
 	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodPost, "/console-links", nil, &link); err != nil {
 		return "", err
@@ -35,8 +35,8 @@ func (p *product) signInToConsole(ctx context.Context) (string, error) {
 }
 
 // newConsoleWorkload returns a workload whose clients repeatedly load a page of the organization's console.
-func newConsoleWorkload(page func(p *product, n int) string) workload {
-	return func(p *product, count int) []client {
+func newConsoleWorkload(page func(p *benchmarkTarget, n int) string) workload {
+	return func(p *benchmarkTarget, count int) []client {
 		cookie, err := p.signInToConsole(context.Background())
 		if err != nil {
 			return []client{func() error { return err }}

@@ -14,15 +14,15 @@ import (
 	"go.uber.org/zap"
 )
 
-// etcd runs three processes of Debian's etcd-server with default settings, as a baseline. The benchmark writes 1 KB
+// etcdCluster runs three processes of Debian's etcd-server with default settings, as a baseline. The benchmark writes 1 KB
 // values using etcd's Go client.
-type etcd struct {
+type etcdCluster struct {
 	commands []*exec.Cmd
 	clients  []*clientv3.Client
 	next     atomic.Uint64
 }
 
-func startEtcd(ctx context.Context, dir string, ports []string) (*etcd, error) {
+func startEtcd(ctx context.Context, dir string, ports []string) (*etcdCluster, error) {
 	binary, err := exec.LookPath("etcd")
 	if err != nil {
 		return nil, fmt.Errorf("the etcd baseline requires Debian's etcd-server; run make etcd: %w", err)
@@ -31,7 +31,7 @@ func startEtcd(ctx context.Context, dir string, ports []string) (*etcd, error) {
 	for i := range 3 {
 		cluster = append(cluster, fmt.Sprintf("n%d=http://%s", i, ports[2*i+1]))
 	}
-	e := new(etcd)
+	e := new(etcdCluster)
 	for i := range 3 {
 		cmd := exec.CommandContext(ctx, binary,
 			"--name", fmt.Sprintf("n%d", i), "--data-dir", filepath.Join(dir, fmt.Sprintf("etcd-%d", i)),
@@ -54,7 +54,7 @@ func startEtcd(ctx context.Context, dir string, ports []string) (*etcd, error) {
 }
 
 // connect opens one client per node. As in the Domicile benchmarks, callers are spread across the nodes.
-func (e *etcd) connect(ctx context.Context, endpoints []string) error {
+func (e *etcdCluster) connect(ctx context.Context, endpoints []string) error {
 	for _, endpoint := range endpoints {
 		c, err := clientv3.New(clientv3.Config{
 			Endpoints: []string{endpoint}, DialTimeout: 10 * time.Second, Logger: zap.NewNop(),
@@ -73,7 +73,7 @@ func (e *etcd) connect(ctx context.Context, endpoints []string) error {
 	return nil
 }
 
-func (e *etcd) pids() []int {
+func (e *etcdCluster) pids() []int {
 	var pids []int
 	for _, cmd := range e.commands {
 		pids = append(pids, cmd.Process.Pid)
@@ -81,7 +81,7 @@ func (e *etcd) pids() []int {
 	return pids
 }
 
-func (e *etcd) newPutClients(ctx context.Context, count int) []client {
+func (e *etcdCluster) newPutClients(ctx context.Context, count int) []client {
 	value := string(bytes.Repeat([]byte("x"), 1036))
 	clients := make([]client, count)
 	for i := range clients {
@@ -94,7 +94,7 @@ func (e *etcd) newPutClients(ctx context.Context, count int) []client {
 	return clients
 }
 
-func (e *etcd) stop() {
+func (e *etcdCluster) stop() {
 	for _, c := range e.clients {
 		_ = c.Close()
 	}

@@ -24,7 +24,7 @@ const (
 
 // feedBench is an application that receives a webhook for each new user.
 type feedBench struct {
-	*product
+	*benchmarkTarget
 	mu       sync.Mutex
 	arrivals map[string]time.Time // arrival time of each event, by user ID
 }
@@ -65,8 +65,8 @@ func (f *feedBench) awaitEvents(ctx context.Context, userIDs []string) ([]time.T
 }
 
 // measureFeed prints the latency and throughput of webhooks, and the cost of idle long-polling requests.
-func measureFeed(ctx context.Context, w io.Writer, p *product) error {
-	f := &feedBench{product: p, arrivals: make(map[string]time.Time)}
+func measureFeed(ctx context.Context, w io.Writer, p *benchmarkTarget) error {
+	f := &feedBench{benchmarkTarget: p, arrivals: make(map[string]time.Time)}
 	receiver := httptest.NewServer(f)
 	defer receiver.Close()
 	hooks := "/organizations/" + p.org.ID + "/webhooks"
@@ -135,7 +135,7 @@ func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
 	cpuPerMinute := func(d time.Duration) float64 {
 		began, start := time.Now(), cpuTime()
 		time.Sleep(d)
-		return secondsPerMinute(cpuTime()-start, time.Since(began))
+		return cpuSecondsPerMinute(cpuTime()-start, time.Since(began))
 	}
 	time.Sleep(idleSettleTime)
 	memory, baseline := resident(), cpuPerMinute(idleTime/2)

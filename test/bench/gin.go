@@ -18,7 +18,7 @@ import (
 // 1 KB.
 const ginBaseline = "yardstick-gin"
 
-func serveGin(address string) error {
+func serveGinBaseline(address string) error {
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	body := bytes.Repeat([]byte("x"), 1036)

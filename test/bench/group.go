@@ -20,9 +20,9 @@ type groupMeasurements struct {
 
 // measureGroups creates the groups that later benchmarks need, and measures how long it takes to create the all-users
 // group. It runs several rounds, because individual measurements vary by a third.
-func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) error {
-	results := make(map[*product]*groupMeasurements)
-	err := all.forEach(func(p *product) (err error) {
+func measureGroups(ctx context.Context, w io.Writer, all benchmarkTargets, rounds int) error {
+	results := make(map[*benchmarkTarget]*groupMeasurements)
+	err := all.forEach(func(p *benchmarkTarget) (err error) {
 		r := new(groupMeasurements)
 		results[p] = r
 		if p.largeGroupID, err = p.createGroup(p.nodeAddress(0), "group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
@@ -35,18 +35,18 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 		return r.idle.err
 	})
 	for round := 0; err == nil && round < rounds; round++ {
-		err = all.orderForRound(round).forEach(func(p *product) error { return results[p].measure(ctx, p) })
+		err = all.orderForRound(round).forEach(func(p *benchmarkTarget) error { return results[p].measure(ctx, p) })
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", largeGroup, err)
 	}
-	return all.forEach(func(p *product) error { return results[p].printReport(w, p) })
+	return all.forEach(func(p *benchmarkTarget) error { return results[p].printReport(w, p) })
 }
 
 // measure deletes the all-users group and measures how long it takes to create it again. Forwarding to the leader adds
 // latency, so the request always goes to a follower. Using a fixed node would be unfair, because that node could be the
 // leader in one region and a follower in the other.
-func (r *groupMeasurements) measure(ctx context.Context, p *product) error {
+func (r *groupMeasurements) measure(ctx context.Context, p *benchmarkTarget) error {
 	leader, err := p.Leader(ctx)
 	if err != nil {
 		return err
@@ -70,7 +70,7 @@ func (r *groupMeasurements) measure(ctx context.Context, p *product) error {
 	return errors.Join(err, waited.err)
 }
 
-func (r *groupMeasurements) printReport(w io.Writer, p *product) error {
+func (r *groupMeasurements) printReport(w io.Writer, p *benchmarkTarget) error {
 	seconds, worst := medianOf(r.seconds), medianOf(r.waits)
 	fmt.Fprintf(w, "%s%s (%d members): created in %.2f s, wanted %s\n", p.label, largeGroup, len(p.users), seconds,
 		goal{max: 1}.evaluate(seconds))
@@ -79,7 +79,7 @@ func (r *groupMeasurements) printReport(w io.Writer, p *product) error {
 	return err
 }
 
-func (p *product) deleteGroup(id string) error {
+func (p *benchmarkTarget) deleteGroup(id string) error {
 	c := &conn{address: p.nodeAddress(0)}
 	status, body, err := c.do(formatRequest(http.MethodDelete, c.address, p.scimPath("/Groups/"+id), p.org.Token, nil))
 	if err == nil && status != http.StatusNoContent {

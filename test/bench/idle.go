@@ -19,8 +19,8 @@ const (
 // idleGoal limits the CPU time of an idle region relative to etcd.
 var idleGoal = goal{max: 2}
 
-// measureIdle measures the CPU time of all clusters over the same interval, during which nothing else runs.
-func measureIdle(ctx context.Context, w io.Writer, all products, dir string, skipBaselines bool) error {
+// measureIdleCPU measures the CPU time of all clusters over the same interval, during which nothing else runs.
+func measureIdleCPU(ctx context.Context, w io.Writer, all benchmarkTargets, dir string, skipBaselines bool) error {
 	etcdCPU := zeroCPUTime
 	if !skipBaselines {
 		ports, err := findFreePorts(6)
@@ -44,9 +44,9 @@ func measureIdle(ctx context.Context, w io.Writer, all products, dir string, ski
 		starts[i] = newCPUTimer(p.pids)()
 	}
 	time.Sleep(idleTime)
-	etcdUsage := secondsPerMinute(etcdCPU()-etcdStart, time.Since(began))
+	etcdUsage := cpuSecondsPerMinute(etcdCPU()-etcdStart, time.Since(began))
 	for i, p := range all {
-		usage := secondsPerMinute(newCPUTimer(p.pids)()-starts[i], time.Since(began))
+		usage := cpuSecondsPerMinute(newCPUTimer(p.pids)()-starts[i], time.Since(began))
 		p.recordCost(idleRow, usage)
 		fmt.Fprintf(w, "%s%s: three nodes use %.1f CPU seconds per minute", p.label, idleRow, usage)
 		if etcdUsage > 0 {
@@ -58,6 +58,6 @@ func measureIdle(ctx context.Context, w io.Writer, all products, dir string, ski
 	return nil
 }
 
-func secondsPerMinute(spent, interval time.Duration) float64 {
+func cpuSecondsPerMinute(spent, interval time.Duration) float64 {
 	return spent.Seconds() / interval.Minutes()
 }

@@ -28,7 +28,7 @@ type idp struct {
 	spent  atomic.Int64 // nanoseconds in the token endpoint
 }
 
-func startIDP() (*idp, error) {
+func startIdentityProvider() (*idp, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err

@@ -15,12 +15,12 @@ import (
 	"text/tabwriter"
 )
 
-// largeRow is the benchmark for one operation on a large directory.
-type largeRow struct {
+// largeBenchmark is the benchmark for one operation on a large directory.
+type largeBenchmark struct {
 	name      string
 	clients   int
 	maxMedian float64 // goal for the median latency in milliseconds, or 0 for no goal
-	start     func(p *product, n int) []client
+	start     func(p *benchmarkTarget, n int) []client
 }
 
 // largeClients is the number of concurrent clients for operations that are cheap for the server. Expensive operations
@@ -28,11 +28,11 @@ type largeRow struct {
 const largeClients = 16
 
 // largeRows lists the requests that identity providers and owners send to large directories.
-var largeRows = []largeRow{
-	{"create", largeClients, 0, (*product).newCreateUserClients},
-	{"PUT", largeClients, 0, (*product).newPutClients},
-	{"PATCH active", largeClients, 0, (*product).newPatchClients},
-	{"userName eq", largeClients, 0, (*product).newFilterClients},
+var largeRows = []largeBenchmark{
+	{"create", largeClients, 0, (*benchmarkTarget).newCreateUserClients},
+	{"PUT", largeClients, 0, (*benchmarkTarget).newPutClients},
+	{"PATCH active", largeClients, 0, (*benchmarkTarget).newPatchClients},
+	{"userName eq", largeClients, 0, (*benchmarkTarget).newFilterClients},
 	{"emails.value eq", largeClients, 0, newFilterWorkload(`emails.value eq "%s@bench.example"`)},
 	{"displayName co, a rare text", 1, 5, newFilterWorkload(`displayName co "%s"`)},
 	{"displayName co, a text of everybody", 1, 50, newFilterWorkload(`displayName co "person"`)},
@@ -41,28 +41,28 @@ var largeRows = []largeRow{
 		"page of 100 at nine tenths", 2, 0,
 		newListWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }),
 	},
-	{"member of 10", largeClients, 0, func(p *product, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) }},
-	{"member of 1,000", largeClients, 0, func(p *product, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) }},
-	{"member of everybody", largeClients, 0, func(p *product, n int) []client { return p.newLeaveAndRejoinClients(p.allUsersGroupID, n) }},
-	{"Bulk of 1,000 creates", 1, 300, (*product).newBulkClients},
-	{"console: people", 2, 0, newConsoleWorkload(func(*product, int) string { return "/people" })},
+	{"member of 10", largeClients, 0, func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) }},
+	{"member of 1,000", largeClients, 0, func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) }},
+	{"member of everybody", largeClients, 0, func(p *benchmarkTarget, n int) []client { return p.newLeaveAndRejoinClients(p.allUsersGroupID, n) }},
+	{"Bulk of 1,000 creates", 1, 300, (*benchmarkTarget).newBulkClients},
+	{"console: people", 2, 0, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/people" })},
 	{
 		"console: part of a name", 2, 0,
-		newConsoleWorkload(func(p *product, n int) string { return "/people?search=" + p.userName(n)[1:] }),
+		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people?search=" + p.userName(n)[1:] }),
 	},
 	{
 		"console: a person", 2, 0,
-		newConsoleWorkload(func(p *product, n int) string { return "/people/" + p.users[n%len(p.users)] }),
+		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people/" + p.users[n%len(p.users)] }),
 	},
-	{"console: teams, one of everybody", 1, 2, newConsoleWorkload(func(*product, int) string { return "/teams" })},
+	{"console: teams, one of everybody", 1, 2, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/teams" })},
 }
 
-func (p *product) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
+func (p *benchmarkTarget) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
 
 // newFilterWorkload returns a workload whose clients search for one user after another. Any %s in the filter is replaced
 // with the user's name.
 func newFilterWorkload(filter string) workload {
-	return func(p *product, count int) []client {
+	return func(p *benchmarkTarget, count int) []client {
 		return p.newReadClients("filter", count, func(n int) string {
 			return p.scimPath("/Users?count=100&filter=" + url.QueryEscape(strings.Replace(filter, "%s", p.userName(n), 1)))
 		})
@@ -70,21 +70,21 @@ func newFilterWorkload(filter string) workload {
 }
 
 func newListWorkload(query func(users int) string) workload {
-	return func(p *product, count int) []client {
+	return func(p *benchmarkTarget, count int) []client {
 		return p.newReadClients("list", count, func(int) string { return p.scimPath("/Users?" + query(len(p.users))) })
 	}
 }
 
-// measureLargeRows runs the selected largeRows against the populated regions and prints the results.
-func measureLargeRows(ctx context.Context, w io.Writer, all products, s settings) error {
-	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeRow) bool { return !s.isSelected(largePrefix + row.name) })
+// runLargeBenchmarks runs the selected largeRows against the populated regions and prints the results.
+func runLargeBenchmarks(ctx context.Context, w io.Writer, all benchmarkTargets, s settings) error {
+	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeBenchmark) bool { return !s.isSelected(largePrefix + row.name) })
 	if len(rows) == 0 {
 		return nil
 	}
 	for round := range largeRounds {
 		// Interleave the benchmarks. Otherwise a snapshot, which takes seconds, could skew all rounds of one benchmark.
 		for _, row := range rows {
-			if err := all.orderForRound(round).forEach(func(p *product) error { return row.measure(ctx, p) }); err != nil {
+			if err := all.orderForRound(round).forEach(func(p *benchmarkTarget) error { return row.measure(ctx, p) }); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
 			}
 		}
@@ -108,7 +108,7 @@ func measureLargeRows(ctx context.Context, w io.Writer, all products, s settings
 }
 
 // measure runs one round of the benchmark.
-func (row largeRow) measure(ctx context.Context, p *product) error {
+func (row largeBenchmark) measure(ctx context.Context, p *benchmarkTarget) error {
 	before, err := totalMallocs(ctx, p)
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func (row largeRow) measure(ctx context.Context, p *product) error {
 }
 
 // newPutClients returns clients that replace users, each time with a different document.
-func (p *product) newPutClients(count int) []client {
+func (p *benchmarkTarget) newPutClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.nodeAddress(i)}
@@ -144,7 +144,7 @@ func (p *product) newPutClients(count int) []client {
 }
 
 // newLeaveAndRejoinClients returns clients that repeatedly remove a member from the all-users group and add it back.
-func (p *product) newLeaveAndRejoinClients(group string, count int) []client {
+func (p *benchmarkTarget) newLeaveAndRejoinClients(group string, count int) []client {
 	clients := p.newMembershipToggleClients(group, count)
 	for i, toggle := range clients {
 		if err := toggle(); err != nil { // run the initial "add" now, so that the measurement starts with a "remove"
@@ -155,7 +155,7 @@ func (p *product) newLeaveAndRejoinClients(group string, count int) []client {
 }
 
 // newBulkClients returns clients that create 1,000 users per Bulk request.
-func (p *product) newBulkClients(count int) []client {
+func (p *benchmarkTarget) newBulkClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c, ids := &conn{address: p.nodeAddress(i)}, make([]string, 1000)
@@ -172,7 +172,7 @@ func (p *product) newBulkClients(count int) []client {
 
 // listAllUsers reads all users with cursor pagination (RFC 9865) and checks that each appears exactly once. It returns
 // the number of users and pages.
-func (p *product) listAllUsers() (users, pages int, err error) {
+func (p *benchmarkTarget) listAllUsers() (users, pages int, err error) {
 	c := &conn{address: p.nodeAddress(1)}
 	seen := make(map[string]bool)
 	for cursor := ""; ; {
@@ -208,7 +208,7 @@ func (p *product) listAllUsers() (users, pages int, err error) {
 }
 
 // checkAllSeen returns an error if any user is missing from the seen set. The error names the first such user.
-func (p *product) checkAllSeen(seen map[string]bool) error {
+func (p *benchmarkTarget) checkAllSeen(seen map[string]bool) error {
 	for _, id := range p.users {
 		if !seen[id] {
 			return fmt.Errorf("user %s was not listed", id)
@@ -218,7 +218,7 @@ func (p *product) checkAllSeen(seen map[string]bool) error {
 }
 
 // totalMallocs returns the total number of objects that the nodes have allocated so far.
-func totalMallocs(ctx context.Context, p *product) (float64, error) {
+func totalMallocs(ctx context.Context, p *benchmarkTarget) (float64, error) {
 	counts, err := scrapeMetric(ctx, p.Region, "/metrics", "go_memstats_mallocs_total")
 	total := 0.0
 	for _, count := range counts {

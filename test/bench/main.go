@@ -45,7 +45,7 @@ func runCommand() error {
 	if len(os.Args) > 2 {
 		switch os.Args[1] {
 		case ginBaseline:
-			return serveGin(os.Args[2])
+			return serveGinBaseline(os.Args[2])
 		case raftBaseline:
 			return serveRaft(os.Args[2], os.Args[3], os.Args[4], os.Args[5:])
 		}
@@ -137,20 +137,20 @@ func measureSmallRegion(ctx context.Context, s settings, dir string) error {
 	if s.feed {
 		s.users = feedUsers
 	}
-	all, err := startProducts(ctx, s, filepath.Join(dir, "small"), s.users)
+	all, err := startBenchmarkTargets(ctx, s, filepath.Join(dir, "small"), s.users)
 	defer all.close()
 	if err != nil {
 		return err
 	}
 	if s.signIn {
-		return all.forEach(func(p *product) error { return measureSignIn(ctx, p) })
+		return all.forEach(func(p *benchmarkTarget) error { return measureSignIn(ctx, p) })
 	}
 	if s.feed {
-		return all.forEach(func(p *product) error { return measureFeed(ctx, os.Stdout, p) })
+		return all.forEach(func(p *benchmarkTarget) error { return measureFeed(ctx, os.Stdout, p) })
 	}
 	defer all.printComparison(os.Stdout)
 	if s.isSelected(idleRow) {
-		if err := measureIdle(ctx, os.Stdout, all, dir, s.skipBaselines); err != nil || s.only == idleRow {
+		if err := measureIdleCPU(ctx, os.Stdout, all, dir, s.skipBaselines); err != nil || s.only == idleRow {
 			return err
 		}
 	}
@@ -180,19 +180,19 @@ func measureSmallRegion(ctx context.Context, s settings, dir string) error {
 // benchCase is an operation that can be measured with different numbers of clients.
 type benchCase struct {
 	name    string
-	owner   *product // nil for a baseline; baseline results are shared by all products
+	owner   *benchmarkTarget // nil for a baseline; baseline results are shared by all products
 	measure func(clients int, d time.Duration) sample
 }
 
-func (p *product) newBenchCases(ctx context.Context) ([]benchCase, error) {
-	cases, err := p.newNeighborCases(ctx)
+func (p *benchmarkTarget) newBenchCases(ctx context.Context) ([]benchCase, error) {
+	cases, err := p.newNoisyNeighborCases(ctx)
 	for _, w := range workloads {
 		cases = append(cases, benchCase{w.name, p, func(clients int, d time.Duration) sample {
 			return runClients(w.start(p, clients), d, newCPUTimer(p.pids))
 		}})
 	}
 	return append(cases, benchCase{
-		singleCreate, p, func(_ int, d time.Duration) sample { return p.measureSingleCreate(ctx, d) },
+		singleCreate, p, func(_ int, d time.Duration) sample { return p.measureSingleClientCreates(ctx, d) },
 	}), err
 }
 
@@ -232,8 +232,8 @@ func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop fu
 	}, stop, nil
 }
 
-// measureSingleCreate measures a single client that creates users directly on the leader.
-func (p *product) measureSingleCreate(ctx context.Context, d time.Duration) sample {
+// measureSingleClientCreates measures a single client that creates users directly on the leader.
+func (p *benchmarkTarget) measureSingleClientCreates(ctx context.Context, d time.Duration) sample {
 	leader, err := p.Leader(ctx)
 	if err != nil {
 		return sample{err: err}
@@ -268,7 +268,7 @@ type resultKey struct {
 
 // runRounds runs every selected case with each client count, once per round. The second half of the rounds uses only 64
 // clients.
-func runRounds(ctx context.Context, s settings, all products, cases []benchCase) {
+func runRounds(ctx context.Context, s settings, all benchmarkTargets, cases []benchCase) {
 	for round := range s.rounds {
 		for _, n := range s.clients {
 			if n != 64 && round >= max(1, (s.rounds+1)/2) {
@@ -293,7 +293,7 @@ func runRounds(ctx context.Context, s settings, all products, cases []benchCase)
 
 // addSample adds a sample to the results of the product that owns it. Baseline samples have no owner and are added to
 // all products.
-func (all products) addSample(owner *product, key resultKey, got sample) {
+func (all benchmarkTargets) addSample(owner *benchmarkTarget, key resultKey, got sample) {
 	for _, p := range all {
 		if owner == nil || owner == p {
 			p.results[key] = append(p.results[key], got)

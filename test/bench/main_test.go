@@ -49,7 +49,7 @@ func TestWorkloads_runWithMoreClientsThanUsers(t *testing.T) {
 	}))
 	defer server.Close()
 	for _, users := range []int{1, 100, 101} {
-		p := &product{Region: &region.Region{Nodes: []*region.Node{{URL: server.URL}}}, users: make([]string, users)}
+		p := &benchmarkTarget{Region: &region.Region{Nodes: []*region.Node{{URL: server.URL}}}, users: make([]string, users)}
 		for _, work := range workloads {
 			for i, client := range work.start(p, 256) {
 				if err := client(); err != nil {
@@ -61,7 +61,7 @@ func TestWorkloads_runWithMoreClientsThanUsers(t *testing.T) {
 }
 
 func TestPrintComparison_includesOnlyCommonRows(t *testing.T) {
-	all := products{{Region: &region.Region{}}, {Region: &region.Region{}}}
+	all := benchmarkTargets{{Region: &region.Region{}}, {Region: &region.Region{}}}
 	for round, ours := range []float64{1, 2, 30} { // a single outlier must not affect the result
 		all[0].recordCost("same", ours)
 		all[1].recordCost("same", float64(round+1))

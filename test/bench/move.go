@@ -14,7 +14,7 @@ import (
 
 // measureMove moves the large organization to a second cluster on the same machine. The organization's identity
 // provider keeps writing during the move.
-func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error {
+func measureMove(ctx context.Context, w io.Writer, p *benchmarkTarget, dir string) error {
 	if p.AwaitReady(ctx) != nil || p.AwaitLevel(ctx, command.MaxLevel) != nil {
 		_, err := fmt.Fprintln(w, "move: skipped because the region is not ready or has not reached the latest level")
 		return err
@@ -24,11 +24,11 @@ func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error
 		return err
 	}
 	defer func() { _ = r.Close() }()
-	destClients, err := (&product{Region: r}).newBystanders(ctx)
+	destClients, err := (&benchmarkTarget{Region: r}).newBystanders(ctx)
 	if err = errors.Join(err, p.PrepareMove(ctx, p.org, r)); err != nil {
 		return err
 	}
-	provider := bystanders{func() error { return p.createInEitherCluster(ctx, r) }}
+	provider := bystanders{func() error { return p.createUserInEitherCluster(ctx, r) }}
 	began, movedWait := time.Now(), waitResult{}
 	destWait := destClients.measureWaitDuring(func() {
 		movedWait = provider.measureWaitDuring(func() { err = p.MoveOrganization(ctx, p.org, r, 0) })
@@ -42,14 +42,14 @@ func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error
 	return err
 }
 
-// createInEitherCluster creates a user in whichever cluster currently accepts the organization's writes.
-func (p *product) createInEitherCluster(ctx context.Context, other *region.Region) (err error) {
+// createUserInEitherCluster creates a user in whichever cluster currently accepts the organization's writes.
+func (p *benchmarkTarget) createUserInEitherCluster(ctx context.Context, other *region.Region) (err error) {
 	user := map[string]any{
 		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("moving-", p.unique.Add(1)),
 	}
 	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
 		for _, node := range []*region.Node{p.Nodes[0], other.Nodes[0]} {
-			if err = p.org.ProvisioningAPI(node).Do(ctx, http.MethodPost, "/Users", user, nil); err == nil {
+			if err = p.org.SCIMClient(node).Do(ctx, http.MethodPost, "/Users", user, nil); err == nil {
 				return nil
 			}
 		}

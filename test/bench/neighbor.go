@@ -29,18 +29,18 @@ var neighborCases = []struct {
 	rate  int // value of the request_rate setting
 	work  workload
 }{
-	{"neighbour get, alone", 0, unlimited, (*product).newGetClients},
-	{"neighbour get, limits", noisyClients, defaultLimit, (*product).newGetClients},
-	{"neighbour get, no limits", noisyClients, unlimited, (*product).newGetClients},
-	{"neighbour create, alone", 0, unlimited, (*product).newCreateUserClients},
-	{"neighbour create, limits", noisyClients, defaultLimit, (*product).newCreateUserClients},
-	{"neighbour create, no limits", noisyClients, unlimited, (*product).newCreateUserClients},
+	{"neighbour get, alone", 0, unlimited, (*benchmarkTarget).newGetClients},
+	{"neighbour get, limits", noisyClients, defaultLimit, (*benchmarkTarget).newGetClients},
+	{"neighbour get, no limits", noisyClients, unlimited, (*benchmarkTarget).newGetClients},
+	{"neighbour create, alone", 0, unlimited, (*benchmarkTarget).newCreateUserClients},
+	{"neighbour create, limits", noisyClients, defaultLimit, (*benchmarkTarget).newCreateUserClients},
+	{"neighbour create, no limits", noisyClients, unlimited, (*benchmarkTarget).newCreateUserClients},
 }
 
 // createNeighborOrganization creates a second, small organization for the benchmarks that need a neighbor. All other benchmarks use
 // only the main organization.
-func (p *product) createNeighborOrganization(ctx context.Context) (quiet *product, err error) {
-	quiet = &product{Region: p.Region}
+func (p *benchmarkTarget) createNeighborOrganization(ctx context.Context) (quiet *benchmarkTarget, err error) {
+	quiet = &benchmarkTarget{Region: p.Region}
 	if quiet.org, err = p.NewOrganization(ctx, p.Nodes[0], "neighbour", "", "neighbour.example"); err != nil {
 		return nil, err
 	}
@@ -50,8 +50,8 @@ func (p *product) createNeighborOrganization(ctx context.Context) (quiet *produc
 	return quiet, nil
 }
 
-// newNeighborCases creates the small organization and returns the noisy neighbor cases.
-func (p *product) newNeighborCases(ctx context.Context) ([]benchCase, error) {
+// newNoisyNeighborCases creates the small organization and returns the noisy neighbor cases.
+func (p *benchmarkTarget) newNoisyNeighborCases(ctx context.Context) ([]benchCase, error) {
 	quiet, err := p.createNeighborOrganization(ctx)
 	if err != nil {
 		return nil, err
@@ -76,7 +76,7 @@ func (p *product) newNeighborCases(ctx context.Context) ([]benchCase, error) {
 
 // setRateLimit sets how many requests per second a node accepts from one organization, and waits until all nodes have
 // applied the setting.
-func (p *product) setRateLimit(ctx context.Context, rate int) error {
+func (p *benchmarkTarget) setRateLimit(ctx context.Context, rate int) error {
 	settings := map[string]any{"new_scim": "active", "request_rate": rate}
 	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodPut, "/settings", settings, nil); err != nil {
 		return err
@@ -91,7 +91,7 @@ func (p *product) setRateLimit(ctx context.Context, rate int) error {
 
 // startBackgroundLoad starts clients that alternate between creating and reading users as fast as they can. They ignore the
 // responses.
-func (p *product) startBackgroundLoad(count int) (stop func()) {
+func (p *benchmarkTarget) startBackgroundLoad(count int) (stop func()) {
 	var done atomic.Bool
 	var wg sync.WaitGroup
 	for i := range count {
@@ -120,7 +120,7 @@ type waitResult struct {
 	err   error
 }
 
-func (p *product) newBystanders(ctx context.Context) (bystanders, error) {
+func (p *benchmarkTarget) newBystanders(ctx context.Context) (bystanders, error) {
 	quiet, err := p.createNeighborOrganization(ctx)
 	if err != nil {
 		return nil, err

@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// product is a three-node region under test, populated with users and groups.
-type product struct {
+// benchmarkTarget is a three-node region under test, populated with users and groups.
+type benchmarkTarget struct {
 	*region.Region
 	org          region.Organization
 	users        []string // user IDs in creation order
@@ -32,16 +32,16 @@ type product struct {
 
 	label   string // prefix for the product's lines in the report
 	results results
-	costs   []cost
+	costs   []costSamples
 }
 
-// startProduct starts a region, creates users through all its nodes, and then creates the small and the large group.
-func startProduct(ctx context.Context, binary, dir string, users int) (*product, error) {
+// startBenchmarkTarget starts a region, creates users through all its nodes, and then creates the small and the large group.
+func startBenchmarkTarget(ctx context.Context, binary, dir string, users int) (*benchmarkTarget, error) {
 	r, err := region.Start(ctx, region.Options{Binary: binary, Dir: dir})
 	if err != nil {
 		return nil, err
 	}
-	p := &product{Region: r, results: results{}}
+	p := &benchmarkTarget{Region: r, results: results{}}
 	if p.org, err = r.NewOrganization(ctx, r.Nodes[0], "bench", "", "bench.example"); err != nil {
 		return p, err
 	}
@@ -55,7 +55,7 @@ func startProduct(ctx context.Context, binary, dir string, users int) (*product,
 	return p, err
 }
 
-func (p *product) pids() []int {
+func (p *benchmarkTarget) pids() []int {
 	var pids []int
 	for _, node := range p.Nodes {
 		pids = append(pids, node.PID())
@@ -63,11 +63,11 @@ func (p *product) pids() []int {
 	return pids
 }
 
-func (p *product) nodeAddress(i int) string {
+func (p *benchmarkTarget) nodeAddress(i int) string {
 	return strings.TrimPrefix(p.Nodes[i%len(p.Nodes)].URL, "http://")
 }
 
-func (p *product) scimPath(rest string) string { return "/scim/v2/" + p.org.ID + rest }
+func (p *benchmarkTarget) scimPath(rest string) string { return "/scim/v2/" + p.org.ID + rest }
 
 // userDocument returns a SCIM user of about 1 KB, similar to what a large identity provider sends.
 func userDocument(name string) []byte {
@@ -93,7 +93,7 @@ const (
 
 // createUsers creates the given number of users, spreading the requests across all nodes, and returns their IDs. The user
 // names are numbered, continuing from the existing users.
-func (p *product) createUsers(count int) ([]string, error) {
+func (p *benchmarkTarget) createUsers(count int) ([]string, error) {
 	first := len(p.users)
 	ids := make([]string, count)
 	errs := make([]error, populateClients)
@@ -128,7 +128,7 @@ func (p *product) createUsers(count int) ([]string, error) {
 const maxBulkRetries = 20
 
 // bulkCreate creates len(ids) users with a single Bulk request and fills ids with their IDs.
-func (p *product) bulkCreate(c *conn, ids []string, document func(n int) []byte) error {
+func (p *benchmarkTarget) bulkCreate(c *conn, ids []string, document func(n int) []byte) error {
 	body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],"Operations":[`)
 	for n := range ids {
 		if n > 0 {
@@ -160,13 +160,13 @@ func (p *product) bulkCreate(c *conn, ids []string, document func(n int) []byte)
 	return nil
 }
 
-func (p *product) createUser(c *conn, name string) (string, error) {
+func (p *benchmarkTarget) createUser(c *conn, name string) (string, error) {
 	return p.post(c, "/Users", userDocument(name))
 }
 
 // post creates a resource and returns its ID. It avoids decoding the JSON response in order to leave CPU time for the
 // nodes.
-func (p *product) post(c *conn, endpoint string, resource []byte) (string, error) {
+func (p *benchmarkTarget) post(c *conn, endpoint string, resource []byte) (string, error) {
 	status, body, err := c.do(formatRequest(http.MethodPost, c.address, p.scimPath(endpoint), p.org.Token, resource))
 	if err != nil {
 		return "", err
@@ -182,7 +182,7 @@ func (p *product) post(c *conn, endpoint string, resource []byte) (string, error
 	return string(body[start+len(idPrefix) : start+len(idPrefix)+36]), nil
 }
 
-func (p *product) createGroup(address, name string, members []string) (string, error) {
+func (p *benchmarkTarget) createGroup(address, name string, members []string) (string, error) {
 	body := fmt.Appendf(make([]byte, 0, 50*len(members)),
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[`, name)
 	for _, id := range members {
@@ -192,22 +192,26 @@ func (p *product) createGroup(address, name string, members []string) (string, e
 }
 
 // A workload creates the clients for a benchmark. Client i sends its requests to node i mod 3.
-type workload func(p *product, count int) []client
+type workload func(p *benchmarkTarget, count int) []client
 
 var workloads = []struct {
 	name  string
 	start workload
 }{
-	{"create", (*product).newCreateUserClients},
-	{"get by id", (*product).newGetClients},
-	{"userName eq", (*product).newFilterClients},
-	{"PATCH active", (*product).newPatchClients},
-	{"member of 10", func(p *product, count int) []client { return p.newMembershipToggleClients(p.smallGroupID, count) }},
-	{"member of 10,000", func(p *product, count int) []client { return p.newMembershipToggleClients(p.largeGroupID, count) }},
-	{"page of 100", (*product).newPageClients},
+	{"create", (*benchmarkTarget).newCreateUserClients},
+	{"get by id", (*benchmarkTarget).newGetClients},
+	{"userName eq", (*benchmarkTarget).newFilterClients},
+	{"PATCH active", (*benchmarkTarget).newPatchClients},
+	{"member of 10", func(p *benchmarkTarget, count int) []client {
+		return p.newMembershipToggleClients(p.smallGroupID, count)
+	}},
+	{"member of 10,000", func(p *benchmarkTarget, count int) []client {
+		return p.newMembershipToggleClients(p.largeGroupID, count)
+	}},
+	{"page of 100", (*benchmarkTarget).newPageClients},
 }
 
-func (p *product) newCreateUserClients(count int) []client {
+func (p *benchmarkTarget) newCreateUserClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.nodeAddress(i)}
@@ -220,7 +224,7 @@ func (p *product) newCreateUserClients(count int) []client {
 }
 
 // newReadClients returns clients that send GET requests. The given function generates the request paths.
-func (p *product) newReadClients(op string, count int, path func(n int) string) []client {
+func (p *benchmarkTarget) newReadClients(op string, count int, path func(n int) string) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.nodeAddress(i)}
@@ -237,24 +241,24 @@ func (p *product) newReadClients(op string, count int, path func(n int) string) 
 	return clients
 }
 
-func (p *product) newGetClients(count int) []client {
+func (p *benchmarkTarget) newGetClients(count int) []client {
 	return p.newReadClients("get", count, func(n int) string { return p.scimPath("/Users/" + p.users[n%len(p.users)]) })
 }
 
-func (p *product) newFilterClients(count int) []client {
+func (p *benchmarkTarget) newFilterClients(count int) []client {
 	return p.newReadClients("filter", count, func(n int) string {
 		name := fmt.Sprintf("u%07d@bench.example", n%len(p.users))
 		return p.scimPath("/Users?filter=" + url.QueryEscape(`userName eq "`+name+`"`))
 	})
 }
 
-func (p *product) newPageClients(count int) []client {
+func (p *benchmarkTarget) newPageClients(count int) []client {
 	return p.newReadClients("page", count, func(n int) string {
 		return p.scimPath(fmt.Sprintf("/Users?startIndex=%d&count=100", 1+n*100%max(len(p.users)-100, 1)))
 	})
 }
 
-func (p *product) newPatchClients(count int) []client {
+func (p *benchmarkTarget) newPatchClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.nodeAddress(i)}
@@ -277,7 +281,7 @@ func (p *product) newPatchClients(count int) []client {
 
 // newMembershipToggleClients returns clients that alternately add a member to the group and remove it. Each client has its own user,
 // who is not initially in any group.
-func (p *product) newMembershipToggleClients(group string, count int) []client {
+func (p *benchmarkTarget) newMembershipToggleClients(group string, count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.nodeAddress(i)}

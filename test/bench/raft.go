@@ -41,7 +41,7 @@ func (nopSnapshot) Release()                             {}
 // GET /run?callers=N&ms=M runs a measurement and returns the sample as JSON. It returns status 503 if the node is not
 // the leader.
 func serveRaft(address, dir string, own string, all []string) error {
-	node, err := startRaft(dir, own, all)
+	node, err := newRaftNode(dir, own, all)
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func serveRaft(address, dir string, own string, all []string) error {
 	return http.ListenAndServe(address, nil)
 }
 
-func startRaft(dir, own string, all []string) (*raft.Raft, error) {
+func newRaftNode(dir, own string, all []string) (*raft.Raft, error) {
 	transport, err := raft.NewTCPTransportWithConfig(own, nil, &raft.NetworkTransportConfig{
 		MaxPool: 3, MaxRPCsInFlight: 1, Timeout: 10 * time.Second, Logger: hclog.NewNullLogger(),
 	})

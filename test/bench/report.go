@@ -94,7 +94,7 @@ func smallRowNames() []string {
 	return append(names, bareGin, bareRaft, etcdPut)
 }
 
-func printReport(w io.Writer, s settings, p *product) {
+func printReport(w io.Writer, s settings, p *benchmarkTarget) {
 	fmt.Fprintf(w, "\n%sRequests with %d users\n", p.label, len(p.users))
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\trounds\t\n")

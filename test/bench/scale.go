@@ -46,13 +46,13 @@ func largeRowNames() []string {
 // measureLargeRegions populates new regions with a large directory and measures their memory use and request latency. It then
 // restarts the regions, and moves the organization out of the first one.
 func measureLargeRegions(ctx context.Context, w io.Writer, s settings, dir string) error {
-	all, err := startProducts(ctx, s, filepath.Join(dir, "scale"), 100)
+	all, err := startBenchmarkTargets(ctx, s, filepath.Join(dir, "scale"), 100)
 	defer all.close()
 	if err != nil {
 		return err
 	}
 	defer all.printComparison(w)
-	if err := all.forEach(func(p *product) error { return populateLargeRegion(ctx, w, p, s) }); err != nil {
+	if err := all.forEach(func(p *benchmarkTarget) error { return populateLargeRegion(ctx, w, p, s) }); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(largeRowNames(), func(name string) bool {
@@ -61,12 +61,12 @@ func measureLargeRegions(ctx context.Context, w io.Writer, s settings, dir strin
 		if err := measureGroups(ctx, w, all, max(largeRounds, s.rounds)); err != nil {
 			return err
 		}
-		if err := measureLargeRows(ctx, w, all, s); err != nil {
+		if err := runLargeBenchmarks(ctx, w, all, s); err != nil {
 			return err
 		}
 	}
 	if s.isSelected(largePrefix + largeWalk) {
-		if err := all.forEach(func(p *product) error { return measureFullListing(w, p) }); err != nil {
+		if err := all.forEach(func(p *benchmarkTarget) error { return measureFullListing(w, p) }); err != nil {
 			return err
 		}
 	}
@@ -83,7 +83,7 @@ func measureLargeRegions(ctx context.Context, w io.Writer, s settings, dir strin
 
 // populateLargeRegion fills a region with the users of the large directory, and then measures the region's memory and
 // disk use.
-func populateLargeRegion(ctx context.Context, w io.Writer, p *product, s settings) error {
+func populateLargeRegion(ctx context.Context, w io.Writer, p *benchmarkTarget, s settings) error {
 	before, err := measureHeapSizes(ctx, p.Region)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func populateLargeRegion(ctx context.Context, w io.Writer, p *product, s setting
 	return errors.Join(measureMemory(ctx, w, p, before, len(added)), measureDiskUsage(ctx, w, p))
 }
 
-func measureFullListing(w io.Writer, p *product) error {
+func measureFullListing(w io.Writer, p *benchmarkTarget) error {
 	began := time.Now()
 	users, pages, err := p.listAllUsers()
 	if err != nil {
@@ -117,15 +117,15 @@ func measureFullListing(w io.Writer, p *product) error {
 
 // measureRestarts kills and restarts all nodes and measures the time until the first acknowledged write. The first
 // region is measured last and is left running.
-func measureRestarts(ctx context.Context, w io.Writer, all products, s settings) error {
+func measureRestarts(ctx context.Context, w io.Writer, all benchmarkTargets, s settings) error {
 	for _, p := range slices.Backward(all) {
 		all.close()
-		alone, err := timeSingleStart(ctx, p.Nodes[0])
+		alone, err := measureSingleNodeStartup(ctx, p.Nodes[0])
 		if err != nil {
 			return err
 		}
 		fmt.Fprintf(w, "%sone node killed and restarted alone: data loaded after %.2f s\n", p.label, alone.Seconds())
-		elapsed, err := timeRestart(ctx, p)
+		elapsed, err := measureRestartTime(ctx, p)
 		if err != nil {
 			return err
 		}
@@ -146,7 +146,7 @@ func restartGoal(users int) goal {
 
 // measureMemory prints how much heap memory a node uses per user. The caller passes each node's initial heap size,
 // measured before the users were added.
-func measureMemory(ctx context.Context, w io.Writer, p *product, before []float64, users int) error {
+func measureMemory(ctx context.Context, w io.Writer, p *benchmarkTarget, before []float64, users int) error {
 	// Exclude memory that does not hold user data. Wait for cached command results to expire, so that the next writes
 	// evict them. Those small writes also push the large Bulk entries out of the log cache.
 	time.Sleep(20 * time.Second)
@@ -198,9 +198,9 @@ const (
 	pollInterval   = 5 * time.Millisecond
 )
 
-// timeSingleStart starts one node while no others are running, measures how long it takes to load its data, and then
+// measureSingleNodeStartup starts one node while no others are running, measures how long it takes to load its data, and then
 // kills it.
-func timeSingleStart(ctx context.Context, node *region.Node) (time.Duration, error) {
+func measureSingleNodeStartup(ctx context.Context, node *region.Node) (time.Duration, error) {
 	began := time.Now()
 	if err := node.Start(); err != nil {
 		return 0, err
@@ -217,8 +217,8 @@ func timeSingleStart(ctx context.Context, node *region.Node) (time.Duration, err
 	}
 }
 
-// timeRestart starts all nodes, which must have been killed, and returns the time until the first acknowledged write.
-func timeRestart(ctx context.Context, p *product) (time.Duration, error) {
+// measureRestartTime starts all nodes, which must have been killed, and returns the time until the first acknowledged write.
+func measureRestartTime(ctx context.Context, p *benchmarkTarget) (time.Duration, error) {
 	began := time.Now()
 	for _, node := range p.Nodes {
 		if err := node.Start(); err != nil {

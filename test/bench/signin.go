@@ -25,19 +25,19 @@ const (
 
 // signInBench measures sign-ins to the benchmark organization.
 type signInBench struct {
-	*product
+	*benchmarkTarget
 	idp        *idp
 	connection string
 }
 
 // measureSignIn prints the latency and throughput of sign-ins, and how long it takes until all nodes reject the session
 // of a deactivated user.
-func measureSignIn(ctx context.Context, p *product) error {
-	provider, err := startIDP()
+func measureSignIn(ctx context.Context, p *benchmarkTarget) error {
+	provider, err := startIdentityProvider()
 	if err != nil {
 		return err
 	}
-	b := &signInBench{product: p, idp: provider}
+	b := &signInBench{benchmarkTarget: p, idp: provider}
 	var created struct {
 		ID string `json:"id"`
 	}

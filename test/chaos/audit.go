@@ -42,11 +42,11 @@ func (tc *testCluster) audit(ctx context.Context) {
 			}
 		}
 	}
-	if err := errors.Join(tc.compareDigests(ctx), tc.checkAlarms()); err != nil {
+	if err := errors.Join(tc.compareDigests(ctx), tc.checkLogsForAlarms()); err != nil {
 		tc.recorder.violationf("%v", err)
 	}
 	for _, org := range tc.orgs {
-		if _, err := tc.region.CompareAccess(ctx, region.Organization{ID: org.id, Token: org.token}); err != nil {
+		if _, err := tc.region.CheckDerivedAccess(ctx, region.Organization{ID: org.id, Token: org.token}); err != nil {
 			tc.recorder.violationf("%v", err)
 		}
 	}
@@ -152,9 +152,9 @@ func (i *inventory) compare(org *orgModel) []string {
 // alarms lists the messages that a node logs when it detects that its data has diverged, even briefly.
 var alarms = []string{"nodes hold different data", "this node is excluded", "data differs from its leader"}
 
-// checkAlarms returns an error if any node has ever logged one of the alarms. None of the injected faults should cause
+// checkLogsForAlarms returns an error if any node has ever logged one of the alarms. None of the injected faults should cause
 // nodes to diverge.
-func (tc *testCluster) checkAlarms() error {
+func (tc *testCluster) checkLogsForAlarms() error {
 	for _, tn := range tc.nodes {
 		log, err := os.ReadFile(tn.node.LogFile())
 		if err != nil && !errors.Is(err, os.ErrNotExist) { // The fake nodes in this package's own tests have no log.

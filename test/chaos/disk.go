@@ -127,9 +127,9 @@ func injectDiskErrors(ctx context.Context, t *trial) error {
 	return err
 }
 
-// fillDisk returns a fault that temporarily fills the leader's disk to the given percentage by writing a large file.
+// newDiskFullFault returns a fault that temporarily fills the leader's disk to the given percentage by writing a large file.
 // The node may reject requests, transfer leadership or exit, but the region must stay available.
-func fillDisk(percent int64) func(context.Context, *trial) error {
+func newDiskFullFault(percent int64) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
 		leader, err := t.cluster.findLeader(ctx)
 		if err != nil {

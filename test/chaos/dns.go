@@ -16,7 +16,7 @@ const nameServer = "198.18.0.53"
 
 // startDNS starts the DNS server and makes it the only name server for all processes in the run.
 func startDNS(dir string) (*dnstest.Server, error) {
-	if err := runIP("addr add " + nameServer + "/32 dev lo"); err != nil {
+	if err := runIPCommands("addr add " + nameServer + "/32 dev lo"); err != nil {
 		return nil, err
 	}
 	server, err := dnstest.Listen(net.JoinHostPort(nameServer, "53"))

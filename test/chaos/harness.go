@@ -68,8 +68,8 @@ func (h *harness) close() error {
 	return errors.Join(h.target.close(), h.other.close(), h.packets.socket.Close(), unmountNodeDisks(h.target.nodes))
 }
 
-// row is one line of the report. It holds the results for one kind of fault.
-type row struct {
+// reportRow is one line of the report. It holds the results for one kind of fault.
+type reportRow struct {
 	name       string
 	goal       goal
 	limit      time.Duration
@@ -81,7 +81,7 @@ type row struct {
 }
 
 // failures returns the reasons why the row failed, if any.
-func (r *row) failures() []string {
+func (r *reportRow) failures() []string {
 	var all []string
 	if r.err != nil {
 		all = append(all, r.err.Error())
@@ -95,7 +95,7 @@ func (r *row) failures() []string {
 	return all
 }
 
-func (r *row) medianGap() time.Duration {
+func (r *reportRow) medianGap() time.Duration {
 	if len(r.gaps) == 0 {
 		return 0
 	}
@@ -103,25 +103,25 @@ func (r *row) medianGap() time.Duration {
 	return sorted[len(sorted)/2]
 }
 
-func (r *row) worstGap() time.Duration {
+func (r *reportRow) worstGap() time.Duration {
 	if len(r.gaps) == 0 {
 		return 0
 	}
 	return slices.Max(r.gaps)
 }
 
-// runNemeses runs each selected nemesis, which injects one kind of fault. It stops early if the region does not
+// runFaults runs each selected nemesis, which injects one kind of fault. It stops early if the region does not
 // recover, because the remaining runs would fail for the same reason.
-func (h *harness) runNemeses(ctx context.Context) []row {
-	var rows []row
-	for _, n := range nemeses(h.kills) {
+func (h *harness) runFaults(ctx context.Context) []reportRow {
+	var rows []reportRow
+	for _, n := range allFaultInjectors(h.kills) {
 		if !h.only.MatchString(n.name) {
 			continue
 		}
 		if h.short {
 			n.trials = n.short
 		}
-		rows = append(rows, h.runNemesis(ctx, n))
+		rows = append(rows, h.runFaultTrials(ctx, n))
 		printProgress(&rows[len(rows)-1])
 		if err := h.target.awaitHealthy(ctx); err != nil || ctx.Err() != nil {
 			break
@@ -130,9 +130,9 @@ func (h *harness) runNemeses(ctx context.Context) []row {
 	return rows
 }
 
-// runNemesis runs the trials of one nemesis and then audits the region.
-func (h *harness) runNemesis(ctx context.Context, n nemesis) row {
-	r := row{name: n.name, goal: n.goal, limit: n.limit}
+// runFaultTrials runs the trials of one nemesis and then audits the region.
+func (h *harness) runFaultTrials(ctx context.Context, n faultInjector) reportRow {
+	r := reportRow{name: n.name, goal: n.goal, limit: n.limit}
 	if n.prepare != nil {
 		r.err = n.prepare(ctx, h)
 	}
@@ -163,7 +163,7 @@ func (h *harness) runNemesis(ctx context.Context, n nemesis) row {
 
 // runTrial waits until the region is healthy, injects the fault, restarts any nodes that have exited, and waits until
 // the region has recovered.
-func (h *harness) runTrial(ctx context.Context, n nemesis, t *trial) error {
+func (h *harness) runTrial(ctx context.Context, n faultInjector, t *trial) error {
 	// Use a random delay, so that faults hit every phase of the heartbeat cycle.
 	delay := time.Duration(300+h.rng.IntN(400)) * time.Millisecond
 	if err := errors.Join(h.target.awaitHealthy(ctx), sleep(ctx, delay)); err != nil {
@@ -186,7 +186,7 @@ func (h *harness) runTrial(ctx context.Context, n nemesis, t *trial) error {
 
 // auditConsumers waits until the feed reader, the webhook receiver and the PostgreSQL mirror have caught up. It returns
 // a report row for each of them.
-func (h *harness) auditConsumers(ctx context.Context) []row {
+func (h *harness) auditConsumers(ctx context.Context) []reportRow {
 	tc := h.target
 	tc.gate.Lock()
 	defer tc.gate.Unlock()
@@ -196,7 +196,7 @@ func (h *harness) auditConsumers(ctx context.Context) []row {
 	compared := tc.tables.audit(ctx)
 	tableStats := tc.recorder.takeStats()
 	tableStats.reads = compared
-	return []row{
+	return []reportRow{
 		{name: "change to mirror", trials: 1, gaps: tc.mirror.lags, stats: &stats{reads: len(tc.mirror.lags)}},
 		{name: "change to webhook", trials: 1, gaps: tc.hook.checker.lags, stats: webhookStats, err: err},
 		{name: "tables in PostgreSQL", trials: 1, stats: tableStats},
@@ -204,11 +204,11 @@ func (h *harness) auditConsumers(ctx context.Context) []row {
 }
 
 // auditOtherRegion audits the region that had no faults, and returns the report row for that region.
-func (h *harness) auditOtherRegion(ctx context.Context) row {
+func (h *harness) auditOtherRegion(ctx context.Context) reportRow {
 	if ctx.Err() == nil {
 		h.other.audit(ctx)
 	}
-	r := row{name: "the other region", limit: defaultGapLimit, trials: 1, stats: h.other.recorder.takeStats()}
+	r := reportRow{name: "the other region", limit: defaultGapLimit, trials: 1, stats: h.other.recorder.takeStats()}
 	if acks := r.stats.acks; len(acks) > 0 {
 		r.overallGap = longestGap(acks, span{acks[0].at, acks[len(acks)-1].at}, false)
 		r.gaps = []time.Duration{r.overallGap}

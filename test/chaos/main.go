@@ -108,7 +108,7 @@ func runChaos(ctx context.Context, s settings) error {
 	if err != nil {
 		return err
 	}
-	rows := h.runNemeses(ctx)
+	rows := h.runFaults(ctx)
 	rows = append(rows, h.auditConsumers(ctx)...)
 	rows = append(rows, h.auditOtherRegion(ctx))
 	if err := h.close(); err != nil {

@@ -96,7 +96,7 @@ func (m *mirror) get(kind, path string) (response, bool) {
 	node := m.cluster.pickNode(m.rng.IntN(len(m.cluster.nodes)), 0)
 	began := time.Now()
 	resp := m.client.do(node, http.MethodGet, "/api/v1/events"+path, nil)
-	m.cluster.recorder.record(op{
+	m.cluster.recorder.record(completedRequest{
 		client:   "mirror",
 		kind:     kind,
 		key:      m.cursor,

@@ -11,20 +11,20 @@ import (
 type orgModel struct {
 	id, slug, token string
 	group           string // ID of the group that all writers share
-	counters        []*counter
+	counters        []*counterUser
 	memberships     []*membership
 
 	mu         sync.Mutex
-	lifecycles []*lifecycle // guarded by mu
+	lifecycles []*userLifecycle // guarded by mu
 }
 
-// counter is a user whose displayName holds a number. Each write increments the number.
-type counter struct {
+// counterUser is a user whose displayName holds a number. Each write increments the number.
+type counterUser struct {
 	register
 	id, userName string
 }
 
-func (*counter) versionMatcher(displayName string) func(int64) bool {
+func (*counterUser) versionMatcher(displayName string) func(int64) bool {
 	return func(version int64) bool { return displayName == strconv.FormatInt(version, 10) }
 }
 
@@ -38,38 +38,38 @@ func (*membership) versionMatcher(member bool) func(int64) bool {
 	return func(version int64) bool { return member == (version%2 == 1) }
 }
 
-// lifecycle tracks a user who is created and may later be deleted. The user does not exist yet at version 0, exists at
+// userLifecycle tracks a user who is created and may later be deleted. The user does not exist yet at version 0, exists at
 // version 1, and has been deleted at version 2.
-type lifecycle struct {
+type userLifecycle struct {
 	register
 	userName, externalID string
 	id                   string // set when the create request is acknowledged; guarded by the register's mutex
 }
 
-func (*lifecycle) versionMatcher(exists bool) func(int64) bool {
+func (*userLifecycle) versionMatcher(exists bool) func(int64) bool {
 	return func(version int64) bool { return exists == (version == 1) }
 }
 
 // ackCreate stores the user's ID and acknowledges version 1.
-func (l *lifecycle) ackCreate(id string) {
+func (l *userLifecycle) ackCreate(id string) {
 	l.mu.Lock()
 	l.id = id
 	l.mu.Unlock()
 	l.ack(1)
 }
 
-func (l *lifecycle) userID() string {
+func (l *userLifecycle) userID() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.id
 }
 
 // newLifecycle adds a lifecycle for the next user that the named writer creates.
-func (o *orgModel) newLifecycle(writer string) *lifecycle {
+func (o *orgModel) newLifecycle(writer string) *userLifecycle {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	n := len(o.lifecycles)
-	l := &lifecycle{userName: fmt.Sprintf("%s-life-%d@chaos.example", writer, n), externalID: fmt.Sprintf("%s-%d", writer, n)}
+	l := &userLifecycle{userName: fmt.Sprintf("%s-life-%d@chaos.example", writer, n), externalID: fmt.Sprintf("%s-%d", writer, n)}
 	o.lifecycles = append(o.lifecycles, l)
 	return l
 }
@@ -79,7 +79,7 @@ func (o *orgModel) newLifecycle(writer string) *lifecycle {
 const recentWindow = 64
 
 // randomLifecycle returns a random lifecycle, usually a recent one, or nil if there are none.
-func (o *orgModel) randomLifecycle(rng *rand.Rand) *lifecycle {
+func (o *orgModel) randomLifecycle(rng *rand.Rand) *userLifecycle {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	n := len(o.lifecycles)
@@ -92,7 +92,7 @@ func (o *orgModel) randomLifecycle(rng *rand.Rand) *lifecycle {
 	return o.lifecycles[rng.IntN(n)]
 }
 
-func (o *orgModel) allLifecycles() []*lifecycle {
+func (o *orgModel) allLifecycles() []*userLifecycle {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.lifecycles[:len(o.lifecycles):len(o.lifecycles)]

@@ -50,7 +50,7 @@ func moveOrganization(ctx context.Context, t *trial) (err error) {
 	t.stopMeasuring()
 	for _, node := range to.Nodes {
 		if node.PID() == 0 {
-			err = errors.Join(err, to.Launch(ctx, node))
+			err = errors.Join(err, to.StartNodes(ctx, node))
 		}
 		var all api.Organizations
 		if err = errors.Join(err, checkUserCount(ctx, o, node, testOrgSize+created),

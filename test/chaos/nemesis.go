@@ -14,7 +14,7 @@ import (
 )
 
 // A nemesis injects one kind of fault.
-type nemesis struct {
+type faultInjector struct {
 	name          string
 	goal          goal
 	limit         time.Duration // maximum gap between acknowledged writes; a longer gap fails the run
@@ -29,17 +29,17 @@ type goal struct{ median, worst time.Duration }
 
 const defaultGapLimit = 2 * time.Second
 
-// nemeses returns all faults in the order in which they run. The faults that fill a disk come last, because they move
+// allFaultInjectors returns all faults in the order in which they run. The faults that fill a disk come last, because they move
 // the data to tmpfs, where fsync takes no time.
-func nemeses(kills int) []nemesis {
-	return slices.Concat(failoverNemeses(kills), recoveryNemeses())
+func allFaultInjectors(kills int) []faultInjector {
+	return slices.Concat(failoverFaultInjectors(kills), recoveryFaultInjectors())
 }
 
-// failoverNemeses returns the baseline runs and the faults that force a change of leader.
-func failoverNemeses(kills int) []nemesis {
+// failoverFaultInjectors returns the baseline runs and the faults that force a change of leader.
+func failoverFaultInjectors(kills int) []faultInjector {
 	second := time.Second
 	handover := goal{median: 15 * time.Millisecond}
-	return []nemesis{
+	return []faultInjector{
 		{name: "calm (no strike)", limit: defaultGapLimit, trials: 5, short: 2, inject: runWithoutFault},
 		{
 			name:    "packets against the residency report",
@@ -63,7 +63,7 @@ func failoverNemeses(kills int) []nemesis {
 			limit:  defaultGapLimit,
 			trials: 5,
 			short:  2,
-			inject: killLeaderWithoutDNS,
+			inject: killLeaderDuringDNSOutage,
 		},
 		{
 			name:   "hand-over to a frozen node",
@@ -87,7 +87,7 @@ func failoverNemeses(kills int) []nemesis {
 			limit:  defaultGapLimit,
 			trials: 5,
 			short:  2,
-			inject: partitionLeader(bothDirections),
+			inject: newLeaderPartitionFault(bothDirections),
 		},
 		{
 			name:   "leader unheard",
@@ -95,7 +95,7 @@ func failoverNemeses(kills int) []nemesis {
 			limit:  defaultGapLimit,
 			trials: 3,
 			short:  1,
-			inject: partitionLeader(outboundDirections),
+			inject: newLeaderPartitionFault(outboundDirections),
 		},
 		{
 			name:   "leader deaf",
@@ -103,23 +103,23 @@ func failoverNemeses(kills int) []nemesis {
 			limit:  defaultGapLimit,
 			trials: 3,
 			short:  1,
-			inject: partitionLeader(inboundDirections),
+			inject: newLeaderPartitionFault(inboundDirections),
 		},
 		{name: "leader SIGTERM", goal: handover, limit: defaultGapLimit, trials: 10, short: 5, inject: stopLeader},
 		{name: "rolling SIGTERM", goal: handover, limit: defaultGapLimit, trials: 3, short: 2, inject: restartEachNode},
 	}
 }
 
-// recoveryNemeses returns the faults that affect restores, moves, the mirror, backups, disks or the whole cluster.
-func recoveryNemeses() []nemesis {
+// recoveryFaultInjectors returns the faults that affect restores, moves, the mirror, backups, disks or the whole cluster.
+func recoveryFaultInjectors() []faultInjector {
 	second := time.Second
-	return []nemesis{
+	return []faultInjector{
 		{
 			name:   "an organization restored, leader SIGKILL",
 			limit:  defaultGapLimit,
 			trials: 3,
 			short:  1,
-			inject: recoverOrganization,
+			inject: deleteAndRestoreOrganization,
 		},
 		{
 			name:   "an organization moved, both leaders SIGKILL",
@@ -133,14 +133,14 @@ func recoveryNemeses() []nemesis {
 			limit:  defaultGapLimit,
 			trials: 3,
 			short:  1,
-			inject: killDatabase,
+			inject: killDatabaseLeaderAndMirror,
 		},
 		{
 			name:   "a revoked node returns, its disk empty",
 			limit:  defaultGapLimit,
 			trials: 2,
 			short:  1,
-			inject: rejoinRevokedNode,
+			inject: revokeAndRestartFollower,
 		},
 		{name: "backup target hangs", limit: defaultGapLimit, trials: 1, short: 1, inject: makeBackupLocationHang},
 		{name: "backup target full", limit: defaultGapLimit, trials: 1, short: 1, inject: fillBackupDisk},
@@ -155,8 +155,8 @@ func recoveryNemeses() []nemesis {
 			short:    1,
 			inject:   changeAllAddresses,
 		},
-		{name: "leader disk low", limit: 6 * second, trials: 2, short: 1, prepare: moveAllNodesToTmpfs, inject: fillDisk(93)},
-		{name: "leader disk full", limit: 6 * second, trials: 3, short: 1, prepare: moveAllNodesToTmpfs, inject: fillDisk(100)},
+		{name: "leader disk low", limit: 6 * second, trials: 2, short: 1, prepare: moveAllNodesToTmpfs, inject: newDiskFullFault(93)},
+		{name: "leader disk full", limit: 6 * second, trials: 3, short: 1, prepare: moveAllNodesToTmpfs, inject: newDiskFullFault(100)},
 	}
 }
 
@@ -234,8 +234,8 @@ func killLeader(ctx context.Context, t *trial) error {
 	return err
 }
 
-// killLeaderWithoutDNS kills the leader while the DNS server is unresponsive.
-func killLeaderWithoutDNS(ctx context.Context, t *trial) error {
+// killLeaderDuringDNSOutage kills the leader while the DNS server is unresponsive.
+func killLeaderDuringDNSOutage(ctx context.Context, t *trial) error {
 	t.cluster.dns.SetMode(dnstest.Silent)
 	defer t.cluster.dns.SetMode(dnstest.Normal)
 	return killLeader(ctx, t)
@@ -280,9 +280,9 @@ func pauseLeader(ctx context.Context, t *trial) error {
 // 503.
 const partitionDuration = 8 * time.Second
 
-// partitionLeader returns a fault that drops packets between the leader and the other nodes in the selected directions.
+// newLeaderPartitionFault returns a fault that drops packets between the leader and the other nodes in the selected directions.
 // Clients can still reach the old leader, which must respond to every request.
-func partitionLeader(selectDirections func(one string, others []string) []direction) func(context.Context, *trial) error {
+func newLeaderPartitionFault(selectDirections func(one string, others []string) []direction) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
 		leader, err := t.cluster.findLeader(ctx)
 		if err != nil {

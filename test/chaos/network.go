@@ -79,7 +79,7 @@ func setUpNetwork(dir string) (*network, error) {
 	if err := os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o644); err != nil {
 		return nil, fmt.Errorf("enable IP forwarding in the namespace: %w", err)
 	}
-	if err := runIP("link set lo up"); err != nil {
+	if err := runIPCommands("link set lo up"); err != nil {
 		return nil, err
 	}
 	dns, err := startDNS(dir)
@@ -92,10 +92,10 @@ func (n *network) addHost(name string) (string, error) {
 	router := fmt.Sprintf("198.18.%d.1", n.links)
 	host := fmt.Sprintf("198.18.%d.2", n.links)
 	outer := fmt.Sprintf("link%d", n.links)
-	if err := runIP("netns add " + name); err != nil {
+	if err := runIPCommands("netns add " + name); err != nil {
 		return "", err
 	}
-	err := runIP(
+	err := runIPCommands(
 		fmt.Sprintf("link add %s type veth peer name eth0 netns %s", outer, name),
 		fmt.Sprintf("addr add %s/30 dev %s", router, outer),
 		fmt.Sprintf("link set %s up", outer),
@@ -106,7 +106,7 @@ func (n *network) addHost(name string) (string, error) {
 	if err := n.registerName(name, host); err != nil {
 		return "", err
 	}
-	return host, runIPIn(name,
+	return host, runIPInNamespace(name,
 		"link set lo up",
 		fmt.Sprintf("addr add %s/30 dev eth0", host),
 		"link set eth0 up",
@@ -120,7 +120,7 @@ func (n *network) addService(name string) (string, error) {
 	n.services++
 	address := netip.AddrFrom4([4]byte{10, 0, 0, n.services})
 	n.dns.SetAddresses(name, []netip.Addr{address})
-	return address.String(), runIP("addr add " + address.String() + "/32 dev lo")
+	return address.String(), runIPCommands("addr add " + address.String() + "/32 dev lo")
 }
 
 // exposeToNodes makes a loopback address available to the nodes over HTTPS until the run ends. The nodes trust the server's
@@ -181,14 +181,14 @@ func changeBlackholeRules(verb string, directions []direction) error {
 	for _, d := range directions {
 		lines = append(lines, fmt.Sprintf("rule %s from %s to %s blackhole", verb, d.from, d.to))
 	}
-	return runIP(lines...)
+	return runIPCommands(lines...)
 }
 
-// runIP runs ip(8) commands in the router's namespace.
-func runIP(lines ...string) error { return runIPBatch(lines) }
+// runIPCommands runs ip(8) commands in the router's namespace.
+func runIPCommands(lines ...string) error { return runIPBatch(lines) }
 
-// runIPIn runs ip(8) commands in the named node's namespace.
-func runIPIn(name string, lines ...string) error { return runIPBatch(lines, "-n", name) }
+// runIPInNamespace runs ip(8) commands in the named node's namespace.
+func runIPInNamespace(name string, lines ...string) error { return runIPBatch(lines, "-n", name) }
 
 func runIPBatch(lines []string, args ...string) error {
 	cmd := exec.Command("ip", append(args, "-batch", "-")...)

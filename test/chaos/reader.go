@@ -59,7 +59,7 @@ func (r *reader) step(ctx context.Context) {
 	}
 }
 
-func (r *reader) readCounter(ctx context.Context, c *counter) {
+func (r *reader) readCounter(ctx context.Context, c *counterUser) {
 	floor := c.minReadableVersion()
 	resp, ok := r.get(ctx, "read", c.userName, "/Users/"+c.id, http.StatusNotFound)
 	if !ok {
@@ -93,7 +93,7 @@ func (r *reader) readGroup(ctx context.Context) {
 }
 
 // findUserByName looks up a user with a userName filter, which uses the name index.
-func (r *reader) findUserByName(ctx context.Context, l *lifecycle) {
+func (r *reader) findUserByName(ctx context.Context, l *userLifecycle) {
 	floor := l.minReadableVersion()
 	path := "/Users?filter=" + url.QueryEscape(fmt.Sprintf("userName eq %q", l.userName))
 	resp, ok := r.get(ctx, "find", l.userName, path)
@@ -110,7 +110,7 @@ func (r *reader) findUserByName(ctx context.Context, l *lifecycle) {
 
 // readUserByID reads a user by ID. It does nothing if the user's creation has not been acknowledged, because the ID is
 // not known until then.
-func (r *reader) readUserByID(ctx context.Context, l *lifecycle) {
+func (r *reader) readUserByID(ctx context.Context, l *userLifecycle) {
 	id := l.userID()
 	if id == "" {
 		return
@@ -142,7 +142,7 @@ func (r *reader) get(ctx context.Context, kind, key, path string, otherStatuses 
 	for _, status := range otherStatuses {
 		expected = expected || resp.status == status
 	}
-	r.cluster.recorder.record(op{
+	r.cluster.recorder.record(completedRequest{
 		client: r.name, sticky: r.sticky, kind: kind, key: key, target: r.cluster.nodes[node],
 		began: began, ended: time.Now(), response: resp, expected: expected,
 	})

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// op describes a completed request.
-type op struct {
+// completedRequest describes a completed request.
+type completedRequest struct {
 	client   string
 	sticky   bool // the client stays on its node and ignores /readyz
 	kind     string
@@ -101,7 +101,7 @@ func (r *recorder) addViolationLocked(format string, args ...any) {
 
 // record adds a request to the history and validates its outcome. The value that a read returns is checked separately
 // by register.validateRead.
-func (r *recorder) record(o op) {
+func (r *recorder) record(o completedRequest) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	fault := o.target.faultSince(o.began)
@@ -109,7 +109,7 @@ func (r *recorder) record(o op) {
 	if fault == faultNone {
 		r.current.slowest = max(r.current.slowest, o.ended.Sub(o.began))
 	}
-	switch problem := checkOutcome(&o, fault, r.lastAck); {
+	switch problem := describeOutcomeProblem(&o, fault, r.lastAck); {
 	case problem != "":
 		r.addViolationLocked("%s %s of %s at %s: %s", o.client, o.kind, o.key, o.target.node.Name, problem)
 	case o.response.outcome == outcomeUnavailable && fault == faultNone:
@@ -128,10 +128,10 @@ func (r *recorder) record(o op) {
 	}
 }
 
-// checkOutcome returns a description of the problem with a request's outcome, or "" if the outcome is acceptable. A
+// describeOutcomeProblem returns a description of the problem with a request's outcome, or "" if the outcome is acceptable. A
 // healthy node may return 503 in only two cases: the request took at least minLeaderWait, or the region has not
 // acknowledged a write for that long.
-func checkOutcome(o *op, fault faultKind, lastAck time.Time) string {
+func describeOutcomeProblem(o *completedRequest, fault faultKind, lastAck time.Time) string {
 	waited := o.ended.Sub(o.began)
 	if !lastAck.IsZero() {
 		waited = max(waited, o.ended.Sub(lastAck))
@@ -164,7 +164,7 @@ func checkOutcome(o *op, fault faultKind, lastAck time.Time) string {
 
 // writeHistory adds a line to the history file. The columns are the end time and duration in seconds, client, node,
 // kind, key, version, outcome, status and fault.
-func (r *recorder) writeHistory(o *op, fault faultKind) {
+func (r *recorder) writeHistory(o *completedRequest, fault faultKind) {
 	fmt.Fprintf(r.history, "%.6f %.6f %s %s %s %s %d %s %d %d\n", o.ended.Sub(r.began).Seconds(),
 		o.ended.Sub(o.began).Seconds(),
 		o.client, o.target.node.Name, o.kind, o.key, o.version, o.response.outcome, o.response.status, fault)

@@ -8,7 +8,7 @@ import (
 	"domicile/test/region"
 )
 
-func TestCheckOutcome_dependsOnFault(t *testing.T) {
+func TestDescribeOutcomeProblem(t *testing.T) {
 	ok := response{outcome: outcomeResponded, status: 200}
 	unavailable := response{outcome: outcomeUnavailable, status: 503, retryAfter: time.Second}
 	noRetryAfter := response{outcome: outcomeUnavailable, status: 503, retryAfter: -1}
@@ -55,10 +55,10 @@ func TestCheckOutcome_dependsOnFault(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			ended := time.Now()
-			o := &op{
+			o := &completedRequest{
 				response: tc.response, expected: !tc.unexpected, sticky: tc.sticky, began: ended.Add(-tc.took), ended: ended,
 			}
-			got := checkOutcome(o, tc.fault, ended.Add(-tc.quiet))
+			got := describeOutcomeProblem(o, tc.fault, ended.Add(-tc.quiet))
 			if (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
 				t.Errorf("got %q, want it to contain %q", got, tc.want)
 			}

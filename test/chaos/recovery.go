@@ -17,9 +17,9 @@ import (
 // testOrgSize is the number of users in an organization that is restored or moved.
 const testOrgSize = 1000
 
-// recoverOrganization deletes an organization and restores it from a backup. It kills the leader during the restore.
+// deleteAndRestoreOrganization deletes an organization and restores it from a backup. It kills the leader during the restore.
 // Other organizations must not be affected.
-func recoverOrganization(ctx context.Context, t *trial) error {
+func deleteAndRestoreOrganization(ctx context.Context, t *trial) error {
 	r := t.cluster.region
 	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
@@ -73,7 +73,7 @@ func createPopulatedOrg(ctx context.Context, r *region.Region, node *region.Node
 			},
 		})
 	}
-	return o, o.ProvisioningAPI(node).Do(ctx, http.MethodPost, "/Bulk", map[string]any{
+	return o, o.SCIMClient(node).Do(ctx, http.MethodPost, "/Bulk", map[string]any{
 		"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:BulkRequest"}, "Operations": operations,
 	}, nil)
 }
@@ -119,7 +119,7 @@ func checkUserCount(ctx context.Context, o region.Organization, node *region.Nod
 	var list struct {
 		Total int `json:"totalResults"`
 	}
-	if err := o.ProvisioningAPI(node).Do(ctx, http.MethodGet, "/Users?count=0", nil, &list); err != nil {
+	if err := o.SCIMClient(node).Do(ctx, http.MethodGet, "/Users?count=0", nil, &list); err != nil {
 		return err
 	}
 	if list.Total != want {

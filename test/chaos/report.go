@@ -9,7 +9,7 @@ import (
 )
 
 // printProgress prints the result for one kind of fault as soon as its trials finish, with examples of any violations.
-func printProgress(r *row) {
+func printProgress(r *reportRow) {
 	fmt.Printf("%-20s %2d trials, median %s, worst %s, whole %s: %s\n", r.name, r.trials,
 		formatMillis(r.medianGap()), formatMillis(r.worstGap()), formatMillis(r.overallGap), formatVerdict(r))
 	for _, example := range r.stats.examples {
@@ -18,7 +18,7 @@ func printProgress(r *row) {
 }
 
 // printReport prints the table and returns the number of rows that failed.
-func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) {
+func printReport(out io.Writer, rows []reportRow, elapsed time.Duration) (failed int) {
 	fmt.Fprintln(out)
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, strings.Join([]string{
@@ -52,7 +52,7 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 }
 
 // formatVerdict summarizes a row. Failures take precedence over missed time goals.
-func formatVerdict(r *row) string {
+func formatVerdict(r *reportRow) string {
 	switch {
 	case len(r.failures()) > 0:
 		return "FAIL"

@@ -12,10 +12,10 @@ import (
 	"domicile/test/region"
 )
 
-// rejoinRevokedNode revokes the certificate of a running follower, and then restarts the follower with an empty disk.
+// revokeAndRestartFollower revokes the certificate of a running follower, and then restarts the follower with an empty disk.
 // The follower keeps using the old CA file, as an attacker would. It must not receive any data until it has a new
 // certificate.
-func rejoinRevokedNode(ctx context.Context, t *trial) error {
+func revokeAndRestartFollower(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err

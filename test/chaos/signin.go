@@ -97,8 +97,8 @@ func (f *signInFixture) close() {
 	_ = f.mailServer.Close()
 }
 
-// configure sets the region's mail server and gives the sign-in page a host name, which passkeys require.
-func (f *signInFixture) configure(_ int, c *config.Config) {
+// applyNodeConfig sets the region's mail server and gives the sign-in page a host name, which passkeys require.
+func (f *signInFixture) applyNodeConfig(_ int, c *config.Config) {
 	regionConfig := &c.Regions[0]
 	regionConfig.LoginURL = strings.Replace(regionConfig.LoginURL, "127.0.0.1", "localhost", 1)
 	f.login = regionConfig.LoginURL
@@ -164,10 +164,10 @@ func (f *signInFixture) callSCIM(ctx context.Context, method, path string, body 
 			continue
 		}
 		if id == nil {
-			return f.organization.ProvisioningAPI(node).Do(ctx, method, path, body, nil)
+			return f.organization.SCIMClient(node).Do(ctx, method, path, body, nil)
 		}
 		var resource struct{ ID string }
-		err := f.organization.ProvisioningAPI(node).Do(ctx, method, path, body, &resource)
+		err := f.organization.SCIMClient(node).Do(ctx, method, path, body, &resource)
 		*id = resource.ID
 		return err
 	}

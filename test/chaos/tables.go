@@ -95,9 +95,9 @@ func (m *postgresMirror) close() error {
 	return errors.Join(err, m.database.Close())
 }
 
-// killDatabase kills the mirror's database, then the leader (while the database is down), and then the mirror. Finally,
+// killDatabaseLeaderAndMirror kills the mirror's database, then the leader (while the database is down), and then the mirror. Finally,
 // it kills the database again to verify that the new mirror process can reconnect on its own.
-func killDatabase(ctx context.Context, t *trial) error {
+func killDatabaseLeaderAndMirror(ctx context.Context, t *trial) error {
 	m := t.cluster.tables
 	pause := func() error { return sleep(ctx, time.Duration(500+t.rng.IntN(1000))*time.Millisecond) }
 	if err := errors.Join(m.database.Kill(), killLeader(ctx, t), m.database.Start(ctx), pause()); err != nil {

@@ -104,7 +104,7 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	}
 	defer users.close()
 	r, err := region.Start(ctx, region.Options{
-		Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.configure, Launcher: gomaxprocsCommandPrefix,
+		Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.applyNodeConfig, Launcher: gomaxprocsCommandPrefix,
 	})
 	if err != nil {
 		return err
@@ -210,7 +210,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		{"features of the current level work", func(ctx context.Context) error {
 			return errors.Join(endQuietMode(ctx, r, r.Nodes[0], http.StatusNoContent), users.signInAll(ctx))
 		}, always},
-		{"the nodes compare their full state and find no difference", r.AwaitStateComparison, always},
+		{"the nodes compare their full state and find no difference", r.AwaitMatchingState, always},
 		{"the nodes agree and have every acknowledged write exactly once", audit, always},
 		{"the data survives a restart of all nodes", func(ctx context.Context) error {
 			err := killAllNodes(ctx, &trial{cluster: clients})

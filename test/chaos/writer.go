@@ -23,9 +23,9 @@ type writer struct {
 	client       *client
 	countersOnly bool // the writer only increments counters
 
-	counters    []*counter
+	counters    []*counterUser
 	memberships []*membership
-	lifecycles  []*lifecycle // users that currently exist
+	lifecycles  []*userLifecycle // users that currently exist
 }
 
 // These constants set how many counters and memberships each writer owns, and how many users it creates before it
@@ -47,7 +47,7 @@ func newWriter(tc *testCluster, i int, think time.Duration, seed uint64) (*write
 		rng: newRand(seed, "writer-"+tc.region.ID, i), client: newClient(tc.nodes, org.token), countersOnly: i%2 == 1,
 	}
 	for n := range countersPerWriter {
-		c := &counter{userName: fmt.Sprintf("%s-counter-%d@chaos.example", w.name, n)}
+		c := &counterUser{userName: fmt.Sprintf("%s-counter-%d@chaos.example", w.name, n)}
 		var err error
 		if c.id, err = w.createResource("/Users", map[string]any{
 			"schemas": []string{schemaUser}, "userName": c.userName, "externalId": c.userName, "displayName": "0",
@@ -142,7 +142,7 @@ func (w *writer) step(ctx context.Context) {
 	}
 }
 
-func (w *writer) increment(ctx context.Context, c *counter) {
+func (w *writer) increment(ctx context.Context, c *counterUser) {
 	version := c.beginWrite()
 	w.sendAndAck(ctx, writeRequest{
 		kind: "count", key: c.userName, version: version, register: &c.register,
@@ -253,7 +253,7 @@ func (w *writer) sendWithRetry(ctx context.Context, wr writeRequest) (response, 
 		began := time.Now()
 		resp := w.client.do(node, wr.method, w.scimPath(wr.path), wr.body)
 		expected := resp.status/100 == 2 || maybeApplied && resp.status == wr.retryStatus
-		w.cluster.recorder.record(op{
+		w.cluster.recorder.record(completedRequest{
 			client: w.name, kind: wr.kind, key: wr.key, version: wr.version, target: w.cluster.nodes[node],
 			began: began, ended: time.Now(), response: resp, expected: expected,
 		})

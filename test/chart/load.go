@@ -40,9 +40,9 @@ func (l *loadGenerator) createOrganizationAndToken(ctx context.Context, operator
 	return err
 }
 
-// runDuring calls the given function while generating load. It returns an error if the function fails or if any request
+// runUnderLoad calls the given function while generating load. It returns an error if the function fails or if any request
 // fails.
-func (l *loadGenerator) runDuring(ctx context.Context, scim region.API, do func() error) error {
+func (l *loadGenerator) runUnderLoad(ctx context.Context, scim region.API, do func() error) error {
 	loadCtx, cancel := context.WithCancel(ctx)
 	var group errgroup.Group
 	for range clients {

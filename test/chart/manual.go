@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// runManualSection runs all commands in a section of docs/kubernetes.md.
-func (s *scenario) runManualSection(ctx context.Context, heading string) error {
+// runDocsSection runs all commands in a section of docs/kubernetes.md.
+func (s *scenario) runDocsSection(ctx context.Context, heading string) error {
 	manual, err := os.ReadFile("docs/kubernetes.md")
 	_, section, _ := strings.Cut(string(manual), "# "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n#")

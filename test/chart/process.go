@@ -23,7 +23,7 @@ type podProcess struct {
 	root, ip string
 }
 
-func (p *podProcess) path() string { return core + "/pods/" + p.Metadata.Name }
+func (p *podProcess) apiPath() string { return core + "/pods/" + p.Metadata.Name }
 
 func (p *podProcess) failOnError(err error) {
 	if err != nil {
@@ -55,7 +55,7 @@ func (p *podProcess) run(ctx, podCtx context.Context) error {
 	_ = cmd.Process.Signal(syscall.SIGTERM) // if the process has already exited, the select below handles that
 	select {
 	case err := <-exited:
-		return errors.Join(err, p.kube.patchOrDelete(ctx, http.MethodDelete, p.path()+"?gracePeriodSeconds=0", nil))
+		return errors.Join(err, p.kube.patchOrDelete(ctx, http.MethodDelete, p.apiPath()+"?gracePeriodSeconds=0", nil))
 	case <-time.After(seconds(p.Spec.TerminationGracePeriodSeconds)):
 		return errors.New("did not stop within its grace period")
 	}
@@ -64,7 +64,7 @@ func (p *podProcess) run(ctx, podCtx context.Context) error {
 func (p *podProcess) start(ctx context.Context) (*exec.Cmd, error) {
 	network, ip, err := addPodNetwork(ctx, p.number)
 	binding := object{"metadata": object{"name": p.Metadata.Name}, "target": object{"name": machineName}}
-	if err := errors.Join(err, p.kube.post(ctx, p.path()+"/binding", binding), p.createRootFS(ctx)); err != nil {
+	if err := errors.Join(err, p.kube.post(ctx, p.apiPath()+"/binding", binding), p.createRootFS(ctx)); err != nil {
 		return nil, err
 	}
 	p.ip = ip
@@ -100,7 +100,7 @@ func (p *podProcess) containerCommand(c container, network string) *exec.Cmd {
 }
 
 func (p *podProcess) reportStatus(ctx context.Context, phase, ready string) error {
-	return p.kube.patchOrDelete(ctx, http.MethodPatch, p.path()+"/status", object{"status": object{
+	return p.kube.patchOrDelete(ctx, http.MethodPatch, p.apiPath()+"/status", object{"status": object{
 		"phase": phase, "podIP": p.ip, "podIPs": []object{{"ip": p.ip}},
 		"conditions": []object{{"type": "Ready", "status": ready, "lastTransitionTime": time.Now().UTC().Format(time.RFC3339)}},
 	}})

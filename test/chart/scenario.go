@@ -120,7 +120,7 @@ var startAfterRollback = step{name: "start after the rollback", manual: "After a
 // A scenario runs the steps against a region, as an operator would.
 type scenario struct {
 	kube        kubernetes
-	services    *services
+	services    *serviceSimulator
 	binary, dir string
 
 	client        *http.Client
@@ -144,7 +144,7 @@ func (s *scenario) run(ctx context.Context) error {
 		start, before := time.Now(), s.load.created.Load()
 		var err error
 		if step.underLoad {
-			err = s.load.runDuring(ctx, s.scimClient(), func() error { return s.runStep(ctx, step) })
+			err = s.load.runUnderLoad(ctx, s.scimClient(), func() error { return s.runStep(ctx, step) })
 		} else {
 			err = s.runStep(ctx, step)
 		}
@@ -198,7 +198,7 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 	earlier := readLogs(logs)
 	switch {
 	case step.manual != "":
-		err = s.runManualSection(ctx, step.manual)
+		err = s.runDocsSection(ctx, step.manual)
 	case step.script != "":
 		err = s.runScript(ctx, step.script)
 	default:

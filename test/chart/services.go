@@ -9,9 +9,9 @@ import (
 	"sync"
 )
 
-// services simulates DNS and kube-proxy. Like the real components, it relies on the endpoints that Kubernetes
+// serviceSimulator simulates DNS and kube-proxy. Like the real components, it relies on the endpoints that Kubernetes
 // publishes.
-type services struct {
+type serviceSimulator struct {
 	kube      kubernetes
 	forwarded map[string]bool // set of IP:port addresses that are already being forwarded
 
@@ -20,7 +20,7 @@ type services struct {
 }
 
 // refresh loads the current endpoints and returns a hosts file with the names that pods can resolve.
-func (s *services) refresh(ctx context.Context) (string, error) {
+func (s *serviceSimulator) refresh(ctx context.Context) (string, error) {
 	var all struct{ Items []service }
 	var slices struct{ Items []endpointSlice }
 	err := errors.Join(s.kube.get(ctx, core+"/services", &all),
@@ -56,13 +56,13 @@ func (s *services) refresh(ctx context.Context) (string, error) {
 	return hosts.String(), err
 }
 
-func (s *services) readyEndpoints(name string) []string {
+func (s *serviceSimulator) readyEndpoints(name string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.targets[name]
 }
 
-func (s *services) pickEndpoint(name string) string {
+func (s *serviceSimulator) pickEndpoint(name string) string {
 	if ready := s.readyEndpoints(name); len(ready) > 0 {
 		return ready[rand.IntN(len(ready))]
 	}

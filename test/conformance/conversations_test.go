@@ -57,7 +57,7 @@ func TestConversations(t *testing.T) {
 		}
 	}
 	if *conversationsDir == "" {
-		checkAllRejected(t, strict)
+		checkStrictRejections(t, strict)
 	}
 }
 
@@ -82,7 +82,7 @@ func printReport(t *testing.T, own, strict scimtest.Report) {
 		title       string
 		own, strict scimtest.Tally
 	}{
-		{"identity provider", append(own.Tally(), tallyTotal(own)...), append(strict.Tally(), tallyTotal(strict)...)},
+		{"identity provider", append(own.Tally(), tallyAllResults(own)...), append(strict.Tally(), tallyAllResults(strict)...)},
 		{"RFC section", own.TallyBy(bySection), strict.TallyBy(bySection)},
 	} {
 		fmt.Println()
@@ -108,12 +108,12 @@ func printReport(t *testing.T, own, strict scimtest.Report) {
 	}
 }
 
-func tallyTotal(r scimtest.Report) scimtest.Tally {
+func tallyAllResults(r scimtest.Report) scimtest.Tally {
 	return r.TallyBy(func(scimtest.Result) []string { return []string{"all"} })
 }
 
-// checkAllRejected checks that the strict profile rejected every step in strictRejections that was replayed.
-func checkAllRejected(t *testing.T, strict scimtest.Report) {
+// checkStrictRejections checks that the strict profile rejected every step in strictRejections that was replayed.
+func checkStrictRejections(t *testing.T, strict scimtest.Report) {
 	t.Helper()
 	rejected := make(map[[2]string]bool)
 	replayed := make(map[string]bool)

@@ -73,7 +73,7 @@ func TestToken_errorPointsToCorrectRegion(t *testing.T) {
 	}
 }
 
-func TestKilledNode_causesNoErrorsAndIsNotRestarted(t *testing.T) {
+func TestKilledNode_staysDownWithoutCausingErrors(t *testing.T) {
 	us := devEnv.Regions[0]
 	o := us.Organizations[0]
 	if err := devEnv.controlNode("kill", "us-2"); err != nil {

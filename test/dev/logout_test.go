@@ -85,7 +85,7 @@ func TestBrowser_supportsApplicationSignInAndSignOut(t *testing.T) {
 func startExampleApp(t *testing.T, r dev.RegionManifest) string {
 	t.Helper()
 	callAsOperator(t, r, http.MethodPatch, "/organizations/"+r.Organizations[0].ID, map[string]any{"reference_id": "1"}, nil)
-	return example.BuildGo(t).Start(t, region.API{Client: client, Base: r.URL + "/api/v1", Token: r.OperatorToken},
+	return example.BuildGoApplication(t).Start(t, region.API{Client: client, Base: r.URL + "/api/v1", Token: r.OperatorToken},
 		example.StartDatabase(t))
 }
 

@@ -63,7 +63,7 @@ type installation struct {
 func (i *installation) start(args ...string) error {
 	if i.base == 0 {
 		var err error
-		if i.base, err = port.FindDevRange(20_000); err != nil {
+		if i.base, err = port.FindDevPortRange(20_000); err != nil {
 			return err
 		}
 	}

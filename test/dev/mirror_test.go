@@ -70,7 +70,7 @@ func startConsumers(t *testing.T, r dev.RegionManifest) []*consumer {
 	return all
 }
 
-// readRows returns the contents of the mirror in the same form as listRows.
+// readRows returns the contents of the mirror in the same form as fetchRowsFromAPI.
 func (c *consumer) readRows() map[string]string {
 	var mirror struct {
 		Rows map[string]api.Event `json:"rows"`
@@ -100,8 +100,8 @@ func (c *consumer) readRows() map[string]string {
 	return rows
 }
 
-// listRows reads a region's data from the API's list endpoints. The result uses the same keys as a mirror's rows.
-func listRows(t *testing.T, r dev.RegionManifest) map[string]string {
+// fetchRowsFromAPI reads a region's data from the API's list endpoints. The result uses the same keys as a mirror's rows.
+func fetchRowsFromAPI(t *testing.T, r dev.RegionManifest) map[string]string {
 	t.Helper()
 	rows := make(map[string]string)
 	var organizations struct{ Organizations []api.Organization }
@@ -196,7 +196,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	all := startConsumers(t, us)
 	awaitAll := func(after string) {
 		t.Helper()
-		want := listRows(t, us)
+		want := fetchRowsFromAPI(t, us)
 		for _, c := range all {
 			c.awaitRows(t, after, want)
 		}

@@ -100,7 +100,7 @@ func signInWithPasskey(t *testing.T, browser context.Context, page string) {
 
 // The root user and a break-glass account enroll passkeys through emailed links and sign in. The root user needs only
 // the passkey. The break-glass account also needs an emailed code, and can access only the sign-in settings.
-func TestBrowser_enrollsAndSignsInWithPasskeys(t *testing.T) {
+func TestBrowser_signsInWithEnrolledPasskeys(t *testing.T) {
 	eu := devEnv.Regions[1]
 	home := homeURL(eu)
 	slug := "keys-" + strings.ToLower(rand.Text()[:8]) // unique, so that the test can be repeated

@@ -163,7 +163,7 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 // A user is deactivated while a node is paused. When the node resumes, it cannot reach the rest of the region, so it
 // does not know that the session has ended. The node may accept that session only briefly (see the cutoff constant). It
 // must never return 401 for other users who are still signed in.
-func TestAttack37_pausedNodeStopsAcceptingEndedSession(t *testing.T) {
+func TestAttack37_resumedNodeRejectsRevokedSession(t *testing.T) {
 	r := startRegion(t, nil)
 	ada, bob := newIdPUser("ada", "Ada Byron"), newIdPUser("bob", "Bob")
 	f := newFixture(t, r, ada, bob)

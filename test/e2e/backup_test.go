@@ -181,7 +181,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantRestoreError("is not empty")
-	if err := r.Launch(t.Context(), r.Nodes[0]); err != nil {
+	if err := r.StartNodes(t.Context(), r.Nodes[0]); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "all nodes are voters again", func() bool { return countVoters(t, r, r.Nodes[0]) == 3 })
@@ -212,7 +212,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 
 // An operator can use any node to list the members, transfer leadership and remove a node. The removed node can rejoin
 // with an empty data directory.
-func TestNodes_canTransferLeadershipLeaveAndRejoin(t *testing.T) {
+func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	for _, node := range r.Nodes {
@@ -255,7 +255,7 @@ func TestNodes_canTransferLeadershipLeaveAndRejoin(t *testing.T) {
 	if err := runCLI(t, r, r.Nodes[2], "member", "allow", removed.Name); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Launch(t.Context(), removed); err != nil {
+	if err := r.StartNodes(t.Context(), removed); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the node is a voter again", func() bool { return countVoters(t, r, r.Nodes[1]) == 3 })

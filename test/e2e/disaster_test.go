@@ -90,7 +90,7 @@ func (r bucketRegion) awaitMetric(sample string) {
 func (r bucketRegion) restart() {
 	r.t.Helper()
 	r.requireNoError(errors.Join(r.Close(), os.RemoveAll(r.Nodes[2].DataDir())))
-	r.requireNoError(r.Launch(r.t.Context(), r.Nodes...))
+	r.requireNoError(r.StartNodes(r.t.Context(), r.Nodes...))
 }
 
 const backupVerifiedMetric = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09`
@@ -111,7 +111,7 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 		"--dry-run"), "rejected the credentials")
 
 	r.requireNoError(r.SimulateDiskLoss())
-	r.requireNoError(r.AwaitUnready(t.Context(), "domicile backup start-over"))
+	r.requireNoError(r.AwaitNotReady(t.Context(), "domicile backup start-over"))
 	before, backups := r.bucket.Objects(), r.listBackups()
 	newest := backups[len(backups)-1]
 	for _, node := range r.Nodes {
@@ -165,7 +165,7 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	}
 
 	r.requireNoError(r.SimulateDiskLoss())
-	r.requireNoError(r.AwaitUnready(t.Context(), old))
+	r.requireNoError(r.AwaitNotReady(t.Context(), old))
 	startOver := []string{"backup", "start-over", "--config", r.Nodes[1].ConfigFile()}
 	r.requireError(region.Run(t.Context(), binary, startOver...), "--yes")
 	r.requireNoError(region.Run(t.Context(), binary, append(startOver, "--yes")...))
@@ -173,6 +173,6 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	r.awaitMetric(backupVerifiedMetric)
 
 	r.requireNoError(r.SimulateDiskLoss())
-	r.requireNoError(r.AwaitUnready(t.Context(), path.Base(r.listBackups()[1])))
+	r.requireNoError(r.AwaitNotReady(t.Context(), path.Base(r.listBackups()[1])))
 	r.checkObjectsUnchanged(before)
 }

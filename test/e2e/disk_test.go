@@ -61,7 +61,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 	if err != nil || !strings.Contains(string(log), "a disk write failed") {
 		t.Errorf("the log does not explain why the node exited (%v)", err)
 	}
-	if err := r.Launch(t.Context(), leader); err != nil {
+	if err := r.StartNodes(t.Context(), leader); err != nil {
 		t.Fatal(err)
 	}
 	if len(ids) < 40 {
@@ -92,7 +92,7 @@ func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 
 // Two of the three disks are permanently lost. The region is restored from the third disk, and keeps all data that the
 // third node had received. Writes continue, and the other nodes join with empty data directories.
-func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
+func TestRestore_recoversRegionFromSurvivingDisk(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada")
 	f := newFixture(t, r, ada)
@@ -140,7 +140,7 @@ func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
 		t.Errorf("digest %s at seq %d after the restore (%v), want %s at %d", after, gotSeq, err, before, seq)
 	}
 	ids = append(ids, f.provisionUser(t, survivor, newIdPUser("alone", "Alone")))
-	if err := r.Launch(t.Context(), r.Nodes[0], r.Nodes[2]); err != nil {
+	if err := r.StartNodes(t.Context(), r.Nodes[0], r.Nodes[2]); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "all nodes are voters again", func() bool { return countVoters(t, r, survivor) == 3 })

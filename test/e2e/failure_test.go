@@ -47,14 +47,14 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 			write(node) // the node holds the request until the election is over
 		}
 	}
-	if err := r.Launch(t.Context(), leader); err != nil {
+	if err := r.StartNodes(t.Context(), leader); err != nil {
 		t.Fatal(err)
 	}
 	write(leader)
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Launch(t.Context(), r.Nodes...); err != nil {
+	if err := r.StartNodes(t.Context(), r.Nodes...); err != nil {
 		t.Fatal(err)
 	}
 	for _, id := range ids {
@@ -80,7 +80,7 @@ func TestSIGTERM_causesNoFailedRequests(t *testing.T) {
 		if err := node.Stop(); err != nil {
 			t.Errorf("%s did not shut down cleanly: %v", node.Name, err)
 		}
-		if err := r.Launch(ctx, node); err != nil {
+		if err := r.StartNodes(ctx, node); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -128,7 +128,7 @@ func TestForeignNodes_areRejected(t *testing.T) {
 			t.Fatal(err)
 		}
 		requireStartFailure(t, stray.Nodes[0], "region")
-		if err := us.Launch(t.Context(), us.Nodes[0]); err != nil {
+		if err := us.StartNodes(t.Context(), us.Nodes[0]); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -36,7 +36,7 @@ func restartNodes(t *testing.T, r *region.Region, nodes ...*region.Node) {
 	t.Helper()
 	for _, node := range nodes {
 		mustSucceed(t, node.Stop())
-		mustSucceed(t, r.Launch(t.Context(), node))
+		mustSucceed(t, r.StartNodes(t.Context(), node))
 	}
 }
 
@@ -166,7 +166,7 @@ func TestRevokedNode_reportsRevocation(t *testing.T) {
 
 // This test rotates the keyring as docs/operations.md describes, and also covers mistakes that an operator can make
 // along the way.
-func TestRotateKeyring_needsNoRestart(t *testing.T) {
+func TestRotateKeyring_worksWithoutRestart(t *testing.T) {
 	t.Parallel()
 	ada := newIdPUser("ada", "Ada")
 	f := newFixture(t, startRegion(t, withSeparateKeyFiles(t)), ada)
@@ -244,7 +244,7 @@ func TestRotateKeyring_needsNoRestart(t *testing.T) {
 	}
 	check("without the old key")
 	mustSucceed(t, f.Close())
-	mustSucceed(t, f.Launch(t.Context(), f.Nodes...))
+	mustSucceed(t, f.StartNodes(t.Context(), f.Nodes...))
 	check("after a crash")
 }
 

@@ -30,7 +30,7 @@ func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
 	for _, p := range f.idpUsers {
 		ids[p.Email] = f.provisionUser(t, r.Nodes[0], p)
 	}
-	activeCookies := f.signInAt(t, r.Nodes[0], activeUser)
+	activeCookies := f.signInThroughNode(t, r.Nodes[0], activeUser)
 	for i, role := range []string{"follower", "leader"} {
 		leader, err := r.Leader(t.Context())
 		if err != nil {
@@ -40,8 +40,8 @@ func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
 		if err != nil || len(followers) != 2 {
 			t.Fatalf("followers %v, %v", followers, err)
 		}
-		p := partition{
-			fixture: f, activeSession: activeCookies, endedSession: f.signInAt(t, leader, leavers[i]),
+		p := partitionScenario{
+			fixture: f, activeSession: activeCookies, endedSession: f.signInThroughNode(t, leader, leavers[i]),
 			isolated: followers[0], others: []*region.Node{leader, followers[1]},
 		}
 		if role == "leader" {
@@ -51,8 +51,8 @@ func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
 	}
 }
 
-// signInAt signs a user in through a single node and returns the session cookie.
-func (f *fixture) signInAt(t *testing.T, node *region.Node, p oidctest.User) []*http.Cookie {
+// signInThroughNode signs a user in through a single node and returns the session cookie.
+func (f *fixture) signInThroughNode(t *testing.T, node *region.Node, p oidctest.User) []*http.Cookie {
 	t.Helper()
 	browser := oidctest.NewBrowser(rerouteTransport{from: hostOf(f.Nodes[0]), to: hostOf(node), pathPrefix: "/"})
 	resp, trail, err := browser.SignIn(t.Context(), node.URL+"/login", p.Email, p.Password)
@@ -63,21 +63,21 @@ func (f *fixture) signInAt(t *testing.T, node *region.Node, p oidctest.User) []*
 }
 
 // A partition is a test scenario in which one node is isolated from the others.
-type partition struct {
+type partitionScenario struct {
 	*fixture
 	isolated                    *region.Node
 	others                      []*region.Node
 	activeSession, endedSession []*http.Cookie // session cookies
 }
 
-func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
+func (p *partitionScenario) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 	for _, cookies := range [][]*http.Cookie{p.endedSession, p.activeSession} {
 		p.awaitSessionStatus(t, p.isolated, cookies, http.StatusOK)
 	}
 	p.Isolate(p.isolated)
 	since := time.Now()
 	p.setActive(t, p.others[0], leaverID, false)
-	fresh := p.signInAt(t, p.others[1], newcomer)
+	fresh := p.signInThroughNode(t, p.others[1], newcomer)
 	var created struct{ Token string }
 	err := p.CallAdmin(t.Context(), p.others[0], http.MethodPost, "/organizations/"+p.org.ID+"/scim-tokens",
 		map[string]any{"name": "newer"}, &created)
@@ -105,7 +105,7 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 }
 
 // awaitSessionStatus waits until a node responds to a session request with the expected status.
-func (p *partition) awaitSessionStatus(t *testing.T, node *region.Node, cookies []*http.Cookie, want int) {
+func (p *partitionScenario) awaitSessionStatus(t *testing.T, node *region.Node, cookies []*http.Cookie, want int) {
 	t.Helper()
 	eventually(t, node.Name+" returns the expected session status", func() bool {
 		resp := p.getWithCookies(t, node, "/api/v1/session", cookies)
@@ -123,7 +123,7 @@ type probe struct {
 
 // newProbes returns requests for each kind of service that requires authentication. Some use a session or token that
 // the isolated node does not know, because it was created after the partition began.
-func (p *partition) newProbes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
+func (p *partitionScenario) newProbes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
 	scim := strings.TrimPrefix(p.org.SCIMBaseURL(p.isolated), p.isolated.URL)
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":true}]}`
 	const session, sessions, verify = "/api/v1/session", "/api/v1/session/sessions", "/auth/verify"
@@ -151,7 +151,7 @@ func (p *partition) newProbes(leaverID string, fresh []*http.Cookie, newToken st
 
 // repeatProbe sends a probe repeatedly until the cutoff time has elapsed. A request that cannot be served from local
 // state is slow, because the isolated node first tries to reach its peers.
-func (p *partition) repeatProbe(t *testing.T, q probe, since time.Time) {
+func (p *partitionScenario) repeatProbe(t *testing.T, q probe, since time.Time) {
 	late, enough := 0, 1
 	if q.local {
 		enough = 50
@@ -184,7 +184,7 @@ func (p *partition) repeatProbe(t *testing.T, q probe, since time.Time) {
 	}
 }
 
-func (p *partition) sendProbe(t *testing.T, q probe) (*http.Response, error) {
+func (p *partitionScenario) sendProbe(t *testing.T, q probe) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(t.Context(), cmp.Or(q.method, http.MethodGet), p.isolated.URL+q.path,
 		strings.NewReader(q.body))
 	if err != nil {

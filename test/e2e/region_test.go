@@ -70,7 +70,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 { // the second iteration runs after a restart
-		if err := r.Launch(t.Context(), node); err != nil {
+		if err := r.StartNodes(t.Context(), node); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second) // outside quiet mode, the email would be sent within a second
@@ -84,7 +84,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := r.Launch(t.Context(), node); err != nil {
+	if err := r.StartNodes(t.Context(), node); err != nil {
 		t.Fatal(err)
 	}
 	if err := runCLI(t, r, node, "quiet", "end", "--yes"); err != nil {

@@ -126,7 +126,7 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 	})
 }
 
-func TestSignIn_deletionEndsSessions(t *testing.T) {
+func TestSignIn_userDeletionEndsSessions(t *testing.T) {
 	r := startRegion(t, nil)
 	grace := newIdPUser("grace", "Grace")
 	f := newFixture(t, r, grace)

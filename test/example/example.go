@@ -29,22 +29,22 @@ type Application struct {
 	Command  []string // start command; runs in the application's directory
 }
 
-// BuildGo builds the Go example application.
-func BuildGo(t *testing.T) Application {
+// BuildGoApplication builds the Go example application.
+func BuildGoApplication(t *testing.T) Application {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "app")
 	requireNoError(t, region.Run(t.Context(), "go", "build", "-C", filepath.Join(Dir, "app"), "-o", binary))
 	return Application{"app", "/callback", []string{binary}}
 }
 
-// StartDatabase calls StartServer and returns the URL of the database.
+// StartDatabase calls StartPostgresServer and returns the URL of the database.
 func StartDatabase(t *testing.T, extraSQL ...string) string {
 	t.Helper()
-	return StartServer(t, extraSQL...).URL("postgres", "postgres")
+	return StartPostgresServer(t, extraSQL...).URL("postgres", "postgres")
 }
 
-// StartServer starts a PostgreSQL server, creates the tables of the examples, and runs the statements in extraSQL.
-func StartServer(t *testing.T, extraSQL ...string) *postgres.Server {
+// StartPostgresServer starts a PostgreSQL server, creates the tables of the examples, and runs the statements in extraSQL.
+func StartPostgresServer(t *testing.T, extraSQL ...string) *postgres.Server {
 	t.Helper()
 	server, err := postgres.New(t.Context())
 	requireNoError(t, err)

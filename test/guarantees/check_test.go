@@ -90,7 +90,7 @@ func (w *world) checkGuarantees(a *action) {
 	}
 	w.checkClientSecrets()
 	for _, r := range changed {
-		w.checkState(r)
+		w.checkLedgerAndLog(r)
 	}
 }
 
@@ -122,7 +122,7 @@ func (t *transition) checkRemovedUsers() {
 	if user := t.before.find("user", t.removed); user != nil {
 		t.removedEmails[user.id()] = primaryEmail(user)
 		if slices.ContainsFunc(t.before.filter("user", fieldIs("active", true), fieldIsNot("id", user.id())),
-			hasEmail(primaryEmail(user))) {
+			emailIs(primaryEmail(user))) {
 			t.removedEmails[user.id()] = "" // Another active user has the same email address and keeps access.
 		}
 	}
@@ -144,7 +144,7 @@ func (t *transition) checkRemovedUsers() {
 		if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) != "" {
 			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
 		}
-		if successors := t.after.filter("user", fieldIs("active", true), hasEmail(email)); len(successors) > 0 {
+		if successors := t.after.filter("user", fieldIs("active", true), emailIs(email)); len(successors) > 0 {
 			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", mustEncodeJSON(successors))
 		}
 		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
@@ -155,7 +155,7 @@ func (t *transition) checkRemovedUsers() {
 	}
 }
 
-func hasEmail(email string) func(object) bool {
+func emailIs(email string) func(object) bool {
 	return func(user object) bool { return email != "" && primaryEmail(user) == email }
 }
 
@@ -202,9 +202,9 @@ func (t *transition) checkOwnerChanges() {
 	}
 }
 
-// checkState checks a region's ledger and log. The ledger must not contain data about erased people or about another
+// checkLedgerAndLog checks a region's ledger and log. The ledger must not contain data about erased people or about another
 // region's organizations. The log must not contain personal data.
-func (w *world) checkState(r *region) {
+func (w *world) checkLedgerAndLog(r *region) {
 	state := r.snapshot()
 	for _, o := range w.organizations {
 		for _, marker := range o.erasedMarkers {

@@ -82,7 +82,7 @@ type result struct {
 	succeeded map[string]int // number of successful requests for each operation
 }
 
-func run(t *testing.T, level uint64, steps []step) (r result) {
+func runSequence(t *testing.T, level uint64, steps []step) (r result) {
 	w := newWorld(t, level)
 	defer w.close()
 	defer func() {
@@ -110,7 +110,7 @@ func minimizeSteps(t *testing.T, steps []step, failed result) result {
 	for size := len(steps) / 2; size > 0; size /= 2 {
 		for i := 0; i+size <= len(steps); {
 			fewer := slices.Delete(slices.Clone(steps), i, i+size)
-			if r := run(t, command.MaxLevel, fewer); r.violation != nil &&
+			if r := runSequence(t, command.MaxLevel, fewer); r.violation != nil &&
 				r.violation.summary() == failed.violation.summary() {
 				steps, failed = fewer[:r.steps], r
 			} else {
@@ -121,8 +121,8 @@ func minimizeSteps(t *testing.T, steps []step, failed result) result {
 	return failed
 }
 
-// tally adds up the results of concurrent runs.
-type tally struct {
+// resultTotals adds up the results of concurrent runs.
+type resultTotals struct {
 	mu        sync.Mutex
 	runs      int
 	requests  int
@@ -131,7 +131,7 @@ type tally struct {
 }
 
 // add records a result and reports whether it contains a new violation.
-func (totals *tally) add(r result) bool {
+func (totals *resultTotals) add(r result) bool {
 	totals.mu.Lock()
 	defer totals.mu.Unlock()
 	totals.runs++
@@ -154,7 +154,7 @@ func TestGuarantees(t *testing.T) {
 	if *onlySeed != 0 {
 		first, count = *onlySeed, 1
 	}
-	total := &tally{succeeded: map[string]int{}, reported: map[string]bool{}}
+	total := &resultTotals{succeeded: map[string]int{}, reported: map[string]bool{}}
 	end := time.Now().Add(*duration)
 	more := func(n uint64) bool { // Run a few extra seeds if a rare operation has not succeeded yet.
 		return n <= count || time.Now().Before(end) || *onlySeed == 0 && n <= 4*count && len(total.uncoveredOperations()) > 0
@@ -166,7 +166,7 @@ func TestGuarantees(t *testing.T) {
 			for n := started.Add(1); more(n); n = started.Add(1) {
 				seed := first + n - 1
 				steps := generateSteps(seed)
-				if r := run(t, command.MaxLevel, steps); total.add(r) {
+				if r := runSequence(t, command.MaxLevel, steps); total.add(r) {
 					if *shortenFailures {
 						r = minimizeSteps(t, steps, r)
 					}
@@ -196,14 +196,14 @@ func TestGuarantees(t *testing.T) {
 func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 	end := time.Now().Add(*duration / 10)
 	for seed := *firstSeed; seed < *firstSeed+previousLevelSeeds || time.Now().Before(end); seed++ {
-		if r := run(t, command.MaxLevel-1, generateSteps(seed)); r.violation != nil {
+		if r := runSequence(t, command.MaxLevel-1, generateSteps(seed)); r.violation != nil {
 			t.Fatalf("seed %d: %s\n%s\n  %s", seed, r.violation.summary(), r.violation.detail, strings.Join(r.trace, "\n  "))
 		}
 	}
 }
 
 // uncoveredOperations returns the write operations that have not succeeded yet and are not listed in notGenerated.
-func (totals *tally) uncoveredOperations() (operations []string) {
+func (totals *resultTotals) uncoveredOperations() (operations []string) {
 	totals.mu.Lock()
 	defer totals.mu.Unlock()
 	for _, row := range api.Specs() {

@@ -71,10 +71,10 @@ func (w *world) observe(o *organization) *observation {
 			seen.resources[list.kind] = []object{body}
 		} else {
 			seen.resources[list.kind] = body.getObjects(list.field)
-			slices.SortStableFunc(seen.resources[list.kind], compareWithoutIDs)
+			slices.SortStableFunc(seen.resources[list.kind], compareIgnoringIDs)
 		}
 	}
-	seen.organizationRecord()["withheld_attributes"] = sortedArray(seen.organizationRecord().getStrings("withheld_attributes"))
+	seen.organizationRecord()["withheld_attributes"] = toSortedJSONArray(seen.organizationRecord().getStrings("withheld_attributes"))
 	for _, connection := range seen.resources["connection"] {
 		delete(connection, "name") // The name is generated, and contains a number that depends on the other connections.
 	}
@@ -106,8 +106,8 @@ func (w *world) observe(o *organization) *observation {
 	return seen
 }
 
-// compareWithoutIDs compares resources while ignoring their random IDs, so that a seed always produces the same order.
-func compareWithoutIDs(a, b object) int {
+// compareIgnoringIDs compares resources while ignoring their random IDs, so that a seed always produces the same order.
+func compareIgnoringIDs(a, b object) int {
 	for _, field := range []string{"created_at", "name", "client_id", "user_name", "display_name", "subject", "source"} {
 		if order := strings.Compare(a.getString(field), b.getString(field)); order != 0 {
 			return order
@@ -116,8 +116,8 @@ func compareWithoutIDs(a, b object) int {
 	return 0
 }
 
-// sortedArray returns the strings as a sorted JSON array.
-func sortedArray(set []string) (array []any) {
+// toSortedJSONArray returns the strings as a sorted JSON array.
+func toSortedJSONArray(set []string) (array []any) {
 	for _, text := range slices.Sorted(slices.Values(set)) {
 		array = append(array, text)
 	}

@@ -8,8 +8,8 @@ import (
 
 const schemaURN = "urn:example:hr"
 
-// newSchema returns an extension schema with the given number of attributes.
-func newSchema(size int) object {
+// newExtensionSchema returns an extension schema with the given number of attributes.
+func newExtensionSchema(size int) object {
 	var attributes []object
 	for i := range size {
 		attributes = append(attributes, object{"name": fmt.Sprint("a", i), "type": "string"})

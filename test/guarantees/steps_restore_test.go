@@ -51,7 +51,7 @@ func (sc *stepContext) previewAndRestore(request object, also []string) object {
 	sc.checkWebhookSecrets()
 	if !wasDeleted {
 		sc.checkPredictedCounts(predicted.decodeJSON(), before)
-		sc.checkChangesPreviewed(predicted.decodeJSON(), before)
+		sc.checkPreviewListsAllChanges(predicted.decodeJSON(), before)
 		sc.checkNewValues(predicted.decodeJSON())
 	}
 	return actual.decodeJSON()
@@ -65,8 +65,8 @@ func isDerivedChange(c change) bool {
 		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual")
 }
 
-// checkChangesPreviewed checks that the preview listed a restore step for each resource that changed.
-func (sc *stepContext) checkChangesPreviewed(predicted object, before *observation) {
+// checkPreviewListsAllChanges checks that the preview listed a restore step for each resource that changed.
+func (sc *stepContext) checkPreviewListsAllChanges(predicted object, before *observation) {
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		listed := slices.ContainsFunc(predicted.getObjects("steps"), func(step object) bool {
 			resource, _, _ := strings.Cut(step.id(), ":") // A step may apply to a single field.
@@ -113,7 +113,7 @@ func (sc *stepContext) restoreAndUndo() {
 	if restored.getString("undo") == "" || sc.randomBool(50) {
 		return
 	}
-	temporary := sc.idsWithTemporaryAccess(before)
+	temporary := sc.findTemporaryAccessIDs(before)
 	undo := object{"backup": restored["undo"], "exactly": true}
 	if also := restored.getStrings("undo_also"); len(also) > 0 {
 		undo["also"] = also
@@ -130,10 +130,10 @@ func (sc *stepContext) restoreAndUndo() {
 	}
 }
 
-// idsWithTemporaryAccess returns the IDs of users who have temporary access in place of a group membership, and the IDs
+// findTemporaryAccessIDs returns the IDs of users who have temporary access in place of a group membership, and the IDs
 // of their teams. There are two cases: the user's lost access was restored, or the user was converted to or from SCIM
 // while in a team that has since been deleted.
-func (sc *stepContext) idsWithTemporaryAccess(before *observation) map[string]bool {
+func (sc *stepContext) findTemporaryAccessIDs(before *observation) map[string]bool {
 	ids := map[string]bool{}
 	for _, user := range before.resources["user"] {
 		restored := bytes.Contains(before.access[user.id()], []byte(`"loss_id"`))
@@ -156,7 +156,7 @@ func mayRemainAfterUndo(c change, before, after *observation, temporary map[stri
 		return true
 	}
 	user := before.find(c.kind, c.id)
-	shared := len(before.filter("user", hasEmail(primaryEmail(user)), fieldIsNot("id", c.id))) > 0
+	shared := len(before.filter("user", emailIs(primaryEmail(user)), fieldIsNot("id", c.id))) > 0
 	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
 		return true // An email address cannot be restored if another user has it.
 	}

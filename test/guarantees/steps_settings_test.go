@@ -7,8 +7,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// newConnection returns the request body for creating a connection with a new client.
-func (w *world) newConnection(domain string, justInTime bool) object {
+// newConnectionBody returns the request body for creating a connection with a new client.
+func (w *world) newConnectionBody(domain string, justInTime bool) object {
 	w.unique++
 	return object{
 		"issuer": w.provider.Issuer(), "client_id": fmt.Sprint("client-", w.unique),
@@ -90,9 +90,9 @@ func (sc *stepContext) restartDirectorySync() {
 	}
 }
 
-// changeRegionResources runs the operations that manage region-wide resources. These operations must not change any
+// changeRegionWideResources runs the operations that manage region-wide resources. These operations must not change any
 // organization.
-func (sc *stepContext) changeRegionResources() {
+func (sc *stepContext) changeRegionWideResources() {
 	sc.operation = "changing the region"
 	sc.trace = append(sc.trace, "the operator changes the applications, roles and settings of "+sc.region.ID)
 	admin := func(row api.Spec, body any, ids ...string) object {
@@ -127,9 +127,9 @@ var settingSteps = []stepKind{
 			"name": pick(sc, "acme", "globex", "initech"), "delete_policy": pick(sc, "delete", "deactivate"),
 		})
 	}},
-	{2, func(sc *stepContext) { sc.do(do.PutSchema.Spec, newSchema(1+sc.rng.IntN(3)), schemaURN) }},
+	{2, func(sc *stepContext) { sc.do(do.PutSchema.Spec, newExtensionSchema(1+sc.rng.IntN(3)), schemaURN) }},
 	{1, func(sc *stepContext) {
-		unused := newSchema(1)
+		unused := newExtensionSchema(1)
 		unused["id"] = "urn:example:unused"
 		if sc.do(do.PutSchema.Spec, unused, unused.id()).isSuccess() && sc.randomBool(70) {
 			sc.do(do.DeleteSchema.Spec, nil, unused.id())
@@ -149,7 +149,7 @@ var settingSteps = []stepKind{
 		}
 	}},
 	{2, func(sc *stepContext) {
-		request := sc.newConnection(sc.unusedDomain(), sc.randomBool(50))
+		request := sc.newConnectionBody(sc.unusedDomain(), sc.randomBool(50))
 		if created := sc.do(do.CreateConnection.Spec, request); created.isSuccess() {
 			sc.registerClient(created.decodeJSON(), request.getString("client_secret"))
 			sc.recordNewSecret(created.decodeJSON().id(), request.getString("client_secret"))
@@ -170,7 +170,7 @@ var settingSteps = []stepKind{
 	{1, func(sc *stepContext) { sc.do(do.DeleteConnection.Spec, nil, sc.pickResource("connection").id()) }},
 	{2, (*stepContext).requestConnection},
 	{1, (*stepContext).restartDirectorySync},
-	{1, (*stepContext).changeRegionResources},
+	{1, (*stepContext).changeRegionWideResources},
 	{1, func(sc *stepContext) {
 		row := sc.pickFromList(operationPath(do.ListSyncLog.Spec, sc.id)+"?outcome=failed", "sync_log")
 		sc.runPreview(do.ReplaySyncRow.Spec, nil, row.id())

@@ -63,7 +63,7 @@ func (sc *stepContext) exerciseTestCopy() {
 				return arrival
 			}
 			id := arrival.decodeJSON().id()
-			sc.checkState(to)
+			sc.checkLedgerAndLog(to)
 			if victim != nil {
 				sc.send(to, operator, http.MethodPost, operationPath(do.ConvertUsers.Spec, id),
 					object{"ids": []string{victim.id()}, "to": "invited"})

@@ -188,12 +188,12 @@ func (w *world) newOrganization(slug string) *organization {
 		return w.doAsOperator(o.region, row, body, append([]string{o.id}, ids...)...).decodeJSON()
 	}
 	for _, domain := range o.domains() {
-		request := w.newConnection(domain, false)
+		request := w.newConnectionBody(domain, false)
 		connection := admin(do.CreateConnection.Spec, request)
 		w.registerClient(connection, request.getString("client_secret"))
 		o.recordNewSecret(connection.id(), request.getString("client_secret"))
 	}
-	admin(do.PutSchema.Spec, newSchema(1), schemaURN)
+	admin(do.PutSchema.Spec, newExtensionSchema(1), schemaURN)
 	admin(do.CreateTeam.Spec, object{"name": "Support"})
 	hook := admin(do.CreateWebhook.Spec, object{"name": "App", "url": w.receiver.URL, "attributes": listedAttributes})
 	o.recordNewSecret(hook.id(), hook.getString("secret"))

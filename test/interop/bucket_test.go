@@ -93,7 +93,7 @@ func (b *bucket) listVersions(t *testing.T) (versions []minio.ObjectInfo) {
 	return versions
 }
 
-func (b *bucket) configure(_ int, c *config.Config) {
+func (b *bucket) applyBackupConfig(_ int, c *config.Config) {
 	c.Backup = config.Backup{
 		To: "s3://backups/us",
 		S3: config.S3{Endpoint: "http://" + b.address, AccessKey: accessKey, SecretKeyFile: b.secretFile},
@@ -128,12 +128,12 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer b.stop()
-	r := region.New(t, region.Options{Binary: os.Getenv("DOMICILE_BINARY"), Configure: b.configure})
+	r := region.New(t, region.Options{Binary: os.Getenv("DOMICILE_BINARY"), Configure: b.applyBackupConfig})
 	acme, err := r.NewOrganization(t.Context(), r.Nodes[0], "acme", "", "acme.example")
 	if err != nil {
 		t.Fatal(err)
 	}
-	ada := provisionUser(t, acme.ProvisioningAPI(r.Nodes[1]), "ada", "ada@acme.example")
+	ada := provisionUser(t, acme.SCIMClient(r.Nodes[1]), "ada", "ada@acme.example")
 	out, err := exec.CommandContext(t.Context(), r.Binary, "backup", "probe", "--config", r.Nodes[0].ConfigFile()).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "lifecycle rule") {
 		t.Errorf("the probe does not warn about old versions: %v: %s", err, out)
@@ -158,7 +158,7 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, node := range r.Nodes {
-		if err := acme.ProvisioningAPI(node).Do(t.Context(), http.MethodGet, "/Users/"+ada, nil, nil); err != nil {
+		if err := acme.SCIMClient(node).Do(t.Context(), http.MethodGet, "/Users/"+ada, nil, nil); err != nil {
 			t.Errorf("%s: %v", node.Name, err)
 		}
 	}

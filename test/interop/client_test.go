@@ -44,7 +44,7 @@ type signInResult struct {
 // request.
 func (a application) signIn(t *testing.T, u *browserUser, parameters map[string]string) (got signInResult) {
 	t.Helper()
-	client := startProgram(t, "client.mjs", map[string]any{
+	client := startNodeScript(t, "client.mjs", map[string]any{
 		"issuer": us.Nodes[0].URL + "/oidc", "id": a.ID, "secret": a.Secret, "redirect": callbackURI, "bye": postLogoutURI,
 		"parameters": parameters,
 	})

@@ -27,7 +27,7 @@ type devInstance struct {
 
 func newDevInstance(t *testing.T) *devInstance {
 	t.Helper()
-	base, err := port.FindDevRange(24_000)
+	base, err := port.FindDevPortRange(24_000)
 	requireNoError(t, err)
 	d := &devInstance{dir: t.TempDir(), base: base}
 	t.Cleanup(d.stop)

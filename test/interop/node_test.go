@@ -11,14 +11,14 @@ import (
 )
 
 // A program is one of this suite's Node.js scripts, running as a process.
-type program struct {
+type nodeScript struct {
 	in    io.WriteCloser
 	lines *bufio.Scanner
 	stop  func()
 }
 
-// startProgram starts a Node.js script with one JSON argument.
-func startProgram(t *testing.T, file string, argument any) *program {
+// startNodeScript starts a Node.js script with one JSON argument.
+func startNodeScript(t *testing.T, file string, argument any) *nodeScript {
 	t.Helper()
 	raw, err := json.Marshal(argument)
 	if err != nil {
@@ -37,7 +37,7 @@ func startProgram(t *testing.T, file string, argument any) *program {
 	if err := command.Start(); err != nil {
 		t.Fatalf("start %s (make interop installs what it needs): %v", file, err)
 	}
-	p := &program{in: in, lines: bufio.NewScanner(out), stop: func() {
+	p := &nodeScript{in: in, lines: bufio.NewScanner(out), stop: func() {
 		_ = command.Process.Kill()
 		_ = command.Wait()
 	}}
@@ -47,7 +47,7 @@ func startProgram(t *testing.T, file string, argument any) *program {
 }
 
 // readLine returns the next line that the program prints.
-func (p *program) readLine(t *testing.T) string {
+func (p *nodeScript) readLine(t *testing.T) string {
 	t.Helper()
 	if !p.lines.Scan() {
 		t.Fatalf("the program exited: %v", p.lines.Err())

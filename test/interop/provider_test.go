@@ -20,7 +20,7 @@ type certifiedProvider struct {
 	issuer       string
 	client       map[string]any
 	userinfoOnly bool
-	process      *program
+	process      *nodeScript
 }
 
 func newCertifiedProvider(t *testing.T, client map[string]any, userinfoOnly bool) *certifiedProvider {
@@ -37,7 +37,7 @@ func (c *certifiedProvider) restart(t *testing.T) {
 	if c.process != nil {
 		c.process.stop()
 	}
-	c.process = startProgram(t, "provider.mjs", map[string]any{
+	c.process = startNodeScript(t, "provider.mjs", map[string]any{
 		"port": c.port, "clients": []any{c.client}, "thin": c.userinfoOnly,
 	})
 	if line := c.process.readLine(t); line != "ready" {
@@ -130,7 +130,7 @@ func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 
 // If an application sends prompt=login, the parameter is forwarded to the identity provider, which authenticates the
 // user again. The application's logout request is also forwarded, and the user then returns to the application.
-func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
+func TestCertifiedProvider_receivesForwardedPromptAndLogout(t *testing.T) {
 	client := map[string]any{
 		"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"},
 		"require_auth_time": true,

@@ -55,9 +55,9 @@ func TestRecipes(t *testing.T) {
 		{Name: "nextjs", Callback: "/api/auth/callback/domicile", Command: []string{"npm", "start"}},
 		{Name: "flask", Callback: "/callback", Command: []string{"python3", "app.py"}},
 		{Name: "express", Callback: "/callback", Command: []string{"npm", "start"}},
-		example.BuildGo(t),
+		example.BuildGoApplication(t),
 	} {
-		server := example.StartServer(t, "INSERT INTO users VALUES (3, 1, 'bob@elsewhere.example', 'Bob')")
+		server := example.StartPostgresServer(t, "INSERT INTO users VALUES (3, 1, 'bob@elsewhere.example', 'Bob')")
 		database := server.URL("postgres", "postgres")
 		recipes = append(recipes, recipe{
 			a.Name, a.Start(t, d.operatorClient(0), database), a.Start(t, d.operatorClient(1), database), server,

@@ -38,7 +38,7 @@ func run(m *testing.M) int {
 	}
 	defer bucket.stop()
 	if us, err = region.Start(context.Background(), region.Options{
-		Binary: binary, Dir: dir, Configure: bucket.configure,
+		Binary: binary, Dir: dir, Configure: bucket.applyBackupConfig,
 	}); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
@@ -70,7 +70,7 @@ func newTenant(t *testing.T, slug string, logins ...string) *tenant {
 
 func (tn *tenant) provisionUser(t *testing.T, login string) string {
 	t.Helper()
-	return provisionUser(t, tn.ProvisioningAPI(us.Nodes[1]), login, login+"@acme.example")
+	return provisionUser(t, tn.SCIMClient(us.Nodes[1]), login, login+"@acme.example")
 }
 
 // provisionUser creates a user whose user name ends in @acme.example, and returns the user ID.

@@ -43,7 +43,7 @@ func TestKeyring_loadsFromVault(t *testing.T) {
 	}
 	requireNoError(t, os.Remove(r.PKIFile("keyring.json")))
 	node := r.Nodes[0]
-	requireNoError(t, r.Launch(t.Context(), node))
+	requireNoError(t, r.StartNodes(t.Context(), node))
 	requireNoError(t, r.AdminAPI(node).ApplyDevSettings(t.Context()))
 	_, err = r.NewOrganization(t.Context(), node, "acme", "")
 	requireNoError(t, err)

@@ -47,9 +47,9 @@ func FindFreeAddresses(count int) ([]string, error) {
 	return addresses, nil
 }
 
-// FindDevRange finds a range of 300 ports for `domicile dev` and returns the first one. It searches upward from the
+// FindDevPortRange finds a range of 300 ports for `domicile dev` and returns the first one. It searches upward from the
 // given port, and checks only the ports that `domicile dev` needs at startup.
-func FindDevRange(from int) (int, error) {
+func FindDevPortRange(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true
 		for _, offset := range []int{

@@ -31,8 +31,8 @@ type Organization struct {
 // SCIMBaseURL returns the organization's SCIM base URL at the given node.
 func (o Organization) SCIMBaseURL(node *Node) string { return node.URL + "/scim/v2/" + o.ID }
 
-// ProvisioningAPI returns a client for the organization's SCIM endpoint at the given node.
-func (o Organization) ProvisioningAPI(node *Node) API {
+// SCIMClient returns a client for the organization's SCIM endpoint at the given node.
+func (o Organization) SCIMClient(node *Node) API {
 	return API{node.client, o.SCIMBaseURL(node), o.Token}
 }
 

@@ -26,9 +26,9 @@ func (r *Region) SimulateDiskLoss() error {
 	return nil
 }
 
-// AwaitUnready waits until /readyz fails on every node and the response contains the given text. It returns an error if
+// AwaitNotReady waits until /readyz fails on every node and the response contains the given text. It returns an error if
 // a node becomes ready.
-func (r *Region) AwaitUnready(ctx context.Context, text string) error {
+func (r *Region) AwaitNotReady(ctx context.Context, text string) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for _, node := range r.Nodes {
@@ -54,7 +54,7 @@ func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	}
 	_, section, _ := strings.Cut(string(text), "\n## Restore a backup\n")
 	section, _, _ = strings.Cut(section, "\n#")
-	if err := r.AwaitUnready(ctx, "domicile restore"); err != nil {
+	if err := r.AwaitNotReady(ctx, "domicile restore"); err != nil {
 		return err
 	}
 	node := r.Nodes[0]
@@ -69,7 +69,7 @@ func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 			}
 		}
 	}
-	if err := r.Launch(ctx, node); err != nil {
+	if err := r.StartNodes(ctx, node); err != nil {
 		return err
 	}
 	return Run(ctx, r.Binary, "quiet", "end", "--yes", "--url", node.URL, "--token-file", r.OperatorTokenFile())

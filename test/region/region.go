@@ -55,7 +55,7 @@ type Region struct {
 	Operator string // the operator token
 	Client   *http.Client
 
-	relays *relays // nil if nodes connect to each other directly
+	relays *relaySet // nil if nodes connect to each other directly
 }
 
 // startTimeout is how long a region may take to become ready.
@@ -68,7 +68,7 @@ func Start(ctx context.Context, o Options) (*Region, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.Launch(ctx, r.Nodes...); err != nil {
+	if err := r.StartNodes(ctx, r.Nodes...); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	if err := r.AdminAPI(r.Nodes[0]).ApplyDevSettings(ctx); err != nil {
@@ -210,8 +210,8 @@ func (r *Region) writeConfig(n int) error {
 	return os.WriteFile(node.ConfigFile(), raw, 0o600)
 }
 
-// Launch starts the given nodes and waits until all nodes of the region are ready.
-func (r *Region) Launch(ctx context.Context, nodes ...*Node) error {
+// StartNodes starts the given nodes and waits until all nodes of the region are ready.
+func (r *Region) StartNodes(ctx context.Context, nodes ...*Node) error {
 	for _, node := range nodes {
 		if err := node.Start(); err != nil {
 			return err
@@ -256,8 +256,8 @@ func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 	}
 }
 
-// AwaitStateComparison waits until every node has confirmed that its full state matches that of every other node.
-func (r *Region) AwaitStateComparison(ctx context.Context) error {
+// AwaitMatchingState waits until every node has confirmed that its full state matches that of every other node.
+func (r *Region) AwaitMatchingState(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for _, node := range r.Nodes {

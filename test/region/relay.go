@@ -11,12 +11,12 @@ import (
 	"sync"
 )
 
-// relays forwards the peer connections of every node through local listeners, so that a test can isolate a node.
+// relaySet forwards the peer connections of every node through local listeners, so that a test can isolate a node.
 // Traffic to and from an isolated node is silently blocked, on both existing and new connections. Data in flight is
 // delivered when the node is reconnected, as it would be after temporary packet loss.
 //
 // All nodes have the same IP address, so the dialing node is identified by its socket.
-type relays struct {
+type relaySet struct {
 	nodes     []*Node
 	listeners []net.Listener
 	done      chan struct{}
@@ -30,8 +30,8 @@ type relays struct {
 
 // openRelays starts a relay in front of each node. It sets the node's Peer field to the relay's address. The node
 // itself still listens on PeerListen.
-func openRelays(nodes []*Node) (*relays, error) {
-	r := &relays{
+func openRelays(nodes []*Node) (*relaySet, error) {
+	r := &relaySet{
 		nodes:    nodes,
 		done:     make(chan struct{}),
 		isolated: make(map[*Node]bool),
@@ -69,7 +69,7 @@ func listenOnUnassignedPort(nodes []*Node) (net.Listener, error) {
 	}
 }
 
-func (r *relays) close() error {
+func (r *relaySet) close() error {
 	close(r.done)
 	var err error
 	for _, listener := range r.listeners {
@@ -86,7 +86,7 @@ func (r *relays) close() error {
 }
 
 // setIsolated isolates or reconnects a node.
-func (r *relays) setIsolated(node *Node, isolated bool) {
+func (r *relaySet) setIsolated(node *Node, isolated bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.isolated[node] = isolated
@@ -95,7 +95,7 @@ func (r *relays) setIsolated(node *Node, isolated bool) {
 }
 
 // waitUntilConnected blocks until neither node is isolated. It returns false if the relays are closed first.
-func (r *relays) waitUntilConnected(a, b *Node) bool {
+func (r *relaySet) waitUntilConnected(a, b *Node) bool {
 	for {
 		r.mu.Lock()
 		isolated, changed := r.isolated[a] || r.isolated[b], r.changed
@@ -113,7 +113,7 @@ func (r *relays) waitUntilConnected(a, b *Node) bool {
 
 // trackConn registers a connection so that it is closed together with the relays. It returns false if the relays are
 // already closed.
-func (r *relays) trackConn(conn net.Conn) bool {
+func (r *relaySet) trackConn(conn net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.open == nil {
@@ -123,14 +123,14 @@ func (r *relays) trackConn(conn net.Conn) bool {
 	return true
 }
 
-func (r *relays) closeConn(conn net.Conn) {
+func (r *relaySet) closeConn(conn net.Conn) {
 	_ = conn.Close()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.open, conn)
 }
 
-func (r *relays) serve(listener net.Listener, to *Node) {
+func (r *relaySet) serve(listener net.Listener, to *Node) {
 	for {
 		conn, err := listener.Accept()
 		if err != nil {
@@ -146,7 +146,7 @@ func (r *relays) serve(listener net.Listener, to *Node) {
 }
 
 // forwardConn waits until neither end of a connection is isolated, and then forwards the connection to a node.
-func (r *relays) forwardConn(conn net.Conn, to *Node) {
+func (r *relaySet) forwardConn(conn net.Conn, to *Node) {
 	from := r.findDialingNode(conn)
 	if from == nil || !r.waitUntilConnected(from, to) {
 		return
@@ -166,7 +166,7 @@ func (r *relays) forwardConn(conn net.Conn, to *Node) {
 }
 
 // copyStream copies data in one direction until the stream ends, and then closes both connections.
-func (r *relays) copyStream(to, from net.Conn, a, b *Node) {
+func (r *relaySet) copyStream(to, from net.Conn, a, b *Node) {
 	defer to.Close()
 	defer from.Close()
 	buffer := make([]byte, 64<<10)
@@ -188,7 +188,7 @@ func (r *relays) copyStream(to, from net.Conn, a, b *Node) {
 
 // findDialingNode returns the node that opened a connection. It returns nil if the other end no longer belongs to a node
 // process.
-func (r *relays) findDialingNode(conn net.Conn) *Node {
+func (r *relaySet) findDialingNode(conn net.Conn) *Node {
 	socket, err := findSocketName(conn.RemoteAddr(), conn.LocalAddr())
 	if err != nil {
 		return nil

@@ -75,7 +75,7 @@ func run(ctx context.Context, s settings) (err error) {
 	defer r.Close()
 	fmt.Printf("%d users, %d groups, %d incremental cycles, seed %d, %d concurrent requests, the leader is killed %d times\n",
 		s.users, s.groups, s.cycles, s.seed, s.concurrency, s.kills)
-	var rows []row
+	var rows []resultRow
 	failed := 0
 	for _, d := range dialects {
 		result, err := s.runDialect(ctx, r, d)
@@ -118,15 +118,15 @@ func (s *settings) selectedDialects() ([]simulate.Dialect, error) {
 }
 
 // A row is one line of the result table.
-type row struct {
+type resultRow struct {
 	report *simulate.Report
 	kills  []leaderKill
 	teams  int // number of teams that every node derives
 }
 
-func (o *row) hasPassed(kills int) bool { return o.report.Equal && len(o.kills) == kills }
+func (o *resultRow) hasPassed(kills int) bool { return o.report.Equal && len(o.kills) == kills }
 
-func (o *row) formatVerdict(kills int) string {
+func (o *resultRow) formatVerdict(kills int) string {
 	switch {
 	case !o.report.Equal:
 		return fmt.Sprintf("NOT EQUAL: %d differences", len(o.report.Differences))
@@ -137,14 +137,14 @@ func (o *row) formatVerdict(kills int) string {
 }
 
 // runDialect simulates one dialect against a node that is initially a follower.
-func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.Dialect) (row, error) {
+func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.Dialect) (resultRow, error) {
 	followers, err := r.Followers(ctx)
 	if err != nil {
-		return row{}, err
+		return resultRow{}, err
 	}
 	o, err := r.NewOrganization(ctx, followers[0], d.Name, "interop")
 	if err != nil {
-		return row{}, err
+		return resultRow{}, err
 	}
 	killer := newLeaderKiller(r, s.kills)
 	report, err := simulate.Run(ctx, simulate.Config{
@@ -160,18 +160,18 @@ func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.
 		Progress:    killer.newProgressCallback(ctx),
 	})
 	if err != nil {
-		return row{}, err
+		return resultRow{}, err
 	}
 	kills, err := killer.wait()
 	if err != nil {
-		return row{}, err
+		return resultRow{}, err
 	}
-	teams, err := r.CompareAccess(ctx, o)
-	return row{report, kills, teams}, err
+	teams, err := r.CheckDerivedAccess(ctx, o)
+	return resultRow{report, kills, teams}, err
 }
 
 // printTable prints the result table that appears in the documentation.
-func printTable(rows []row, kills int) {
+func printTable(rows []resultRow, kills int) {
 	fmt.Println()
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w,

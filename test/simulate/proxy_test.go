@@ -163,7 +163,7 @@ func serverDefects() []defect {
 		},
 		{"a filter is ignored", "entra", ignoreFilters(), simulate.KindBadResponse},
 		{"nothing can be changed", "auth0", rejectOnce(matchRequest(http.MethodPut, "/Users/")), simulate.KindRejected},
-		{"nothing can ever be deleted", "google", failAlways(matchRequest(http.MethodDelete, "/Users/")), simulate.KindFailed},
+		{"nothing can ever be deleted", "google", failMatchingRequests(matchRequest(http.MethodDelete, "/Users/")), simulate.KindFailed},
 	}
 }
 
@@ -221,7 +221,7 @@ func rejectOnce(match func(*exchange) bool) interceptor {
 	})
 }
 
-func failAlways(match func(*exchange) bool) interceptor {
+func failMatchingRequests(match func(*exchange) bool) interceptor {
 	return func(x *exchange) reply {
 		if match(x) {
 			return reply{status: http.StatusInternalServerError}

@@ -52,7 +52,7 @@ func optionsWithColumns(t *testing.T, flags ...string) Options {
 	return options
 }
 
-func TestTable_readsAccountStatesOfDirectoryExports(t *testing.T) {
+func TestTable_readsExportedAccountStates(t *testing.T) {
 	for _, table := range []string{
 		"displayName,mail,id,accountEnabled,state,onPremisesSyncEnabled\nAnn,ann@acme.example,1,False,NO,False\n",
 		"First Name [Required],Email Address [Required],Status [READ ONLY],2sv Enrolled [READ ONLY],New Status [UPLOAD ONLY]\nAnn,ann@acme.example,Suspended,False,\n",
@@ -68,7 +68,7 @@ func TestTable_readsAccountStatesOfDirectoryExports(t *testing.T) {
 	}
 }
 
-func TestTable_unmappedStateColumnStopsImport(t *testing.T) {
+func TestTable_rejectsUnmappedStateColumn(t *testing.T) {
 	checkOutcomes(t, acme, map[string][]string{
 		"stops": {
 			"is_banned=1", "Account Status=on hold", "canLogin=false", "terminated_on=2024-01-05",

@@ -188,7 +188,7 @@ func (r *realmImport) addAll() {
 	for _, user := range r.Users {
 		if memberships := membershipsOf(user); len(memberships) == 1 {
 			for _, path := range user.Groups {
-				r.attributed[orgGroup{groupPath(path), memberships[0].org}] = true
+				r.attributed[orgGroup{normalizeGroupPath(path), memberships[0].org}] = true
 			}
 		}
 	}
@@ -200,7 +200,7 @@ func (r *realmImport) addAll() {
 			r.addNote(source,
 				"users from LDAP or another user storage provider are not imported, because that provider would no longer control their access. Provision them through SCIM, or use --ldap-users to import them anyway")
 		case len(memberships) == 0:
-			r.reject(source, err)
+			r.addRejection(source, err)
 		default:
 			r.addUser(source, user, memberships)
 		}
@@ -209,7 +209,7 @@ func (r *realmImport) addAll() {
 	r.noteOmissions()
 }
 
-func groupPath(path string) string { return "/" + strings.TrimPrefix(path, "/") }
+func normalizeGroupPath(path string) string { return "/" + strings.TrimPrefix(path, "/") }
 
 func (r *realmImport) noteSkippedRoles(group realmGroup) {
 	if slices.ContainsFunc(group.RealmRoles, isCustomRole) || len(group.ClientRoles) > 0 {
@@ -265,7 +265,7 @@ func (r *realmImport) addGroup(o *Organization, group realmGroup) (api.ImportPla
 	team := newTeam(r.file, group.Name, api.ImportTeam{ReferenceID: group.ID})
 	index, err := o.addTeam(team)
 	if err != nil && !slices.Contains(r.Findings, Finding{team.Source, true, err.Error()}) {
-		r.reject(team.Source, err)
+		r.addRejection(team.Source, err)
 	}
 	return api.ImportPlace{Team: index}, err == nil
 }
@@ -315,7 +315,7 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	}
 	var err error
 	if prof.email, err = text.ParseEmail(user.Email); err != nil {
-		r.reject(source, err)
+		r.addRejection(source, err)
 		return
 	}
 	var unverified *bool
@@ -346,13 +346,13 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		}
 		r.addAccounts(&ids, user, member.org)
 		if prof.email == "" && len(ids.Accounts) == 0 {
-			r.reject(source,
+			r.addRejection(source,
 				errors.New("the user has neither an email address nor an account at an imported identity provider"))
 			continue
 		}
 		ids.In = append(ids.In, r.teamMemberships(source, user, member.org)...)
 		if _, err := member.org.addPerson(prof.toPerson(source, ids)); err != nil {
-			r.reject(source, err)
+			r.addRejection(source, err)
 			continue
 		}
 		if ids.ProviderPending {
@@ -396,10 +396,10 @@ func (r *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *
 
 func (r *realmImport) teamMemberships(source Source, user *realmUser, o *Organization) (memberships []api.ImportPlace) {
 	for _, path := range user.Groups {
-		switch group, known := r.groups[groupPath(path)]; {
+		switch group, known := r.groups[normalizeGroupPath(path)]; {
 		case !known:
 			r.addNote(source, fmt.Sprintf("skipped group %s, which is not in the export", path))
-		case !r.attributed[orgGroup{groupPath(path), o}]:
+		case !r.attributed[orgGroup{normalizeGroupPath(path), o}]:
 			r.addNote(source,
 				fmt.Sprintf("skipped group %s in %s because the user is in several organizations and the group may belong to a different one", path, o.Description))
 		default:

@@ -59,7 +59,7 @@ func (org *realmOrganization) requiresManualMembership(p *realmProvider) bool {
 		}
 	}
 	return slices.ContainsFunc(links, func(l realmProviderLink) bool {
-		return !areSetAndDifferent(l.OrganizationID, org.ID) && l.AutoMembership != nil && !*l.AutoMembership
+		return !valuesConflict(l.OrganizationID, org.ID) && l.AutoMembership != nil && !*l.AutoMembership
 	})
 }
 
@@ -165,10 +165,10 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 			fmt.Sprintf("identity providers of type %s are not imported; only an organization's own OpenID Connect provider is supported", p.ProviderID))
 		return
 	case o == nil:
-		r.reject(source, errNoOrganization)
+		r.addRejection(source, errNoOrganization)
 		return
 	case p.issuer() == "":
-		r.reject(source, errors.New("the identity provider has no issuer; set it in Keycloak and export again"))
+		r.addRejection(source, errors.New("the identity provider has no issuer; set it in Keycloak and export again"))
 		return
 	}
 	next := &Connection{

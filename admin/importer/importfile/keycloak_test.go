@@ -28,7 +28,7 @@ func checkFinding(t *testing.T, p *Plan, name, reason string) {
 	}
 }
 
-func TestKeycloak_enablesJITOnlyIfRealmAcceptedAllUsers(t *testing.T) {
+func TestKeycloak_enablesJITOnlyForUnrestrictedRealms(t *testing.T) {
 	const plain = `"config":{"issuer":"https://idp.example","filteredByClaim":"false"}`
 	flows := func(old, next string) string { return strings.Replace(standardFlows, old, next, 1) }
 	if p := mustRead(t, acme, buildRealmJSON(plain, standardFlows)); !p.Organizations[0].Connections[0].JustInTime {
@@ -56,7 +56,7 @@ func TestKeycloak_enablesJITOnlyIfRealmAcceptedAllUsers(t *testing.T) {
 	}
 }
 
-func TestKeycloak_eachConnectionGetsItsDomains(t *testing.T) {
+func TestKeycloak_assignsDomainsToConnections(t *testing.T) {
 	p := mustRead(t, Options{}, `{"realm":"a","identityProviders":[
 		{"alias":"parent","providerId":"oidc","config":{"issuer":"https://a.example"}},
 		{"alias":"child","providerId":"oidc","config":{"issuer":"https://b.example"}},
@@ -73,7 +73,7 @@ func TestKeycloak_eachConnectionGetsItsDomains(t *testing.T) {
 	}
 }
 
-func TestKeycloak_importsLDAPUsersOnlyWithOption(t *testing.T) {
+func TestKeycloak_skipsLDAPUsersByDefault(t *testing.T) {
 	const realm = `{"realm":"a","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":true,"federationLink":"ldap-1"}]}`
 	p := mustRead(t, acme, realm)
 	if checkFinding(t, p, "ann", "--ldap-users"); len(p.Organizations[0].People) != 0 {
@@ -114,7 +114,7 @@ func TestKeycloak_rejectsDisabledRealm(t *testing.T) {
 	}
 }
 
-func TestKeycloak_unverifiedEmailDoesNotMatchOtherRows(t *testing.T) {
+func TestKeycloak_neverMatchesByUnverifiedEmail(t *testing.T) {
 	p := mustRead(t, acme, "email,role\nann@acme.example,owner\n", `{"realm":"a","users":[
 		{"id":"1","username":"mallory","email":"ann@acme.example","emailVerified":false,"enabled":true},
 		{"id":"2","username":"cy@acme.example","emailVerified":true,"enabled":true}]}`)
@@ -125,7 +125,7 @@ func TestKeycloak_unverifiedEmailDoesNotMatchOtherRows(t *testing.T) {
 	}
 }
 
-func TestKeycloak_mergingRowsPreservesProviderOnlyFlag(t *testing.T) {
+func TestKeycloak_mergePreservesProviderOnlyFlag(t *testing.T) {
 	p := mustRead(t, acme, "id,email,role\n1,ann@acme.example,admin\n", `{"realm":"a","identityProviders":[
 		{"alias":"oidc","providerId":"oidc","config":{"issuer":"https://idp.example"}},{"alias":"saml","providerId":"saml"},{"alias":"hub","providerId":"github"}],
 		"users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"oidc","userId":"s"}]},
@@ -138,7 +138,7 @@ func TestKeycloak_mergingRowsPreservesProviderOnlyFlag(t *testing.T) {
 	}
 }
 
-func TestKeycloak_csvRowDoesNotActivateDisabledUser(t *testing.T) {
+func TestKeycloak_disabledStateOverridesCSV(t *testing.T) {
 	p := mustRead(t, acme, "id,email,role\n1,ann@acme.example,owner\n",
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
 	if people := p.Organizations[0].People; len(people) != 1 ||
@@ -147,7 +147,7 @@ func TestKeycloak_csvRowDoesNotActivateDisabledUser(t *testing.T) {
 	}
 }
 
-func TestKeycloak_disabledUserStaysInactiveAndKeepsTableData(t *testing.T) {
+func TestKeycloak_disabledUserKeepsCSVData(t *testing.T) {
 	p := mustRead(t, acme, "id,email,name\n1,ann@acme.example,Annika\n",
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
 	person := p.Organizations[0].People[0]

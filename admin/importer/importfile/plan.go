@@ -169,7 +169,7 @@ func readJSON(name string, text []byte, realms *keycloakExport, lists *scimLists
 	return nil
 }
 
-func (p *Plan) reject(source Source, reason error) {
+func (p *Plan) addRejection(source Source, reason error) {
 	p.Findings = append(p.Findings, Finding{source, true, reason.Error()})
 }
 
@@ -187,20 +187,20 @@ func (p *Plan) defaultOrganization() (*Organization, error) {
 	return p.findOrAddOrganization("--organization", api.ImportOrganization{KnownAs: p.options.Organization}), nil
 }
 
-// isKnownAs reports whether the given name matches the organization's name in earlier rows. If either name is empty, it
+// matchesName reports whether the given name matches the organization's name in earlier rows. If either name is empty, it
 // returns true.
-func (o *Organization) isKnownAs(name string) bool {
+func (o *Organization) matchesName(name string) bool {
 	name = directory.Fold(name)
 	return name == "" || o.KnownAs == "" || name == directory.Fold(o.KnownAs) ||
 		o.New != nil && name == directory.Fold(o.New.Name)
 }
 
-// checkOrganizationConsistent rejects a row whose organization name and ID belong to different organizations in earlier
+// checkOrganizationConsistency rejects a row whose organization name and ID belong to different organizations in earlier
 // rows.
-func (p *Plan) checkOrganizationConsistent(named api.ImportOrganization) error {
+func (p *Plan) checkOrganizationConsistency(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
-	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) &&
-		areSetAndDifferent(byName.ReferenceID, named.ReferenceID) {
+	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.matchesName(named.KnownAs) &&
+		valuesConflict(byName.ReferenceID, named.ReferenceID) {
 		return fmt.Errorf("the organization name and ID do not match: %s has a different ID for this name, and %s has a different name for this ID", byName.Location, byID.Location)
 	}
 	return nil
@@ -211,13 +211,13 @@ func (p *Plan) checkOrganizationConsistent(named api.ImportOrganization) error {
 // identify the same organization.
 func (p *Plan) findOrAddOrganization(where string, named api.ImportOrganization) *Organization {
 	byID, byName := "id "+named.ReferenceID, "name "+directory.Fold(named.KnownAs)
-	if o := p.known[byID]; o != nil && named.ReferenceID != "" && o.isKnownAs(named.KnownAs) {
+	if o := p.known[byID]; o != nil && named.ReferenceID != "" && o.matchesName(named.KnownAs) {
 		if o.KnownAs == "" {
 			o.KnownAs, o.IgnoreNames = named.KnownAs, named.IgnoreNames
 		}
 		return o
 	}
-	if o := p.known[byName]; o != nil && named.KnownAs != "" && !areSetAndDifferent(o.ReferenceID, named.ReferenceID) {
+	if o := p.known[byName]; o != nil && named.KnownAs != "" && !valuesConflict(o.ReferenceID, named.ReferenceID) {
 		o.ReferenceID, o.New, o.IgnoreNames = cmp.Or(o.ReferenceID,
 			named.ReferenceID), cmp.Or(o.New, named.New), o.IgnoreNames || named.IgnoreNames
 		p.known[byID] = cmp.Or(p.known[byID], o)
@@ -272,7 +272,7 @@ func buildMatchKeys(referenceID, scimID, name string) (keys []matchKey) {
 	return keys
 }
 
-func areSetAndDifferent(a, b string) bool { return a != "" && b != "" && a != b }
+func valuesConflict(a, b string) bool { return a != "" && b != "" && a != b }
 
 // addPerson adds a person, or merges the row into the matching person from an earlier row.
 func (o *Organization) addPerson(next *Person) (*Person, error) {
@@ -292,11 +292,11 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		other := o.people[k]
 		switch {
 		case other == nil:
-		case areSetAndDifferent(other.ReferenceID, next.ReferenceID) || areSetAndDifferent(other.SCIMID, next.SCIMID) ||
+		case valuesConflict(other.ReferenceID, next.ReferenceID) || valuesConflict(other.SCIMID, next.SCIMID) ||
 			match != nil && match != other:
 			return nil, fmt.Errorf("%s has the same %s but a different ID", other.Location,
 				strings.Replace(k.field, "name", "address", 1))
-		case areSetAndDifferent(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
+		case valuesConflict(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
 			return nil, fmt.Errorf("%s has the same ID but a different email address", other.Location)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive &&
 			(other.SCIMID == "") == (next.SCIMID == ""):
@@ -377,7 +377,7 @@ func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 		holder := holders[person.name]
 		duplicate := person.isUnverified() && person.name != "" && holder != person
 		if duplicate {
-			p.reject(person.Source, fmt.Errorf("the email address is unverified and is also used by %s", holder.Location))
+			p.addRejection(person.Source, fmt.Errorf("the email address is unverified and is also used by %s", holder.Location))
 		}
 		return duplicate
 	})
@@ -393,10 +393,10 @@ func (o *Organization) addTeam(next *Team) (int, error) {
 	index := len(o.Teams)
 	for _, k := range keys {
 		i, known := o.teams[k]
-		if !known || k.field == "name" && areSetAndDifferent(o.Teams[i].SCIMID, next.SCIMID) {
+		if !known || k.field == "name" && valuesConflict(o.Teams[i].SCIMID, next.SCIMID) {
 			continue
 		}
-		if other := o.Teams[i]; areSetAndDifferent(other.ReferenceID, next.ReferenceID) || areSetAndDifferent(other.SCIMID, next.SCIMID) {
+		if other := o.Teams[i]; valuesConflict(other.ReferenceID, next.ReferenceID) || valuesConflict(other.SCIMID, next.SCIMID) {
 			return 0, fmt.Errorf("the team at %s has the same %s but a different ID", other.Location, k.field)
 		}
 		index = i

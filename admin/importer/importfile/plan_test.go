@@ -111,7 +111,7 @@ func TestTable_rejectsInvalidRows(t *testing.T) {
 	}
 }
 
-func TestTable_spreadsheetErrorsDoNotBecomeTeams(t *testing.T) {
+func TestTable_createsNoTeamsFromSpreadsheetErrors(t *testing.T) {
 	p := mustRead(t, acme, "email,team,teams,unread\na@a.example,#N/A,,\nb@a.example,,A;#REF!,\nc@a.example,#general,,#N/A\n")
 	if o := p.Organizations[0]; len(o.People) != 1 || len(o.Teams) != 1 || o.Teams[0].Description != "#general" {
 		t.Error(marshalRequests(p))

@@ -37,16 +37,16 @@ func (prof *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	if userName == "" {
 		return p
 	}
-	user := nonEmptyObject("userName", userName, "externalId", prof.externalID, "displayName", prof.name, "title", prof.title,
+	user := newObjectOmittingEmpty("userName", userName, "externalId", prof.externalID, "displayName", prof.name, "title", prof.title,
 		"locale", prof.locale, "timezone", prof.timeZone)
 	user["schemas"], user["active"] = []string{userSchema}, !prof.inactive
 	if prof.email != "" {
 		user["emails"] = []object{{"value": prof.email, "type": "work", "primary": true}}
 	}
-	if name := nonEmptyObject("givenName", prof.givenName, "familyName", prof.familyName); len(name) > 0 {
+	if name := newObjectOmittingEmpty("givenName", prof.givenName, "familyName", prof.familyName); len(name) > 0 {
 		user["name"] = name
 	}
-	enterprise := nonEmptyObject("department", prof.department, "division", prof.division, "costCenter", prof.costCenter,
+	enterprise := newObjectOmittingEmpty("department", prof.department, "division", prof.division, "costCenter", prof.costCenter,
 		"employeeNumber", prof.employeeNumber)
 	if len(enterprise) > 0 {
 		user["schemas"], user[enterpriseSchema] = []string{userSchema, enterpriseSchema}, enterprise
@@ -55,8 +55,8 @@ func (prof *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	return p
 }
 
-// nonEmptyObject builds an object from alternating names and values, omitting empty values.
-func nonEmptyObject(pairs ...string) object {
+// newObjectOmittingEmpty builds an object from alternating names and values, omitting empty values.
+func newObjectOmittingEmpty(pairs ...string) object {
 	o := make(object)
 	for i := 0; i < len(pairs); i += 2 {
 		if pairs[i+1] != "" {

@@ -142,7 +142,7 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 		index, err := o.addTeam(team)
 		switch {
 		case err != nil:
-			p.reject(team.Source, err)
+			p.addRejection(team.Source, err)
 		case person != nil:
 			person.In = appendUnique(person.In, api.ImportPlace{Team: index, Role: role})
 		}
@@ -220,7 +220,7 @@ func (p *Plan) resolveRowOrganization(r *row) (*Organization, error) {
 	if named.KnownAs+named.ReferenceID == "" {
 		return p.defaultOrganization()
 	}
-	if err := p.checkOrganizationConsistent(named); err != nil {
+	if err := p.checkOrganizationConsistency(named); err != nil {
 		return nil, err
 	}
 	if !p.options.CreateOrganizations {
@@ -249,7 +249,7 @@ func (r *row) addSCIMEndpoint(o *Organization) (err error) {
 	if endpoint.TokenSHA256, err = ParseTokenHash(r.get("scim_token_sha256")); err != nil {
 		return err
 	}
-	if areSetAndDifferent(o.SCIM.Path, endpoint.Path) || areSetAndDifferent(o.SCIM.TokenSHA256, endpoint.TokenSHA256) {
+	if valuesConflict(o.SCIM.Path, endpoint.Path) || valuesConflict(o.SCIM.TokenSHA256, endpoint.TokenSHA256) {
 		return errors.New("an earlier row has a different SCIM path or token for this organization")
 	}
 	o.SCIM = api.ImportSCIM{

@@ -180,14 +180,14 @@ func (l *scimLists) addToPlan(p *Plan) error {
 		person := &Person{Source: Source{r.where, r.UserName}, name: directory.Fold(r.UserName)}
 		person.SCIMID, person.ReferenceID, person.Resource = string(r.ID), reference(r), r.attributes
 		if _, err := o.addPerson(person); err != nil {
-			p.reject(person.Source, err)
+			p.addRejection(person.Source, err)
 		}
 	}
 	for _, r := range l.groups {
 		team := &Team{Source: Source{r.where, r.DisplayName}, name: directory.Fold(r.DisplayName)}
 		team.SCIMID, team.ReferenceID, team.Resource = string(r.ID), reference(r), r.attributes
 		if _, err := o.addTeam(team); err != nil {
-			p.reject(team.Source, err)
+			p.addRejection(team.Source, err)
 		}
 	}
 	l.addMembers(o)

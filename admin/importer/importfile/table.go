@@ -133,7 +133,7 @@ func (t *table) shouldSkip(cells []string) bool {
 	return !slices.ContainsFunc(cells, hasText) || slices.Equal(cells, t.header)
 }
 
-func hasText(cell string) bool { return strings.TrimFunc(cell, text.IsBlank) != "" }
+func hasText(cell string) bool { return strings.TrimFunc(cell, text.IsInvisible) != "" }
 
 // row is a line of a table.
 type row struct {
@@ -156,7 +156,7 @@ func (r *row) values(field string) iter.Seq[string] {
 		for _, i := range r.columns[field] {
 			cell := cellAt(r.cells, i)
 			if r.escaped[i] && strings.HasPrefix(cell, "'") {
-				cell = strings.TrimFunc(cell[1:], text.IsBlank)
+				cell = strings.TrimFunc(cell[1:], text.IsInvisible)
 			} else {
 				cell = unescape(cell)
 			}
@@ -171,7 +171,7 @@ func cellAt(cells []string, i int) string {
 	if i >= len(cells) {
 		return ""
 	}
-	return strings.TrimFunc(cells[i], text.IsBlank)
+	return strings.TrimFunc(cells[i], text.IsInvisible)
 }
 
 // unescape removes spreadsheet escaping from a cell. It returns "" for a database NULL marker.
@@ -252,7 +252,7 @@ func (p *Plan) readRows(t *table, r *csv.Reader) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, csv.ErrBareQuote):
-			p.reject(Source{Location: fmt.Sprint(t.file, ":", parseErr.StartLine)},
+			p.addRejection(Source{Location: fmt.Sprint(t.file, ":", parseErr.StartLine)},
 				errors.New("a cell that contains a quotation mark must be enclosed in quotation marks"))
 			continue
 		case parseErr != nil: // the malformed cell may have consumed the following rows
@@ -266,11 +266,11 @@ func (p *Plan) readRows(t *table, r *csv.Reader) error {
 		switch {
 		case t.shouldSkip(cells):
 		case len(cells) > len(t.header) && slices.ContainsFunc(cells[len(t.header):], hasText):
-			p.reject(next.source(),
+			p.addRejection(next.source(),
 				errors.New("the row has more cells than the header; enclose cells that contain a separator in quotation marks"))
 		default:
 			if err := p.addRow(next); err != nil {
-				p.reject(next.source(), err)
+				p.addRejection(next.source(), err)
 			}
 		}
 	}

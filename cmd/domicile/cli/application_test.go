@@ -63,7 +63,7 @@ func TestAppCommand_managesApplications(t *testing.T) {
 	}
 }
 
-func TestApp_setsTokenOptions(t *testing.T) {
+func TestAppCommand_setsTokenOptions(t *testing.T) {
 	s := newShell(t)
 	create := []string{"app", "create", "--name", "Phone", "--redirect-uri", "com.example.app:/callback"}
 	s.assertError(1, "only public applications", create...)

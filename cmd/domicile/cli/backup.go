@@ -55,7 +55,7 @@ func newBackupListCommand(t *target) *cobra.Command {
 		if *file != "" {
 			return listBackupsInLocation(cmd, t, *file)
 		}
-		defer showWaiting(cmd.ErrOrStderr(), "the region to list its backups")()
+		defer showWaitingMessage(cmd.ErrOrStderr(), "the region to list its backups")()
 		return listFromRegion(cmd, args)
 	}
 	return cmd

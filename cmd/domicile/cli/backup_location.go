@@ -44,7 +44,7 @@ func openBackupLocation(ctx context.Context, file string) (backupLocation, error
 // find returns the backup that matches the selector. It prints a warning if the backup may not be from the intended
 // region.
 func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup, *backup.Discontinuity, error) {
-	stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
+	stop := showWaitingMessage(cmd.ErrOrStderr(), l.store.Location)
 	found, doubt, err := l.store.Select(cmd.Context(), selector)
 	stop()
 	if doubt != nil {
@@ -133,7 +133,7 @@ func listBackupsInLocation(cmd *cobra.Command, t *target, file string) error {
 	if err != nil {
 		return err
 	}
-	stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
+	stop := showWaitingMessage(cmd.ErrOrStderr(), l.store.Location)
 	entries, err := l.store.ListWithHeaders(cmd.Context())
 	stop()
 	if err != nil {
@@ -225,7 +225,7 @@ func newBackupProbeCommand(t *target) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
+			stop := showWaitingMessage(cmd.ErrOrStderr(), l.store.Location)
 			err = l.store.Probe(cmd.Context())
 			stop()
 			if err != nil {

@@ -108,7 +108,7 @@ func TestRestore_rejectsLatestBackupFromEmptyRegion(t *testing.T) {
 	n.assertResult(1, "is not empty", "restore", "--from", empty)
 }
 
-func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
+func TestBackupCommands_rejectInvalidInput(t *testing.T) {
 	const name = "us-20261222T200000Z.backup"
 	n := newStoppedNode(t)
 	n.assertResult(0, "wrote, read and deleted", "backup", "probe")
@@ -202,7 +202,7 @@ func TestClient_printsReasonWhileRetrying(t *testing.T) {
 
 // The backup fails after the command has printed progress. At that point the response has already started, but the
 // error must still be reported.
-func TestBackupNow_showsProgressAndLateErrors(t *testing.T) {
+func TestBackupNow_reportsErrorAfterProgress(t *testing.T) {
 	progressSeen, markSeen := context.WithTimeout(t.Context(), time.Minute)
 	defer markSeen()
 	dir := t.TempDir()
@@ -230,7 +230,7 @@ func FuzzFollowBackupProgress(f *testing.F) {
 	})
 }
 
-func TestDocs_scriptListsRevocationsSinceBackup(t *testing.T) {
+func TestDocumentedScript_listsRevocationsSinceBackup(t *testing.T) {
 	s := newShell(t)
 	create := func(args ...string) string {
 		var created struct {

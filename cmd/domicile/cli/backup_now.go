@@ -22,8 +22,8 @@ func newBackupNowCommand(t *target) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c.enableBackupRetries()
-			stop := showWaiting(t.progress, "the region to start the backup")
+			c.enableRetriesDuringBackup()
+			stop := showWaitingMessage(t.progress, "the region to start the backup")
 			body, err := c.download(cmd.Context(), o.Method, o.Path, nil)
 			stop()
 			if err != nil {

@@ -67,7 +67,7 @@ func (t *target) buildClient() (*client, error) {
 		if t.url != "" || t.tokenFile != "" {
 			return nil, Usagef("--dev cannot be combined with --url or --token-file")
 		}
-		return t.devClient()
+		return t.newDevClient()
 	}
 	if t.region != "" {
 		return nil, Usagef("--region requires --dev")
@@ -103,7 +103,7 @@ func (t *target) clientForOrganization(cmd *cobra.Command, name string) (*client
 	return c, path, err
 }
 
-func (t *target) devClient() (*client, error) {
+func (t *target) newDevClient() (*client, error) {
 	manifest, err := dev.ReadManifest(t.dev)
 	if err != nil {
 		return nil, err
@@ -228,7 +228,7 @@ func (c *client) withRetry(ctx context.Context, send func() error) error {
 			return err
 		}
 		if c.progress != nil && time.Since(start)+busy.retryAfter > progressInterval {
-			c.progress.printWaiting(sanitize(busy.Detail))
+			c.progress.printRetryReason(sanitize(busy.Detail))
 		}
 		if err := pause.For(ctx, busy.retryAfter); err != nil {
 			return err

@@ -47,7 +47,7 @@ func readSecret(file string, stdin io.Reader) (seal.Secret, error) {
 	case "":
 		return seal.Secret{}, nil
 	case "-":
-		raw, err := textfile.ReadFrom(stdin, "standard input")
+		raw, err := textfile.ReadStream(stdin, "standard input")
 		if err != nil {
 			return seal.Secret{}, err
 		}

@@ -20,8 +20,8 @@ import (
 	"domicile/internal/api"
 )
 
-// moveAcme moves the organization acme to the given cluster, which must be in the region eu.
-func (s *shell) moveAcme(to *shell) {
+// moveAcmeTo moves the organization acme to the given cluster, which must be in the region eu.
+func (s *shell) moveAcmeTo(to *shell) {
 	s.t.Helper()
 	target := []string{"org", "move", "acme", "--to-url", to.url, "--to-token-file", to.tokenFile}
 	s.assertError(1, "Ask an owner to give consent", target...)
@@ -110,7 +110,7 @@ func TestImport_erasedPeopleStayErased(t *testing.T) {
 			s.run("user", "delete", "acme", "ann@acme.example", "--erase", "--yes")
 			if c.moves {
 				eu := newOtherCluster(t, 1)
-				s.moveAcme(eu)
+				s.moveAcmeTo(eu)
 				s = eu
 			}
 			s.runImport(1, file, "--organization", "acme").assertCounts(t, "people", map[string]int{"refused": 1})
@@ -144,7 +144,7 @@ func TestOrgCopy_erasureDoesNotAffectOriginal(t *testing.T) {
 	us.run("org", "copy", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	eu.run("user", "delete", "acme", ann.ID, "--erase", "--yes")
 	eu.run("org", "delete", "acme", "--yes")
-	us.moveAcme(eu)
+	us.moveAcmeTo(eu)
 	eu.run("backup", "create", "--out", filepath.Join(location, name))
 	eu.run("org", "delete", "acme", "--yes")
 	eu.run("org", "restore", "acme", "--from", name, "--yes")
@@ -154,12 +154,12 @@ func TestOrgCopy_erasureDoesNotAffectOriginal(t *testing.T) {
 func testMirrorDropsWithheldAttributes(f *mirrorFixture) {
 	const attributes = "SELECT attributes FROM domicile.people"
 	f.createUsers("ada")
-	f.withKey("--attribute", "title").runMirrorOnce()
+	f.withNewAPIKey("--attribute", "title").runMirrorOnce()
 	f.assertRows(attributes, `{"title": "Engineer"}`)
 	var keys []api.Key
 	f.runJSON(&keys, "key", "list")
 	f.run("key", "revoke", keys[0].ID, "--yes")
 	f.run("org", "update", "acme", "--withhold", "title")
-	f.withKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
+	f.withNewAPIKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
 	f.assertRows(attributes, "{}")
 }

@@ -37,7 +37,7 @@ func TestEventsTail_showsNamesInsteadOfIDs(t *testing.T) {
 }
 
 // The command "webhook test" succeeds only if the receiver accepts the event.
-func TestWebhookTest_failsUnlessReceiverAccepts(t *testing.T) {
+func TestWebhookTestCommand_failsIfReceiverRejectsEvent(t *testing.T) {
 	for result, wantErr := range map[string]string{
 		`"status": 200`: "", `"status": 204`: "",
 		`"status": 404`: "the receiver did not accept the event: 404",

@@ -50,12 +50,12 @@ func newUserAccessTable(access *api.UserAccess) table {
 		addRows("team "+team.Name, team.Role, team.Reasons)
 	}
 	for _, group := range access.WithoutTeam {
-		s.rows = append(s.rows, []string{"no team", "", describeFilteredGroup(&group)})
+		s.rows = append(s.rows, []string{"no team", "", describeExcludedGroup(&group)})
 	}
 	return s
 }
 
-func describeFilteredGroup(group *api.GroupWithoutTeam) string {
+func describeExcludedGroup(group *api.GroupWithoutTeam) string {
 	formerName := ""
 	if group.Formerly != "" {
 		formerName = fmt.Sprintf(", formerly %q,", group.Formerly)

@@ -28,7 +28,7 @@ func (t *target) explainTeamOrRole(cmd *cobra.Command, args []string) error {
 		return fmt.Errorf("team or role %q not found", args[2])
 	case "filtered":
 		return t.PrintResult(cmd.OutOrStdout(), "Team %s does not exist: %s.", args[2],
-			describeFilteredGroup(&found.Access.WithoutTeam[0]))
+			describeExcludedGroup(&found.Access.WithoutTeam[0]))
 	}
 	access := "membership in team " + found.TeamName
 	if found.Role != "" {

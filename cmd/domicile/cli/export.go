@@ -142,8 +142,8 @@ type exportOrigin struct {
 	Time   time.Time `json:"exported_at"`
 }
 
-// fetchOrigin reads the region's name and URL from its OpenAPI document, and returns them with the current time.
-func (c *client) fetchOrigin(ctx context.Context) (exportOrigin, error) {
+// fetchExportOrigin reads the region's name and URL from its OpenAPI document, and returns them with the current time.
+func (c *client) fetchExportOrigin(ctx context.Context) (exportOrigin, error) {
 	var document struct {
 		Servers []struct{ URL, Description string }
 	}
@@ -156,7 +156,7 @@ func (c *client) fetchOrigin(ctx context.Context) (exportOrigin, error) {
 }
 
 func (e *exporter) run(ctx context.Context) (err error) {
-	if e.index.exportOrigin, err = e.fetchOrigin(ctx); err != nil {
+	if e.index.exportOrigin, err = e.fetchExportOrigin(ctx); err != nil {
 		return err
 	}
 	if e.memberships, err = e.fetchMemberships(ctx, e.path); err != nil {
@@ -295,7 +295,7 @@ func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec,
 	const token, end = "next_page_token", "\n    ]\n  }"
 	next := row.getString(token)
 	row = row.without(token)
-	data, err := marshalReadable(row, "  ")
+	data, err := marshalPrintableJSON(row, "  ")
 	if err != nil || next == "" {
 		_, _ = w.Write(data)
 		return err
@@ -311,7 +311,7 @@ func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec,
 			return err
 		}
 		for _, item := range page {
-			data, err := marshalReadable(item, "      ")
+			data, err := marshalPrintableJSON(item, "      ")
 			if err != nil {
 				return err
 			}

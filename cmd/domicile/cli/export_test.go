@@ -22,9 +22,9 @@ import (
 	"domicile/internal/api"
 )
 
-// newShellWithCustomer returns a shell for a region with one organization, and that organization's secrets. The
+// newShellWithOrganization returns a shell for a region with one organization, and that organization's secrets. The
 // organization has resources of every kind, and more users than fit on one page.
-func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
+func newShellWithOrganization(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
 	s = newShell(t, changes...)
 	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email",
 		"root@acme.example")
@@ -105,7 +105,7 @@ func readJSON[T any](t *testing.T, path string) (v T) {
 }
 
 func TestOrgExport_writesOrganizationData(t *testing.T) {
-	s, secrets := newShellWithCustomer(t)
+	s, secrets := newShellWithOrganization(t)
 	dir := filepath.Join(t.TempDir(), "Müller & Söhne")
 	out := s.run("org", "export", "acme", "--out", dir)
 	if !strings.HasPrefix(out, "Exported acme to "+dir+": ") || !strings.Contains(out, ", users 206, ") ||
@@ -178,7 +178,7 @@ func TestOrgExport_writesOrganizationData(t *testing.T) {
 		if file.Rows != nil && len(readJSON[[]any](t, filepath.Join(dir, file.Name))) != *file.Rows {
 			t.Errorf("%s does not have %d rows", file.Name, *file.Rows)
 		}
-		if formatted, err := marshalReadable(json.RawMessage(text), ""); err != nil || string(formatted)+"\n" != string(text) {
+		if formatted, err := marshalPrintableJSON(json.RawMessage(text), ""); err != nil || string(formatted)+"\n" != string(text) {
 			t.Errorf("%s is not indented correctly, %v:\n%.300s", file.Name, err, text)
 		}
 		for _, secret := range secrets {
@@ -292,7 +292,7 @@ func TestExport_rejectsExistingOutput(t *testing.T) {
 
 // An export retries while the region is busy. An interrupted export removes everything that it created, but keeps an
 // empty directory that existed before.
-func TestOrgExport_retriesAndCleansUpAfterInterrupt(t *testing.T) {
+func TestOrgExport_cleansUpAfterInterruptOrError(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	existing, created := t.TempDir(), filepath.Join(t.TempDir(), "acme")

@@ -96,7 +96,7 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 	}
 	for _, fetch := range []func() error{
 		func() (err error) {
-			data.exportOrigin, err = c.fetchOrigin(ctx)
+			data.exportOrigin, err = c.fetchExportOrigin(ctx)
 			return err
 		},
 		func() error { return c.getSCIM(ctx, organization, "/Users/"+url.PathEscape(id), &data.SCIM) },

@@ -131,7 +131,7 @@ func TestImport_unlinksUnverifiedAccountOnSCIMTakeover(t *testing.T) {
 	}
 }
 
-func TestImport_signInDoesNotMatchUnverifiedEmail(t *testing.T) {
+func TestImport_signInIgnoresUnverifiedEmail(t *testing.T) {
 	r := newRealmFixture(t)
 	args := r.writeRealmExport("s3cret",
 		`{"id":"1","username":"a","email":"ann@acme.example","emailVerified":false,"enabled":true,"credentials":[{}]}`)
@@ -143,7 +143,7 @@ func TestImport_signInDoesNotMatchUnverifiedEmail(t *testing.T) {
 	}
 }
 
-func TestImport_canReimportUnverifiedUserWithoutID(t *testing.T) {
+func TestImport_isIdempotentForUnverifiedUser(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	args := []string{writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\n"), "--organization", "acme"}
@@ -151,7 +151,7 @@ func TestImport_canReimportUnverifiedUserWithoutID(t *testing.T) {
 	s.runImport(0, args...).assertCounts(t, "people", map[string]int{"unchanged": 1})
 }
 
-func TestImport_rejectsUnverifiedEmailUntilUpgrade(t *testing.T) {
+func TestImport_rejectsUnverifiedEmailAtOlderLevel(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) {
 		p.Ledger = fsmtest.New(t, state.Identity{
 			Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster,
@@ -174,7 +174,7 @@ func TestImport_doesNotMatchByUserName(t *testing.T) {
 		assertFinding(t, "realm.json:#1", "may be a different person")
 }
 
-func TestImport_doesNotMatchAliasToOrganizationName(t *testing.T) {
+func TestImport_ignoresOrganizationNamesWhenMatchingAlias(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.run("org", "create", "acme")
@@ -191,7 +191,7 @@ func TestImport_doesNotMatchAliasToOrganizationName(t *testing.T) {
 	}
 }
 
-func TestImport_rejectsMismatchedOrganizationSlugAndID(t *testing.T) {
+func TestImport_rejectsMismatchedOrganizationIdentifiers(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta", "--reference-id", "2")
@@ -206,7 +206,7 @@ func TestImport_rejectsMismatchedOrganizationSlugAndID(t *testing.T) {
 	s.runImport(0, sameName, "--create-organizations").assertCounts(t, "organizations", map[string]int{"unchanged": 2})
 }
 
-func TestImport_addingSCIMIDLeavesOtherFieldsUnchanged(t *testing.T) {
+func TestImport_newSCIMIDPreservesOtherFields(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "id,email,name,active,department\n1,ann@acme.example,Ann,false,Sales\n"),
@@ -226,7 +226,7 @@ func TestImport_addingSCIMIDLeavesOtherFieldsUnchanged(t *testing.T) {
 	}
 }
 
-func TestImport_missingConnectionDoesNotEnableEmailSignIn(t *testing.T) {
+func TestImport_missingConnectionKeepsEmailSignInDisabled(t *testing.T) {
 	r := newRealmFixture(t)
 	const ann = `{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":true,"enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
 	r.runImport(1, r.writeRealmExport("**********", ann)...)

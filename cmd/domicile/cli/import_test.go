@@ -387,7 +387,7 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 			s.runImport(0, writeFile(t, "beta.csv", "organization,scim_id,user_name,scim_token_sha256\n"+
 				fmt.Sprintf("beta,1,zoe@beta.example,%x\n", seal.HashToken("old-token-of-beta"))), "--scim-path", path+"/")
 			acme := identityProvider{s, "https://us.example.com" + path, "old-token-of-acme"}
-			continueProvisioning(t, acme)
+			checkProvisioningAfterImport(t, acme)
 
 			if zoe := (identityProvider{s, acme.base, "old-token-of-beta"}).call(200, "GET", "/Users/1",
 				""); zoe["userName"] != "zoe@beta.example" {
@@ -418,8 +418,8 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 	}
 }
 
-// continueProvisioning sends SCIM requests like an identity provider that does not know about the import.
-func continueProvisioning(t *testing.T, idp identityProvider) {
+// checkProvisioningAfterImport sends SCIM requests like an identity provider that does not know about the import.
+func checkProvisioningAfterImport(t *testing.T, idp identityProvider) {
 	t.Helper()
 	want := func(got []string, want ...string) {
 		t.Helper()
@@ -468,7 +468,7 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s.runImport(0, append(args, "beta")...) // another organization may import the revoked token, in case the first import was a mistake
 }
 
-func TestImport_extendsExistingUsersWithoutOverwriting(t *testing.T) {
+func TestImport_onlyAddsDataToExistingUsers(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	table := func(code int, content string) importResult {

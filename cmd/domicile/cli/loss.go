@@ -19,7 +19,7 @@ func newLossCommand() *cobra.Command {
 	}
 	return newCommandGroup("loss", "Review and restore access that users lost", t,
 		newListCommand(res, "list", api.Do.ListLosses, "List losses, newest first"), newLossGetCommand(t),
-		newLossRestoreCommand(t), newLossEndCommand(t))
+		newLossRestoreCommand(t), newEndRestorationCommand(t))
 }
 
 func newLossGetCommand(t *target) *cobra.Command {
@@ -130,7 +130,7 @@ func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (
 	return &at, nil
 }
 
-func newLossEndCommand(t *target) *cobra.Command {
+func newEndRestorationCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "end ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]",
 		Short: "Revoke previously restored access for all users, or only for the specified ones",

@@ -14,7 +14,7 @@ import (
 
 // When a group is renamed, its members lose their team memberships. The commands explain why, and can restore selected
 // memberships.
-func TestLoss_restoresAccessAfterGroupRename(t *testing.T) {
+func TestLossRestore_restoresAccessAfterGroupRename(t *testing.T) {
 	s := newShellWithGroups(t, "site-a")
 	var org api.Organization
 	s.runJSON(&org, "org", "get", "acme")

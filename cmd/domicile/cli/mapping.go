@@ -20,8 +20,8 @@ func newMappingCommand() *cobra.Command {
 		newShowCommand(res, "get", api.Do.GetAccess, "Show the active group mappings"),
 		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
 		newMappingUndoCommand(t), newMappingTakeOverCommand(res),
-		newMappingWaitCommand(t, "wait", "Postpone applying the group mappings until you run 'domicile mapping activate'; groups still sync", true),
-		newMappingWaitCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
+		newMappingWaitOrActivateCommand(t, "wait", "Postpone applying the group mappings until you run 'domicile mapping activate'; groups still sync", true),
+		newMappingWaitOrActivateCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
 // newMappingsTable returns a table of the group mappings. It covers only the active mode, whereas the "mapping export"
@@ -155,9 +155,9 @@ func addApplyFlags(cmd *cobra.Command) *applyFlags {
 	return flags
 }
 
-// newMappingWaitCommand returns the "mapping wait" or "mapping activate" command. Both are used when an identity
+// newMappingWaitOrActivateCommand returns the "mapping wait" or "mapping activate" command. Both are used when an identity
 // provider is first connected: "wait" holds back the group mappings, and "activate" applies them.
-func newMappingWaitCommand(t *target, verb, short string, waiting bool) *cobra.Command {
+func newMappingWaitOrActivateCommand(t *target, verb, short string, waiting bool) *cobra.Command {
 	cmd := &cobra.Command{Use: verb + " ORGANIZATION", Short: short, Args: ValidateArgs(cobra.ExactArgs(1))}
 	flags := addApplyFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

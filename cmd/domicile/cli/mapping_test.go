@@ -189,7 +189,7 @@ func TestMapping_convertsExistingUsers(t *testing.T) {
 }
 
 // Commands can refer to a team by name, no matter which characters the name contains.
-func TestTeam_canBeSpecifiedByAnyName(t *testing.T) {
+func TestTeamLookup_acceptsAnyCharactersInName(t *testing.T) {
 	s := newShellWithGroups(t, "Sales")
 	for _, name := range []string{`Süd "1" / O'Hara`, "100 %", "a?b#c", ".."} {
 		s.run("team", "create", "acme", "--name", name)
@@ -204,7 +204,7 @@ func TestTeam_canBeSpecifiedByAnyName(t *testing.T) {
 }
 
 // Given a team or role, "explain" prints why the user does or does not have it.
-func TestExplain_explainsSingleTeamOrRole(t *testing.T) {
+func TestExplain_acceptsTeamOrRole(t *testing.T) {
 	s := newShellWithGroups(t, "IT", "Sales")
 	s.provisionUser("acme", "ada", "ada@acme.example")
 	s.run("user", "invite", "acme", "ivy@acme.example")

@@ -69,7 +69,7 @@ func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
 	}
 }
 
-func TestMemberKeep_requiresConfirmationAndExcludesOtherNodes(t *testing.T) {
+func TestMemberKeep_excludesOtherNodesAfterConfirmation(t *testing.T) {
 	nodes := admintest.NewFakeCluster("us-1", "us-2", "us-3")
 	s := newShell(t, func(p *services.Parts) { p.Operator = nodes })
 	s.assertError(1, "this node's data has not diverged", "member", "keep", "us-2", "--yes")
@@ -92,9 +92,9 @@ type fixedMembersOperator struct {
 	members []directory.Member
 }
 
-func (o fixedMembersOperator) SurveyMembers(context.Context) []directory.Member { return o.members }
+func (o fixedMembersOperator) FetchMemberStatus(context.Context) []directory.Member { return o.members }
 
-func TestCheckIssuers_failsUnlessAllNodesAreRenewed(t *testing.T) {
+func TestCheckIssuers_requiresNewCAOnAllNodes(t *testing.T) {
 	renewed := api.Member{Node: "us-1", State: "up", Issuer: "new"}
 	for want, members := range map[string][]api.Member{
 		"<nil>":                              {renewed},

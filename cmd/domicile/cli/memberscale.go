@@ -99,9 +99,9 @@ func (s *scaler) runOnce(ctx context.Context) error {
 	case from == s.to: // nothing to scale; the region may be down until this upgrade repairs it, so do not contact it
 		return nil
 	case s.to == 0:
-		return s.set.saveSize(ctx, from)
+		return s.set.saveNodeCount(ctx, from)
 	case from == 0:
-		size, err := s.set.loadSize(ctx)
+		size, err := s.set.loadNodeCount(ctx)
 		if size != 0 && size != s.to {
 			return fmt.Errorf("%w; start it with %d replicas first", errResizeWhileStopped, size)
 		}
@@ -117,7 +117,7 @@ func (s *scaler) runOnce(ctx context.Context) error {
 	if err := errors.Join(s.removeNodes(ctx, region.Members), s.allowRejoin(ctx, from, region.Removed)); err != nil {
 		return err
 	}
-	return s.set.saveSize(ctx, s.to)
+	return s.set.saveNodeCount(ctx, s.to)
 }
 
 const membersPath = api.Base + "/members"
@@ -175,7 +175,7 @@ func (s *scaler) allowRejoin(ctx context.Context, from int, removed []api.Remove
 		if !slices.ContainsFunc(removed, func(m api.RemovedMember) bool { return m.Node == node }) {
 			continue
 		}
-		if err := s.set.deleteVolume(ctx, ordinal); err != nil {
+		if err := s.set.deleteVolumeClaim(ctx, ordinal); err != nil {
 			return err
 		}
 		if err := s.region.call(ctx, http.MethodPost, membersPath+"/"+node+"/allow", nil, nil); err != nil {

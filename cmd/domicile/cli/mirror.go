@@ -143,7 +143,7 @@ func (f eventFeed) FindOrganization(ctx context.Context, name string) (string, e
 		errors.Is(err, errSlugLookupForbidden) || errors.As(err, new(usageError)) {
 		return "", mirror.PermanentError{Err: err}
 	}
-	return path.Base(found), markPermanent(err)
+	return path.Base(found), markPermanentIfClientError(err)
 }
 
 // FetchSource implements mirror.Feed.
@@ -157,12 +157,12 @@ func (f eventFeed) FetchSource(ctx context.Context, organization string) (source
 	case err == nil && source.Cluster == "":
 		err = fmt.Errorf("the response from %s has no cluster ID; check that this is the URL of a region", f.base)
 	}
-	return source, markPermanent(err)
+	return source, markPermanentIfClientError(err)
 }
 
-// markPermanent marks an API error as permanent if retrying cannot fix it. A permanent error stops the mirror. Other
+// markPermanentIfClientError marks an API error as permanent if retrying cannot fix it. A permanent error stops the mirror. Other
 // errors are returned unchanged.
-func markPermanent(err error) error {
+func markPermanentIfClientError(err error) error {
 	if status := errorStatus(err); status/100 == 4 && status != http.StatusRequestTimeout &&
 		status != http.StatusTooManyRequests {
 		return mirror.PermanentError{Err: err}

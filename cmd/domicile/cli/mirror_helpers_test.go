@@ -139,8 +139,8 @@ func (f *mirrorFixture) startMirror(address string) (stop func() error, ended <-
 	return stop, done
 }
 
-// withKey returns a copy of the fixture that uses a new API key with the events:read permission.
-func (f *mirrorFixture) withKey(args ...string) *mirrorFixture {
+// withNewAPIKey returns a copy of the fixture that uses a new API key with the events:read permission.
+func (f *mirrorFixture) withNewAPIKey(args ...string) *mirrorFixture {
 	f.t.Helper()
 	var key api.CreatedKey
 	f.runJSON(&key, append([]string{"key", "create", "--name", "Mirror", "--right", "events:read"}, args...)...)

@@ -114,17 +114,17 @@ func testMirrorUnverifiedEmails(f *mirrorFixture) {
 func testMirrorAttributes(f *mirrorFixture) {
 	const attributes = "SELECT attributes FROM domicile.people"
 	f.createUsers("ada")
-	f.withKey().runMirrorOnce()
+	f.withNewAPIKey().runMirrorOnce()
 	f.assertRows(attributes, "{}")
-	titles := f.withKey("--attribute", "title")
+	titles := f.withNewAPIKey("--attribute", "title")
 	titles.runMirrorOnce()
 	f.assertRows(attributes, `{"title": "Engineer"}`)
-	f.withKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
+	f.withNewAPIKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
 
 	stop, ended := titles.startMirror(f.url)
 	f.createUsers("alan")
 	f.waitForRows(selectUserNames, "ada; alan")
-	f.withKey().runMirrorOnce()
+	f.withNewAPIKey().runMirrorOnce()
 	f.createUsers("grace")
 	select {
 	case <-ended:
@@ -282,9 +282,9 @@ func testMirrorOneOrganization(f *mirrorFixture) {
 	f.createUsers("ada")
 	f.run("org", "create", "globex")
 	f.run("user", "invite", "globex", "hank@globex.example")
-	limited := f.withKey("--organization", "acme")
-	own := f.withKey("--of", "acme")
-	foreign := f.withKey("--organization", "globex")
+	limited := f.withNewAPIKey("--organization", "acme")
+	own := f.withNewAPIKey("--of", "acme")
+	foreign := f.withNewAPIKey("--organization", "globex")
 	limited.assertMirrorError("--of")
 	limited.assertMirrorError("use the organization ID", "--of", "acme")
 	f.assertMirrorError(`organization "initech" not found`, "--of", "initech")
@@ -354,7 +354,7 @@ func testMirrorErrors(f *mirrorFixture) {
 	f.assertError(2, "to-file", "mirror")
 	f.assertError(2, "a file that contains the URL", "mirror", "--to-file", f.server.URL("postgres", f.database))
 	f.assertError(2, "--schema must", "mirror", "--to-file", f.urlFile, "--schema", `a"b`)
-	stranger := f.withKey()
+	stranger := f.withNewAPIKey()
 	stranger.tokenFile = writeFile(f.t, "key", "dom_us_none")
 	stranger.assertMirrorError("not a valid operator token or API key")
 	f.mustQuery("UPDATE domicile.mirror_version SET version = version + 1")
@@ -364,7 +364,7 @@ func testMirrorErrors(f *mirrorFixture) {
 
 // PostgreSQL rejects NUL bytes in text values, and long values in most indexes.
 func testMirrorUnusualStrings(f *mirrorFixture) {
-	titles := f.withKey("--attribute", "title")
+	titles := f.withNewAPIKey("--attribute", "title")
 	titles.runMirrorOnce()
 	var long strings.Builder
 	for i := range 400 {

@@ -79,15 +79,15 @@ func newMoveStatusTable(move *api.MoveStatus) table {
 			"other cluster", other.Region + "/" + other.Cluster + " at " + other.URL,
 		})
 	}
-	return newTableWithTasks(rows, move.Tasks)
+	return newTableWithMoveTasks(rows, move.Tasks)
 }
 
 func (t *target) printImportResult(cmd *cobra.Command, a *api.Arrival) error {
 	rows := [][]string{{"outcome", a.Outcome}, {"id", a.ID}, {"slug", a.Slug}, {"users", fmt.Sprint(a.Users)}}
-	return t.print(cmd.OutOrStdout(), a, newTableWithTasks(rows, a.Tasks))
+	return t.print(cmd.OutOrStdout(), a, newTableWithMoveTasks(rows, a.Tasks))
 }
 
-func newTableWithTasks(rows [][]string, tasks []api.MoveTask) table {
+func newTableWithMoveTasks(rows [][]string, tasks []api.MoveTask) table {
 	for _, task := range tasks {
 		when := map[bool]string{true: "before the move: ", false: "to do: "}[task.BeforeMove]
 		rows = append(rows, []string{when + task.Assignee, task.Description + " " + task.Value})

@@ -11,8 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-func TestMove_reportsMoveToAnotherClusterInSameRegion(t *testing.T) {
-	one, _ := newShellWithCustomer(t)
+func TestMoveStatus_reportsMoveWithinRegion(t *testing.T) {
+	one, _ := newShellWithOrganization(t)
 	two := newShell(t, func(p *services.Parts) {
 		p.Region.URL = "https://us2.example.com"
 		p.Identity.Cluster = "cluster-2"

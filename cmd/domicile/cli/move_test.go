@@ -25,7 +25,7 @@ import (
 )
 
 // newOtherCluster returns a shell for a second cluster, in test region 0 or 1. It defines the same custom role as
-// newShellWithCustomer.
+// newShellWithOrganization.
 func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts)) *shell {
 	var ledger *fsmtest.Ledger
 	s := newShell(t, func(p *services.Parts) {
@@ -76,8 +76,8 @@ func (s *shell) exportFiles(without ...string) map[string]string {
 	return files
 }
 
-// assertSameFiles compares two exports. It skips any text that matches the given regular expression.
-func assertSameFiles(t *testing.T, got, want map[string]string, ignored string) {
+// assertExportsEqual compares two exports. It skips any text that matches the given regular expression.
+func assertExportsEqual(t *testing.T, got, want map[string]string, ignored string) {
 	t.Helper()
 	lines := func(text string) []string {
 		return strings.Split(regexp.MustCompile(ignored).ReplaceAllString(text, ""), "\n")
@@ -116,7 +116,7 @@ func (s *shell) assertResponse(status int, substr, method, path, body string) {
 
 // A move can resume after an interruption at any step. Moving within a region preserves all data.
 func TestOrgMove_resumesAndPreservesData(t *testing.T) {
-	one, _ := newShellWithCustomer(t)
+	one, _ := newShellWithOrganization(t)
 	two := newOtherCluster(t, 0)
 	one.assertError(2, "specify the destination", "org", "move", "acme")
 	one.assertError(1, "Ask an owner to give consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file",
@@ -142,7 +142,7 @@ func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	assertSameFiles(t, two.exportFiles(), before, `"cursor": .*`)
+	assertExportsEqual(t, two.exportFiles(), before, `"cursor": .*`)
 	one.run("org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile)
 	one.assertError(1, "has moved to", "user", "invite", "acme", "late@acme.example")
 	one.assertResponse(http.StatusServiceUnavailable, "another cluster", http.MethodPost, "/scim/v2/"+id+"/Users", "not read")
@@ -151,7 +151,7 @@ func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 // An organization is moved to another region by copying files manually. Afterwards, the old region points all callers
 // to the new one.
 func TestMove_supportsManualFileTransfer(t *testing.T) {
-	us, _ := newShellWithCustomer(t)
+	us, _ := newShellWithOrganization(t)
 	eu := newOtherCluster(t, 1)
 	t.Chdir(t.TempDir())
 	writeWindowsFile := func(text string) string {
@@ -194,7 +194,7 @@ func TestMove_supportsManualFileTransfer(t *testing.T) {
 }
 
 func TestOrgCopy(t *testing.T) {
-	live, _ := newShellWithCustomer(t)
+	live, _ := newShellWithOrganization(t)
 	test := newOtherCluster(t, 1)
 	live.run("org", "copy", "acme", "--to-url", test.url, "--to-token-file", test.tokenFile)
 	files := test.exportFiles()
@@ -212,7 +212,7 @@ func TestOrgCopy(t *testing.T) {
 // the documented commands must restore the data.
 func TestOrgRestore_restoresAllDeletedData(t *testing.T) {
 	location := t.TempDir()
-	s, _ := newShellWithCustomer(t, func(p *services.Parts) {
+	s, _ := newShellWithOrganization(t, func(p *services.Parts) {
 		p.Backups = &backup.Store{
 			Location: backup.Directory{Path: location, AllowLocalDisk: true}, Identity: admintest.Identity,
 			Open: func(r io.Reader) (io.Reader, error) { return r, nil },
@@ -250,10 +250,10 @@ func TestOrgRestore_restoresAllDeletedData(t *testing.T) {
 		t.Errorf("no undo command in %s", out)
 	}
 	s.run("domain", "verify", "acme", "hopper.example")
-	assertSameFiles(t, s.exportFiles(), before, `"(version|since|cursor|\w+_at)": .*`)
+	assertExportsEqual(t, s.exportFiles(), before, `"(version|since|cursor|\w+_at)": .*`)
 
 	withLogs := s.exportFiles("index", "audit")
 	s.run("org", "delete", "acme", "--yes")
 	s.run(restore[:6]...)
-	assertSameFiles(t, s.exportFiles(), withLogs, `"cursor": .*`) // the cursor changes, so that consumers read a new snapshot
+	assertExportsEqual(t, s.exportFiles(), withLogs, `"cursor": .*`) // the cursor changes, so that consumers read a new snapshot
 }

@@ -180,7 +180,7 @@ func (o *Output) print(w io.Writer, value any, t table) error {
 }
 
 func printJSON(w io.Writer, value any) error {
-	data, err := marshalReadable(value, "")
+	data, err := marshalPrintableJSON(value, "")
 	if err != nil {
 		return err
 	}
@@ -192,9 +192,9 @@ func printJSON(w io.Writer, value any) error {
 // that the text after the backslash is not mistaken for an escape sequence.
 var htmlUnescaper = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
 
-// marshalReadable encodes a value as indented JSON that is safe to print. Every line after the first starts with the
+// marshalPrintableJSON encodes a value as indented JSON that is safe to print. Every line after the first starts with the
 // given prefix.
-func marshalReadable(value any, prefix string) ([]byte, error) {
+func marshalPrintableJSON(value any, prefix string) ([]byte, error) {
 	data, err := json.Marshal(value)
 	if err != nil {
 		return nil, err

@@ -33,8 +33,8 @@ func showProgress(w io.Writer, status func() string) (stop func()) {
 	}
 }
 
-// showWaiting is like showProgress, but for work whose progress cannot be measured.
-func showWaiting(w io.Writer, subject any) (stop func()) {
+// showWaitingMessage is like showProgress, but for work whose progress cannot be measured.
+func showWaitingMessage(w io.Writer, subject any) (stop func()) {
 	return showProgress(w, func() string { return fmt.Sprint("waiting for ", subject) })
 }
 
@@ -54,9 +54,9 @@ func (w *progressWriter) Write(p []byte) (int, error) {
 	return w.stderr().Write(p)
 }
 
-// printWaiting prints the reason why a request is being retried. It prints nothing if a message was written recently,
+// printRetryReason prints the reason why a request is being retried. It prints nothing if a message was written recently,
 // because many requests may be waiting for the same reason.
-func (w *progressWriter) printWaiting(reason string) {
+func (w *progressWriter) printRetryReason(reason string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if time.Since(w.last) >= progressInterval {

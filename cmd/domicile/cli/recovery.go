@@ -95,9 +95,9 @@ func formatUndoCommand(organization string, r *api.Recovered) string {
 // responds with Retry-After.
 const backupRetryTimeout = 10 * time.Minute
 
-// enableBackupRetries makes the client retry while the region is busy with a backup. The client does not retry errors
+// enableRetriesDuringBackup makes the client retry while the region is busy with a backup. The client does not retry errors
 // from the backup location.
-func (c *client) enableBackupRetries() {
+func (c *client) enableRetriesDuringBackup() {
 	c.retryTimeout = backupRetryTimeout
 	c.maxRetryAfter = api.BackupLocationRetry
 }
@@ -114,8 +114,8 @@ func sendRestoreRequest(
 	if err != nil {
 		return result, err
 	}
-	c.enableBackupRetries()
-	defer showWaiting(t.progress, "the region to read the backup and process the changes")()
+	c.enableRetriesDuringBackup()
+	defer showWaitingMessage(t.progress, "the region to read the backup and process the changes")()
 	err = c.call(cmd.Context(), o.Method, path, in, &result)
 	return result, err
 }

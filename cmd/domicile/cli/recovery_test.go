@@ -14,9 +14,9 @@ import (
 
 const backupName = "us-20261222T200000Z.backup"
 
-// newRestorableShell returns a shell with backups enabled, and the ID of its organization acme. The returned function
+// newShellWithBackups returns a shell with backups enabled, and the ID of its organization acme. The returned function
 // creates a backup named backupName.
-func newRestorableShell(t *testing.T) (*shell, directory.OrganizationID, func()) {
+func newShellWithBackups(t *testing.T) (*shell, directory.OrganizationID, func()) {
 	dir := t.TempDir()
 	s := newShell(t, withBackups(dir, func(r io.Reader) (io.Reader, error) { return r, nil }))
 	var acme api.Organization
@@ -24,8 +24,8 @@ func newRestorableShell(t *testing.T) (*shell, directory.OrganizationID, func())
 	return s, directory.OrganizationID(acme.ID), func() { s.run("backup", "create", "--out", filepath.Join(dir, backupName)) }
 }
 
-func TestOrgRestore_listsAllStepsAndFailsIfAnyIsRejected(t *testing.T) {
-	s, acme, backUp := newRestorableShell(t)
+func TestOrgRestore_failsIfAnyStepIsRejected(t *testing.T) {
+	s, acme, backUp := newShellWithBackups(t)
 	team := func(id, name string) *command.PutTeam {
 		return &command.PutTeam{ID: directory.TeamID(id), TeamFields: directory.TeamFields{Name: name}, NameKey: name}
 	}
@@ -44,8 +44,8 @@ func TestOrgRestore_listsAllStepsAndFailsIfAnyIsRejected(t *testing.T) {
 	s.assertError(1, "steps rejected: 1", "org", "restore", "acme", "--from", backupName, "--yes")
 }
 
-func TestOrgRestore_revertsDeletionAndPrintsUndoCommand(t *testing.T) {
-	s, _, backUp := newRestorableShell(t)
+func TestOrgRestore_printsUndoCommand(t *testing.T) {
+	s, _, backUp := newShellWithBackups(t)
 	s.run("org", "update", "acme", "--require-sso")
 	backUp()
 	s.run("org", "update", "acme", "--name", "Emca", "--require-sso=false", "--session-idle", "1h")

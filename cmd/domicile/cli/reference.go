@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// newSetReferenceCommand returns the set-reference-id command for kind, which is "user" or "team".
-func newSetReferenceCommand(t *target, kind, example string) *cobra.Command {
+// newSetReferenceIDCommand returns the set-reference-id command for kind, which is "user" or "team".
+func newSetReferenceIDCommand(t *target, kind, example string) *cobra.Command {
 	return &cobra.Command{
 		Use: "set-reference-id ORGANIZATION " + argPlaceholder(kind) + " REFERENCE-ID", Args: ValidateArgs(cobra.ExactArgs(3)),
 		Short:   "Set the reference ID of a " + kind + " (its ID in your own database); an empty value removes it",

@@ -20,7 +20,7 @@ func newRestoreCommand() *cobra.Command {
 	out := new(Output)
 	var file, backup, from, data string
 	var yes bool
-	var guard claimGuard
+	var guard volumeClaimGuard
 	cmd := &cobra.Command{
 		Use:   "restore --config FILE --from NAME|--backup FILE|--from-data DIR",
 		Short: "Restore a lost region from a backup or from the disk of one of its nodes", Args: ValidateArgs(cobra.NoArgs),

@@ -13,15 +13,15 @@ import (
 	"domicile/internal/pause"
 )
 
-// claimGuard blocks a restore on Kubernetes while stopped nodes still have their volumes. The Helm chart has a similar
+// volumeClaimGuard blocks a restore on Kubernetes while stopped nodes still have their volumes. The Helm chart has a similar
 // check, but that check does not run on a rollback, because Helm recreates the Job without rendering the chart.
-type claimGuard struct {
+type volumeClaimGuard struct {
 	claims  []string
 	account string
 	timeout time.Duration
 }
 
-func (g *claimGuard) addFlags(cmd *cobra.Command) {
+func (g *volumeClaimGuard) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil,
 		"fail if a volume claim with one of these `names` exists (only in a Kubernetes pod)")
 	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute,
@@ -30,7 +30,7 @@ func (g *claimGuard) addFlags(cmd *cobra.Command) {
 }
 
 // check returns an error unless Kubernetes confirms that none of the volume claims exist.
-func (g *claimGuard) check(ctx context.Context) error {
+func (g *volumeClaimGuard) check(ctx context.Context) error {
 	if len(g.claims) == 0 {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (g *claimGuard) check(ctx context.Context) error {
 	defer cancel()
 	var existing []string
 	for _, name := range g.claims {
-		found, err := claimExists(ctx, k, name)
+		found, err := volumeClaimExists(ctx, k, name)
 		if err != nil {
 			return fmt.Errorf("nothing was restored because volume claim %s could not be checked: %w", name, err)
 		}
@@ -61,9 +61,9 @@ func (g *claimGuard) check(ctx context.Context) error {
 	return nil
 }
 
-// claimExists reports whether a volume claim exists. It retries on errors until ctx is done, because the Job's
+// volumeClaimExists reports whether a volume claim exists. It retries on errors until ctx is done, because the Job's
 // permissions were just granted and may not have taken effect yet.
-func claimExists(ctx context.Context, k *kubernetesClient, name string) (bool, error) {
+func volumeClaimExists(ctx context.Context, k *kubernetesClient, name string) (bool, error) {
 	var lastErr error
 	for {
 		found, err := k.call(ctx, http.MethodGet, k.volumeClaimPath(name), nil, new(struct{}))

@@ -63,7 +63,7 @@ func TestRestore_failsWhileAnotherVolumeClaimExists(t *testing.T) {
 	n.assertNoDataDir()
 }
 
-func TestRestore_failsIfClaimsCannotBeChecked(t *testing.T) {
+func TestRestore_failsIfVolumeClaimCheckFails(t *testing.T) {
 	restore := newRestoreArgsBuilder(t, func(string) int { return http.StatusForbidden })
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
@@ -74,7 +74,7 @@ func TestRestore_failsIfClaimsCannotBeChecked(t *testing.T) {
 	n.assertNoDataDir()
 }
 
-func TestRestore_waitsForPermissionToCheckTheClaims(t *testing.T) {
+func TestRestore_waitsForKubernetesPermissions(t *testing.T) {
 	var permitted atomic.Bool
 	restore := newRestoreArgsBuilder(t, func(string) int {
 		if !permitted.Swap(true) {

@@ -40,9 +40,9 @@ func (s *statefulSet) fetchReplicaCount(ctx context.Context) (int, error) {
 	return set.Spec.Replicas, err
 }
 
-// sizeAnnotation records the number of nodes, so that it is known even while the region is stopped. It is stored on the
+// nodeCountAnnotation records the number of nodes, so that it is known even while the region is stopped. It is stored on the
 // first node's volume claim, and therefore has the same lifetime as the data.
-type sizeAnnotation struct {
+type nodeCountAnnotation struct {
 	Metadata struct {
 		Annotations struct {
 			Nodes int `json:"domicile/nodes,string"`
@@ -54,24 +54,24 @@ type sizeAnnotation struct {
 	} `json:"metadata"`
 }
 
-func (s *statefulSet) saveSize(ctx context.Context, nodes int) error {
-	var patch sizeAnnotation
+func (s *statefulSet) saveNodeCount(ctx context.Context, nodes int) error {
+	var patch nodeCountAnnotation
 	patch.Metadata.Annotations.Nodes = nodes
 	patch.Metadata.Annotations.Policy = "keep"
-	_, err := s.call(ctx, http.MethodPatch, s.dataClaimPath(0), patch, new(sizeAnnotation))
+	_, err := s.call(ctx, http.MethodPatch, s.dataClaimPath(0), patch, new(nodeCountAnnotation))
 	return err
 }
 
-// loadSize returns the number of nodes that saveSize recorded, or 0 if there is no record.
-func (s *statefulSet) loadSize(ctx context.Context) (int, error) {
-	var claim sizeAnnotation
+// loadNodeCount returns the number of nodes that saveNodeCount recorded, or 0 if there is no record.
+func (s *statefulSet) loadNodeCount(ctx context.Context) (int, error) {
+	var claim nodeCountAnnotation
 	_, err := s.call(ctx, http.MethodGet, s.dataClaimPath(0), nil, &claim)
 	return claim.Metadata.Annotations.Nodes, err
 }
 
-// deleteVolume deletes a node's volume claim. It returns an error while the claim still exists, which is the case until
+// deleteVolumeClaim deletes a node's volume claim. It returns an error while the claim still exists, which is the case until
 // the old pod has stopped.
-func (s *statefulSet) deleteVolume(ctx context.Context, ordinal int) error {
+func (s *statefulSet) deleteVolumeClaim(ctx context.Context, ordinal int) error {
 	found, err := s.call(ctx, http.MethodDelete, s.dataClaimPath(ordinal), nil, new(struct{}))
 	if err == nil && found {
 		return fmt.Errorf("the old volume for node %s is still being deleted", s.nodeName(ordinal))

@@ -26,10 +26,10 @@ func newSyncLogCommand() *cobra.Command {
 		newLogListCommand(res, api.Do.ListSyncLog, "List the sync log, newest first"),
 		newShowCommand(res, "get", api.Do.GetSyncRow, "Show a log entry, including its SCIM document"),
 		newShowCommand(replay, "replay", api.Do.ReplaySyncRow,
-			"Show what a logged request would do if it were sent now, without changing anything"), newSyncLogTryCommand(replay))
+			"Show what a logged request would do if it were sent now, without changing anything"), newSCIMDryRunCommand(replay))
 }
 
-func newSyncLogTryCommand(res resource[api.ScimRehearsal]) *cobra.Command {
+func newSCIMDryRunCommand(res resource[api.ScimRehearsal]) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "try ORGANIZATION METHOD PATH", Short: "Show what a SCIM request would do, without changing anything",

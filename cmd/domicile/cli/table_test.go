@@ -61,7 +61,7 @@ func TestNewListTable_formatsLists(t *testing.T) {
 	}
 }
 
-func TestRequestChanges_showOldAndNewValues(t *testing.T) {
+func TestRequestChangeRows_showsOldAndNewValues(t *testing.T) {
 	got := requestChangeRows(&api.ConnectionRequest{
 		Changes: []api.Change{{Field: "max_age", To: 31536000.0}, {Field: "domains", From: []any{"a", "b"}, To: []any{"a"}}},
 	})

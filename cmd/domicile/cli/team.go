@@ -38,7 +38,7 @@ func newTeamCommand() *cobra.Command {
 		newShowCommand(res, "update", do.UpdateTeam, "", "domicile team update acme Payments --name Billing"),
 		newActionCommand(t, "delete", do.DeleteTeam, "", "Deleted team %s."),
 		newListCommand(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t),
-		newSetReferenceCommand(t, "team", "Payments"))
+		newSetReferenceIDCommand(t, "team", "Payments"))
 }
 
 // resolveTeam resolves a team ID or name to the team's ID.

@@ -34,7 +34,7 @@ func newUserCommand() *cobra.Command {
 		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List deleted users that can still be restored"),
 		newShowCommand(res, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "Erased user %s."),
 		newAssignRoleCommand(t), newRevokeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t),
-		newSetReferenceCommand(t, "user", "ada@acme.example"))
+		newSetReferenceIDCommand(t, "user", "ada@acme.example"))
 }
 
 // userGroupsRow returns a table row with the names of a user's groups.

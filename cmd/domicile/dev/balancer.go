@@ -128,8 +128,8 @@ func isDialError(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &op) && op.Op == "dial"
 }
 
-// watch polls the readiness of the targets until ctx is canceled.
-func (b *balancer) watch(ctx context.Context) {
+// pollReadiness polls the readiness of the targets until ctx is canceled.
+func (b *balancer) pollReadiness(ctx context.Context) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {

@@ -75,8 +75,8 @@ func sendControlRequest(ctx context.Context, dir, method, action, name, body str
 	return nil
 }
 
-// listenControl opens the control socket. It returns an error if another dev command is listening on it.
-func listenControl(dir string) (net.Listener, error) {
+// listenOnControlSocket opens the control socket. It returns an error if another dev command is listening on it.
+func listenOnControlSocket(dir string) (net.Listener, error) {
 	path := controlSocketPath(dir)
 	if conn, err := net.Dial("unix", path); err == nil {
 		_ = conn.Close()

@@ -87,7 +87,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	in := &installation{Options: o, layouts: regionLayouts(o.BasePort), failed: make(chan error, 1)}
 	defer func() { err = errors.Join(err, in.stop()) }()
-	control, err := listenControl(o.Dir)
+	control, err := listenOnControlSocket(o.Dir)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (in *installation) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	secret, err := region.LoadOrCreateSecret(in.secretFile())
+	secret, err := region.LoadOrCreateSecret(in.clientSecretPath())
 	if err != nil {
 		return err
 	}
@@ -173,8 +173,8 @@ func (in *installation) start(ctx context.Context) error {
 	return in.saveManifest()
 }
 
-// secretFile returns the path of the client secret file. All clients of the demo identity provider share that secret.
-func (in *installation) secretFile() string { return filepath.Join(in.Dir, "idp-client-secret") }
+// clientSecretPath returns the path of the client secret file. All clients of the demo identity provider share that secret.
+func (in *installation) clientSecretPath() string { return filepath.Join(in.Dir, "idp-client-secret") }
 
 // startProvider starts the demo identity provider with one client per region. It also adds a spare client and some
 // spare accounts, which do not belong to any organization yet.
@@ -195,8 +195,8 @@ func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, e
 		}
 	}
 	cfg.Clients = append(cfg.Clients, oidctest.Client{ID: spareClient, Secret: secret.Reveal()})
-	in.manifest.IdP.Spare = SpareManifest{
-		ClientID: spareClient, ClientSecret: secret.Reveal(), SecretFile: in.secretFile(), Domain: spare.domain,
+	in.manifest.IdP.Spare = SpareClientManifest{
+		ClientID: spareClient, ClientSecret: secret.Reveal(), SecretFile: in.clientSecretPath(), Domain: spare.domain,
 	}
 	for _, person := range spare.people {
 		cfg.Users = append(cfg.Users, oidctest.User{
@@ -238,7 +238,7 @@ func (in *installation) startRegion(ctx context.Context, rl regionLayout) error 
 	}
 	b := newBalancer(r.Nodes)
 	watchCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	go b.watch(watchCtx)
+	go b.pollReadiness(watchCtx)
 	in.stopFuncs = append(in.stopFuncs, cancel)
 	in.serve(listener, b.handler(in.Logger))
 	return nil
@@ -294,7 +294,7 @@ func (in *installation) serve(listener net.Listener, handler http.Handler) {
 }
 
 func (in *installation) reportFatalError(err error) {
-	if err = ignoreClosed(err); err == nil {
+	if err = ignoreClosedError(err); err == nil {
 		return
 	}
 	select {

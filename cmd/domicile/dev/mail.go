@@ -68,8 +68,8 @@ func (in *installation) startMail() error {
 	return nil
 }
 
-// ignoreClosed returns nil if err only reports that a listener or server was closed, and err otherwise.
-func ignoreClosed(err error) error {
+// ignoreClosedError returns nil if err only reports that a listener or server was closed, and err otherwise.
+func ignoreClosedError(err error) error {
 	if errors.Is(err, net.ErrClosed) || errors.Is(err, http.ErrServerClosed) || errors.Is(err, smtp.ErrServerClosed) {
 		return nil
 	}

@@ -66,14 +66,14 @@ type ConnectionManifest struct {
 
 // IdPManifest describes the demo identity provider.
 type IdPManifest struct {
-	Issuer string          `json:"issuer"`
-	Users  []LoginManifest `json:"users"`
-	Spare  SpareManifest   `json:"spare"`
+	Issuer string              `json:"issuer"`
+	Users  []LoginManifest     `json:"users"`
+	Spare  SpareClientManifest `json:"spare"`
 }
 
-// SpareManifest describes the spare client and email domain of the demo identity provider. The client belongs to no
+// SpareClientManifest describes the spare client and email domain of the demo identity provider. The client belongs to no
 // organization, and the domain's accounts have not been provisioned yet.
-type SpareManifest struct {
+type SpareClientManifest struct {
 	ClientID     string `json:"client_id"`
 	ClientSecret string `json:"client_secret"`
 	SecretFile   string `json:"client_secret_file"`
@@ -95,17 +95,17 @@ type MailManifest struct {
 	Inbox string `json:"inbox"`
 }
 
-func manifestFile(dir string) string { return filepath.Join(dir, "dev.json") }
+func manifestPath(dir string) string { return filepath.Join(dir, "dev.json") }
 
 // ReadManifest reads DIR/dev.json.
 func ReadManifest(dir string) (Manifest, error) {
 	var m Manifest
-	raw, err := os.ReadFile(manifestFile(dir))
+	raw, err := os.ReadFile(manifestPath(dir))
 	if err != nil {
 		return m, fmt.Errorf("cannot read the dev installation in %s: %w", dir, err)
 	}
 	if err := json.Unmarshal(raw, &m); err != nil {
-		return m, fmt.Errorf("read %s: %w", manifestFile(dir), err)
+		return m, fmt.Errorf("read %s: %w", manifestPath(dir), err)
 	}
 	return m, nil
 }
@@ -125,15 +125,15 @@ func (m *Manifest) write(dir string) error {
 	if err != nil {
 		return fmt.Errorf("write dev.json: %w", err)
 	}
-	next := manifestFile(dir) + ".next"
+	next := manifestPath(dir) + ".next"
 	if err := os.WriteFile(next, append(raw, '\n'), 0o600); err != nil {
 		return fmt.Errorf("write dev.json: %w", err)
 	}
-	return os.Rename(next, manifestFile(dir))
+	return os.Rename(next, manifestPath(dir))
 }
 
-// organization looks up a demo organization by region and slug.
-func (m *Manifest) organization(region, slug string) (OrganizationManifest, bool) {
+// findOrganization looks up a demo organization by region and slug.
+func (m *Manifest) findOrganization(region, slug string) (OrganizationManifest, bool) {
 	for _, r := range m.Regions {
 		for _, o := range r.Organizations {
 			if r.ID == region && o.Slug == slug {
@@ -201,5 +201,5 @@ func (m *Manifest) printSummary(w io.Writer, dir string) {
   All of this, with secrets, is in %s. Ctrl-C stops everything and keeps the data.
 
 `, o.SCIM.Base, o.SCIM.Token, o.Slug, m.IdP.Users[0].Email, dir, dir, m.Regions[0].Nodes[0].PID,
-		m.Regions[0].Nodes[0].ID, dir, manifestFile(dir))
+		m.Regions[0].Nodes[0].ID, dir, manifestPath(dir))
 }

@@ -67,7 +67,7 @@ func seedRegion(
 	if err := admin.ApplyDevSettings(ctx); err != nil {
 		return OrganizationManifest{}, err
 	}
-	if known, ok := old.organization(rl.id, d.slug); ok {
+	if known, ok := old.findOrganization(rl.id, d.slug); ok {
 		var current struct {
 			ID string `json:"id"`
 		}

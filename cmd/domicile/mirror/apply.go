@@ -92,7 +92,7 @@ func emitStatements(e *api.Event, run func(statement string, args ...any)) {
 			e.Team.ID, e.User.ID)
 	case "role.changed":
 		run(roles.deleteSQL("organization_id = $1 AND person_id = $2 AND role <> ALL ($3)"), e.Organization, e.User.ID,
-			rolesOf(e))
-		run(putRoles, e.Organization, e.User.ID, rolesOf(e))
+			eventRoles(e))
+		run(putRoles, e.Organization, e.User.ID, eventRoles(e))
 	}
 }

@@ -99,7 +99,7 @@ func (m *Mirror) follow(ctx context.Context) error {
 		return err
 	}
 	for m.following = false; ; {
-		caughtUp, err := m.step(ctx)
+		caughtUp, err := m.syncOnce(ctx)
 		if err != nil && !errors.Is(err, errConcurrentUpdate) {
 			return err
 		}
@@ -135,9 +135,9 @@ func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 	return err
 }
 
-// step performs one action, depending on the state of the schema and the source: it loads a snapshot, applies the next
+// syncOnce performs one action, depending on the state of the schema and the source: it loads a snapshot, applies the next
 // events, or clears the tables.
-func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
+func (m *Mirror) syncOnce(ctx context.Context) (caughtUp bool, err error) {
 	if m.state, err = m.Database.ReadState(ctx); err != nil {
 		return false, err
 	}

@@ -29,7 +29,7 @@ func (m *Mirror) loadSnapshot(ctx context.Context, reason string) error {
 	})
 	if err == nil {
 		m.syncedAttributes, m.missedPosition = sanitizeAll(m.source.Attributes), ""
-		m.Log.Info("applied the snapshot", append(s.rowCountAttrs(), "took", time.Since(start).Round(time.Millisecond))...)
+		m.Log.Info("applied the snapshot", append(s.rowCountLogAttrs(), "took", time.Since(start).Round(time.Millisecond))...)
 	}
 	return err
 }
@@ -52,14 +52,14 @@ func (m *Mirror) stageSnapshot(ctx context.Context, s *stagingArea) (position st
 			return "", fmt.Errorf("the snapshot download was interrupted: %w", err)
 		}
 		if event.Type == "snapshot.end" {
-			m.Log.Info("comparing the snapshot with the tables", s.rowCountAttrs()...)
+			m.Log.Info("comparing the snapshot with the tables", s.rowCountLogAttrs()...)
 			return event.ID, nil
 		}
 		if err := s.addEvent(ctx, &event); err != nil {
 			return "", err
 		}
 		if time.Since(lastLogged) > progressInterval {
-			m.Log.Info("reading a snapshot", s.rowCountAttrs()...)
+			m.Log.Info("reading a snapshot", s.rowCountLogAttrs()...)
 			lastLogged = time.Now()
 		}
 	}
@@ -136,7 +136,7 @@ func (s *stagingArea) addEvent(ctx context.Context, e *api.Event) error {
 	case "team.member.added":
 		return s.add(ctx, memberships, memberships.row(e))
 	case "role.changed":
-		for _, role := range rolesOf(e) {
+		for _, role := range eventRoles(e) {
 			if err := s.add(ctx, roles, []any{e.Organization, e.User.ID, role}); err != nil {
 				return err
 			}
@@ -159,8 +159,8 @@ func (s *stagingArea) flush(ctx context.Context, t *table) error {
 	return err
 }
 
-// rowCountAttrs returns the number of rows staged so far for each table, as key-value pairs for logging.
-func (s *stagingArea) rowCountAttrs() (all []any) {
+// rowCountLogAttrs returns the number of rows staged so far for each table, as key-value pairs for logging.
+func (s *stagingArea) rowCountLogAttrs() (all []any) {
 	for _, t := range tables {
 		all = append(all, t.name, s.rowCounts[t])
 	}

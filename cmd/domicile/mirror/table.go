@@ -68,8 +68,8 @@ var (
 	tables = []*table{organizations, people, teams, memberships, roles}
 )
 
-// rolesOf lists the roles in a role.changed event.
-func rolesOf(e *api.Event) []string {
+// eventRoles lists the roles in a role.changed event.
+func eventRoles(e *api.Event) []string {
 	if e.Role == "" {
 		return sanitizeAll(e.Roles)
 	}

@@ -79,7 +79,7 @@ func TestBackup_warnsIfStoredOnDataVolume(t *testing.T) {
 	}
 }
 
-func TestResidency_listsTheSourceOfRoleCredentials(t *testing.T) {
+func TestResidencyReport_listsRoleCredentialsHost(t *testing.T) {
 	for _, name := range []string{
 		"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI",
 	} {

@@ -25,7 +25,7 @@ func CheckConfig(ctx context.Context, file string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := useThrowawayKeys(&cfg, dir); err != nil {
+	if err := useTemporaryKeys(&cfg, dir); err != nil {
 		return err
 	}
 	n, err := assembleNode(ctx, cfg, telemetry.Settings{})
@@ -35,9 +35,9 @@ func CheckConfig(ctx context.Context, file string) error {
 	return n.close()
 }
 
-// useThrowawayKeys creates a node's required files in dir, and updates cfg to use them. It clears the paths of optional
+// useTemporaryKeys creates a node's required files in dir, and updates cfg to use them. It clears the paths of optional
 // files.
-func useThrowawayKeys(cfg *config.Config, dir string) error {
+func useTemporaryKeys(cfg *config.Config, dir string) error {
 	ca, caKey, err := seal.NewAuthority(cfg.Region, time.Now())
 	if err != nil {
 		return err

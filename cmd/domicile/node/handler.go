@@ -58,7 +58,7 @@ func newServices(
 			UserAgent:     agent,
 			Ports:         func() []uint16 { return providerPorts(node) },
 		}),
-		Applications:         blockClientWhileQuiet(node, egress.New(applicationEgressConfig(cfg, agent)).HTTPClient()),
+		Applications:         blockRequestsInQuietMode(node, egress.New(applicationEgressConfig(cfg, agent)).HTTPClient()),
 		DNS:                  resolver,
 		OperatorToken:        k.live.operatorTokenHash,
 		TrustedProxies:       cfg.TrustedProxies,
@@ -75,7 +75,7 @@ func newServices(
 		TrustForwardedTraces: cfg.Traces.TrustForwarded,
 	}
 	if sender != nil {
-		parts.Mail = blockEmailWhileQuiet(node, sender.Send)
+		parts.Mail = blockEmailInQuietMode(node, sender.Send)
 	}
 	phoneSender, err := newPhoneSender(cfg, k, agent)
 	if err != nil {

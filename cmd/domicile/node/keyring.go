@@ -46,7 +46,7 @@ func runKeyringCommand(ctx context.Context, command []string) ([]byte, error) {
 		return nil, err
 	}
 	defer context.AfterFunc(ctx, func() { _ = out.Close() })() // a child process of the command may keep the pipe open
-	text, err := textfile.ReadFrom(out, "its output")
+	text, err := textfile.ReadStream(out, "its output")
 	_ = out.Close()
 	return text, cmp.Or(context.Cause(ctx), err, cmd.Wait())
 }

@@ -8,7 +8,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestKeyringCommand(t *testing.T) {
+func TestLoadKeyring_runsKeyringCommand(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	load := func(script string) (*seal.Keyring, error) {
 		return loadKeyring(t.Context(), config.Config{KeyringCommand: []string{"sh", "-c", script, string(ring.Encode())}})

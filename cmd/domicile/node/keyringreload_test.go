@@ -38,7 +38,7 @@ func waitForLog(t *testing.T, log *logBuffer, text string) {
 	}
 }
 
-func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
+func TestKeyringReload_preventsNodeLockout(t *testing.T) {
 	tn := newTestNode(t)
 	n, log, hangUp := tn.serveWithReload()
 	original := n.keys.keyring.Clone()
@@ -70,7 +70,7 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 	}
 }
 
-func TestKeyringReload_hangingCommandDoesNotBlockOtherReloads(t *testing.T) {
+func TestReload_succeedsWhileKeyringCommandHangs(t *testing.T) {
 	tn := newTestNode(t)
 	script := fmt.Sprintf("test -e %s && exec sleep 600; cat %s", tn.path("hang"), tn.path("keyring.json"))
 	tn.replaceInFile("domicile.yaml", "keyring_file: "+tn.path("keyring.json"),

@@ -94,7 +94,7 @@ func bucketRole(s3 config.S3) *backup.Role {
 // roleCredentialsHost returns the host that provides the role's credentials, or "" if there is none.
 func roleCredentialsHost(s3 config.S3) string {
 	if role := bucketRole(s3); role != nil {
-		if u, err := role.URL(); err == nil {
+		if u, err := role.CredentialsURL(); err == nil {
 			return u.Host
 		}
 	}

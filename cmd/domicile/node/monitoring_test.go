@@ -76,7 +76,7 @@ func runPromtool(t *testing.T, file string) {
 	}
 }
 
-func TestMetrics_onlyOneSeriesHasClusterID(t *testing.T) {
+func TestMetrics_includeClusterIDInOneSeries(t *testing.T) {
 	tn := newTestNode(t)
 	n, _ := tn.serve()
 	id := n.keys.credentials.Identity().Cluster
@@ -102,7 +102,7 @@ func TestRules_neverAggregateAcrossClusters(t *testing.T) {
 	}
 }
 
-func TestRules_linkToASectionOfTheManual(t *testing.T) {
+func TestRules_linkToDocumentation(t *testing.T) {
 	link := regexp.MustCompile(`^file:///usr/share/doc/domicile/(docs/\w+\.md)#([\w-]+)$`)
 	for _, rule := range readRules(t) {
 		if rule.Alert == "" {
@@ -142,7 +142,7 @@ func TestDashboard_panelsDoNotOverlap(t *testing.T) {
 // Every query is run against the series of a single node, with the labels that the Prometheus Operator would add. In
 // the region "us", the node belongs to cluster b. In the region "old", the node runs a release that does not report its
 // cluster.
-func TestDashboard_showsOnlyTheSelectedCluster(t *testing.T) {
+func TestDashboard_showsOnlySelectedCluster(t *testing.T) {
 	type object = map[string]any
 	series := []object{{"series": `domicile_cluster_info{region="us", instance="n", cluster_id="b"}`, "values": "1x5"}}
 	var queries []object

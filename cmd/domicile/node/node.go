@@ -34,7 +34,7 @@ type node struct {
 	handler   http.Handler
 	cfg       config.Config
 	latest    config.Config // the last valid configuration that was read
-	active    settings      // the settings currently in effect
+	active    configValues  // the settings currently in effect
 	keys      keys
 	cluster   *cluster.Node
 	scheduler *jobs.Scheduler
@@ -49,7 +49,7 @@ type node struct {
 // assembleNode builds a node without opening its listeners or data directory. This is enough to find all errors in the
 // configuration itself. The caller must close the node.
 func assembleNode(ctx context.Context, cfg config.Config, export telemetry.Settings) (_ *node, err error) {
-	n := &node{cfg: cfg, latest: cfg, active: newSettings(cfg)}
+	n := &node{cfg: cfg, latest: cfg, active: newConfigValues(cfg)}
 	if n.keys, err = loadKeys(ctx, cfg); err != nil {
 		return nil, err
 	}

@@ -482,7 +482,7 @@ func TestReload_appliesReloadableSettings(t *testing.T) {
 }
 
 // An expired public certificate is reported by Check, /readyz, the metrics and the log, but the node stays ready.
-func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
+func TestExpiredCertificate_warnsWithoutAffectingReadiness(t *testing.T) {
 	tn := newTestNode(t)
 	tn.writeCertificate("public", time.Now().Add(-time.Hour))
 	result, err := Check(t.Context(), tn.configPath())

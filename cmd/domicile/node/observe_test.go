@@ -36,9 +36,9 @@ func newCollector(t *testing.T) *collector {
 
 func (c *collector) host() string { return c.Listener.Addr().String() }
 
-// runAndExport runs a node with extra configuration until it has produced logs, metrics and traces. It returns the
+// runNodeWithTelemetry runs a node with extra configuration until it has produced logs, metrics and traces. It returns the
 // allowed collectors from the node's residency report.
-func runAndExport(t *testing.T, configuration string, header http.Header) (allowed string) {
+func runNodeWithTelemetry(t *testing.T, configuration string, header http.Header) (allowed string) {
 	t.Run("node", func(t *testing.T) {
 		tn := newTestNode(t)
 		tn.replaceInFile("domicile.yaml", "drain_delay", configuration+"\ndrain_delay")
@@ -74,7 +74,7 @@ func TestOTelVariables_exportNothingUnlessEnabled(t *testing.T) {
 	fromVariable, fromFile := newCollector(t), newCollector(t)
 	setOTelEnv(t, fromVariable)
 	t.Setenv("OTEL_SDK_DISABLED", "true")
-	allowed := runAndExport(t, "metrics: {endpoint: "+fromFile.URL+"}", http.Header{})
+	allowed := runNodeWithTelemetry(t, "metrics: {endpoint: "+fromFile.URL+"}", http.Header{})
 	if len(fromVariable.bodies) > 0 || allowed != fromFile.host() {
 		t.Errorf("the variable's collector got %d signals, and the report allows %q", len(fromVariable.bodies), allowed)
 	}
@@ -83,10 +83,10 @@ func TestOTelVariables_exportNothingUnlessEnabled(t *testing.T) {
 	}
 }
 
-func TestOTelVariables_setDefaultsAndAppearInResidencyReport(t *testing.T) {
+func TestOTelVariables_provideTelemetryDefaults(t *testing.T) {
 	fromVariable, fromFile := newCollector(t), newCollector(t)
 	setOTelEnv(t, fromVariable)
-	allowed := runAndExport(t, "otel_variables: true\nmetrics: {endpoint: "+fromFile.URL+"}", http.Header{})
+	allowed := runNodeWithTelemetry(t, "otel_variables: true\nmetrics: {endpoint: "+fromFile.URL+"}", http.Header{})
 	for path, c := range map[string]*collector{"/v1/traces": fromVariable, "/v1/logs": fromVariable, "/v1/metrics": fromFile} {
 		if !strings.Contains(c.bodies[path], "renamed-service") {
 			t.Errorf("%s did not arrive with the service's name", path)
@@ -113,7 +113,7 @@ func TestOTelVariables_invalidValuesCauseWarnings(t *testing.T) {
 	}
 }
 
-func TestTelemetry_doesNotFollowRedirectToAnotherHost(t *testing.T) {
+func TestTelemetry_ignoresCrossHostRedirects(t *testing.T) {
 	other := newCollector(t)
 	_, port, _ := net.SplitHostPort(other.host())
 	var redirected sync.Map
@@ -123,7 +123,7 @@ func TestTelemetry_doesNotFollowRedirectToAnotherHost(t *testing.T) {
 	}))}
 	defer redirector.Close()
 	setOTelEnv(t, redirector)
-	runAndExport(t, "otel_variables: true", http.Header{})
+	runNodeWithTelemetry(t, "otel_variables: true", http.Header{})
 	for _, path := range []string{"/v1/traces", "/v1/metrics", "/v1/logs"} {
 		if _, ok := redirected.Load(path); !ok || other.bodies[path] != "" {
 			t.Errorf("%s: sent %t, and the other host got %d bytes", path, ok, len(other.bodies[path]))
@@ -135,7 +135,7 @@ func TestTracing_continuesTraceFromTrustedProxy(t *testing.T) {
 	c := newCollector(t)
 	// The trace and span IDs spell "trace-of-a-proxy" and "its-span", so that the test can search for them in the
 	// exported protocol buffers.
-	runAndExport(t,
+	runNodeWithTelemetry(t,
 		"trusted_proxies: [127.0.0.0/8]\ntraces: {sample: 1e-15, trust_forwarded: true, endpoint: "+c.URL+"}", http.Header{
 			"Traceparent": {"00-74726163652d6f662d612d70726f7879-6974732d7370616e-01"}, "X-Forwarded-For": {"203.0.113.7"},
 		})

@@ -17,7 +17,7 @@ import (
 var errQuiet = directory.Errorf(directory.KindConflict, "",
 	"this region is in quiet mode after a restore and sends no emails, webhooks or logout requests. If this is the production region, run 'domicile quiet end' as an operator")
 
-func blockEmailWhileQuiet(
+func blockEmailInQuietMode(
 	node *cluster.Node, send func(context.Context, mail.Message) error,
 ) func(context.Context, mail.Message) error {
 	return func(ctx context.Context, email mail.Message) error {
@@ -42,8 +42,8 @@ func (p quietModePhoneSender) Send(ctx context.Context, m phone.Message) error {
 	return p.next.Send(ctx, m)
 }
 
-// blockClientWhileQuiet returns a copy of client that fails all requests while the region is in quiet mode.
-func blockClientWhileQuiet(node *cluster.Node, client *http.Client) *http.Client {
+// blockRequestsInQuietMode returns a copy of client that fails all requests while the region is in quiet mode.
+func blockRequestsInQuietMode(node *cluster.Node, client *http.Client) *http.Client {
 	wrapped := *client
 	wrapped.Transport = quietModeTransport{node, client.Transport}
 	return &wrapped

@@ -20,9 +20,9 @@ import (
 // errRestartRequired means that a changed setting takes effect only after a restart.
 var errRestartRequired = errors.New("restart required")
 
-// settings maps each configuration key to its value. For keys that refer to a file, the value includes a digest of the
+// configValues maps each configuration key to its value. For keys that refer to a file, the value includes a digest of the
 // file's contents.
-type settings map[string]string
+type configValues map[string]string
 
 const (
 	levelKey   = "log.level"
@@ -30,8 +30,8 @@ const (
 	keyringKey = "keyring_file" // changes to the file's contents are detected by watchKeyring
 )
 
-func newSettings(cfg config.Config) settings {
-	s := settings(cfg.Values())
+func newConfigValues(cfg config.Config) configValues {
+	s := configValues(cfg.Values())
 	level := new(slog.LevelVar)
 	_ = level.UnmarshalText([]byte(cfg.Log.Level)) // already validated
 	s[levelKey] = level.Level().String()
@@ -57,7 +57,7 @@ func fileDigest(path string) string {
 }
 
 // changedKeys returns the sorted keys whose values differ between s and other.
-func (s settings) changedKeys(other settings) []string {
+func (s configValues) changedKeys(other configValues) []string {
 	var keys []string
 	for _, key := range slices.Sorted(maps.Keys(s)) {
 		if s[key] != other[key] {
@@ -114,7 +114,7 @@ func (n *node) reload(file string) {
 	}
 	n.latest = fresh
 	n.active[levelKey] = n.level.Level().String() // /debug/loglevel may have changed it
-	next := newSettings(fresh)
+	next := newConfigValues(fresh)
 	var changed, needsRestart []string
 	markActive := func(keys []string) {
 		for _, key := range keys {

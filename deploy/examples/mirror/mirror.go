@@ -38,8 +38,8 @@ func (m *mirror) apply(event json.RawMessage) {
 	m.Next = e.ID // in a snapshot, only the last line has an ID
 }
 
-// follow applies the next page of the feed, or a snapshot. A snapshot has one event per line.
-func (m *mirror) follow() error {
+// applyNextPage applies the next page of the feed, or a snapshot. A snapshot has one event per line.
+func (m *mirror) applyNextPage() error {
 	path := "/events?wait=30&after=" + m.Next
 	if m.Next == "" {
 		path, m.Rows = "/events/snapshot", make(map[string]json.RawMessage)
@@ -106,7 +106,7 @@ func main() {
 		log.Fatal("MIRROR_FILE does not contain valid mirror data")
 	}
 	for {
-		if err := m.follow(); err != nil {
+		if err := m.applyNextPage(); err != nil {
 			log.Print(err)
 			time.Sleep(time.Second)
 		}

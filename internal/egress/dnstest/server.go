@@ -36,20 +36,20 @@ type Server struct {
 	wg      sync.WaitGroup
 
 	mu      sync.Mutex
-	records map[string][][]string // TXT records by name, without the trailing dot; each record is a list of strings; guarded by mu
-	hosts   map[string]*host      // keyed by name, without the trailing dot; guarded by mu
-	mode    Mode                  // guarded by mu
-	queries map[string]int        // number of queries by network; guarded by mu
+	records map[string][][]string   // TXT records by name, without the trailing dot; each record is a list of strings; guarded by mu
+	hosts   map[string]*hostRecords // keyed by name, without the trailing dot; guarded by mu
+	mode    Mode                    // guarded by mu
+	queries map[string]int          // number of queries by network; guarded by mu
 }
 
-// host holds the IP addresses to return for successive lookups of one name.
-type host struct {
+// hostRecords holds the IP addresses to return for successive lookups of one name.
+type hostRecords struct {
 	answers [][]netip.Addr
 	queries map[dnsmessage.Type]int // number of queries by type, A or AAAA
 }
 
 // nextAddresses returns the addresses of the given type for the next lookup.
-func (h *host) nextAddresses(kind dnsmessage.Type) []netip.Addr {
+func (h *hostRecords) nextAddresses(kind dnsmessage.Type) []netip.Addr {
 	turn := min(h.queries[kind], len(h.answers)-1)
 	h.queries[kind]++
 	return slices.DeleteFunc(slices.Clone(h.answers[turn]), func(a netip.Addr) bool {
@@ -91,7 +91,7 @@ func Listen(address string) (*Server, error) {
 	}
 	s := &Server{
 		Address: stream.Addr().String(), stream: stream, packets: packets,
-		records: make(map[string][][]string), hosts: make(map[string]*host), queries: make(map[string]int),
+		records: make(map[string][][]string), hosts: make(map[string]*hostRecords), queries: make(map[string]int),
 	}
 	s.wg.Go(func() { s.serveUDP(packets) })
 	s.wg.Go(func() { s.serveTCP(stream) })
@@ -138,7 +138,7 @@ func (s *Server) SetTXTStrings(name string, texts ...string) {
 func (s *Server) SetAddresses(name string, answers ...[]netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.hosts[name] = &host{answers, make(map[dnsmessage.Type]int)}
+	s.hosts[name] = &hostRecords{answers, make(map[dnsmessage.Type]int)}
 }
 
 // SetMode sets how the server responds to subsequent queries.

@@ -22,7 +22,7 @@ var userFacingText = regexp.MustCompile(`^(%[sd] |\{[a-z]+\} |[A-Z][a-z])`)
 func CheckTranslated(t *testing.T, pattern string) {
 	t.Helper()
 	found := 0
-	Inspect(t, func(n ast.Node, pos token.Position) bool {
+	InspectGoFiles(t, func(n ast.Node, pos token.Position) bool {
 		text, isConstant := StringConstant(n)
 		if !userFacingText.MatchString(text) {
 			return !isConstant
@@ -36,8 +36,8 @@ func CheckTranslated(t *testing.T, pattern string) {
 	}
 }
 
-// Inspect walks the syntax trees of the non-test Go files that match the patterns, like ast.Inspect.
-func Inspect(t *testing.T, visit func(n ast.Node, pos token.Position) bool, patterns ...string) {
+// InspectGoFiles walks the syntax trees of the non-test Go files that match the patterns, like ast.Inspect.
+func InspectGoFiles(t *testing.T, visit func(n ast.Node, pos token.Position) bool, patterns ...string) {
 	t.Helper()
 	files := token.NewFileSet()
 	for _, pattern := range patterns {

@@ -401,11 +401,11 @@ func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 			errorf("%s %q must be a loopback address because dev mode listens on loopback only", listen.key, listen.address)
 		}
 	}
-	if _, port, err := net.SplitHostPort(c.Peer.Listen); err != nil || !isPort(port) {
+	if _, port, err := net.SplitHostPort(c.Peer.Listen); err != nil || !isValidPort(port) {
 		errorf("peer.listen %q must be an IP address and a port", c.Peer.Listen)
 	}
 	checkDialAddress := func(key, address string) {
-		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || !isPort(port) || port == "0" {
+		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || !isValidPort(port) || port == "0" {
 			errorf("%s %q must be host:port", key, address)
 		}
 	}
@@ -427,8 +427,8 @@ func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 	}
 }
 
-// isPort reports whether port is valid for listening and dialing. Service names are allowed.
-func isPort(port string) bool {
+// isValidPort reports whether port is valid for listening and dialing. Service names are allowed.
+func isValidPort(port string) bool {
 	_, err := net.LookupPort("tcp", port)
 	return err == nil && port != ""
 }

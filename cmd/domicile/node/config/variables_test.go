@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestVariables_areReplacedInEveryString(t *testing.T) {
+func TestExpandVariables_appliesToEveryString(t *testing.T) {
 	t.Setenv("NODE", "us-4")
 	t.Setenv("REGION", "us")
 	c, err := load(t, `
@@ -26,7 +26,7 @@ peer: {advertise: "${NODE}:7946", seeds: ["${REGION}-1:7946"], certificate_file:
 	}
 }
 
-func TestVariables_areNotReplacedUnlessListed(t *testing.T) {
+func TestExpandVariables_ignoresUnlistedVariables(t *testing.T) {
 	t.Setenv("NODE", "us-4")
 	t.Setenv("OTHER", "x")
 	const written = "/${OTHER}/$NODE/$$/${"
@@ -38,7 +38,7 @@ func TestVariables_areNotReplacedUnlessListed(t *testing.T) {
 	}
 }
 
-func TestVariables_valuesAreNotParsed(t *testing.T) {
+func TestExpandVariables_insertsValuesLiterally(t *testing.T) {
 	t.Setenv("OTHER", "x")
 	for _, value := range []string{"a\ndev: true", `a" # b`, "[a, b]", "null", "*a", "${OTHER}", "${NODE}"} {
 		t.Setenv("NODE", value)
@@ -49,7 +49,7 @@ func TestVariables_valuesAreNotParsed(t *testing.T) {
 	}
 }
 
-func TestVariables_invalidEntriesAreReported(t *testing.T) {
+func TestExpandVariables_reportsInvalidEntries(t *testing.T) {
 	t.Setenv("NODE", "")
 	_, err := load(t, minimalConfig+`variables: [NODE, "${NODE}"]`)
 	for _, want := range []string{"NODE is listed in the variables setting but is unset or empty", `variables[1] "${NODE}" must be the name`} {

@@ -158,7 +158,7 @@ func New(p Parts) (*Services, error) {
 		NewID:          seal.NewID,
 		Now:            p.Now,
 		Try:            p.Try,
-		RejectsSecrets: s.SignIn.CheckRejectedSecrets,
+		RejectsSecrets: s.SignIn.ProbeClientCredentials,
 		OnKeyUse:       s.Recorder.RecordTokenUse,
 		Webhooks:       p.Applications,
 		Dev:            p.Dev,
