@@ -164,7 +164,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 	created, err := s.connections.PutConnection(ctx, call, in)
 	row.Outcome, row.ID = api.ImportCreated, created.ID
 	row.Notes = append(row.Notes,
-		"the connection has a new redirect URI. Run 'domicile connection get' to see it, and register it with the identity provider")
+		"the connection has a new redirect URI. Register the URI shown by 'domicile connection get' with the identity provider")
 	return err
 }
 
@@ -212,7 +212,7 @@ func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
 		return directory.Errorf(directory.KindConflict, "token_sha256",
-			"this token was revoked after an earlier import. Retry the import without the token. Then run 'domicile token create' and enter the new token at the identity provider")
+			"this token was imported earlier and has since been revoked. Retry the import without the token, then run 'domicile token create' and give the new token to the identity provider")
 	case directory.KindConflict:
 		return directory.Errorf(directory.KindConflict, "token_sha256",
 			"another organization already uses this token; each organization needs its own token")

@@ -90,7 +90,7 @@ func (s *Service) mintKey(
 	if byKey && key.Expires > creator.Expires {
 		if expires != nil {
 			return nil, "", directory.Errorf(directory.KindInvalid, "expires_at",
-				"expires_at must not be later than the expiration time of the API key used for this request")
+				"the new key cannot expire later than the API key that creates it; set an earlier expires_at")
 		}
 		key.Expires = creator.Expires
 	}

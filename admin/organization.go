@@ -246,7 +246,7 @@ func (s *Service) updateOrganization(
 		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() &&
 			connection.LastSignInTime(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
-				"to avoid locking everyone out, at least one user must sign in through the identity provider before you require single sign-on")
+				"cannot require single sign-on until at least one user has signed in through the identity provider; this prevents a lockout")
 		}
 		result, err := s.Propose(ctx, call, &command.UpdateOrganization{
 			ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields),

@@ -262,7 +262,7 @@ func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDele
 			return directory.Errorf(directory.KindConflict, "", "the root user cannot be deleted")
 		case isManagedByIdP(o, u.Source):
 			return directory.Errorf(directory.KindConflict, "",
-				"cannot delete a user who is managed by the organization's identity provider. Delete them at the identity provider, or convert them to an invited user first")
+				"cannot delete a user who is managed by the organization's identity provider. Delete the user at the identity provider, or convert the account to an invited user first")
 		}
 		if err := s.access.CheckNotLastOwner(o, call, id); err != nil {
 			return err

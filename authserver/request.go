@@ -37,7 +37,7 @@ func (r *Request) ClientCredentials() (id, secret string, err error) {
 			"the Authorization header must use the Basic scheme with the base64-encoded client ID and secret")
 	case r.Form.Has("client_secret"):
 		return "", "", NewError(CodeInvalidRequest,
-			"send the client secret either in the Authorization header or as client_secret, not both")
+			"the client secret must be sent in either the Authorization header or the client_secret parameter, but not both")
 	case formID != "" && formID != id:
 		return "", "", NewError(CodeInvalidRequest, "client_id does not match the client ID in the Authorization header")
 	}

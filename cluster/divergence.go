@@ -29,7 +29,7 @@ var disputedKey = []byte("DomicileDisputed")
 var (
 	errDiffers  = errors.New("this node's data differs from its leader's")
 	errDisputed = errors.New("writes are blocked because the region's nodes hold different data. An operator must choose which node's data to keep")
-	errExcluded = errors.New("this node is excluded because its data differs from the other nodes' data")
+	errExcluded = errors.New("this node is excluded because its data differs from that of the other nodes")
 )
 
 // divergenceTracker tracks differences between this node's data and that of the other nodes. Each node polls the voters and
@@ -132,13 +132,13 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 	switch poll.Verdict() {
 	case agreement.Outvoted:
 		n.excludeSelf(ctx,
-			fmt.Sprintf("%s agree on a different %s at entry %d", strings.Join(differing, ", "), subjectNames[s], own.Index))
+			fmt.Sprintf("%s agree on a %s that differs from this node's at log entry %d", strings.Join(differing, ", "), subjectNames[s], own.Index))
 	case agreement.Split:
 		if s == subjectEntries && !n.divergence.isDisputed() {
 			own.Index = n.findDivergenceIndex(ctx, own.Index, poll.DifferingVoters())
 		}
 		if n.setNoMajorityIndex(s, own.Index) {
-			n.logger.Error("nodes hold different data, and there is no majority. Start any voters that are down, or run 'domicile member keep'",
+			n.logger.Error("nodes hold different data, and no majority agrees. Start any voters that are down, or run 'domicile member keep'",
 				"compared", subjectNames[s], "entry", own.Index, "differing", differing, "writes_stopped", s == subjectEntries)
 		}
 	case agreement.Confirmed:
@@ -146,7 +146,7 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 			n.divergence.differsFromLeader.Store(false)
 		}
 		if n.setNoMajorityIndex(s, 0) {
-			n.logger.Info("this node's data matches a majority of the voters again", "compared", subjectNames[s])
+			n.logger.Info("this node agrees with a majority of the voters again", "compared", subjectNames[s])
 		}
 	case agreement.Inconclusive:
 	}

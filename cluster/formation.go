@@ -128,7 +128,7 @@ func (m *membership) isDetached() bool {
 
 // rejoinHint returns instructions on how a removed node can rejoin the cluster.
 func (m *membership) rejoinHint() string {
-	return "to let it join again, run domicile member allow " + peer.NodeName(m.self.ID) + " and empty its data directory"
+	return "run domicile member allow " + peer.NodeName(m.self.ID) + " and empty the node's data directory to rejoin"
 }
 
 // clearJoining clears joiningKey once this node is a member. The key must be cleared before the node reports that it is
@@ -192,7 +192,7 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 				return err
 			}
 		}
-		return errors.Join(errors.New("none of the reachable nodes knows of a leader"), callErr)
+		return errors.Join(errors.New("none of the reachable nodes has a leader"), callErr)
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {

@@ -39,7 +39,7 @@ func (n *Node) KeepDataOf(ctx context.Context, id, actor string) error {
 		return directory.Errorf(directory.KindConflict, "", "%s is not responding", member.Node)
 	case member.Divergence == directory.DivergenceExcluded:
 		return directory.Errorf(directory.KindConflict, "",
-			"%s is excluded because its data does not match that of a majority of the voters", member.Node)
+			"%s is excluded because a majority of the voters hold different data", member.Node)
 	case member.Divergence == directory.DivergenceNone:
 		return directory.Errorf(directory.KindConflict, "",
 			"no decision is needed because %s reports no unresolved divergence", member.Node)
@@ -149,7 +149,7 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 		return nil
 	case agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "",
-			"cannot keep the data on %s because a majority of the voters now agree on different data", n.identity.Node)
+			"cannot keep the data on %s because it differs from the data that a majority of the voters now hold", n.identity.Node)
 	}
 	members := n.listParticipants(ctx)
 	if ctx.Err() != nil { // The voters did not respond because the request has ended.
@@ -163,7 +163,7 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 			// Do not demote this voter. It would be promoted again before its data was compared, and could later
 			// outvote this node.
 			return directory.Errorf(directory.KindConflict, "",
-				"the data on %s has not been compared yet. If the node is running, try again in a minute. Otherwise, start or remove it", member.Node)
+				"the data on %s has not been compared yet. Try again in a minute, or start or remove the node if it is down", member.Node)
 		case member.State != directory.MemberUp:
 			down = append(down, member.ID)
 		case !poll.CanDemote() || time.Now().Before(catchUpDeadline):
@@ -174,7 +174,7 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {
 		return newUnavailableError(err, "cannot demote %s; try again", peer.NodeName(demoted))
 	}
-	n.logger.Warn("demoted a voter whose data is not known to match this node's data", "member", peer.NodeName(demoted))
+	n.logger.Warn("demoted a voter whose data may differ from this node's", "member", peer.NodeName(demoted))
 	return nil
 }
 

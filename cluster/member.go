@@ -78,7 +78,7 @@ func (s *peerSession) handleJoin(ctx context.Context, r *wire.Reader, _ *wire.Wr
 		return err
 	}
 	if joiner.ID != s.peer.From.ID || joiner.Host == "" {
-		return fmt.Errorf("%s cannot join as %s", s.peer.From.ID, joiner.ID)
+		return fmt.Errorf("node %s cannot join the cluster as node %s", s.peer.From.ID, joiner.ID)
 	}
 	if err := s.node.members.checkNotRemoved(joiner); err != nil {
 		return err

@@ -44,11 +44,11 @@ func newMetrics(n *Node) *metrics {
 		queueSeconds:     histogram("queue_seconds", "Time a command waits in the leader's queue.", seconds),
 		batchCommands:    histogram("batch_commands", "Number of commands per log entry.", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}),
 		queueFull:        counter("queue_full_total", "Number of writes rejected because the leader's queue was full."),
-		retries:          counter("retries_total", "Number of write retries after a leader change or a lost response."),
+		retries:          counter("retries_total", "Number of writes retried after a leader change or a lost response."),
 		forwardedIn:      counter("forwarded_in_total", "Number of writes received from other nodes."),
 		forwardedOut:     counter("forwarded_out_total", "Number of writes forwarded to the leader, including retries."),
-		readIndexSeconds: histogram("read_index_seconds", "Time taken to confirm a read.", seconds),
-		readsShared:      counter("reads_shared_total", "Number of reads that shared a confirmation with another read."),
+		readIndexSeconds: histogram("read_index_seconds", "Time taken to confirm that a read is up to date.", seconds),
+		readsShared:      counter("reads_shared_total", "Number of reads that were confirmed together with another read."),
 		leaderChanges:    counter("leader_changes_total", "Number of leader changes seen by this node."),
 		crashTakeovers: counter("crash_takeovers_total",
 			"Number of elections that this node started because the leader's process had exited."),
@@ -71,7 +71,7 @@ func (n *Node) gauges() []prometheus.Collector {
 	divergence := func(state directory.Divergence) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "domicile_cluster_divergence", ConstLabels: prometheus.Labels{"state": string(state)},
-			Help: "1 if this node's data differs from that of other nodes, whether this node is excluded or there is no majority.",
+			Help: "1 if this node is in the divergence state given by the state label. Divergence means that nodes hold different data.",
 		}, func() float64 { return boolToFloat(n.divergence.state() == state) })
 	}
 	return []prometheus.Collector{
@@ -79,7 +79,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		divergence(directory.DivergenceDisputed),
 		divergence(directory.DivergenceMismatched),
 		gauge("compared_timestamp_seconds",
-			"Time when all serving nodes were last found to have identical state, or 0 if this has not happened since startup.", func() float64 {
+			"Time of the last comparison in which all serving nodes had identical state, or 0 if there has been none since startup.", func() float64 {
 				return float64(max(0, n.comparisons.status().lastMatch.Unix()))
 			}),
 		gauge("is_leader", "1 while this node is the leader.", func() float64 {
@@ -92,7 +92,7 @@ func (n *Node) gauges() []prometheus.Collector {
 			return boolToFloat(n.CheckReady() == nil)
 		}),
 		gauge("quiet",
-			"1 while the region is in quiet mode after a restore. In quiet mode, no emails or outbound requests are sent. Run 'domicile quiet end' to resume sending.", func() float64 { return boolToFloat(n.IsQuiet()) }),
+			"1 while a restored region is in quiet mode and sends no emails or outbound requests. Run 'domicile quiet end' to resume sending.", func() float64 { return boolToFloat(n.IsQuiet()) }),
 		gauge("term", "The node's current Raft term.", func() float64 { return float64(n.raft.CurrentTerm()) }),
 		gauge("commit_index", "Index of the last log entry known to be committed.", func() float64 {
 			return float64(n.raft.CommitIndex())

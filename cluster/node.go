@@ -374,7 +374,7 @@ func (n *Node) onStall(op string, d time.Duration) {
 }
 
 func (n *Node) onDiskFailure(op string, err error) {
-	n.disconnectAndExit(ExitStalled, "a disk write failed, leaving the data on disk in an unknown state", "op", op, "error", err)
+	n.disconnectAndExit(ExitStalled, "a disk write failed, leaving the stored data in an unknown state", "op", op, "error", err)
 }
 
 func (n *Node) onHalt(err error) {

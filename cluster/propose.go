@@ -258,7 +258,7 @@ func (n *Node) checkWritable() error {
 		return newUnavailableError(nil, "%s", errDisputed)
 	}
 	if err := n.storage.CheckHealth(); err != nil {
-		return fmt.Errorf("%w (transferring leadership because its disk cannot accept writes): %w", errNotLeader, err)
+		return fmt.Errorf("%w (stepping down because the disk cannot accept writes): %w", errNotLeader, err)
 	}
 	return checkApplyLag(n.raft.CommitIndex(), n.fsm.Index(), n.leadership.barrierIndex.Load())
 }

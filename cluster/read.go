@@ -40,7 +40,7 @@ func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error)
 	}
 	if seq == 0 {
 		if age := n.reads.age(); age > n.config.Timing.Cutoff {
-			return nil, newUnavailableError(nil, "this node is cut off from its region")
+			return nil, newUnavailableError(nil, "this node cannot reach the rest of its region")
 		}
 		return n.fsm.View(), nil
 	}
@@ -349,7 +349,7 @@ func (r *readConfirmer) verifyQuorum(ctx context.Context, from *leader, index re
 		return nil
 	}
 	if need > len(others) {
-		return fmt.Errorf("%d more voters are needed to confirm the read", need)
+		return fmt.Errorf("not enough voters to confirm the read (need %d more)", need)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

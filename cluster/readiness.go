@@ -36,7 +36,7 @@ func (n *Node) trackReadiness(ctx context.Context) {
 		}
 	}
 	if !n.awaitSupportedLevel(ctx) && ctx.Err() == nil {
-		n.logger.Warn("timed out waiting for the level to reach the highest value that all nodes support")
+		n.logger.Warn("timed out waiting for the feature level to be raised")
 	}
 	n.readiness.levelSettled.Store(true)
 	for {

@@ -60,10 +60,10 @@ func (m *membership) checkNotRemoved(from peer.Address) error {
 	r.logged[name] = removedAt
 	r.mu.Unlock()
 	if !logged {
-		m.logger.Warn("rejected a node that was removed from the region; to let it join again, run domicile member allow "+name,
+		m.logger.Warn("rejected a node that was removed from the region. To let the node rejoin, run domicile member allow "+name,
 			"member", name, "address", from.Host, "removed", at)
 	}
-	return newUnavailableError(nil, "%s was removed from the region at %s. Run 'domicile member allow %s' to let it rejoin",
+	return newUnavailableError(nil, "%s was removed from the region at %s. Run 'domicile member allow %s' to let the node rejoin",
 		name, at.Format(time.RFC3339), name)
 }
 

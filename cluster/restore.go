@@ -78,7 +78,7 @@ func (c Config) withQuietMode(view *state.View) *state.View {
 // reject it.
 func (c Config) checkNotRemoved(view *state.View) error {
 	if name := c.Credentials.Identity().Node; view.IsNodeRemoved(name) {
-		return fmt.Errorf("%s was removed from the region; run the restore with the certificate of a different or new node", name)
+		return fmt.Errorf("%s was removed from the region; run the restore with another node's certificate", name)
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 			continue
 		}
 		if hello, err := m.sendHello(ctx, seed); err == nil && hello.members > 0 {
-			return fmt.Errorf("%s at %s is still running with this region's data. Either let this node join the existing cluster, or stop that node and empty its data directory", peer.NodeName(hello.self.ID), seed)
+			return fmt.Errorf("%s at %s is still running with this region's data. Stop that node and empty its data directory, or join the existing cluster instead of restoring", peer.NodeName(hello.self.ID), seed)
 		}
 	}
 	return ctx.Err()

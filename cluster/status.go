@@ -214,7 +214,7 @@ func (n *Node) CheckReady() error {
 		return errNotCaughtUp
 	}
 	if level := n.fsm.View().Level(); level < command.MaxLevel && !n.readiness.levelSettled.Load() {
-		return fmt.Errorf("waiting for the level to rise from %d to the highest value that all nodes support", level)
+		return fmt.Errorf("waiting for the feature level to be raised from %d", level)
 	}
 	return nil
 }
@@ -250,7 +250,7 @@ func (n *Node) DiskWarning() error {
 // 30 seconds. A missing leader or a slow snapshot restore is not an error.
 func (n *Node) CheckLive() error {
 	if elapsed := n.monitor.sinceLastResponse(); elapsed > maxLoopStall && n.installing.count.Load() == 0 {
-		return fmt.Errorf("raft has not responded for %s", elapsed.Round(time.Second))
+		return fmt.Errorf("the Raft main loop has not responded for %s", elapsed.Round(time.Second))
 	}
 	if err := n.storage.CheckHealth(); errors.Is(err, storage.ErrStalled) {
 		return err

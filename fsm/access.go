@@ -70,7 +70,7 @@ func (tx *txn) auditGrants(g *command.ChangeGrants) {
 func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.Error {
 	if o.GrantCount()+len(put) > directory.MaxGrants {
 		return directory.Errorf(directory.KindTooLarge, "",
-			"an organization can have at most %d manual team memberships and role assignments", directory.MaxGrants)
+			"an organization can have at most %d manually assigned roles and team memberships", directory.MaxGrants)
 	}
 	var newTeams []directory.TeamID
 	for _, grant := range put {

@@ -20,7 +20,7 @@ func stageArchivePart(tx *txn, p *command.StagePart) (command.Result, *directory
 		(state.ArchiveParts.Count(tx.state) >= directory.MaxPendingArchiveParts ||
 			tx.state.PendingArchiveBytes()+len(p.Content) > directory.MaxPendingArchiveBytes) {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
-			"pending archives would exceed the limit of %d MiB; finish or discard an import first",
+			"pending archive uploads would exceed the %d MiB limit; finish or discard an import first",
 			directory.MaxPendingArchiveBytes>>20)
 	}
 	state.ArchiveParts.Put(tx.state, &directory.ArchivePart{
@@ -129,7 +129,7 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.ArrivingOrganiz
 // do not exist in this region.
 func (tx *txn) validateArchivedOrganization(a *state.ArrivingOrganization, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
-		return directory.Errorf(directory.KindInvalid, "", "unknown arrival kind %d", kind)
+		return directory.Errorf(directory.KindInvalid, "", "unknown archive import kind %d", kind)
 	}
 	if refusal := tx.state.LatestMove(tx.organizationID).CheckWritable(); refusal != nil && kind != directory.ArrivalMoved {
 		return refusal
@@ -145,12 +145,12 @@ func (tx *txn) validateArchivedOrganization(a *state.ArrivingOrganization, kind 
 	for _, role := range findRolesInUse(a.Organization) {
 		if !tx.state.HasRole(role) {
 			return directory.Errorf(directory.KindConflict, "",
-				"the organization uses the role %q; create it in this cluster first", role)
+				"the organization's role %q does not exist in this cluster; create the role first", role)
 		}
 	}
 	if !tx.state.Settings().HasPlan(fields.Plan) {
 		return directory.Errorf(directory.KindConflict, "",
-			"the organization uses the plan %q; create it in this cluster first", fields.Plan)
+			"the organization's plan %q does not exist in this cluster; create the plan first", fields.Plan)
 	}
 	return nil
 }

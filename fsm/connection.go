@@ -230,7 +230,7 @@ func pinAlgorithm(tx *txn, o *state.Organization, p *command.PinAlgorithm) (comm
 	}
 	if p.Algorithm != "" && p.Algorithm != connection.Algorithm && p.Algorithm != connection.AlgorithmOffered {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "algorithm",
-			"the identity provider has not offered the algorithm %s", directory.Truncate(p.Algorithm, directory.MaxAlgorithm))
+			"the identity provider has not used the signing algorithm %s", directory.Truncate(p.Algorithm, directory.MaxAlgorithm))
 	}
 	if p.Algorithm == connection.Algorithm && connection.AlgorithmOffered == "" {
 		return command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}, nil

@@ -18,7 +18,7 @@ const (
 func putEnrollmentLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (command.Result, *directory.Error) {
 	switch {
 	case p.Hash == directory.Hash{}:
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "hash", "an enrollment link requires a hash")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "hash", "an enrollment link requires a token hash")
 	case p.Expires <= tx.now || p.Expires > tx.now+directory.MaxEnrollmentLinkTTL:
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "expires",
 			"an enrollment link must expire within one week")

@@ -228,7 +228,7 @@ func resolveMemberChange(
 	var ok bool
 	if change.staged, ok = o.StagedChange(staged); !ok {
 		return memberChange{}, directory.Errorf(directory.KindStale, "members",
-			"the staged change was not found or has expired; send it again")
+			"the staged membership change was not found or has expired; send the change again")
 	}
 	for _, part := range change.staged.Parts {
 		change.remove = append(change.remove, part.Remove...)

@@ -25,7 +25,7 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 		replaces = replaces && holder.Source == directory.SourceSCIM && !holder.Active
 		if action := tx.findRecentDeprovisioning(o, c.UserNameKey); !c.Confirmed && (replaces || action != "") {
 			return nil, directory.Errorf(directory.KindConflict, "confirm",
-				"the identity provider recently %s this user. Only an owner can invite them again, and must confirm the invitation", cmp.Or(action, "deactivated"))
+				"the identity provider recently %s this user, so an owner must send and confirm the new invitation", cmp.Or(action, "deactivated"))
 		}
 		if replaces {
 			return []*directory.User{holder}, nil
@@ -143,7 +143,7 @@ func sendInvitation(tx *txn, o *state.Organization, s *command.SendInvitation) (
 	switch {
 	case !pending:
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"user %s has no pending invitation because they already accepted it or were never invited", s.ID)
+			"user %s has already accepted the invitation or was never invited", s.ID)
 	case s.Expires != 0 && s.Expires <= tx.now:
 		return command.Result{}, expiryInPastError()
 	case s.ExpectSent != 0 && s.ExpectSent != current.Sent:

@@ -31,7 +31,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 			"an organization can have at most %d restored memberships", directory.MaxRestored)
 	case len(grants) > 0 && o.GrantCount()+len(grants) > directory.MaxGrants:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
-			"an organization can have at most %d manual team memberships and role assignments", directory.MaxGrants)
+			"an organization can have at most %d manually assigned roles and team memberships", directory.MaxGrants)
 	}
 	changed := false
 	for _, membership := range memberships {

@@ -33,7 +33,7 @@ func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (comma
 			"this email address is already in use in the organization")
 	case len(moves) >= directory.MaxRootEmailChanges:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "email",
-			"the email address has already been changed %d times in the past week; try again later", len(moves))
+			"the root user's email address has already been changed %d times in the past week; try again later", len(moves))
 	}
 	tx.state.MarkTransactionUsed(r.Challenge, r.ChallengeExpiry)
 	nextCreds := *creds

@@ -79,7 +79,7 @@ func authorizeLocalSignIn(
 	}
 	if o.RequiresSSO(cmd.Email) {
 		return 0, directory.Errorf(directory.KindForbidden, "email",
-			"this email address must sign in through the identity provider")
+			"the user with this email address must sign in through the identity provider")
 	}
 	if o.IsLockedOut(user, tx.now) {
 		return 0, suspendedError()

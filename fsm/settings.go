@@ -30,7 +30,7 @@ func validateSettingsFields(f *command.SettingsFields) *directory.Error {
 	}
 	isDefault := func(plan directory.Plan) bool { return plan.Name == f.DefaultPlan }
 	if f.DefaultPlan != "" && !slices.ContainsFunc(f.Plans, isDefault) {
-		return directory.Errorf(directory.KindInvalid, "default_plan", "the default plan must be one of the plans")
+		return directory.Errorf(directory.KindInvalid, "default_plan", "the default plan must be one of the configured plans")
 	}
 	if len(f.ProviderPorts) > directory.MaxProviderPorts {
 		return directory.Errorf(directory.KindTooLarge, "provider_ports", "provider_ports can have at most %d entries",

@@ -30,7 +30,7 @@ func stageMembers(tx *txn, o *state.Organization, s *command.StageMembers) (comm
 			"at most %d large membership changes can be in progress at a time", directory.MaxStagedChanges)
 	case numbers+len(part.Add)+len(part.Remove) > directory.MaxStagedNumbers:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members",
-			"the large membership changes in progress can affect at most %d members in total", directory.MaxStagedNumbers)
+			"pending membership changes can affect at most %d members in total", directory.MaxStagedNumbers)
 	case len(next.Parts) > directory.MaxStagedParts:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members",
 			"a large membership change can have at most %d parts", directory.MaxStagedParts)

@@ -22,7 +22,7 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 	}
 	if group, fromGroup := teamSourceGroup(o, p.ID); fromGroup {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "name",
-			"the team is named after the identity provider group %q; rename that group instead", group.DisplayName)
+			"the team is named after the identity provider's group %q; rename the group instead", group.DisplayName)
 	}
 	old, exists := o.StoredTeam(p.ID)
 	if !exists && p.ID == "" {
@@ -64,7 +64,7 @@ func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *direct
 func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.Result, *directory.Error) {
 	if group, fromGroup := teamSourceGroup(o, d.ID); fromGroup {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "",
-			"this team was created from the identity provider group %q. To remove the team, delete the group or exclude it with the group filter", group.DisplayName)
+			"this team was created from the identity provider's group %q. To remove the team, delete the group or exclude the group in the group filter", group.DisplayName)
 	}
 	team, ok := o.StoredTeam(d.ID)
 	if !ok {
@@ -72,7 +72,7 @@ func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.
 	}
 	if o.Rules().Settings().MapsToTeam(d.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"this team is used by group mappings for manual mode; remove those mappings first")
+			"this team is still used by the manual-mode group mappings; remove the team from those mappings first")
 	}
 	tx.audit("team.deleted", string(d.ID), team.Name)
 	tx.state.DeleteTeam(o, team)

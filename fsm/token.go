@@ -86,9 +86,9 @@ func checkAuthorizationUnused(tx *txn, cmd *command.CreateToken) *directory.Erro
 	case cmd.Consume == directory.Hash{}:
 		return nil
 	case tx.state.IsTransactionUsed(cmd.Consume):
-		return directory.Errorf(directory.KindReplayed, "", "the authorization has already been used")
+		return directory.Errorf(directory.KindReplayed, "", "the OAuth authorization has already been used")
 	case cmd.ConsumeExpiry < tx.now:
-		return directory.Errorf(directory.KindUnauthenticated, "", "the authorization has expired; start again")
+		return directory.Errorf(directory.KindUnauthenticated, "", "the OAuth authorization has expired; start again")
 	}
 	return nil
 }

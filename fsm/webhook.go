@@ -18,7 +18,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	}
 	if next.Organization == "" && next.SubscribesToLogs() && tx.state.Level() < command.Level7 {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "types",
-			"only a webhook that belongs to an organization can receive log events")
+			"only an organization's webhooks can receive log events")
 	}
 	o, ok := tx.state.Organization(next.Organization)
 	if !ok && next.Organization != "" {

@@ -18,7 +18,7 @@ func (srv *server) renderResubmitPage(c *gin.Context) error {
 		Action: "Sign in again in a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Submitted: c.Request.PostForm,
 	}
 	if c.Param("organization") == "" {
-		page.Advice = "Run “domicile console” to get an operator link. Open the link in a new tab, then return to this page and submit the form again."
+		page.Advice = "Run “domicile console” to get an operator link. Open the link in a new tab, then return to this page and resubmit the form."
 		page.Action = ""
 	}
 	return srv.render(c, http.StatusUnauthorized, page)

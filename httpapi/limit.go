@@ -47,7 +47,7 @@ func (srv *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 // exceeded its limit.
 func (srv *server) checkOutboundLimit(organization string) error {
 	if wait := srv.Limiter.ChargeOutgoing(organization); wait > 0 {
-		return rateLimitError(wait, "too many requests that contact an identity provider or a DNS server; wait a moment and try again")
+		return rateLimitError(wait, "too many requests to identity providers or DNS servers; wait a moment and try again")
 	}
 	return nil
 }

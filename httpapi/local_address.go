@@ -19,7 +19,7 @@ var emailChangeNotices = map[local.Reason]string{
 	local.ReasonAddressTaken:   "This email address is already used by a person or a break-glass account in your organization. The root account needs its own email address.",
 	local.ReasonNoCredentials:  "Add a passkey first. Without one, you would not be able to sign in again.",
 	local.ReasonTooManyChanges: "The email address has already been changed three times this week. Try again later, or ask the service operator to change it.",
-	local.ReasonTooManyEmails:  "We have already sent five codes in the last 15 minutes. Check the spam folder for your new email address, or try again later.",
+	local.ReasonTooManyEmails:  "We have already sent five codes in the last 15 minutes. Check the spam folder of your new email account, or try again later.",
 }
 
 // requestEmailChange handles POST /account/keys/address, which starts a change of the root user's email address.

@@ -52,7 +52,7 @@ func (srv *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
 		Heading: "Your organization has moved",
 		Text:    "It is now hosted in %s.",
 		Values:  []any{move.Other.Region.Name},
-		Advice:  "Sign in there, and update your bookmarks.",
+		Advice:  "Sign in at the new location and update your bookmarks.",
 		Action:  "Go to sign-in",
 		Link:    link,
 	}

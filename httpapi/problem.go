@@ -119,7 +119,7 @@ func convertDirectoryError(e *directory.Error) *httpError {
 	}
 	if e.Kind == directory.KindInternal {
 		httpErr.field = ""
-		httpErr.detail = "an internal error occurred; include the reference (request ID) when you report it"
+		httpErr.detail = "an internal error occurred; include the reference (request ID) when you report this error"
 		httpErr.cause = e
 	}
 	if httpErr.status == http.StatusServiceUnavailable && httpErr.detail == "" {

@@ -118,7 +118,7 @@ func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 	}
 	if wait := s.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
 		return actor, rateLimitError(wait,
-			"the request was not processed because this organization has exceeded its rate limit. Retry after the delay given in the Retry-After header")
+			"the organization has exceeded its rate limit; retry after the delay in the Retry-After header")
 	}
 	return actor, nil
 }
@@ -366,7 +366,7 @@ func (s *scimAPI) serveCaseInsensitiveRoute(c *gin.Context) error {
 	}
 	if allowed == nil {
 		return &scim.Error{Status: http.StatusNotFound,
-			Detail: "endpoint not found; see ServiceProviderConfig and ResourceTypes for the supported endpoints"}
+			Detail: "endpoint not found; see /ServiceProviderConfig and /ResourceTypes for the supported endpoints"}
 	}
 	if slices.Contains(allowed, http.MethodGet) {
 		allowed = append(allowed, http.MethodHead)

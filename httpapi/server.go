@@ -89,7 +89,7 @@ func New(deps Deps) (http.Handler, error) {
 	case deps.Logger == nil || deps.Metrics == nil || deps.Tracing == nil || deps.Now == nil:
 		return nil, errors.New("httpapi: Logger, Metrics, Tracing and Now are required")
 	case deps.Region.ID == "" || deps.Region.URL == "":
-		return nil, errors.New("httpapi: the region has no ID or URL")
+		return nil, errors.New("httpapi: the region ID and URL are required")
 	}
 	if deps.OperatorTokenHash == nil {
 		deps.OperatorTokenHash = func() (none [32]byte) { return none }

@@ -47,7 +47,7 @@ const maxSubject = 400
 // compose formats the message according to RFC 5322. The caller must have validated the recipient's email address.
 func (m *Message) compose(from *mail.Address, to string, date time.Time, f *frame) ([]byte, error) {
 	if m.ID == "" || strings.Trim(m.ID, idCharacters) != "" {
-		return nil, fmt.Errorf("%q is not valid in a Message-ID", m.ID)
+		return nil, fmt.Errorf("%q cannot be used in a Message-ID header", m.ID)
 	}
 	var message bytes.Buffer
 	for _, field := range [][2]string{

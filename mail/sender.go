@@ -81,17 +81,17 @@ func New(config Config) (*Sender, error) {
 		return nil, fmt.Errorf("mail server %q must have the form host:port", config.Server)
 	}
 	if !config.Security.IsValid() {
-		return nil, fmt.Errorf("mail server: unknown security mode %q", config.Security)
+		return nil, fmt.Errorf("unknown security mode %q for the mail server", config.Security)
 	}
 	if config.Username != "" && config.Security == None {
-		return nil, errors.New("mail server: authentication requires TLS")
+		return nil, errors.New("mail server authentication requires TLS")
 	}
 	from, err := mail.ParseAddress(config.From)
 	if err != nil {
 		return nil, fmt.Errorf("mail sender: %w", err)
 	}
 	if _, err := ParseAddress(from.Address); err != nil || !isASCII(from.Address) {
-		return nil, fmt.Errorf("mail sender %q must be a plain email address", config.From)
+		return nil, fmt.Errorf("sender %q must be a plain email address", config.From)
 	}
 	if config.Brand == nil {
 		config.Brand = func(context.Context, string) *ui.Brand { return ui.Domicile }

@@ -93,7 +93,7 @@ func (s *Service) recordAcceptedCredential(
 	default:
 		s.deps.Metrics.olderCertificate.Inc()
 		s.deps.Logger.InfoContext(ctx,
-			"the identity provider accepted the older client certificate; the new certificate may not be registered yet", id)
+			"the identity provider accepted the old client certificate; the new one may not be registered yet", id)
 	}
 }
 

@@ -210,7 +210,7 @@ func logoutOutcomes() map[logoutMethod][]string {
 func newLogoutCounter() *prometheus.CounterVec {
 	counter := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_oidc_logouts_total",
-		Help: "Number of logouts, by method (browser, return, backchannel, frontchannel or revocation) and outcome (ok or the refusal reason). The return method counts users who come back from the identity provider's logout page.",
+		Help: "Number of logouts, by method (browser, return, backchannel, frontchannel or revocation) and outcome (ok or the refusal reason). \"return\" means that a user came back from the identity provider's logout page.",
 	}, []string{"how", "outcome"})
 	for method, outcomes := range logoutOutcomes() {
 		for _, outcome := range append(outcomes, "ok") {

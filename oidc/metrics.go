@@ -31,7 +31,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	}, []string{"outcome"})
 	touches := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_session_uses_total",
-		Help: "Number of session activity updates submitted to the ledger, by outcome: written or dropped.",
+		Help: "Number of updates to the last activity time of sessions, by outcome: written or dropped.",
 	}, []string{"outcome"})
 	m := &Metrics{
 		starts: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -46,11 +46,11 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		providers: provider.NewMetrics(reg),
 		previousSecret: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_previous_secret_total",
-			Help: "Number of code exchanges that succeeded only with the previous client secret. An increase indicates an unfinished secret rotation.",
+			Help: "Number of authorization code exchanges that succeeded only with the previous client secret. An increase means that a secret rotation is incomplete.",
 		}),
 		olderCertificate: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_older_certificate_total",
-			Help: "Number of code exchanges in which the identity provider accepted the older of the two client certificates.",
+			Help: "Number of authorization code exchanges that succeeded with the older of the two client certificates.",
 		}),
 		created: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_just_in_time_users_total",
@@ -58,7 +58,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}),
 		recorded: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_refusals_recorded_total",
-			Help: "Number of refused sign-ins submitted for logging, by outcome: written, folded (merged into a similar log entry) or dropped.",
+			Help: "Number of refused sign-ins sent to the sign-in log, by outcome: written, folded (merged with a similar entry) or dropped.",
 		}, []string{"outcome"}),
 		touchesWritten:   touches.WithLabelValues("written"),
 		touchesDropped:   touches.WithLabelValues("dropped"),

@@ -122,7 +122,7 @@ func checkSCIMAvailability(o *directory.Organization, settings *directory.Settin
 	switch settings.SCIMBlockReasonFor(o) {
 	case directory.SCIMBlockedByState:
 		return &Error{Status: statusNotFound, Detail: fmt.Sprintf(
-			"SCIM is not active for this organization (status: %s). The token is valid and will work once SCIM is activated", o.SCIM)}
+			"the token is valid, but SCIM is not active for this organization (status: %s)", o.SCIM)}
 	case directory.SCIMBlockedByPlan:
 		plan := settings.EffectivePlan(o.Plan)
 		return &Error{Status: statusForbidden, Detail: fmt.Sprintf(
@@ -132,7 +132,7 @@ func checkSCIMAvailability(o *directory.Organization, settings *directory.Settin
 		return &Error{
 			Status:     statusUnavailable,
 			RetryAfter: pausedRetrySeconds,
-			Detail:     "SCIM is paused for this organization. Existing users and groups are not affected. Try again later",
+			Detail:     "SCIM is paused for this organization; try again later. Existing users and groups are not affected",
 		}
 	}
 	return nil
@@ -151,7 +151,7 @@ func (e *Engine) organizationMovedError(move *directory.Move) error {
 		return &Error{
 			Status:     statusUnavailable,
 			RetryAfter: movedRetrySeconds,
-			Detail:     "this organization has moved to another cluster with the same URL. Try again, and contact the service operator if the problem persists",
+			Detail:     "this organization has moved to another cluster, but the URL has not changed. Try again, and contact the service operator if the problem persists",
 		}
 	}
 	destination := to.Name
@@ -171,7 +171,7 @@ func (e *Engine) wrongRegionError(id string) error {
 	for _, region := range e.Regions {
 		if region.ID == id {
 			return unauthenticatedError(fmt.Sprintf(
-				"this token belongs to region %s (%s), whose base URLs begin with %s. Use that region's base URL, or create a new token if the organization has moved",
+				"this token belongs to region %s (%s). Use a base URL that starts with %s, or create a new token if the organization has moved",
 				region.ID, region.Name, region.SCIMBase("")))
 		}
 	}

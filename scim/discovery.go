@@ -75,11 +75,11 @@ func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (R
 		},
 		AuthenticationSchemes: []authenticationScheme{{
 			Type: "oauthbearertoken", Name: "Bearer token", Primary: true,
-			Description: "The organization's SCIM token in the Authorization header.",
+			Description: "Send the organization's SCIM token in the Authorization header.",
 			SpecURI:     "https://www.rfc-editor.org/info/rfc6750",
 		}, {
 			Type: "oauth2", Name: "OAuth 2.0",
-			Description: "Supports the client credentials grant, and the authorization code grant with refresh tokens. The token endpoint is " + e.Region.URL + "/oauth/token.",
+			Description: "Supports the client credentials, authorization code and refresh token grants. The token endpoint is " + e.Region.URL + "/oauth/token.",
 			SpecURI:     "https://www.rfc-editor.org/info/rfc6749",
 		}},
 		Meta: schema.DocumentMeta{ResourceType: "ServiceProviderConfig", Location: e.BaseURL(org) + "/ServiceProviderConfig"},

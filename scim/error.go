@@ -88,8 +88,8 @@ var errorMappings = map[directory.Kind]errorMapping{
 }
 
 const (
-	busyDetail     = "the service is temporarily unavailable; try again. It may be busy, electing a new leader or moving the organization"
-	internalDetail = "an internal error occurred. Try again. If the problem persists, contact the service operator and include the time of the request"
+	busyDetail     = "the service is temporarily unavailable because of high load, a leader election or an organization move; try again"
+	internalDetail = "an internal error occurred; try again. If the problem persists, give the service operator the time of the request"
 	challenge      = `Bearer realm="SCIM"`
 )
 

@@ -80,7 +80,7 @@ func (m *matcher) collect(p *plan, s filter.Sort) error {
 		}
 		if m.budget < 0 {
 			return badRequest(schema.TooMany,
-				"the query would scan more than %d resources; narrow it with an \"eq\" filter on one of these attributes: %s",
+				"the query would scan more than %d resources; add an \"eq\" filter on one of these attributes: %s",
 				maxScan, indexedAttributes[p.kind])
 		}
 	}

@@ -65,7 +65,7 @@ func isStagingExpired(err error) bool {
 func markRetryableIfStagingFull(err error, members int) error {
 	if directory.KindOf(err) == directory.KindTooLarge && members <= directory.MaxStagedNumbers {
 		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err,
-			"too many large membership changes are pending")
+			"too many large changes to group membership are in progress")
 	}
 	return err
 }

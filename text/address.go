@@ -149,7 +149,7 @@ func ParseURI(text string) (string, error) {
 	case strings.ContainsRune(before, '*'):
 		return "", message.Errorf("%q contains a wildcard, which is not supported; list each exact URL separately", truncate(address))
 	case strings.ContainsAny(address, "\"<>`“”„«»"):
-		return "", message.Errorf("%q contains quotes; specify only the URL, without quotes", truncate(address))
+		return "", message.Errorf("%q contains quotation marks; enter the URL without quotes", truncate(address))
 	}
 	return address, nil
 }

@@ -45,7 +45,7 @@ func ParseColor(text string) (string, error) {
 		}
 	}
 	if len(rgb) != 3 {
-		return "", message.Errorf("%q is not a valid color; use an opaque color such as #1f6153 or rgb(31, 97, 83)", truncate(input))
+		return "", message.Errorf("%q is not a valid color; use a color without transparency, such as #1f6153 or rgb(31, 97, 83)", truncate(input))
 	}
 	return fmt.Sprintf("#%x", rgb), nil
 }

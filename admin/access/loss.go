@@ -339,7 +339,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	}
 	if loss.Expired(s.now()) {
 		return api.LossRestored{}, directory.Errorf(directory.KindConflict, "",
-			"cannot restore the lost access because loss records are kept for only 30 days")
+			"cannot restore access that was lost more than 30 days ago")
 	}
 	part, err := parseLossSelector(o, loss, &in)
 	if err != nil {

@@ -134,10 +134,10 @@ func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Dif
 	}
 	losesOwner := func(r RoleDifference) bool { return r.Role == directory.RoleOwner && r.Lose > 0 }
 	if d.Owners <= 1 && slices.ContainsFunc(d.Roles, losesOwner) {
-		warn("after this change, the number of owners would be %d", d.Owners)
+		warn("this change would reduce the number of owners to %d", d.Owners)
 	}
 	if last, ok := o.LastSyncTime(); ok && now-last < syncWindow {
-		warn("the identity provider is currently sending changes, so these numbers may change")
+		warn("the identity provider is still syncing, so these numbers may change")
 	}
 	active := next.Settings().ActiveRules()
 	mapped := make([]directory.ResourceID, 0, len(active.Roles)+len(active.Teams))

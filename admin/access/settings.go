@@ -200,7 +200,7 @@ func removeDuplicates[T comparable](list []T) []T {
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
 	if name != "" && givenName != "" &&
 		directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
-		n.recordError(field, "%s %s is named %q, not %q. Correct the name, or use the name in place of the ID", kind,
+		n.recordError(field, "%s %s is named %q, not %q; correct the name, or specify only the name", kind,
 			directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
 	}
 }

@@ -45,7 +45,7 @@ func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 	}
 	for chain, rows := range earlier.chains {
 		if len(rows) > 0 && !expired(rows[len(rows)-1]) && !chainContinuesFrom(log.chains[chain], rows[len(rows)-1]) {
-			return errors.New("cannot compare the log with the earlier export because too many rows have been pruned or the log was rewritten")
+			return errors.New("cannot compare the log with the earlier export; either too many rows have been pruned or the log was rewritten")
 		}
 	}
 	return nil

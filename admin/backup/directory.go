@@ -70,7 +70,7 @@ func (d Directory) checkWritable() error {
 		return fmt.Errorf("%s is read-only; under systemd, add it to ReadWritePaths in the unit file", d.Path)
 	}
 	if err != nil {
-		return fmt.Errorf("user %d cannot write to %s: %w", os.Geteuid(), d.Path, err)
+		return fmt.Errorf("user ID %d cannot write to %s: %w", os.Geteuid(), d.Path, err)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	}
 	if view.Level() == command.Level1 {
 		return Lineage{}, directory.Unavailable(time.Second, nil,
-			"backups require ledger level 2 or higher; make sure that all nodes are running so that the level can be raised")
+			"backups require ledger level 2 or higher; the level is raised only when all nodes are running")
 	}
 	l := Lineage{Seq: view.Seq()}
 	since := view.Timestamp()

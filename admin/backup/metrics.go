@@ -6,7 +6,7 @@ var (
 	verifiedDesc = prometheus.NewDesc("domicile_backup_proven_timestamp_seconds",
 		"Creation time of the newest scheduled backup that this node verified while it was the leader, or 0 if there is none.", nil, nil)
 	blockedDesc = prometheus.NewDesc("domicile_backup_blocked",
-		"1 if this node is the leader and has stopped creating and deleting backups. The reason label is \"unchecked\" if the backup location cannot be checked, or \"earlier_backups\" if the location contains backups of an earlier region.", []string{"reason"}, nil)
+		"Whether this node is the leader and has paused backup creation and deletion. The reason label is \"unchecked\" if the backup location cannot be checked, or \"earlier_backups\" if the location contains backups of an earlier region.", []string{"reason"}, nil)
 )
 
 // Describe implements prometheus.Collector.

@@ -78,6 +78,6 @@ func (s *Store) IsVersioned() bool {
 
 // These warnings are shown when IsOnDataVolume or IsVersioned returns true.
 const (
-	DataVolumeWarning = "backup.to is on the same volume as data_dir, so a disk failure would destroy both. Use a bucket or a file system that is shared by all nodes"
+	DataVolumeWarning = "backup.to is on the same volume as data_dir, so a disk failure would destroy both the data and its backups. Use a bucket or a file system that is shared by all nodes"
 	VersionsWarning   = "the bucket has versioning enabled, so it retains deleted backups, which may contain erased personal data. Add a lifecycle rule that expires noncurrent versions"
 )

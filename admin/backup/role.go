@@ -58,7 +58,7 @@ func (r Role) CredentialsURL() (*url.URL, error) {
 	}
 	for _, name := range source.unset {
 		if os.Getenv(name) != "" {
-			return nil, fmt.Errorf("%s must not be set with this credential source", name)
+			return nil, fmt.Errorf("the environment variable %s must not be set when this credential source is used", name)
 		}
 	}
 	r.Endpoint = strings.TrimRight(r.Endpoint, "/")

@@ -76,7 +76,7 @@ type Discontinuity struct {
 }
 
 func (d *Discontinuity) String() string {
-	return fmt.Sprintf("the history in backup %s (%d changes) diverges from the older backup %s (%d changes) because the region was restored or bootstrapped without data between the two backups",
+	return fmt.Sprintf("backup %s (%d changes) diverges from the older backup %s (%d changes) because the region was restored or started without data between the two backups",
 		d.Selected.Name, d.Selected.Header.Seq, d.Older.Name, d.Older.Header.Seq)
 }
 

@@ -389,7 +389,7 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 		next.ClientSecret = sealed
 	case rotating:
 		return directory.Errorf(directory.KindConflict, "",
-			"a secret rotation is already in progress. Delete the previous secret once sign-in works, or set replace_newest to overwrite the newest secret")
+			"a secret rotation is already in progress. Delete the previous secret once sign-in works with the new one, or set replace_newest to overwrite the new secret")
 	default:
 		next.PreviousSecret, next.ClientSecret = next.ClientSecret, sealed
 	}
@@ -514,7 +514,7 @@ func checkDomainsAvailable(o *state.Organization, next *directory.Connection) er
 	for _, domain := range next.Domains {
 		if other, ok := o.ConnectionByListedDomain(domain); ok && next.Enabled && other.ID != next.ID {
 			errs = append(errs, directory.Errorf(directory.KindConflict, "domains",
-				"%s belongs to the connection %q; remove it from that connection first", domain, names[other.ID]))
+				"domain %s is already used by connection %q; remove the domain from that connection first", domain, names[other.ID]))
 		}
 	}
 	return directory.JoinErrors(errs...)

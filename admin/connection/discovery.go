@@ -151,10 +151,10 @@ func (m *discoveryDocument) collectWarnings(authority string, settings *director
 		api.Warning
 	}{
 		{strings.TrimSuffix(authority, "/") != strings.TrimSuffix(m.Issuer, "/"), api.Warning{Code: "issuer_adopted",
-			Message: message.New("The identity provider reports its issuer as %s, so that value is stored instead.",
+			Message: message.New("The identity provider reports its issuer as %s. This value is saved instead of the one you entered.",
 				directory.Truncate(m.Issuer, maxIssuer))}},
 		{settings.SharedRedirect && !m.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
-			Message: message.New("The identity provider does not identify itself in its responses (RFC 9207), so it can use the shared redirect URI only if the reviewer trusts it. Otherwise, register the connection's own redirect URI.")}},
+			Message: message.New("The identity provider does not identify itself in its responses (RFC 9207). Register the connection's own redirect URI, unless the reviewer trusts this identity provider to use the shared one.")}},
 		{!slices.Contains(m.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
 			Message: message.New("The identity provider does not advertise support for PKCE with S256. The challenge is sent anyway; older identity providers ignore it.")}},
 		{!slices.ContainsFunc(m.SigningAlgorithms, isSupported), api.Warning{Code: "no_known_algorithm",

@@ -16,7 +16,7 @@ func (f *connectionRequestFields) enforceCallerPermissions(
 ) error {
 	if f.directorySync && !call.HasScope("directory-sync:set-up") {
 		return directory.Errorf(directory.KindForbidden, "directory_sync",
-			"this API key or setup link does not have permission to request SCIM")
+			"this API key or setup link does not have permission to request SCIM provisioning")
 	}
 	if !call.ViaSetupLink {
 		return nil

@@ -499,7 +499,7 @@ func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) err
 		return nil
 	}
 	return directory.Errorf(directory.KindConflict, "trust_shared_callback",
-		"trust_shared_callback is required to use the shared redirect URI because this identity provider does not identify itself in its responses (RFC 9207). Set it only if you trust the identity provider. Otherwise, register the connection's own redirect URI")
+		"trust_shared_callback is required to use the shared redirect URI because this identity provider does not identify itself in its responses (RFC 9207). If you do not trust the identity provider, register the connection's own redirect URI instead")
 }
 
 // checkStepAllowed checks the preconditions of a workflow step before it is proposed. The ledger's own errors would not

@@ -20,7 +20,7 @@ func ValidateAttributeListChange(call api.Call, list, before []string) error {
 	for _, name := range list {
 		if !directory.ContainsAttribute(before, name) && !CanReadAttribute(call, name) {
 			return directory.Errorf(directory.KindForbidden, "attributes",
-				"this API key cannot grant access to the attribute %s because the key itself cannot read it", name)
+				"this API key cannot read the attribute %s and therefore cannot grant access to it", name)
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 		// A username that is not an email address identifies a user only within the identity provider.
 		provisioned := r.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(r.UserNameKey) == "" && !slices.Contains(user.Emails, r.email()) {
-			return nil, conflictErrorf("a user with this user name already exists but may be a different person. If it is the same person, set the existing user's reference ID to this row's ID")
+			return nil, conflictErrorf("this user name belongs to an existing user who may be a different person. If they are the same person, set the existing user's reference ID to this row's ID")
 		}
 		return user, nil
 	}
@@ -49,7 +49,7 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	case r.isUnverified():
 		return conflictErrorf("the email address is unverified and belongs to an existing user; " + trustHint)
 	case user.EmailUnverified && !p.needsHandover(user, r):
-		return conflictErrorf("another user was already imported with this unverified email address and may be a different person. Erase that user or change their email address")
+		return conflictErrorf("this unverified email address belongs to a previously imported user who may be a different person. Erase that user or change their email address")
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.Use
 	case r.UserName == "":
 		return nil, conflictErrorf("the user has no user name")
 	case r.isUnverified() && user.EmailUnverified:
-		return nil, conflictErrorf("the email address is unverified, but would be treated as verified once the identity provider manages the user; " + trustHint)
+		return nil, conflictErrorf("the email address is unverified, and SCIM provisioning would treat it as verified; " + trustHint)
 	default:
 		fields, err := p.buildHandoverFields(user, r)
 		if err == nil {

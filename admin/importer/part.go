@@ -118,7 +118,7 @@ func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 }
 
 func provisioningStartedError() error {
-	return conflictErrorf("the identity provider has already started provisioning and may have deleted this user or group. To import it anyway, revoke the SCIM token, run the import, and then create a new token")
+	return conflictErrorf("the identity provider has already started provisioning and may have deleted this user or group. To import the record anyway, revoke the SCIM token, run the import, and then create a new token")
 }
 
 func conflictErrorf(format string, args ...any) error {

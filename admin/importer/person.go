@@ -111,7 +111,7 @@ func (p *Part) checkSameUser(user *directory.User, r *personRow) error {
 		}
 	}
 	if taken && other.ID != user.ID && !slices.Contains(user.Emails, r.UserNameKey) {
-		return conflictErrorf("the row's ID belongs to %s, but its email address or user name belongs to another user", user.UserName)
+		return conflictErrorf("the row's ID belongs to %s, but the row's email address or user name belongs to another user", user.UserName)
 	}
 	return nil
 }
@@ -161,7 +161,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 		// The user must sign in through an identity provider, even if that provider is not connected yet.
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(r.UserName) == "" || !slices.Equal(r.Emails, []string{r.UserNameKey}):
-		return nil, conflictErrorf("the user would be unable to sign in; they must have exactly one email address, and their user name must match it")
+		return nil, conflictErrorf("the user would be unable to sign in; specify exactly one email address and a user name that matches that address")
 	}
 	err := p.apply(cmd)
 	user, _ := p.currentOrg().User(cmd.ID)
@@ -172,13 +172,13 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome) {
 	if r.ID != "" && r.ID != string(user.ID) {
 		addNote(row,
-			"applications will see a new sub claim for this user. The original ID is kept only for new users, and only if it is a UUID that no other organization uses")
+			"applications will see a new sub claim for this user. The original ID is preserved only if the user is new and the ID is a UUID that no other organization uses")
 	}
 	switch {
 	case r.UserName == "" || user.Active == r.Active:
 	case user.Active && user.Source == directory.SourceSCIM:
 		addNote(row,
-			"the existing user is still active; to revoke their access, deactivate them again at the identity provider")
+			"the existing user is still active; to revoke access, deactivate the user again at the identity provider")
 	case user.Active:
 		addNote(row,
 			"the existing user is still active; to revoke their access, run 'domicile user update --active false'")
@@ -243,7 +243,7 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 	for _, account := range r.Accounts {
 		switch connection, ok := FindConnection(p.currentOrg(), account.Issuer, account.ClientID); {
 		case account.Subject == "" || len(account.Subject) > maxSubject:
-			addNote(row, "skipped a linked account: its subject must be 1 to %d characters long", maxSubject)
+			addNote(row, "skipped a linked account because its subject is not 1 to %d characters long", maxSubject)
 		case r.isUnverified() && !user.EmailUnverified && p.isLinked(user, account):
 			addNote(row,
 				"an account with an unverified email address is linked to %s; if the account belongs to someone else, run 'domicile link delete'",
@@ -256,7 +256,7 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 				Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: r.isUnverified(),
 			}, row, "a linked account")
 		case !p.dryRun:
-			addNote(row, "skipped a linked account: its connection does not exist in the organization")
+			addNote(row, "skipped a linked account because its connection does not exist in the organization")
 		}
 	}
 }

@@ -40,7 +40,7 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
-		addNote(row, "skipped the reference ID: the organization's group mappings do not create a team for this group")
+		addNote(row, "skipped the reference ID because this group is not mapped to a team")
 	}
 	if err != nil {
 		return teamIDs{}, err
@@ -69,7 +69,7 @@ func (p *Part) warnIfNameIsDuplicate(id directory.TeamID, row *api.ImportOutcome
 	duplicate := hasGroupTeam && manualTeam != ""
 	if duplicate {
 		addNote(row,
-			"two teams have this name. Users who are removed from the identity provider's group will remain in the manually created team. To fix this, run 'domicile team delete %s %s', then import your table and the SCIM lists together", p.currentOrg().Record().Slug, manualTeam)
+			"two teams have this name, so users who are removed from the identity provider's group will remain in the manually created team. Run 'domicile team delete %s %s', then import the CSV and SCIM files together", p.currentOrg().Record().Slug, manualTeam)
 	}
 	return duplicate
 }
@@ -147,7 +147,7 @@ func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields
 // false.
 func (p *Part) resolveTeam(membership api.ImportPlace, row *api.ImportOutcome) (teamIDs, bool) {
 	if membership.Team < 0 || membership.Team >= len(p.teams) || p.teams[membership.Team] == (teamIDs{}) {
-		addNote(row, "skipped a membership: its team was not imported")
+		addNote(row, "skipped a membership because its team was not imported")
 		return teamIDs{}, false
 	}
 	return p.teams[membership.Team], true

@@ -121,12 +121,12 @@ type advice struct {
 // adviceTable is searched in order, and the first match is used.
 var adviceTable = [...]advice{
 	{
-		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited, convert their account so that the identity provider manages it.",
+		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited, convert their account to one that the identity provider manages.",
 	},
 	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
 	{400, "invalidValue", "Correct the value for the person or group in the identity provider, or fix the attribute mapping."},
 	{400, "invalidPath", "The attribute mapping contains an unknown attribute. Remove or correct it in the identity provider."},
-	{400, "noTarget", "The request tried to change a value that does not exist. Restart the full sync in the identity provider."},
+	{400, "noTarget", "The request tried to change a value that does not exist. Run a full sync from the identity provider."},
 	{400, "mutability", "The attribute mapping contains a read-only attribute. Remove it from the mapping."},
 	{
 		400, "invalidFilter",
@@ -138,13 +138,13 @@ var adviceTable = [...]advice{
 	},
 	{403, "", "This connection does not have the required permission. Contact the service operator."},
 	{
-		404, "", "The identity provider tried to change a user or group that no longer exists here. Restart the full sync in the identity provider.",
+		404, "", "The identity provider tried to change a user or group that no longer exists here. Run a full sync from the identity provider.",
 	},
 	{
 		412, "", "Another request changed this resource at the same time. Most identity providers retry automatically.",
 	},
 	{
-		413, "", "The request was too large. Split the group, or configure the identity provider to send its members in smaller batches.",
+		413, "", "The request was too large. Split the group, or configure the identity provider to send group members in smaller batches.",
 	},
 	{501, "", "The identity provider uses a feature that is not supported. Disable that feature in the identity provider."},
 	{

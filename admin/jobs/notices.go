@@ -104,7 +104,7 @@ var notices = [...]notice{
 		kind: directory.MessageConnectionRequest, detail: "changes_requested", to: ownerRecipients, page: requestPage,
 		subject: "Your request to connect {issuer} needs changes",
 		summary: "The service operator has reviewed your request and asked for changes.",
-		advice:  "Edit the request, and submit it again.",
+		advice:  "Edit the request and submit it again.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "approved", to: ownerRecipients, page: requestPage,
 		subject: "Your request to connect {issuer} was approved",
@@ -114,7 +114,7 @@ var notices = [...]notice{
 		kind: directory.MessageConnectionRequest, detail: "active", to: ownerRecipients, page: requestPage,
 		subject: "Single sign-on through {issuer} is enabled for {organization}",
 		summary: "People in {organization} now sign in through this identity provider.",
-		advice:  "Sign in to check that it works. If you cannot sign in, use a break-glass account to fix the connection, or ask the service operator to disable it.",
+		advice:  "Sign in to test the connection. If you cannot sign in, use a break-glass account to fix the settings, or ask the service operator to disable the connection.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "disabled", to: ownerRecipients, page: requestPage,
 		subject: "Single sign-on through {issuer} is disabled for {organization}",
@@ -144,11 +144,11 @@ var notices = [...]notice{
 		kind: directory.MessageSecret, to: ownerRecipients, page: signInPage,
 		subject: "Renew the client secret for {organization} before {detail}",
 		summary: "The client secret or certificate that connects {organization} to {issuer} expires on {detail}. After that, no one will be able to sign in.",
-		advice:  "Create a new client secret at the identity provider and enter it in the console. If the connection uses a certificate, upload our latest certificate to the identity provider instead. The old one keeps working in the meantime.",
+		advice:  "Create a new client secret at the identity provider and enter it in the console. If the connection uses a certificate, upload our latest certificate to the identity provider instead. The current secret or certificate keeps working in the meantime.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: ownerRecipients, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
-		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm, although it still advertises the previous one.",
+		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm while still advertising the previous one.",
 		advice:  "Ask your identity provider’s administrator whether this change is intended. If it is, accept the new algorithm in the connection settings.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmChanged, to: ownerRecipients, page: signInPage,
@@ -168,7 +168,7 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageWebhook, detail: directory.DetailGone, to: ownerRecipients, page: webhookPage,
 		subject: "A webhook for {organization} was stopped",
-		summary: "The application responded with 410 Gone, so we stopped sending it events for {organization}.",
+		summary: "The application responded with 410 Gone, so we stopped sending events for {organization} to this webhook.",
 		advice:  "If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. Delivery resumes where it left off.",
 	}, {
 		kind: directory.MessageWebhook, to: ownerRecipients, page: webhookPage,
@@ -230,7 +230,7 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageDomain, detail: "lost", to: ownerRecipients, page: domainsPage,
 		subject: "{organization} has lost the domain {subject}",
-		summary: "The DNS record has been missing for a week. People with an email address in this domain are no longer redirected to the identity provider for {organization}. They are also no longer matched to their accounts by email address.",
+		summary: "The DNS record has been missing for a week. People in this domain are no longer redirected to the identity provider for {organization} or matched to their accounts by email address.",
 		advice:  "Restore the TXT record _domicile-challenge.{subject}, then verify the domain again.",
 	}, {
 		kind: directory.MessageCredentials, to: userAndOwnerRecipients, page: peoplePage, listsChanges: true,
@@ -247,7 +247,7 @@ var notices = [...]notice{
 		kind: directory.MessageRootEmailReverted, to: ownerAndOperatorRecipients,
 		subject: "Someone may have taken over the root account of {organization}",
 		summary: "The account’s email address was changed to {detail}, but someone at {subject} reported the change as unauthorized. We reset the email address to {subject} and deleted the account’s passkeys and recovery codes. No one can currently sign in to the account.",
-		advice:  "The service operator should verify who owns {subject} and check the audit log for other changes. They can then run 'domicile credentials mail' to send a new enrollment link to that email address.",
+		advice:  "The service operator should verify who owns {subject}, check the audit log for other changes, and then run 'domicile credentials mail' to send a new enrollment link to that email address.",
 	},
 }
 

@@ -102,7 +102,7 @@ func (s *Service) newArriveCommand(id directory.OrganizationID, x *archiveIndex,
 	return cmd, nil
 }
 
-const startOverHint = "to start over, unfreeze the organization in the source cluster and move it again"
+const startOverHint = "to start over, unfreeze the organization in the source cluster and repeat the move"
 
 // checkImportable rejects an archive that this cluster cannot read yet. It also rejects an outdated archive that would
 // bring back erased or revoked data.
@@ -113,12 +113,12 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 	case x.Level > view.Level():
 		return conflictErrorf("the archive is from a newer release; upgrade this cluster first")
 	case exists:
-		return conflictErrorf("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
+		return conflictErrorf("the organization already exists in this cluster as %s; if the existing organization is a test copy, delete it first", o.Record().Slug)
 	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted:
 		// The test copy would overwrite the tombstone that is needed to restore the original.
-		return conflictErrorf("this test copy is out of date because it was created before the original organization was deleted in this cluster; create a new copy")
+		return conflictErrorf("this test copy was created before the original organization was deleted in this cluster; create a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
-		return conflictErrorf("cannot import a test copy because the original organization was deleted in this cluster, and the copy would prevent restoring it; use another cluster")
+		return conflictErrorf("the original organization was deleted in this cluster and could not be restored if this test copy were imported; import the copy into another cluster")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet

@@ -93,7 +93,7 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 	}
 	if call.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
 		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
-			"only an organization owner or an API key created by an owner can consent to a move; the operator and the operator's API keys cannot")
+			"the operator and the operator's API keys cannot consent to a move; consent must come from an organization owner or an API key created by an owner")
 	}
 	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {
@@ -106,7 +106,7 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 func (s *Service) cancelMove(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.advanceMove(ctx, call, command.StepMove{To: directory.MoveNone}, func(move *directory.Move) error {
 		if move.State == directory.MoveFrozen {
-			return conflictErrorf("the organization is frozen and may already have been imported at the destination; only the operator can unfreeze it")
+			return conflictErrorf("only the operator can unfreeze the organization because it may already have been imported at the destination")
 		}
 		return nil
 	})
@@ -138,7 +138,7 @@ func (s *Service) finishMove(ctx context.Context, call api.Call, in api.Envelope
 		case in.Organization != call.Organization:
 			return conflictErrorf("the receipt belongs to another organization")
 		case in.FromKey != move.Other.Key || got.Frozen != move.Frozen:
-			return conflictErrorf("the organization was unfrozen after this archive was created, so it may now exist in both clusters. Delete it from the destination cluster and move it again")
+			return conflictErrorf("the organization was unfrozen after this archive was created and may now exist in both clusters. Delete the organization from the destination cluster and repeat the move")
 		}
 		return nil
 	})

@@ -125,11 +125,11 @@ func (s *Service) Confirm(ctx context.Context, call api.Call, sealed string, in 
 	c, ok := s.openChallenge(call, sealed)
 	if !ok || s.Now().Unix() >= c.Expires {
 		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "",
-			"the code has expired, or was requested in another browser; request a new one")
+			"the code has expired or was requested in another browser; request a new code")
 	}
 	if err := s.countAttempt(ctx, maxAttempts, CodeTTL+clockSkewMargin, "tried", c.ID); err != nil {
 		if directory.KindOf(err) == directory.KindTooLarge {
-			return api.OwnPhone{}, rateLimitError(time.Second, "too many attempts with this code; request a new one")
+			return api.OwnPhone{}, rateLimitError(time.Second, "too many attempts; request a new code")
 		}
 		return api.OwnPhone{}, err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // reasonMayBeOutdated explains why a deleted connection or webhook is not restored automatically.
-const reasonMayBeOutdated = "the backup may be out of date because this item may have been disabled or given a new secret before it was deleted"
+const reasonMayBeOutdated = "this item may have been disabled or given a new secret after the backup was created"
 
 func (p *planner) restoreConnections() {
 	for old := range p.then.Connections() {

@@ -42,7 +42,7 @@ func (s *Service) Delete(ctx context.Context, call api.Call) error {
 			deletion.Copy, deletion.Frozen = name, freeze.Version
 		} else {
 			telemetry.EventFrom(ctx).SetError("copy_failed")
-			s.Logger.Warn("cannot save a copy of the organization; deleting it anyway, so it can be restored only from a backup",
+			s.Logger.Warn("failed to save a copy of the organization before deleting it; undoing the deletion will require a backup",
 				"organization", call.Organization, "error", err)
 		}
 		_, err = s.Propose(detached, call, deletion)

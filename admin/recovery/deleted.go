@@ -34,12 +34,12 @@ func findTombstone(view *state.View, name string) (*directory.Tombstone, error) 
 	switch tombstone := view.Tombstone(id); {
 	case exists(id) || slugExists && tombstone.Deleted == 0:
 		return nil, directory.Errorf(directory.KindInvalid, "backup",
-			"the organization has not been deleted; specify a backup to restore it from")
+			"the organization has not been deleted; specify a backup to restore from")
 	case tombstone.Deleted == 0:
 		return nil, ledger.OrganizationNotFoundError(id)
 	case tombstone.Copy == "":
 		return nil, directory.Errorf(directory.KindConflict, "backup",
-			"no copy was saved when the organization was deleted; specify a backup to restore it from")
+			"no copy was saved when the organization was deleted; specify a backup to restore from")
 	default:
 		return tombstone, nil
 	}
@@ -94,7 +94,7 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 		return orgView{}, false, nil
 	case kind == directory.KindConflict, err == nil && saved.region.Seq() < t.Frozen:
 		return orgView{}, false, directory.Errorf(directory.KindConflict, "backup",
-			"cannot read %s, the saved copy of the deleted organization. Try again, or move the file out of the backup location to restore without it", file.Name)
+			"cannot read the saved copy of the deleted organization (%s). Try again, or move the file out of the backup location to restore without the copy", file.Name)
 	}
 	return saved, err == nil, err
 }

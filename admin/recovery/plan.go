@@ -166,7 +166,7 @@ func (p *planner) restoreTeams() {
 			s.Change = changeRestore
 		}
 		if !exists && !p.includesPart("roles") && len(slices.Collect(p.then.TeamGrants(old.ID))) > 0 {
-			s.remark = "the team's members are not restored unless you also restore \"roles\""
+			s.remark = "team members are restored only if you also restore \"roles\""
 		}
 		p.applyStep(s.withFields(newTeamFieldReader(old.ID)))
 	}

@@ -72,7 +72,7 @@ func (r *recovery) run(ctx context.Context) error {
 	if view.LatestMove(then.Record().ID).State == directory.MoveFrozen {
 		// The long Retry-After keeps the CLI from waiting and retrying.
 		return directory.Unavailable(api.BackupLocationRetry, nil,
-			"the organization is frozen for a move; finish or cancel the move first")
+			"the organization is frozen while it moves to another region; finish or cancel the move first")
 	}
 	if o, exists := view.Organization(then.Record().ID); exists {
 		err = checkSameOrigin(then.Organization, o)

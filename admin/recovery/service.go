@@ -128,7 +128,7 @@ func (s *Service) readOrganization(ctx context.Context, from backup.Backup, name
 	switch {
 	case errors.Is(read.err, fs.ErrNotExist) && backup.IsCopy(from.Name):
 		return orgView{}, directory.Errorf(directory.KindNotFound, "backup",
-			"the saved copy %s has expired or was removed; specify a backup to restore the organization from", from.Name)
+			"the saved copy %s has expired or been removed; specify a backup to restore from", from.Name)
 	case errors.Is(read.err, fs.ErrNotExist):
 		return orgView{}, ledger.NotFoundError("backup", from.Name)
 	case read.err != nil:

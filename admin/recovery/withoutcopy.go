@@ -27,7 +27,7 @@ func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.Timestamp() < t.Arrived || then.region.Timestamp() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.Level7 || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
-			"cannot restore the deleted organization from this backup because it may contain users who have since been erased; specify a newer backup")
+			"this backup cannot be used to restore the deleted organization because it may contain erased users; specify a newer backup")
 	}
 	return nil
 }
@@ -103,10 +103,10 @@ func (d *draft) reconcileUsers() {
 		}
 	}
 	if added > 0 {
-		d.warnf("users who were added after the backup are not restored (%d in total)", added)
+		d.warnf("users added after the backup (%d in total) are not restored", added)
 	}
 	if doubted > 0 {
-		d.warnf("some users (%d in total) are restored as deactivated. Since the backup, their email addresses may have changed, or the identity provider may have started managing them", doubted)
+		d.warnf("some users (%d in total) are restored as deactivated because their email addresses may have changed since the backup, or the identity provider may now manage them", doubted)
 	}
 }
 
@@ -128,7 +128,7 @@ func (d *draft) endRestoredAccess(user *directory.User) {
 	ended := d.o.RemoveMembershipsRestoredFrom(0, user.Number)
 	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
 		d.fork.DropStaleOverrides(d.o, user.Number)
-		d.warnf("users no longer have the temporary access that they were given after a loss of access")
+		d.warnf("access that was temporarily restored to users after a loss has been revoked")
 	}
 }
 
@@ -147,7 +147,7 @@ func (d *draft) reconcileConnections() {
 func (d *draft) reconcileWebhooks() {
 	for _, webhook := range slices.Collect(d.fork.WebhooksOf(d.tombstone.Organization)) {
 		if !d.unchanged[d.o.WebhookFingerprint(webhook)] {
-			d.warnf("webhook %s is restored only if you select it, because it may have been changed or deleted since the backup. Its secret comes from the backup", webhook.Name)
+			d.warnf("webhook %s may have been changed or deleted since the backup. If you select it, it is restored with the secret from the backup. Otherwise, it is skipped", webhook.Name)
 			state.Webhooks.Delete(d.fork, webhook)
 		}
 	}
@@ -169,7 +169,7 @@ func (d *draft) reconcileSettings() {
 			return removed
 		})
 	} else {
-		d.warnf("settings and domains may have changed since the backup. As a precaution, attributes are withheld from applications. If the organization has a connection, single sign-on is also required")
+		d.warnf("settings and domains may have changed since the backup. As a precaution, attributes are withheld from applications, and single sign-on is required if the organization has a connection")
 		org.SignIn.RequireSSO = org.SignIn.RequireSSO || len(slices.Collect(d.o.Connections())) > 0
 		org.Withheld = withholdAllAttributes(org.Withheld, slices.Concat(d.now.Recipients(org.ID), d.fork.Recipients(org.ID)))
 	}

@@ -39,7 +39,7 @@ func formatReport(r *api.Residency) []byte {
 	w.writeTable("Scheduled backups", collections.Map(r.Backups, func(b api.Backup) []any {
 		return []any{b.At, b.Name}
 	}), "TAKEN", "FILE")
-	w.writeTable("Keys that encrypt the data", collections.Map(r.Keyring.Keys, func(k api.SealingKey) []any {
+	w.writeTable("Encryption keys", collections.Map(r.Keyring.Keys, func(k api.SealingKey) []any {
 		return []any{k.ID, k.Active, k.Secrets, k.Backups}
 	}), "KEY", "ACTIVE ON", "SECRETS", "BACKUPS")
 	w.writeTable("Nodes and backups that could not be checked",

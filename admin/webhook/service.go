@@ -153,7 +153,7 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 	}
 	if w.SubscribesToLogs() && !call.HasScope("logs:read") {
 		return directory.Errorf(directory.KindForbidden, "types",
-			"subscribing to log events requires permission to read the logs")
+			"permission to read the logs is required to subscribe to log events")
 	}
 	u, err := url.Parse(w.URL)
 	switch {
@@ -241,7 +241,7 @@ func (s *Service) RotateSecret(ctx context.Context, call api.Call, _ api.None) (
 	rotated.Webhook, err = s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if len(w.Previous) > 0 {
 			return nil, directory.Errorf(directory.KindConflict, "",
-				"a secret rotation is already in progress; finish it first")
+				"a secret rotation is already in progress; finish the current rotation first")
 		}
 		w.Previous = w.Secret
 		secret, err := s.generateSecret(w)

@@ -36,7 +36,7 @@ var base64Normalizer = strings.NewReplacer("-", "+", "_", "/", "=", "")
 func ParseKey(secret seal.Secret) (Key, error) {
 	key, err := base64.RawStdEncoding.DecodeString(base64Normalizer.Replace(strings.TrimPrefix(secret.Reveal(), prefixSecret)))
 	if err != nil || len(key) < minKeyLen {
-		return nil, fmt.Errorf("the secret must be at least %d bytes, encoded as base64; run 'openssl rand -base64 32' to generate one", minKeyLen)
+		return nil, fmt.Errorf("the secret must be a base64-encoded value of at least %d bytes; run 'openssl rand -base64 32' to generate one", minKeyLen)
 	}
 	return key, nil
 }

@@ -300,7 +300,7 @@ func (c *Cluster) WaitForEqualDigests() {
 		for _, i := range c.Running() {
 			seq, digest := c.Node(i).Digest()
 			status := c.Node(i).Status()
-			found[digest] = append(found[digest], fmt.Sprintf("%s at seq %d and %s, %d of %d entries committed, %d applied",
+			found[digest] = append(found[digest], fmt.Sprintf("%s: seq %d, time %s, %d of %d entries committed, %d applied",
 				c.nodes[i].name, seq, status.At.Format(time.StampMicro), status.Commit, status.Last, status.Applied))
 		}
 		return found

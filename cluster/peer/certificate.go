@@ -62,7 +62,7 @@ func (l *Link) recordFailure(to Address, err error) {
 		latest, err = &s.untrusted, fmt.Errorf(
 			"%w; install the current ca.pem on this node, or issue a new certificate for %s", err, name)
 	case errors.Is(err, seal.ErrRevoked), errors.Is(err, seal.ErrExpired):
-		latest, err = &s.untrusted, fmt.Errorf("%w; issue a new certificate for %s, or remove it from the region", err, name)
+		latest, err = &s.untrusted, fmt.Errorf("%w; issue a new certificate for %s, or remove that node from the region", err, name)
 	default:
 		return
 	}

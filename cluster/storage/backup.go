@@ -161,7 +161,7 @@ func VerifyBackupForCluster(r io.Reader, keyring *seal.Keyring, id seal.Identity
 	}
 	summary := Summarize(view)
 	if summary.Digest != [sha256.Size]byte(reader.digest.Sum(nil)) {
-		return BackupSummary{}, fmt.Errorf("%w: the restored state does not match the state that was backed up",
+		return BackupSummary{}, fmt.Errorf("%w: the restored state does not match the original",
 			errDamagedBackup)
 	}
 	summary.Key, summary.Size = found.Key, reader.size

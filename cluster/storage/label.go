@@ -56,7 +56,7 @@ func (l label) check(id seal.Identity) error {
 	if id.IsSameCluster(seal.Identity{Region: l.Region, Cluster: l.Cluster}) {
 		return nil
 	}
-	return fmt.Errorf("%w: found region %q (cluster %s), but this node is in region %q (cluster %s)", errForeignFile,
+	return fmt.Errorf("%w: the file is from region %q (cluster %s), but this node is in region %q (cluster %s)", errForeignFile,
 		l.Region, l.Cluster, id.Region, id.Cluster)
 }
 
@@ -77,7 +77,7 @@ func readLabel(r io.Reader, kind string) (l label, line []byte, err error) {
 			kind, format, labelFormat)
 	}
 	if err := json.Unmarshal([]byte(body), &l); err != nil {
-		return label{}, nil, fmt.Errorf("%w: the %s file's first line is damaged: %w", seal.ErrNotAuthentic, kind, err)
+		return label{}, nil, fmt.Errorf("%w: the first line of the %s file is damaged: %w", seal.ErrNotAuthentic, kind, err)
 	}
 	return l, line, nil
 }

@@ -47,7 +47,7 @@ func newMetrics() *metrics {
 		slowCalls: prometheus.NewCounterVec(counter("slow_calls_total",
 			"Number of disk operations that took longer than two seconds."), []string{"op"}),
 		stalls: prometheus.NewCounter(counter("stalls_total",
-			"Number of disk operations that exceeded the stall timeout. Such an operation stops the node.")),
+			"Number of disk operations that exceeded the stall timeout and caused the node to stop.")),
 	}
 	for _, op := range ops {
 		m.slowCalls.WithLabelValues(op)

@@ -61,7 +61,7 @@ func parseNodeFile(raw []byte) (NodeFile, error) {
 	var record NodeFile
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	if err := decoder.Decode(&record); err != nil {
-		return record, fmt.Errorf("the file is damaged (%w). Restore it from a copy, or empty the data directory and let this node rejoin the cluster", err)
+		return record, fmt.Errorf("the file is damaged (%w). Restore the file from a copy, or empty the data directory and let this node rejoin the cluster", err)
 	}
 	if record.Format != nodeFileFormat {
 		return record, fmt.Errorf("the file has format %d, but this release supports format %d. Use the release that wrote the file, or a newer one", record.Format, nodeFileFormat)

@@ -166,7 +166,7 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 	}
 	size, ok := plaintextSize(meta.Size - int64(len(line)))
 	if !ok {
-		return nil, 0, fmt.Errorf("%w: %d bytes is not a valid size for a sealed snapshot", seal.ErrNotAuthentic, meta.Size)
+		return nil, 0, fmt.Errorf("%w: invalid size for an encrypted snapshot (%d bytes)", seal.ErrNotAuthentic, meta.Size)
 	}
 	plain, err = s.box.NewReader(file, line)
 	return plain, size, err
@@ -314,7 +314,7 @@ func (ss *sealedSink) Cancel() error {
 		return nil
 	}
 	ss.closed = true
-	ss.err = errors.New("cannot close the snapshot: it was already canceled")
+	ss.err = errors.New("cannot close a canceled snapshot")
 	return errors.Join(ss.file.Close(), ss.inner.Cancel())
 }
 

@@ -18,7 +18,7 @@ func newDevCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run two local three-node regions with a demo identity provider, mail server and DNS server",
-		Long:  "Runs two regions, us and eu, with three nodes each. Every node is a separate process with its own data directory.\nAlso runs a load balancer for each region, a demo OpenID provider, a mail server that captures email, and a DNS\nserver, all on the loopback interface. Prints their network addresses, writes them to DIR/dev.json, and runs until\nyou press Ctrl-C. A node that exits stays down until you run 'domicile dev restart NODE'.",
+		Long:  "Runs two regions, us and eu, with three nodes each. Every node is a separate process with its own data directory.\nThe command also runs a load balancer for each region, a demo OpenID provider, a mail server that captures email,\nand a DNS server, all on the loopback interface. Their network addresses are printed and written to DIR/dev.json.\nA node that exits stays down until you run 'domicile dev restart NODE'. Press Ctrl-C to stop everything.",
 		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.Validate(); err != nil {
@@ -59,14 +59,14 @@ func newDevCommand() *cobra.Command {
 	}
 	cmd.AddCommand(&cobra.Command{
 		Use:     "dns NAME TEXT",
-		Short:   "Set a TXT record in the demo DNS server, or remove it if TEXT is empty",
+		Short:   "Set a TXT record in the demo DNS server; an empty TEXT removes the record",
 		Args:    cli.ValidateArgs(cobra.ExactArgs(2)),
 		Example: "domicile dev dns _domicile-challenge.hopper.example domicile-verification=…",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := dev.SetTXTRecord(cmd.Context(), o.Dir, args[0], args[1]); err != nil {
 				return err
 			}
-			return out.PrintResult(cmd.OutOrStdout(), "Set the TXT record of %s to %q.", args[0], args[1])
+			return out.PrintResult(cmd.OutOrStdout(), "The TXT record for %s is now %q.", args[0], args[1])
 		},
 	})
 	return cmd

@@ -69,7 +69,7 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 	cli.StringsVar(cmd.Flags(), &hosts, "host", "word",
 		"host name or IP address that other nodes use to reach this node (repeatable)")
 	cmd.Flags().BoolVar(&replace, "replace", false,
-		"overwrite the node's existing files; revoke the old certificate first if it may be compromised")
+		"overwrite the node's existing files (if the old certificate may be compromised, revoke it first)")
 	must(cmd.MarkFlagRequired("node"))
 	must(cmd.MarkFlagRequired("host"))
 	return cmd

@@ -22,14 +22,14 @@ import (
 func newPKIRotateCACommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate-ca", Short: "Rotate a region's CA without downtime", Args: cli.ValidateArgs(cobra.NoArgs),
-		Long: "Adds a new CA for the same cluster to ca.pem and replaces ca.key. Next, copy ca.pem to every node, and give each\nnode a new certificate with 'domicile pki node --replace'. Finally, run this command with --finish --check-nodes\nto remove the old CA, and copy ca.pem to every node again.",
+		Long: "Adds a new CA for the same cluster to ca.pem and replaces ca.key. Afterward, copy ca.pem to every node, and issue\neach node a new certificate with 'domicile pki node --replace'. Finally, run this command with --finish\n--check-nodes to remove the old CA, and copy ca.pem to every node again.",
 	}
 	dir := cmd.Flags().String("dir", ".", "directory that contains ca.pem")
 	finish := cmd.Flags().Bool("finish", false, "remove all CAs except the newest")
 	nodes := cli.NewIssuerCheck(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if nodes.IsRequested() && !*finish {
-			return cli.Usagef("--finish is required to check running nodes")
+			return cli.Usagef("running nodes can be checked only with --finish")
 		}
 		file := filepath.Join(*dir, "ca.pem")
 		authorities, err := seal.LoadAuthorities(file)

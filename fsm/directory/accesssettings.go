@@ -141,7 +141,7 @@ func (r *AccessRules) validate(mode string, ownerByGroup bool) error {
 	}
 	if max(len(r.Roles), len(r.Teams)) > MaxGroupMappings {
 		return Errorf(KindTooLarge, field("roles"),
-			"there can be at most %d role mappings, and the same limit applies to team mappings", MaxGroupMappings)
+			"role mappings and team mappings are each limited to %d entries", MaxGroupMappings)
 	}
 	for _, mapping := range r.Roles {
 		if mapping.Role == RoleOwner && !ownerByGroup {

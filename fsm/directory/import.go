@@ -39,7 +39,7 @@ func ValidateSCIMID(id string) error {
 	if id == "" || len(id) > maxSCIMID || id[0] == '.' || strings.HasPrefix(id, "bulkId:") ||
 		strings.ContainsFunc(id, isInvalid) {
 		return Errorf(KindInvalid, "scim_id",
-			`a SCIM ID must be 1 to %d ASCII characters. It must not start with a dot, or contain spaces or any of these characters: "\/%%?#`, maxSCIMID)
+			`a SCIM ID must be 1 to %d ASCII characters, must not start with a dot, and must not contain spaces or any of these characters: "\/%%?#`, maxSCIMID)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func CheckAuthority(authority string) error {
 	}
 	if strings.ContainsAny(authority, "{}") || strings.Contains(strings.ToLower(authority), "%7b") {
 		return Errorf(KindInvalid, "issuer",
-			"the issuer must not contain a placeholder, because it would accept accounts from any tenant. Use the URL with your own tenant ID")
+			"an issuer with a placeholder would accept accounts from any tenant; replace the placeholder with your tenant ID")
 	}
 	if idp.ByIssuer(authority).ID != "entra" {
 		return nil

@@ -14,7 +14,7 @@ var schemaFacets = []string{"type", "multiValued", "mutability", "caseExact"}
 func ValidateSchemaChange(old, next string) *Error {
 	if name, found := findIncompatibleAttribute(old, next, "attributes"); found {
 		return Errorf(KindConflict, "",
-			"cannot change or remove attribute %s because it may have stored values. You can only add attributes to a schema", Truncate(name, maxURNLength))
+			"cannot change or remove attribute %s because users or groups may have values for it. You can only add attributes to a schema", Truncate(name, maxURNLength))
 	}
 	return nil
 }

@@ -213,7 +213,7 @@ func CheckRecords[T any](r *Records[T]) error {
 		keys := r.keysOf(record)
 		counts[keys.Source]++
 		if row, ok := r.order.Get(orderRow[T]{source: keys.Source, number: keys.Number}); !ok || row.active != keys.Active {
-			return fmt.Errorf("the order index has a missing entry or a stale active flag for %s", keys.ID)
+			return fmt.Errorf("the order index entry for %s is missing or has a stale active flag", keys.ID)
 		}
 		if found, ok := r.ByID(keys.ID); !ok || found != record {
 			return fmt.Errorf("the ID index has a missing or stale record for %s", keys.ID)

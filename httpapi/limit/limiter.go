@@ -39,7 +39,7 @@ func New(now func() time.Time, reg prometheus.Registerer) *Limiter {
 		}),
 		throttled: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_limited_total",
-			Help: "Number of requests rejected with status 429 because a client network or an organization exceeded a rate limit, by request type.",
+			Help: "Number of requests rejected with status 429, by request type. Covers both per-network and per-organization rate limits.",
 		}, []string{"what"}),
 	}
 	reg.MustRegister(l.limited, l.throttled)

@@ -47,7 +47,7 @@ func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) 
 		"info": object{
 			"title":       "Domicile administration API",
 			"version":     "1",
-			"description": "Manage the organizations in a hosting region, including their SCIM tokens, OAuth 2.0 clients, OpenID Connect connections, extension schemas, users and sync logs. You can also manage the region's settings, nodes and backups. Errors are returned as problem details (RFC 9457).",
+			"description": "Manage a hosting region and its organizations. For each organization, you can manage users, SCIM tokens, OAuth 2.0 clients, OpenID Connect connections, extension schemas and sync logs. For the region, you can manage settings, nodes and backups. Errors are returned as problem details (RFC 9457).",
 		},
 		"servers": []object{{"url": region.URL, "description": region.Name}},
 		"tags":    tagObjects(slices.Sorted(maps.Keys(tags))),
@@ -64,7 +64,7 @@ func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) 
 				},
 				"session": object{
 					"type": "apiKey", "in": "cookie", "name": "__Host-domicile_session",
-					"description": "The session cookie of the organization's root user. A break-glass session can also manage sign-in settings, and any signed-in user can manage their own session. Write requests must come from the region's own origin and use application/json.",
+					"description": "The session cookie of the organization's root user. Other sessions have limited access: any signed-in user can manage their own session, and a break-glass account can also manage sign-in settings. Write requests must come from the region's own origin and use application/json.",
 				},
 			},
 		},

@@ -46,7 +46,7 @@ var downloadSchemas = map[string]*Schema{
 }
 
 // csvDescription is the OpenAPI description of every CSV export.
-const csvDescription = "Returns all rows that match the query as UTF-8 CSV (RFC 4180). Paging parameters are ignored. The header row contains the JSON field names, and times are in UTC. Values that a spreadsheet would treat as a formula or alter as a number are prefixed with an apostrophe ('), as are values that already start with one. Remove the first apostrophe to get the original value. If the connection closes early, the file is incomplete."
+const csvDescription = "Returns all rows that match the query as UTF-8 CSV (RFC 4180). Paging parameters are ignored. The header row contains the JSON field names, and times are in UTC. A value is prefixed with an apostrophe (') if a spreadsheet would treat it as a formula or reformat it as a number, or if it already starts with an apostrophe. Remove the first apostrophe to get the original value. If the connection closes early, the file is incomplete."
 
 // NewRoute returns the route for an operation. The schemas of the query, request body and response are derived from the
 // operation's types.

@@ -137,7 +137,7 @@ func (checker *validator) nextToken() (json.Token, error) {
 }
 
 func (checker *validator) syntaxError() error {
-	return directory.Errorf(directory.KindInvalid, "", "the request body is not valid JSON at byte %d", checker.dec.InputOffset())
+	return directory.Errorf(directory.KindInvalid, "", "the request body contains invalid JSON at byte %d", checker.dec.InputOffset())
 }
 
 // validateValue reads the next value and validates it against s. If s has no type, any value is accepted.
@@ -312,7 +312,7 @@ func (checker *validator) validateStringList(s *Schema, field string) error {
 func (checker *validator) validateString(s *Schema, input, field string, multiple bool) []string {
 	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
 		checker.addError(field,
-			"%s contains a redacted placeholder. Send the actual secret, or omit the field to keep the current one",
+			"%s contains a redacted placeholder; send the actual secret, or omit the field to keep the current secret",
 			fieldLabel(field))
 		return nil
 	}

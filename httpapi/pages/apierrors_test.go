@@ -93,7 +93,7 @@ var unreachableFromForms = []string{
 	"a schema must be at most %d bytes",
 	"auth_method must be client_secret_basic, client_secret_post or private_key_jwt",
 	"delete_policy must be delete or deactivate",
-	"expires_at must not be later than the expiration time of the API key used for this request",
+	"the new key cannot expire later than the API key that creates it; set an earlier expires_at",
 	"ID %s is already used by another user or group",
 	"id must be %q to match the URL",
 	"id must be a URN of at most %d characters",
@@ -123,5 +123,5 @@ var unreachableFromForms = []string{
 	"this API key is limited to specific organizations and cannot perform region-wide operations",
 	"the API key must have the owners:write permission to create or change an owner",
 	"the \"to\" field must be the ID or name of a node",
-	"users cannot be converted to source %d",
+	"invalid target source %d; users can be converted only to SCIM users or invited users",
 }

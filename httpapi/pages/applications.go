@@ -62,6 +62,6 @@ func rotateApplicationSecret(req *Request) (Result, error) {
 
 var deleteApplicationPrompt = confirmPrompt{
 	Title:  "Delete the application?",
-	Text:   "Users will no longer be able to sign in to this application, and its tokens will become invalid immediately.",
+	Text:   "Users will no longer be able to sign in to this application, and its tokens will stop working immediately.",
 	Button: "Delete application",
 }

@@ -233,7 +233,7 @@ var auditEvents = map[string]string{
 	"user.created":                       "Person added",
 	"user.deleted":                       "Person removed",
 	"user.erased":                        "Person erased",
-	"user.replaced":                      "Invited person replaced by a user from the identity provider",
+	"user.replaced":                      "Invited user replaced by a user from the identity provider",
 	"user.moved":                         "Person’s email address changed",
 	"user.restored":                      "Person restored",
 	"webhook.changed":                    "Webhook changed",

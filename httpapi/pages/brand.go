@@ -35,6 +35,6 @@ func removeLogo(req *Request) (Result, error) {
 
 var removeBrandPrompt = confirmPrompt{
 	Title:  "Remove the brand?",
-	Text:   "Pages and emails will show the region’s brand again. The logo will be deleted.",
+	Text:   "Pages and emails will use the region’s brand again, and your logo will be deleted.",
 	Button: "Remove",
 }

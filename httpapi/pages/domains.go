@@ -112,7 +112,7 @@ func confirmRemoveDomain(req *Request) (Result, error) {
 	return Result{File: "question", Data: confirmPrompt{
 		Title:    "Remove %s?",
 		TitleArg: name,
-		Text:     "People with an email address in this domain will no longer be sent to your identity provider. You can verify the domain again later.",
+		Text:     "People with an email address in this domain will no longer be redirected to your identity provider. You can verify the domain again later.",
 		Preview:  preview,
 		Action:   "remove-now",
 		Hidden:   []Value{{"domain", name}},

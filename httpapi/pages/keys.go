@@ -67,7 +67,7 @@ func newConfirmRevokeAction(
 func newRevokeKeyAction(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Action {
 	result := Result{Text: "The key was revoked."}
 	if cascade {
-		result = Result{Text: "The key was revoked, along with all keys and links that were created with it."}
+		result = Result{Text: "The key was revoked, along with all keys and links that it created."}
 	}
 	return func(req *Request) (Result, error) {
 		_, err := runOp(req, revoke, api.KeyRevocation{Cascade: cascade}, req.Form.Get("id"))

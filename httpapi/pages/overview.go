@@ -95,7 +95,7 @@ func (o *overviewData) checkSignIn(req *Request) error {
 	connected := slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled })
 	o.Steps = append(o.Steps,
 		Step{
-			"Verify a domain", "People with an email address in your domain are sent to your identity provider.",
+			"Verify a domain", "People with an email address in your domain are redirected to your identity provider.",
 			slices.ContainsFunc(domains.Domains, func(d api.Domain) bool { return d.Belongs }), req.URL("/domains"),
 		},
 		Step{"Connect your identity provider", "People sign in with their work account.", connected, req.URL("/sign-in")},
@@ -127,10 +127,10 @@ func (o *overviewData) checkSignIn(req *Request) error {
 func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 	pageURL := req.URL("/sign-in")
 	if c.Enabled && c.SecretExpiresSoon() {
-		o.addWarning("Your identity provider’s client secret expires soon. Replace it before it expires, or no one will be able to sign in.", pageURL)
+		o.addWarning("Your identity provider’s client secret expires soon. Replace the secret before then, or no one will be able to sign in.", pageURL)
 	}
 	if c.AlgorithmOffered != "" {
-		o.addWarning("Your identity provider uses a new signing algorithm. Sign-ins are refused until you accept the new algorithm.", pageURL)
+		o.addWarning("Your identity provider has changed its signing algorithm. Sign-ins will be refused until you accept the new algorithm.", pageURL)
 	}
 	if c.Refused {
 		o.Warnings = append(o.Warnings, Warning{
@@ -150,7 +150,7 @@ func (o *overviewData) checkConnectionRequests(req *Request) error {
 		switch pageURL := req.URL("/requests/" + r.ID); r.State {
 		case "changes_requested":
 			o.Warnings = append(o.Warnings, Warning{
-				"The operator has requested changes to your request for %s.", r.Name, pageURL,
+				"The operator has asked for changes to your request for %s.", r.Name, pageURL,
 			})
 		case "approved":
 			o.Warnings = append(o.Warnings, Warning{
@@ -249,11 +249,11 @@ func (o *overviewData) checkDirectorySync(req *Request) error {
 	}
 	sync := data.(directorySyncData)
 	o.Steps = append(o.Steps, Step{
-		"Sync people and groups", "Your identity provider adds new people, and removes those who leave.",
+		"Sync people and groups", "Your identity provider adds people when they join and removes them when they leave.",
 		sync.LastUsed != nil, req.URL("/directory-sync"),
 	})
 	if sync.SCIMPaused {
-		o.addWarning("Directory sync is paused. People will not be added or removed until it is resumed.", req.URL("/directory-sync"))
+		o.addWarning("Directory sync is paused. People will not be added or removed until you resume syncing.", req.URL("/directory-sync"))
 	}
 	if sync.SCIM != "active" {
 		return nil

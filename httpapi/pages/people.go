@@ -34,7 +34,7 @@ var peoplePages = []Page{
 			"give":     withOwnerConfirmation(assignRole),
 			"take":     newButtonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
 			"delete":   deleteUser,
-			"sign-out": newButtonAction(api.Do.EndUserSessions, Result{Text: "All of this person’s sessions have ended."}),
+			"sign-out": newButtonAction(api.Do.EndUserSessions, Result{Text: "The person was signed out of all sessions."}),
 		},
 	},
 }
@@ -133,7 +133,7 @@ func withOwnerConfirmation(action Action) Action {
 
 var handOverPrompt = confirmPrompt{
 	Title: "Hand over to the identity provider?", Button: "Hand over",
-	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. Anyone without an account there will lose access. Their names, email addresses and groups will be managed by your identity provider and cannot be edited here. You can undo this.",
+	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. Your identity provider will manage their names, email addresses and groups, so you will not be able to edit those here. Anyone without an account at the identity provider will lose access. You can undo this action.",
 }
 
 // newConvertUsersAction returns an action that switches the selected users between manual management and management by the

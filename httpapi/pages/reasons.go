@@ -13,9 +13,9 @@ var signInChecks = []struct {
 	AdviceByReason map[string]string
 }{
 	{"Your identity provider responds", map[string]string{
-		"provider_refused":      "Your identity provider responded with an error. See its log for details.",
+		"provider_refused":      "Your identity provider responded with an error. Check its logs for details.",
 		"provider_not_assigned": "The person is not assigned to this application at your identity provider.",
-		"provider_account":      "Your identity provider rejected this account. The account is blocked, or a policy does not allow it to sign in.",
+		"provider_account":      "Your identity provider rejected this account because the account is blocked or a policy prevents the sign-in.",
 		"provider_consent":      "An administrator must first approve this application at your identity provider.",
 		"provider_down":         "Your identity provider could not be reached.",
 		"provider_unreadable":   "The response did not come from your identity provider. A firewall or proxy may have sent it.",
@@ -30,15 +30,15 @@ var signInChecks = []struct {
 		"transaction_expired": tookTooLong, "replayed": tookTooLong,
 	}},
 	{"Your identity provider accepts the client ID and secret", map[string]string{
-		"exchange_refused":      "Your identity provider refused to complete the sign-in. Check that the correct redirect URI is registered there.",
+		"exchange_refused":      "Your identity provider refused to complete the sign-in. Check the redirect URI in your identity provider’s settings.",
 		"client_secret_refused": "Your identity provider rejected the client secret. Enter the correct secret, or choose another authentication method.",
 		"client_secret_expired": "The client secret has expired. Create a new one at your identity provider, and enter it here.",
-		"code_spent":            "Your identity provider rejected one of the connection’s two client secrets. Try again, and remove the old secret once sign-in works.",
+		"code_spent":            "The connection has two client secrets, and your identity provider rejected one of them. Try again, and remove the old secret once sign-in works.",
 		"no_signing_key":        "The region has no signing key yet. Try again in a minute.",
 	}},
 	{"The ID token is valid", map[string]string{
 		"token_algorithm":         "The token uses an unsupported signing algorithm. Choose RS256 or ES256 at your identity provider.",
-		"token_algorithm_changed": "Your identity provider uses a new signing algorithm. If this is intended, accept the new algorithm under “Single sign-on”.",
+		"token_algorithm_changed": "Your identity provider has changed its signing algorithm. If you expected this change, accept the new algorithm under “Single sign-on”.",
 		"token_time":              "The token is too old, or your identity provider’s clock differs from ours by more than five minutes.",
 		"token_auth_time":         "Too much time has passed since the person signed in at the identity provider.",
 		"token_acr":               "The person did not use the authentication method that the connection requires.",
@@ -49,20 +49,20 @@ var signInChecks = []struct {
 	{"The account matches a person in your organization", map[string]string{
 		"not_provisioned":   "No one in your organization matches this account. Add the person to directory sync, or check that the user name and email address match.",
 		"suspended":         suspendedOrganization,
-		"inactive":          "The person is deactivated. Activate them at your identity provider.",
+		"inactive":          "The person is deactivated. Reactivate their account at your identity provider.",
 		"link_conflict":     "The person with this user name or email address is already linked to a different account.",
 		"foreign_account":   "The account does not belong to any of your domains.",
 		"newcomer_taken":    "Another person already has this user name or email address.",
 		"newcomer_email":    "Your identity provider did not confirm that the email address is verified.",
 		"newcomer_domain":   "The email address does not belong to any of this connection’s verified domains.",
-		"newcomer_reserved": "This email address is reserved for a break-glass account or the root user. These accounts sign in with a code or passkey, not through the identity provider. To make the root user’s email address available to someone else, change it at /account/keys or ask the operator to change it.",
+		"newcomer_reserved": "This email address is reserved for a break-glass account or the root user, neither of which can sign in through the identity provider. To free up the root user’s email address, change it at /account/keys or ask the operator to do so.",
 		"userinfo":          "Your identity provider did not send the person’s email address. Configure the identity provider to include the address in the ID token.",
 		"userinfo_subject":  "Your identity provider sent data about two different people.",
 	}},
 	{"The person signs in without an identity provider", map[string]string{
 		"code_wrong": wrongCode, "recovery_wrong": wrongCode, "too_many_tries": wrongCode,
 		"passkey_refused": wrongPasskey, "passkey_unknown": wrongPasskey,
-		"passkey_cloned":    "The passkey may have been copied. Remove it.",
+		"passkey_cloned":    "The passkey may have been cloned and should be removed.",
 		"not_allowed":       "This email address is not allowed to sign in without the identity provider.",
 		"setup_link":        "The enrollment link has expired or was already used.",
 		"mail_limited":      "Too many codes were sent to this email address.",
@@ -87,7 +87,7 @@ func explainRefusal(reason string) string {
 			return explanation
 		}
 	}
-	return "An internal error occurred. The service operator can look it up by its reference."
+	return "An internal error occurred. The service operator can use the reference to look up the details."
 }
 
 // isTransientRefusal reports whether a refusal can be resolved without an administrator. For example, the user may have

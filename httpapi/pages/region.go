@@ -118,7 +118,7 @@ func transferLeadership(req *Request) (Result, error) {
 
 var confirmRemoveNode = confirmPrompt{
 	Title: "Remove %s permanently?", Button: "Remove permanently",
-	Text: "Do not remove a node that is restarting or can be repaired, because it will rejoin automatically. A removed node cannot rejoin until you allow it.",
+	Text: "Do not remove a node that is restarting or can be repaired. Such a node rejoins automatically, but a removed node cannot rejoin without your approval.",
 }
 
 var confirmEndQuiet = confirmPrompt{
@@ -128,7 +128,7 @@ var confirmEndQuiet = confirmPrompt{
 
 var confirmEndQuietAndDiscard = confirmPrompt{
 	Title: "Leave quiet mode?", Button: "Discard queued messages and leave quiet mode",
-	Text: "Queued emails and logout notifications will be discarded. Webhooks will still receive all events, because applications rely on them.",
+	Text: "Queued emails and logout notifications will be discarded. Webhook events will still be delivered, because applications rely on them.",
 }
 
 func leaveQuietMode(req *Request) (Result, error) {
@@ -138,7 +138,7 @@ func leaveQuietMode(req *Request) (Result, error) {
 
 func allowNodeToRejoin(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.AllowMember, api.None{}, req.Form.Get("id"))
-	return Result{Text: "%s can now rejoin the region. It must start with an empty data directory.", Args: []any{req.Form.Get("id")}}, err
+	return Result{Text: "%s can now rejoin the region. Start the node with an empty data directory.", Args: []any{req.Form.Get("id")}}, err
 }
 
 func removeNode(req *Request) (Result, error) {

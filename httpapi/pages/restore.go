@@ -139,5 +139,5 @@ func newRestoreLossResult(restored *api.LossRestored) Result {
 
 func removeRestoredAccess(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.EndLossRestoration, api.RestorationEnd{}, req.ID)
-	return Result{Text: "The previously restored access was removed."}, err
+	return Result{Text: "The restored access was removed."}, err
 }

@@ -267,7 +267,7 @@ func replaceClientSecret(req *Request) (Result, error) {
 	changed, err := runForm(req, api.Do.RotateSecret, req.Form, req.Form.Get("connection"))
 	if changed.Refused {
 		return Result{
-			Text: "Your identity provider rejected the new secret, but the old one still works. Enter a different secret, or wait for the new one to become active.",
+			Text: "Your identity provider rejected the new secret, but the old secret still works. Enter a different secret, or wait for the new secret to become active.",
 		}, err
 	}
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err
@@ -368,7 +368,7 @@ func createConnectionRequest(req *Request) (Result, error) {
 		for _, other := range requests {
 			if other.Connection == req.Form.Get("connection") {
 				return Result{ConflictPath: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "",
-					"this connection already has a pending change request; use that request instead")
+					"this connection already has a pending change request; edit that request instead")
 			}
 		}
 	}
@@ -464,7 +464,7 @@ func activateConnectionRequest(req *Request) (Result, error) {
 		}, err
 	case shadowedBy != "":
 		return Result{
-			Text: "The connection is enabled, but no one is using it because all your domains are assigned to %s. Choose which domains should use this connection.", Args: []any{shadowedBy},
+			Text: "The connection is enabled but unused, because all your domains are assigned to %s. Choose which domains should use this connection.", Args: []any{shadowedBy},
 		}, err
 	default:
 		return Result{Text: "Single sign-on is enabled. People now sign in through your identity provider."}, err

@@ -37,7 +37,7 @@ func LocalSignInPage(refusal *local.Refusal) Page {
 	case local.ClassUndoLink:
 		return Page{http.StatusNotFound, ui.Message{
 			Tone: ui.ToneNotice, Heading: "This link is no longer valid",
-			Text:   "The link is more than a week old, has already been used, or is incomplete. It also stops working if the operator changes the email address.",
+			Text:   "The link is more than a week old, has already been used, or is incomplete. The link also becomes invalid if the operator changes the account’s email address.",
 			Advice: "If someone else has taken over the root account, contact the operator of this service or another owner of your organization immediately.",
 			Action: "Go to sign-in", Link: pathLogin,
 		}}

@@ -44,7 +44,7 @@ func SignInPage(refusal *oidc.Refusal) Page {
 	case refusal.Reason == oidc.ReasonClientSecret || refusal.Reason == oidc.ReasonClientSecretExpired:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Your administrator must fix single sign-on",
-			Text:   "Your identity provider rejected our client secret. The secret was replaced or has expired.",
+			Text:   "Your identity provider rejected our client secret because the secret has expired or been replaced.",
 			Advice: "Contact your administrator and give them the reference below.",
 			Action: "Try again",
 		}}

@@ -10,13 +10,13 @@ import (
 type AccessOperations struct {
 	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
 	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access if the group mappings were changed" is:"large" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
-	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest returned by the preview. If the changes would now have a different effect, the request is rejected and the error includes a new preview."`
-	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups with the same names" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
+	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest returned by the preview. If the result would now differ from the preview, the request is rejected and the error includes a new preview."`
+	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign deleted groups' mappings to new groups with the same names" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
 	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List the previous versions of the group mappings, newest first" is:"refuses=404" more:"To restore a version, preview and apply it like any other change."`
-	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups from the identity provider, with their teams and roles"`
+	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the identity provider's groups and their teams and roles"`
 	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group left over from SCIM provisioning" is:"refuses=409" more:"Allowed only while SCIM provisioning is disabled."`
 	GetUserAccess      Operation[None, UserAccess]                    `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Get a user's roles and teams, with the reason for each"`
-	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Explain why a user does or does not have a role or team"`
+	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Explain why a user does or does not have a role or team membership"`
 	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the roles that can be assigned, other than owner and administrator"`
 	GiveRole           Operation[RoleGiven, UserAccess]               `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Manually assign an organization role to a user" more:"The role must be owner, administrator, or a custom role defined in the region. A user can be assigned either owner or administrator, but not both."`
 	TakeRole           Operation[None, None]                          `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Remove a manually assigned role from a user"`
@@ -24,7 +24,7 @@ type AccessOperations struct {
 
 // AccessFields defines how the identity provider's groups are mapped to teams and roles.
 type AccessFields struct {
-	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"How groups are mapped to teams. In auto mode, a team is created for each group that matches the filter. In manual mode, you map groups to teams that you create. If you switch modes, the previous mode's mappings are kept but have no effect."`
+	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"How groups are mapped to teams. In auto mode, a team is created for each group that matches the filter. In manual mode, you create the teams and map groups to them. If you switch modes, the previous mode's mappings are kept but have no effect."`
 	OnHold       bool         `json:"waiting" doc:"Whether the group mappings are on hold. If true, groups are synced but grant no access. This is useful when you first connect an identity provider."`
 	OwnerByGroup bool         `json:"owner_by_group" label:"owner by group" doc:"Whether groups can grant the owner role."`
 	Auto         AutoAccess   `json:"auto"`
@@ -35,10 +35,10 @@ type AccessFields struct {
 // Guard holds the thresholds for the access loss alert, which is sent when the identity provider removes access from
 // many users.
 type Guard struct {
-	_ struct{} `is:"partial" doc:"Thresholds for the alert that is sent when many users lose access. The owners and the operator are emailed if both thresholds are exceeded within the time window. A user counts toward the thresholds if they lose their account or a group membership. The alert does not block the changes, but the lost access can be restored."`
+	_ struct{} `is:"partial" doc:"Thresholds for the alert that is sent when many users lose access. The owners and the operator receive an email if both thresholds are exceeded within the time window. Losing an account or a group membership counts as losing access. The alert does not block any changes, but you can restore the lost access."`
 
-	People  int   `json:"people" is:"min=0 max=500000" doc:"The threshold as a number of users. Set to 0 to use the default of 10."`
-	Percent int   `json:"percent" is:"min=0 max=100" doc:"The threshold as a percentage of the users that the identity provider manages. Set to 0 to use the default of 10, or to 100 to disable the alert."`
+	People  int   `json:"people" is:"min=0 max=500000" doc:"The number of users who can lose access before an alert is sent. Set to 0 to use the default of 10."`
+	Percent int   `json:"percent" is:"min=0 max=100" doc:"The percentage of provisioned users who can lose access before an alert is sent. Set to 0 to use the default of 10, or to 100 to disable the alert."`
 	Window  int64 `json:"window" is:"seconds max=86400" doc:"The time window in seconds, from one minute to one day. Set to 0 to use the default of one hour."`
 }
 
@@ -87,21 +87,21 @@ type GroupTeam struct {
 
 // TakeOver is a request to transfer the mappings of deleted groups to new groups with the same names.
 type TakeOver struct {
-	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The deleted groups whose mappings should be transferred, by ID or last known name. If empty, defaults to every deleted group whose name matches exactly one existing group."`
+	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or last known names of the deleted groups whose mappings you want to transfer. Defaults to every deleted group whose name matches exactly one existing group."`
 }
 
 // Conversion lists the invited users whom the identity provider will manage once the new group mappings are applied.
 type Conversion struct {
-	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users that the identity provider should manage after this change. These usually come from the preview's collisions field."`
+	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users to hand over to the identity provider. You can find candidates in the preview's collisions field."`
 }
 
 // AccessChange is a request to apply previewed group mappings.
 type AccessChange struct {
 	AccessFields
-	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role, repeated as confirmation. Required if the change raises the default role to administrator or owner. The caller must be allowed to change owners."`
+	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role, repeated as confirmation. Required when you raise the default role to administrator or owner. Only callers who are allowed to change owners can confirm."`
 	Conversion
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version of the mappings that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the mappings are replaced unconditionally."`
-	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the changes would now have a different effect, the request fails with 409 and the error includes a new preview."`
+	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the result would now differ from that preview, the request fails with 409 and the error includes a new preview."`
 }
 
 // Access is the current version of the group mappings, or an earlier one.
@@ -134,7 +134,7 @@ type AccessPreview struct {
 
 	WarningMessages []message.Message `json:"-"` // the same warnings as in Warnings, in a form that can be translated
 
-	Collisions []Collision `json:"collisions" doc:"Users that the identity provider could not provision because they had already been invited. To let the identity provider manage them, list them in the convert field when you apply the mappings."`
+	Collisions []Collision `json:"collisions" doc:"Invited users that the identity provider could not provision because they already exist. To let the identity provider manage these users, list them in the convert field when you apply the mappings."`
 
 	Teams []TeamChange   `json:"teams" doc:"The teams that would be created or removed, or whose members would change. Only the first 1,000 are listed, sorted by name."`
 	Roles []RoleChange   `json:"roles"`
@@ -147,7 +147,7 @@ type AccessPreview struct {
 type Collision struct {
 	ID        string    `json:"id"`
 	UserName  string    `json:"user_name"`
-	At        time.Time `json:"at" doc:"When the identity provider last tried and failed to create this user."`
+	At        time.Time `json:"at" doc:"The time of the identity provider's last failed attempt to create this user."`
 	Converted bool      `json:"converted,omitempty" doc:"Whether the identity provider will manage the user after this change."`
 }
 
@@ -182,12 +182,12 @@ type UserAccess struct {
 	Reasons []Reason     `json:"why,omitempty" label:"-"`
 	Teams   []UserInTeam `json:"teams"`
 
-	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"The user's groups that do not match the filter and therefore have no team."`
+	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"The user's groups that have no team because they do not match the filter."`
 }
 
 // ExplanationQuery selects the role or team to explain.
 type ExplanationQuery struct {
-	Target string `json:"of" is:"required text=name" doc:"The role (by ID) or team (by ID or name) to explain. If both a role and a team match, the role is used."`
+	Target string `json:"of" is:"required text=name" doc:"The role or team to explain. Accepts a role ID, team ID or team name. If both a role and a team match, the role takes precedence."`
 }
 
 // AccessExplanation explains why a user does or does not have a role or team membership.
@@ -204,7 +204,7 @@ type AccessExplanation struct {
 type GroupWithoutTeam struct {
 	UserGroup
 	Filter   string `json:"filter"`
-	Formerly string `json:"formerly,omitempty" doc:"The group's previous name. Set only if renaming the group removed the user from its team."`
+	Formerly string `json:"formerly,omitempty" doc:"The group's previous name. Set only if the user lost a team membership because the group was renamed."`
 }
 
 // UserInTeam is a user's membership in a team.
@@ -221,7 +221,7 @@ type Reason struct {
 	Role     string     `json:"role"`
 	Group    *UserGroup `json:"group,omitempty"`
 	Restored bool       `json:"restored,omitempty" doc:"Whether the access was lost and then restored by an owner."`
-	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the access loss record that was used to restore this access."`
+	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the record from which this access was restored."`
 	Since    *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role."`
 	Actor    string     `json:"actor,omitempty" doc:"Who added the user to the group or assigned the role."`
 	Request  string     `json:"request_id,omitempty" doc:"The ID of the SCIM request that made the change. Available only while the request is still in the sync log."`

@@ -7,15 +7,15 @@ import (
 
 // AttributeOperations are the operations on user attributes.
 type AttributeOperations struct {
-	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner people:read" doc:"List the user attributes and who receives them" more:"To withhold an attribute, add it to the organization's withheld_attributes."`
-	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all attributes. The operator sees all except withheld attributes. An API key sees an attribute only if it is listed on the key and is not withheld."`
+	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner people:read" doc:"List the user attributes and their recipients" more:"To withhold an attribute, add it to the organization's withheld_attributes."`
+	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all attributes. The operator sees only attributes that are not withheld. An API key sees only the attributes that it is configured to receive, unless they are withheld."`
 }
 
 // Attribute is an attribute that the users of an organization can have.
 type Attribute struct {
 	Name       string      `json:"name"`
 	Withheld   bool        `json:"withheld" doc:"Whether the organization withholds the attribute from all recipients."`
-	Profile    bool        `json:"profile" doc:"Whether the attribute is part of the profile scope. If so, it is sent to every application that requests that scope, unless the organization withholds it."`
+	Profile    bool        `json:"profile" doc:"Whether the attribute is part of the profile scope. Unless withheld, these attributes are sent to every application that requests the scope."`
 	Recipients []Recipient `json:"recipients" doc:"The applications, API keys and webhooks that request the attribute."`
 }
 
@@ -28,7 +28,7 @@ type Recipient struct {
 // Attributes is a list of user attributes.
 type Attributes struct {
 	Attributes []Attribute `json:"attributes"`
-	Withheld   []string    `json:"withheld_attributes,omitempty" doc:"The attributes that the organization withholds. The special value 'custom' covers all attributes in the organization's extension schemas, including those added later."`
+	Withheld   []string    `json:"withheld_attributes,omitempty" doc:"The attributes that the organization withholds. The special value 'custom' covers all current and future attributes in the organization's extension schemas."`
 }
 
 // UserAttribute is the value of an attribute for one user.

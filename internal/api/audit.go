@@ -32,7 +32,7 @@ type AuditRow struct {
 
 // AuditChange holds the old and new values of a changed field.
 type AuditChange struct {
-	_ struct{} `doc:"The old and new values of a changed field. Both are empty for secrets and for erased users' data."`
+	_ struct{} `doc:"The old and new values of a changed field. Both values are empty if the field contains a secret or belongs to an erased user."`
 
 	Field string `json:"field" doc:"The name of the field in the API."`
 	Old   string `json:"old"`
@@ -57,7 +57,7 @@ type Mention struct {
 
 	ID   string `json:"id"`
 	Kind string `json:"kind" is:"enum=user|deleted_user|group|team|deleted_team|connection|connection_request|token|client|key|webhook|loss|application"`
-	Name string `json:"name" doc:"The name of the resource. If a connection has no name, its issuer is used instead. Empty for access loss records."`
+	Name string `json:"name" doc:"The name of the resource. For an unnamed connection, this is the issuer. Empty if the resource is a record of lost access."`
 }
 
 // Audit is a page of the audit log, newest first.

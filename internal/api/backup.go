@@ -4,13 +4,13 @@ import "time"
 
 // LastBackup describes the region's most recent backup.
 type LastBackup struct {
-	_ struct{} `doc:"The most recent completed backup from any node."`
+	_ struct{} `doc:"The most recent backup completed by any node."`
 
 	At      *time.Time `json:"at" label:"last backup" none:"never" doc:"When the backup started, or null if no backup has been taken. The backup contains every write that was acknowledged before this time."`
 	By      string     `json:"by,omitempty" doc:"Who took the backup: the operator or an API key."`
 	Size    uint64     `json:"size,omitempty" doc:"The size of the backup in bytes."`
 	Seq     uint64     `json:"seq,omitempty" doc:"The sequence number of the last change in the backup."`
-	Overdue bool       `json:"late" doc:"Whether the backup is overdue, meaning that none has been taken for more than a day."`
+	Overdue bool       `json:"late" doc:"Whether a backup is overdue. True if no backup has been taken for more than a day."`
 
 	Warnings []BackupWarning `json:"warnings,omitempty" label:"-" doc:"Problems with scheduled backups, as reported by the reachable nodes."`
 }
@@ -29,6 +29,6 @@ type BackupProgress struct {
 	_ struct{} `doc:"One line of the progress report that is streamed during a backup."`
 
 	Size   uint64  `json:"size" doc:"The number of bytes written so far."`
-	Backup *Backup `json:"backup,omitempty" doc:"The completed backup. Set in the last line if the backup was written and read back successfully."`
-	Error  string  `json:"error,omitempty" doc:"The error message. Set in the last line if the backup failed after the response had started."`
+	Backup *Backup `json:"backup,omitempty" doc:"The completed backup. Set on the last line if the backup was written and verified successfully."`
+	Error  string  `json:"error,omitempty" doc:"The error message. Set on the last line if the backup failed after streaming began."`
 }

@@ -8,7 +8,7 @@ type ClientOperations struct {
 	ListScimClients   Operation[None, ScimClients]                `call:"GET /organizations/:id/scim-clients" may:"owner directory-sync:read" doc:"List an organization's OAuth 2.0 clients and their tokens"`
 	GetScimClient     Operation[None, ScimClient]                 `call:"GET /organizations/:id/scim-clients/:client" may:"owner directory-sync:read" doc:"Get an OAuth 2.0 client"`
 	DeleteScimClient  Operation[None, None]                       `call:"DELETE /organizations/:id/scim-clients/:client" may:"owner directory-sync:write" doc:"Delete an OAuth 2.0 client and revoke its tokens immediately"`
-	ApproveScimClient Operation[None, ScimClientApproval]         `call:"POST /organizations/:id/scim-clients/:client/approvals" may:"owner directory-sync:write" doc:"Create a one-time code that approves a client on the authorization page" is:"status=201 refuses=409"`
+	ApproveScimClient Operation[None, ScimClientApproval]         `call:"POST /organizations/:id/scim-clients/:client/approvals" may:"owner directory-sync:write" doc:"Create a one-time code for approving a client on the authorization page" is:"status=201 refuses=409"`
 }
 
 // NewScimClient is a request to create an OAuth 2.0 client for an organization's identity provider.

@@ -4,11 +4,11 @@ import "time"
 
 // DomainOperations are the operations on email domains.
 type DomainOperations struct {
-	ClaimDomain  Operation[NewDomain, Domain]  `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an email domain" is:"made refuses=409" more:"The response includes the TXT record to publish for verification. If the domain is already claimed by this organization, the claim is left unchanged."`
+	ClaimDomain  Operation[NewDomain, Domain]  `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an email domain" is:"made refuses=409" more:"The response includes the TXT record to publish for verification. If the organization has already claimed the domain, nothing changes."`
 	ListDomains  Operation[None, Domains]      `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains, including unverified ones"`
 	GetDomain    Operation[None, Domain]       `call:"GET /organizations/:id/domains/:name" may:"break-glass domains:read" doc:"Get a domain, whether or not it is verified"`
 	DeleteDomain Operation[None, None]         `call:"DELETE /organizations/:id/domains/:name" may:"break-glass domains:write" doc:"Remove a domain" is:"refuses=409"`
-	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is rechecked every week. After three failed checks over at least seven days, its state changes to \"lost\"."`
+	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is rechecked every week. After three failed checks over at least seven days, the domain's state changes to \"lost\"."`
 	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up the organization and connection for an email domain" more:"Looking up an unknown domain does not return an error. Unverified claims are ignored, and subdomains are treated as separate domains. Only this region is searched."`
 }
 
@@ -20,7 +20,7 @@ type NewDomain struct {
 // Domain is an organization's domain, or an unverified claim to a domain.
 type Domain struct {
 	Name         string        `json:"name" is:"length=253"`
-	State        string        `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. 'pending' means that it is claimed but not yet verified. 'verified' means that it was verified through DNS. 'lost' means that it was verified, but its DNS record has been missing for too long. 'accepted' means that the operator added it without verification. 'unclaimed' means that it is listed in a connection request, but the claim was removed."`
+	State        string        `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. A 'pending' domain is claimed but not yet verified. A 'verified' domain was verified through DNS. A 'lost' domain was verified, but its DNS record has been missing for too long. An 'accepted' domain was added by the operator without verification. An 'unclaimed' domain is listed in a connection request but is no longer claimed."`
 	Belongs      bool          `json:"belongs" label:"leads people here" doc:"Whether users with an email address in this domain are currently routed to the organization."`
 	Record       *DomainRecord `json:"record,omitempty"`
 	Claimed      *time.Time    `json:"claimed_at"`
@@ -54,8 +54,8 @@ type DomainSighting struct {
 	_ struct{} `doc:"The response from one of the region's DNS resolvers."`
 
 	Found   bool     `json:"found,omitempty" doc:"Whether the expected record was among the results."`
-	Records []string `json:"records" doc:"The TXT records found at the DNS name, up to a maximum of 20."`
-	Problem string   `json:"problem,omitempty" doc:"Why the lookup failed."`
+	Records []string `json:"records" doc:"Up to 20 of the TXT records that the lookup returned."`
+	Problem string   `json:"problem,omitempty" doc:"The reason that the lookup failed."`
 }
 
 // DomainLookup identifies the organization and connection that serve an email domain.

@@ -10,7 +10,7 @@ type EventOperations struct {
 	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List the events for *" is:"after-move waits refuses=403|404|410" more:"Events are returned in order, each exactly once. An event is available as soon as the request that caused it has completed. To stream new events as server-sent events, set the Accept header to text/event-stream. To reconnect without missing events, send the Last-Event-ID header. A 410 response means that some events are no longer available. In that case, read a snapshot to catch up."`
 	GetSnapshot Operation[None, Download]     `call:"GET /events/snapshot" may:"owner events:read" doc:"Get a snapshot of * as a series of events" is:"media=application/x-ndjson" more:"Each line holds one event. The last event has the type snapshot.end. Use that event's ID to continue reading the feed."`
 
-	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Get the event source for *" is:"after-move" more:"The source identifies where the events come from. Store it with your copy of the data, and check that it has not changed before you resume reading or load a new snapshot."`
+	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Get the event source for *" is:"after-move" more:"The source identifies where the events come from. Store the source with your copy of the data. Before you resume reading or load a new snapshot, check that the source has not changed."`
 }
 
 // Event notifies applications of a change to an organization's data.
@@ -24,7 +24,7 @@ type Event struct {
 	User         *EventUser       `json:"user,omitempty" doc:"The user that the event is about. For user.… events, this is the full record at the time of the event. For other events, or if the user was erased, only the ID is included."`
 	Group        *UserGroup       `json:"group,omitempty"`
 	Team         *EventTeam       `json:"team,omitempty"`
-	Role         string           `json:"role,omitempty" doc:"The user's role. For team.member.… events, this is the role in the team. For role.changed events, it is the highest built-in role (owner, administrator or member), and is omitted if the user is deactivated."`
+	Role         string           `json:"role,omitempty" doc:"The user's role. For team.member.… events, this is the user's role in the team. For role.changed events, this is the user's highest built-in role (owner, administrator or member), and is omitted if the user is deactivated."`
 	Roles        []string         `json:"roles,omitempty" doc:"The user's custom roles, which the operator defines. Set for role.changed events."`
 	Session      *EventSession    `json:"session,omitempty"`
 	Connection   *EventConnection `json:"connection,omitempty"`
@@ -38,8 +38,8 @@ type Event struct {
 
 // EventCause identifies who caused an event.
 type EventCause struct {
-	Actor   string `json:"actor" doc:"Who caused the event, in the same format as in the audit log."`
-	Request string `json:"request_id,omitempty" doc:"The X-Request-Id of the request that caused the event, if it came from the identity provider."`
+	Actor   string `json:"actor" doc:"The actor that caused the event, in the format used by the audit log."`
+	Request string `json:"request_id,omitempty" doc:"The X-Request-Id of the request that caused the event. Set only for requests from the identity provider."`
 }
 
 // EventUser is a user as it appears in events.
@@ -49,9 +49,9 @@ type EventUser struct {
 	UserName    string                     `json:"user_name,omitempty"`
 	DisplayName string                     `json:"display_name,omitempty"`
 	Emails      []string                   `json:"emails,omitempty" doc:"The user's email addresses in lowercase, with the primary address first."`
-	Verified    *bool                      `json:"email_verified,omitempty" doc:"Whether the primary email address is verified. This is true if the address is currently in one of the organization's domains and was not imported as unverified."`
+	Verified    *bool                      `json:"email_verified,omitempty" doc:"Whether the primary email address is verified. An email address is verified if it is currently in one of the organization's domains and was not imported as unverified."`
 	ExternalID  string                     `json:"external_id,omitempty"`
-	Phone       string                     `json:"phone,omitempty" doc:"The user's phone number, such as +15550100199. The organization's phone policy determines whether it comes from the user or the identity provider."`
+	Phone       string                     `json:"phone,omitempty" doc:"The user's phone number, such as +15550100199. The organization's phone policy determines whether the user or the identity provider supplies the number."`
 	Confirmed   bool                       `json:"phone_confirmed,omitempty" doc:"Whether the user has confirmed the phone number with a code."`
 	Active      *bool                      `json:"active,omitempty"`
 	Source      string                     `json:"source,omitempty" is:"enum=scim|invited|root|jit"`
@@ -69,8 +69,8 @@ type EventTeam struct {
 
 // EventLog is an entry in an organization's audit log or sign-in log.
 type EventLog struct {
-	Subject string `json:"subject" doc:"The ID, name or email address of the affected resource. For a sign-in, it identifies the user."`
-	Detail  string `json:"detail" doc:"What changed, how the user signed in, or why the sign-in was refused."`
+	Subject string `json:"subject" doc:"The ID, name or email address of the affected resource. For a sign-in, the resource is the user."`
+	Detail  string `json:"detail" doc:"A description of what changed, how the user signed in, or why the sign-in was refused."`
 	Agent   string `json:"agent,omitempty" doc:"The browser family."`
 	Address string `json:"address,omitempty" doc:"The IP address of the browser."`
 }
@@ -89,8 +89,8 @@ type EventSession struct {
 
 // EventQuery selects the events that follow a position in the feed.
 type EventQuery struct {
-	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to get only new events, or \"oldest\" to get all retained events. If omitted, reading starts at the beginning of the feed, which is possible only if no events have expired yet."`
-	Last  int    `json:"last" is:"min=0 max=1000" doc:"Start from the last N events in the feed. This is an alternative to the after parameter."`
+	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to get only new events, or \"oldest\" to get all retained events. If omitted, reading starts at the beginning of the feed. You can omit this parameter only if no events have expired."`
+	Last  int    `json:"last" is:"min=0 max=1000" doc:"The number of events before the end of the feed at which to start reading. Use this instead of the after parameter."`
 	Size  int    `json:"page_size" is:"min=1 max=1000 default=200" doc:"The maximum number of events to return."`
 	Logs  bool   `json:"logs" doc:"Whether to include audit log and sign-in log entries as audit.… and sign-in.… events. Requires the logs:read permission."`
 	Wait  int    `json:"wait" is:"min=0 max=30" doc:"The number of seconds to wait for an event if none is available."`
@@ -99,6 +99,6 @@ type EventQuery struct {
 // Events is a page of the event feed.
 type Events struct {
 	Events []Event `json:"events"`
-	Next   string  `json:"next,omitempty" doc:"The value to pass in the after parameter of the next request. Use it even if this response has no events."`
+	Next   string  `json:"next,omitempty" doc:"The cursor to pass as the after parameter in the next request, even if this response has no events."`
 	More   bool    `json:"more" doc:"Whether more events are already available."`
 }

@@ -4,7 +4,7 @@ import "encoding/json"
 
 // ImportOperations are the operations that import data from another service.
 type ImportOperations struct {
-	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import an organization's users, teams, connections and SCIM endpoint" is:"large refuses=403|409" more:"The import only adds missing data and sends no emails, so it is safe to repeat. A rejected row does not affect the other rows. Split a large import into parts. Each part must include the teams that its rows refer to. The 'domicile import' command builds these requests from files."`
+	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import an organization's users, teams, connections and SCIM endpoint" is:"large refuses=403|409" more:"The import only adds missing data and sends no emails, so it is safe to repeat. A rejected row does not affect the other rows. Split a large import into parts, and include in each part the teams that its rows refer to. The 'domicile import' command builds these requests from files."`
 }
 
 // ImportPart is one batch of the data that is imported for an organization.
@@ -23,7 +23,7 @@ type ImportOrganization struct {
 
 	KnownAs     string                 `json:"known_as,omitempty" is:"length=200 text=name" doc:"The ID, slug, reference ID or name of the organization."`
 	IgnoreNames bool                   `json:"ignore_names,omitempty" doc:"Whether to ignore organization names when matching known_as. Names are less reliable than the other identifiers because owners can choose any name."`
-	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"The organization's ID in your own database. It is saved if the organization does not have a reference ID yet."`
+	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"The organization's ID in your own database. The value is saved only if the organization does not have a reference ID yet."`
 	New         *ImportOrganizationNew `json:"new,omitempty"`
 }
 
@@ -47,7 +47,7 @@ type ImportTeam struct {
 
 // ImportPerson is a user to import.
 type ImportPerson struct {
-	ID           string          `json:"id,omitempty" is:"text=exact" doc:"The user ID, which applications receive in the sub claim. It must be a UUID that is not already used in the region. Any other value is ignored."`
+	ID           string          `json:"id,omitempty" is:"text=exact" doc:"The user ID, which applications receive in the sub claim. Ignored unless it is a UUID that is not already used in the region."`
 	ReferenceID  string          `json:"reference_id,omitempty" is:"text=exact"`
 	SCIMID       string          `json:"scim_id,omitempty" is:"text=exact" doc:"The ID that the identity provider uses for the user. If set, the identity provider manages the user."`
 	Resource     json.RawMessage `json:"resource,omitempty" doc:"A SCIM User resource. Not required for an existing user."`
@@ -56,9 +56,9 @@ type ImportPerson struct {
 	Accounts     []ImportAccount `json:"accounts,omitempty" is:"items=20"`
 	ProviderOnly bool            `json:"provider_only,omitempty" doc:"Whether a new user signs in only through the identity provider. Such a user does not need an email address, but must have at least one entry in the accounts field."`
 
-	ProviderPending bool  `json:"provider_pending,omitempty" doc:"Like provider_only, but for a user whose identity provider is not connected yet."`
-	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"Whether the email address is unverified in the source system. If true, it is imported as unverified and is not used to match existing users. If false, it is marked as verified, even if an earlier import added it as unverified. If omitted, a new user's email address is trusted."`
-	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"Whether to keep an existing user's attributes when the import assigns them a scim_id. If true, the attributes in the resource field are ignored."`
+	ProviderPending bool  `json:"provider_pending,omitempty" doc:"Whether a new user will sign in only through an identity provider that is not connected yet. See provider_only."`
+	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"Whether the email address is unverified in the source system. If true, the email address is imported as unverified and is not used to match existing users. If false, the email address is marked as verified, even if an earlier import added it as unverified. If omitted, a new user's email address is trusted."`
+	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"Whether to keep an existing user's attributes when the import assigns the user a scim_id. If true, the attributes in the resource field are ignored."`
 }
 
 // ImportPlace is a membership in one of the imported teams.
@@ -103,7 +103,7 @@ const (
 type ImportOutcome struct {
 	Outcome string   `json:"outcome" is:"enum=created|completed|unchanged|refused" doc:"The result for the row. \"completed\" means that the record already existed and its missing data was added."`
 	ID      string   `json:"id,omitempty" doc:"The ID of the record in this region."`
-	Notes   []string `json:"notes,omitempty" doc:"Why the row was rejected, or which parts of it were not imported."`
+	Notes   []string `json:"notes,omitempty" doc:"Messages that explain why the row was rejected or only partly imported."`
 
 	Match *ImportMatch `json:"match,omitempty"`
 }

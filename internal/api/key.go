@@ -4,25 +4,25 @@ import "time"
 
 // KeyOperations are the operations on API keys, setup links and console links.
 type KeyOperations struct {
-	CreateKey                      Operation[NewRegionKey, CreatedKey]       `call:"POST /keys" may:"operator keys:write" doc:"Create an API key that acts as the operator, limited to the given permissions" is:"made refuses=403"`
+	CreateKey                      Operation[NewRegionKey, CreatedKey]       `call:"POST /keys" may:"operator keys:write" doc:"Create an API key that acts as the operator with limited permissions" is:"made refuses=403"`
 	ListKeys                       Operation[None, Keys]                     `call:"GET /keys" may:"operator keys:read" doc:"List the region's API keys and the operator's console sessions"`
 	RevokeKey                      Operation[KeyRevocation, None]            `call:"DELETE /keys/:key" may:"operator keys:write" doc:"Revoke a region-level API key or an operator's console session immediately" is:"refuses=404"`
 	ListKeyDescendants             Operation[None, KeyDescendants]           `call:"GET /keys/:key/descendants" may:"operator keys:read" doc:"List the API keys and setup links that were created with a region-level API key" more:"Includes keys and links that were created indirectly through other keys. Also works for revoked keys."`
-	CreateOrganizationKey          Operation[NewKey, CreatedKey]             `call:"POST /organizations/:id/keys" may:"owner keys:write" doc:"Create an API key that acts as an owner of the organization, limited to the given permissions" is:"made"`
+	CreateOrganizationKey          Operation[NewKey, CreatedKey]             `call:"POST /organizations/:id/keys" may:"owner keys:write" doc:"Create an API key that acts as an organization owner with limited permissions" is:"made"`
 	ListOrganizationKeys           Operation[None, Keys]                     `call:"GET /organizations/:id/keys" may:"owner keys:read" doc:"List an organization's API keys"`
 	RevokeOrganizationKey          Operation[KeyRevocation, None]            `call:"DELETE /organizations/:id/keys/:key" may:"owner keys:write" doc:"Revoke an organization's API key immediately" is:"refuses=404"`
 	ListOrganizationKeyDescendants Operation[None, KeyDescendants]           `call:"GET /organizations/:id/keys/:key/descendants" may:"owner keys:read" doc:"List the API keys and setup links that were created with an organization's API key" more:"Includes keys and links that were created indirectly through other keys. Also works for revoked keys."`
-	CreateSetupLink                Operation[NewSetupLink, CreatedSetupLink] `call:"POST /organizations/:id/setup-links" may:"owner keys:write" doc:"Create a setup link for an administrator who has no account" is:"made" more:"Anyone with the link can complete the listed steps for this organization, but cannot do anything else. In the sign-in step, they can create, edit, check and submit connection requests. In the domains step, they can claim and verify domains. In the directory-sync step, they can request SCIM and create tokens. The organization's owners keep control of break-glass addresses and group mappings."`
+	CreateSetupLink                Operation[NewSetupLink, CreatedSetupLink] `call:"POST /organizations/:id/setup-links" may:"owner keys:write" doc:"Create a setup link for an administrator who has no account" is:"made" more:"Anyone with the link can complete the listed steps for this organization, but cannot do anything else. The sign-in step allows creating, editing, checking and submitting connection requests. The domains step allows claiming and verifying domains. The directory-sync step allows requesting SCIM and creating SCIM tokens. The organization's owners keep control of break-glass addresses and group mappings."`
 	ListSetupLinks                 Operation[None, SetupLinks]               `call:"GET /organizations/:id/setup-links" may:"owner keys:read" doc:"List an organization's setup links"`
 	RevokeSetupLink                Operation[None, None]                     `call:"DELETE /organizations/:id/setup-links/:link" may:"owner keys:write" doc:"Revoke a setup link and end its sessions immediately"`
-	CreateConsoleLink              Operation[None, ConsoleLink]              `call:"POST /console-links" may:"operator keys:write" doc:"Create a link that signs the operator in to the console" is:"status=201 refuses=403" more:"The link can be used once and expires after ten minutes. Opening it starts an operator session that lasts 12 hours. To end the session early, revoke it like an API key."`
+	CreateConsoleLink              Operation[None, ConsoleLink]              `call:"POST /console-links" may:"operator keys:write" doc:"Create a link that signs the operator in to the console" is:"status=201 refuses=403" more:"The link can be used once and expires after ten minutes. Opening it starts an operator session that lasts 12 hours. To end the session early, pass the link's ID to revokeKey."`
 }
 
 // NewKey is a request to create an API key.
 type NewKey struct {
 	Name        string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the key, such as the name of the program that uses it"`
 	Permissions []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write|owners:write|backups:read|backups:write|nodes:read|nodes:write" flag:"right" usage:"permission to grant, such as people:read or teams:write" doc:"The key's permissions, each in the form resource:read or resource:write. Write access includes read access. Each operation lists the permission that it requires. To create, change or remove owners, a key needs both people:write and owners:write. The region:read and region:write permissions also cover backups and nodes. A key with region:write can also import and restore any organization, including its owners and credentials."`
-	Expires     *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the key, such as 90d (default: one year)" doc:"When the key expires. The default lifetime is one year, and the maximum is five years. Keys and links created with this key cannot outlive it."`
+	Expires     *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the key, such as 90d (default: one year)" doc:"The time at which the key expires. The default lifetime is one year, and the maximum is five years. Keys and links created with this key expire no later than this time."`
 	Attributes  []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the key can read, such as department" doc:"The user attributes that the key can read. An organization can withhold any of these attributes."`
 }
 
@@ -35,14 +35,14 @@ type NewRegionKey struct {
 // Key describes an API key, without its secret value.
 type Key struct {
 	ID            string     `json:"id"`
-	Kind          string     `json:"kind" is:"enum=program|browser" doc:"The type of key. 'program' means an API key. 'browser' means a console link, or the browser session that the link started."`
+	Kind          string     `json:"kind" is:"enum=program|browser" doc:"The type of key: 'program' for an API key, or 'browser' for a console link and the browser session that it starts."`
 	Name          string     `json:"name" is:"length=200"`
 	Hint          string     `json:"hint" label:"ends with" doc:"The last four characters of the key."`
 	Permissions   []string   `json:"rights" none:"all" doc:"The key's permissions. If empty, the key has all of its creator's permissions."`
-	Organizations []string   `json:"organizations" label:"limited to" none:"all" doc:"The organizations that the key can access. If empty, no such restriction applies."`
+	Organizations []string   `json:"organizations" label:"limited to" none:"all" doc:"The organizations that the key is limited to. Empty if the key is not limited to a list of organizations."`
 	Attributes    []string   `json:"attributes" none:"none" doc:"The user attributes that the key can read."`
-	Maker         string     `json:"created_by" label:"made by" doc:"Who created the key, in the same format as in the audit log."`
-	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator has been deleted or is no longer an owner. The key remains valid, so check whether it is still needed."`
+	Maker         string     `json:"created_by" label:"made by" doc:"The creator of the key, in the format used by the audit log."`
+	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator has been deleted or is no longer an owner. If true, the key is still valid, and you should check whether you still need it."`
 	Created       time.Time  `json:"created_at"`
 	Expires       time.Time  `json:"expires_at"`
 	LastUsed      *time.Time `json:"last_used_at" none:"never" doc:"When the key was last used. Can lag by up to a minute. Null if the key has never been used."`
@@ -52,7 +52,7 @@ type Key struct {
 // CreatedKey is a new API key with its secret value. No other response includes the secret.
 type CreatedKey struct {
 	Key
-	Secret Secret `json:"key" doc:"The API key. Send it as a bearer token in the Authorization header. It is returned only once."`
+	Secret Secret `json:"key" doc:"The API key, which is returned only once. Send it as a bearer token in the Authorization header."`
 }
 
 // Keys is a list of API keys.
@@ -72,7 +72,7 @@ type KeyDescendant struct {
 	Kind         string    `json:"kind" is:"enum=program|setup_link"`
 	Name         string    `json:"name" is:"length=200"`
 	Organization string    `json:"organization,omitempty" doc:"The slug of the organization that the key or link belongs to. Omitted for region-level API keys."`
-	Creator      string    `json:"created_by" doc:"The API key that created this key or link, in the same format as in the audit log."`
+	Creator      string    `json:"created_by" doc:"The API key that created this key or link, in the format used by the audit log."`
 	Expires      time.Time `json:"expires_at"`
 }
 

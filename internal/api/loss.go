@@ -4,10 +4,10 @@ import "time"
 
 // LossOperations are the operations for listing and restoring access that users have lost.
 type LossOperations struct {
-	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List recorded access losses, newest first" more:"A loss is a record of access that users have lost. It covers group memberships and accounts that the identity provider removed or deactivated. It also covers teams and roles, regardless of who removed them. Changes that are less than ten minutes apart are grouped into one loss if they come from the same source, which is either the identity provider or a single user. A loss spans at most one hour and is kept for 30 days."`
+	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List the records of lost access, newest first" more:"A loss is a record of access that users have lost. It covers group memberships and accounts that the identity provider removed or deactivated. It also covers teams and roles, regardless of who removed them. Changes are grouped into one loss if they are less than ten minutes apart and were all made by the identity provider or by the same user. A loss spans at most one hour and is kept for 30 days."`
 	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Get the details of a loss, including who lost which access and why"`
-	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"Restored group memberships are marked as restored and supplement the identity provider's data. Each lasts until the identity provider adds the user to the group again, or until you remove the restored access. Teams and roles are restored as manual assignments, which last until a group grants the same access again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
-	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was granted by restoring a loss"`
+	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"Restored group memberships are marked as such and supplement the identity provider's data. A restored membership lasts until the identity provider adds the user to the group again, or until you remove it. Teams and roles are restored as manual assignments, which last until a group grants the same access again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
+	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was restored from a loss record"`
 }
 
 // Loss records the access that users lost through a series of changes. All changes in the series were made by the same
@@ -16,12 +16,12 @@ type Loss struct {
 	ID            string    `json:"id"`
 	Started       time.Time `json:"begun_at" label:"begun"`
 	Last          time.Time `json:"last_at" label:"last"`
-	Actor         string    `json:"actor" label:"by" doc:"Who made the changes: a user, or the token or client that the identity provider used."`
+	Actor         string    `json:"actor" label:"by" doc:"The actor that made the changes: either a user, or the identity provider's token or client."`
 	People        int       `json:"people" doc:"The number of users who lost access."`
 	Memberships   int       `json:"memberships" doc:"The number of group memberships that were lost."`
 	OverThreshold bool      `json:"much" doc:"Whether the loss exceeded the alert thresholds in the \"guard\" setting. If so, the owners and the operator were notified."`
 	Partial       bool      `json:"partial,omitempty" doc:"Whether the oldest details of the loss were discarded to save space."`
-	Restored      int       `json:"restored" doc:"The total number of group memberships, teams and roles that were restored. Restored group memberships that are no longer in effect are not counted."`
+	Restored      int       `json:"restored" doc:"The total number of restored group memberships, teams and roles, excluding memberships that are no longer in effect."`
 	RestoredBy    string    `json:"restored_by,omitempty" label:"restored by"`
 	Until         time.Time `json:"restorable_until" label:"restorable until"`
 	LossCause               // the cause that affected the most users
@@ -44,7 +44,7 @@ type Losses struct {
 // LossWithPeople holds a loss and one page of the users it affected.
 type LossWithPeople struct {
 	Loss
-	Steps []LossStep   `json:"steps" label:"-" doc:"Up to 200 steps that make up the loss, oldest first. A step is a series of changes with the same cause."`
+	Steps []LossStep   `json:"steps" label:"-" doc:"The steps that make up the loss, oldest first. A step is a series of changes with the same cause. At most 200 steps are returned."`
 	Users []LossOfUser `json:"users" label:"-" doc:"A page of the affected users. Users who have since been erased are omitted."`
 	NextPage
 }
@@ -72,11 +72,11 @@ type LossOfUser struct {
 
 // LostThing is an account, group membership, team membership or role that a user lost.
 type LostThing struct {
-	Kind    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. \"group\" means a group membership, including the teams and roles that it granted. \"team\" and \"role\" are used only if no group membership was lost."`
+	Kind    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. The value \"group\" covers a group membership and the teams and roles that it granted. The values \"team\" and \"role\" are used only if no group membership was lost."`
 	ID      string     `json:"id,omitempty" doc:"The ID of the group or team."`
 	Name    string     `json:"name,omitempty"`
 	Role    string     `json:"role,omitempty" doc:"The role in the team or organization."`
-	State   string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state of the access. \"restored\" means that an owner restored it. \"returned\" means that the user regained it in another way."`
+	State   string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state of the access. The state is \"restored\" if an owner restored the access, or \"returned\" if the user regained it in another way."`
 	At      *time.Time `json:"at,omitempty" doc:"When the access was lost. Omitted for losses that were recorded before v0.6."`
 	Actor   string     `json:"actor,omitempty" label:"by"`
 	Request string     `json:"request_id,omitempty" label:"request" doc:"The ID of the identity provider request that caused the loss."`
@@ -87,7 +87,7 @@ type LostThing struct {
 type LostGroup struct {
 	ID          string `json:"id,omitempty" doc:"The ID of the group. Omitted if the group is no longer known."`
 	DisplayName string `json:"display_name,omitempty"`
-	State       string `json:"now" is:"enum=lost|restored|returned" doc:"The current state of the membership. \"lost\" means that the user is not in the group. \"restored\" means that an owner restored the membership. \"returned\" means that the identity provider added the user again."`
+	State       string `json:"now" is:"enum=lost|restored|returned" doc:"The current state of the membership. The state is \"lost\" if the user is not in the group, \"restored\" if an owner restored the membership, or \"returned\" if the identity provider added the user again."`
 }
 
 // LossRestoration selects which lost access to restore. Only access that matches all filters is restored.

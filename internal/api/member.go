@@ -20,9 +20,9 @@ type Member struct {
 	DiskFree    uint64     `json:"disk_free,omitempty" label:"-" doc:"The free space on the node's data volume, in bytes."`
 	DiskSize    uint64     `json:"disk_size,omitempty" label:"-"`
 	DiskFull    bool       `json:"disk_full,omitempty" label:"-" doc:"Whether the node rejects writes because its disk is almost full."`
-	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The ID of the CA that signed the node's peer certificate, which is the first 16 hex digits of the CA's SHA-256 fingerprint. Omitted if unknown."`
+	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The ID of the CA that signed the node's peer certificate. The ID is the first 16 hex digits of the CA's SHA-256 fingerprint. Omitted if unknown."`
 
-	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from that of other nodes. \"excluded\" means that the node disagrees with the majority and serves no requests. \"disputed\" means that no version of the data has a majority, and writes are blocked. \"mismatched\" means that no version has a majority, but the region keeps serving requests."`
+	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from the data on other nodes. An \"excluded\" node disagrees with the majority and serves no requests. If no majority of nodes has the same data, the value is \"disputed\" when writes are blocked, or \"mismatched\" when the region keeps serving requests."`
 }
 
 // Members is a list of the region's nodes.
@@ -33,7 +33,7 @@ type Members struct {
 
 // RemovedMember is a node that an operator has removed.
 type RemovedMember struct {
-	_ struct{} `doc:"A node that an operator has removed. A node with the same name cannot join the region until an operator allows it."`
+	_ struct{} `doc:"A node that an operator has removed. No node with this name can join the region without an operator's permission."`
 
 	Node    string    `json:"node"`
 	Removed time.Time `json:"removed" doc:"When the node was removed."`
@@ -42,5 +42,5 @@ type RemovedMember struct {
 
 // LeaderTransfer selects the node that becomes the new leader.
 type LeaderTransfer struct {
-	To *string `json:"to,omitempty" is:"text=word" doc:"The ID or name of the node. Defaults to any voter that responds."`
+	To *string `json:"to,omitempty" is:"text=word" doc:"The ID or name of the node that should become the leader. Defaults to any voter that responds."`
 }

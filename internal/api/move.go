@@ -13,15 +13,15 @@ type MoveOperations struct {
 	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner, or an API key that an owner created, can consent. The operator and the operator's API keys cannot."`
 	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"A move cannot be canceled while the organization is frozen."`
 	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Block writes to an organization before creating its final archive" is:"refuses=409"`
-	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization again" is:"refuses=409" more:"Before you unfreeze the organization, make sure that it has not been imported into the destination cluster. Also make sure that its final archive will not be imported later."`
+	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization again" is:"refuses=409" more:"Before you unfreeze the organization, make sure that its final archive has not been imported into the destination cluster and will not be imported later."`
 	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Download an organization's archive, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"Each line of the response is a JSON object with encrypted content. The archive parts come first, followed by the index. If the index is missing, the archive is incomplete."`
-	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete a moved organization from this cluster, using the receipt from the destination cluster" is:"after-move refuses=409"`
+	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete a moved organization after the destination cluster has issued a receipt" is:"after-move refuses=409"`
 
 	GetDestination     Operation[None, Destination]  `call:"GET /destination" may:"operator region:read" doc:"Get the details that another cluster needs to move an organization here"`
 	AddArchivePart     Operation[Envelope, None]     `call:"POST /archive-parts" may:"operator region:write" doc:"Upload an archive part" is:"large refuses=409"`
 	ListArchiveParts   Operation[None, ArchiveParts] `call:"GET /archive-parts/:organization" may:"operator region:read" doc:"List the archive parts uploaded for an organization"`
 	DeleteArchiveParts Operation[None, None]         `call:"DELETE /archive-parts/:organization" may:"operator region:write" doc:"Discard the archive parts uploaded for an organization"`
-	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"An archive that was created before the organization was frozen is validated but not imported. If you repeat a successful import, the response includes a receipt again."`
+	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"An archive that was created before the organization was frozen is validated but not imported. Repeating a successful import also returns a receipt."`
 }
 
 // Destination describes a cluster that organizations can move to. It contains no secrets.
@@ -48,7 +48,7 @@ type MoveStatus struct {
 type MoveTask struct {
 	Assignee    string `json:"who" is:"enum=operator|owner|people"`
 	Description string `json:"what"`
-	Value       string `json:"value,omitempty" doc:"The new URL, or the name of the affected resource."`
+	Value       string `json:"value,omitempty" doc:"The new URL that the task requires, or the name of the resource that the task affects."`
 	BeforeMove  bool   `json:"before,omitempty" doc:"Whether the task must be completed before the move."`
 }
 
@@ -100,7 +100,7 @@ type Import struct {
 
 // Arrival is the result of importing an organization's archive into the destination cluster.
 type Arrival struct {
-	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"The result of the import. \"checked\" means that the archive is valid but was not imported, because it was created before the organization was frozen."`
+	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"The result of the import. The value is \"checked\" if the archive is valid but was not imported because it was created before the organization was frozen."`
 	ID      string     `json:"id"`
 	Slug    string     `json:"slug"`
 	Users   int        `json:"users"`

@@ -10,9 +10,9 @@ type OwnOperations struct {
 	EndOtherSessions Operation[None, EndedSessions]         `call:"DELETE /session/sessions" may:"person" doc:"End all of the signed-in user's other sessions" is:"refuses=401|403|503" more:"The current session is not affected. Only same-origin requests are allowed."`
 	GetOwnPhone      Operation[None, OwnPhone]              `call:"GET /session/phone" may:"person" doc:"Get the signed-in user's phone number" is:"refuses=401|403|503"`
 	PutOwnPhone      Operation[PhoneChoice, OwnPhone]       `call:"PUT /session/phone" may:"person" doc:"Change the signed-in user's phone number" is:"refuses=401|403|409|429|503" more:"Returns 403 if the organization's identity provider manages the number. Only same-origin requests are allowed."`
-	DeleteOwnPhone   Operation[None, OwnPhone]              `call:"DELETE /session/phone" may:"person" doc:"Remove the phone number that the signed-in user set" is:"refuses=401|403|409|429|503" more:"The number from the identity provider, if any, applies again. Only same-origin requests are allowed."`
+	DeleteOwnPhone   Operation[None, OwnPhone]              `call:"DELETE /session/phone" may:"person" doc:"Remove the phone number that the signed-in user set" is:"refuses=401|403|409|429|503" more:"The phone number reverts to the one from the identity provider, if any. Only same-origin requests are allowed."`
 	SendPhoneCode    Operation[None, PhoneCode]             `call:"POST /session/phone/code" may:"person" doc:"Send a confirmation code to the unconfirmed phone number" is:"refuses=401|403|409|429|503" more:"The response sets a cookie that is tied to the code. Returns 409 if there is no number to confirm, or if the region is not configured to send codes. Only same-origin requests are allowed."`
-	ConfirmOwnPhone  Operation[PhoneConfirmation, OwnPhone] `call:"POST /session/phone/confirmation" may:"person" doc:"Confirm the phone number with a confirmation code" is:"refuses=401|403|409|429|503" more:"Must be called from the browser that requested the code. A code can be used once and expires after five minutes. Only same-origin requests are allowed."`
+	ConfirmOwnPhone  Operation[PhoneConfirmation, OwnPhone] `call:"POST /session/phone/confirmation" may:"person" doc:"Confirm the signed-in user's phone number with a code" is:"refuses=401|403|409|429|503" more:"Must be called from the browser that requested the code. A code can be used once and expires after five minutes. Only same-origin requests are allowed."`
 }
 
 // Session describes the current session. It is intended for applications that are served from the same host.
@@ -20,7 +20,7 @@ type Session struct {
 	User         SessionUser         `json:"user"`
 	Organization SessionOrganization `json:"organization"`
 	Region       string              `json:"region"`
-	Kind         string              `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. \"break_glass\" means that the user is acting as the organization's root user but can access only the sign-in settings."`
+	Kind         string              `json:"kind" is:"enum=sso|local|break_glass" doc:"The method that the user signed in with. In a \"break_glass\" session, the user acts as the organization's root user but can access only the sign-in settings."`
 	Expires      time.Time           `json:"expires_at"`
 }
 
@@ -42,11 +42,11 @@ type SessionOrganization struct {
 // OwnSession is one of the signed-in user's sessions.
 type OwnSession struct {
 	ID       string     `json:"id"`
-	Kind     string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. \"break_glass\" means that the user is acting as the organization's root user but can access only the sign-in settings."`
+	Kind     string     `json:"kind" is:"enum=sso|local|break_glass" doc:"The method that the user signed in with. In a \"break_glass\" session, the user acts as the organization's root user but can access only the sign-in settings."`
 	Current  bool       `json:"current" doc:"Whether this is the session that made the request."`
 	Created  time.Time  `json:"created_at"`
-	LastSeen *time.Time `json:"last_seen_at" doc:"When the session was last used. The value can lag by up to a minute, or by up to a tenth of the idle timeout. Null if the session has not been used since it was created."`
-	Expires  time.Time  `json:"expires_at" doc:"When the session will expire if it is not used again."`
+	LastSeen *time.Time `json:"last_seen_at" doc:"The time at which the session was last used. The value can lag by up to a minute, or by up to a tenth of the idle timeout. Null if the session has not been used since it was created."`
+	Expires  time.Time  `json:"expires_at" doc:"The time at which the session expires unless it is used again."`
 	Browser  string     `json:"browser" doc:"The browser family and operating system, such as Firefox on Linux. Empty if unknown."`
 	Address  string     `json:"address" doc:"The IP address from which the session was created."`
 }

@@ -11,7 +11,7 @@ type Provider struct {
 	KeysFetched     *time.Time           `json:"keys_fetched_at" label:"keys" none:"never" doc:"When the signing keys were last fetched, accurate to ten minutes."`
 	ConnectionCount int                  `json:"connection_count" label:"connections" doc:"The number of connections to the identity provider across all organizations."`
 	Connections     []ProviderConnection `json:"connections" label:"-" is:"items=20" doc:"Up to 20 connections to the identity provider."`
-	Moves           []Move               `json:"moves" label:"-" is:"items=10" doc:"The endpoints that moved to another host, newest first."`
+	Moves           []Move               `json:"moves" label:"-" is:"items=10" doc:"The endpoints that moved to another host, most recent move first."`
 }
 
 // ProviderConnection identifies a connection to an identity provider.
@@ -23,9 +23,9 @@ type ProviderConnection struct {
 
 // Move records that an endpoint in the discovery document has moved to another host.
 type Move struct {
-	_ struct{} `doc:"A record that an endpoint in the discovery document moved to another host."`
+	_ struct{} `doc:"A change to the host of an endpoint in the discovery document."`
 
-	Endpoint string    `json:"endpoint" doc:"The name of the endpoint's field in the discovery document."`
+	Endpoint string    `json:"endpoint" doc:"The name of the discovery document field that contains the endpoint."`
 	From     string    `json:"from" doc:"The previous host."`
 	To       string    `json:"to" doc:"The new host. Empty if the endpoint is no longer listed."`
 	At       time.Time `json:"at"`

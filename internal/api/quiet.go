@@ -4,12 +4,12 @@ import "time"
 
 // Quiet is the status of quiet mode, in which a restored region holds back all outgoing messages.
 type Quiet struct {
-	_ struct{} `doc:"The status of quiet mode. After a region is restored from a backup, it sends no emails, webhooks or logout notifications until an operator confirms that it is the production region."`
+	_ struct{} `doc:"The status of quiet mode. A region that is restored from a backup sends no emails, webhooks or logout notifications until an operator confirms that the restore is not a drill."`
 
 	Since    *time.Time `json:"since" label:"quiet since" none:"not quiet" doc:"When the region was restored. Null if the region is not in quiet mode."`
 	Emails   int        `json:"mails" doc:"The number of pending emails."`
 	Logouts  int        `json:"logouts" doc:"The number of pending logout notifications for applications."`
-	Webhooks int        `json:"webhooks" doc:"The number of webhooks whose deliveries are on hold, including webhooks that have no pending events."`
+	Webhooks int        `json:"webhooks" doc:"The number of webhooks that are on hold, including those with no pending events."`
 }
 
 // EndQuiet holds the options for ending quiet mode.

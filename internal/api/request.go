@@ -8,15 +8,15 @@ type RequestOperations struct {
 	CreateConnectionRequest   Operation[Patch[NewConnectionRequest], ConnectionRequest]  `call:"POST /organizations/:id/connection-requests" may:"break-glass sign-in:set-up" doc:"Request a connection to an identity provider" is:"made asks-others refuses=403|409|429" more:"Creates a draft, which has no effect until it is submitted, approved by the operator, and activated. The identity provider's discovery document is fetched immediately. The response summarizes the document and lists the URLs to register with the identity provider."`
 	ListConnectionRequests    Operation[None, ConnectionRequests]                        `call:"GET /organizations/:id/connection-requests" may:"break-glass sign-in:read" doc:"List an organization's connection requests"`
 	GetConnectionRequest      Operation[None, ConnectionRequest]                         `call:"GET /organizations/:id/connection-requests/:request" may:"break-glass sign-in:read" doc:"Get a connection request and the changes that it would make"`
-	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Update a connection request" is:"asks-others refuses=403|409|412|429" more:"The connection request returns to the draft state. If you omit client_secret, the existing secret is kept. However, changing issuer or client_id can invalidate the existing secret. In that case, you must send a new secret, or the update fails with 400."`
+	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Update a connection request" is:"asks-others refuses=403|409|412|429" more:"Returns the connection request to the draft state. If you omit client_secret, the existing secret is kept. If a change to issuer or client_id invalidates the existing secret, you must send a new one, or the update fails with 400."`
 	DeleteConnectionRequest   Operation[None, None]                                      `call:"DELETE /organizations/:id/connection-requests/:request" may:"break-glass sign-in:write" doc:"Delete a connection request that is not active" is:"refuses=409"`
 	CheckConnectionRequest    Operation[None, Discovery]                                 `call:"GET /organizations/:id/connection-requests/:request/discovery" may:"break-glass sign-in:read" doc:"Fetch the identity provider's discovery document again" is:"asks-others refuses=400|429"`
 	SubmitConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/submit" may:"break-glass sign-in:set-up" doc:"Submit a connection request for review" is:"refuses=403|409|412" more:"The request must be in the draft or changes_requested state."`
 	WithdrawConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/withdraw" may:"break-glass sign-in:write" doc:"Withdraw a connection request and return it to the draft state" is:"refuses=403|409|412" more:"The request must be in the submitted, changes_requested or approved state."`
-	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes to a connection request" is:"refuses=403|409|412" more:"Returns the request to its author. The request must be in the submitted state. Use the note to explain what must change. The note is sent by email."`
+	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes from the author of a connection request" is:"refuses=403|409|412" more:"The connection request must be in the submitted state. Use the note to explain what the author must change. The note is sent by email."`
 	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. Set the \"version\" field to the version that you reviewed. You can approve a request before its domains are verified, but a domain is not used for sign-in until it is verified."`
-	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Applies the requested changes immediately. The changes can affect the connection as well as the organization's break-glass addresses and phone policy."`
-	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable the connection associated with a request" is:"refuses=403|409|412" more:"The request must be in the active state. Disabling the connection ends all sessions that were created through it."`
+	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Applies the requested changes immediately. In addition to the connection, the changes can affect the organization's break-glass addresses and phone policy."`
+	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable the connection associated with a request" is:"refuses=403|409|412" more:"The request must be in the active state. Disabling a connection ends all sessions that were created through that connection."`
 	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection associated with a disabled request" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
 	ReviewConnectionRequests  Operation[ConnectionRequestQuery, ConnectionRequests]      `call:"GET /connection-requests" may:"operator sign-in:read" doc:"List the connection requests of all organizations"`
 }
@@ -25,8 +25,8 @@ type RequestOperations struct {
 type RequestFields struct {
 	Registration
 	ClientSecret Secret      `json:"client_secret" is:"length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file containing the client secret, or - for standard input; if omitted, the existing secret is kept" doc:"The client secret. Required when you create a connection or change issuer or client_id. Otherwise, omit it to keep the existing secret."`
-	Domains      []string    `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"domain whose users sign in through this connection" doc:"The domains whose users sign in through this connection. The identity provider is trusted for email addresses in these domains. New domains are claimed for the organization, but are not used until they are verified. A domain can belong to only one enabled connection."`
-	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address of a break-glass account, for use if the identity provider fails; must be in one of the organization's domains" doc:"The email addresses of the break-glass accounts, which can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each email address must be in one of the organization's domains or their subdomains."`
+	Domains      []string    `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"domain whose users sign in through this connection" doc:"The domains whose users sign in through this connection. The identity provider is trusted to vouch for email addresses in these domains. The organization claims any new domains, which take effect once they are verified. A domain can belong to only one enabled connection."`
+	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address of a break-glass account for emergency access; must be in one of the organization's domains" doc:"The email addresses of the break-glass accounts, which provide emergency access if the identity provider is unavailable. These accounts can access only the sign-in settings. Each email address must belong to one of the organization's domains or to a subdomain."`
 	Phone        PhonePolicy `json:"phone"`
 
 	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, domains are not checked until the request is activated."`
@@ -36,7 +36,7 @@ type RequestFields struct {
 
 // NewConnectionRequest is the input for creating a draft connection request.
 type NewConnectionRequest struct {
-	_ struct{} `doc:"A new connection request. When activated, the request changes only the fields that you set to new values. All other fields are left unchanged."`
+	_ struct{} `doc:"A new connection request. Activating the request applies only the fields that you changed."`
 
 	RequestFields
 	Connection string `json:"connection" is:"length=128 text=word" doc:"The ID of the connection to change. To request a new connection, omit this field and set issuer and client_id."`
@@ -44,10 +44,10 @@ type NewConnectionRequest struct {
 
 // ConnectionRequestEdit is the input for updating a connection request.
 type ConnectionRequestEdit struct {
-	_ struct{} `doc:"An update to a connection request. The update returns the request to the draft state. When activated, the request changes only the fields that you set to new values."`
+	_ struct{} `doc:"An update to a connection request, which returns the request to the draft state. Activating the request applies only the fields that you changed."`
 
 	RequestFields
-	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`
+	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version of the connection request that you last read. If this version is outdated, the update fails with 412. If omitted or 0, the version is not checked."`
 }
 
 // ConnectionRequest describes a connection request, including the changes that it would make. The client secret is
@@ -87,7 +87,7 @@ type ConnectionRequestOwner struct {
 type ConnectionRequestDomain struct {
 	Name    string `json:"name"`
 	State   string `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. A \"pending\" domain is claimed but not yet verified. A \"verified\" domain has been verified through DNS. A \"lost\" domain was verified, but its DNS record has been missing for too long. An \"accepted\" domain was added by the operator without verification. An \"unclaimed\" domain is listed in a connection request, but the organization no longer claims it."`
-	Belongs bool   `json:"belongs" label:"leads people here" doc:"Whether users with an email address in this domain are currently directed to this organization when they sign in."`
+	Belongs bool   `json:"belongs" label:"leads people here" doc:"Whether sign-in currently routes email addresses in this domain to this organization."`
 }
 
 // Change is a field that a connection request would change.
@@ -107,25 +107,25 @@ type ConnectionRequests struct {
 
 // ConnectionRequestStep is the input for operations that change the state of a connection request.
 type ConnectionRequestStep struct {
-	Version uint64 `json:"version" is:"max=9007199254740992" flag:"version" usage:"version of the request that you reviewed (required)" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`
+	Version uint64 `json:"version" is:"max=9007199254740992" flag:"version" usage:"version of the request that you reviewed (required)" doc:"The version of the connection request that you last read. If this version is outdated, the call fails with 412. Required when approving a request. In other calls, omit it or pass 0 to skip the version check."`
 	Note    string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"note to the owner; required when returning a request" doc:"The reviewer's note. Required when returning a request."`
 }
 
 // ConnectionRequestApproval is the input for approving a connection request.
 type ConnectionRequestApproval struct {
 	ConnectionRequestStep
-	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"allow the shared redirect URI even if the identity provider does not identify itself in its responses (RFC 9207)" doc:"Whether to allow the shared redirect URI even if the identity provider does not identify itself in its responses (RFC 9207). If false, such a connection is rejected with 409. Your choice is recorded in the audit log."`
+	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"allow the shared redirect URI even if the identity provider does not identify itself in its responses (RFC 9207)" doc:"Whether to allow the shared redirect URI even if the identity provider does not identify itself in its responses (RFC 9207). If false, approving such a connection fails with 409. Your choice is recorded in the audit log."`
 }
 
 // ConnectionRequestQuery selects a page of connection requests across all organizations.
 type ConnectionRequestQuery struct {
-	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"filter requests from all organizations by state: draft, submitted, changes_requested, approved, active or disabled" doc:"Only return requests in this state."`
+	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"list requests in this state across all organizations: draft, submitted, changes_requested, approved, active or disabled" doc:"Only return requests in this state."`
 	Paging
 }
 
 // Review is a request that is waiting for the operator's review.
 type Review struct {
-	_ struct{} `doc:"A request that is awaiting the operator's review. It is either a connection request or a standalone SCIM request."`
+	_ struct{} `doc:"A connection request or standalone SCIM request that is awaiting the operator's review."`
 
 	Organization  ConnectionRequestOwner `json:"organization"`
 	Kind          string                 `json:"kind" is:"enum=connection|directory_sync"`

@@ -4,10 +4,10 @@ import "time"
 
 // ResidencyOperations are the operations that report where a region's data is stored and which keys encrypt it.
 type ResidencyOperations struct {
-	GetResidency  Operation[None, Residency] `call:"GET /residency" may:"operator region:read" doc:"Report where the region's data is stored, which hosts its nodes contact, and who administers it"`
+	GetResidency  Operation[None, Residency] `call:"GET /residency" may:"operator region:read" doc:"Report where the region's data is stored, which hosts the nodes contact, and who administers the region"`
 	SaveResidency Operation[None, Download]  `call:"GET /residency.txt" may:"operator region:read" doc:"Download the signed residency report" is:"media=text/plain"`
-	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get the encryption keys in the keyring and their usage"`
-	Reseal        Operation[None, Keyring]   `call:"POST /keyring/reseal" may:"operator region:write" doc:"Re-encrypt all stored secrets with the active key" is:"refuses=409" more:"All nodes must be reachable and have the same active key. If the request times out, repeat it to resume re-encryption."`
+	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get the keyring's encryption keys and where each key is used"`
+	Reseal        Operation[None, Keyring]   `call:"POST /keyring/reseal" may:"operator region:write" doc:"Re-encrypt all stored secrets with the active key" is:"refuses=409" more:"All nodes must be reachable and have the same active key. If the request times out, send it again to resume."`
 }
 
 // ResidencyTitle is the first line of a signed report.
@@ -40,13 +40,13 @@ type NodeReport struct {
 	Keys          []string  `json:"keys" doc:"The IDs of the keys in the node's keyring."`
 	KeyringError  string    `json:"keyring_error,omitempty" doc:"The error that prevented the node from loading the current keyring from the configured file or command."`
 	ActiveKey     string    `json:"active_key"`
-	Resealed      bool      `json:"resealed" doc:"Whether the node needs only the active key to decrypt its log and snapshots."`
+	Resealed      bool      `json:"resealed" doc:"Whether the active key alone can decrypt the node's log and snapshots."`
 	OperatorToken bool      `json:"operator_token" doc:"Whether the node accepts the operator token."`
 	Allowed       []Allowed `json:"allowed"`
 	Since         time.Time `json:"counts_since"`
 	Called        []Called  `json:"called"`
 
-	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"Codes for the warnings that the node reports about scheduled backups. These are the same codes that getLastBackup returns."`
+	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The node's warning codes for scheduled backups. These are the same codes that getLastBackup returns."`
 }
 
 // Allowed lists the destinations that a node is configured to contact for one kind of outbound connection.
@@ -82,13 +82,13 @@ type Transfer struct {
 	Actor   string    `json:"actor"`
 	Event   string    `json:"event"`
 	Subject string    `json:"subject"`
-	Cluster string    `json:"cluster" doc:"The other cluster involved in the transfer, and its region."`
+	Cluster string    `json:"cluster" doc:"The other cluster involved in the transfer, including that cluster's region."`
 }
 
 // Keyring reports which data still depends on each encryption key.
 type Keyring struct {
 	Keys    []SealingKey   `json:"keys"`
-	Unknown []string       `json:"unknown" doc:"The nodes and backups whose key usage could not be determined."`
+	Unknown []string       `json:"unknown" doc:"The nodes and backups for which the encryption keys in use could not be determined."`
 	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current keyring from their configured file or command."`
 }
 

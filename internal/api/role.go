@@ -4,7 +4,7 @@ import "time"
 
 // RoleOperations are the operations on the region's custom roles.
 type RoleOperations struct {
-	CreateRole Operation[NewRole, Role]           `call:"POST /roles" may:"operator teams:write" doc:"Create a custom role for your applications" is:"made refuses=409" more:"Custom roles are assigned in addition to the built-in roles: owner, administrator and member."`
+	CreateRole Operation[NewRole, Role]           `call:"POST /roles" may:"operator teams:write" doc:"Create a custom role for your applications" is:"made refuses=409" more:"Users can have custom roles in addition to a built-in role (owner, administrator or member)."`
 	ListRoles  Operation[None, Roles]             `call:"GET /roles" may:"operator teams:read" doc:"List the custom roles"`
 	GetRole    Operation[None, Role]              `call:"GET /roles/:role" may:"operator teams:read" doc:"Get a role"`
 	UpdateRole Operation[Patch[RoleFields], Role] `call:"PATCH /roles/:role" may:"operator teams:write" doc:"Update a role"`

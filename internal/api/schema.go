@@ -8,15 +8,15 @@ import (
 
 // SchemaOperations are the operations on SCIM extension schemas.
 type SchemaOperations struct {
-	PutSchema    Operation[ExtensionSchema, PutSchema] `call:"PUT /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Create or update an extension schema" is:"large refuses=409" more:"Returns 201 for a new schema. For an existing schema, you can add attributes. You can also change descriptions, canonical values, reference types and an attribute's \"returned\" setting."`
+	PutSchema    Operation[ExtensionSchema, PutSchema] `call:"PUT /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Create or update an extension schema" is:"large refuses=409" more:"Returns 201 for a new schema. For an existing schema, you can add attributes and change descriptions, canonical values, reference types and \"returned\" settings."`
 	ListSchemas  Operation[None, ExtensionSchemas]     `call:"GET /organizations/:id/schemas" may:"owner directory-sync:read" doc:"List an organization's extension schemas"`
 	GetSchema    Operation[None, ExtensionSchema]      `call:"GET /organizations/:id/schemas/:urn" may:"owner directory-sync:read" doc:"Get an extension schema"`
-	DeleteSchema Operation[None, None]                 `call:"DELETE /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Delete an extension schema that is not used by any resource" is:"refuses=409"`
+	DeleteSchema Operation[None, None]                 `call:"DELETE /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Delete an unused extension schema" is:"refuses=409"`
 }
 
 // ExtensionSchema is a schema as defined in RFC 7643 §7, with additional fields that are specific to this API.
 type ExtensionSchema struct {
-	_ struct{} `is:"open" doc:"An extension schema as defined in RFC 7643 §7, and the resource type that it extends. Its attributes cannot be marked as required or unique."`
+	_ struct{} `is:"open" doc:"An extension schema as defined in RFC 7643 §7, together with the resource type that it extends. Extension attributes cannot be marked as required or unique."`
 
 	Resource    string           `json:"resource" is:"required enum=User|Group" doc:"The resource type that the schema extends."`
 	ID          string           `json:"id" is:"required length=255" doc:"The URN of the schema. Must match the URN in the request path."`

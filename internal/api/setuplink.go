@@ -17,7 +17,7 @@ type SetupLink struct {
 	Name        string     `json:"name" is:"length=200" label:"for"`
 	Steps       []string   `json:"steps"`
 	ReturnURL   string     `json:"return_url,omitempty" label:"returns to"`
-	Maker       string     `json:"created_by" label:"made by" doc:"The actor that created the link, in the format used by the audit log."`
+	Maker       string     `json:"created_by" label:"made by" doc:"The actor that created the link, in the same format as in the audit log."`
 	CreatorLeft bool       `json:"creator_left" label:"maker has left" doc:"Whether the link's creator has been deleted or is no longer an owner."`
 	Created     time.Time  `json:"created_at"`
 	Expires     time.Time  `json:"expires_at"`

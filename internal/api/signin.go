@@ -11,18 +11,18 @@ type SignInRow struct {
 	Method     string    `json:"way" is:"enum=provider|local|break_glass" doc:"The sign-in method. The value is \"provider\" for the identity provider, \"local\" for a passkey or code, or \"break_glass\" for a break-glass address."`
 	Outcome    string    `json:"outcome" is:"enum=signed_in|refused" doc:"Whether the sign-in succeeded or was refused."`
 	Reason     string    `json:"reason,omitempty" doc:"The reason code for a refused sign-in, such as \"not_provisioned\"."`
-	Exact      string    `json:"exact_reason,omitempty" doc:"The detailed reason code for a refused sign-in. It can differ from the \"reason\" field, which reports some newer codes under their older, more general names. For example, if this field is \"newcomer_domain\", the \"reason\" field is \"newcomer_email\"."`
+	Exact      string    `json:"exact_reason,omitempty" doc:"The detailed reason code for a refused sign-in. This code can be more specific than the \"reason\" field. For example, \"newcomer_domain\" appears in the \"reason\" field as \"newcomer_email\"."`
 	Reference  string    `json:"reference,omitempty" doc:"The reference code that was shown to the user when the sign-in was refused. The code also appears in the node's log."`
 	More       int       `json:"more,omitempty" doc:"The number of similar refusals that occurred at about the same time and were not logged separately."`
 	Connection string    `json:"connection,omitempty" doc:"For sign-ins through an identity provider, the ID of the connection."`
 	User       string    `json:"user,omitempty" doc:"The user who signed in. For a refused sign-in, this is the user who tried to sign in, if known."`
-	UserName   string    `json:"user_name,omitempty" doc:"The user name. Available as long as the user exists or can be restored."`
+	UserName   string    `json:"user_name,omitempty" doc:"The user name. Present only while the user exists or can be restored."`
 	Email      string    `json:"email,omitempty" doc:"The email address of the root user or break-glass account. For a refused sign-in, this is the email address that the user entered or the identity provider sent."`
 	Session    string    `json:"session,omitempty" doc:"For successful sign-ins, the ID of the session."`
-	Linked     bool      `json:"linked" doc:"Whether this sign-in linked the user to their identity at the identity provider."`
+	Linked     bool      `json:"linked" doc:"Whether this sign-in linked the user to their identity provider account."`
 	Agent      string    `json:"agent" doc:"The browser family, such as Firefox."`
 	Address    string    `json:"address" doc:"The IP address of the browser."`
-	Measures   string    `json:"measures,omitempty" doc:"Diagnostic details about an unexpected response from the identity provider, such as \"status=429 bytes=0\". As another example, \"iat_from_now=183\" means that the identity provider's clock is 183 seconds ahead."`
+	Measures   string    `json:"measures,omitempty" doc:"Diagnostic details about an unexpected response from the identity provider, such as \"status=429 bytes=0\". A value like \"iat_from_now=183\" means that the identity provider's clock is 183 seconds ahead."`
 }
 
 // SignInLog is a page of the sign-in log, newest first.
@@ -35,7 +35,7 @@ type SignInLog struct {
 // SignInQuery selects a page of the sign-in log.
 type SignInQuery struct {
 	Outcome   string `json:"outcome" is:"enum=signed_in|refused" flag:"outcome" usage:"only entries with this outcome: signed_in or refused" doc:"Only return entries with this outcome."`
-	User      string `json:"user" is:"text=name" flag:"user" usage:"only entries about this user (ID, or part of a name or email address)" doc:"Only return entries about this user. Accepts an ID, a user name, the root user's email address, or a break-glass address. If there is no exact match, the value is matched against parts of names and email addresses."`
+	User      string `json:"user" is:"text=name" flag:"user" usage:"only entries about this user (ID, or part of a name or email address)" doc:"Only return entries about this user. Accepts an ID, a user name, the root user's email address, or a break-glass address. If there is no exact match, partial matches on names and email addresses are used."`
 	Reference string `json:"reference" is:"text=word" flag:"reference" usage:"only the refused sign-in with this reference code, as shown on the error page" doc:"Only return the entry with this reference code."`
 	Period
 	Paging

@@ -7,11 +7,11 @@ import (
 
 // SyncLogOperations are the operations for reading the sync log and for performing dry runs of SCIM requests.
 type SyncLogOperations struct {
-	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure from the last 30 days. Successful reads are not logged. The log holds up to 10,000 changes, 5,000 failures and 2,000 requests that changed nothing. It holds one more change for each user and group in the organization. When a limit is reached, the oldest entries from the busiest day are dropped first."`
+	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists the writes and failures from the last 30 days. Successful reads are not logged. The log holds up to 5,000 failures and 2,000 requests that changed nothing. The limit for changes is 10,000 plus the number of users and groups. When a limit is reached, the oldest entries from the busiest day are dropped first."`
 	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Download the sync log as CSV" is:"media=text/csv"`
 	GetSyncRow    Operation[None, SyncRow]            `call:"GET /organizations/:id/sync-log/:row" may:"owner logs:read" doc:"Get a sync log entry, including the stored resource or request body"`
-	ReplaySyncRow Operation[None, ScimRehearsal]      `call:"POST /organizations/:id/sync-log/:row/replay" may:"owner logs:read" doc:"Replay a request from the sync log as a dry run" more:"Fails with 400 if the entry is not a request, or if the request body is no longer stored."`
-	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request without saving any changes" is:"large" more:"The dry run succeeds even if the SCIM request would fail. The \"status\" and \"body\" fields contain the response that the identity provider would receive."`
+	ReplaySyncRow Operation[None, ScimRehearsal]      `call:"POST /organizations/:id/sync-log/:row/replay" may:"owner logs:read" doc:"Replay a request from the sync log as a dry run" more:"Fails with 400 if the entry does not record a SCIM request, or if the request body is no longer stored."`
+	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request without saving any changes" is:"large" more:"This operation succeeds even if the SCIM request would fail. The \"status\" and \"body\" fields contain the response that the identity provider would receive."`
 }
 
 // SyncRow is an entry in the sync log. The log records the identity provider's write requests and failed requests. It
@@ -22,7 +22,7 @@ type SyncRow struct {
 	ID         string          `json:"id"`
 	At         time.Time       `json:"at"`
 	Actor      string          `json:"actor" doc:"Who made the request. The value is token:{id}, client:{id} or operator."`
-	Principal  string          `json:"principal" doc:"A human-readable name for the actor. For the identity provider, this is the organization's scim_principal."`
+	Principal  string          `json:"principal" doc:"A human-readable name for the actor. If the actor is the identity provider, the name comes from the organization's scim_principal setting."`
 	Method     string          `json:"method" doc:"The HTTP method, or an administrative action: convert, rename, restore or erase."`
 	Resource   string          `json:"resource,omitempty" doc:"The resource type: User or Group."`
 	ResourceID string          `json:"resource_id,omitempty"`
@@ -36,8 +36,8 @@ type SyncRow struct {
 	Operations string          `json:"operations,omitempty" doc:"The operations of a PATCH request, as the server interpreted them."`
 	Changes    []string        `json:"changes"`
 	Quirks     []string        `json:"courtesies"`
-	Ignored    []string        `json:"left_out,omitempty" doc:"The attributes and group members that the request named but that do not exist. They were ignored."`
-	Document   json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The resource as it was stored, or the redacted body of a failed request. Returned only when you get a single entry."`
+	Ignored    []string        `json:"left_out,omitempty" doc:"The attributes and group members in the request that were ignored because they do not exist."`
+	Document   json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The stored resource, or the redacted body of a failed request. Omitted from lists."`
 }
 
 // SyncCounts holds summary statistics for the sync log.
@@ -46,7 +46,7 @@ type SyncCounts struct {
 	Failures     uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
 	LastFailure  *time.Time `json:"last_failure_at"`
 	NotifiedAt   *time.Time `json:"notified_at" doc:"When the owners were last notified."`
-	MissingUntil *time.Time `json:"missing_until" doc:"The time up to which the log is incomplete because it was full and entries were dropped. Null if no entries are missing."`
+	MissingUntil *time.Time `json:"missing_until" doc:"Entries before this time may be missing because the log was full. Null if no entries are missing."`
 }
 
 // SyncLog is a page of the sync log, newest first.
@@ -66,7 +66,7 @@ type ScimTrial struct {
 
 // ScimRehearsal is the result of a SCIM dry run.
 type ScimRehearsal struct {
-	_ struct{} `doc:"The result of a SCIM dry run. If the request would create resources, their IDs and versions are only placeholders."`
+	_ struct{} `doc:"The result of a SCIM dry run. The IDs and versions of any new resources are placeholders."`
 
 	Status  int             `json:"status"`
 	Body    json.RawMessage `json:"body,omitempty" label:"-" doc:"The response body that the identity provider would receive."`
@@ -89,7 +89,7 @@ type ScimEffect struct {
 
 // SyncQuery selects a page of the sync log.
 type SyncQuery struct {
-	User    string `json:"user" is:"text=name" flag:"user" usage:"only entries about this user (ID, or part of a name or email address)" doc:"Only return entries about this user. Accepts an ID or a user name. If there is no exact match, the value is matched against parts of names and email addresses."`
+	User    string `json:"user" is:"text=name" flag:"user" usage:"only entries about this user (ID, or part of a name or email address)" doc:"Only return entries about this user. Accepts an ID or a user name. If there is no exact match, partial matches on names and email addresses are used."`
 	Group   string `json:"group" is:"text=name" flag:"group" usage:"only entries about this group (ID, or part of its name)" doc:"Only return entries about this group. Accepts an ID or a display name. Partial matches are used if there is no exact match."`
 	Outcome string `json:"outcome" is:"enum=ok|failed|noop" flag:"outcome" usage:"only entries with this outcome: ok, failed or noop" doc:"Only return entries with this outcome."`
 	Period

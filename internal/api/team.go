@@ -10,7 +10,7 @@ type TeamOperations struct {
 	UpdateTeam       Operation[Patch[TeamFields], Team] `call:"PATCH /organizations/:id/teams/:team" may:"person teams:write" doc:"Rename a manually created team" is:"refuses=409"`
 	DeleteTeam       Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team" may:"administrator teams:write" doc:"Delete a manually created team" is:"refuses=409" more:"Fails if any group is mapped to the team."`
 	ListTeamMembers  Operation[Paging, TeamMembers]     `call:"GET /organizations/:id/teams/:team/members" may:"person teams:read" doc:"List a team's members and why each one belongs to the team"`
-	PutTeamMember    Operation[Given, UserAccess]       `call:"PUT /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Manually add a user to a team, or change the user's role in it" is:"refuses=409"`
+	PutTeamMember    Operation[Given, UserAccess]       `call:"PUT /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Manually add a user to a team, or change the user's team role" is:"refuses=409"`
 	RemoveTeamMember Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Remove a user's manual team membership or role assignment" is:"refuses=409" more:"Returns 409 if the user still belongs to the team through an identity provider group."`
 }
 
@@ -41,8 +41,8 @@ type Teams struct {
 type TeamQuery struct {
 	Prefix      string  `json:"prefix" is:"text=name" flag:"prefix" usage:"only teams whose name starts with this text" doc:"Only return teams whose name starts with this text, ignoring case."`
 	Search      string  `json:"search" is:"length=200 text=name" flag:"search" usage:"only teams whose name contains this text" doc:"Only return teams whose name contains this text, ignoring case and accents."`
-	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the team's ID in your own database" doc:"Only return the team with this reference ID. An empty value matches nothing."`
-	Names       bool    `json:"names" doc:"Whether to skip counting team members. Counting is slow for large teams. If true, the \"members\" field is always 0."`
+	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"only the team with this reference ID (its ID in your own database)" doc:"Only return the team with this reference ID. An empty value matches nothing."`
+	Names       bool    `json:"names" doc:"Whether to skip counting team members, which is slow for large teams. If true, the \"members\" field is always 0."`
 	Paging
 }
 
@@ -63,8 +63,8 @@ type TeamMembers struct {
 
 // Given is a request to manually assign a role in a team.
 type Given struct {
-	Role     string     `json:"role" is:"length=63 text=slug" flag:"role" usage:"member or administrator" doc:"The user's role in the team: member or administrator. Defaults to member."`
-	Override bool       `json:"override" flag:"override" usage:"apply this role even if group mappings grant a higher one" doc:"Whether this role takes precedence over the user's other roles in the team, including higher ones. The override lasts only as long as the user also belongs to the team through another source, such as a group."`
+	Role     string     `json:"role" is:"length=63 text=slug" flag:"role" usage:"role in the team: member or administrator" doc:"The user's role in the team: member or administrator. Defaults to member."`
+	Override bool       `json:"override" flag:"override" usage:"apply this role even if group mappings grant a higher one" doc:"Whether this role overrides the user's other roles in the team, even higher ones. The override ends when the user no longer belongs to the team through another source, such as a group."`
 	Expires  *time.Time `json:"expires_at,omitempty" flag:"expires" usage:"time until the assignment expires, such as 30d" doc:"When the assignment expires. If omitted, it never expires."`
 }
 

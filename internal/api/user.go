@@ -7,16 +7,16 @@ import (
 
 // UserOperations are the operations on users and their credentials.
 type UserOperations struct {
-	InviteUser        Operation[NewUser, User]                        `call:"POST /organizations/:id/users" may:"administrator people:write" doc:"Invite a user" is:"made refuses=409" more:"The email address becomes the user name. Invited users are not visible to the organization's identity provider. While the invitation is pending, the identity provider might create a user with the same name or email address. That user then replaces the invited user and inherits their teams and roles."`
+	InviteUser        Operation[NewUser, User]                        `call:"POST /organizations/:id/users" may:"administrator people:write" doc:"Invite a user" is:"made refuses=409" more:"The email address becomes the user name. Invited users are not visible to the organization's identity provider. If the identity provider creates a user with the same name or email address while the invitation is pending, the new user replaces the invited user and inherits the teams and roles."`
 	SendInvitation    Operation[InvitationAgain, UserWithGroups]      `call:"POST /organizations/:id/users/:user/invitation" may:"administrator people:write" doc:"Resend an invitation" is:"refuses=409"`
 	ListUsers         Operation[UserQuery, Users]                     `call:"GET /organizations/:id/users" may:"administrator people:read" doc:"List an organization's users"`
 	GetUser           Operation[None, UserWithGroups]                 `call:"GET /organizations/:id/users/:user" may:"administrator people:read" doc:"Get a user, including a deleted user who can still be restored"`
 	UpdateUser        Operation[Patch[UserChange], UserWithGroups]    `call:"PATCH /organizations/:id/users/:user" may:"administrator people:write" doc:"Update a user's name, email address or state" is:"refuses=409" more:"A user who is managed by the identity provider can be updated only while SCIM is disabled. The email address must not belong to another user in the organization."`
-	DeleteUser        Operation[UserDeletion, None]                   `call:"DELETE /organizations/:id/users/:user" may:"administrator people:write" doc:"Delete a manually created user" is:"refuses=409" more:"Unless you also erase the user, you can restore them for as long as the organization's delete policy allows."`
-	ConvertUsers      Operation[UserConversion, UserConversionResult] `call:"POST /organizations/:id/users/convert" may:"administrator people:write" doc:"Convert manually managed users to SCIM users, or the reverse" is:"large" more:"The conversion is atomic: either all listed users are converted or none are. The root user cannot be converted."`
-	RenameUsers       Operation[UserRenaming, UserRenamingResult]     `call:"POST /organizations/:id/users/rename" may:"administrator people:write" doc:"Change every user name to the user's primary email address" is:"refuses=409" more:"The change is atomic: either all users are renamed or none are. The request is rejected if two users would have the same name. Use a dry run to list these collisions. The root user is not renamed. Renaming an owner requires permission to change owners, even in a dry run."`
-	ListCredentials   Operation[Paging, CredentialsList]              `call:"GET /organizations/:id/credentials" may:"owner people:read" doc:"List the credentials for signing in without an identity provider" is:"refuses=404"`
-	DeleteCredentials Operation[None, None]                           `call:"DELETE /organizations/:id/credentials/:credentials" may:"owner people:write" doc:"Delete all credentials for an email address" more:"Use this if a device is lost or recovery codes have leaked. It deletes the passkeys and recovery codes for the email address, ends the associated sessions, and sends a notification email. Afterward, send a new enrollment link. An invited user can still sign in with a code sent by email."`
+	DeleteUser        Operation[UserDeletion, None]                   `call:"DELETE /organizations/:id/users/:user" may:"administrator people:write" doc:"Delete a manually created user" is:"refuses=409" more:"Unless you also erase the user, the user can be restored for as long as the organization's delete policy allows."`
+	ConvertUsers      Operation[UserConversion, UserConversionResult] `call:"POST /organizations/:id/users/convert" may:"administrator people:write" doc:"Convert manually managed users to SCIM users, or vice versa" is:"large" more:"The conversion is atomic: either all listed users are converted or none are. The root user cannot be converted."`
+	RenameUsers       Operation[UserRenaming, UserRenamingResult]     `call:"POST /organizations/:id/users/rename" may:"administrator people:write" doc:"Change all user names to the users' primary email addresses" is:"refuses=409" more:"The change is atomic: either all users are renamed or none are. The request is rejected if two users would end up with the same name. Use a dry run to find such conflicts. The root user is not renamed. Renaming an owner requires permission to change owners, even in a dry run."`
+	ListCredentials   Operation[Paging, CredentialsList]              `call:"GET /organizations/:id/credentials" may:"owner people:read" doc:"List the credentials used to sign in without an identity provider" is:"refuses=404"`
+	DeleteCredentials Operation[None, None]                           `call:"DELETE /organizations/:id/credentials/:credentials" may:"owner people:write" doc:"Delete all credentials for an email address" more:"Deletes the passkeys and recovery codes for the email address, ends the associated sessions, and sends a notification email. Use this operation if a device is lost or recovery codes have leaked, and then send a new enrollment link. An invited user can still sign in with a code sent by email."`
 	MailSetup         Operation[SetupMail, None]                      `call:"POST /organizations/:id/setup-mails" may:"owner people:write" doc:"Email an enrollment link for setting up a passkey" is:"refuses=429|503" more:"The recipient must be the root user, a break-glass address or an invited user. The link opens a page where the recipient can add a passkey and get recovery codes. The link can be used only once and expires after 24 hours."`
 	ListDeletedUsers  Operation[Paging, DeletedUsers]                 `call:"GET /organizations/:id/deleted-users" may:"administrator people:read" doc:"List the deleted users that can be restored, most recently deleted first"`
 	EraseUser         Operation[None, None]                           `call:"DELETE /organizations/:id/deleted-users/:user" may:"owner people:write" doc:"Erase a deleted user permanently"`
@@ -30,7 +30,7 @@ type NewUser struct {
 	Teams       []InvitedTeam `json:"teams" is:"items=100" doc:"The teams to add the user to."`
 	Role        string        `json:"role" is:"length=63 text=slug" flag:"role" usage:"role in the organization, such as administrator" doc:"The organization role to assign, in addition to the member role."`
 	Expires     *time.Time    `json:"expires_at,omitempty" flag:"expires" usage:"time until the invitation expires, such as 14d" doc:"When the invitation expires. A user who has not accepted by then is removed. If omitted, the invitation never expires."`
-	Confirm     bool          `json:"confirm" flag:"confirm" usage:"invite the user even if the identity provider deactivated or deleted them (owners only)" doc:"Whether to invite the user even though the identity provider recently deactivated or deleted them. Only owners can set this field."`
+	Confirm     bool          `json:"confirm" flag:"confirm" usage:"invite the user even if the identity provider deactivated or deleted that user (owners only)" doc:"Whether to invite a user whom the identity provider recently deactivated or deleted. Only owners can set this field."`
 }
 
 // InvitedTeam is a team that an invited user joins.
@@ -44,7 +44,7 @@ type Invitation struct {
 	_ struct{} `doc:"A pending invitation. Present only until the invited user signs in or sets up a sign-in method."`
 
 	Sent    time.Time  `json:"sent_at" label:"invited"`
-	Expires *time.Time `json:"expires_at" label:"invited until" doc:"When the invitation expires and the user is removed. Null if it never expires."`
+	Expires *time.Time `json:"expires_at" label:"invited until" doc:"The time at which the invitation expires and the user is removed. Null if the invitation never expires."`
 }
 
 // InvitationAgain is a request to resend an invitation.
@@ -54,9 +54,9 @@ type InvitationAgain struct {
 
 // UserChange holds the editable fields of a user.
 type UserChange struct {
-	Email       string `json:"email" is:"length=254 text=email" flag:"email" usage:"new email address for signing in" doc:"The email address that the user signs in with. Changing it ends the user's sessions and deletes the credentials for the old email address. A notification is sent to both email addresses."`
+	Email       string `json:"email" is:"length=254 text=email" flag:"email" usage:"new email address for signing in" doc:"The email address that the user signs in with. Changing this field ends the user's sessions and deletes the credentials for the old email address. A notification is sent to both the old and the new address."`
 	DisplayName string `json:"display_name" is:"required length=200 text=name" flag:"name" usage:"display name of the user"`
-	Active      *bool  `json:"active,omitempty" flag:"active" usage:"whether the user has access: true or false (owners only)" doc:"Whether the user has access. Setting it to false ends the user's sessions. Only owners can change this field. It cannot be changed in the same request as the email address."`
+	Active      *bool  `json:"active,omitempty" flag:"active" usage:"whether the user has access: true or false (owners only)" doc:"Whether the user has access. Setting this field to false ends the user's sessions. Only owners can change this field, and not in the same request as the email address."`
 }
 
 // User is a user in an organization. The same type is used no matter how the user was created.
@@ -75,7 +75,7 @@ type User struct {
 	Role        string    `json:"role,omitempty" label:"-" doc:"The user's highest built-in role: owner, administrator or member. Returned only in lists, and omitted for deactivated users."`
 	Roles       []string  `json:"roles,omitempty" label:"-" doc:"The user's custom roles. Custom roles are defined for the whole region. Returned only in lists."`
 
-	EmailUnverified bool `json:"email_unverified,omitempty" label:"email unverified" doc:"Whether the user's primary email address was unverified when it was imported and is still unverified."`
+	EmailUnverified bool `json:"email_unverified,omitempty" label:"email unverified" doc:"Whether the user's primary email address was imported as unverified and has not been verified since."`
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty" label:"-" doc:"The attributes that the calling API key can read, keyed by name."`
 	Invitation *Invitation                `json:"invitation,omitempty"`
@@ -132,7 +132,7 @@ type UserConversionResult struct {
 
 // UserRenaming is a request to change every user name to the user's primary email address.
 type UserRenaming struct {
-	DryRun bool `json:"dry_run" is:"required" flag:"dry-run" usage:"show the changes and collisions without renaming any users" doc:"Whether to report the changes without applying them."`
+	DryRun bool `json:"dry_run" is:"required" flag:"dry-run" usage:"show the changes and name conflicts without renaming any users" doc:"Whether to report the changes without applying them."`
 }
 
 // UserRenamingResult lists the renames that were applied. For a dry run, it lists the renames that would be applied.
@@ -158,7 +158,7 @@ type Renaming struct {
 type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
-	OtherID string `json:"with" doc:"The ID of the conflicting user, who already has this user name or would be renamed to it first."`
+	OtherID string `json:"with" doc:"The ID of the other user in the conflict. That user either already has this user name or would receive it first."`
 }
 
 // UserQuery selects a page of an organization's users.
@@ -168,9 +168,9 @@ type UserQuery struct {
 	Prefix      string  `json:"prefix" is:"text=name" flag:"prefix" usage:"only users whose user name starts with this text" doc:"Only return users whose user name starts with this text, ignoring case. The results are sorted by name."`
 	Search      string  `json:"search" is:"length=200 text=name" flag:"search" usage:"only users whose user name, display name or email address contains this text" doc:"Only return users whose user name, display name or email address contains this text, ignoring case."`
 	Team        string  `json:"team" is:"length=200 text=name" flag:"team" usage:"only members of this team (ID or name)" doc:"Only return members of the team with this ID or name, regardless of how they became members."`
-	Role        string  `json:"role" is:"length=63 text=slug" flag:"role" usage:"only users with this role: owner, administrator, member, or a custom role" doc:"Only return users who have this organization role, regardless of how it was granted. If you specify a built-in role (owner, administrator or member), users with a higher role are excluded."`
+	Role        string  `json:"role" is:"length=63 text=slug" flag:"role" usage:"only users with this role: owner, administrator, member, or a custom role" doc:"Only return users who have this organization role, regardless of how the role was granted. If you specify a built-in role (owner, administrator or member), users with a higher role are excluded."`
 	Named       string  `json:"named" is:"text=name" doc:"Only return users with this user name or email address, ignoring case. The results are sorted by name."`
-	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the user's ID in your own database" doc:"Only return the user with this reference ID. An empty value matches nothing."`
+	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"only the user with this reference ID (the user's ID in your own database)" doc:"Only return the user with this reference ID. An empty value matches nothing."`
 	Order       string  `json:"order" is:"enum=name" flag:"order" usage:"sort order; \"name\" sorts by display name" doc:"The sort order. Use \"name\" to sort by display name. By default, users are returned in order of creation, which is faster."`
 	Paging
 }

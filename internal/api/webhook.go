@@ -4,7 +4,7 @@ import "time"
 
 // WebhookOperations are the operations on webhooks.
 type WebhookOperations struct {
-	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Create a webhook for *" is:"made" more:"Events are delivered in order and at least once. They are signed according to the Standard Webhooks specification. Only events that occur after the webhook is created are delivered."`
+	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Create a webhook for *" is:"made" more:"Events are delivered in order, at least once, and are signed according to the Standard Webhooks specification. The webhook receives only events that occur after its creation."`
 	ListWebhooks          Operation[None, Webhooks]                `call:"GET /webhooks" may:"owner events:read" doc:"List the webhooks for *"`
 	GetWebhook            Operation[None, Webhook]                 `call:"GET /webhooks/:webhook" may:"owner events:read" doc:"Get a webhook for *, including its recent deliveries"`
 	UpdateWebhook         Operation[Patch[WebhookFields], Webhook] `call:"PATCH /webhooks/:webhook" may:"owner events:write" doc:"Update a webhook for *"`
@@ -20,7 +20,7 @@ type WebhookFields struct {
 	Name       string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the webhook"`
 	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"URL that receives events as POST requests"`
 	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"event type to send, or a type prefix such as \"user.\"" doc:"The events to send. Each entry is an event type, or a prefix that ends with a dot, such as \"user.\". If empty, all events are sent."`
-	Paused     bool     `json:"paused" flag:"paused" usage:"pause delivery; use --paused=false to resume where it stopped"`
+	Paused     bool     `json:"paused" flag:"paused" usage:"pause delivery; use --paused=false to resume without skipping events"`
 	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the webhook receives, such as department" doc:"The user attributes that the webhook receives. An organization can withhold any of these attributes."`
 }
 
@@ -31,7 +31,7 @@ type Webhook struct {
 	Rotating     bool       `json:"rotating" doc:"Whether events are also signed with the previous secret."`
 	Cursor       string     `json:"cursor" doc:"The ID of the last event that was delivered or skipped."`
 	FailingSince *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"The time of the first failed attempt to deliver the pending event. Null if delivery is not failing."`
-	GoneSince    *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"The time at which a 410 Gone response from the receiver paused the webhook. Null unless the webhook is paused for this reason. To resume delivery where it stopped, set \"paused\" to false."`
+	GoneSince    *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"The time at which the webhook was paused because the receiver returned 410 Gone. Null if the webhook is not paused for this reason. To resume delivery without skipping events, set \"paused\" to false."`
 	ResumeAt     *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"The time at which delivery will resume. Null unless the receiver requested a delay with a Retry-After header."`
 	Created      time.Time  `json:"created_at"`
 	Modified     time.Time  `json:"updated_at"`
@@ -45,7 +45,7 @@ type Delivery struct {
 	Time           time.Time `json:"time"`
 	Status         int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
 	DurationMillis int       `json:"duration_ms"`
-	Problem        string    `json:"problem,omitempty" doc:"The reason why no response was received. If the response was a redirect, this field contains the redirect URL instead."`
+	Problem        string    `json:"problem,omitempty" doc:"The error that prevented a response, or the redirect URL if the response was a redirect."`
 }
 
 // CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.

@@ -116,7 +116,7 @@ func (k *Keyring) WithoutKey(id string) (*Keyring, error) {
 	keys := maps.Clone(roots.keys)
 	maps.DeleteFunc(keys, func(known keyID, _ [keySize]byte) bool { return known.String() == id && known != roots.active })
 	if len(keys) == len(roots.keys) {
-		return nil, fmt.Errorf("cannot remove key %q because it is active or is not in the keyring", id)
+		return nil, fmt.Errorf("cannot remove key %q because it is the active key or does not exist", id)
 	}
 	return newKeyring(roots.active, keys), nil
 }
@@ -157,7 +157,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 		}
 		id := deriveKeyID([keySize]byte(key))
 		if id.String() != name {
-			return nil, fmt.Errorf("cannot parse keyring: key is stored under ID %q, but its actual ID is %q", name, id)
+			return nil, fmt.Errorf("cannot parse keyring: the key labeled %q actually has ID %q", name, id)
 		}
 		keys[id] = [keySize]byte(key)
 	}

@@ -177,7 +177,7 @@ func (i Identity) uri() *url.URL {
 // must exactly match the output of Identity.uri, with no port, query or escapes.
 func parseIdentity(cert *x509.Certificate) (Identity, error) {
 	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != identityScheme {
-		return Identity{}, errors.New("the certificate has no domicile identity URI")
+		return Identity{}, errors.New("the certificate does not contain a Domicile identity URI")
 	}
 	uri := cert.URIs[0]
 	identity := Identity{Cluster: uri.Host}

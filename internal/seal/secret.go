@@ -72,7 +72,7 @@ func (Secret) MarshalJSON() ([]byte, error) { return []byte(`"` + redacted + `"`
 // submitted form cannot overwrite the real secret with the placeholder.
 func (s *Secret) UnmarshalText(text []byte) error {
 	if string(text) == redacted {
-		return errors.New("the value is a placeholder for a redacted secret; provide the actual secret")
+		return errors.New("the value is a redacted placeholder; provide the actual secret")
 	}
 	*s = NewSecret(string(text))
 	return nil

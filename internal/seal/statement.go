@@ -68,7 +68,7 @@ func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	jsonErr := json.Unmarshal(last, &s)
 	leaf, err := x509.ParseCertificate(s.Certificate)
 	if jsonErr != nil || err != nil {
-		return Statement{}, errors.New("the file does not end with a signature; it may have been truncated or had text appended")
+		return Statement{}, errors.New("no signature found at the end of the file; the file may have been truncated or edited")
 	}
 	// Check the signature before the certificate chain. That way, a modified file is reported as modified, no matter
 	// which CA file is used.

@@ -46,7 +46,7 @@ func (b *Box) NewReader(r io.Reader, aad []byte) (io.Reader, error) {
 	var head header
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			return nil, fmt.Errorf("cannot read sealed stream: %w (the stream is too short)", ErrNotAuthentic)
+			return nil, fmt.Errorf("cannot read sealed stream: %w because the stream is too short", ErrNotAuthentic)
 		}
 		return nil, fmt.Errorf("cannot read sealed stream: %w", err)
 	}
@@ -180,7 +180,7 @@ func (s *streamReader) decryptNextChunk() {
 	index := s.count
 	plain, err := s.aead.Open(s.plain[:0], s.nextNonce(last), sealed, s.aad)
 	if err != nil || (last && len(plain) == 0 && index > 0) {
-		s.err = fmt.Errorf("cannot read sealed stream: %w (chunk %d was modified, reordered or truncated)", ErrNotAuthentic, index)
+		s.err = fmt.Errorf("cannot read sealed stream: %w because chunk %d was modified, reordered or truncated", ErrNotAuthentic, index)
 		return
 	}
 	s.rest = plain

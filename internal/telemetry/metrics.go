@@ -27,7 +27,7 @@ func NewRegistry() *prometheus.Registry {
 func newBuildInfoMetric() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_build_info",
-		Help:        "Always 1. The labels identify the build.",
+		Help:        "Build information, exposed as labels. The value is always 1.",
 		ConstLabels: prometheus.Labels{"version": release.Version(), "revision": release.Commit(), "go": runtime.Version()},
 	}, func() float64 { return 1 })
 }
@@ -38,7 +38,7 @@ func newBuildInfoMetric() prometheus.Collector {
 func NewClusterInfoMetric(id string) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_cluster_info",
-		Help:        "Always 1. The label identifies the node's cluster.",
+		Help:        "The node's cluster, exposed as a label. The value is always 1.",
 		ConstLabels: prometheus.Labels{"cluster_id": id},
 	}, func() float64 { return 1 })
 }

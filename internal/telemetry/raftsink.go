@@ -56,7 +56,7 @@ func raftGauges() []raftMetric {
 			"raft.boltdb.freelistBytes", "domicile_raft_boltdb_freelist_bytes",
 			"Size of the log store's free list, in bytes.", 1, nil,
 		},
-		{"raft.boltdb.freePageBytes", "domicile_raft_boltdb_free_page_bytes", "Number of bytes in the log store's free pages.", 1, nil},
+		{"raft.boltdb.freePageBytes", "domicile_raft_boltdb_free_page_bytes", "Total size of the log store's free pages, in bytes.", 1, nil},
 	}
 }
 

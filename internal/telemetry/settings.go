@@ -41,7 +41,7 @@ func ResolveSettings(file FileSettings, getenv func(string) string) Settings {
 	if env.getEnum("OTEL_SDK_DISABLED", "true", "false") == "true" {
 		env.getenv = nil
 		if file.Traces+file.Metrics+file.Logs != "" {
-			env.warn("OTEL_SDK_DISABLED does not stop exports to collectors listed in the configuration file")
+			env.warn("OTEL_SDK_DISABLED does not stop exports to the collectors set in the configuration file")
 		}
 	}
 	s := Settings{
@@ -115,7 +115,7 @@ func (e *envReader) resolveCollectorURL(signal, file string) string {
 	}
 	if protocol := cmp.Or(e.get("OTEL_EXPORTER_OTLP_"+upper+"_PROTOCOL"),
 		e.get("OTEL_EXPORTER_OTLP_PROTOCOL")); strings.EqualFold(protocol, "grpc") {
-		e.warn("ignoring %s because the protocol is grpc; only OTLP over HTTP is supported", name)
+		e.warn("ignoring %s because OTLP over gRPC is not supported; use OTLP over HTTP", name)
 		return ""
 	}
 	if path != "" || u.Path == "" {
@@ -134,7 +134,7 @@ func (e *envReader) isOTLPEnabled(name string) bool {
 		}
 	}
 	if list != "" && list != "none" {
-		e.warn("%s is treated as \"none\" because the only supported exporter is \"otlp\"", name)
+		e.warn("treating %s as \"none\" because \"otlp\" is the only supported exporter", name)
 	}
 	return list == ""
 }

@@ -13,13 +13,13 @@ import (
 
 // expectations maps the end of a JSON decoder's error message to a description of the expected input.
 var expectations = []struct{ suffix, want string }{
-	{"after top-level value", "no more text after the top-level value"},
+	{"after top-level value", "the end of the input after the top-level value"},
 	{"looking for beginning of object key string", `a key in "double quotes"`},
 	{"looking for beginning of value", "a value"},
 	{"after object key:value pair", "a comma or } after the previous value"},
 	{"after object key", "a colon after the key"},
 	{"after array element", "a comma or ] after the previous value"},
-	{"in string literal", `\n or \t in the string, not a literal line break or tab`},
+	{"in string literal", `\n or \t instead of a literal line break or tab in the string`},
 	{"in string escape code", `one of " \ / b f n r t u after a backslash`},
 	{`in \u hexadecimal character escape`, `four hexadecimal digits after \u`},
 }
@@ -77,7 +77,7 @@ func checkDuplicateKeys(decoder *json.Decoder, text []byte) error {
 			current := stack[len(stack)-1]
 			if name, isString := token.(string); isString && !current.value {
 				if current.names[name] {
-					return fmt.Errorf("has a duplicate key %q at %s; remove the duplicate", name,
+					return fmt.Errorf("has a duplicate key %q at %s", name,
 						formatPosition(text, int(decoder.InputOffset())))
 				}
 				current.names[name] = true
@@ -106,7 +106,7 @@ func syntaxHint(text []byte) string {
 	r, _ := utf8.DecodeRune(text)
 	switch {
 	case r == '}' || r == ']':
-		return "; remove any trailing comma before the bracket"
+		return "; JSON does not allow a trailing comma before a closing bracket"
 	case r == '/' || r == '#':
 		return "; JSON does not allow comments"
 	case r == '`':
@@ -151,7 +151,7 @@ func ExplainYAMLError(text []byte, err error) error {
 			return fmt.Errorf("%w; delete the ``` in line %d", err, lineNum)
 		}
 		if r := findSpaceLookalike(line); r != 0 {
-			return fmt.Errorf("%w; line %d contains %s, but YAML requires an ordinary space", err, lineNum, describeRune(r))
+			return fmt.Errorf("%w; line %d contains %s, but YAML requires a regular space", err, lineNum, describeRune(r))
 		}
 	}
 	return err
@@ -190,7 +190,7 @@ func findSpaceLookalike(line string) rune {
 func ParseSingleLine(text []byte) (string, error) {
 	line := strings.TrimFunc(string(text), isInvisible)
 	if lines := strings.Count(line, "\n") + 1; lines > 1 {
-		return "", fmt.Errorf("has %d lines, but must have only one", lines)
+		return "", fmt.Errorf("must contain a single line, but has %d lines", lines)
 	}
 	if i := strings.IndexFunc(line, func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Cf, r) }); i >= 0 {
 		r, _ := utf8.DecodeRuneInString(line[i:])

@@ -95,7 +95,7 @@ func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 	}
 	if u, err := url.Parse(c.Support); c.Support != "" &&
 		(err != nil || !(u.Scheme == "https" && u.Host != "" || u.Scheme == "mailto" && u.Opaque != "")) {
-		return nil, newBrandError("support_url", "%s must be an https or mailto URL", message.Field("support_url"))
+		return nil, newBrandError("support_url", "%s must be an HTTPS or mailto URL", message.Field("support_url"))
 	}
 	b.Name, b.Support = cmp.Or(c.Name, b.Name), cmp.Or(c.Support, b.Support)
 	if c.Color != "" {

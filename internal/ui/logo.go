@@ -22,7 +22,7 @@ const (
 
 var (
 	errNotImage = newBrandError("logo", "logo is not a PNG, JPEG or SVG file")
-	errDamaged  = newBrandError("logo", "logo is damaged or incomplete; export it again")
+	errDamaged  = newBrandError("logo", "logo file is corrupt or incomplete; export the image again")
 )
 
 // ReadLogo detects the format of a logo from the beginning of the file and checks its size. Errors are of type

@@ -19,12 +19,12 @@ const (
 )
 
 var (
-	errScript   = newBrandError("logo", "logo contains a script; save it as a plain SVG or a PNG")
+	errScript   = newBrandError("logo", "logo contains a script; save the logo as a plain SVG or PNG file")
 	errExternal = newBrandError("logo", "logo refers to another file or URL; embed all images and remove any links")
 )
 
 func newUnsupportedSVGError(name string) error {
-	return newBrandError("logo", "logo contains %q, which is not supported; save it as a plain SVG or a PNG", name)
+	return newBrandError("logo", "logo contains unsupported content (%q); save the logo as a plain SVG or PNG file", name)
 }
 
 // svgElements lists the allowed elements of the SVG namespace. The last two lines of the list hold elements that

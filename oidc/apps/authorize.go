@@ -87,7 +87,7 @@ func (s *Service) redirectErrorIfSilent(r *request, err error) error {
 	if r.Silent {
 		return s.withErrorRedirect(r,
 			authserver.NewError(authserver.CodeUnavailable,
-				"the service is temporarily unavailable; try again shortly (existing sessions are not affected)"))
+				"the service is temporarily unavailable, but existing sessions are not affected; try again shortly"))
 	}
 	return err
 }
@@ -225,7 +225,7 @@ func (s *Service) requireReauthentication(r *request, session *directory.Session
 		r.ForceLogin, r.Seq = true, session.Seq
 	case r.isNewSession(session):
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeLoginRequired,
-			"the user either did not reauthenticate or did not sign in with the requested account"))
+			"the user did not reauthenticate, or signed in with a different account than requested"))
 	}
 	return s.requireSignIn(r, target)
 }
@@ -235,7 +235,7 @@ func (s *Service) requireReauthentication(r *request, session *directory.Session
 func (s *Service) requireSignIn(r *request, target SignInTarget) (AuthorizeResult, error) {
 	if r.Silent {
 		return AuthorizeResult{}, s.withErrorRedirect(r,
-			authserver.NewError(authserver.CodeLoginRequired, "the user is not signed in, or did not sign in recently enough"))
+			authserver.NewError(authserver.CodeLoginRequired, "the user is not signed in, or the last sign-in is too old"))
 	}
 	sealed, err := s.sealRequest(r)
 	return AuthorizeResult{Request: sealed, Target: target}, err

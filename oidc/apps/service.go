@@ -39,7 +39,7 @@ func (p *Principal) denialReason() string {
 	case p.Session.Kind == directory.SessionBreakGlass:
 		return "a break-glass session can only be used to manage connection settings"
 	case p.Organization.Suspended:
-		return "the organization is suspended; its owners can access only the console"
+		return "the organization is suspended, so owners can access only the console"
 	}
 	return ""
 }

@@ -169,7 +169,7 @@ func (s *Service) SendEmailChangeNotice(ctx context.Context, org directory.Organ
 	}
 	move, ok := s.findEmailChange(o.Record(), seq)
 	if !ok {
-		return directory.Errorf(directory.KindNotFound, "", "this change of the root user's email address can no longer be undone")
+		return directory.Errorf(directory.KindNotFound, "", "this change to the root user's email address can no longer be undone")
 	}
 	token, err := s.box.SealJSON(undoLink{undoLinkFormat, org, seq}, []byte(undoLinkLabel))
 	if err != nil {

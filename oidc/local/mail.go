@@ -14,7 +14,7 @@ import (
 // buildSignInCodeEmail returns the email that contains a challenge's sign-in code.
 func (s *Service) buildSignInCodeEmail(acct *account, c *challenge, l *ui.Language) mail.Message {
 	name, code := acct.organization.Name, c.formatCode()
-	why := l.Text("You received this email because someone requested a sign-in code for your email address. If this wasn’t you, you can ignore this email. No one can sign in without the code.")
+	why := l.Text("You received this email because someone requested a sign-in code for your account. If this wasn’t you, you can safely ignore this email. No one can sign in without the code.")
 	if acct.kind != directory.AccountInvited {
 		why = l.Text("You received this email because someone tried to sign in with your passkey or recovery code. If this wasn’t you, contact an owner of %s immediately.", name)
 	}
@@ -29,7 +29,7 @@ func (s *Service) buildSignInCodeEmail(acct *account, c *challenge, l *ui.Langua
 }
 
 func codeValidityText(l *ui.Language) string {
-	return l.Text("The code expires in %d minutes. It works only once, and only in the browser where you requested it.",
+	return l.Text("The code expires in %d minutes. You can use it once, in the browser where you requested it.",
 		int(challengeLifetime.Minutes()))
 }
 
@@ -46,7 +46,7 @@ func (s *Service) buildConfirmationCodeEmail(org *directory.Organization, c *cha
 		Text:            []string{l.Text("Enter this code to confirm the new email address for the root account of %s:", org.Name)},
 		Code:            c.formatCode(),
 		TextAfterButton: []string{codeValidityText(l)},
-		Reason:          l.Text("You received this email because someone entered your email address. If you weren’t expecting this email, you can ignore it. Nothing will change without the code."),
+		Reason:          l.Text("You received this email because someone asked to use your email address for a root account. If this wasn’t you, you can safely ignore this email. Nothing will change without the code."),
 	}
 }
 
@@ -57,15 +57,15 @@ func (s *Service) buildChangeNoticeEmail(org *directory.Organization, move direc
 		ID: fmt.Sprintf("root-moved.%s.%d", org.ID, move.Seq), To: move.From, Organization: org.ID, Language: l,
 		Subject: l.Text("The root account for %s has a new email address", org.Name),
 		Text: []string{
-			l.Text("Someone who was signed in to the root account for %s changed the account’s email address to: %s", org.Name, org.RootEmail),
-			l.Text("If you expected this change, you don’t need to do anything. Otherwise, undo it within a week."),
+			l.Text("Someone with access to the root account for %s changed the account’s email address to: %s", org.Name, org.RootEmail),
+			l.Text("If you expected this change, you don’t need to do anything. Otherwise, undo the change within a week."),
 		},
 		Facts:  []mail.Fact{{Title: l.Text("Since"), Text: l.FormatTime(move.At.UTC())}},
 		Button: mail.Button{Title: l.Text("Undo this change"), URL: link},
 		TextAfterButton: []string{
-			l.Text("Undoing the change restores your email address, ends all of the account’s sessions, and deletes its passkeys and recovery codes. The service operator or another owner can then send you a new enrollment link."),
+			l.Text("Undoing the change restores your email address and signs the account out everywhere. It also deletes the account’s passkeys and recovery codes, so ask the service operator or another owner for a new enrollment link."),
 		},
-		Reason: l.Text("You received this email because this account previously used your email address."),
+		Reason: l.Text("You received this email because your email address was previously used for this account."),
 	}
 }
 
@@ -78,7 +78,7 @@ func (s *Service) buildEnrollmentEmail(acct *account, link string) mail.Message 
 		Subject:         l.Text("Set up your sign-in method for %s", name),
 		Button:          mail.Button{Title: l.Text("Set up your sign-in method"), URL: link},
 		TextAfterButton: []string{l.Text("This link is only for you. It can be used once and expires in 24 hours.")},
-		Reason:          l.Text("You received this email because the service operator or an owner of %s entered your email address. If you weren’t expecting this email, contact them before you continue.", name),
+		Reason:          l.Text("You received this email because the service operator or an owner of %s entered your email address. If you weren’t expecting it, check with the operator or an owner before you continue.", name),
 	}
 	switch {
 	case acct.kind == directory.AccountRoot:
@@ -92,7 +92,7 @@ func (s *Service) buildEnrollmentEmail(acct *account, link string) mail.Message 
 			l.Text("If the identity provider for %s stops working, you can sign in with this email address to repair single sign-on. Set up a passkey now so that you are prepared.", name),
 		}
 		msg.TextAfterButton = append(msg.TextAfterButton,
-			l.Text("Save this link for break-glass sign-in: %s", s.origin+EmergencyPath+acct.brandQuery()))
+			l.Text("Save this link so that you can sign in during an emergency: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.invitation != nil:
 		acct.addInvitation(&msg)
 		msg.Button.Title = l.Text("Accept the invitation")
@@ -139,7 +139,7 @@ func (a *account) addInvitation(msg *mail.Message) {
 		}
 	}
 	msg.Facts = a.invitationFacts(l)
-	msg.Reason = l.Text("You received this email because someone at %s entered your email address. If you don’t know them, you can ignore this email.", name)
+	msg.Reason = l.Text("You received this email because someone at %s entered your email address. If you weren’t expecting this invitation, you can ignore it.", name)
 }
 
 // maxTeams is the maximum number of teams listed in an invitation.

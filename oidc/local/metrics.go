@@ -19,11 +19,11 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		signins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_local_signins_total",
-			Help: "Number of steps in local sign-ins (sign-ins without an identity provider), by outcome: ok, next (the user must still enter a code) or the refusal reason.",
+			Help: "Number of sign-in steps that do not involve an identity provider, by outcome: ok, next (the user must still enter a code) or the refusal reason.",
 		}, []string{"outcome"}),
 		emails: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_mails_total",
-			Help: "Number of emails that contain a sign-in code or link, by outcome: sent, failed, dropped (no mail server or a full queue) or limited (too many emails to one recipient).",
+			Help: "Number of emails with a sign-in code or link, by outcome: sent, failed, dropped (no mail server is configured or the queue is full) or limited (the recipient's rate limit was exceeded).",
 		}, []string{"outcome"}),
 	}
 	for _, outcome := range []string{outcomeOK, outcomeNext} {

@@ -55,7 +55,7 @@ func (f *fetcher) validateEndpoint(address string) error {
 		return errors.New("endpoint is not an absolute URL")
 	}
 	if u.Scheme != "https" && (u.Scheme != "http" || !f.allowHTTP) {
-		return errors.New("endpoint URL must use https")
+		return errors.New("endpoint URL must use HTTPS")
 	}
 	return nil
 }

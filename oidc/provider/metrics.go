@@ -27,7 +27,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}, []string{"outcome"}),
 		moved: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_endpoints_moved_total",
-			Help: "Number of discovery documents in which an endpoint has moved to a different host.",
+			Help: "Number of times a discovery document was updated with an endpoint on a different host.",
 		}),
 	}
 	for _, result := range []string{"ok", "failed"} {

@@ -36,7 +36,7 @@ func (l *lexer) errorfAt(pos int, format string, args ...any) error {
 // control characters must be escaped.
 func (l *lexer) validate() error {
 	if len(l.text) > MaxLength {
-		return schema.NewError(l.scimType, "", "%s is %d bytes long; at most %d are allowed", l.label, len(l.text), MaxLength)
+		return schema.NewError(l.scimType, "", "%s is too long (%d bytes, limit %d)", l.label, len(l.text), MaxLength)
 	}
 	if !utf8.ValidString(l.text) {
 		return schema.NewError(l.scimType, "", "%s is not valid UTF-8", l.label)

@@ -240,7 +240,7 @@ func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 		return ValuePath{Ref: ref, Filter: n}, nil
 	}
 	if !p.Tolerate(schema.SubAttributeAfterFilter, ref.String()) {
-		return nil, p.errorfAt(after, "a comparison cannot follow the closing bracket; move it inside the brackets")
+		return nil, p.errorfAt(after, "a comparison cannot follow the closing bracket; put the comparison inside the brackets")
 	}
 	condition, err := p.parseComparison(start, schema.Ref{Attr: sub})
 	if err != nil {
@@ -308,7 +308,7 @@ func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	}
 	if text, ok := p.scanTypographicString(); ok {
 		if !p.Tolerate(schema.TypographicQuotes, p.fullName(ref)) {
-			return nil, "", p.errorfAt(start, `the value %s must be in straight double quotes`, schema.Quote(text))
+			return nil, "", p.errorfAt(start, `the value %s must be enclosed in straight double quotes (")`, schema.Quote(text))
 		}
 		return text, text, nil
 	}
@@ -369,7 +369,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 			c.Value = number
 		}
 		if _, ok := c.Value.(json.Number); !ok || op.IsSubstring() {
-			return nil, errors.New(ref.String() + " is numeric; compare it with a number by using eq, ne, gt, ge, lt or le")
+			return nil, errors.New(ref.String() + " is a number; use eq, ne, gt, ge, lt or le with a numeric value")
 		}
 		return c, nil
 	case schema.TypeBinary:
@@ -378,13 +378,13 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 		}
 	}
 	if _, ok := v.(string); !ok && !p.Tolerate(schema.UnquotedLiteral, p.fullName(ref)) {
-		return nil, errors.New(ref.String() + " is a string; its value must be in double quotes")
+		return nil, errors.New(ref.String() + " is a string, so the value must be in double quotes")
 	}
 	c.setString(text)
 	if a.Type == schema.TypeDateTime && !op.IsSubstring() {
 		at, ok := schema.ParseTime(text)
 		if !ok {
-			return nil, errors.New(ref.String() + " is a date and time; use the format 2026-01-31T12:00:00Z")
+			return nil, errors.New(ref.String() + " is a timestamp; use a format like 2026-01-31T12:00:00Z")
 		}
 		normalized, isExact := schema.FormatTime(text, at)
 		if !isExact {

@@ -49,7 +49,7 @@ func (s *Service) IssueApprovalCode(ctx context.Context, call api.Call, _ api.No
 	}
 	if len(client.RedirectURIs) == 0 {
 		return api.ScimClientApproval{}, directory.Errorf(directory.KindConflict, "redirect_uris",
-			"the client does not need approval because it uses the client credentials grant (it has no redirect URI)")
+			"the client does not need approval because it has no redirect URI and uses the client credentials grant")
 	}
 	if oauthErr := checkSCIMEnabled(view, client.Organization); oauthErr != nil {
 		return api.ScimClientApproval{}, directory.Errorf(directory.KindConflict, "", "%s", oauthErr.Detail)

@@ -56,7 +56,7 @@ func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentR
 
 // ErrApproval means that an approval code was rejected. The user can enter another one.
 var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
-	"this approval code is not valid; it may belong to another client, have been used already, or be more than %d minutes old",
+	"this approval code is not valid. Each code works only once, for one client, and expires after %d minutes",
 	int(ApprovalTTL.Minutes()))
 
 // CompleteAuthorization completes an authorization request with the user's decision. It returns the URL that delivers the
@@ -96,7 +96,7 @@ func (s *Service) validateAuthorization(view *state.View, values url.Values) (*C
 	}
 	client, ok := view.SCIMClient(directory.SCIMClientID(values.Get("client_id")))
 	if !ok {
-		return nil, authserver.NewError(authserver.CodeInvalidClient, "no client with this client_id exists in this region")
+		return nil, authserver.NewError(authserver.CodeInvalidClient, "no client with this ID exists in this region")
 	}
 	redirect, err := resolveRedirectURI(client, values.Get("redirect_uri"))
 	if err != nil {

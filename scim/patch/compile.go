@@ -101,7 +101,7 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 		return nil
 	case urn == c.rt.Core.ID:
 		return schema.NewError(schema.NoTarget, urn,
-			"the value of the %s operation on %s must be an object containing attributes", v, urn)
+			"the %s operation on %s requires an object of attributes as its value", v, urn)
 	}
 	c.steps = append(c.steps, step{verb: remove, path: filter.Path{Ref: schema.Ref{URN: urn}}})
 	return nil
@@ -192,7 +192,7 @@ func (c *compiler) readValue(s step, value any) (any, error) {
 func (c *compiler) compileSchemasAttribute(s step, value any) error {
 	if s.verb == remove || s.path.Filter != nil {
 		return schema.NewError(schema.Mutability, "schemas",
-			"the schemas attribute cannot be removed. Replace it instead, or use an extension's URN as the path to remove that extension")
+			"the schemas attribute can be replaced but not removed; to remove an extension, use the extension's URN as the path")
 	}
 	list, ok := value.([]any)
 	if !ok {

@@ -83,11 +83,11 @@ func (c *compiler) compileMemberFilter(s step) error {
 	ids, byID := filter.SelectedValues(s.path.Filter, "value")
 	if s.verb != remove && !byID {
 		return schema.NewError(schema.NoTarget, "members",
-			"the filter in %s must select members by ID in order to add or replace them", s.path)
+			"to add or replace members, the filter in %s must select members by ID", s.path)
 	}
 	if s.verb == remove && !byID {
 		if c.terms += filter.CountTerms(s.path.Filter); c.terms > maxMemberTerms {
-			return &LimitError{Items: "comparisons in member filters (excluding filters that select by ID)", Limit: maxMemberTerms}
+			return &LimitError{Items: "comparisons in member filters, not counting filters that select members by ID", Limit: maxMemberTerms}
 		}
 		c.steps = append(c.steps, s)
 		return nil

@@ -42,7 +42,7 @@ func ParseExtension(document []byte) (*Schema, error) {
 		return nil, f.err
 	case !isExtensionURN(s.ID):
 		return nil, schemaErrorf("id",
-			"must be a URN of at most %d characters, such as urn:example:scim:schemas:Badge:1.0:User. Only letters, digits and the symbols \"-._~:\" are allowed", maxURN)
+			"must be a URN of at most %d characters, such as urn:example:scim:schemas:Badge:1.0:User. It can contain only letters, digits and the symbols \"-._~:\"", maxURN)
 	case isStandardURN(s.ID):
 		return nil, schemaErrorf("id", "%s is reserved by the SCIM standard", s.ID)
 	case len(list) == 0:
@@ -182,7 +182,7 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 		{sub && isComplex, "type", "a sub-attribute cannot be complex"},
 		{
 			a.Required, "required",
-			"must be false so that identity providers that do not support this schema can still provision users",
+			"must be false so that identity providers can provision users even if they do not support this schema",
 		},
 		{a.Uniqueness != UniqueNone, "uniqueness", "must be \"none\"; only userName and displayName can be unique"},
 		{sub && a.Mutability == WriteOnly, "mutability", "a sub-attribute cannot be writeOnly"},
@@ -275,7 +275,7 @@ func toCompactAttributes(list []Attribute) []compactAttribute {
 // change. Nothing else may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
-		return NewError(Mutability, "id", "cannot change the schema ID from %s to %s; it must stay exactly the same, including capitalization",
+		return NewError(Mutability, "id", "cannot change the schema ID from %s to %s; the ID must match exactly, including capitalization",
 			old.ID, next.ID)
 	}
 	return checkCompatibleAttributes("", old.Attributes, next.Attributes)
@@ -287,7 +287,7 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 		name := prefix + oldAttr.Name
 		newAttr := findAttribute(next, oldAttr.Name)
 		if newAttr == nil || newAttr.Name != oldAttr.Name {
-			return NewError(Mutability, name, "cannot remove or rename %s, because it may have stored values", name)
+			return NewError(Mutability, name, "cannot remove or rename %s because values may already be stored for this attribute", name)
 		}
 		for _, characteristic := range []struct {
 			name     string
@@ -300,7 +300,7 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 		} {
 			if characteristic.from != characteristic.to {
 				return NewError(Mutability, name,
-					"cannot change the %s property of %s from %s to %s because the attribute may have stored values",
+					"cannot change the %s property of %s from %s to %s because values may already be stored for this attribute",
 					characteristic.name, name, characteristic.from, characteristic.to)
 			}
 		}
@@ -322,7 +322,7 @@ func CheckConflict(s, other *Schema) error {
 		short, long := pair[0], pair[1]
 		for i := range short.Attributes {
 			if name := short.ID + ":" + short.Attributes[i].Name; strings.EqualFold(name, long.ID) {
-				return NewError(Uniqueness, "id", "%s is ambiguous because it is both a schema ID and the full name of attribute %s in schema %s", long.ID,
+				return NewError(Uniqueness, "id", "schema ID %s conflicts with the full name of attribute %s in schema %s", long.ID,
 					short.Attributes[i].Name, short.ID)
 			}
 		}

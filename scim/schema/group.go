@@ -17,30 +17,30 @@ func Group() *ResourceType {
 func groupSchema() *Schema {
 	return &Schema{ID: GroupURN, Name: "Group", Description: "Group", Attributes: []Attribute{
 		{Name: "displayName", Required: true, Uniqueness: UniqueServer,
-			Description: "The name of the group; unique in the connection without regard to case."},
+			Description: "The name of the group. Must be unique within the organization (ignoring case), unless each group with that name has a different externalId."},
 		{
 			Name: "members", Type: TypeComplex, MultiValued: true, Linked: true, Description: "The members of the group.",
 			SubAttributes: []Attribute{
-				{Name: "value", CaseExact: true, Mutability: Immutable, Description: "The id of the member."},
+				{Name: "value", CaseExact: true, Mutability: Immutable, Description: "The member's ID."},
 				{
 					Name:           "$ref",
 					Type:           TypeReference,
 					CaseExact:      true,
 					Mutability:     Immutable,
 					ReferenceTypes: []string{"User", "Group"},
-					Description:    "The URL of the member.",
+					Description:    "The member's URL.",
 				},
 				{
 					Name:            "type",
 					Mutability:      Immutable,
 					CanonicalValues: []string{"User", "Group"},
-					Description:     "The kind of member.",
+					Description:     "Whether the member is a user or a group.",
 				},
 				{
 					Name:        "display",
 					Mutability:  Immutable,
 					Aliases:     []string{"displayName"},
-					Description: "The name of the member.",
+					Description: "The member's display name.",
 				},
 			},
 		},

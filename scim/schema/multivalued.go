@@ -17,7 +17,7 @@ func CheckPrimary(path string, list []any) error {
 		}
 	}
 	if count > 1 {
-		return NewError(InvalidValue, path, "%s has %d primary values; at most one may be primary", path, count)
+		return NewError(InvalidValue, path, "%s has %d primary values, but only one is allowed", path, count)
 	}
 	return nil
 }

@@ -130,7 +130,7 @@ func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 // or several extensions do.
 func (rt *ResourceType) ExplainUnresolved(name string) string {
 	if ref, other, ok := rt.findAmbiguity(name); ok {
-		return Quote(name) + " could refer to " + ref.String() + " or " + other.String() + "; qualify it with its schema URN"
+		return Quote(name) + " could refer to " + ref.String() + " or " + other.String() + "; prefix the name with its schema URN"
 	}
 	return rt.Name + " has no attribute " + Quote(name)
 }

@@ -165,7 +165,7 @@ func CheckRawMembers(path string, raw any) error {
 		o, isObject := item.(Object)
 		if _, old := lookupIgnoreCase(o, "operation"); old {
 			return NewError(InvalidValue, path,
-				"%s uses the SCIM 1.1 field \"operation\", which is not supported. Use a SCIM 2.0 client, and change members with PATCH operations", path)
+				"%s uses the unsupported SCIM 1.1 field \"operation\"; use SCIM 2.0 PATCH operations to change members", path)
 		}
 		if id, _ := lookupIgnoreCase(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
 			return NewError(InvalidValue, path, "every element of %s must have a \"value\" field that contains the member's ID", path)

@@ -81,7 +81,7 @@ func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 		case !a.IsEmpty(element) || r.selector:
 			out = append(out, element)
 		case !r.Tolerate(LabelsOnly, path):
-			return nil, NewError(InvalidValue, path, "%s has no value; it contains only descriptive fields such as \"type\" or \"primary\"",
+			return nil, NewError(InvalidValue, path, "%s contains descriptive fields, such as \"type\" or \"primary\", but no value",
 				elementPath(path, i, len(list)))
 		}
 	}
@@ -289,7 +289,7 @@ func describeType(t Type) string {
 	case TypeDecimal:
 		return "a number"
 	case TypeDateTime:
-		return "a date and time, such as 2026-01-31T12:00:00Z"
+		return "a timestamp such as 2026-01-31T12:00:00Z"
 	case TypeBinary:
 		return "base64 text"
 	}

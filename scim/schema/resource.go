@@ -89,12 +89,12 @@ func (rt *ResourceType) Attribute(name string) *Attribute {
 func commonAttributes() []Attribute {
 	return []Attribute{
 		{Name: "schemas", Type: TypeReference, MultiValued: true, Required: true, Returned: ReturnedAlways,
-			ReferenceTypes: []string{"uri"}, Description: "URNs of the schemas in use."},
+			ReferenceTypes: []string{"uri"}, Description: "The URNs of the schemas that the resource uses."},
 		{Name: "id", CaseExact: true, Required: true, Mutability: ReadOnly, Returned: ReturnedAlways, Uniqueness: UniqueServer,
-			Description: "Identifier chosen by the server."},
-		{Name: "externalId", CaseExact: true, Description: "Identifier chosen by the provisioning client."},
+			Description: "The resource's unique ID, assigned by the server."},
+		{Name: "externalId", CaseExact: true, Description: "The ID that the provisioning client uses for the resource."},
 		{
-			Name: "meta", Type: TypeComplex, Mutability: ReadOnly, Description: "Facts about the record.",
+			Name: "meta", Type: TypeComplex, Mutability: ReadOnly, Description: "Metadata about the resource.",
 			SubAttributes: []Attribute{
 				{Name: "resourceType", CaseExact: true, Mutability: ReadOnly},
 				{Name: "created", Type: TypeDateTime, Mutability: ReadOnly},

@@ -153,7 +153,7 @@ func loadFile(fsys fs.FS, name string) (Conversation, error) {
 		return Conversation{}, err
 	}
 	if want := strings.TrimSuffix(path.Base(name), ".json"); c.ID != want {
-		return Conversation{}, fmt.Errorf("id %q does not match the file name %q", c.ID, want)
+		return Conversation{}, fmt.Errorf("ID %q does not match the file name %q", c.ID, want)
 	}
 	return c, nil
 }

@@ -356,7 +356,7 @@ func (p *player) captureVariables(s Step, response *http.Response, document any)
 		if header, ok := strings.CutPrefix(source, "header:"); ok {
 			value := response.Header.Get(header)
 			if value == "" {
-				failures = append(failures, "the header "+header+" cannot be captured because it is missing")
+				failures = append(failures, "the header "+header+" is missing, so it cannot be captured")
 				continue
 			}
 			p.vars.set(name, value)
@@ -367,7 +367,7 @@ func (p *player) captureVariables(s Step, response *http.Response, document any)
 		case err != nil:
 			failures = append(failures, err.Error())
 		case len(list) == 0:
-			failures = append(failures, path+" cannot be captured because it is missing")
+			failures = append(failures, path+" is missing, so it cannot be captured")
 		default:
 			p.vars.set(name, list[0])
 		}

@@ -82,7 +82,7 @@ func entraDialect() Dialect {
 	m.contentType, m.spaceAsPlus = mediaSCIM+charsetUTF8, true
 	return Dialect{
 		Name: "entra", Title: "Microsoft Entra ID with the default settings of a new application", Concurrency: 16,
-		Quirks:       "Capitalizes operation names and sends the string \"False\" instead of a boolean. Uses filtered paths to set values that do not exist yet. Sends no User-Agent header. Sends one PATCH per membership change, and removes members by listing them in the operation's value. Looks up each resource before creating or updating it.",
+		Quirks:       "Capitalizes operation names and sends \"False\" as a string. Uses filtered paths to set new values. Omits the User-Agent header. Sends one PATCH request per membership change, and removes members by value. Looks up each resource before creating or updating it.",
 		httpBehavior: m, connectionTest: entraProbeSteps,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")},
@@ -114,7 +114,7 @@ func entraCompliantDialect() Dialect {
 	d := entraDialect()
 	d.Name = "entra-compliant"
 	d.Title = "Microsoft Entra ID with aadOptscim062020 in the tenant URL"
-	d.Quirks = "Uses lowercase operation names and JSON booleans. Sends each update as a single object, with no path. The object's keys are dotted names and URNs. Removes members with a filtered path."
+	d.Quirks = "Uses lowercase operation names and JSON booleans. Sends each update with no path, as a single object whose keys are dotted names and URNs. Uses filtered paths to remove members."
 	d.users.update = patchEntraCompliantUser
 	d.groups.update = updateEntraCompliantGroup
 	return d
@@ -123,7 +123,7 @@ func entraCompliantDialect() Dialect {
 func oktaDialect() Dialect {
 	return Dialect{
 		Name: "okta", Title: "Okta, catalog application", Concurrency: 8,
-		Quirks: "Sends a placeholder password for every new user. Updates profiles with PUT, and changes a user's status with a PATCH that has no path. Never deletes users. Includes the group name in every Group Push update. Imports one page at a time. Accepts Retry-After only in whole seconds.",
+		Quirks: "Sends a placeholder password for every new user. Uses PUT to update profiles, and PATCH without a path to change a user's status. Never deletes users. Includes the group name in every Group Push update. Imports one page at a time. Accepts Retry-After only in whole seconds.",
 		httpBehavior: httpBehavior{
 			userAgent:         "Okta SCIM Client 1.0.0",
 			accept:            mediaSCIM,
@@ -180,7 +180,7 @@ func oneLoginDialect() Dialect {
 	m.spaceAsPlus = true
 	return Dialect{
 		Name: "onelogin", Title: "OneLogin, SCIM v2 with a JSON template", Concurrency: 8,
-		Quirks:       "Sends booleans as strings, missing values as empty strings, a null ID, and SCIM 1 schema URNs. Uses the application/json content type. Leaves a trailing \"?\" in PUT URLs. Starts by listing all groups.",
+		Quirks:       "Sends booleans as strings and missing values as empty strings. Sends a null ID and SCIM 1 schema URNs. Uses the application/json content type. Leaves a trailing \"?\" in PUT URLs. Starts by listing all groups.",
 		httpBehavior: m, connectionTest: oneLoginProbeSteps,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(),
@@ -277,7 +277,7 @@ func authentikDialect() Dialect {
 	m.accept, m.contentType = "*/*", mediaJSON
 	return Dialect{
 		Name: "authentik", Title: "authentik, SCIM provider", Concurrency: 8,
-		Quirks:       "Reads ServiceProviderConfig first and relies on it. Sends email addresses of type \"other\". Looks up resources only after a 409 response. Includes \"schemas\" in PATCH values. Checks a group's current members before adding new ones, and sends one operation per member.",
+		Quirks:       "Reads ServiceProviderConfig first to find out which features are supported. Sends email addresses of type \"other\". Looks up resources only after a 409 response. Includes \"schemas\" in PATCH values. Checks a group's current members before adding new ones, and sends one operation per member.",
 		httpBehavior: m, connectionTest: serviceProviderConfigProbeSteps,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("other")}),
@@ -347,7 +347,7 @@ func pingDialect() Dialect {
 func pocketIDDialect() Dialect {
 	return Dialect{
 		Name: "pocket-id", Title: "Pocket ID", Concurrency: 1,
-		Quirks:       "Reads all resources in pages of 1,000 before each cycle, matches them by externalId, and updates them with PUT. The real product deletes all unknown resources, but the simulator deletes only its own.",
+		Quirks:       "Before each cycle, reads all resources in pages of 1,000. Matches resources by externalId and updates them with PUT. The real product deletes all unknown resources, but the simulator deletes only the ones that it created.",
 		httpBehavior: defaultHTTPBehavior("pocket-id"), connectionTest: pocketIDProbeSteps,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),

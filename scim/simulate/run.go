@@ -97,7 +97,7 @@ func newSession(c Config) (*session, error) {
 		return nil, errors.New("the base URL must look like https://us.example.com/scim/v2/ID")
 	}
 	if c.Users < 1 || c.Groups < 0 || c.Cycles < 0 || c.Rate < 0 || c.Concurrency < 0 {
-		return nil, errors.New("the number of users must be at least 1, and groups, cycles, rate and concurrency must not be negative")
+		return nil, errors.New("users must be at least 1; groups, cycles, rate and concurrency cannot be negative")
 	}
 	if c.Dialect.connectionTest == nil {
 		return nil, errors.New("a dialect is required")

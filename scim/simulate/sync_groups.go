@@ -187,7 +187,7 @@ func (s *session) refreshGroup(ctx context.Context, key int) error {
 	name := stringAttr(r, "displayName")
 	if k.confirmed && name != k.name {
 		s.findings.add(KindMismatch, t.Name,
-			"has the name "+quote(name)+" when read before an update, expected "+quote(k.name))
+			"has the name "+quote(name)+" before an update, but should have the name "+quote(k.name))
 	}
 	k.name = name
 	if len(h.readQuery) > 0 { // the query excludes the members
@@ -196,7 +196,7 @@ func (s *session) refreshGroup(ctx context.Context, key int) error {
 	members := s.memberPersonKeys(r)
 	if k.confirmed && !maps.Equal(members, k.members) {
 		s.findings.add(KindMismatch, t.Name,
-			"had unexpected members when it was read before an update")
+			"had unexpected members before an update")
 	}
 	k.members = members
 	return nil

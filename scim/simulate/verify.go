@@ -239,7 +239,7 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 	}
 	if !maps.Equal(gotGroups, wantGroups) {
 		s.findings.add(KindMismatch, p.UserName,
-			fmt.Sprintf("has the wrong groups (%d listed, %d expected)",
+			fmt.Sprintf("does not have the expected groups (got %d, want %d)",
 				len(gotGroups), len(wantGroups)))
 	}
 	return nil

@@ -385,11 +385,11 @@ func newRecorderMetrics(reg prometheus.Registerer) recorderMetrics {
 	m := recorderMetrics{
 		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_recorder_dropped_total",
-			Help: "Number of records dropped because the buffer was full, by record type: \"use\" (token usage) or \"failure\".",
+			Help: "Number of sync log records dropped because the buffer was full, by record type: use (token usage) or failure.",
 		}, []string{"what"}),
 		flushes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_recorder_flushes_total",
-			Help: "Number of commands that record token usage or failures, by record type (\"use\" or \"failure\") and outcome (\"ok\", \"refused\" or \"failed\"). Failed commands are retried.",
+			Help: "Number of ledger writes that record token usage or failures, by record type (use or failure) and outcome (ok, refused or failed). Failed writes are retried.",
 		}, []string{"what", "outcome"}),
 	}
 	for _, what := range []string{labelUse, labelFailure} { // start at 0, so that alerts see the first increase

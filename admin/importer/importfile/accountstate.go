@@ -89,7 +89,7 @@ func (r *row) isInactive() (bool, error) {
 	for cell := range r.values("active") {
 		active, ok := parseActive(cell)
 		if !ok {
-			return false, fmt.Errorf("active must be true or false, not %q; correct the cell", directory.Truncate(cell, 40))
+			return false, fmt.Errorf("active must be true or false, not %q", directory.Truncate(cell, 40))
 		}
 		inactive = inactive || !active
 	}

@@ -121,7 +121,7 @@ func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error)
 func (p *Plan) checkMappedColumns() error {
 	for _, c := range p.options.columnMappings() {
 		if !p.headers[normalizeHeader(c.header)] {
-			return fmt.Errorf("--column %s=%s: no table has this column", c.field, c.header)
+			return fmt.Errorf("--column %s=%s: column not found in any table", c.field, c.header)
 		}
 	}
 	return nil

@@ -165,7 +165,7 @@ func (r *realmImport) addAll() {
 				owners[link.Alias] = providerOwner{o, org}
 			} else if first.target != o {
 				r.addNote(Source{r.file, link.Alias},
-					fmt.Sprintf("this identity provider is already assigned to %s and can serve only one organization; create a separate connection for %s", first.target.Description, o.Description))
+					fmt.Sprintf("this identity provider is already assigned to %s and cannot be shared; create a separate connection for %s", first.target.Description, o.Description))
 			}
 		}
 	}
@@ -198,7 +198,7 @@ func (r *realmImport) addAll() {
 			r.addNote(source, "service accounts are not imported; create API keys instead")
 		case user.FederationLink != "" && !r.options.LDAPUsers:
 			r.addNote(source,
-				"users from LDAP or another user storage provider are not imported, because that provider would no longer control their access. Provision them through SCIM, or use --ldap-users to import them anyway")
+				"users from LDAP or another user storage provider are not imported because the provider would no longer control their access. Provision these users through SCIM, or pass --ldap-users to import them anyway")
 		case len(memberships) == 0:
 			r.addRejection(source, err)
 		default:
@@ -214,7 +214,7 @@ func normalizeGroupPath(path string) string { return "/" + strings.TrimPrefix(pa
 func (r *realmImport) noteSkippedRoles(group realmGroup) {
 	if slices.ContainsFunc(group.RealmRoles, isCustomRole) || len(group.ClientRoles) > 0 {
 		r.addNote(Source{r.file, group.Name},
-			"group roles are not imported; to assign them, import a table with the columns id, email and role")
+			"group roles are not imported; to assign roles, import a CSV file with the columns id, email and role")
 	}
 }
 
@@ -239,11 +239,11 @@ func (r *realmImport) noteOmissions() {
 	source := Source{r.file, r.Realm}
 	if !slices.ContainsFunc(r.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
 		r.addNote(source,
-			"the export contains no users because Keycloak's admin console does not export them; run 'kc.sh export' instead")
+			"the export contains no users because Keycloak's admin console omits users; export the realm with 'kc.sh export' instead")
 	}
 	if n := len(r.FederatedUsers); n > 0 {
 		r.addNote(source,
-			fmt.Sprintf("%d users from LDAP or another user storage provider are not imported, because the export has neither their names nor their email addresses", n))
+			fmt.Sprintf("skipped %d users from LDAP or another user storage provider because the export does not include their names or email addresses", n))
 	}
 	if len(r.Clients) > 0 {
 		r.addNote(source, "clients are not imported; register your applications with 'domicile app create'")
@@ -358,11 +358,11 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		if ids.ProviderPending {
 			r.addNote(source,
 				"the user's identity provider is not imported for "+member.org.Description+
-					"; the user can sign in once that organization has a connection to it")
+					"; the user can sign in once that organization is connected to the identity provider")
 		}
 		if added {
 			r.addNote(source,
-				"the user belongs to several organizations and gets a new sub claim in all but the first; the original sub claim becomes their reference ID")
+				"the user belongs to several organizations and gets a new sub claim in all but the first; the original value is kept as the reference ID")
 		}
 		added = true
 	}
@@ -375,7 +375,7 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	}
 	if added && slices.ContainsFunc(user.RealmRoles, isCustomRole) {
 		r.addNote(source,
-			"roles are not imported; assign them through groups, or by importing a table with the columns id, email and role")
+			"roles are not imported; assign roles through groups, or import a CSV file with the columns id, email and role")
 	}
 }
 

@@ -30,7 +30,7 @@ func (r *realm) describeNewUserRestriction(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
 	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {
 	case strings.EqualFold(p.setting("filteredByClaim"), "true"):
-		return "Domicile does not check a claim that Keycloak required (restrict access to the application at the identity provider instead)"
+		return "Domicile does not check the claim that Keycloak required (restrict access at the identity provider instead)"
 	case p.PostBrokerLoginFlowAlias != "":
 		return fmt.Sprintf("Domicile does not run Keycloak's post-login flow %q (enforce its conditions at the identity provider instead)", p.PostBrokerLoginFlowAlias)
 	case !creates || !passes:

@@ -168,7 +168,7 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 		r.addRejection(source, errNoOrganization)
 		return
 	case p.issuer() == "":
-		r.addRejection(source, errors.New("the identity provider has no issuer; set it in Keycloak and export again"))
+		r.addRejection(source, errors.New("the identity provider has no issuer; set the issuer in Keycloak and export again"))
 		return
 	}
 	next := &Connection{

@@ -201,7 +201,7 @@ func (p *Plan) checkOrganizationConsistency(named api.ImportOrganization) error 
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.matchesName(named.KnownAs) &&
 		valuesConflict(byName.ReferenceID, named.ReferenceID) {
-		return fmt.Errorf("the organization name and ID do not match: %s has a different ID for this name, and %s has a different name for this ID", byName.Location, byID.Location)
+		return fmt.Errorf("the organization name and ID do not match; %s uses this name with another ID, and %s uses this ID with another name", byName.Location, byID.Location)
 	}
 	return nil
 }
@@ -302,7 +302,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 			(other.SCIMID == "") == (next.SCIMID == ""):
 			other.mergeRestrictions(next) // The row's restrictions must apply even though the row is rejected.
 			other.deactivate()
-			return nil, fmt.Errorf("this row and %s describe the same user, but only one of them marks the user as active. If the user does not exist yet, they are imported as inactive", other.Location)
+			return nil, fmt.Errorf("this row and %s describe the same user, but only one of them marks the user as active. Unless the user already exists, the user is imported as inactive", other.Location)
 		default:
 			match = other
 		}

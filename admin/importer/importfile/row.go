@@ -134,7 +134,7 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 	role := parseRole(r.get("team_role"))
 	if !directory.RoleID(role).IsTeamRole() {
 		p.addNote(r.source(),
-			fmt.Sprintf("skipped the team role %q: a team role must be member or administrator",
+			fmt.Sprintf("skipped the team role %q; valid roles are member and administrator",
 				directory.Truncate(role, 63)))
 		role = string(directory.RoleMember)
 	}

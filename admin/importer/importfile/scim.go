@@ -129,7 +129,7 @@ func rejectNonSCIMStateAttributes(attributes map[string]json.RawMessage) error {
 		value := strings.Trim(string(attributes[name]), `"`)
 		core := slices.ContainsFunc(coreAttributes, func(core string) bool { return strings.EqualFold(core, name) })
 		if !core && !strings.HasPrefix(name, "urn:") && !isNull(value) && newRestrictionMatcher(name)(value) {
-			return fmt.Errorf("attribute %q appears to contain an account status but is not a SCIM attribute; use the \"active\" attribute instead", directory.Truncate(name, 40))
+			return fmt.Errorf("the nonstandard attribute %q appears to contain an account status; use the \"active\" attribute instead", directory.Truncate(name, 40))
 		}
 	}
 	return nil
@@ -193,7 +193,7 @@ func (l *scimLists) addToPlan(p *Plan) error {
 	l.addMembers(o)
 	if len(l.groups) > 0 && !slices.ContainsFunc(slices.Concat(l.groups, l.users), (*scimResource).hasMembershipAttribute) {
 		p.addNote(Source{Location: l.groups[0].where},
-			"the groups are imported without members because the SCIM lists contain no memberships. Fetch the lists again without the excludedAttributes parameter. Note that 'domicile org export' never includes memberships")
+			"the groups are imported without members because the SCIM lists contain no memberships. Fetch the lists again without the excludedAttributes parameter. Files from 'domicile org export' never include memberships")
 	}
 	return errors.Join(l.checkComplete("users", l.users, l.totals[false]), l.checkComplete("groups", l.groups, l.totals[true]))
 }
@@ -206,7 +206,7 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 		ids[r.ID] = true
 	}
 	if len(ids)+len(l.unreadable) < total {
-		return fmt.Errorf("the lists contain only %d %s, but totalResults is %d; save the remaining pages too", len(ids),
+		return fmt.Errorf("the SCIM lists contain only %d %s, but totalResults is %d; include the remaining pages", len(ids),
 			kind, total)
 	}
 	return nil

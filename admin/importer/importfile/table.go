@@ -103,7 +103,7 @@ func (p *Plan) decodeToUTF8(file File) ([]byte, error) {
 		decoded = append(decoded, line...)
 	}
 	p.addNote(Source{Location: file.Name},
-		"the file is not UTF-8 and was read as Windows-1252; if names look wrong, save it as UTF-8")
+		"the file is not UTF-8 and was read as Windows-1252; if names look garbled, save the file as UTF-8")
 	return decoded, nil
 }
 

@@ -28,7 +28,7 @@ func newAppCommand() *cobra.Command {
 			"domicile app create --name Billing --redirect-uri https://billing.example.com/callback"),
 		newListCommand(res, "list", do.ListApplications, "List the region's applications"),
 		newShowCommand(res, "get", do.GetApplication, "Show an application"),
-		newShowCommand(res, "update", do.UpdateApplication, "Update an application; only the specified fields change",
+		newShowCommand(res, "update", do.UpdateApplication, "Update the specified fields of an application",
 			"domicile app update CLIENT-ID --backchannel-logout-uri https://billing.example.com/logout"),
 		newActionCommand(t, "delete", do.DeleteApplication, "", "Deleted application %s."), rotate)
 }

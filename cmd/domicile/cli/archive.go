@@ -47,7 +47,7 @@ func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelop
 			lastProgress = time.Now()
 		}
 	}
-	return index, errors.Join(errors.New("the archive index is missing; the file is truncated or is not an archive"), lines.Err())
+	return index, errors.Join(errors.New("the archive index is missing because the file is truncated or is not an archive"), lines.Err())
 }
 
 // callForOrganization runs an API operation on the organization with the given ID.

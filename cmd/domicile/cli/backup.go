@@ -34,7 +34,7 @@ func newBackupCommand() *cobra.Command {
 var backupWarnings = map[string]string{
 	api.BackupOnDataVolume:              backup.DataVolumeWarning,
 	string(backup.ReasonUnchecked):      "backups have stopped because the leader cannot check the backup location. Run 'domicile backup probe' on the leader",
-	string(backup.ReasonEarlierBackups): "backups have stopped because the backup location holds an earlier region's backups. Run 'domicile restore' to restore that region, or 'domicile backup start-over' to continue without its data",
+	string(backup.ReasonEarlierBackups): "backups have stopped because the backup location contains backups from an earlier region. Run 'domicile restore' to restore that region, or 'domicile backup start-over' to continue without its data",
 }
 
 func backupWarningRows(last *api.LastBackup) (rows [][]string) {
@@ -150,7 +150,7 @@ func newBackupVerifyCommand(t *target) *cobra.Command {
 		Use:   "verify FILE|NAME|TIME|latest",
 		Short: "Verify that a backup can be restored, and summarize its contents",
 		Args:  ValidateArgs(cobra.ExactArgs(1)),
-		Long:  "Reads an entire backup and restores it into memory. This does not require a running region, but uses as much\nmemory as a node. With --keyring, the argument is a file, or - for standard input. With --config, the argument\nselects a backup in the backup location. If you specify a time, the last backup before that time is used.",
+		Long:  "Reads an entire backup and restores it into memory. This does not require a running region, but uses as much\nmemory as a node. With --keyring, the argument is a file, or - for standard input. With --config, the argument\nselects a backup in the backup location. If you specify a time, the last backup before that time is verified.",
 		Example: "domicile backup verify us.backup --keyring keyring.json\n" +
 			"domicile backup verify latest --config /etc/domicile/domicile.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -167,7 +167,7 @@ func newBackupGetCommand(t *target) *cobra.Command {
 		Use:     "get NAME|TIME|latest",
 		Short:   "Copy a backup from the backup location to a file",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
-		Long:    "Copies a backup from the directory or bucket in a node's configuration. This works even if the region is down.\nIf you specify a time, the last backup before that time is used. The backup is verified during the copy, which uses\nas much memory as a node. The file is created only if the backup is valid. With --out -, the backup is written to\nstandard output; use the result only if the exit status is 0.",
+		Long:    "Copies a backup from the directory or bucket in a node's configuration. This works even if the region is down.\nIf you specify a time, the last backup before that time is copied. The file is created only if the backup passes\nverification, which uses as much memory as a node. With --out -, the backup is written to standard output; use\nthe result only if the exit status is 0.",
 		Example: "domicile backup get latest --config /etc/domicile/domicile.yaml --out us.backup",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
@@ -219,7 +219,7 @@ func newBackupProbeCommand(t *target) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "probe", Short: "Write, read and delete a small file in the backup location", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Checks that this machine can list, write, read and delete files in the backup location. Run it on every node, as\nthe user that runs the service.",
+		Long: "Checks that this machine can list, write, read and delete files in the backup location. Run this command on every\nnode, as the user that runs the service.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -251,7 +251,7 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 		Use:   "start-over",
 		Short: "Allow a region to start empty, and keep its existing backups forever",
 		Args:  ValidateArgs(cobra.NoArgs),
-		Long:  "Empty nodes do not bootstrap a cluster while the backup location contains backups of that cluster. To recover the\ndata, run 'domicile restore'. Use this command only to continue WITHOUT that data.\n\nThis command marks each backup with a .keep file. Marked backups are never deleted and no longer block\nbootstrapping, so waiting nodes start within seconds. Future backups are not marked. If all disks are lost again,\nthose backups will block bootstrapping.",
+		Long:  "Empty nodes do not bootstrap a cluster while the backup location contains backups of that cluster. To recover the\ndata, run 'domicile restore'. Use this command only to continue WITHOUT that data.\n\nThis command marks each backup with a .keep file. Marked backups are never deleted and no longer block\nbootstrapping, so waiting nodes start within seconds. Future backups are not marked, and will block bootstrapping\nif all disks are lost again.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -277,7 +277,7 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 					"no backups in %s are blocking the region from starting; nothing was changed", l.store.Location)
 			}
 			return t.PrintResult(cmd.OutOrStdout(),
-				"all backups up to %s will be kept forever; an empty region can now start", kept[0].Name)
+				"all backups up to %s will be kept forever; the region can now start with no data", kept[0].Name)
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", configUsage)
@@ -286,7 +286,7 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 }
 
 func confirmStartOver(cmd *cobra.Command, l backupLocation, backups []backup.Backup, yes bool) error {
-	cmd.PrintErrf("Backups in %s: %d (newest: %s). The new region will have NONE of their data.\n", l.store.Location,
+	cmd.PrintErrf("Backups in %s: %d (newest: %s). The new region will contain NONE of the data in these backups.\n", l.store.Location,
 		len(backups), backups[0].Name)
 	switch {
 	case yes:

@@ -39,7 +39,7 @@ func newBrandSetCommand(res resource[api.Brand]) *cobra.Command {
 	o := api.Do.UpdateBrand.Spec
 	cmd := &cobra.Command{
 		Use:     usageLine("set", o),
-		Short:   `Update the specified fields of an organization's brand; an empty value clears a field`,
+		Short:   `Update an organization's brand; pass an empty value to clear a field`,
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: `domicile brand set acme --name "Harbour Cloud" --logo harbour.png --color 7a1fa2`,
 	}

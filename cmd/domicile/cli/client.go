@@ -47,8 +47,8 @@ func (t *target) addFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringVar(&t.url, "url", "", "URL of the region, for example https://us.example.com (env DOMICILE_URL)")
 	f.StringVar(&t.tokenFile, "token-file", "", "file that contains the operator token (env DOMICILE_TOKEN_FILE)")
-	f.StringVar(&t.dev, "dev", "", "data `directory` of a running \"domicile dev\" environment; replaces --url and --token-file")
-	f.StringVar(&t.region, "region", "", "with --dev, the region to use (default: the first region)")
+	f.StringVar(&t.dev, "dev", "", "data `directory` of a running 'domicile dev' environment, to use instead of --url and --token-file")
+	f.StringVar(&t.region, "region", "", "region to use with --dev (default: the first region)")
 	t.AddFlag(cmd)
 }
 
@@ -88,7 +88,7 @@ func (t *target) buildClient() (*client, error) {
 	}
 	credential, _ := text.ParseCredential(token.Reveal())
 	if strings.ContainsFunc(credential, unicode.IsSpace) {
-		return nil, fmt.Errorf("%s must contain only the token, but has more than one word", file)
+		return nil, fmt.Errorf("%s contains more than one word; the file must contain only the token", file)
 	}
 	return newClient(strings.TrimSuffix(strings.TrimRight(address, "/"), "/api/v1"), seal.NewSecret(credential)), nil
 }

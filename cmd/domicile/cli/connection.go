@@ -70,7 +70,7 @@ func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewConnection]())
 	id := cmd.Flags().String("id", "",
-		"ID of the connection to replace (default: match by issuer and client ID, or create a new connection)")
+		"ID of the connection to replace (default: match by issuer and client ID, and create a connection if none matches)")
 	disabled := cmd.Flags().Bool("disabled", false, "save the connection, but do not allow sign-in through it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := fields.checkRequired(cmd); err != nil {
@@ -113,7 +113,7 @@ func newConnectionAlgorithmCommand(res resource[api.Connection]) *cobra.Command 
 		Short: "Accept the identity provider's new signing algorithm, or keep the current one",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
-	accept := cmd.Flags().String("accept", "", "algorithm to accept, such as ES256; must be the current one or the one the identity provider now offers")
+	accept := cmd.Flags().String("accept", "", "algorithm to accept, such as ES256; must be the current algorithm or the identity provider's new one")
 	anyAlgorithm := cmd.Flags().Bool("any", false, "accept any algorithm at the next sign-in, and require that algorithm from then on")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *anyAlgorithm == (*accept != "") {

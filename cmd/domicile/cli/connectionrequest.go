@@ -30,13 +30,13 @@ func newConnectionRequestCommand() *cobra.Command {
 		newConnectionRequestStepCommand(res, "submit", do.SubmitConnectionRequest, "Submit a request for review"),
 		newConnectionRequestStepCommand(res, "withdraw", do.WithdrawConnectionRequest,
 			"Withdraw a request and turn it back into a draft"),
-		newConnectionRequestReviewCommand(res, "return", do.ReturnConnectionRequest, "Return a request to its author for changes (operator)"),
-		newConnectionRequestReviewCommand(res, "approve", do.ApproveConnectionRequest, "Approve a request (operator)"),
+		newConnectionRequestReviewCommand(res, "return", do.ReturnConnectionRequest, "Return a request to its author for changes (operator only)"),
+		newConnectionRequestReviewCommand(res, "approve", do.ApproveConnectionRequest, "Approve a request (operator only)"),
 		newConnectionRequestStepCommand(res, "activate", do.ActivateConnectionRequest, "Activate an approved request"),
 		newConnectionRequestStepCommand(res, "disable", do.DisableConnectionRequest,
-			"Disable the request's connection (operator)"),
+			"Disable the request's connection (operator only)"),
 		newConnectionRequestStepCommand(res, "enable", do.EnableConnectionRequest,
-			"Re-enable the request's connection (operator)"),
+			"Re-enable the request's connection (operator only)"),
 		newActionCommand(t, "delete", do.DeleteConnectionRequest, "Delete a request that is not active", "Deleted request %s."))
 }
 
@@ -51,7 +51,7 @@ func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cob
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	connection := cmd.Flags().String("connection", "",
-		"ID of the connection to change, keeping its unspecified fields (default: request a new connection)")
+		"ID of the connection to change; unspecified fields keep their values (default: request a new connection)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *connection == "" && fields.checkRequired(cmd) != nil {
 			return Usagef("specify either --connection or both --issuer and --client-id")
@@ -91,7 +91,7 @@ func toJSONMap(body any) (map[string]any, error) {
 func newConnectionRequestEditCommand(res resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   usageLine("edit", api.Do.EditConnectionRequest.Spec),
-		Short: "Update the specified fields of a request and turn it back into a draft",
+		Short: "Update the specified fields of a request, which then becomes a draft again",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
@@ -132,7 +132,7 @@ func toConnectionRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit
 
 func newConnectionRequestListCommand(res resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := newListCommand(res, "list", api.Do.ReviewConnectionRequests,
-		"List the requests of one organization, or of all organizations (operator)")
+		"List an organization's requests; the operator can list the requests of all organizations")
 	cmd.Use, cmd.Args = "list [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	listAllRequests := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -181,7 +181,7 @@ func requestChangeRows(r *api.ConnectionRequest) [][]string {
 		rows = append(rows, []string{"change of " + c.Field, formatJSONValue(c.From) + " -> " + formatJSONValue(c.To)})
 	}
 	if r.Refused {
-		rows = append(rows, []string{"warning", "the identity provider does not recognize this client or rejects its secret"})
+		rows = append(rows, []string{"warning", "the identity provider rejected the client ID or secret"})
 	}
 	return append(rows, discoveryRows(r.Discovery)...)
 }

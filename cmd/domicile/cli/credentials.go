@@ -25,7 +25,7 @@ func newCredentialsCommand() *cobra.Command {
 func newCredentialsDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete ORGANIZATION CREDENTIALS-ID|EMAIL",
-		Short: "Delete all passkeys and recovery codes for an email address, and end its sessions",
+		Short: "Delete all passkeys and recovery codes for an email address, and end the user's sessions",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, path, err := t.resolvePath(cmd, api.Do.ListCredentials.Spec, args[:1])
@@ -53,7 +53,7 @@ func newCredentialsMailCommand(t *target) *cobra.Command {
 		Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return t.sendAndReport(cmd, api.Do.MailSetup.Spec, args[:1], api.SetupMail{Email: args[1]},
-				"Sending an enrollment link to %s. It can be used once and expires in 24 hours.", args[1])
+				"Sending an enrollment link to %s. The link can be used once and expires in 24 hours.", args[1])
 		},
 	}
 }

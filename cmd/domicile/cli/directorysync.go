@@ -11,9 +11,9 @@ func newDirectorySyncCommand() *cobra.Command {
 	res := newOrganizationResource(t)
 	return newCommandGroup("directory-sync", "Manage and review requests for directory sync (SCIM)", t,
 		newShowCommand(res, "request", do.RequestDirectorySync, ""),
-		newShowCommand(res, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),
-		newShowCommand(res, "return", do.ReturnDirectorySync, "Return the request to its author with a note (operator)"),
-		newShowCommand(res, "approve", do.ApproveDirectorySync, "Approve the request (operator)"),
+		newShowCommand(res, "withdraw", do.WithdrawDirectorySync, "Withdraw a directory sync request"),
+		newShowCommand(res, "return", do.ReturnDirectorySync, "Return a directory sync request to its author with a note (operator only)"),
+		newShowCommand(res, "approve", do.ApproveDirectorySync, "Approve a directory sync request (operator only)"),
 		newShowCommand(res, "activate", do.ActivateDirectorySync, ""))
 }
 

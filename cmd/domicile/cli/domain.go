@@ -56,7 +56,7 @@ func domainVerificationError(d *api.Domain) error {
 		return nil
 	}
 	if d.CheckResult.FoundAt != "" {
-		return fmt.Errorf("%s is not verified (%s) because the record is named %s instead of %s. Many DNS providers append the domain automatically, so enter only %s as the record name",
+		return fmt.Errorf("%s is not verified (%s) because the DNS record is named %s instead of %s. Many DNS providers append the domain automatically. Enter only %s as the record name",
 			d.Name, d.CheckResult.Outcome, d.CheckResult.FoundAt, d.Record.Name, d.CheckResult.RelativeName)
 	}
 	var found []string

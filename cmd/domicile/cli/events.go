@@ -178,7 +178,7 @@ func newWebhookCommand() *cobra.Command {
 			"domicile webhook create --name Product --to https://product.example/events --type user."),
 		newListCommand(res, "list", do.ListWebhooks, "List webhooks"),
 		newShowCommand(res, "get", do.GetWebhook, "Show a webhook and its recent deliveries"),
-		newShowCommand(res, "update", do.UpdateWebhook, "Update a webhook; only the specified fields change",
+		newShowCommand(res, "update", do.UpdateWebhook, "Update the specified fields of a webhook",
 			"domicile webhook update WEBHOOK-ID --paused"),
 		newShowCommand(res, "rotate-secret", do.RotateWebhookSecret,
 			"Generate a new signing secret, and sign deliveries with both the old and new secrets"),

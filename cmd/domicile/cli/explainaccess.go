@@ -47,7 +47,7 @@ func describeMissingAccess(explanation *api.AccessExplanation) string {
 	pronoun := "it"
 	if len(groups) > 1 {
 		mapped = "groups " + strings.Join(groups, ", ") + " are mapped to it"
-		pronoun = "any of them"
+		pronoun = "any of those groups"
 	}
 	switch explanation.Outcome {
 	case "deactivated":

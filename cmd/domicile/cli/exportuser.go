@@ -23,7 +23,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 		Use:     "export ORGANIZATION " + userPlaceholder,
 		Short:   "Export all data about a person to a file",
 		Args:    ValidateArgs(cobra.ExactArgs(2)),
-		Long:    "Exports all data that the region stores about a person as JSON, even if the user has been deleted. Use it to respond\nto data access and data portability requests. The log entries in the export may mention other people.",
+		Long:    "Exports all data that the region stores about a person as JSON, even if the user has been deleted. Use this command\nto respond to data access and data portability requests. The log entries in the export may mention other people.",
 		Example: "domicile user export acme ann@acme.example --out ann.json",
 	}
 	cmd.Flags().StringVar(&file, "out", "", "file to create (mode 0600, must not already exist), or - for standard output")
@@ -53,7 +53,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 			return err
 		}
 		return t.PrintResult(messages,
-			"Exported the data about %s to %s (groups: %d, sessions: %d, sign-ins: %d, losses: %d, audit log entries: %d, sync log entries: %d)",
+			"Exported all data about %s to %s (groups: %d, sessions: %d, sign-ins: %d, losses: %d, audit log entries: %d, sync log entries: %d)",
 			args[1], file,
 			len(data.User.Groups), len(data.Sessions), len(data.SignIns), len(data.Losses), len(data.Audit), len(data.SyncLog))
 	}

@@ -30,7 +30,7 @@ func newImportCommand() *cobra.Command {
 		Use:   "import [FILE...]",
 		Short: "Import users, teams, connections and SCIM endpoints from another service",
 		Args:  ValidateArgs(cobra.ArbitraryArgs),
-		Long:  "Imports Keycloak realm exports (a file or a directory), CSV files and saved SCIM lists. Use - for standard input.\nThe import adds what is missing and sends no email. If it is interrupted, run it again.\nThe exit status is 1 if any row could not be imported.",
+		Long:  "Imports Keycloak realm exports (a file or a directory), CSV files and saved SCIM lists. Use - for standard input.\nThe import adds only missing data and sends no email. If the import is interrupted, run it again.\nThe exit status is 1 if any row could not be imported.",
 		Example: "domicile import users.csv --organization acme --dry-run\ndomicile import keycloak-export/\n" +
 			"domicile import users.json groups.json --organization acme --scim-path /scim/v2 --scim-token-file acme.token",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -60,7 +60,7 @@ func newImportCommand() *cobra.Command {
 	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false,
 		"create the organizations named in a CSV file if they do not exist")
 	f.StringArrayVar(&flags.columns, "column", nil,
-		"map a field to a CSV column, as `FIELD=HEADER`; use NAME= (no header) to skip a field or column")
+		"map a field to a CSV column, as `FIELD=HEADER`; to skip a field or column, give its name with no header (NAME=)")
 	f.BoolVar(&flags.TrustEmails, "trust-emails", false,
 		"treat email addresses as verified even if the files mark them as unverified")
 	f.BoolVar(&flags.LDAPUsers, "ldap-users", false,
@@ -69,11 +69,11 @@ func newImportCommand() *cobra.Command {
 	f.StringVar(&flags.SCIM.Path, "scim-path", "",
 		"base path at which identity providers call your SCIM endpoint, such as /scim/v2")
 	f.StringVar(&flags.tokenFile, "scim-token-file", "",
-		"file that contains the organization's SCIM token; only its hash is sent")
+		"file that contains the organization's SCIM token; only the token's hash is sent")
 	f.StringVar(&flags.SCIM.TokenSHA256, "scim-token-sha256", "",
 		"SHA-256 hash of the organization's SCIM token, in hex or base64")
 	f.BoolVar(&flags.SCIMReferences, "scim-ids-are-yours", false,
-		"store SCIM IDs as reference IDs too; use this if the IDs come from your own database")
+		"also store SCIM IDs as reference IDs (for IDs that come from your own database)")
 	return cmd
 }
 

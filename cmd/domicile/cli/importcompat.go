@@ -59,7 +59,7 @@ func upgradeRequiredReason(person api.ImportPerson) string {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
 		return "the region does not support unverified email addresses yet"
 	case person.ProviderPending:
-		return "the user could bypass their identity provider with an email code, because the provider is not connected yet"
+		return "the user's identity provider is not connected yet, so the user could bypass it by signing in with an email code"
 	}
 	return ""
 }
@@ -76,12 +76,12 @@ func (r *importRun) checkNameOnlyMatch(org api.ImportOrganization) (reason strin
 	err = r.client.call(r.cmd.Context(), http.MethodGet, api.OrganizationsPath+"/"+out.Organization.ID, nil, &found)
 	switch {
 	case errorStatus(err) == http.StatusForbidden:
-		return "the region might match this organization to an existing one by name alone. Grant the API key the organizations:read permission, or " + upgradeHint, nil
+		return "this organization might be mistaken for an existing one with the same name. Grant the API key the organizations:read permission, or " + upgradeHint, nil
 	case err != nil:
 		return "", err
 	case slices.Contains([]string{found.ID, found.Slug}, directory.Fold(org.KnownAs)),
 		found.ReferenceID != "" && slices.Contains([]string{org.ReferenceID, org.KnownAs}, found.ReferenceID):
 		return "", nil
 	}
-	return fmt.Sprintf("the region would match this organization to %s by name alone; %s", found.Slug, upgradeHint), nil
+	return fmt.Sprintf("this organization would be mistaken for %s, which has the same name; %s", found.Slug, upgradeHint), nil
 }

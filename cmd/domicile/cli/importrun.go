@@ -53,7 +53,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	var runErr error
 	for _, o := range plan.Organizations {
 		if err := r.importOrganization(o); err != nil {
-			runErr = fmt.Errorf("the import stopped at %s; run it again to continue: %w", o.Description, err)
+			runErr = fmt.Errorf("the import stopped at %s (run it again to continue): %w", o.Description, err)
 			break
 		}
 	}
@@ -207,7 +207,7 @@ func (r *importReport) countRejected() (n int) {
 
 func (r *importReport) rejectionError() error {
 	if n := r.countRejected(); n > 0 {
-		return fmt.Errorf("could not import all rows (%d failed); see above for details", n)
+		return fmt.Errorf("%d of the rows could not be imported; see above for details", n)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (c *IssuerCheck) IsRequested() bool {
 // requested, Run only prints a warning.
 func (c *IssuerCheck) Run(cmd *cobra.Command, issuer string) error {
 	if !c.IsRequested() {
-		cmd.PrintErrln("The running nodes were not checked. Any node that still has its old certificate will be disconnected. Add --check-nodes to check them.")
+		cmd.PrintErrln("The running nodes were not checked because --check-nodes was not given. Any node that still has its old certificate will be disconnected.")
 		return nil
 	}
 	region, err := callOperation(&c.target, cmd, api.Do.ListMembers, nil, nil)
@@ -58,7 +58,7 @@ func checkIssuers(members []api.Member, issuer string) error {
 			problems = append(problems,
 				fmt.Sprintf("%s has a certificate from CA %s (copy the new certificate and key to that node)", m.Node, m.Issuer))
 		case m.State == "down":
-			problems = append(problems, m.Node+" is not responding (start the node, or remove it from the region)")
+			problems = append(problems, m.Node+" is not responding (start or remove that node)")
 		default:
 			problems = append(problems,
 				"the certificate of "+m.Node+" is unknown (try again, or upgrade the node that handled this request)")

@@ -16,7 +16,7 @@ func newKeyCommand() *cobra.Command {
 	}
 	descendants := resource[api.KeyDescendant]{
 		target: t, columns: "NAME name, KIND kind, ORGANIZATION organization, MADE BY created_by, EXPIRES expires_at, ID id",
-		emptyText: "No active API keys or setup links were created by this API key.",
+		emptyText: "This API key has not created any API keys or setup links that are still active.",
 	}
 	cmd := newCommandGroup("key", "Manage API keys and their permissions", t,
 		newShowCommand(res, "create", do.CreateKey, "Create an API key and print it; the key is shown only once",
@@ -49,9 +49,9 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 			case len(created.Descendants) == 0:
 				return res.target.PrintResult(out, "%s", message)
 			case cascade:
-				message += " The API keys and setup links that it created are also revoked."
+				message += " The API keys and setup links created by this key were also revoked."
 			default:
-				message += " The API keys and setup links that it created still work. To revoke them, run the command again with --cascade."
+				message += " The API keys and setup links created by this key still work. To revoke them, run the command again with --cascade."
 			}
 			if !res.target.IsJSON() {
 				if err := res.target.PrintResult(out, "%s", message); err != nil {
@@ -78,7 +78,7 @@ func newSetupLinkCommand() *cobra.Command {
 		newShowCommand(res, "create", do.CreateSetupLink, "Create a setup link and print it; the link is shown only once",
 			"domicile setup-link create acme --name it@acme.example --step sign-in --step domains"),
 		newListCommand(res, "list", do.ListSetupLinks, ""),
-		newActionCommand(t, "revoke", do.RevokeSetupLink, "Revoke a setup link and sign out anyone who opened it",
+		newActionCommand(t, "revoke", do.RevokeSetupLink, "Revoke a setup link and end the sessions started from it",
 			"Revoked setup link %s."))
 }
 
@@ -86,7 +86,7 @@ func newConsoleCommand() *cobra.Command {
 	t := new(target)
 	cmd := &cobra.Command{
 		Use: "console", Short: "Print a link that opens the console in your browser", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Prints a single-use link that opens the console in a browser. The link expires after ten minutes. The browser is\nsigned in as the operator for 12 hours, or until you sign it out with 'domicile key revoke'.",
+		Long: "Prints a single-use link that opens the console in a browser. The link expires after ten minutes. The browser stays\nsigned in as the operator for 12 hours, or until you end the session with 'domicile key revoke'.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			link, err := callOperation(t, cmd, api.Do.CreateConsoleLink, nil, nil)
 			if err != nil {

@@ -26,7 +26,7 @@ func NewKeyringCommand() *cobra.Command {
 	activate := f.String("activate", "", "ID of the key to use for encryption from now on")
 	reseal := f.Bool("reseal", false, "re-encrypt the region's stored secrets with the active key")
 	status := f.Bool("status", false, "show which nodes have each key and what data still depends on it")
-	remove := f.String("remove", "", "ID of a key to remove from the file; fails if data is still encrypted with it")
+	remove := f.String("remove", "", "ID of the key to remove from the file; fails if any data is still encrypted with that key")
 	cmd.MarkFlagsMutuallyExclusive("activate", "reseal", "status", "remove")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
@@ -83,7 +83,7 @@ func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None
 		cmd.PrintErrf("%s is still using its previous keyring: %s\n", sanitize(nodeErr.Node), sanitize(nodeErr.Error))
 	}
 	if len(ring.Unknown) > 0 {
-		cmd.PrintErrf("Keep all keys, because the following could not be checked: %s\n",
+		cmd.PrintErrf("Do not remove any keys yet, because the following could not be checked: %s\n",
 			sanitize(strings.Join(ring.Unknown, ", ")))
 	}
 	return t.print(cmd.OutOrStdout(), ring, tbl)

@@ -24,7 +24,7 @@ func newLogListCommand[In, Out, T any](res resource[T], o api.Operation[In, Out]
 		case !*csv:
 			return res.list(cmd, o.Spec, args, query, *limit)
 		case cmd.Flags().Changed("limit") || res.target.IsJSON():
-			return Usagef("--csv cannot be combined with --limit or --output, because it always writes all rows as CSV")
+			return Usagef("--csv always writes all rows as CSV and cannot be combined with --limit or --output")
 		}
 		return res.target.writeCSV(cmd, o.Spec, args, query)
 	})

@@ -18,13 +18,13 @@ func newLossCommand() *cobra.Command {
 		columns: "ID id, BEGUN begun_at, PEOPLE people, PLACES memberships, MUCH much, RESTORED restored, BY actor, LAST last_at, MOSTLY why",
 	}
 	return newCommandGroup("loss", "Review and restore access that users lost", t,
-		newListCommand(res, "list", api.Do.ListLosses, "List losses, newest first"), newLossGetCommand(t),
+		newListCommand(res, "list", api.Do.ListLosses, "List records of lost access, newest first"), newLossGetCommand(t),
 		newLossRestoreCommand(t), newEndRestorationCommand(t))
 }
 
 func newLossGetCommand(t *target) *cobra.Command {
 	o := api.Do.GetLoss.Spec
-	return newOperationCommand("get", o, "Show what access each user lost, when, why, and who removed it",
+	return newOperationCommand("get", o, "Show the access that each user lost, including when, why and by whom it was removed",
 		func(cmd *cobra.Command, args []string, _ any) error {
 			c, path, err := t.resolvePath(cmd, o, args)
 			if err != nil {

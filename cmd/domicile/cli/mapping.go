@@ -20,7 +20,7 @@ func newMappingCommand() *cobra.Command {
 		newShowCommand(res, "get", api.Do.GetAccess, "Show the active group mappings"),
 		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
 		newMappingUndoCommand(t), newMappingTakeOverCommand(res),
-		newMappingWaitOrActivateCommand(t, "wait", "Postpone applying the group mappings until you run 'domicile mapping activate'; groups still sync", true),
+		newMappingWaitOrActivateCommand(t, "wait", "Keep syncing groups, but do not apply the group mappings until you run 'domicile mapping activate'", true),
 		newMappingWaitOrActivateCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
@@ -118,7 +118,7 @@ func newMappingPreviewCommand(t *target) *cobra.Command {
 }
 
 func addConvertFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("convert", false, "let the identity provider take over existing users who were added manually")
+	return cmd.Flags().Bool("convert", false, "let the identity provider manage existing users who were added manually")
 }
 
 func newMappingApplyCommand(t *target) *cobra.Command {
@@ -174,7 +174,7 @@ func newMappingWaitOrActivateCommand(t *target, verb, short string, waiting bool
 func newMappingHistoryCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "history ORGANIZATION",
-		Short: "List earlier group mappings that can be restored, newest first",
+		Short: "List earlier versions of the group mappings that can be restored, newest first",
 		Args:  ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			versions, err := t.listMappingVersions(cmd, args[0])
@@ -293,7 +293,7 @@ func newMappingPreviewTable(p *api.AccessPreview) table {
 		t.rows = append(t.rows, []string{"note", warning})
 	}
 	for _, person := range p.Collisions {
-		note := " already exists, so the identity provider could not create this user. Use --convert to let the identity provider manage the existing user"
+		note := " already exists and could not be provisioned. Use --convert to let the identity provider manage the existing user"
 		if person.Converted {
 			note = " will be managed by the identity provider"
 		}

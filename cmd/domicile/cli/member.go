@@ -24,8 +24,8 @@ func newMemberCommand() *cobra.Command {
 	allow := newActionCommand(t, "allow", do.AllowMember, "", "Node %s can now rejoin with an empty data directory.")
 	allow.Long = "Allows a removed node, specified by name, to rejoin the region. Start the node with an empty data directory."
 	keep := newActionCommand(t, "keep", do.KeepMember, "",
-		"The region now uses the data from node %s. Run 'domicile member list' and replace the nodes that are shown as excluded.")
-	keep.Long = "Keeps one node's data when the nodes have diverged and no version has a majority. The chosen node becomes the leader,\nand writes resume. Nodes with different data are excluded. They serve no requests, and their data directories are\nkept until you replace the nodes."
+		"The region now uses the data from node %s. Run 'domicile member list' and replace any excluded nodes.")
+	keep.Long = "Keeps one node's data when the nodes have diverged and no majority agrees. The chosen node becomes the leader, and\nwrites resume. Nodes with different data are excluded and serve no requests. Their data directories are kept\nuntil you replace those nodes."
 	return newCommandGroup("member", "Manage the nodes of a region", t,
 		newListCommand(res, "list", do.ListMembers, "List the region's nodes, as seen by the responding node"), remove,
 		newListRemovedNodesCommand(t), allow, newMemberTransferCommand(t),

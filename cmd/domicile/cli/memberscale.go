@@ -103,7 +103,7 @@ func (s *scaler) runOnce(ctx context.Context) error {
 	case from == 0:
 		size, err := s.set.loadNodeCount(ctx)
 		if size != 0 && size != s.to {
-			return fmt.Errorf("%w; start it with %d replicas first", errResizeWhileStopped, size)
+			return fmt.Errorf("%w; start the region with %d replicas first", errResizeWhileStopped, size)
 		}
 		return err
 	}

@@ -28,7 +28,7 @@ type mirrorFlags struct{ file, name string }
 
 func (s *mirrorFlags) openDatabase() (*mirror.Database, error) {
 	if strings.Contains(s.file, "://") {
-		return nil, Usagef("--to-file must name a file that contains the URL. The URL itself is not accepted because other users can see command-line arguments")
+		return nil, Usagef("--to-file must name a file that contains the URL. Do not pass the URL directly, because other users can see command-line arguments")
 	}
 	if !mirror.SchemaName.MatchString(s.name) {
 		return nil, Usagef("--schema must contain only lowercase letters, digits and underscores, and be at most 63 characters long (for example, domicile_eu)")
@@ -90,7 +90,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorFlags) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show how far the tables lag behind the region", Args: ValidateArgs(cobra.NoArgs),
-		Long:    "Queries only the database. Every ten seconds, a running mirror records that the tables are up to date, even if there\nare no new events.",
+		Long:    "Shows the lag by querying the database, without contacting the region. A running mirror records every ten seconds\nthat the tables are up to date, even if there are no new events.",
 		Example: "domicile mirror status --to-file postgres-url --max-behind 1m",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			database, err := schema.openDatabase()
@@ -119,7 +119,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorFlags) *cobra.Command {
 			return err
 		},
 	}
-	durationVar(cmd.Flags(), &limit, "max-behind", "maximum allowed lag, such as 1m; fail if the tables may be further behind")
+	durationVar(cmd.Flags(), &limit, "max-behind", "fail if the tables may lag by more than this duration, such as 1m")
 	return cmd
 }
 

@@ -24,7 +24,7 @@ func newMoveCommand() *cobra.Command {
 		newMoveDestinationCommand(t),
 		newMoveStepCommand(res, "request", do.RequestMove, "to",
 			"`file` created by running 'domicile move destination' on the destination cluster"),
-		newShowCommand(res, "consent", do.ConsentToMove, "Consent to a move, using an API key created by an owner"),
+		newShowCommand(res, "consent", do.ConsentToMove, "Consent to a move (requires an API key created by an owner)"),
 		newActionCommand(t, "cancel", do.CancelMove, "", "Organization %s no longer has a move in progress."),
 		newShowCommand(res, "freeze", do.FreezeMove, ""),
 		newShowCommand(res, "unfreeze", do.UnfreezeMove,
@@ -119,9 +119,9 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 	}
 	out := cmd.Flags().String("out", "", "output `file`, or - for standard output")
 	since := cmd.Flags().String("since", "",
-		"write only the changes since the archive in `file`; import that archive into the destination cluster first")
+		"write only the changes since the archive in `file`, which must be imported into the destination cluster first")
 	copyFor := cmd.Flags().String("copy-for", "",
-		"write a test copy without personal data for the region described in `file` (the output of 'domicile move destination')")
+		"write a test copy without personal data; `file` is the output of 'domicile move destination' in the target region")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var order api.ArchiveOrder
 		if *out == "" {
@@ -176,7 +176,7 @@ const slugUsage = "new slug to use if the organization's slug is already taken i
 func newMoveImportCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "import FILE",
-		Short:   "Upload an archive, and create the organization if the archive is final or a test copy",
+		Short:   "Upload an archive and, if it is a final archive or a test copy, create the organization",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Long:    "Only a final archive (one written after the organization was frozen) or a test copy creates the organization.\nAn earlier archive is just uploaded and checked. If the command is interrupted, run it again.",
 		Example: "domicile move import final.archive --receipt acme.receipt",
@@ -206,7 +206,7 @@ func newMoveImportCommand(t *target) *cobra.Command {
 			file := cmp.Or(*receipt, arrival.Slug+".receipt")
 			if err := WriteFile(cmd.Context(), file,
 				func(w io.Writer) error { return printJSON(w, arrival.Receipt) }); err != nil {
-				return fmt.Errorf("the organization was imported, but the receipt could not be written (run the command again to retry): %w", err)
+				return fmt.Errorf("the organization was imported, but the receipt could not be written: %w. Run the command again to write the receipt", err)
 			}
 			cmd.PrintErrf("Next, run this against the old cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)
 		}

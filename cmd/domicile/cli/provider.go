@@ -22,7 +22,7 @@ func newProviderCommand() *cobra.Command {
 func newProviderShowCommand(res resource[api.Provider]) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show ISSUER",
-		Short: "Show an identity provider, its connections, and changes to its endpoints",
+		Short: "Show an identity provider with its connections and endpoint changes",
 		Args:  ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, err := callOperation(res.target, cmd, api.Do.ListProviders, nil, url.Values{"issuer": args})

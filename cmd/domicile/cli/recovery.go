@@ -126,7 +126,7 @@ func confirmRestorePlan(cmd *cobra.Command, t *target, plan *api.Recovered, yes 
 	case yes:
 		return nil
 	case !isInteractive(cmd):
-		return Usagef("preview with --dry-run, then add --yes to confirm")
+		return Usagef("confirmation required: preview with --dry-run, then add --yes to apply the changes")
 	}
 	if err := t.printRestoreSteps(cmd, plan, "possible"); err != nil {
 		return err
@@ -141,13 +141,13 @@ func (t *target) printRestoreSteps(cmd *cobra.Command, r *api.Recovered, doneLab
 	}
 	cmd.PrintErrf("Backup: %s. Users who gain access: %d. Users who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
 	if len(r.Doubts) > 0 {
-		cmd.PrintErrln("The backup may be out of date, and no copy of the organization was saved when it was deleted. Review these warnings:")
+		cmd.PrintErrln("The backup may be out of date, and no copy was saved when the organization was deleted. Review these warnings:")
 	}
 	for _, doubt := range r.Doubts {
 		cmd.PrintErrln("  - " + sanitize(doubt))
 	}
 	if r.Remaining > 0 {
-		cmd.PrintErrf("The preview is INCOMPLETE because it timed out. The counts omit the remaining %d steps. Use --only to preview one part at a time.\n", r.Remaining)
+		cmd.PrintErrf("The preview timed out and is INCOMPLETE. The counts omit the remaining %d steps. Use --only to preview one part at a time.\n", r.Remaining)
 	}
 	return nil
 }

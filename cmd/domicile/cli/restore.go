@@ -65,10 +65,10 @@ func newRestoreCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "the node's configuration file")
-	cmd.Flags().StringVar(&from, "from", "", "backup to restore from the backup location: a `name`, a time, or 'latest'")
+	cmd.Flags().StringVar(&from, "from", "", "`name` or time of a backup in the configured backup location, or 'latest'")
 	cmd.Flags().StringVar(&backup, "backup", "", "backup file to restore")
 	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a stopped node")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation with --from-data")
+	cmd.Flags().BoolVar(&yes, "yes", false, "skip the confirmation prompt for --from-data")
 	guard.addFlags(cmd)
 	out.AddFlag(cmd)
 	return cmd
@@ -106,7 +106,7 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 		return report, err
 	}
 	if doubt != nil && doubt.Serious {
-		return report, fmt.Errorf("nothing was restored because backup %s may come from a region that was accidentally started without data. Use --from %s to restore an older backup, or --from %[1]s to restore this one anyway", found.Name, doubt.Older.Name)
+		return report, fmt.Errorf("backup %s may come from a region that was accidentally started without data, so nothing was restored. Use --from %s to restore an older backup, or --from %[1]s to restore this one anyway", found.Name, doubt.Older.Name)
 	}
 	err = l.read(cmd, found.Name, func(r *backupReader) error {
 		summary, err := node.Restore(cmd.Context(), cfg, found.Name, r, newWarningLogger(cmd.ErrOrStderr()))
@@ -122,7 +122,7 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 func restoreFromDataDir(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
 	confirmRestore := func(found storage.BackupSummary) error {
 		fmt.Fprintf(cmd.ErrOrStderr(),
-			"%s contains data for region %s up to change %d at %s (%d organizations, %d users).\nAny later change that the region acknowledged but this node did not receive is LOST. Changes that were in progress\nmay be included even though they were never acknowledged.\nNever start the other nodes with their old data. Empty their data directories first.\n",
+			"%s contains data for region %s up to change %d at %s (%d organizations, %d users).\nLater changes that this node did not receive will be LOST, even if the region acknowledged them. Changes that were\nin progress may be included even though they were never acknowledged.\nNever start the other nodes with their old data. Empty their data directories first.\n",
 			dir, found.Region, found.Seq, found.Time.Format(time.RFC3339), found.Organizations, found.Users)
 		if yes {
 			return nil

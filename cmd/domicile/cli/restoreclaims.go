@@ -23,7 +23,7 @@ type volumeClaimGuard struct {
 
 func (g *volumeClaimGuard) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil,
-		"fail if a volume claim with one of these `names` exists (only in a Kubernetes pod)")
+		"fail if a volume claim with one of these `names` exists (works only in a Kubernetes pod)")
 	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute,
 		"how long to keep trying to reach Kubernetes for the --unless-claims check")
 	addServiceAccountFlag(cmd, &g.account)

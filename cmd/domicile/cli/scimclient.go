@@ -20,6 +20,6 @@ func newSCIMClientCommand() *cobra.Command {
 		create,
 		newListCommand(res, "list", do.ListScimClients, "List an organization's clients"),
 		newShowCommand(resource[api.ScimClientApproval]{target: t}, "approve", do.ApproveScimClient,
-			"Create a single-use code for approving a client on the authorization page"),
+			"Create a single-use code to approve a client on the authorization page"),
 		newActionCommand(t, "delete", do.DeleteScimClient, "Delete a client and revoke its tokens", "Deleted client %s."))
 }

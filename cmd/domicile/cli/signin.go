@@ -87,7 +87,7 @@ func (t *target) endSession(cmd *cobra.Command, organization, name string) error
 			return lookupErr
 		}
 		if len(sessions) == 0 {
-			return fmt.Errorf("%q does not match a session ID, or a signed-in user's name or email address", name)
+			return fmt.Errorf("%q is neither a session ID nor the name or email address of a signed-in user", name)
 		}
 		id, matchErr := requireSingleMatch(sessions, name, func(s api.PersonSession) (string, string) {
 			return s.ID, orDash(s.Agent) + " from " + orDash(s.Address)
@@ -148,12 +148,12 @@ func newLinkListCommand(res resource[api.Link]) *cobra.Command {
 func newLinkDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete ORGANIZATION ID|NAME|EMAIL [LINK-ID]",
-		Short: "Unlink one or all of a user's identities, so that the next sign-in can link a new one",
+		Short: "Unlink one or all of a user's identities so that a new one can be linked at the next sign-in",
 		Args:  ValidateArgs(cobra.RangeArgs(2, 3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
 				return t.sendAndReport(cmd, api.Do.DeleteLinks.Spec, args, nil,
-					"User %s no longer has any linked identities. Their next sign-in will be treated as their first.", args[1])
+					"User %s no longer has any linked identities. The user's next sign-in will be treated as a first sign-in.", args[1])
 			}
 			return t.sendAndReport(cmd, api.Do.DeleteLink.Spec, args, nil, "Deleted link %s.", args[2])
 		},

@@ -70,12 +70,12 @@ func (f *simulateFlags) addFlags(cmd *cobra.Command) {
 	flags.IntVar(&f.groups, "groups", 10, "number of groups in the initial cycle")
 	flags.IntVar(&f.cycles, "cycles", 2, "number of incremental cycles after the initial one")
 	flags.Uint64Var(&f.seed, "seed", 1, "random seed; the same seed produces the same directory and the same changes")
-	flags.IntVar(&f.concurrency, "concurrency", 0, "number of concurrent requests (default: depends on the identity provider)")
+	flags.IntVar(&f.concurrency, "concurrency", 0, "number of concurrent requests (the default depends on the identity provider)")
 	flags.Float64Var(&f.rate, "rate", 0, "maximum number of requests per second (default: no limit)")
-	flags.BoolVar(&f.keep, "keep", false, "keep the test directory at the end (the default unless --clean-up is set)")
-	flags.BoolVar(&f.cleanUp, "clean-up", false, "delete the test directory at the end")
+	flags.BoolVar(&f.keep, "keep", false, "keep the test directory after the run (the default unless --clean-up is set)")
+	flags.BoolVar(&f.cleanUp, "clean-up", false, "delete the test directory after the run")
 	flags.BoolVar(&f.list, "list", false, "list the available dialects and their characteristics")
-	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print the progress of each phase, even when not on a terminal")
+	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print the progress of each phase, even if the output is not a terminal")
 	f.output.AddFlag(cmd)
 }
 
@@ -118,7 +118,7 @@ func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Co
 		return simulate.Config{}, Usagef("unknown dialect %q; run 'domicile simulate --list' to see the available dialects", args[0])
 	}
 	if f.base == "" || f.token == "" && f.tokenFile == "" {
-		return simulate.Config{}, Usagef("--base and either --token-file or --token are required")
+		return simulate.Config{}, Usagef("specify --base and either --token-file or --token")
 	}
 	if u, err := url.Parse(f.base); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
 		return simulate.Config{}, Usagef("--base must be a URL such as https://us.example.com/scim/v2/ORG")

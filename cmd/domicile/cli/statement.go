@@ -70,7 +70,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 		}})
 	})
 	cmd.Flags().StringVar(&after, "after", "",
-		"also verify that the log has not been rewritten since this earlier export `file`")
+		"also verify that the log has not been rewritten since the earlier export in `file`")
 	cmd.Flags().StringVar(&afterCA, "after-ca", "",
 		"CA `file` for the earlier export, if the CA has since been replaced or the organization has moved")
 	return cmd
@@ -136,7 +136,7 @@ func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Stateme
 		return s, fmt.Errorf("%s: %w%s. Use the original file, or create a new one", file, err,
 			describeFirstChange(seal.UnverifiedText(data)))
 	case errors.Is(err, seal.ErrUnknownAuthority):
-		return s, fmt.Errorf("%s was signed by a certificate whose CA is not in %s. If the CA has since been replaced, pass the old ca.pem with %s", file, ca, caFlag)
+		return s, fmt.Errorf("%s was signed with a certificate from a CA that is not in %s. If the CA has since been replaced, pass the old ca.pem with %s", file, ca, caFlag)
 	case errors.Is(err, seal.ErrRevoked):
 		return s, fmt.Errorf("%s: %w. If you received the file before the certificate was revoked, pass the ca.pem from that time with %s", file, err, caFlag)
 	}
@@ -152,7 +152,7 @@ func describeFirstChange(data []byte) string {
 	case err != nil:
 		return ": " + sanitize(err.Error())
 	}
-	return ". The changed row cannot be identified. Possible causes are rows removed from the start or end, edits to rows that have no hash, or recomputed hashes"
+	return ". The changed row cannot be identified. Someone may have removed rows from the start or end, edited rows that have no hash, or recomputed the hashes"
 }
 
 func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, *auditfile.Log, error) {

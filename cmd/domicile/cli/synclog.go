@@ -26,7 +26,7 @@ func newSyncLogCommand() *cobra.Command {
 		newLogListCommand(res, api.Do.ListSyncLog, "List the sync log, newest first"),
 		newShowCommand(res, "get", api.Do.GetSyncRow, "Show a log entry, including its SCIM document"),
 		newShowCommand(replay, "replay", api.Do.ReplaySyncRow,
-			"Show what a logged request would do if it were sent now, without changing anything"), newSCIMDryRunCommand(replay))
+			"Show what a logged request would do now, without changing anything"), newSCIMDryRunCommand(replay))
 }
 
 func newSCIMDryRunCommand(res resource[api.ScimRehearsal]) *cobra.Command {

@@ -29,7 +29,7 @@ func newTeamCommand() *cobra.Command {
 		},
 	}
 	add := newShowCommand(newUserAccessResource(t), "add", do.PutTeamMember,
-		"Manually add a user to a team, or change their role in it")
+		"Manually add a user to a team, or change the user's team role")
 	add.Example = "domicile team add acme Payments ada@acme.example --role administrator --expires 30d"
 	return newCommandGroup("team", "Manage an organization's teams and their members", t,
 		newListCommand(res, "list", do.ListTeams, "List an organization's teams"),

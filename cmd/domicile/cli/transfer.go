@@ -25,7 +25,7 @@ type orgTransfer struct {
 func newOrgMoveCommand(t *target) *cobra.Command {
 	return newTransferCommand(t, (*orgTransfer).move, &cobra.Command{
 		Use: "move ORGANIZATION", Short: "Move an organization to another cluster or region",
-		Long:    "The first run requests consent from the organization's owners and exits with status 1. After they have consented,\nrun the command again. It copies the organization without interrupting service. It then blocks writes, copies the\nremaining changes, and deletes the organization from this cluster.\nIf the command is interrupted, run it again to resume.",
+		Long:    "The first run requests consent from the organization's owners and exits with status 1. Once consent is given, run\nthe command again. The second run copies the organization without interrupting service. It then blocks writes,\ncopies the remaining changes, and deletes the organization from this cluster.\nIf the command is interrupted, run it again to resume.",
 		Example: "domicile org move acme --to-url https://eu.example.com --to-token-file eu-token",
 	})
 }
@@ -33,7 +33,7 @@ func newOrgMoveCommand(t *target) *cobra.Command {
 func newOrgCopyCommand(t *target) *cobra.Command {
 	return newTransferCommand(t, (*orgTransfer).copy, &cobra.Command{
 		Use:     "copy ORGANIZATION",
-		Short:   "Copy an organization to a test region, omitting secrets, webhooks, logs, and users' names and email addresses",
+		Short:   "Copy an organization to a test region without secrets, webhooks, logs, or users' names and email addresses",
 		Example: "domicile org copy acme --to-url https://test.example.com --to-token-file test-token",
 	})
 }

@@ -58,7 +58,7 @@ func newUserInviteCommand(res resource[api.UserWithGroups]) *cobra.Command {
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewUser]())
 	teams := cmd.Flags().StringArray("team", nil, "ID or name of a team to add the user to (repeatable)")
-	teamRole := cmd.Flags().String("team-role", "member", "role in these teams: member or administrator")
+	teamRole := cmd.Flags().String("team-role", "member", "the user's role in the teams given with --team: member or administrator")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.buildBody(cmd)
 		if err != nil {
@@ -105,7 +105,7 @@ func newUserConvertCommand(t *target) *cobra.Command {
 func newUserRenameCommand(t *target) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
-		Use: "rename ORGANIZATION", Short: "Change every user name to the user's primary email address in one atomic step",
+		Use: "rename ORGANIZATION", Short: "Atomically change each user name to the user's primary email address",
 		Args: ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			res := resource[api.UserRenamingResult]{target: t, table: newRenameResultTable}

@@ -62,7 +62,7 @@ func sendControlRequest(ctx context.Context, dir, method, action, name, body str
 	}
 	resp, err := client.Do(request)
 	if err != nil {
-		return fmt.Errorf("'domicile dev' is not running in %s; use --data to specify its data directory (%w)", dir, err)
+		return fmt.Errorf("'domicile dev' is not running in %s (use --data to specify its data directory): %w", dir, err)
 	}
 	defer resp.Body.Close()
 	respBody, err := io.ReadAll(io.LimitReader(resp.Body, 4096))

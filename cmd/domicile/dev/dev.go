@@ -120,7 +120,7 @@ func removeInstallation(dir string) error {
 		return fmt.Errorf("read %s: %w", dir, err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "us", "pki")); err != nil {
-		return fmt.Errorf("%s was not removed because it does not look like a dev installation; remove it manually", dir)
+		return fmt.Errorf("refusing to remove %s because it does not look like a dev installation; remove the directory manually", dir)
 	}
 	if conn, err := net.Dial("unix", controlSocketPath(dir)); err == nil {
 		_ = conn.Close()

@@ -69,7 +69,7 @@ func (d *Database) ReadState(ctx context.Context) (s State, err error) {
 }
 
 // errConcurrentUpdate means that another mirror changed the schema after this mirror read the stored state.
-var errConcurrentUpdate = errors.New("another mirror updated the schema first")
+var errConcurrentUpdate = errors.New("the schema was updated concurrently by another mirror")
 
 // update calls the given function in a transaction that has exclusive access to the schema. It returns
 // errConcurrentUpdate if the stored state no longer matches the expected state.

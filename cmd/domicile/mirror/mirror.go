@@ -154,10 +154,10 @@ func (m *Mirror) syncOnce(ctx context.Context) (caughtUp bool, err error) {
 		return false, m.loadSnapshot(ctx, "the schema was created by an older release")
 	case !same && m.syncedAttributes != nil && slices.Equal(m.syncedAttributes, m.source.Attributes):
 		// Stop here, or the two mirrors would keep replacing each other's snapshot.
-		return false, permanentErrorf("schema %s is now being updated by another mirror whose API key can read different attributes",
+		return false, permanentErrorf("schema %s is being updated by another mirror whose API key has access to different attributes",
 			m.Database.schema)
 	case !same:
-		return false, m.loadSnapshot(ctx, "the attributes that the API key can read have changed since the last snapshot")
+		return false, m.loadSnapshot(ctx, "the set of attributes available to the API key has changed since the last snapshot")
 	case m.state.Position == m.missedPosition:
 		return false, m.loadSnapshot(ctx, ErrMissed.Error())
 	}

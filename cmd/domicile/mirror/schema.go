@@ -113,7 +113,7 @@ func (t *transaction) readState(ctx context.Context) (s State, err error) {
 		return s, err
 	}
 	if s.version > len(migrations) {
-		return s, permanentErrorf("schema %s is at version %d, but this release supports only up to version %d; use a newer domicile release", t.schema, s.version, len(migrations))
+		return s, permanentErrorf("schema %s is at version %d, but this release supports versions up to %d; use a newer domicile release", t.schema, s.version, len(migrations))
 	}
 	err = t.QueryRow(ctx, t.substituteSchema(`SELECT region, cluster, organization_id, attributes, position, as_of,
 		greatest(extract(epoch FROM clock_timestamp() - as_of), 0)::float8 FROM domicile.mirror`),

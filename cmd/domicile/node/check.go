@@ -137,7 +137,7 @@ func checkCanJoin(cfg config.Config) error {
 	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
 		return nil
 	}
-	return fmt.Errorf("this node has no data, and peer.seeds lists no other nodes, so it cannot create or join a region. Add seeds, or change peer.bootstrap_expect from %d to 1 to run a single-node region", cfg.Peer.BootstrapExpect)
+	return fmt.Errorf("this node cannot create or join a region because it has no data and peer.seeds lists no other nodes. Add seeds, or change peer.bootstrap_expect from %d to 1 to run a single-node region", cfg.Peer.BootstrapExpect)
 }
 
 func hasData(cfg config.Config) bool {
@@ -165,14 +165,14 @@ func (n *node) collectWarnings(now time.Time) []string {
 	// after nodes are removed.
 	if listed, wanted := len(peerAddresses(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; listed < wanted && !hasData(n.cfg) {
 		found = append(found,
-			fmt.Sprintf("this node can join a region but cannot create one, because peer.bootstrap_expect is %d and only %d nodes are listed in peer.seeds and peer.advertise", wanted, listed))
+			fmt.Sprintf("this node can join a region but cannot create one. peer.bootstrap_expect is %d, but peer.seeds and peer.advertise together list only %d nodes", wanted, listed))
 	}
 	region, _ := n.cfg.ToDirectoryRegions()
 	if pair := n.keys.live.certificate.Load(); pair != nil {
 		for _, address := range []string{region.URL, region.LoginURL} {
 			if u, err := url.Parse(address); err == nil && pair.Leaf.VerifyHostname(u.Hostname()) != nil {
 				found = append(found,
-					fmt.Sprintf("the public certificate is not valid for %s. Browsers will reject it unless this node is behind a proxy that has its own certificate", u.Hostname()))
+					fmt.Sprintf("the public certificate is not valid for %s. Browsers will reject the certificate unless this node is behind a proxy that presents its own", u.Hostname()))
 				break
 			}
 		}
@@ -214,9 +214,9 @@ func mailOAuthWarning(ctx context.Context, cfg config.Config) string {
 	switch err := egress.New(egressConfigForURL(cfg, egress.ToMail, address, oauth.AllowPrivate)).ValidateURL(ctx,
 		oauth.TokenURL); {
 	case errors.Is(err, egress.ErrRefusedAddress):
-		return fmt.Sprintf("sending email will fail because %s (from mail.oauth.token_url) cannot be used: %v. To allow a private network, add it to mail.oauth.allow_private", address.Host, err)
+		return fmt.Sprintf("sending email will fail because the host %s in mail.oauth.token_url cannot be used: %v. To allow a private network, add it to mail.oauth.allow_private", address.Host, err)
 	case err != nil:
-		return fmt.Sprintf("sending email will fail because %s (from mail.oauth.token_url) cannot be used: %v", address.Host, err)
+		return fmt.Sprintf("sending email will fail because the host %s in mail.oauth.token_url cannot be used: %v", address.Host, err)
 	}
 	return ""
 }

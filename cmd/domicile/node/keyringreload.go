@@ -173,11 +173,11 @@ func checkCanActivateKey(nodes []api.NodeReport, self, key string) error {
 		}
 	}
 	if len(lacking) > 0 {
-		return fmt.Errorf("cannot activate key %s because it is missing on %s. Add the key to every node's keyring before you activate it",
+		return fmt.Errorf("cannot activate key %s because it is missing on %s. Add the key to every node's keyring first",
 			key, strings.Join(lacking, ", "))
 	}
 	if len(unreachable) > 0 {
-		return fmt.Errorf("cannot activate key %s because some nodes did not report their keys (%s). Start or upgrade those nodes, or remove them from the region",
+		return fmt.Errorf("cannot activate key %s because some nodes did not report their keys (%s). Start, upgrade or remove those nodes",
 			key, strings.Join(unreachable, ", "))
 	}
 	return nil

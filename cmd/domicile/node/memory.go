@@ -14,7 +14,7 @@ import (
 func newMemoryGauge() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "domicile_memory_limit_bytes",
-		Help: "Memory available to this process: the cgroup limit or the machine's total memory, whichever is lower. 0 if unknown.",
+		Help: "Memory available to this process (the lower of the cgroup limit and the machine's total memory), or 0 if unknown.",
 	}, func() float64 { return memoryLimit(os.ReadFile) })
 }
 

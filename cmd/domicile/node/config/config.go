@@ -327,7 +327,7 @@ func (c *Config) validate() error {
 		errorf("exactly one of keyring_file and keyring_command is required")
 	}
 	if !slices.ContainsFunc(c.Regions, func(r Region) bool { return r.ID == c.Region }) {
-		errorf("regions must list region %q, which this node serves", c.Region)
+		errorf("the regions setting must include this node's region, %q", c.Region)
 	}
 	for i, region := range c.Regions {
 		if directory.ValidateSlug(region.ID) != nil {
