@@ -73,7 +73,7 @@ func TestReady_newRegionStartsAtMaxLevel(t *testing.T) {
 func TestReady_newRegionToleratesStoppedNode(t *testing.T) {
 	c := newFullDiskCluster(t)
 	clustertest.Eventually(t, "a node waits for the level", func() bool {
-		return strings.Contains(fmt.Sprint(c.Node(0).CheckReady()), "waiting for the level")
+		return strings.Contains(fmt.Sprint(c.Node(0).CheckReady()), "waiting for the feature level")
 	}, func() any { return c.Node(0).CheckReady() })
 	c.Kill(c.Followers()[0])
 	for _, node := range c.Running() {

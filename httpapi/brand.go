@@ -65,7 +65,7 @@ func (srv *server) setBrandCookie(c *gin.Context) {
 	}
 }
 
-// restoreBrandFromCookie reads the cookie set by saveBrand and selects that organization's brand.
+// restoreBrandFromCookie reads the cookie set by setBrandCookie and selects that organization's brand.
 func (srv *server) restoreBrandFromCookie(c *gin.Context) {
 	setBrandOrganization(c, cookieValue(c.Request, srv.cookieName(brandCookie)))
 }

@@ -48,7 +48,7 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	}
 }
 
-// RejectsSecrets determines which of two secrets an IdP accepts, without a sign-in.
+// ProbeClientCredentials determines which of two secrets an IdP accepts, without a sign-in.
 func TestProbeClientCredentials(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	for name, c := range map[string]struct {

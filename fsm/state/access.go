@@ -18,7 +18,7 @@ var (
 		indexes: []*index[*directory.Team]{teamsByName},
 		version: func(t *directory.Team) uint64 { return t.Version },
 
-		nothingToErase: "It contains only team names.",
+		nothingToErase: "The table contains only team names.",
 	})
 	teamsByName = &index[*directory.Team]{less: func(a, b *directory.Team) bool {
 		return a.NameKey < b.NameKey || a.NameKey == b.NameKey && a.ID < b.ID
@@ -167,7 +167,7 @@ func (c *checker) checkAccess(v *View, o *Organization) {
 	}
 	for _, mapping := range settings.Manual.Teams {
 		_, stored := o.StoredTeam(mapping.Team)
-		c.assert(stored, "group %s is mapped to team %s, which has no stored record", mapping.Group, mapping.Team)
+		c.assert(stored, "group %s is mapped to team %s, which is not in the teams table", mapping.Group, mapping.Team)
 	}
 	for _, old := range o.access.history {
 		c.assert(old.Version < settings.Version,
@@ -175,7 +175,7 @@ func (c *checker) checkAccess(v *View, o *Organization) {
 			settings.Version)
 	}
 	c.assert(settings.Version <= v.seq && len(o.access.history) <= directory.MaxAccessVersions,
-		"the access settings have a version from the future, or their history is too long")
+		"the access settings have a future version or too many history entries")
 	groups := 0
 	for group := range o.AllGroups() {
 		if group.Source == directory.SourceSCIM {

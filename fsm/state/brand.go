@@ -11,7 +11,7 @@ var Brands = declareTable(table[*directory.Brand]{
 	order:   func(_, _ *directory.Brand) bool { return false },
 	version: func(b *directory.Brand) uint64 { return b.Version },
 
-	nothingToErase: "It contains only organization settings.",
+	nothingToErase: "The table contains only organization settings.",
 })
 
 // Brand returns the organization's brand, or a zero Brand if it has none.

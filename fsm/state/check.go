@@ -163,11 +163,11 @@ func (c *checker) checkNumber(o *Organization, id directory.ResourceID, n direct
 func (c *checker) checkMembers(o *Organization) {
 	for p := range o.members.All() {
 		_, hasReverse := o.memberGroups.Get(memberGroup{member: p.member, group: p.group})
-		c.assert(hasReverse, "membership of member %d in group %d is missing from the reverse index", p.member, p.group)
+		c.assert(hasReverse, "the membership of resource %d in group %d is missing from the reverse index", p.member, p.group)
 		_, groupExists := o.GroupByNumber(p.group)
 		_, isUser := o.UserByNumber(p.member)
 		_, isGroup := o.GroupByNumber(p.member)
-		c.assert(groupExists && (isUser || isGroup), "membership of member %d in group %d refers to a missing user or group",
+		c.assert(groupExists && (isUser || isGroup), "the membership of resource %d in group %d refers to a missing user or group",
 			p.member, p.group)
 		c.assert(p.group != p.member, "group %d is a member of itself", p.group)
 	}

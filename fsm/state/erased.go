@@ -26,7 +26,7 @@ var erasedUsers = declareTable(table[*directory.ErasedUser]{
 	expiry:               func(e *directory.ErasedUser) directory.Time { return e.At + directory.ErasedRetention },
 	organization:         func(e *directory.ErasedUser) directory.OrganizationID { return e.Organization },
 	outlivesOrganization: true,
-	nothingToErase:       "It contains only IDs and hashes.",
+	nothingToErase:       "The table contains only IDs and hashes.",
 })
 
 // Kinds of identifiers that are stored as hashes. These strings are part of the hash input and must not change.

@@ -14,7 +14,7 @@ var Freezes = declareTable(table[*directory.Freeze]{
 	version: func(f *directory.Freeze) uint64 { return f.Seq },
 	expiry:  func(f *directory.Freeze) directory.Time { return f.Expires },
 
-	nothingToErase: "It contains only organization IDs.",
+	nothingToErase: "The table contains only organization IDs.",
 })
 
 // ActiveFreeze returns the active freeze of an organization.

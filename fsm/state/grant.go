@@ -134,7 +134,7 @@ func (c *checker) checkGrants(v *View, o *Organization) {
 	deleted := deletedUserNumbers(o)
 	for grant := range o.AllGrants() {
 		_, stored := o.StoredTeam(grant.Team)
-		c.assert(stored || grant.Override || grant.Team == "", "a grant refers to team %s, which has no stored record",
+		c.assert(stored || grant.Override || grant.Team == "", "a grant refers to team %s, which is not in the teams table",
 			grant.Team)
 		c.assert(grant.Validate() == nil, "user number %d has an invalid grant", grant.User)
 		_, exists := o.UserByNumber(grant.User)

@@ -60,7 +60,7 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 	}
 }
 
-// Begin removes a limited number of expired grants per log entry. Removing a user's last grant in a team also removes
+// BeginEntry removes a limited number of expired grants per log entry. Removing a user's last grant in a team also removes
 // the user's role override there.
 func TestBeginEntry_removesExpiredGrants(t *testing.T) {
 	s, o := newSampleState(t)

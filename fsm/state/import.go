@@ -33,7 +33,7 @@ var (
 		frame: frameSCIMPath, fields: record.SCIMPath,
 		order: func(_, _ *directory.SCIMPath) bool { return false },
 
-		nothingToErase: "It contains only an organization setting.",
+		nothingToErase: "The table contains only an organization setting.",
 	})
 )
 

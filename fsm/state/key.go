@@ -21,7 +21,7 @@ var Keys = declareTable(table[*directory.Key]{
 	hashes:       func(k *directory.Key) []directory.Hash { return []directory.Hash{k.Hash} },
 	organization: func(k *directory.Key) directory.OrganizationID { return k.Organization },
 
-	nothingToErase: "It refers to users only by ID.",
+	nothingToErase: "The table refers to users only by ID.",
 })
 
 // KeyByHash returns the key with the given hash, regardless of its organization and kind. The caller must check the

@@ -222,7 +222,7 @@ func (c *checker) checkLossSteps(o *Organization) {
 	}
 	for step := range o.losses.steps.All() {
 		loss, ok := o.Loss(step.Loss)
-		c.assert(ok && step.Number <= loss.Steps, "step %d belongs to a loss that is missing or has fewer steps",
+		c.assert(ok && step.Number <= loss.Steps, "loss step %d is out of range or refers to a missing loss",
 			step.Number)
 		c.assertCount("users in a loss step", step.People, people[directory.LossStep{Loss: step.Loss, Number: step.Number}])
 	}

@@ -25,7 +25,7 @@ var (
 			return m.Modified + directory.ForwardingTTL
 		},
 
-		nothingToErase: "It contains only names of organizations and clusters.",
+		nothingToErase: "The table contains only names of organizations and clusters.",
 	})
 	// ArchiveParts holds uploaded archive parts until a command creates an organization from them.
 	ArchiveParts = declareTable(table[*directory.ArchivePart]{
@@ -36,7 +36,7 @@ var (
 		expiry:     func(p *directory.ArchivePart) directory.Time { return p.Expires },
 		maxRecords: directory.MaxPendingArchiveParts,
 
-		nothingToErase: "It contains only data of organizations that are not in this cluster, and keeps it for at most a week.",
+		nothingToErase: "The table contains only data of organizations that are not in this cluster, and keeps it for at most a week.",
 	})
 )
 

@@ -54,7 +54,7 @@ var knownNodes = declareTable(table[*directory.KnownNode]{
 	frame: frameKnownNode, fields: record.KnownNode,
 	order: func(a, b *directory.KnownNode) bool { return a.Name < b.Name },
 
-	nothingToErase: "It contains only node names.",
+	nothingToErase: "The table contains only node names.",
 })
 
 // KnownNode returns the node with the given name. The node can be a current or a former member of the cluster.

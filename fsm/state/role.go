@@ -12,7 +12,7 @@ var Roles = declareTable(table[*directory.Role]{
 	frame: frameRole, fields: record.Role,
 	order: func(a, b *directory.Role) bool { return a.ID < b.ID },
 
-	nothingToErase: "It contains only region settings.",
+	nothingToErase: "The table contains only region settings.",
 })
 
 // Role returns the custom role with the given ID.

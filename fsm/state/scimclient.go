@@ -15,7 +15,7 @@ var (
 		indexes:      []*index[*directory.SCIMClient]{scimClientsByID},
 		organization: func(scimclient *directory.SCIMClient) directory.OrganizationID { return scimclient.Organization },
 
-		nothingToErase: "It contains only credentials of identity providers.",
+		nothingToErase: "The table contains only credentials of identity providers.",
 	})
 	scimClientsByID = &index[*directory.SCIMClient]{less: lessSCIMClient, regionWide: true}
 )

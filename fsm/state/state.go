@@ -37,7 +37,7 @@ func (s *State) Publish() *View {
 	return view
 }
 
-// BeginEntry advances the ledger's clock to the leader's timestamp. The clock never moves backward. Begin also deletes a
+// BeginEntry advances the ledger's clock to the leader's timestamp. The clock never moves backward. It also deletes a
 // limited number of expired records from each table.
 func (s *State) BeginEntry(at directory.Time) {
 	const maxExpiredResults = 32768

@@ -341,7 +341,7 @@ func TestStoredResult_expiresAfterDeadline(t *testing.T) {
 		t.Error("request 33067 is still remembered")
 	}
 	if _, ok := s.StoredResult(id(33_068)); !ok {
-		t.Error("Begin removed more results than the limit allows")
+		t.Error("BeginEntry removed more results than the limit allows")
 	}
 	var b bytes.Buffer
 	if err := s.Publish().WriteSnapshot(&b); err != nil {

@@ -18,7 +18,7 @@ var tombstones = declareTable(table[*directory.Tombstone]{
 		return max(t.Arrived, t.Discarded, t.Deleted) + directory.ErasedRetention
 	},
 
-	nothingToErase: "It contains only numbers and hashes.",
+	nothingToErase: "The table contains only numbers and hashes.",
 })
 
 // Tombstone returns a copy of an organization's tombstone, which records events such as its deletion or its arrival

@@ -20,7 +20,7 @@ var transactions = declareTable(table[*usedTransaction]{
 	order:  func(a, b *usedTransaction) bool { return lessHash(a.hash, b.hash) },
 	expiry: func(t *usedTransaction) directory.Time { return t.expires + 1 }, // the transaction is still valid at exactly t.expires
 
-	nothingToErase: "It contains only hashes of random values.",
+	nothingToErase: "The table contains only hashes of random values.",
 })
 
 // IsTransactionUsed reports whether a sign-in transaction was consumed.

@@ -16,7 +16,7 @@ var Webhooks = declareTable(table[*directory.Webhook]{
 	},
 	organization: func(w *directory.Webhook) directory.OrganizationID { return w.Organization },
 
-	nothingToErase: "It contains only settings and a feed position.",
+	nothingToErase: "The table contains only settings and a feed position.",
 })
 
 // Webhook returns the organization's webhook with the given ID. An empty organization ID selects a region-level

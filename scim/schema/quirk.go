@@ -61,7 +61,7 @@ var quirkTable = [quirkCount]QuirkInfo{
 	},
 	ForeignSchemas: {
 		Name:        "foreignSchemas",
-		Description: "`schemas` contains unknown URNs: ignored",
+		Description: "Unknown URNs in `schemas` are ignored.",
 		NeededBy:    "OneLogin, Entra ID",
 		Source:      "OneLogin's SCIM templates (urn:scim:schemas:core:2.0); Microsoft's SCIM tutorial (a mistyped enterprise URN)",
 		Fixtures:    []string{"onelogin-01-connect-and-create", "entra-02-create-default-mapping"},
@@ -106,7 +106,7 @@ var quirkTable = [quirkCount]QuirkInfo{
 		Fixtures: []string{"interop-06-loose-values"},
 	},
 	JSONText: {
-		Name: "jsonText", Description: "JSON inside a string: parsed",
+		Name: "jsonText", Description: "JSON that is embedded in a string is parsed.",
 		NeededBy: "Entra ID (app roles)", Source: "Microsoft's page on attribute mappings (AppRoleAssignmentsComplex)",
 		Fixtures: []string{"interop-06-loose-values"},
 	},

@@ -37,7 +37,7 @@ func (all benchmarkTargets) close() {
 	}
 }
 
-// forEach calls measure for each product and stops at the first error.
+// forEach calls measure for each target and stops at the first error.
 func (all benchmarkTargets) forEach(measure func(*benchmarkTarget) error) error {
 	for _, p := range all {
 		if err := measure(p); err != nil {
@@ -48,7 +48,7 @@ func (all benchmarkTargets) forEach(measure func(*benchmarkTarget) error) error 
 }
 
 // orderForRound returns the products in their running order for the given round. The order alternates between rounds, because
-// the first product's garbage collection and snapshots slow down the second.
+// the first target's garbage collection and snapshots slow down the second.
 func (all benchmarkTargets) orderForRound(round int) benchmarkTargets {
 	first := round % len(all)
 	return slices.Concat(all[first:], all[:first])

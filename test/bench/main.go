@@ -291,7 +291,7 @@ func runRounds(ctx context.Context, s settings, all benchmarkTargets, cases []be
 	}
 }
 
-// addSample adds a sample to the results of the product that owns it. Baseline samples have no owner and are added to
+// addSample adds a sample to the results of the target that owns it. Baseline samples have no owner and are added to
 // all products.
 func (all benchmarkTargets) addSample(owner *benchmarkTarget, key resultKey, got sample) {
 	for _, p := range all {

@@ -30,7 +30,7 @@ type benchmarkTarget struct {
 
 	joiners []string // IDs of additional users that newMembershipToggleClients adds to groups
 
-	label   string // prefix for the product's lines in the report
+	label   string // prefix for the target's lines in the report
 	results results
 	costs   []costSamples
 }

@@ -39,5 +39,5 @@
 //     data.
 //
 // All writers and half of the readers choose their node as a load balancer would, by checking /readyz. The other
-// readers keep using one node even if it fails. To add a fault, add a row to the table in nemesis.go.
+// readers keep using one node even if it fails. To add a fault, add a row to the table in faults.go.
 package main

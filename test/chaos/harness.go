@@ -110,7 +110,7 @@ func (r *reportRow) worstGap() time.Duration {
 	return slices.Max(r.gaps)
 }
 
-// runFaults runs each selected nemesis, which injects one kind of fault. It stops early if the region does not
+// runFaults runs each selected fault injector. It stops early if the region does not
 // recover, because the remaining runs would fail for the same reason.
 func (h *harness) runFaults(ctx context.Context) []reportRow {
 	var rows []reportRow
@@ -130,7 +130,7 @@ func (h *harness) runFaults(ctx context.Context) []reportRow {
 	return rows
 }
 
-// runFaultTrials runs the trials of one nemesis and then audits the region.
+// runFaultTrials runs the trials of one fault injector and then audits the region.
 func (h *harness) runFaultTrials(ctx context.Context, n faultInjector) reportRow {
 	r := reportRow{name: n.name, goal: n.goal, limit: n.limit}
 	if n.prepare != nil {

@@ -219,9 +219,9 @@ func TestSplitIntoParts_respectsSizeLimits(t *testing.T) {
 	}
 }
 
-// FuzzReadResource checks that every part of a parsed plan can be marshaled and refers only to teams in that part. The seeds
+// FuzzRead checks that every part of a parsed plan can be marshaled and refers only to teams in that part. The seeds
 // cover all formats.
-func FuzzReadResource(f *testing.F) {
+func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
 		sampleRealm, sampleSCIMList,
 		"sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", encodeUTF16("email\ta\n"),

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/egress/dnstest"
 )
 
-// A nemesis injects one kind of fault.
+// A faultInjector injects one kind of fault.
 type faultInjector struct {
 	name          string
 	goal          goal
