@@ -198,7 +198,8 @@ func TestArchitecture(t *testing.T) {
 	c := codebase{T: t, fset: token.NewFileSet()}
 	c.parse()
 	for name, rule := range map[string]func(codebase){
-		"tables": codebase.checkListedPackagesExist, "imports": codebase.checkImports, "libraries": codebase.checkLibraryImports,
+		"tables": codebase.checkListedPackagesExist, "imports": codebase.checkImports,
+		"libraries":   codebase.checkLibraryImports,
 		"determinism": codebase.checkDeterminism, "map order": codebase.checkMapIteration,
 		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizeLimits,
 		"no init, no skip":         codebase.checkBannedFunctions,
@@ -272,8 +273,8 @@ func matchesAnyPattern(pkg string, patterns []string) bool {
 	})
 }
 
-// isPackageOrSubpackage reports whether an import path is the named package or one of its subpackages. A path with a major version
-// suffix also matches.
+// isPackageOrSubpackage reports whether an import path is the named package or one of its subpackages. A path with a
+// major version suffix also matches.
 func isPackageOrSubpackage(imported, name string) bool {
 	return imported == name || strings.HasPrefix(imported, name+"/")
 }
@@ -297,7 +298,8 @@ func importPath(spec *ast.ImportSpec) string {
 	return name
 }
 
-// checkListedPackagesExist checks that every package named in the tables exists, because a rule for a missing package has no effect.
+// checkListedPackagesExist checks that every package named in the tables exists, because a rule for a missing package
+// has no effect.
 func (c codebase) checkListedPackagesExist() {
 	named := append(slices.Collect(maps.Keys(importTable)), slices.Collect(maps.Keys(deterministic))...)
 	for _, allowed := range importTable {
@@ -409,7 +411,8 @@ func (c codebase) checkDeterministicImport(spec *ast.ImportSpec, pkg, name strin
 	}
 	thirdParty := strings.Contains(strings.Split(name, "/")[0], ".")
 	if thirdParty && !slices.ContainsFunc(allowed, func(p string) bool { return isPackageOrSubpackage(name, p) }) {
-		c.reportViolation(spec, "%s must not import %s: a change in the library could change what the ledger computes", pkg, name)
+		c.reportViolation(spec, "%s must not import %s: a change in the library could change what the ledger computes",
+			pkg, name)
 	}
 }
 
@@ -517,7 +520,8 @@ func (c codebase) checkPackageComments() {
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(first)) {
 		if !documented[pkg] {
-			c.reportViolation(first[pkg].tree.Name, "package %s needs a doc.go that describes what it does and what it never does", pkg)
+			c.reportViolation(first[pkg].tree.Name,
+				"package %s needs a doc.go that describes what it does and what it never does", pkg)
 		}
 	}
 }

@@ -116,7 +116,8 @@ func (s *Service) rotateApplicationSecret(ctx context.Context, call api.Call, _ 
 		case a.IsPublic():
 			return directory.Errorf(directory.KindConflict, "", "a public application has no secret")
 		case a.IsRotating():
-			return directory.Errorf(directory.KindConflict, "", "a secret rotation is already in progress; finish the current rotation first")
+			return directory.Errorf(directory.KindConflict, "",
+				"a secret rotation is already in progress; finish the current rotation first")
 		}
 		a.SecretHash, a.PreviousHash = hash, a.SecretHash
 		return nil

@@ -58,8 +58,9 @@ func attributeNames(o *state.Organization) []string {
 	return names
 }
 
-// validateWithheldAttributes checks that each newly withheld extension attribute is defined in one of the organization's schemas.
-// Without this check, a misspelled name would be accepted and the real attribute would still be sent.
+// validateWithheldAttributes checks that each newly withheld extension attribute is defined in one of the
+// organization's schemas. Without this check, a misspelled name would be accepted and the real attribute would still be
+// sent.
 func validateWithheldAttributes(o *state.Organization, withheld []string) error {
 	for _, name := range withheld {
 		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) &&

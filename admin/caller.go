@@ -13,7 +13,9 @@ import (
 // ResolveSessionCaller returns the caller for a user who is signed in to the console. For a break-glass or root session, it
 // also checks that the account's email address is still configured. Such a session can remain active briefly after the
 // email address is removed.
-func (s *Service) ResolveSessionCaller(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
+func (s *Service) ResolveSessionCaller(
+	ctx context.Context, user *directory.User, session *directory.Session,
+) (api.Caller, error) {
 	o, err := s.findSessionOrganization(ctx, session)
 	if err != nil {
 		return api.Caller{}, err

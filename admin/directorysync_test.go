@@ -84,7 +84,8 @@ func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 		"directory_sync", api.ConnectionRequestApproval{
 			ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version},
 		})
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.ParseOrganizationPatch(`{"plan": "business"}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.ParseOrganizationPatch(`{"plan": "business"}`))
 	h.RunSteps(t, r, "approve", "activate")
 	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, apitest.AsOwner(org)); got.SCIM != "active" {
 		t.Fatalf("activated %+v", got)

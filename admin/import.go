@@ -28,7 +28,8 @@ func (s *Service) importBatch(ctx context.Context, call api.Call, in api.ImportP
 			return err
 		}
 		if view.Level() < command.Level8 || s.deps.Resources == nil {
-			return directory.Unavailable(5*time.Second, nil, "cannot import until all nodes in the region are upgraded to this release")
+			return directory.Unavailable(5*time.Second, nil,
+				"cannot import until all nodes in the region are upgraded to this release")
 		}
 		draft := importer.NewDraft(view, s.deps.Try)
 		if out, err = s.withDraft(draft).importIntoDraft(ctx, call, draft, &in); err != nil || in.DryRun {

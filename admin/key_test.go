@@ -19,7 +19,8 @@ func TestKeys_surviveSnapshot(t *testing.T) {
 	}).ID
 	end := h.Ledger.Now().Add(time.Hour).UTC().Truncate(time.Microsecond)
 	key := apitest.Run(t, h, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
-		NewKey: api.NewKey{Name: " Payroll ", Permissions: []string{"people:read"}, Expires: &end}, Organizations: []string{"acme"},
+		NewKey:        api.NewKey{Name: " Payroll ", Permissions: []string{"people:read"}, Expires: &end},
+		Organizations: []string{"acme"},
 	})
 	link := apitest.Run(t, h, api.Do.CreateSetupLink, apitest.AsOperator(id), api.NewSetupLink{
 		Steps: []string{"sign-in", "domains", "sign-in"}, ReturnURL: "https://product.example/",
@@ -103,7 +104,8 @@ func TestKeys_cannotOutliveCreator(t *testing.T) {
 	child.Expires = in(2 * time.Hour)
 	apitest.WantRejected(t, h, api.Do.CreateKey, api.Call{Caller: caller}, directory.KindInvalid, "expires_at", child)
 	h.Ledger.Advance(time.Hour)
-	if _, err := h.AuthenticateKey(t.Context(), string(parent.Secret), ""); directory.KindOf(err) != directory.KindUnauthenticated {
+	if _, err := h.AuthenticateKey(t.Context(), string(parent.Secret),
+		""); directory.KindOf(err) != directory.KindUnauthenticated {
 		t.Errorf("after the key expired: %v", err)
 	}
 	if keys := apitest.Run(t, h, api.Do.ListKeys, apitest.AsOperator()).Keys; len(keys) != 0 {

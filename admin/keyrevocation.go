@@ -67,7 +67,8 @@ func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 			return firstErr
 		}
 	}
-	return directory.Unavailable(time.Second, nil, "more keys were created while the revocation was in progress; retry the request")
+	return directory.Unavailable(time.Second, nil,
+		"more keys were created while the revocation was in progress; retry the request")
 }
 
 // listKeyDescendants returns the keys and links that a key created, directly or indirectly. The error is KindNotFound

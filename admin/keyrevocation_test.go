@@ -27,7 +27,8 @@ func newKeyChain(t *testing.T, level uint64) *keyChain {
 	k.first = apitest.Run(t, k.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{NewKey: creatorKey})
 	k.child = apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.newCallWithKey(t, k.first), creatorKey)
 	k.grandchild = apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.newCallWithKey(t, k.child), creatorKey)
-	apitest.Run(t, k.harness, api.Do.CreateSetupLink, k.newCallWithKey(t, k.grandchild), api.NewSetupLink{Steps: []string{"domains"}})
+	apitest.Run(t, k.harness, api.Do.CreateSetupLink, k.newCallWithKey(t, k.grandchild),
+		api.NewSetupLink{Steps: []string{"domains"}})
 	apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(k.org), api.NewKey{
 		Name: "Unrelated", Permissions: []string{"people:read"},
 	})

@@ -77,8 +77,8 @@ func (s *Service) findUserLinkedAccounts(ctx context.Context, call api.Call) (*s
 	}), nil
 }
 
-// deleteLinkedAccount unlinks an identity from a user. It also ends the user's sessions that were opened through that identity's
-// connection. The next sign-in with this identity follows the same linking rules as a first sign-in.
+// deleteLinkedAccount unlinks an identity from a user. It also ends the user's sessions that were opened through that
+// identity's connection. The next sign-in with this identity follows the same linking rules as a first sign-in.
 func (s *Service) deleteLinkedAccount(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, links, err := s.findUserLinkedAccounts(ctx, call)
 	if err != nil {
@@ -92,8 +92,8 @@ func (s *Service) deleteLinkedAccount(ctx context.Context, call api.Call, _ api.
 	return api.None{}, s.unlinkIdentity(ctx, call, links[i])
 }
 
-// deleteAllLinkedAccounts is like deleteLinkedAccount, but unlinks all of a user's identities. Afterward, a new identity with the same name
-// or email address can be linked to the user.
+// deleteAllLinkedAccounts is like deleteLinkedAccount, but unlinks all of a user's identities. Afterward, a new
+// identity with the same name or email address can be linked to the user.
 func (s *Service) deleteAllLinkedAccounts(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, links, err := s.findUserLinkedAccounts(ctx, call)
 	if err != nil {

@@ -27,7 +27,8 @@ func grantablePermissions(t *testing.T) []string {
 // operation.
 func TestPermissions_matchOperations(t *testing.T) {
 	grantable := grantablePermissions(t)
-	used := map[string]bool{"owners:write": true} // no operation requires owners:write; it lets a key apply its other permissions to owners
+	// no operation requires owners:write; it lets a key apply its other permissions to owners
+	used := map[string]bool{"owners:write": true}
 	for _, o := range protectedOperations() {
 		subject, action, _ := strings.Cut(o.Scope, ":")
 		if !slices.Contains([]string{"read", "set-up", "write"}, action) ||
@@ -35,7 +36,8 @@ func TestPermissions_matchOperations(t *testing.T) {
 			t.Errorf("%s requires the permission %q, which cannot be granted", o.ID, o.Scope)
 		}
 		for _, permission := range grantable {
-			used[permission] = used[permission] || o.Allows(api.Caller{Authority: api.Operator, Permissions: []string{permission}})
+			used[permission] = used[permission] ||
+				o.Allows(api.Caller{Authority: api.Operator, Permissions: []string{permission}})
 		}
 	}
 	for _, permission := range grantable {

@@ -25,7 +25,8 @@ type userMatcher struct {
 
 func newUserMatcher(o *state.Organization, query string) *userMatcher {
 	query = strings.TrimSpace(query)
-	if address, err := text.ParseEmail(query); err == nil && address != "" { // normalize email addresses such as kim@bücher.example
+	if address, err := text.ParseEmail(query); err == nil && address != "" {
+		// normalize email addresses such as kim@bücher.example
 		query = address
 	}
 	return &userMatcher{o, query, directory.Fold(query), make(map[directory.ResourceID]bool)}

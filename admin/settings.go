@@ -60,7 +60,8 @@ func (s *Service) tryUpdateSettings(
 	}
 	old := view.Settings()
 	if version != 0 && version != old.Version {
-		return api.Settings{}, directory.Errorf(directory.KindStale, "", "the settings have changed; the current version is %d (expected %d)",
+		return api.Settings{}, directory.Errorf(directory.KindStale, "",
+			"the settings have changed; the current version is %d (expected %d)",
 			old.Version, version)
 	}
 	next, err := patchSettings(old, in)
@@ -116,7 +117,8 @@ func checkRemovedPlansAreUnused(view *state.View, next *directory.Settings) erro
 	for o := range view.Organizations() {
 		if org := o.Record(); removed[org.Plan] {
 			return directory.Errorf(directory.KindConflict, "plans",
-				"plan %q is still assigned to organization %s (%s); change that organization's plan first", org.Plan, org.Slug, org.ID)
+				"plan %q is still assigned to organization %s (%s); change that organization's plan first", org.Plan,
+				org.Slug, org.ID)
 		}
 	}
 	return nil

@@ -77,7 +77,10 @@ func (s *Service) createSCIMToken(ctx context.Context, call api.Call, in api.New
 	}
 	token.Created = result.Created
 	return api.CreatedScimToken{
-		ScimToken: toAPISCIMToken(token), Token: api.Secret(plaintext), SCIMBase: s.scimBaseURL(o.Record()), Revoked: replacedIDs,
+		ScimToken: toAPISCIMToken(token),
+		Token:     api.Secret(plaintext),
+		SCIMBase:  s.scimBaseURL(o.Record()),
+		Revoked:   replacedIDs,
 	}, nil
 }
 

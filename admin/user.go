@@ -129,7 +129,8 @@ func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) 
 	if q.Role != "" && !view.HasRole(q.Role) {
 		return q, directory.Errorf(directory.KindInvalid, "role", "role %q not found", q.Role)
 	}
-	if address, err := text.ParseEmail(in.Named); err == nil && address != "" && !hasAnyUser(findUsersByNameOrEmail(o, q.exactName, "")) {
+	if address, err := text.ParseEmail(in.Named); err == nil && address != "" &&
+		!hasAnyUser(findUsersByNameOrEmail(o, q.exactName, "")) {
 		q.exactName = directory.Fold(address) // domains such as bücher.example are stored in their ASCII form
 	}
 	if in.Team != "" {
@@ -189,8 +190,8 @@ func (s *Service) findCandidateUsers(
 	return usersSortedBySource(o, directory.Source(source), directory.Number(number)), position, nil
 }
 
-// findUsersByNameOrEmail returns the users whose case-folded userName or email address equals the given name, sorted by userName.
-// It skips users whose userName does not start with the given prefix.
+// findUsersByNameOrEmail returns the users whose case-folded userName or email address equals the given name, sorted by
+// userName. It skips users whose userName does not start with the given prefix.
 func findUsersByNameOrEmail(o *state.Organization, name, prefix string) iter.Seq[*directory.User] {
 	users := slices.Collect(o.UsersByEmail(name))
 	if u, ok := o.UserByName(name); ok && !slices.Contains(users, u) {

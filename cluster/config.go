@@ -80,7 +80,8 @@ type Timing struct {
 	// times this duration. The default is 200 ms.
 	Heartbeat time.Duration
 	Election  time.Duration // a candidate without a majority retries after 1–2 times this duration; default 200 ms
-	Lease     time.Duration // the leader steps down after this long without a majority; not used for reads; defaults to Heartbeat
+	// the leader steps down after this long without a majority; not used for reads; defaults to Heartbeat
+	Lease     time.Duration
 	Commit    time.Duration // an idle leader sends a new commit index after 1–2 times this duration; default 1 ms
 	Cutoff    time.Duration // how long a node serves local views after its state was last confirmed; default 5 s
 	WriteWait time.Duration // maximum time a write waits for a leader and its response; default 5 s

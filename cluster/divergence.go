@@ -132,7 +132,8 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 	switch poll.Verdict() {
 	case agreement.Outvoted:
 		n.excludeSelf(ctx,
-			fmt.Sprintf("%s agree on a %s that differs from this node's at log entry %d", strings.Join(differing, ", "), subjectNames[s], own.Index))
+			fmt.Sprintf("%s agree on a %s that differs from this node's at log entry %d", strings.Join(differing, ", "),
+				subjectNames[s], own.Index))
 	case agreement.Split:
 		if s == subjectEntries && !n.divergence.isDisputed() {
 			own.Index = n.findDivergenceIndex(ctx, own.Index, poll.DifferingVoters())

@@ -18,8 +18,9 @@ import (
 //
 // While reads are being served, earlySender also announces commits to followers immediately; see sendCommitIndex.
 type earlySender struct {
-	send       appendEntriesFunc
-	onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool) // called with the result of each request from sendCommitIndex
+	send appendEntriesFunc
+	// called with the result of each request from sendCommitIndex
+	onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool)
 
 	mu        sync.Mutex
 	followers map[raft.ServerID]*followerLog // guarded by mu

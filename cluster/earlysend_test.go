@@ -102,7 +102,8 @@ func TestEarlySender_reportsFailure(t *testing.T) {
 	s.recordResponse("b-1", "b-1@b:1", newEmptyRequest(7, 5), true)
 	s.sendEarly(newEntriesRequest(7, 9, 0).Entries)
 	var resp raft.AppendEntriesResponse
-	if err := s.sendOrWait("b-1", "b-1@b:1", newEntriesRequest(7, 9, 7), &resp); !errors.Is(err, errUnreachable) || resp.Success {
+	if err := s.sendOrWait("b-1", "b-1@b:1", newEntriesRequest(7, 9, 7), &resp); !errors.Is(err, errUnreachable) ||
+		resp.Success {
 		t.Errorf("sendOrWait() = %+v, %v", resp, err)
 	}
 }

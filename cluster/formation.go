@@ -284,7 +284,8 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 		return errors.New("waiting to join an existing cluster")
 	}
 	if len(founders) < m.config.BootstrapExpect {
-		return fmt.Errorf("bootstrapping requires %d nodes, but only %d seed addresses are configured", m.config.BootstrapExpect,
+		return fmt.Errorf("bootstrapping requires %d nodes, but only %d seed addresses are configured",
+			m.config.BootstrapExpect,
 			len(founders))
 	}
 	var configuration raft.Configuration

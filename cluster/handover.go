@@ -108,7 +108,8 @@ func (m *membership) handOver(ctx context.Context, to string) error {
 	return err
 }
 
-// findSuccessorCandidates returns the voters that may take over. The result is empty if the requested node is already the leader.
+// findSuccessorCandidates returns the voters that may take over. The result is empty if the requested node is already
+// the leader.
 func (m *membership) findSuccessorCandidates(to string) ([]raft.Server, error) {
 	if to == "" {
 		others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == m.self.ID })

@@ -57,8 +57,8 @@ func newRequestKey(args *raft.AppendEntriesRequest) requestKey {
 	return requestKey{term: args.Term, entry: args.PrevLogEntry, entryTerm: args.PrevLogTerm, commit: args.LeaderCommitIndex}
 }
 
-// blockIfRedundant blocks as long as the request contains no new information for the follower. It returns true if the caller should
-// give Raft a synthetic success response, and false if the request must be sent.
+// blockIfRedundant blocks as long as the request contains no new information for the follower. It returns true if the
+// caller should give Raft a synthetic success response, and false if the request must be sent.
 func (s *idleSuppressor) blockIfRedundant(id raft.ServerID, args *raft.AppendEntriesRequest) bool {
 	if len(args.Entries) > 0 || isHeartbeat(args) {
 		return false

@@ -149,7 +149,8 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 		return nil
 	case agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "",
-			"cannot keep the data on %s because it differs from the data that a majority of the voters now hold", n.identity.Node)
+			"cannot keep the data on %s because it differs from the data that a majority of the voters now hold",
+			n.identity.Node)
 	}
 	members := n.listParticipants(ctx)
 	if ctx.Err() != nil { // The voters did not respond because the request has ended.

@@ -44,8 +44,10 @@ type membership struct {
 	stable       raft.StableStore
 	leadership   *leadership
 	removals     *removalRecords
-	disputedAt   func() uint64 // returns the log index at which the voters' data differs, or 0; no node is promoted while it is nonzero, because it would side with the leader
-	logger       *slog.Logger
+	// returns the log index at which the voters' data differs, or 0; no node is promoted while it is nonzero, because
+	// it would side with the leader
+	disputedAt func() uint64
+	logger     *slog.Logger
 
 	joining  atomic.Bool // this node has never been a member
 	admitted atomic.Bool // a leader has confirmed that the entry adding this node is committed
@@ -284,7 +286,8 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 		}
 		return errNotLeader
 	}
-	step := func() error { return m.removeServer(ctx, servers[i]) } // If the ledger does not record removals, this is the only step.
+	// If the ledger does not record removals, this is the only step.
+	step := func() error { return m.removeServer(ctx, servers[i]) }
 	if m.removals.isSupported() {
 		if err := m.removals.recordRemoval(ctx, servers[i].ID, actor); err != nil {
 			return err

@@ -41,8 +41,9 @@ func newMetrics(n *Node) *metrics {
 			Name: "domicile_cluster_propose_seconds", Buckets: seconds,
 			Help: "Time from receiving a write request to sending its response, by outcome.",
 		}, []string{"outcome"}),
-		queueSeconds:     histogram("queue_seconds", "Time a command waits in the leader's queue.", seconds),
-		batchCommands:    histogram("batch_commands", "Number of commands per log entry.", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}),
+		queueSeconds: histogram("queue_seconds", "Time a command waits in the leader's queue.", seconds),
+		batchCommands: histogram("batch_commands", "Number of commands per log entry.",
+			[]float64{1, 2, 4, 8, 16, 32, 64, 128, 256}),
 		queueFull:        counter("queue_full_total", "Number of writes rejected because the leader's queue was full."),
 		retries:          counter("retries_total", "Number of writes retried after a leader change or a lost response."),
 		forwardedIn:      counter("forwarded_in_total", "Number of writes received from other nodes."),
@@ -106,9 +107,10 @@ func (n *Node) gauges() []prometheus.Collector {
 		gauge("organizations", "Number of organizations in the ledger.", func() float64 {
 			return float64(n.fsm.View().OrganizationCount())
 		}),
-		gauge("frozen_organizations", "Number of organizations that reject writes because they are being moved.", func() float64 {
-			return float64(n.fsm.View().FrozenOrganizationCount())
-		}),
+		gauge("frozen_organizations", "Number of organizations that reject writes because they are being moved.",
+			func() float64 {
+				return float64(n.fsm.View().FrozenOrganizationCount())
+			}),
 		gauge("sessions", "Number of sessions in the ledger, including expired sessions that have not been deleted yet.",
 			func() float64 { return float64(n.fsm.View().SessionCount()) }),
 		gauge("last_backup_timestamp_seconds",

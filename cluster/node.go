@@ -389,8 +389,8 @@ func (n *Node) dumpStacksAndExit(reason string, args ...any) {
 	n.disconnectAndExit(ExitStalled, reason, args...)
 }
 
-// disconnectAndExit disconnects the node from its peers, so that they can continue on their own, and then exits the process. It may
-// be called from any goroutine, including Raft's. It blocks until Config.Exit returns.
+// disconnectAndExit disconnects the node from its peers, so that they can continue on their own, and then exits the
+// process. It may be called from any goroutine, including Raft's. It blocks until Config.Exit returns.
 func (n *Node) disconnectAndExit(code int, reason string, args ...any) {
 	n.link.Fence()
 	n.logger.Error("this node is stopping: "+reason, args...)

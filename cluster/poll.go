@@ -65,7 +65,9 @@ func hasMajority(p agreement.Poll) bool {
 	return verdict == agreement.Confirmed || verdict == agreement.Outvoted
 }
 
-func (n *Node) requestChecksum(ctx context.Context, s pollSubject, own agreement.Checkpoint, member raft.Server) agreement.Vote {
+func (n *Node) requestChecksum(
+	ctx context.Context, s pollSubject, own agreement.Checkpoint, member raft.Server,
+) agreement.Vote {
 	vote := agreement.Vote{Voter: string(member.ID)}
 	if member.ID == n.self.ID {
 		vote.Known, vote.Sum = true, own.Sum

@@ -38,7 +38,8 @@ func (q *quorumMonitor) check(ctx context.Context) {
 		n.logger.Info("a majority of the voters is reachable again", "lost_for", time.Since(q.lostAt).Round(time.Millisecond))
 		q.lostAt = time.Time{}
 	case !q.lostAt.IsZero():
-		q.probeVoters(ctx) // Keep probing, so that the peer link can detect whether a certificate problem caused the loss of quorum.
+		// Keep probing, so that the peer link can detect whether a certificate problem caused the loss of quorum.
+		q.probeVoters(ctx)
 	case age >= unreachableAfter:
 		unreachable, voters := q.probeVoters(ctx)
 		if len(unreachable) <= (voters-1)/2 {

@@ -107,10 +107,11 @@ type readConfirmer struct {
 	started time.Time
 	work    sync.WaitGroup
 
-	mu          sync.Mutex
-	running     bool               // a round is in progress; guarded by mu
-	next        *confirmationRound // round for callers that arrive during the current one; guarded by mu
-	confirmedAt time.Duration      // when the last round that the state has caught up with began, as an offset from the started field; guarded by mu
+	mu      sync.Mutex
+	running bool               // a round is in progress; guarded by mu
+	next    *confirmationRound // round for callers that arrive during the current one; guarded by mu
+	// when the last round that the state has caught up with began, as an offset from the started field; guarded by mu
+	confirmedAt time.Duration
 }
 
 // confirmationRound is a single confirmation. It is shared by all callers that were waiting when it started.

@@ -63,7 +63,8 @@ func (m *membership) checkNotRemoved(from peer.Address) error {
 		m.logger.Warn("rejected a node that was removed from the region. To let the node rejoin, run domicile member allow "+name,
 			"member", name, "address", from.Host, "removed", at)
 	}
-	return newUnavailableError(nil, "%s was removed from the region at %s. Run 'domicile member allow %s' to let the node rejoin",
+	return newUnavailableError(nil,
+		"%s was removed from the region at %s. Run 'domicile member allow %s' to let the node rejoin",
 		name, at.Format(time.RFC3339), name)
 }
 

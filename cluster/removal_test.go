@@ -74,11 +74,14 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	if len(rejections) < 1 || len(rejections) > 4 { // two nodes may each log a rejection before and after their restart
 		t.Errorf("%d log lines about the rejection: %q", len(rejections), rejections)
 	}
-	if logged := lines.find("this node has not joined the cluster yet", "domicile member allow "+c.Name(removed)); len(logged) == 0 {
+	if logged := lines.find("this node has not joined the cluster yet",
+		"domicile member allow "+c.Name(removed)); len(logged) == 0 {
 		t.Error("the removed node's log does not explain how to rejoin")
 	}
 
-	propose(t, c.Node(c.WaitForLeader()), command.Command{Actor: "operator", Payload: &command.AllowNode{Name: c.Name(removed)}})
+	propose(t, c.Node(c.WaitForLeader()), command.Command{
+		Actor: "operator", Payload: &command.AllowNode{Name: c.Name(removed)},
+	})
 	clustertest.Eventually(t, "the allowed node is a voter again", voters(3), nil)
 	c.WaitReady()
 }

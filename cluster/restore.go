@@ -158,7 +158,8 @@ func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer
 		return storage.NodeFile{}, err
 	}
 	if next > 1 {
-		return storage.NodeFile{}, fmt.Errorf("another process wrote to the data directory %s during the restore; stop the node",
+		return storage.NodeFile{}, fmt.Errorf(
+			"another process wrote to the data directory %s during the restore; stop the node",
 			c.DataDir)
 	}
 	if err := storage.DisableNodeFile(c.DataDir); err != nil {

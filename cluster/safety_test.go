@@ -231,7 +231,8 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(i))
 	}
 	clustertest.Eventually(t, "a snapshot is taken", func() bool { return newest() > 0 }, nil)
-	taken, last := 0, c.Node(0).Status().Commit // Ignore any snapshot that is already in progress, because it contains none of the next five writes.
+	// Ignore any snapshot that is already in progress, because it contains none of the next five writes.
+	taken, last := 0, c.Node(0).Status().Commit
 	for i := range 5 {
 		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(200+i))
 		time.Sleep(100 * time.Millisecond)

@@ -32,8 +32,9 @@ const (
 	callConfirmationAge peer.Kind = 10 // server ID → nanoseconds since that node was last confirmed
 	callSignOff         peer.Kind = 11 // the caller has stopped serving requests → empty
 	callDescribe        peer.Kind = 12 // position → result of Config.Describe
-	callChecksum        peer.Kind = 13 // pollSubject, caller's checkpoint → whether the checksum at that index is known, checksum
-	callKeep            peer.Kind = 14 // server ID, actor → empty
+	// pollSubject, caller's checkpoint → whether the checksum at that index is known, checksum
+	callChecksum peer.Kind = 13
+	callKeep     peer.Kind = 14 // server ID, actor → empty
 )
 
 // peerSession serves one peer's calls.
@@ -104,8 +105,8 @@ func (n *Node) serveCalls(ctx context.Context, from peer.Conn) {
 	work.Wait()
 }
 
-// handleNonblockingCall handles the calls that never block, which are also the most frequent ones. It reports whether it handled
-// the frame.
+// handleNonblockingCall handles the calls that never block, which are also the most frequent ones. It reports whether
+// it handled the frame.
 func (s *peerSession) handleNonblockingCall(f peer.Frame) bool {
 	switch f.Kind {
 	case callPropose:

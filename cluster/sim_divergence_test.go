@@ -79,7 +79,8 @@ func (w *world) mustRejectAllRequests(m *machine) {
 	if w.tryWrite(m) || n.WriteBackup(io.Discard, n.FSM().View()) == nil || n.Raft().State() != raft.Shutdown {
 		w.t.Errorf("%s still writes, takes backups or runs raft", m.name)
 	}
-	if err := n.CheckReady(); err == nil || !strings.Contains(err.Error(), "move its data directory aside") || n.CheckLive() != nil {
+	if err := n.CheckReady(); err == nil || !strings.Contains(err.Error(), "move its data directory aside") ||
+		n.CheckLive() != nil {
 		w.t.Errorf("%s: Ready() = %v, Live() = %v", m.name, err, n.CheckLive())
 	}
 }

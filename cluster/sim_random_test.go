@@ -185,7 +185,8 @@ var faultKinds = []faultKind{
 	}},
 	{"comparison", func(w *world, victim *machine, _ time.Duration) {
 		if n := victim.node(); n != nil {
-			go func() { _ = n.StartComparison() }() // StartComparison fails on a follower, and never returns if the node crashes.
+			// StartComparison fails on a follower, and never returns if the node crashes.
+			go func() { _ = n.StartComparison() }()
 		}
 	}},
 	{"crash", func(w *world, victim *machine, _ time.Duration) {

@@ -45,7 +45,9 @@ func TestSimulation_deposedLeaderDoesNotStoreLateWrite(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		old, successor, _ := w.startThreeNodes()
 		releaseHeartbeats := w.holdMessages(func(m message) bool { return m.to == old.name && m.isHeartbeat() })
-		releaseRest := w.holdMessages(func(m message) bool { return (m.from == old.name || m.to == old.name) && !m.isHeartbeat() })
+		releaseRest := w.holdMessages(func(m message) bool {
+			return (m.from == old.name || m.to == old.name) && !m.isHeartbeat()
+		})
 		time.Sleep(10 * time.Millisecond)
 		w.elect(successor)
 		if !w.tryWrite(successor) {
@@ -142,7 +144,9 @@ func newRPCHeader(from raft.ServerAddress) raft.RPCHeader {
 func TestSimulation_survivesInterruptedTransfer(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		first, lagging, third := w.startThreeNodes()
-		release := w.holdMessages(func(m message) bool { return m.from == first.name && m.to == lagging.name && !m.isHeartbeat() })
+		release := w.holdMessages(func(m message) bool {
+			return m.from == first.name && m.to == lagging.name && !m.isHeartbeat()
+		})
 		w.mustServe(time.Second, first, third)
 		if first.node().HandOver(context.Background(), lagging.name) == nil {
 			w.t.Fatal("a follower that lacks an entry took over")

@@ -40,8 +40,9 @@ type Status struct {
 	At      time.Time `json:"at"`      // latest timestamp in the state
 	Level   uint64    `json:"level"`
 	// how far the ledger's time is ahead of this node's clock, in nanoseconds
-	ClockOffset time.Duration        `json:"clock_offset"`
-	LastContact time.Duration        `json:"last_contact"` // nanoseconds since the leader last confirmed this node's state; -1 if never
+	ClockOffset time.Duration `json:"clock_offset"`
+	// nanoseconds since the leader last confirmed this node's state; -1 if never
+	LastContact time.Duration        `json:"last_contact"`
 	Draining    bool                 `json:"draining"`
 	Removed     bool                 `json:"removed"` // this node is no longer a member
 	Quiet       bool                 `json:"quiet"`   // the region was restored and is in quiet mode
@@ -134,8 +135,8 @@ func (n *Node) health() directory.Health {
 	return h
 }
 
-// FetchMemberStatus is like Members, but also fills in State, Health and Issuer. It queries all nodes concurrently, and reports a
-// node as down if it does not respond within half a second.
+// FetchMemberStatus is like Members, but also fills in State, Health and Issuer. It queries all nodes concurrently, and
+// reports a node as down if it does not respond within half a second.
 func (n *Node) FetchMemberStatus(ctx context.Context) []directory.Member {
 	return n.queryMembers(ctx, n.fetchHealth, func(ctx context.Context, m *directory.Member) {
 		m.Issuer, _ = n.link.FetchIssuer(ctx, addressOf(m)) // On error, the issuer is left empty.

@@ -36,7 +36,8 @@ func newTransport(n *Node) *transport {
 		network = n.intercept(network)
 	}
 	fixed := raftfix.NewTransport(network, n.storage.Logs, func() {
-		n.disconnectAndExit(ExitStalled, "the log conflicts with the installed snapshot and will be repaired at the next startup")
+		n.disconnectAndExit(ExitStalled,
+			"the log conflicts with the installed snapshot and will be repaired at the next startup")
 	})
 	idle := newIdleSuppressor(n.stopped)
 	return &transport{
@@ -52,7 +53,8 @@ func newTransport(n *Node) *transport {
 func (t *transport) AppendEntries(
 	id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
-	if isHeartbeat(args) { // Slow down heartbeats. Raft sends up to ten per timeout period, and they are most of an idle region's load.
+	if isHeartbeat(args) {
+		// Slow down heartbeats. Raft sends up to ten per timeout period, and they are most of an idle region's load.
 		time.Sleep(time.Until(t.contacts.last(id).Add(t.heartbeatDelay)))
 	}
 	if err := t.node.withholdEntries(id, to, args); err != nil {

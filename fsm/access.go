@@ -186,7 +186,8 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the settings have changed; the current version is %d (expected %d)",
+		return command.Result{}, directory.Errorf(directory.KindStale, "",
+			"the settings have changed; the current version is %d (expected %d)",
 			old.Version, p.ExpectVersion)
 	}
 	if refusal := asRefusal(p.Settings.Validate()); refusal != nil {
@@ -300,8 +301,8 @@ func (tx *txn) migrateConvertedUsers() {
 	}
 }
 
-// convertDeletedUserAccessToGrants is like convertGroupAccessToGrants, but for a deleted user. It converts the access that the user's
-// groups would provide if the user were restored now.
+// convertDeletedUserAccessToGrants is like convertGroupAccessToGrants, but for a deleted user. It converts the access
+// that the user's groups would provide if the user were restored now.
 func (tx *txn) convertDeletedUserAccessToGrants(o *state.Organization, deleted *directory.DeletedUser) {
 	for _, group := range deleted.Groups {
 		o.AddMember(group, deleted.User.Number, 0)

@@ -48,7 +48,8 @@ func deleteApplication(tx *txn, a *command.DeleteApplication) (command.Result, *
 
 func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *directory.Error) {
 	if !p.Use.Valid() {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "use", "%q is not a valid purpose for a signing key", p.Use)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "use",
+			"%q is not a valid purpose for a signing key", p.Use)
 	}
 	if p.ID == "" || p.Public == "" || len(p.Private) == 0 ||
 		max(len(p.ID), len(p.Public), len(p.Private)) > directory.MaxSigningKeyText {

@@ -193,7 +193,8 @@ func (tx *txn) checkDeadline(deadline directory.Time) *directory.Error {
 	case deadline < tx.now:
 		return directory.Errorf(directory.KindExpired, "", "the request reached the ledger after its deadline")
 	case deadline > tx.now+maxDeadline:
-		return directory.Errorf(directory.KindExpired, "", "the request's deadline is too far in the future; check the nodes' clocks")
+		return directory.Errorf(directory.KindExpired, "",
+			"the request's deadline is too far in the future; check the nodes' clocks")
 	}
 	return nil
 }

@@ -12,7 +12,8 @@ import (
 )
 
 func stageArchivePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error) {
-	if tx.checkOrganizationAbsent() != nil { // already imported; ignore this part, and let the request with the archive's index report the outcome
+	if tx.checkOrganizationAbsent() != nil {
+		// already imported; ignore this part, and let the request with the archive's index report the outcome
 		return command.Result{}, nil
 	}
 	_, exists := tx.state.ArchivePart(tx.organizationID, p.ID)
@@ -125,8 +126,8 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.ArrivingOrganiz
 	return a, nil
 }
 
-// validateArchivedOrganization rejects an organization from an archive if it conflicts with an existing one, or if its roles or plan
-// do not exist in this region.
+// validateArchivedOrganization rejects an organization from an archive if it conflicts with an existing one, or if its
+// roles or plan do not exist in this region.
 func (tx *txn) validateArchivedOrganization(a *state.ArrivingOrganization, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
 		return directory.Errorf(directory.KindInvalid, "", "unknown archive import kind %d", kind)

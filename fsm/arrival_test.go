@@ -70,7 +70,9 @@ func TestImportArchive_reproducesOrganization(t *testing.T) {
 		}
 		do := func(id directory.OrganizationID, payloads ...command.Payload) {
 			for _, p := range payloads {
-				c := command.Command{RequestID: seal.NewRequestID(), Deadline: f.View().Timestamp(), Organization: id, Payload: p}
+				c := command.Command{
+					RequestID: seal.NewRequestID(), Deadline: f.View().Timestamp(), Organization: id, Payload: p,
+				}
 				entry := command.Entry{
 					Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: c.Deadline, Commands: [][]byte{c.Encode()},
 				}

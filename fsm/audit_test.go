@@ -32,7 +32,9 @@ func TestAudit_recordsAdministrativeChanges(t *testing.T) {
 	l.mustApply("acme", l.signInCommand(0, 0))
 	l.mustApply("acme", &command.EndSessions{User: userID(0), Cause: "owner"})
 	l.mustApply("acme", &command.EndSessions{All: true, Cause: "owner"}) // no sessions are left, so this is a no-op
-	l.mustApply("acme", &command.DeleteLink{Connection: "connection", Issuer: "https://idp.example", Subject: string(userID(0))})
+	l.mustApply("acme", &command.DeleteLink{
+		Connection: "connection", Issuer: "https://idp.example", Subject: string(userID(0)),
+	})
 	l.mustApply("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0), userID(1)}, To: directory.SourceInvited})
 	l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
 	l.mustApply("acme", &command.RestoreUser{ID: userID(0)})

@@ -43,7 +43,9 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 		f.Emails = []string{"eve@acme.example"}
 		return f
 	}
-	l.mustApplyChangeAs("user:1", "acme", &command.CreateUser{ID: "eve", Source: directory.SourceInvited, UserFields: person("Eve")})
+	l.mustApplyChangeAs("user:1", "acme", &command.CreateUser{
+		ID: "eve", Source: directory.SourceInvited, UserFields: person("Eve"),
+	})
 	l.mustApplyChangeAs("user:1", "acme", &command.ReplaceUser{ID: "eve", UserFields: person("Eve Adams")})
 	l.mustApplyChangeAs("token:1", "acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)})
 	l.mustApplyChangeAs("operator", "acme", &command.PutWebhook{

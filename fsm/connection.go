@@ -42,7 +42,8 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 	changed := changedConnectionFields(old, next)
 	tx.notifyConnectionChange(p.ID, changed...)
 	writeConnection(tx, o, old, next)
-	tx.audit("connection.changed", string(p.ID), strings.Join(changed, ", "), auditDiff(tx, old, next, connectionAuditValues)...)
+	tx.audit("connection.changed", string(p.ID), strings.Join(changed, ", "),
+		auditDiff(tx, old, next, connectionAuditValues)...)
 	return tx.changedResult(next.Created), nil
 }
 
@@ -161,7 +162,8 @@ func changedConnectionFields(old, next *directory.Connection) []string {
 		{"shared_redirect", old.SharedRedirect != next.SharedRedirect},
 		{
 			"shared_callback_trusted",
-			next.UsesSharedRedirectWithoutIssuerCheck() && !(old.UsesSharedRedirectWithoutIssuerCheck() && old.Issuer == next.Issuer),
+			next.UsesSharedRedirectWithoutIssuerCheck() &&
+				!(old.UsesSharedRedirectWithoutIssuerCheck() && old.Issuer == next.Issuer),
 		},
 		{"just_in_time", old.JustInTime != next.JustInTime},
 		{"vouches_for_domains", old.Authoritative != next.Authoritative},
@@ -230,7 +232,8 @@ func pinAlgorithm(tx *txn, o *state.Organization, p *command.PinAlgorithm) (comm
 	}
 	if p.Algorithm != "" && p.Algorithm != connection.Algorithm && p.Algorithm != connection.AlgorithmOffered {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "algorithm",
-			"the identity provider has not used the signing algorithm %s", directory.Truncate(p.Algorithm, directory.MaxAlgorithm))
+			"the identity provider has not used the signing algorithm %s",
+			directory.Truncate(p.Algorithm, directory.MaxAlgorithm))
 	}
 	if p.Algorithm == connection.Algorithm && connection.AlgorithmOffered == "" {
 		return command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}, nil

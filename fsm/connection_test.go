@@ -107,7 +107,8 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 		{offer("ES256"), `"RS256" "ES256" same`, false, "", ""},
 		{signIn("RS256"), `"RS256" "ES256" same`, true, "", ""},
 		{put, `"RS256" "ES256" moved`, true, "connection.changed connection auth_method", "auth_method"},
-		{pin("RS256"), `"RS256" "" moved`, true, "connection.algorithm connection RS256", ""}, // pinning the current algorithm declines the offered one
+		// pinning the current algorithm declines the offered one
+		{pin("RS256"), `"RS256" "" moved`, true, "connection.algorithm connection RS256", ""},
 		{offer("ES256"), `"RS256" "ES256" same`, true, "", "algorithm_offered"},
 		{pin("ES256"), `"ES256" "" moved`, true, "connection.algorithm connection ES256, before RS256", "algorithm"},
 		{pin("ES256"), `"ES256" "" same`, false, "", ""},

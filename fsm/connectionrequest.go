@@ -144,8 +144,8 @@ func transitionConnectionRequest(
 	return tx.changedResult(old.Created), nil
 }
 
-// activateConnectionRequest applies a request's settings to its connection. It moves the client secret to the connection instead
-// of copying it. Otherwise, reactivating the request later would bring back an outdated secret.
+// activateConnectionRequest applies a request's settings to its connection. It moves the client secret to the
+// connection instead of copying it. Otherwise, reactivating the request later would bring back an outdated secret.
 func activateConnectionRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, refusal := findOrganizationConnection(tx, request.Connection)
 	if refusal != nil {

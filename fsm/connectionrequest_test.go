@@ -246,7 +246,9 @@ func TestStepConnectionRequest_replacesActiveRequest(t *testing.T) {
 		t.Error("a subject of the previous identity provider is still linked")
 	}
 	off, _ := l.organization("acme").Connection("connection")
-	l.mustApply("acme", &command.PutConnection{ID: off.ID, Issuer: off.Issuer, ClientID: off.ClientID, ClientSecret: off.ClientSecret})
+	l.mustApply("acme", &command.PutConnection{
+		ID: off.ID, Issuer: off.Issuer, ClientID: off.ClientID, ClientSecret: off.ClientSecret,
+	})
 	// reactivating the request enables a connection that was disabled manually
 	l.advanceConnectionRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive)
 	if c, _ := l.organization("acme").Connection("connection"); !c.Enabled {

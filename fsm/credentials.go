@@ -226,7 +226,8 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 			"the user handle must be 1 to %d bytes", maxHandle)
 	}
 	if _, taken := tx.state.CredentialsByHandle(handle); taken {
-		return directory.Credentials{}, directory.Errorf(directory.KindConflict, "handle", "the user handle already belongs to another account")
+		return directory.Credentials{}, directory.Errorf(directory.KindConflict, "handle",
+			"the user handle already belongs to another account")
 	}
 	if o.CredentialsCount() >= directory.MaxCredentials {
 		return directory.Credentials{}, directory.Errorf(directory.KindTooLarge, "",

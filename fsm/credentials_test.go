@@ -452,7 +452,8 @@ func TestEnrollmentLinks_areSingleUseAndExpire(t *testing.T) {
 		Setup: command.Setup{Link: testHash(3), Next: testHash(4)}, Email: address, Hashes: []directory.Hash{testHash(500)},
 	})
 	l.now += 60_000_000
-	l.mustReject("acme", passkeyViaLink(1, 4, 5), directory.KindStale) // a link issued by using another link expires when the original does
+	// a link issued by using another link expires when the original does
+	l.mustReject("acme", passkeyViaLink(1, 4, 5), directory.KindStale)
 	l.mustApply("acme", link(6))
 	l.mustApply("acme", passkeyViaLink(1, 0, 7)) // a signed-in user needs no link
 	l.mustReject("acme", passkeyViaLink(2, 6, 0), directory.KindStale)

@@ -498,7 +498,9 @@ func TestFormerNames_dropsOldestAtLimit(t *testing.T) {
 
 func TestRetry_redactsValuesInCachedError(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
-	c := l.newCommand("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true)})
+	c := l.newCommand("acme", &command.CreateUser{
+		ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true),
+	})
 	first, retry := l.send(c)[0], l.send(c)[0]
 	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` ||
 		retry.Error.Detail != `userName "…" is taken by user user-0` ||

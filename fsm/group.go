@@ -14,10 +14,12 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", g.Source)
 	}
 	if o.IsIDInUse(g.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", g.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id",
+			"ID %s is already used by another user or group", g.ID)
 	}
 	if _, replaced := o.GroupByOrigin(g.ID); replaced {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "group %s has been replaced by another group", g.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id",
+			"group %s has been replaced by another group", g.ID)
 	}
 	if refusal := checkGroupNameAvailable(tx, o, &g.GroupFields, g.ID); refusal != nil {
 		return command.Result{}, refusal

@@ -110,10 +110,12 @@ func putSCIMID(tx *txn, o *state.Organization, p *command.PutSCIMID) (command.Re
 	_, isGroup := o.Group(p.ID)
 	if holder, taken := o.ResolveSCIMID(isGroup, p.SCIMID); taken && holder != p.ID ||
 		o.IsIDInUse(directory.ResourceID(p.SCIMID)) && p.SCIMID != string(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id", "SCIM ID %q is already used by another user or group", p.SCIMID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id",
+			"SCIM ID %q is already used by another user or group", p.SCIMID)
 	}
 	if _, importedHere := o.ImportRecord(p.ID); !importedHere && tx.state.IsImportedInAnyOrganization(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id",
+			"ID %s is already used by another user or group", p.ID)
 	}
 	state.Imports.Put(o, &directory.ImportRecord{Organization: tx.organizationID, ID: p.ID, Group: isGroup, SCIMID: p.SCIMID})
 	return tx.changedResult(tx.now), nil

@@ -25,7 +25,8 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 		replaces = replaces && holder.Source == directory.SourceSCIM && !holder.Active
 		if action := tx.findRecentDeprovisioning(o, c.UserNameKey); !c.Confirmed && (replaces || action != "") {
 			return nil, directory.Errorf(directory.KindConflict, "confirm",
-				"the identity provider recently %s this user, so an owner must send and confirm the new invitation", cmp.Or(action, "deactivated"))
+				"the identity provider recently %s this user, so an owner must send and confirm the new invitation",
+				cmp.Or(action, "deactivated"))
 		}
 		if replaces {
 			return []*directory.User{holder}, nil

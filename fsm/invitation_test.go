@@ -17,13 +17,17 @@ func newInvitationLedger(t *testing.T) *ledger {
 	l := newLedger(t).withAcme(0)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	for _, team := range []directory.TeamID{"payments", "support"} {
-		l.mustApply("acme", &command.PutTeam{ID: team, TeamFields: directory.TeamFields{Name: string(team)}, NameKey: string(team)})
+		l.mustApply("acme", &command.PutTeam{
+			ID: team, TeamFields: directory.TeamFields{Name: string(team)}, NameKey: string(team),
+		})
 	}
 	return l
 }
 
 // createUserWithEmailCommand returns a command that creates a user whose user name is the email address.
-func createUserWithEmailCommand(id directory.ResourceID, source directory.Source, address string, more ...string) *command.CreateUser {
+func createUserWithEmailCommand(
+	id directory.ResourceID, source directory.Source, address string, more ...string,
+) *command.CreateUser {
 	return &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
 		Active: true, UserName: address, UserNameKey: address, DisplayName: string(id),
 		Emails: append([]string{address}, more...), Attributes: "{}",
@@ -283,7 +287,8 @@ func TestInvitations_areReplacedOnlyWhilePending(t *testing.T) {
 	l.mustApply("acme", &command.PutPasskey{
 		Email: "bob@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
 	})
-	l.mustReject("acme", createUserWithEmailCommand("new-bob", directory.SourceSCIM, "bob@acme.example"), directory.KindConflict)
+	l.mustReject("acme", createUserWithEmailCommand("new-bob", directory.SourceSCIM, "bob@acme.example"),
+		directory.KindConflict)
 	// Both invitations belong to the same person, so the higher role wins.
 	l.mustApply("acme", createUserWithEmailCommand("new", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
 	l.assertAccess("new", "member", "payments administrator", "support member")
@@ -305,11 +310,14 @@ func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 			inactive.Active = false
 			l.mustApply("acme", &command.ReplaceUser{ID: "ada", UserFields: inactive})
 		}, 0},
-		"deleted": {func(l *ledger) { l.mustApply("acme", &command.DeleteUser{ID: "ada"}) }, directory.ReinviteConfirmationPeriod},
+		"deleted": {
+			func(l *ledger) { l.mustApply("acme", &command.DeleteUser{ID: "ada"}) }, directory.ReinviteConfirmationPeriod,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newInvitationLedger(t)
-			l.mustApply("acme", createUserWithEmailCommand("ada", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
+			l.mustApply("acme",
+				createUserWithEmailCommand("ada", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
 			l.mustApply("acme", &command.ChangeGrants{
 				Put: []command.Grant{{User: "ada", Team: "support", Role: directory.RoleMember}},
 			})

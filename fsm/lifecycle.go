@@ -87,7 +87,8 @@ func validateConversion(o *state.Organization, ids []directory.ResourceID, to di
 			directory.MaxConvert)
 	}
 	if to != directory.SourceSCIM && to != directory.SourceInvited {
-		return directory.Errorf(directory.KindInvalid, "to", "invalid target source %d; users can be converted only to SCIM users or invited users", to)
+		return directory.Errorf(directory.KindInvalid, "to",
+			"invalid target source %d; users can be converted only to SCIM users or invited users", to)
 	}
 	for _, id := range ids {
 		user, ok := o.User(id)
@@ -117,7 +118,8 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		next.Version = tx.seq
 		if tx.state.Level() >= command.Level4 && user.Source == directory.SourceSCIM {
 			tx.convertGroupAccessToGrants(o, user)
-			o.RemoveMembershipsRestoredFrom(0, user.Number) // drop the memberships that an owner restored, since grants now replace them too
+			// drop the memberships that an owner restored, since grants now replace them too
+			o.RemoveMembershipsRestoredFrom(0, user.Number)
 		}
 		if to == directory.SourceSCIM {
 			tx.dropUnverifiedLinks(o, user)
@@ -178,5 +180,6 @@ func renameCollisionError(collisions []directory.RenameCollision) *directory.Err
 	if more := len(collisions) - len(list); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
-	return directory.Errorf(directory.KindConflict, "userName", "%d user names are already taken by other users: %s", len(collisions), text)
+	return directory.Errorf(directory.KindConflict, "userName", "%d user names are already taken by other users: %s",
+		len(collisions), text)
 }

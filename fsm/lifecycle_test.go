@@ -95,7 +95,9 @@ func TestDeletedUsers_expire(t *testing.T) {
 
 func TestConvertUsers_enforcesConversionRules(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	l.mustApply("acme", &command.CreateUser{ID: "invited", Source: directory.SourceInvited, UserFields: testUserFields(8, true)})
+	l.mustApply("acme", &command.CreateUser{
+		ID: "invited", Source: directory.SourceInvited, UserFields: testUserFields(8, true),
+	})
 	l.mustApply("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: testUserFields(9, true)})
 	to := func(source directory.Source, ids ...directory.ResourceID) *command.ConvertUsers {
 		return &command.ConvertUsers{IDs: ids, To: source}

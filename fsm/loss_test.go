@@ -127,7 +127,8 @@ func TestRestoreLoss(t *testing.T) {
 	l.applyAsProvider(group)
 	o := l.organization("acme")
 	found, _ := o.Group("staff-2")
-	if o.CountMembersUpTo(found.Number, 9) != 1 || o.RestoredMembershipCount() != 1 || l.countTeamsAfterSnapshotRestore(0) != 1 || l.countTeamsAfterSnapshotRestore(1) != 1 {
+	if o.CountMembersUpTo(found.Number, 9) != 1 || o.RestoredMembershipCount() != 1 ||
+		l.countTeamsAfterSnapshotRestore(0) != 1 || l.countTeamsAfterSnapshotRestore(1) != 1 {
 		t.Error("provisioned and restored memberships are mixed up")
 	}
 	l.mustApply("acme", &command.EndRestored{Loss: loss.Seq, Users: restore.Users})

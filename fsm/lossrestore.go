@@ -39,7 +39,8 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 			continue // already restored by this loop, possibly through an equivalent group
 		}
 		changed = true
-		tx.state.DropStaleOverrides(o, membership.User) // otherwise the restored membership would reactivate old team role overrides
+		// otherwise the restored membership would reactivate old team role overrides
+		tx.state.DropStaleOverrides(o, membership.User)
 		o.RestoreMembership(loss.Seq, membership.User, membership.Group, tx.membershipStartTime())
 	}
 	for _, fact := range grants {

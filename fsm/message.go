@@ -32,8 +32,8 @@ func ackMessages(tx *txn, m *command.AckMessages) (command.Result, *directory.Er
 	return command.Result{Changed: changed}, nil
 }
 
-// queueSecretExpiryReminder queues a reminder that a connection's client secret is about to expire. The connection's version does
-// not change, because sign-ins in progress depend on that version.
+// queueSecretExpiryReminder queues a reminder that a connection's client secret is about to expire. The connection's
+// version does not change, because sign-ins in progress depend on that version.
 func queueSecretExpiryReminder(tx *txn, o *state.Organization, s *command.RemindSecret) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(s.Connection)
 	if !ok {

@@ -32,7 +32,9 @@ func newLifecycleModel() lifecycleModel {
 
 func (l *lifecycleModel) removeExpired(now directory.Time) {
 	maps.DeleteFunc(l.staged, func(_ directory.ChangeID, c directory.StagedChange) bool { return c.Expires <= now })
-	maps.DeleteFunc(l.deleted, func(_ directory.ResourceID, d modelDeletedUser) bool { return d.Expires != 0 && d.Expires <= now })
+	maps.DeleteFunc(l.deleted, func(_ directory.ResourceID, d modelDeletedUser) bool {
+		return d.Expires != 0 && d.Expires <= now
+	})
 }
 
 // applyAndLog applies a command and adds the resulting rows to the sync log.

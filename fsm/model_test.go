@@ -490,7 +490,8 @@ func (m *model) compare(v *state.View) error {
 	if err := v.Check(); err != nil {
 		return err
 	}
-	if v.Seq() != m.seq || v.Timestamp() != m.at || v.OrganizationCount() != len(m.orgs) || v.SessionCount() != len(m.sessions) {
+	if v.Seq() != m.seq || v.Timestamp() != m.at || v.OrganizationCount() != len(m.orgs) ||
+		v.SessionCount() != len(m.sessions) {
 		return fmt.Errorf("seq %d at %d with %d organizations and %d sessions; the model has %d, %d, %d and %d",
 			v.Seq(), v.Timestamp(), v.OrganizationCount(), v.SessionCount(), m.seq, m.at, len(m.orgs), len(m.sessions))
 	}

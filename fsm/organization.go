@@ -90,7 +90,8 @@ func deleteOrganization(tx *txn, o *state.Organization, d *command.DeleteOrganiz
 // checkOrganizationUnique checks that the slug, reference ID and domains are not used by another organization.
 func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.Error {
 	if holder, taken := tx.state.OrganizationBySlug(f.Slug); taken && holder.Record().ID != tx.organizationID {
-		return directory.Errorf(directory.KindConflict, "slug", "the short name %q is already used by another organization", f.Slug)
+		return directory.Errorf(directory.KindConflict, "slug",
+			"the short name %q is already used by another organization", f.Slug)
 	}
 	if holder, taken := tx.state.OrganizationByReferenceID(f.ReferenceID); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "reference_id",

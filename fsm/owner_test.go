@@ -97,7 +97,8 @@ func TestOwnerProtection_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 	}
 	var batch []command.Command
 	for i := 2; i < directory.MaxDeletedUsers; i++ {
-		batch = append(batch, l.newCommand("acme", createUserCommand(i)), l.newCommand("acme", &command.DeleteUser{ID: userID(i)}))
+		batch = append(batch, l.newCommand("acme", createUserCommand(i)),
+			l.newCommand("acme", &command.DeleteUser{ID: userID(i)}))
 		if len(batch) == 200 || i == directory.MaxDeletedUsers-1 {
 			l.send(batch...)
 			batch = nil

@@ -6,7 +6,9 @@ import (
 	"domicile/fsm/state"
 )
 
-func transitionProvisioningState(tx *txn, o *state.Organization, p *command.StepProvisioning) (command.Result, *directory.Error) {
+func transitionProvisioningState(
+	tx *txn, o *state.Organization, p *command.StepProvisioning,
+) (command.Result, *directory.Error) {
 	old := o.Record()
 	switch {
 	case old.SCIM != p.From || !p.From.CanTransitionTo(p.To):

@@ -33,8 +33,8 @@ func (gen *generator) randomConnectionCommand(org directory.OrganizationID) comm
 	}
 }
 
-// randomPutProviderCommand returns a command that stores an identity provider's discovery document or key set. The command's Seen
-// hash usually matches the stored copy.
+// randomPutProviderCommand returns a command that stores an identity provider's discovery document or key set. The
+// command's Seen hash usually matches the stored copy.
 func (gen *generator) randomPutProviderCommand() *command.PutProvider {
 	p := &command.PutProvider{
 		Issuer: gen.randomName("https://idp", 3), Document: directory.ProviderDocument(1 + gen.IntN(2)),
@@ -148,7 +148,8 @@ func (gen *generator) randomPutConnectionRequestCommand(org directory.Organizati
 		if old, ok := o.ConnectionRequest(p.ID); ok && gen.IntN(10) > 0 {
 			p.ExpectVersion, p.Connection = old.Version, old.Connection
 		}
-		if c, ok := o.Connection(p.Connection); ok && gen.IntN(3) > 0 { // keep the client, but possibly change its authentication method
+		if c, ok := o.Connection(p.Connection); ok && gen.IntN(3) > 0 {
+			// keep the client, but possibly change its authentication method
 			p.Issuer, p.ClientID = c.Issuer, c.ClientID
 		}
 	}
@@ -163,11 +164,12 @@ func (gen *generator) randomPutConnectionRequestCommand(org directory.Organizati
 	return p
 }
 
-// randomStepConnectionRequestCommand returns a random command that changes a connection request's state. The transition is usually
-// valid.
+// randomStepConnectionRequestCommand returns a random command that changes a connection request's state. The transition
+// is usually valid.
 func (gen *generator) randomStepConnectionRequestCommand(org directory.OrganizationID) *command.StepConnectionRequest {
 	r := &command.StepConnectionRequest{
-		ID: gen.randomConnectionRequestID(), To: directory.ConnectionRequestState(gen.IntN(7)), Note: gen.randomName("note ", 3),
+		ID: gen.randomConnectionRequestID(), To: directory.ConnectionRequestState(gen.IntN(7)),
+		Note: gen.randomName("note ", 3),
 	}
 	o, ok := gen.view.Organization(org)
 	if !ok {
@@ -190,8 +192,8 @@ func (gen *generator) randomStepConnectionRequestCommand(org directory.Organizat
 	return r
 }
 
-// randomCheckDomainCommand returns a CheckDomain command. The command usually refers to an existing domain claim and has the correct
-// challenge.
+// randomCheckDomainCommand returns a CheckDomain command. The command usually refers to an existing domain claim and
+// has the correct challenge.
 func (gen *generator) randomCheckDomainCommand(org directory.OrganizationID) *command.CheckDomain {
 	d := &command.CheckDomain{Name: gen.randomDomain(), Challenge: "challenge0", Found: gen.IntN(3) > 0}
 	if o, ok := gen.view.Organization(org); ok {
@@ -206,7 +208,8 @@ func (gen *generator) randomCheckDomainCommand(org directory.OrganizationID) *co
 
 func (gen *generator) randomPutSigningKeyCommand() *command.PutSigningKey {
 	p := &command.PutSigningKey{
-		ID: gen.randomName("key", 9), Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: gen.randomName("public", 9),
+		ID: gen.randomName("key", 9), Use: directory.KeyIDToken, Private: seal.Sealed("private"),
+		Public: gen.randomName("public", 9),
 	}
 	if gen.IntN(3) == 0 {
 		p.Use = directory.AllKeyUses()[gen.IntN(len(directory.AllKeyUses()))]

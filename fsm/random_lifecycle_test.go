@@ -11,7 +11,9 @@ func (gen *generator) randomLifecycleCommand(org directory.OrganizationID) comma
 	user, _ := gen.pickUserAndGroup(org, gen.randomResourceID(), gen.randomGroupID())
 	switch n := gen.IntN(20); {
 	case n < 5:
-		return &command.StageMembers{Change: gen.randomChangeID(), Add: gen.randomResourceIDs(org), Remove: gen.randomResourceIDs(org)}
+		return &command.StageMembers{
+			Change: gen.randomChangeID(), Add: gen.randomResourceIDs(org), Remove: gen.randomResourceIDs(org),
+		}
 	case n < 8:
 		return &command.AppendSyncLog{Rows: gen.randomSyncRows()}
 	case n < 10:
@@ -77,7 +79,8 @@ func (gen *generator) randomSyncRows() []directory.SyncRow {
 	var rows []directory.SyncRow
 	for range gen.IntN(4) {
 		row := directory.SyncRow{
-			At: gen.now - directory.Time(gen.IntN(5_000_000)), Resource: "User", ID: gen.randomResourceID(), Name: gen.randomName("User", 9),
+			At: gen.now - directory.Time(gen.IntN(5_000_000)), Resource: "User", ID: gen.randomResourceID(),
+			Name:   gen.randomName("User", 9),
 			Status: 200 + 100*gen.IntN(4), Detail: gen.randomName("detail ", 9), ScimType: "invalidValue",
 			Document: gen.randomName(`{"n":`, 9) + "}",
 		}

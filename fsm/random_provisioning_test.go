@@ -65,8 +65,8 @@ func (gen *generator) randomPutSettingsCommand() *command.PutSettings {
 	return p
 }
 
-// randomCreateTokenCommand returns a random command that creates a bearer token, an access token, or a pair of access and refresh
-// tokens. The command is usually valid.
+// randomCreateTokenCommand returns a random command that creates a bearer token, an access token, or a pair of access
+// and refresh tokens. The command is usually valid.
 func (gen *generator) randomCreateTokenCommand(org directory.OrganizationID) *command.CreateToken {
 	cmd := new(command.CreateToken)
 	client := gen.randomSCIMClientID(org)

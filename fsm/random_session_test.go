@@ -115,8 +115,8 @@ func (gen *generator) randomEmail(org directory.OrganizationID) string {
 	return gen.randomName("mail", 6) + "@d0.example"
 }
 
-// randomEnrollmentLinkRef returns a command.Setup that usually refers to an enrollment link for the given email address. Sometimes the
-// link is unknown or missing.
+// randomEnrollmentLinkRef returns a command.Setup that usually refers to an enrollment link for the given email
+// address. Sometimes the link is unknown or missing.
 func (gen *generator) randomEnrollmentLinkRef(org directory.OrganizationID, email string) (by command.Setup) {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) > 0 {
 		if credentials, ok := o.Credentials(email); ok && len(credentials.Links) > 0 {
@@ -239,8 +239,8 @@ func (gen *generator) randomDeleteLinkCommand(org directory.OrganizationID, user
 	return d
 }
 
-// randomAckMessagesCommand returns a command that acknowledges some pending messages. Sometimes the command also includes an unknown
-// message ID.
+// randomAckMessagesCommand returns a command that acknowledges some pending messages. Sometimes the command also
+// includes an unknown message ID.
 func (gen *generator) randomAckMessagesCommand() *command.AckMessages {
 	m := new(command.AckMessages)
 	for message := range gen.view.Messages() {

@@ -260,13 +260,16 @@ func (gen *generator) randomPayload(org directory.OrganizationID) command.Payloa
 			ID: gen.randomResourceID(), Source: directory.Source(1 + gen.IntN(26)/8), UserFields: gen.randomUserFields(),
 		}
 	case n < 47:
-		return &command.ReplaceUser{ID: user, ExpectVersion: gen.randomExpectedVersion(userVersion), UserFields: gen.randomUserFields()}
+		return &command.ReplaceUser{
+			ID: user, ExpectVersion: gen.randomExpectedVersion(userVersion), UserFields: gen.randomUserFields(),
+		}
 	case n < 51:
 		return &command.DeleteUser{ID: user, ExpectVersion: gen.randomExpectedVersion(userVersion), Erase: gen.IntN(2) == 0}
 	case n < 58:
 		return &command.CreateGroup{
-			ID: gen.randomGroupID(), Source: directory.SourceSCIM, GroupFields: gen.randomGroupFields(), Members: gen.randomResourceIDs(org),
-			Staged: gen.randomStagedChangeID(org),
+			ID: gen.randomGroupID(), Source: directory.SourceSCIM, GroupFields: gen.randomGroupFields(),
+			Members: gen.randomResourceIDs(org),
+			Staged:  gen.randomStagedChangeID(org),
 		}
 	case n < 73:
 		return gen.randomUpdateGroupCommand(org, group, groupVersion)
@@ -286,8 +289,8 @@ func (gen *generator) randomPayload(org directory.OrganizationID) command.Payloa
 	}
 }
 
-// randomPutConnectionCommand returns a command that usually keeps the connection's issuer and client ID. This exercises updates that
-// must not end sessions.
+// randomPutConnectionCommand returns a command that usually keeps the connection's issuer and client ID. This exercises
+// updates that must not end sessions.
 func (gen *generator) randomPutConnectionCommand(
 	org directory.OrganizationID, id directory.ConnectionID, expect uint64,
 ) *command.PutConnection {
@@ -305,7 +308,9 @@ func (gen *generator) randomPutConnectionCommand(
 	return p
 }
 
-func (gen *generator) randomUpdateGroupCommand(org directory.OrganizationID, id directory.ResourceID, version uint64) *command.UpdateGroup {
+func (gen *generator) randomUpdateGroupCommand(
+	org directory.OrganizationID, id directory.ResourceID, version uint64,
+) *command.UpdateGroup {
 	update := &command.UpdateGroup{
 		ID: id, ExpectVersion: gen.randomExpectedVersion(version), Mode: command.MembersMode(gen.IntN(3)),
 		Add: gen.randomResourceIDs(org), Remove: gen.randomResourceIDs(org), Staged: gen.randomStagedChangeID(org),
@@ -321,7 +326,9 @@ func (gen *generator) randomUpdateGroupCommand(org directory.OrganizationID, id 
 }
 
 func (gen *generator) randomOrganizationFields() command.OrganizationFields {
-	f := command.OrganizationFields{Slug: gen.randomName("slug", 4), Name: gen.randomName("Name ", 2), Profile: directory.ProfileStrict}
+	f := command.OrganizationFields{
+		Slug: gen.randomName("slug", 4), Name: gen.randomName("Name ", 2), Profile: directory.ProfileStrict,
+	}
 	f.SCIM, f.DeletePolicy = directory.ProvisioningState(gen.IntN(25)/6), directory.DeletePolicy(gen.IntN(20)/9)
 	f.SCIMPaused, f.SingleToken, f.Plan, f.Principal = gen.IntN(5) == 0, gen.IntN(4) == 0, gen.randomName("plan",
 		3), gen.randomName("idp", 2)

@@ -56,8 +56,9 @@ func TestPutReferences_rejectsInvalidCommands(t *testing.T) {
 	for p, kind := range map[*command.PutReferences]directory.Kind{
 		assignReferencesCommand("x", "-", "b"): directory.KindConflict, first: directory.KindConflict,
 		assignReferencesCommand("x", "x"): directory.KindInvalid, twice: directory.KindInvalid,
-		assignReferencesCommand("x", "a b"): directory.KindInvalid, assignReferencesCommand(strings.Repeat("x", 129)): directory.KindInvalid,
-		assignReferencesCommand("x", "-", "-", "d"): directory.KindNotFound, many: directory.KindTooLarge,
+		assignReferencesCommand("x", "a b"):               directory.KindInvalid,
+		assignReferencesCommand(strings.Repeat("x", 129)): directory.KindInvalid,
+		assignReferencesCommand("x", "-", "-", "d"):       directory.KindNotFound, many: directory.KindTooLarge,
 	} {
 		l.mustReject("acme", p, kind)
 	}

@@ -20,7 +20,9 @@ func newRootUserLedger(t *testing.T) *ledger {
 	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	l.setRootEmail(founder)
 	l.mustApply("acme", l.putPasskeyCommand(founder, 0))
-	l.mustApply("acme", &command.PutRecovery{Email: founder, Handle: "handle-" + founder, Hashes: []directory.Hash{testHash(50)}})
+	l.mustApply("acme", &command.PutRecovery{
+		Email: founder, Handle: "handle-" + founder, Hashes: []directory.Hash{testHash(50)},
+	})
 	l.signInRoot(founder, 1)
 	return l
 }
@@ -131,11 +133,13 @@ func TestRevertRootEmail_locksOutNewAddress(t *testing.T) {
 		t.Errorf("the root user is %s, with %d credentials and %d sessions", o.Record().RootEmail, o.CredentialsCount(),
 			l.fsm.View().SessionCount())
 	}
-	if messages := l.formatMessages(directory.MessageRootEmailReverted); !strings.Contains(messages, founder+" eve@other.example") {
+	if messages := l.formatMessages(directory.MessageRootEmailReverted); !strings.Contains(messages,
+		founder+" eve@other.example") {
 		t.Errorf("messages %q", messages)
 	}
-	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale)  // already reverted
-	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale) // discarded when the first change was reverted
+	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale) // already reverted
+	// discarded when the first change was reverted
+	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale)
 	l.checkAndReloadFromSnapshot()
 }
 

@@ -20,7 +20,9 @@ func (l *ledger) replaceUserCommand(id directory.ResourceID, f command.UserField
 func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level9})
-	l.mustApply("acme", &command.CreateUser{ID: "former", Source: directory.SourceSCIM, UserFields: userFieldsWithEmails(founder)})
+	l.mustApply("acme", &command.CreateUser{
+		ID: "former", Source: directory.SourceSCIM, UserFields: userFieldsWithEmails(founder),
+	})
 	l.mustApply("acme", &command.DeleteUser{ID: "former"})
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.mustApply("acme", &command.CreateUser{

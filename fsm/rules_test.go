@@ -263,7 +263,8 @@ func TestOrganizationCommands_enforceConstraints(t *testing.T) {
 	l.mustReject("acme", &command.UpdateOrganization{ExpectVersion: 99, OrganizationFields: fields("acme")},
 		directory.KindStale)
 	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")})
-	if r := l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")}); r.Changed {
+	if r := l.mustApply("acme",
+		&command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")}); r.Changed {
 		t.Error("a no-op update reported a change")
 	}
 	l.mustApply("new", &command.CreateOrganization{OrganizationFields: fields("acme", "acme.example")})

@@ -75,7 +75,8 @@ func authorizeLocalSignIn(
 		return kind, nil
 	}
 	if kind == directory.AccountNone || user.ID != cmd.User || !user.Active || o.IsInvitationExpired(user, tx.now) {
-		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address cannot be used to sign in to this organization")
+		return 0, directory.Errorf(directory.KindForbidden, "email",
+			"this email address cannot be used to sign in to this organization")
 	}
 	if o.RequiresSSO(cmd.Email) {
 		return 0, directory.Errorf(directory.KindForbidden, "email",
@@ -89,7 +90,9 @@ func authorizeLocalSignIn(
 
 // credentialsAfterSignIn returns the updated credentials after a sign-in. It removes the recovery code that was used, or
 // updates the passkey's counter. It returns nil if the sign-in used neither.
-func credentialsAfterSignIn(tx *txn, o *state.Organization, cmd *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
+func credentialsAfterSignIn(
+	tx *txn, o *state.Organization, cmd *command.OpenLocalSession,
+) (*directory.Credentials, *directory.Error) {
 	recovery := cmd.Recovery != directory.Hash{}
 	if !recovery && cmd.Passkey == "" {
 		return nil, nil

@@ -22,7 +22,8 @@ func TestPutSettings(t *testing.T) {
 	l.mustReject("", &command.PutSettings{ExpectVersion: 1, SettingsFields: fields}, directory.KindStale)
 	first := l.mustApply("", &command.PutSettings{SettingsFields: fields})
 	before := l.fsm.View()
-	if s := before.Settings(); s.Version != first.Seq || s.Modified != l.now || s.SCIMRateLimit() != 7 || !s.EffectivePlan("").SignIn ||
+	if s := before.Settings(); s.Version != first.Seq || s.Modified != l.now || s.SCIMRateLimit() != 7 ||
+		!s.EffectivePlan("").SignIn ||
 		s.EffectivePlan("").SCIM {
 		t.Errorf("settings %+v", s)
 	}

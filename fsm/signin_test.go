@@ -103,7 +103,8 @@ func TestRecordRefusals(t *testing.T) {
 	if cut := got[5]; len(cut.Reason) > 255 || len(cut.Reference) > 255 || len(cut.Agent) > 255 || len(cut.Address) > 255 {
 		t.Errorf("long fields were not truncated: %+v", cut)
 	}
-	if l.mustApply("acme", &command.RecordRefusals{}).Changed || l.mustApply("acme", &command.RecordRefusals{Rows: rows[3:4]}).Changed {
+	if l.mustApply("acme", &command.RecordRefusals{}).Changed ||
+		l.mustApply("acme", &command.RecordRefusals{Rows: rows[3:4]}).Changed {
 		t.Error("a command that wrote no rows reported a change")
 	}
 	l.mustReject("acme", &command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider}}},

@@ -49,7 +49,8 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *directory.Error {
 	for other := range o.StoredTeamsByName(team.NameKey) {
 		if _, fromGroup := teamSourceGroup(o, other.ID); !fromGroup && other.ID != team.ID {
-			return directory.Errorf(directory.KindConflict, "name", "another team (%s) already has the name %q", other.ID, team.Name)
+			return directory.Errorf(directory.KindConflict, "name", "another team (%s) already has the name %q",
+				other.ID, team.Name)
 		}
 	}
 	for group := range o.GroupsByName(team.NameKey) {

@@ -75,7 +75,8 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 			cmd.Tokens = append(bearerTokenCommand("a", 1).Tokens, bearerTokenCommand("b", 2).Tokens...)
 		}, directory.KindInvalid},
 		"refresh first": {
-			func(cmd *command.CreateToken) { cmd.Tokens[0], cmd.Tokens[1] = cmd.Tokens[1], cmd.Tokens[0] }, directory.KindInvalid,
+			func(cmd *command.CreateToken) { cmd.Tokens[0], cmd.Tokens[1] = cmd.Tokens[1], cmd.Tokens[0] },
+			directory.KindInvalid,
 		},
 		"unknown kind": {func(cmd *command.CreateToken) { cmd.Tokens[1].Kind = 3 }, directory.KindInvalid},
 		"two clients":  {func(cmd *command.CreateToken) { cmd.Tokens[1].Client = "other" }, directory.KindInvalid},
@@ -168,7 +169,9 @@ func TestCreateToken_replacesOldTokensInSingleTokenMode(t *testing.T) {
 		l.mustApply("acme", bearerTokenCommand(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
 	}
 	l.mustApply("acme", tokenPairCommand(1))
-	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", SingleToken: true}})
+	l.mustApply("acme", &command.UpdateOrganization{
+		OrganizationFields: command.OrganizationFields{Slug: "acme", SingleToken: true},
+	})
 	if n := len(l.tokenIDs(directory.TokenBearer, "")); n != directory.MaxTokens {
 		t.Errorf("%d tokens before the first rotation", n)
 	}
@@ -301,7 +304,9 @@ func TestTokens_publishedViewIsImmutable(t *testing.T) {
 	l.mustApply("acme", tokenPairCommand(1))
 	view := l.fsm.View()
 	digest := view.Digest()
-	l.mustApply("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: "acme", ID: "access-1", At: l.now, IP: "::1"}}})
+	l.mustApply("", &command.TouchTokens{
+		Uses: []command.TokenUse{{Organization: "acme", ID: "access-1", At: l.now, IP: "::1"}},
+	})
 	l.mustApply("acme", &command.DeleteSCIMClient{ID: "client"})
 	if view.Digest() != digest || view.Check() != nil {
 		t.Error("a published view changed")

@@ -14,7 +14,8 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", c.Source)
 	}
 	if o.IsIDInUse(c.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", c.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id",
+			"ID %s is already used by another user or group", c.ID)
 	}
 	if refusal := tx.checkImportConflicts(o, c); refusal != nil {
 		return command.Result{}, refusal
@@ -243,7 +244,8 @@ func touchParentGroups(tx *txn, o *state.Organization, member directory.Number) 
 
 func checkUserNameAvailable(o *state.Organization, f *command.UserFields, id directory.ResourceID) *directory.Error {
 	if holder, taken := o.UserByName(f.UserNameKey); taken && holder.ID != id {
-		return directory.Errorf(directory.KindConflict, "userName", "userName %q is already used by user %s", f.UserName, holder.ID)
+		return directory.Errorf(directory.KindConflict, "userName", "userName %q is already used by user %s",
+			f.UserName, holder.ID)
 	}
 	return nil
 }

@@ -76,7 +76,8 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	if !ok || old.Cursor != w.Before {
 		return command.Result{}, nil
 	}
-	if move := tx.state.LatestMove(tx.organizationID); move.State == directory.MoveLeft && w.Cursor == move.FinalEvent().EventPosition {
+	if move := tx.state.LatestMove(tx.organizationID); move.State == directory.MoveLeft &&
+		w.Cursor == move.FinalEvent().EventPosition {
 		state.Webhooks.Delete(tx.state, old) // the organization has moved, and its final event has been delivered
 		return tx.changedResult(old.Created), nil
 	}

@@ -74,7 +74,12 @@ func (srv *server) renderAccount(c *gin.Context, principal oidc.Principal, statu
 		if err != nil {
 			return err
 		}
-		page.Phone = &ui.Phone{Number: number.Number, Confirmed: number.Confirmed, EnteredNumber: number.EnteredNumber, MayChange: number.MayChange}
+		page.Phone = &ui.Phone{
+			Number:        number.Number,
+			Confirmed:     number.Confirmed,
+			EnteredNumber: number.EnteredNumber,
+			MayChange:     number.MayChange,
+		}
 	}
 	return srv.render(c, status, page)
 }

@@ -103,7 +103,8 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	var snapshot bytes.Buffer
-	if err := errors.Join(view.WithQuietSince(1).WriteSnapshot(&snapshot), env.ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
+	if err := errors.Join(view.WithQuietSince(1).WriteSnapshot(&snapshot),
+		env.ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
 	if problem := env.wantProblem(createBackupRequest, http.StatusConflict,

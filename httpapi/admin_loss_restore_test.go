@@ -185,7 +185,8 @@ func TestMappings_canBePointedToRecreatedGroup(t *testing.T) {
 	p.wantProblem(adminRequest{method: "POST", path: takeOver, body: `{"groups":["Sales"]}`}, http.StatusBadRequest, "groups")
 	for range 2 {
 		p.mustDo(http.StatusOK, adminRequest{method: "POST", path: takeOver, body: `{}`})
-		if got := getMapping(); got["group"] != next || got["group_gone"] != nil || p.getUserAccess(0)["role"] != "administrator" {
+		if got := getMapping(); got["group"] != next || got["group_gone"] != nil ||
+			p.getUserAccess(0)["role"] != "administrator" {
 			t.Errorf("mapping after switching to the new group: %v", got)
 		}
 	}
@@ -213,7 +214,8 @@ func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 	got := p.mustDo(http.StatusOK, adminRequest{
 		method: "POST", path: path + "/restore", body: fmt.Sprintf(`{"since":%q}`, later["at"]),
 	})
-	if got["restored"] != 13.0 || len(p.getUserAccess(0)["teams"].([]any)) != 0 || len(p.getUserAccess(13)["teams"].([]any)) != 1 {
+	if got["restored"] != 13.0 || len(p.getUserAccess(0)["teams"].([]any)) != 0 ||
+		len(p.getUserAccess(13)["teams"].([]any)) != 1 {
 		t.Errorf("restored %v", got)
 	}
 }

@@ -74,7 +74,8 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	env.wantProblem(foreign, http.StatusNotFound, "")
 	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "RS256", "ES256")
 
-	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.owner, "RS256")), "RS256", "") // pinning RS256 again dismisses the proposed switch to ES256
+	// pinning RS256 again dismisses the proposed switch to ES256
+	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.owner, "RS256")), "RS256", "")
 	f.recordOfferedAlgorithm("ES256")
 	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.breakGlass, "ES256")), "ES256", "")
 	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.breakGlass, "ES256")), "ES256", "") // repeating the request changes nothing

@@ -226,7 +226,8 @@ func TestExtensionSchemas_canBeCreatedAndDeleted(t *testing.T) {
 		t.Fatalf("%d at %q: %s", created.status, created.header.Get("Location"), created.body)
 	}
 	got := env.do(adminRequest{method: "GET", path: schemaPath})
-	again := env.do(adminRequest{method: "PUT", path: schemaPath, body: got.body}) // a response body is also a valid request body
+	// a response body is also a valid request body
+	again := env.do(adminRequest{method: "PUT", path: schemaPath, body: got.body})
 	if again.status != http.StatusOK || again.body != got.body || !strings.Contains(got.body, `"resource":"User"`) {
 		t.Fatalf("%d: %s\n%s", again.status, got.body, again.body)
 	}

@@ -71,7 +71,8 @@ func (srv *server) handleForwardAuth(c *gin.Context) error {
 func (srv *server) writeSignInRequired(c *gin.Context) error {
 	start := srv.Apps.StartURL()
 	if rest := strings.TrimPrefix(c.Request.URL.RequestURI(), apps.PathVerify); strings.HasPrefix(rest, "/") {
-		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnURL(rest)) // the proxy appended the original path to this route's path
+		// the proxy appended the original path to this route's path
+		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnURL(rest))
 	}
 	h := c.Writer.Header()
 	h.Set(apps.HeaderStart, start)

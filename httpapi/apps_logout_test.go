@@ -92,7 +92,8 @@ func TestAppLogout_continuesAtIdPAfterConfirmation(t *testing.T) {
 		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
 	}
 	env, b, hint := newAppLogoutEnv(t)
-	a = env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
+	a = env.completeProviderLogout(b,
+		env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
 	if a.status != http.StatusOK || !strings.Contains(a.body, "You are signed out") {
 		t.Errorf("after the IdP logout: %d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}

@@ -178,7 +178,8 @@ func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "organization", "acme"), "Work email")
 	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "organization", "acme", "login_hint",
 		"guest@else.example"), "Sign in to Org acme", "/login/local?organization=acme")
-	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "organization", "acme.example", "login_hint", appUserEmail,
+	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "organization", "acme.example", "login_hint",
+		appUserEmail,
 		"prompt", "select_account"), "Sign in to Org acme", "/login/local?organization=acme")
 	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "login_hint", appUserEmail, "prompt", "select_account"),
 		`value="`+appUserEmail+`"`, "/login/local?")
@@ -299,7 +300,8 @@ func TestAccountChooser_excludesOtherOrganizations(t *testing.T) {
 	for _, pairs := range [][]string{{"organization", "globex"}, {"organization", "globex", "prompt", "select_account"}} {
 		other := env.newBrowser() // this user enters an Acme email address in the form
 		pages = append(pages,
-			env.signInAndFollowRedirects(other, env.submitSignInForm(other, env.startPendingRequest(other, pairs...)), appUserEmail))
+			env.signInAndFollowRedirects(other, env.submitSignInForm(other, env.startPendingRequest(other, pairs...)),
+				appUserEmail))
 	}
 	for _, page := range pages {
 		env.wantPageContaining(page, "requires an account in <strong>Org globex")

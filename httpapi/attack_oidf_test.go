@@ -100,7 +100,8 @@ func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 func basicModules() []oidfModule {
 	return []oidfModule{
 		{name: "oidcc-client-test", faults: []oidctest.Fault{oidctest.ThinToken}, check: func(t *testing.T, env *oidfEnv) {
-			if env.provider.CountRequests(oidctest.EndpointToken) != 1 || env.provider.CountRequests(oidctest.EndpointUserinfo) != 1 {
+			if env.provider.CountRequests(oidctest.EndpointToken) != 1 ||
+				env.provider.CountRequests(oidctest.EndpointUserinfo) != 1 {
 				t.Errorf("the identity provider received %v", env.provider.Requests())
 			}
 		}},

@@ -208,7 +208,8 @@ func TestAttack41_isolatesSlowIdentityProvider(t *testing.T) {
 			acme.configureIdP("")
 			e.ledger.Advance(5 * time.Second) // wait for the cached failure to expire
 			if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("sign-in after the identity provider recovered: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
+				t.Errorf("sign-in after the identity provider recovered: %d %v", done.status,
+					e.logs.lastEntry("sign-in refused"))
 			}
 		})
 	}

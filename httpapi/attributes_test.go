@@ -53,7 +53,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	ada := f.provisionEmployee()
-	listing := env.authHeaderForNewRegionKey(`"rights":["events:write","people:read","keys:write"],"attributes":["title","department"]`)
+	listing := env.authHeaderForNewRegionKey(
+		`"rights":["events:write","people:read","keys:write"],"attributes":["title","department"]`)
 	plain := env.authHeaderForNewRegionKey(`"rights":["events:read","people:read"]`)
 	checkAttributes := func(key, want string) {
 		t.Helper()

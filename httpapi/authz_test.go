@@ -52,14 +52,15 @@ func (env *adminEnv) newOrgFixture(slug string) *orgFixture {
 		"client":     f.createResource("/scim-clients", `{"name":"x","redirect_uris":["https://x.example/"]}`),
 		"user":       f.createResource("/users", `{"email":"ann@`+domain+`"}`),
 		"connection": f.createResource("/connections", `{`+registration(slug)+`}`),
-		"request":    f.createResource("/connection-requests", `{`+registration("next-"+slug)+`,"domains":["claimed.`+domain+`"]}`),
-		"name":       "claimed." + domain,
-		"urn":        "urn:example:" + slug + ":User",
-		"team":       f.createResource("/teams", `{"name":"Payments"}`),
-		"link":       f.createResource("/setup-links", `{"steps":["domains"]}`),
-		"key":        f.createResource("/keys", `{"name":"x","rights":["people:read"]}`),
-		"webhook":    f.createResource("/webhooks", `{"name":"x","url":"https://x.example/"}`),
-		"row":        "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1",
+		"request": f.createResource("/connection-requests",
+			`{`+registration("next-"+slug)+`,"domains":["claimed.`+domain+`"]}`),
+		"name":    "claimed." + domain,
+		"urn":     "urn:example:" + slug + ":User",
+		"team":    f.createResource("/teams", `{"name":"Payments"}`),
+		"link":    f.createResource("/setup-links", `{"steps":["domains"]}`),
+		"key":     f.createResource("/keys", `{"name":"x","rights":["people:read"]}`),
+		"webhook": f.createResource("/webhooks", `{"name":"x","url":"https://x.example/"}`),
+		"row":     "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1",
 		"organization": "none",
 	}
 	env.mustDo(http.StatusOK, adminRequest{
@@ -172,7 +173,9 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 			}
 			wantStatus := func(session string, f *orgFixture, want int) {
 				t.Helper()
-				got := env.do(adminRequest{method: r.Method, path: f.expandPath(r.Path), session: session, body: sampleBodyFor(r)})
+				got := env.do(adminRequest{
+					method: r.Method, path: f.expandPath(r.Path), session: session, body: sampleBodyFor(r),
+				})
 				if got.status != want {
 					t.Errorf("status %d, want %d: %s", got.status, want, got.body)
 				}

@@ -128,7 +128,8 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 		"far@else.example": {oidc.ReasonNewcomerDomain, "does not belong to any of this connection"},
 	} {
 		other := e.newBrowser()
-		idpURL := e.sendCrossSiteRequest(other, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
+		idpURL := e.sendCrossSiteRequest(other, http.MethodGet, "/login/initiate/"+string(sub.connection),
+			nil).header.Get("Location")
 		e.wantRefusal(other, e.get(other, e.authenticateAtIdP(other, idpURL, email)), want.reason)
 
 		b := e.newBrowser()

@@ -21,7 +21,8 @@ func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *
 	if err != nil {
 		return nil // the resource was deleted; the action will report that
 	}
-	forms, err := srv.pages.RenderForms(req.Language, srv.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
+	forms, err := srv.pages.RenderForms(req.Language,
+		srv.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
 	if err != nil {
 		return err
 	}

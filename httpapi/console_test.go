@@ -155,8 +155,9 @@ func (f *orgFixture) putSCIMGroup(name string, members ...string) {
 func (f *orgFixture) submitAsOwner(path string, form url.Values) reply {
 	f.env.t.Helper()
 	return f.env.do(adminRequest{
-		method: "POST", path: pages.RootURL(f.slug) + path, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
-		session: f.owner, site: "same-origin",
+		method: "POST", path: pages.RootURL(f.slug) + path, body: form.Encode(),
+		contentType: "application/x-www-form-urlencoded",
+		session:     f.owner, site: "same-origin",
 	})
 }
 

@@ -69,7 +69,8 @@ func TestConsole_describesSuspensionAndExpiryAccurately(t *testing.T) {
 
 	f.propose(&command.PutConnection{
 		ID: "dated", Issuer: entraIssuer(tenantA), ClientID: "dated", Enabled: true,
-		SecretExpires: directory.Time(time.Date(2031, 5, 8, 0, 0, 0, 0, time.UTC).UnixMicro()), // the secret is valid through May 7
+		// the secret is valid through May 7
+		SecretExpires: directory.Time(time.Date(2031, 5, 8, 0, 0, 0, 0, time.UTC).UnixMicro()),
 	})
 	if page := f.openPage("/sign-in").body; !strings.Contains(page, "May 7, 2031") || strings.Contains(page, "2031-05-08") {
 		t.Errorf("the page shows the wrong expiry date\n%s", page)

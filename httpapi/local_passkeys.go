@@ -28,7 +28,10 @@ func (srv *server) requireUser(c *gin.Context) (p local.Caller, handled bool, er
 	switch directory.KindOf(err) {
 	case 0:
 		return local.Caller{
-			User: principal.User, Organization: principal.Organization, Session: principal.Session, Language: srv.preferredLanguage(c),
+			User:         principal.User,
+			Organization: principal.Organization,
+			Session:      principal.Session,
+			Language:     srv.preferredLanguage(c),
 		}, false, nil
 	case directory.KindUnauthenticated:
 		return local.Caller{}, true, redirect(c, reauthenticateURL)

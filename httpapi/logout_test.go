@@ -300,7 +300,8 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	wantJSONError(t, acme.sendLogoutToken(token), http.StatusBadRequest, "invalid_request")
 	e.wantSignedIn(b, true)
 	same := []string{
-		acme.newLogoutToken("sub-alice", "", oidctest.LogoutSameJTI), acme.newLogoutToken("sub-bob", "", oidctest.LogoutSameJTI),
+		acme.newLogoutToken("sub-alice", "", oidctest.LogoutSameJTI),
+		acme.newLogoutToken("sub-bob", "", oidctest.LogoutSameJTI),
 	}
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	bob := acme.signInWithNewBrowser("bob@acme.example")

@@ -12,9 +12,9 @@ import (
 	"domicile/internal/ui"
 )
 
-// withMovedOrganizationCheck wraps the handler of a page where users identify their organization. If the organization has moved,
-// the wrapper shows a link to its new region instead. It does not redirect, because a redirect could leak user input or
-// identity provider data to another region.
+// withMovedOrganizationCheck wraps the handler of a page where users identify their organization. If the organization
+// has moved, the wrapper shows a link to its new region instead. It does not redirect, because a redirect could leak
+// user input or identity provider data to another region.
 func (srv *server) withMovedOrganizationCheck(next handler) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {

@@ -200,5 +200,6 @@ func toOAuthHTTPError(err error) *httpError {
 }
 
 func writeOAuthError(_ *server, c *gin.Context, httpErr *httpError, _ string) {
-	openapi.WriteJSON(c, httpErr.status, "application/json", oauthErrorResponse{Error: httpErr.title, Description: httpErr.detail})
+	openapi.WriteJSON(c, httpErr.status, "application/json",
+		oauthErrorResponse{Error: httpErr.title, Description: httpErr.detail})
 }

@@ -75,9 +75,11 @@ func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 
 // apiContract is a flattened OpenAPI document. Each string in it states one fact about an operation.
 type apiContract struct {
-	schemas  map[string]contractSchema
-	provided map[string]bool   // facts that clients may rely on, such as "get /api/v1/members: response 200.members[].id is string"
-	required map[string]string // maps each required input, such as "post /api/v1/organizations: request.slug", to the object that contains it
+	schemas map[string]contractSchema
+	// facts that clients may rely on, such as "get /api/v1/members: response 200.members[].id is string"
+	provided map[string]bool
+	// maps each required input, such as "post /api/v1/organizations: request.slug", to the object that contains it
+	required map[string]string
 }
 
 // contractSchema holds the parts of a JSON schema that a contract covers.

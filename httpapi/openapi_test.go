@@ -239,7 +239,8 @@ func TestErrorKinds_haveStatusAndTitle(t *testing.T) {
 			t.Errorf("%s is %+v", kind, v)
 		}
 	}
-	if httpErr := toHTTPError(directory.Errorf(200, "f", "d")); httpErr.status != http.StatusInternalServerError || httpErr.detail == "d" {
+	if httpErr := toHTTPError(directory.Errorf(200, "f", "d")); httpErr.status != http.StatusInternalServerError ||
+		httpErr.detail == "d" {
 		t.Errorf("an unknown kind is %+v", httpErr)
 	}
 }

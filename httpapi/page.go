@@ -94,8 +94,12 @@ func (srv *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 // rejectCrossOriginForm responds to a form that was submitted from another site.
 func (srv *server) rejectCrossOriginForm(c *gin.Context) error {
 	return srv.render(c, http.StatusForbidden, ui.Message{
-		Frame: srv.frame("Not accepted"), Tone: ui.ToneTrouble, Heading: "This form was not accepted",
-		Text: "For security reasons, forms that are submitted from other sites are rejected.", Action: "Go to sign-in", Link: pathLogin,
+		Frame:   srv.frame("Not accepted"),
+		Tone:    ui.ToneTrouble,
+		Heading: "This form was not accepted",
+		Text:    "For security reasons, forms that are submitted from other sites are rejected.",
+		Action:  "Go to sign-in",
+		Link:    pathLogin,
 	})
 }
 

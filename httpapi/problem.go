@@ -114,8 +114,15 @@ func convertDirectoryError(e *directory.Error) *httpError {
 		v = errorStatus{http.StatusTooManyRequests, http.StatusText(http.StatusTooManyRequests)}
 	}
 	httpErr := &httpError{
-		status: v.status, kind: e.Kind, title: v.title, field: e.Field, detail: e.Detail, message: e.Message(), others: e.Others,
-		retryAfter: e.RetryAfter, cause: e.Err,
+		status:     v.status,
+		kind:       e.Kind,
+		title:      v.title,
+		field:      e.Field,
+		detail:     e.Detail,
+		message:    e.Message(),
+		others:     e.Others,
+		retryAfter: e.RetryAfter,
+		cause:      e.Err,
 	}
 	if e.Kind == directory.KindInternal {
 		httpErr.field = ""

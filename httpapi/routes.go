@@ -155,7 +155,10 @@ func (srv *server) localRoutes() []route {
 	setup := local.EnrollmentPath + ":token"
 	undo := local.UndoAddressPath + ":token"
 	routes := []route{
-		{http.MethodPost, invitedSignIn.path + "/mail", classSignIn, throttle(srv.withMovedOrganizationCheck(srv.startEmailSignIn)), nil},
+		{
+			http.MethodPost, invitedSignIn.path + "/mail", classSignIn,
+			throttle(srv.withMovedOrganizationCheck(srv.startEmailSignIn)), nil,
+		},
 		{http.MethodPost, breakGlassSignIn.path + "/recovery", classSignIn, throttle(srv.startRecoveryCodeSignIn), nil},
 
 		{http.MethodGet, setup, classSignIn, throttle(srv.getEnrollmentPage), nil},
@@ -177,7 +180,8 @@ func (srv *server) localRoutes() []route {
 		routes = append(routes,
 			route{
 				http.MethodGet, p.path, classSignIn,
-				srv.withThrottle(limit.Start, srv.withMovedOrganizationCheck(srv.requireLoginHost(srv.localSignInHandler(p)))), nil,
+				srv.withThrottle(limit.Start,
+					srv.withMovedOrganizationCheck(srv.requireLoginHost(srv.localSignInHandler(p)))), nil,
 			},
 			route{http.MethodPost, p.path + "/passkey", classSignIn, throttle(srv.passkeySignInHandler(p)), nil},
 			route{http.MethodGet, p.codePath(), classSignIn, srv.codePageHandler(p), nil},

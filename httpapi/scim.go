@@ -212,13 +212,15 @@ func (s *scimAPI) createHandler(kind scim.Kind) handler {
 
 func (s *scimAPI) replaceHandler(kind scim.Kind) handler {
 	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return s.engine.Replace(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditionalHeaders(c))
+		return s.engine.Replace(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query,
+			parseConditionalHeaders(c))
 	})
 }
 
 func (s *scimAPI) patchHandler(kind scim.Kind) handler {
 	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return s.engine.Patch(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditionalHeaders(c))
+		return s.engine.Patch(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query,
+			parseConditionalHeaders(c))
 	})
 }
 
@@ -238,7 +240,9 @@ func (s *scimAPI) getMe(_ *gin.Context, call *scimCall) (scim.Response, error) {
 	return s.engine.Me(call.actor)
 }
 
-func (s *scimAPI) getServiceProviderConfig(_ *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) getServiceProviderConfig(
+	_ *gin.Context, org directory.OrganizationID, call *scimCall,
+) (scim.Response, error) {
 	return s.engine.ServiceProviderConfig(org, call.query)
 }
 

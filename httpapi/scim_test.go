@@ -65,7 +65,9 @@ func TestSCIMConversations(t *testing.T) {
 		t.Fatal(err)
 	}
 	runner := scimtest.Runner{Tenant: func(_ context.Context, profile string) (scimtest.Tenant, error) {
-		orgProfile := map[string]directory.SCIMProfile{"entra": directory.ProfileEntra, "strict": directory.ProfileStrict}[profile]
+		orgProfile := map[string]directory.SCIMProfile{
+			"entra": directory.ProfileEntra, "strict": directory.ProfileStrict,
+		}[profile]
 		if orgProfile == "" {
 			orgProfile = directory.ProfileInterop
 		}

@@ -37,7 +37,8 @@ func (srv *server) phoneRoutes() []route {
 // the results of currentUser directly.
 func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	if err == nil && principal.Kind == directory.SessionBreakGlass {
-		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session can be used only to manage connection settings")
+		err = directory.Errorf(directory.KindForbidden, "",
+			"a break-glass session can be used only to manage connection settings")
 	}
 	if err != nil {
 		return api.Call{}, err

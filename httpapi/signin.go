@@ -352,7 +352,8 @@ func (srv *server) renderSignInRefusal(c *gin.Context, err error, request oidc.S
 			page.RetryConnection = connection
 		}
 		if refusals.MayWorkWithAnotherAccount(refusal) {
-			page.SwitchConnection, page.ForceLogin = connection, refusal.SelectAccount
+			page.SwitchConnection = connection
+			page.ForceLogin = refusal.SelectAccount
 		}
 	}
 	if response.Status == http.StatusServiceUnavailable {

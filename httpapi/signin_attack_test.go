@@ -225,7 +225,9 @@ func TestAttack17_separateRedirectURIsPreventMixUp(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	evil.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}, Foreign: acme.provider.Issuer()})
+	evil.provider.SetFaults(oidctest.Faults{
+		Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}, Foreign: acme.provider.Issuer(),
+	})
 	b := e.newBrowser()
 	authURL, _ := e.startSignIn(b, url.Values{"email": {"x@evil.example"}})
 	forged := strings.Replace(authURL, "client-evil", "client-acme", 1)

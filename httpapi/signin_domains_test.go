@@ -73,7 +73,8 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 	} {
 		sub.addIdPUser("sub-of-"+test.email, test.email, test.claims)
 		b := e.newBrowser()
-		authURL := e.sendCrossSiteRequest(b, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
+		authURL := e.sendCrossSiteRequest(b, http.MethodGet, "/login/initiate/"+string(sub.connection),
+			nil).header.Get("Location")
 		e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, test.email)), test.want)
 	}
 	view := e.ledger.FSM.View()

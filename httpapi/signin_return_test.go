@@ -244,7 +244,8 @@ func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
 	env := newAppEnvFrom(newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.Level2), false))
 	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b, "prompt", "login")
-	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 || len(env.cookiesMatching(b, "domicile_request_"+name)) != 1 {
+	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 ||
+		len(env.cookiesMatching(b, "domicile_request_"+name)) != 1 {
 		t.Errorf("return URL = %s, cookies = %v", returnTo, env.cookiesMatching(b, ""))
 	}
 	authURL := env.startSignInWithReturnURL(b, returnTo)
@@ -421,7 +422,8 @@ func TestSignInPages_preserveReturnURL(t *testing.T) {
 		}
 		env.checkCookieSize(b, path)
 	}
-	if a := env.get(b, returnTo+"&abandon=yes"); mustParseURL(t, a.header.Get("Location")).Query().Get("error") != "access_denied" {
+	if a := env.get(b, returnTo+"&abandon=yes"); mustParseURL(t,
+		a.header.Get("Location")).Query().Get("error") != "access_denied" {
 		t.Errorf("returning without signing in: %d to %s", a.status, a.header.Get("Location"))
 	}
 }

@@ -123,7 +123,8 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b, late := e.newBrowser(), e.newBrowser()
 			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-			late.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_tx_")) // simulates a reload before the first response arrives
+			// simulates a reload before the first response arrives
+			late.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_tx_"))
 			if done := e.get(b, callback); done.status != http.StatusSeeOther {
 				t.Fatalf("callback: %d", done.status)
 			}
@@ -136,7 +137,8 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 			if left := e.cookiesMatching(late, "domicile_tx_"); !isSignInRetryRedirect(page) || len(left) != 1 {
 				t.Errorf("without a session: %d to %q, with cookies %v", page.status, page.header.Get("Location"), left)
 			}
-			if status, _ := e.fetchSession(b); status != http.StatusOK || e.cookiesMatching(b, "domicile_session")[0].Value != session {
+			if status, _ := e.fetchSession(b); status != http.StatusOK ||
+				e.cookiesMatching(b, "domicile_session")[0].Value != session {
 				t.Errorf("the original session returned %d, or was replaced", status)
 			}
 			if status, _ := e.fetchSession(late); status != http.StatusUnauthorized {

@@ -18,7 +18,8 @@ import (
 func (srv *server) startTestSignIn(c *gin.Context, req *pages.Request, test *pages.TestSignInSetup) error {
 	req.ID = test.TargetID
 	request := oidc.StartRequest{Connection: directory.ConnectionID(test.Connection), ReturnTo: req.URL("/sign-in")}
-	redirect, err := srv.SignIn.ForTestSignIn(test.Ledger, req.Organization.Slug+"."+req.ID).StartSignIn(c.Request.Context(), request)
+	redirect, err := srv.SignIn.ForTestSignIn(test.Ledger,
+		req.Organization.Slug+"."+req.ID).StartSignIn(c.Request.Context(), request)
 	if err != nil {
 		return srv.renderTestSignInResult(c, req, pages.TestSignInResult{}, err)
 	}

@@ -79,7 +79,8 @@ func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 		sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
 			return &smtp.SMTPError{Code: c.code, EnhancedCode: c.enhanced, Message: c.text}
 		}}
-		err := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, sink.Server(), false)}).Send(t.Context(),
+		err := newSender(t,
+			mail.Config{Security: mail.None, Server: startSMTPServer(t, sink.Server(), false)}).Send(t.Context(),
 			testMessage())
 		for _, kind := range []error{mail.ErrRejected, mail.ErrDenied, mail.ErrDeferred} {
 			if errors.Is(err, kind) != (kind == c.want) {
@@ -166,7 +167,8 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 func TestSend_sizeLimitAffectsOnlyOversizedEmail(t *testing.T) {
 	server := new(mailtest.Sink).Server()
 	server.MaxMessageBytes = 100
-	err := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, server, false)}).Send(t.Context(), testMessage())
+	err := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, server, false)}).Send(t.Context(),
+		testMessage())
 	if !errors.Is(err, mail.ErrRejected) {
 		t.Errorf("got %v, want the email to be rejected", err)
 	}

@@ -206,10 +206,15 @@ func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
 		"unknown authority": {
 			mail.Config{Security: mail.StartTLS, Server: startSMTPServer(t, unnamed, false)}, "", false, "certificate",
 		},
-		"wrong password": {mail.Config{Security: mail.StartTLS, RootCAs: pool, Server: startSMTPServer(t, locked, false), Username: "u",
-			Password: seal.NewSecret("p4ssword")}, "", false,
+		"wrong password": {mail.Config{
+			Security: mail.StartTLS, RootCAs: pool,
+			Server: startSMTPServer(t, locked, false), Username: "u",
+			Password: seal.NewSecret("p4ssword"),
+		}, "", false,
 			"authenticate with the mail server: the mail server responded with 535"},
-		"ASCII only": {mail.Config{Security: mail.None, Server: startSMTPServer(t, ascii, false)}, "rösa@acme.example", true, "ASCII"},
+		"ASCII only": {
+			mail.Config{Security: mail.None, Server: startSMTPServer(t, ascii, false)}, "rösa@acme.example", true, "ASCII",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := testMessage()
@@ -335,7 +340,8 @@ func TestSend_classifiesResponses(t *testing.T) {
 		sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
 			return &smtp.SMTPError{Code: tc.code, EnhancedCode: tc.enhanced, Message: "no"}
 		}}
-		err := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, sink.Server(), false)}).Send(t.Context(),
+		err := newSender(t,
+			mail.Config{Security: mail.None, Server: startSMTPServer(t, sink.Server(), false)}).Send(t.Context(),
 			testMessage())
 		if err == nil {
 			t.Errorf("%d: the email was accepted", tc.code)

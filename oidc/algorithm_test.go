@@ -36,7 +36,8 @@ func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.Sig
 	f.Advance(time.Minute) // wait until the rate limit allows the IdP's documents to be fetched again
 }
 
-// assertPinnedAlgorithm checks which algorithm the connection has pinned, and which new algorithm is awaiting an owner's approval.
+// assertPinnedAlgorithm checks which algorithm the connection has pinned, and which new algorithm is awaiting an
+// owner's approval.
 func (f *flow) assertPinnedAlgorithm(algorithm, offered string) {
 	f.t.Helper()
 	if conn := f.storedConnection(); conn.Algorithm != algorithm || conn.AlgorithmOffered != offered {

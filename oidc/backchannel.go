@@ -51,7 +51,8 @@ func (s *Service) processBackchannelLogout(ctx context.Context, id directory.Con
 	if reason != "" {
 		return newRefusal(reason, nil)
 	}
-	if signed.violatesPin(connection) { // unlike a sign-in, do not offer the algorithm to an owner, who might pin one that ID tokens do not use
+	if signed.violatesPin(connection) {
+		// unlike a sign-in, do not offer the algorithm to an owner, who might pin one that ID tokens do not use
 		return newRefusal(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
@@ -106,7 +107,8 @@ func (s *Service) verifyProviderJWT(
 ) (claimSet, signingInfo, *Refusal) {
 	var signed signingInfo
 	if len(raw) > maxProviderJWTSize || strings.Count(raw, ".") != 2 {
-		return nil, signed, newRefusal(ReasonTokenForm, &tokenError{size: len(raw)}) // fail before contacting the identity provider
+		// fail before contacting the identity provider
+		return nil, signed, newRefusal(ReasonTokenForm, &tokenError{size: len(raw)})
 	}
 	meta, refusal := s.fetchMetadata(ctx, connection.Issuer)
 	if refusal != nil {

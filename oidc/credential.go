@@ -120,7 +120,9 @@ func newCredentialOrder() *credentialOrder {
 }
 
 // moveAcceptedToFront moves the most recently accepted credential to the front of the slice, and returns the slice.
-func (o *credentialOrder) moveAcceptedToFront(connection *directory.Connection, credentials []clientCredential) []clientCredential {
+func (o *credentialOrder) moveAcceptedToFront(
+	connection *directory.Connection, credentials []clientCredential,
+) []clientCredential {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if last, known := o.accepted[connection.ID]; known && last.fingerprint == credentialFingerprint(connection) &&

@@ -39,7 +39,8 @@ type SignInResult struct {
 	Organization      directory.OrganizationID
 	ReturnTo          string // a path on this origin
 	TransactionCookie string // name of the cookie that tracked this sign-in; the caller must delete it
-	LogoutHint        string // optional value for the cookie named by HintCookieName, which has the same lifetime as the session
+	// optional value for the cookie named by HintCookieName, which has the same lifetime as the session
+	LogoutHint string
 }
 
 // FinishSignIn completes a sign-in. It validates the callback, exchanges the code, verifies the ID token, finds the user and
@@ -58,7 +59,8 @@ func (s *Service) FinishSignIn(ctx context.Context, callback Callback) (SignInRe
 	}
 	for _, cookie := range callback.Cookies {
 		if cookie.Name == s.SessionCookieName() {
-			_ = s.Close(ctx, cookie.Value) // errors are ignored, because the cookie is about to be replaced and the old session will expire
+			// errors are ignored, because the cookie is about to be replaced and the old session will expire
+			_ = s.Close(ctx, cookie.Value)
 		}
 	}
 	return result, nil

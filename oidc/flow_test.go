@@ -362,7 +362,8 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	})
 	_, err = f.service.StartSignIn(t.Context(), StartRequest{Issuer: f.provider.Issuer()})
 	f.assertRefusal(err, ReasonNoConnection)
-	if _, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection, Issuer: f.provider.Issuer()}); err != nil {
+	if _, err := f.service.StartSignIn(t.Context(),
+		StartRequest{Connection: connection, Issuer: f.provider.Issuer()}); err != nil {
 		t.Errorf("start by connection ID: %v", err)
 	}
 	// An unsolicited callback is refused before any request to the IdP.

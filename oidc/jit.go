@@ -127,7 +127,10 @@ func buildJITUserFields(o *state.Organization, connection *directory.Connection,
 		return command.UserFields{}, newRefusal(reason, nil).withUser(user)
 	}
 	person := directory.Person{
-		UserName: id.chooseUserName(address), ExternalID: id.external, DisplayName: sanitizeDisplayName(id.name), Email: address,
+		UserName:    id.chooseUserName(address),
+		ExternalID:  id.external,
+		DisplayName: sanitizeDisplayName(id.name),
+		Email:       address,
 	}
 	if len(person.ExternalID) > maxSubject {
 		person.ExternalID = ""

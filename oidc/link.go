@@ -21,7 +21,8 @@ import (
 func matchUser(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	org := o.Record()
 	if id.shared && !isOrganizationDomain(org, id.domain) {
-		return nil, newRefusal(ReasonForeignAccount, nil) // refuse even a linked account, because it may have left the organization
+		// refuse even a linked account, because it may have left the organization
+		return nil, newRefusal(ReasonForeignAccount, nil)
 	}
 	byID, found := findByExternalID(o, id.external)
 	if link, ok := o.Link(connection.ID, id.issuer, id.subject); ok && !(found && isStaleLink(o, link, byID)) {

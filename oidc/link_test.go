@@ -179,7 +179,8 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 		}
 		if test.id.emailVerified && test.want == "" {
 			test.id.email = "new-" + test.id.email
-			if _, refusal := buildJITUserFields(o, conn, &test.id); (refusal == nil) != (test.id.email == "new-moved@acme.test") {
+			if _, refusal := buildJITUserFields(o, conn,
+				&test.id); (refusal == nil) != (test.id.email == "new-moved@acme.test") {
 				t.Errorf("%s: just-in-time user: %v", name, refusal)
 			}
 		}

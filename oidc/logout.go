@@ -146,7 +146,9 @@ func (s *Service) FrontchannelLogout(ctx context.Context, id directory.Connectio
 	return origin, s.reportLogout(ctx, logoutFrontchannel, id, refusal)
 }
 
-func (s *Service) processFrontchannelLogout(ctx context.Context, id directory.ConnectionID, query url.Values) (string, *Refusal) {
+func (s *Service) processFrontchannelLogout(
+	ctx context.Context, id directory.ConnectionID, query url.Values,
+) (string, *Refusal) {
 	sid := query.Get("sid")
 	if len(query["iss"]) != 1 || len(query["sid"]) != 1 || sid == "" || len(sid) > maxSessionID {
 		return "", newRefusal(ReasonRequest, nil)

@@ -15,7 +15,8 @@ const causeSelf = "person"
 // *directory.Error with KindForbidden (for a break-glass session) or KindUnavailable.
 func (s *Service) ListSessions(ctx context.Context, principal Principal) ([]*directory.Session, error) {
 	if principal.Kind == directory.SessionBreakGlass {
-		return nil, directory.Errorf(directory.KindForbidden, "", "a break-glass session can only be used to manage connection settings")
+		return nil, directory.Errorf(directory.KindForbidden, "",
+			"a break-glass session can only be used to manage connection settings")
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

@@ -11,7 +11,9 @@ import (
 
 // WouldLockOut reports whether a change would lock out a user who can currently sign in. It simulates the user's
 // possible sign-ins with the real sign-in logic, once before the change and once after it.
-func WouldLockOut(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool {
+func WouldLockOut(
+	before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time,
+) bool {
 	o, ok := before.Organization(organization)
 	if !ok {
 		return false
@@ -45,7 +47,9 @@ func listPossibleSignIns(view *state.View, o *state.Organization, user *director
 		usable = usable || connection.Enabled
 		a := simulatedSignIn{start, connection, predictIdentity(o, connection, user)}
 		a.identity.issuer, a.identity.subject = link.Issuer, link.Subject
-		if routed == nil || routed.ID != connection.ID { // the email address does not lead to this connection, so assume that the user starts at the IdP or follows a direct link
+		if routed == nil || routed.ID != connection.ID {
+			// the email address does not lead to this connection, so assume that the user starts at the IdP or follows
+			// a direct link
 			a.start = StartRequest{Connection: connection.ID}
 		}
 		attempts = append(attempts, a)

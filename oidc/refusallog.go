@@ -205,7 +205,8 @@ func (s *Service) sendRefusalCommands(ctx context.Context) bool {
 				s.deps.Logger.WarnContext(ctx, "failed to record refused sign-ins; will retry", attributes...)
 				return false
 			}
-			s.deps.Logger.WarnContext(ctx, "failed to write refused sign-ins to the sign-in log; dropping the entries", attributes...)
+			s.deps.Logger.WarnContext(ctx, "failed to write refused sign-ins to the sign-in log; dropping the entries",
+				attributes...)
 			outcome = recordDropped
 		}
 		s.refusals.unsent = s.refusals.unsent[1:]

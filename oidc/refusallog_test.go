@@ -160,7 +160,8 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	f.SetUnavailable(true)
 	_, err := f.service.FinishSignIn(t.Context(), callback)
 	f.assertRefusal(err, ReasonUnavailable)
-	_, err = f.service.FinishSignIn(t.Context(), unsolicitedCallback()) // the organization cannot be determined during the partition
+	// the organization cannot be determined during the partition
+	_, err = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 	f.assertRefusal(err, ReasonTransactionMissing)
 	f.service.flushRefusals(t.Context())
 	f.Advance(time.Minute)

@@ -48,7 +48,9 @@ func (s *Service) ResolveSession(ctx context.Context, cookieValue string) (Princ
 // SessionTokenPrefix returns the prefix of all session tokens in this region.
 func (s *Service) SessionTokenPrefix() string { return "dom_" + s.deps.Identity.Region + "_session_" }
 
-func (s *Service) resolveSessionWithFreshness(ctx context.Context, cookieValue string, f state.Freshness) (Principal, bool, error) {
+func (s *Service) resolveSessionWithFreshness(
+	ctx context.Context, cookieValue string, f state.Freshness,
+) (Principal, bool, error) {
 	view, err := s.deps.Viewer.View(ctx, f)
 	if err != nil {
 		return Principal{}, false, err

@@ -64,7 +64,8 @@ func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID,
 	}
 	e.Recorder.RecordTokenUse(org, actor.Token, e.now(), c.IP)
 	if actor.firstUse {
-		e.Recorder.FlushNewTokenUses() // record the first use now, because an administrator is waiting to see that the token works
+		// record the first use now, because an administrator is waiting to see that the token works
+		e.Recorder.FlushNewTokenUses()
 	}
 	actor.RequestID, actor.Client = c.RequestID, userAgentProduct(c.UserAgent)
 	return actor, nil
@@ -142,9 +143,9 @@ func checkSCIMAvailability(o *directory.Organization, settings *directory.Settin
 // may still route its requests here for a while.
 const movedRetrySeconds = 30
 
-// organizationMovedError returns the error for an organization that has moved to another cluster. The response is not a redirect,
-// because a redirect would send the token and the data to another region. The status is not 404 or 410, because
-// identity providers would conclude that the user was deleted.
+// organizationMovedError returns the error for an organization that has moved to another cluster. The response is not a
+// redirect, because a redirect would send the token and the data to another region. The status is not 404 or 410,
+// because identity providers would conclude that the user was deleted.
 func (e *Engine) organizationMovedError(move *directory.Move) error {
 	to := &move.Other.Region
 	if to.URL == e.Region.URL {

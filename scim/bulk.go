@@ -226,7 +226,8 @@ func (j *bulkJob) breakCycle(ctx context.Context) bool {
 	pending := j.pendingDependencies(first)
 	data, isObject := first.data.(schema.Object)
 	if !isObject || first.method != "POST" || !isGroupsPath(first.path) {
-		j.runBatch(ctx, []*bulkStep{j.newStep(ctx, first)}) // the operation cannot be split, so it fails with an unresolved reference
+		// the operation cannot be split, so it fails with an unresolved reference
+		j.runBatch(ctx, []*bulkStep{j.newStep(ctx, first)})
 		return true
 	}
 	deferred := extractPendingMembers(data, pending)

@@ -55,8 +55,8 @@ func (j *bulkJob) maxBatchSize() int {
 	return maxConcurrentSteps
 }
 
-// tryReserveIdentifiers adds the IDs, names and email addresses that the step affects to the given set. If any of them is already in
-// the set, tryReserveIdentifiers adds nothing and returns false.
+// tryReserveIdentifiers adds the IDs, names and email addresses that the step affects to the given set. If any of them
+// is already in the set, tryReserveIdentifiers adds nothing and returns false.
 func (s *bulkStep) tryReserveIdentifiers(claimed map[string]bool) bool {
 	if slices.ContainsFunc(s.claims, func(text string) bool { return claimed[text] }) {
 		return false

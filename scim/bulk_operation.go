@@ -140,7 +140,8 @@ func (j *bulkJob) resolveString(text string) (string, error) {
 		post, ok := j.posts[id]
 		if !ok || post.failure != nil || !post.done {
 			return "", &Error{
-				Status: statusConflict, Detail: "the bulkId " + schema.Quote(id) + " does not refer to a resource created by this request",
+				Status: statusConflict,
+				Detail: "the bulkId " + schema.Quote(id) + " does not refer to a resource created by this request",
 			}
 		}
 		segments[i] = string(post.id)

@@ -47,7 +47,8 @@ func (e *Engine) encodeCursor(c cursor, aad []byte) string {
 func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error) {
 	invalid := badRequest(schema.InvalidCursor, "the cursor is not valid for this query; start again from the first page")
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || base64.RawURLEncoding.EncodeToString(sealed) != text { // re-encode to catch line breaks and trailing bits, which the decoder ignores
+	if err != nil || base64.RawURLEncoding.EncodeToString(sealed) != text {
+		// re-encode to catch line breaks and trailing bits, which the decoder ignores
 		return cursor{}, invalid
 	}
 	plain, err := e.Cursors.Open(nil, sealed, aad)

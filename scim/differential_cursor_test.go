@@ -33,7 +33,8 @@ func checkCursorPagination(t *testing.T, seed uint64) {
 		q.HasFilter = true
 	}
 	if env.IntN(3) > 0 {
-		q.SortBy, q.SortOrder = env.randomChoice("displayName", "externalId", "meta.created", "id"), env.randomChoice("", "descending")
+		q.SortBy, q.SortOrder = env.randomChoice("displayName", "externalId", "meta.created",
+			"id"), env.randomChoice("", "descending")
 		if kinds[0] == scim.Users && len(kinds) == 1 {
 			q.SortBy = env.randomChoice("userName", "emails", "emails.value", "title", "active", "name.familyName",
 				schema.EnterpriseURN+":department")

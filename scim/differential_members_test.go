@@ -161,7 +161,8 @@ func (env *randomEnv) deleteResource(t testing.TB, model membershipModel, users 
 // randomMembersOp applies a random PATCH operation to a set of members. It returns the operation as JSON, in a form
 // that real clients use.
 func (env *randomEnv) randomMembersOp(members map[string]bool, candidates []string) string {
-	a, b := env.randomChoice(candidates...), env.randomChoice(candidates...)
+	a := env.randomChoice(candidates...)
+	b := env.randomChoice(candidates...)
 	list := fmt.Sprintf(`[{"$ref":null,"value":%q},{"value":%q}]`, a, b)
 	switch env.IntN(9) {
 	case 0, 1, 2:
@@ -181,7 +182,8 @@ func (env *randomEnv) randomMembersOp(members map[string]bool, candidates []stri
 	case 6:
 		clear(members)
 		members[a], members[b] = true, true
-		return env.randomChoice(`{"op":"replace","path":"members","value":`+list+`}`, `{"op":"Replace","value":{"members":`+list+`}}`)
+		return env.randomChoice(`{"op":"replace","path":"members","value":`+list+`}`,
+			`{"op":"Replace","value":{"members":`+list+`}}`)
 	case 7:
 		maps.DeleteFunc(members, func(id string, _ bool) bool { return id != a })
 		return fmt.Sprintf(`{"op":"remove","path":"members[not (value eq \"%s\")]"}`, a)

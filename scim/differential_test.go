@@ -185,13 +185,15 @@ func (env *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) stri
 	t.Helper()
 	switch n := env.IntN(10); {
 	case depth > 0 && n < 4:
-		return env.randomFilter(t, kind, depth-1) + env.randomChoice(" and ", " and ", " or ") + env.randomFilter(t, kind, depth-1)
+		return env.randomFilter(t, kind, depth-1) + env.randomChoice(" and ", " and ", " or ") +
+			env.randomFilter(t, kind, depth-1)
 	case depth > 0 && n == 4:
 		return "not (" + env.randomFilter(t, kind, depth-1) + ")"
 	case depth > 0 && n == 5:
 		return "(" + env.randomFilter(t, kind, depth-1) + ")"
 	case n == 6 && kind == scim.Users:
-		return fmt.Sprintf("emails[type eq %q and value %s %q]", env.randomChoice("work", "HOME"), env.randomChoice("eq", "eq", "sw"),
+		return fmt.Sprintf("emails[type eq %q and value %s %q]", env.randomChoice("work", "HOME"),
+			env.randomChoice("eq", "eq", "sw"),
 			env.randomWord()+env.randomChoice("@x", ""))
 	case n == 7 && kind == scim.Groups:
 		return fmt.Sprintf("members[value eq %q%s]", env.randomOperand(t, "id"), env.randomChoice("", ` and type eq "User"`))
@@ -390,7 +392,8 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 	env := newRandomEnv(t, 1, 0, 0)
 	for i := range 200 {
 		o := schema.Object{
-			"schemas": []any{schema.UserURN}, "userName": fmt.Sprint(env.randomEdgeCaseString(0), i, env.randomEdgeCaseString(0)),
+			"schemas":  []any{schema.UserURN},
+			"userName": fmt.Sprint(env.randomEdgeCaseString(0), i, env.randomEdgeCaseString(0)),
 		}
 		if i%3 > 0 {
 			o["displayName"] = env.randomEdgeCaseString(1)

@@ -182,7 +182,8 @@ func requestFromSyncRow(row *directory.SyncRow) (api.ScimTrial, error) {
 		complete = false
 	}
 	if !complete {
-		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "", "the sync log does not contain the complete request")
+		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "",
+			"the sync log does not contain the complete request")
 	}
 	return t, nil
 }

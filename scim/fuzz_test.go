@@ -242,8 +242,8 @@ func trimBOM(body []byte) []byte {
 	return body
 }
 
-// TestEngine_rejectsMaliciousInputQuickly checks that the engine quickly rejects malicious filters and JSON, and accepts harmless filters that look
-// suspicious.
+// TestEngine_rejectsMaliciousInputQuickly checks that the engine quickly rejects malicious filters and JSON, and
+// accepts harmless filters that look suspicious.
 func TestEngine_rejectsMaliciousInputQuickly(t *testing.T) {
 	env := newRandomEnv(t, 1, 30, 3)
 	for _, in := range scimtest.HostileFilters() {

@@ -122,9 +122,12 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 			})
 	}
 	if err != nil {
-		return Response{}, markStaleIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", fields.DisplayName, err))
+		return Response{}, markStaleIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName",
+			fields.DisplayName, err))
 	}
-	created := record{kind: Groups, source: directory.SourceSCIM, id: id, links: members}.withWriteApplied(fields.Attributes, result)
+	created := record{
+		kind: Groups, source: directory.SourceSCIM, id: id, links: members,
+	}.withWriteApplied(fields.Attributes, result)
 	return r.resourceResponse(&v, &created, v.types.compileSelection(q), statusCreated)
 }
 

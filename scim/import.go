@@ -13,7 +13,9 @@ import (
 // ParseImportedUser parses a user that was exported from another service. It treats the resource like the body of a POST, and
 // uses the organization's schemas. It also returns the attributes that were ignored because no schema defines them. The
 // error has KindInvalid if the resource is invalid.
-func (e *Engine) ParseImportedUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error) {
+func (e *Engine) ParseImportedUser(
+	o *state.Organization, resource []byte,
+) (fields command.UserFields, ignored []string, err error) {
 	t, user, ignored, err := e.parseImportedResource(o, Users, resource)
 	if err != nil {
 		return fields, nil, err
@@ -26,7 +28,9 @@ func (e *Engine) ParseImportedUser(o *state.Organization, resource []byte) (fiel
 }
 
 // ParseImportedGroup is like ParseImportedUser, but parses a group. It ignores the members.
-func (e *Engine) ParseImportedGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error) {
+func (e *Engine) ParseImportedGroup(
+	o *state.Organization, resource []byte,
+) (fields command.GroupFields, ignored []string, err error) {
 	t, group, ignored, err := e.parseImportedResource(o, Groups, resource)
 	if err != nil {
 		return fields, nil, err
@@ -56,7 +60,9 @@ func (e *Engine) parseImportedResource(
 // FindOrganizationByLegacyPath finds the organization for a request that was sent to the base path of its previous SCIM
 // service. The token identifies the organization, so several organizations can share one path. This method does not
 // authenticate the request.
-func (e *Engine) FindOrganizationByLegacyPath(ctx context.Context, path, authorization string) (directory.OrganizationID, bool) {
+func (e *Engine) FindOrganizationByLegacyPath(
+	ctx context.Context, path, authorization string,
+) (directory.OrganizationID, bool) {
 	view, err := e.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return "", false

@@ -236,7 +236,8 @@ func TestQueryPlans_returnSameResults(t *testing.T) {
 	}
 	anna := env.get(t, scim.Users, a)
 	if len(anna.Groups) != 2 || anna.Groups[0].Value != h || anna.Groups[0].Type != "direct" ||
-		anna.Groups[1].Value != g || anna.Groups[1].Type != "indirect" || anna.Groups[1].Ref != env.BaseURL(env.org)+"/Groups/"+g {
+		anna.Groups[1].Value != g || anna.Groups[1].Type != "indirect" ||
+		anna.Groups[1].Ref != env.BaseURL(env.org)+"/Groups/"+g {
 		t.Errorf("the groups of a user are %+v", anna.Groups)
 	}
 }

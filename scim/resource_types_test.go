@@ -31,7 +31,9 @@ func (env *testEnv) defineSchema(t testing.TB, org directory.OrganizationID, res
 	if err != nil {
 		t.Fatal(err)
 	}
-	env.ledger.MustApply(org, &command.PutSchema{URN: urn, Resource: resource, Document: string(schema.EncodeCanonicalSchema(s))})
+	env.ledger.MustApply(org, &command.PutSchema{
+		URN: urn, Resource: resource, Document: string(schema.EncodeCanonicalSchema(s)),
+	})
 }
 
 const (
@@ -72,7 +74,9 @@ func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 				`.seat[type eq \"window\"].value"},{"op":"remove","path":"floors","value":"1"}`,
 		},
 	} {
-		for _, profile := range []directory.SCIMProfile{directory.ProfileInterop, directory.ProfileEntra, directory.ProfileStrict} {
+		for _, profile := range []directory.SCIMProfile{
+			directory.ProfileInterop, directory.ProfileEntra, directory.ProfileStrict,
+		} {
 			env.actor.Profile = profile
 			if _, err := env.replace(scim.Users, id, full, scim.Conditions{}); err != nil {
 				t.Fatal(err)

@@ -39,7 +39,8 @@ func (r *request) proposeWithMembers(ctx context.Context, add, remove []director
 // does not matter.
 const maxConcurrentParts = 8
 
-// stageMembershipChange stores a membership change in the ledger. The change has no effect until a command refers to the returned ID.
+// stageMembershipChange stores a membership change in the ledger. The change has no effect until a command refers to
+// the returned ID.
 func (r *request) stageMembershipChange(ctx context.Context, add, remove []directory.ResourceID) (directory.ChangeID, error) {
 	change := directory.ChangeID(seal.NewRequestID())
 	total := len(add) + len(remove)

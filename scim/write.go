@@ -57,7 +57,8 @@ func (r *request) mutate(ctx context.Context, id string, c Conditions, m mutatio
 			defer lock.Unlock()
 		}
 		if tries == maxTries {
-			return Response{}, directory.Unavailable(0, err, "the write failed after %d attempts because of concurrent changes", tries)
+			return Response{}, directory.Unavailable(0, err,
+				"the write failed after %d attempts because of concurrent changes", tries)
 		}
 	}
 }

@@ -124,8 +124,8 @@ func TestMembers_changesByIDNeverConflict(t *testing.T) {
 	requireSCIMError(t, err, 400, "invalidValue")
 }
 
-// TestMembers_concurrentChangesAreNotLost checks that no change is lost when 64 clients concurrently add and remove individual members
-// of one group.
+// TestMembers_concurrentChangesAreNotLost checks that no change is lost when 64 clients concurrently add and remove
+// individual members of one group.
 func TestMembers_concurrentChangesAreNotLost(t *testing.T) {
 	env := newTestEnv(t)
 	const clients, each = 64, 6

@@ -33,7 +33,8 @@ func ParseDomain(text string) (string, error) {
 	case ok && directory.ValidateDomain(host) == nil:
 		return host, nil
 	case strings.Contains(name, "*"):
-		return "", message.Errorf("%q is not a domain name. Wildcards are not supported; list each domain separately", truncate(input))
+		return "", message.Errorf("%q is not a domain name. Wildcards are not supported; list each domain separately",
+			truncate(input))
 	}
 	return "", message.Errorf("%q is not a domain name; use a format like acme.example", truncate(input))
 }
@@ -147,7 +148,8 @@ func ParseURI(text string) (string, error) {
 	case strings.ContainsFunc(address, IsInvisible) || strings.Count(before, "://") > 1 && strings.ContainsAny(before, ",;|"):
 		return "", message.Errorf("%q contains a space or multiple URLs; specify each URL separately", truncate(address))
 	case strings.ContainsRune(before, '*'):
-		return "", message.Errorf("%q contains a wildcard, which is not supported; list each exact URL separately", truncate(address))
+		return "", message.Errorf("%q contains a wildcard, which is not supported; list each exact URL separately",
+			truncate(address))
 	case strings.ContainsAny(address, "\"<>`“”„«»"):
 		return "", message.Errorf("%q contains quotation marks; enter the URL without quotes", truncate(address))
 	}

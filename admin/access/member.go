@@ -11,7 +11,9 @@ import (
 )
 
 // TeamMembers returns an iterator over a team's members, sorted by user number. It starts after the given number.
-func TeamMembers(o *state.Organization, id directory.TeamID, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
+func TeamMembers(
+	o *state.Organization, id directory.TeamID, after directory.Number, now directory.Time,
+) iter.Seq[*directory.User] {
 	return mergeUsers(teamMemberSources(o, id, now), after)
 }
 

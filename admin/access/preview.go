@@ -68,7 +68,11 @@ const maxPreviewTeams = 1000
 
 func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, now directory.Time) api.AccessPreview {
 	out := api.AccessPreview{
-		Digest: d.Digest, People: d.People, Gain: d.Gain, Lose: d.Lose, WarningMessages: collectPreviewWarnings(o, next, &d, now),
+		Digest:          d.Digest,
+		People:          d.People,
+		Gain:            d.Gain,
+		Lose:            d.Lose,
+		WarningMessages: collectPreviewWarnings(o, next, &d, now),
 		Teams: collections.Map(d.Teams[:min(len(d.Teams), maxPreviewTeams)], func(t TeamDifference) api.TeamChange {
 			change := api.TeamChange{ID: string(t.ID), Name: t.Name, Gain: t.Gain, Lose: t.Lose}
 			switch {

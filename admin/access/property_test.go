@@ -44,7 +44,9 @@ type accessSpec struct {
 
 // deriveExpectedAccess is a simple reference implementation of the documented access rules. It scans all groups and then all
 // grants.
-func deriveExpectedAccess(o *state.Organization, s *directory.AccessSettings, user *directory.User, now directory.Time) accessSpec {
+func deriveExpectedAccess(
+	o *state.Organization, s *directory.AccessSettings, user *directory.User, now directory.Time,
+) accessSpec {
 	found := accessSpec{roles: make(map[directory.RoleID]bool), teams: make(map[directory.TeamID]teamMembership)}
 	if !user.Active {
 		return found

@@ -20,7 +20,9 @@ func (s *Service) GetGroupMappings(_ context.Context, _ api.Call, o *state.Organ
 }
 
 // ListGroupMappingVersions returns the previous versions of the group mappings, newest first.
-func (s *Service) ListGroupMappingVersions(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.AccessVersions, error) {
+func (s *Service) ListGroupMappingVersions(
+	_ context.Context, _ api.Call, o *state.Organization, _ api.None,
+) (api.AccessVersions, error) {
 	before := slices.Clone(o.AccessHistory())
 	slices.Reverse(before)
 	return api.AccessVersions{
@@ -229,7 +231,8 @@ func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 	if len(found) == 1 {
 		return found[0].Origin()
 	}
-	n.recordLookupError(field, name, len(found), "group %q not found", "more than one group is named %q; specify the group by ID")
+	n.recordLookupError(field, name, len(found), "group %q not found",
+		"more than one group is named %q; specify the group by ID")
 	return ""
 }
 

@@ -26,7 +26,8 @@ type scenarioRunner struct {
 	teams   map[string]directory.TeamID // maps names to team IDs; the first team to use a name wins
 }
 
-// newScenarioRunner creates an organization with the SCIM users Ada, Bob and Cleo, the invited user Dan, and the root user Rita.
+// newScenarioRunner creates an organization with the SCIM users Ada, Bob and Cleo, the invited user Dan, and the root
+// user Rita.
 func newScenarioRunner(t *testing.T, level uint64) *scenarioRunner {
 	s := &scenarioRunner{
 		T: t, Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level),

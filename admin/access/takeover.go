@@ -59,9 +59,9 @@ func (n *groupNames) describeGroupState(group *directory.Group, exists bool) api
 	return api.GroupState{GroupDeleted: true, ReplacementID: string(found[0].ID)}
 }
 
-// ReplaceDeletedGroups replaces each deleted group in the mappings with its successor, which is a new group with the same name. It
-// updates the mappings for both auto and manual mode. The error is KindInvalid if a requested group was not deleted or
-// has no successor. It is KindForbidden if the caller may not make the resulting change.
+// ReplaceDeletedGroups replaces each deleted group in the mappings with its successor, which is a new group with the
+// same name. It updates the mappings for both auto and manual mode. The error is KindInvalid if a requested group was
+// not deleted or has no successor. It is KindForbidden if the caller may not make the resulting change.
 func (s *Service) ReplaceDeletedGroups(ctx context.Context, call api.Call, in api.TakeOver) (out api.Access, err error) {
 	err = s.ReadModifyWrite(ctx, call, func(_ *state.View, o *state.Organization) error {
 		current := o.Rules().Settings()

@@ -159,7 +159,8 @@ func (s *Service) putTeam(
 	}); err != nil {
 		return api.Team{}, err
 	}
-	call.ID, call.Authority = string(id), api.Operator // skip GetTeam's permission check, because a caller who may modify the team may also read it
+	// skip GetTeam's permission check, because a caller who may modify the team may also read it
+	call.ID, call.Authority = string(id), api.Operator
 	return s.GetTeam(ctx, call, api.None{})
 }
 

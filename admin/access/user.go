@@ -89,7 +89,8 @@ func (ar accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
 				if loss, ok := ar.o.Loss(r.Membership.Restored); ok {
 					out.Loss = strconv.FormatUint(loss.Seq, 10)
 					out.Actor = loss.RestoredBy
-				} else if row, ok := ar.o.FindSyncRowForChange(group.ID, since); ok { // find the SCIM request that added the user to the group
+				} else if row, ok := ar.o.FindSyncRowForChange(group.ID, since); ok {
+					// find the SCIM request that added the user to the group
 					out.Actor, out.Request = row.Actor, row.Request
 				}
 			}

@@ -131,7 +131,9 @@ func (h *Harness) ClaimDomain(t *testing.T, org, name string) api.Domain {
 }
 
 // CreateConnectionRequest creates a connection request and runs the named steps on it.
-func (h *Harness) CreateConnectionRequest(t *testing.T, org string, in api.NewConnectionRequest, names ...string) api.ConnectionRequest {
+func (h *Harness) CreateConnectionRequest(
+	t *testing.T, org string, in api.NewConnectionRequest, names ...string,
+) api.ConnectionRequest {
 	t.Helper()
 	return h.RunSteps(t, Run(t, h, api.Do.CreateConnectionRequest, AsOwner(org), NewFullPatch(in)), names...)
 }

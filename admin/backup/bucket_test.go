@@ -18,7 +18,9 @@ import (
 func newBucketConfig(server *backuptest.Server) BucketConfig {
 	return BucketConfig{
 		Endpoint: server.URL, Name: backuptest.Bucket, Prefix: "eu/", AccessKey: backuptest.AccessKey, SecretKey: "made-up",
-		Transport: egress.New(egress.Config{Kind: egress.ToBackup, AllowLoopback: true, AllowHTTP: true}).HTTPClient().Transport,
+		Transport: egress.New(egress.Config{
+			Kind: egress.ToBackup, AllowLoopback: true, AllowHTTP: true,
+		}).HTTPClient().Transport,
 	}
 }
 

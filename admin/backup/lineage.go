@@ -23,10 +23,12 @@ type Header struct {
 
 // Lineage distinguishes a ledger from other ledgers with the same cluster ID.
 type Lineage struct {
-	Founded  time.Time // when the ledger was bootstrapped (see state.View.Founded); zero if it was upgraded from level 8 or below
-	Restored bool      // an operator restored the ledger and confirmed that the restore is not a test
-	Since    time.Time // lower bound on the times of this ledger's backups: the bootstrap time, or the time when the oldest known node joined
-	Seq      uint64    // the ledger's current, confirmed seq; its own backups can have a higher seq only after a restore
+	// when the ledger was bootstrapped (see state.View.Founded); zero if it was upgraded from level 8 or below
+	Founded  time.Time
+	Restored bool // an operator restored the ledger and confirmed that the restore is not a test
+	// lower bound on the times of this ledger's backups: the bootstrap time, or the time when the oldest known node joined
+	Since time.Time
+	Seq   uint64 // the ledger's current, confirmed seq; its own backups can have a higher seq only after a restore
 }
 
 // ReadLineage returns the lineage of the ledger, based on a confirmed view.

@@ -31,8 +31,8 @@ func newRegionWithBackups(t *testing.T) (lost *fixture, backups []string) {
 	return lost, lost.listFileNames(t)
 }
 
-// newEmptyReplacementRegion returns an empty region that is bootstrapped a day after the original one. By then, all backups of the
-// original region have expired.
+// newEmptyReplacementRegion returns an empty region that is bootstrapped a day after the original one. By then, all
+// backups of the original region have expired.
 func (f *fixture) newEmptyReplacementRegion() *fixture {
 	next := newFixture(f.Location)
 	next.now = f.now.Add(day)
@@ -414,7 +414,8 @@ func TestReadLineage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var snapshot bytes.Buffer
-	if err := errors.Join(view.WithQuietSince(1).WriteSnapshot(&snapshot), ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
+	if err := errors.Join(view.WithQuietSince(1).WriteSnapshot(&snapshot),
+		ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
 	ledger.MustApply("", &command.EndQuiet{})

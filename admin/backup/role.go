@@ -131,7 +131,8 @@ func (p *roleProvider) RetrieveWithCredContext(cc *credentials.CredContext) (cre
 	}
 	if err != nil {
 		// The cause is not wrapped, because a missing token file must not look like a missing backup.
-		return credentials.Value{}, fmt.Errorf("cannot get credentials for backup.s3.role %s: %s", p.source, describeRequestError(err))
+		return credentials.Value{}, fmt.Errorf("cannot get credentials for backup.s3.role %s: %s", p.source,
+			describeRequestError(err))
 	}
 	return value, nil
 }

@@ -123,8 +123,8 @@ func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error)
 	return list, lineage, err
 }
 
-// adoptExistingBackup checks that an existing backup is complete and belongs to this ledger. If so, it records the backup as the
-// newest verified one.
+// adoptExistingBackup checks that an existing backup is complete and belongs to this ledger. If so, it records the
+// backup as the newest verified one.
 func (s *Scheduler) adoptExistingBackup(ctx context.Context, b Backup, lineage Lineage) {
 	header, err := s.readHeader(ctx, b.Name)
 	if err == nil && !s.belongsToLedger(header, lineage) {

@@ -16,8 +16,8 @@ type Finder struct {
 	Region func() *ui.Brand // returns the region's current brand
 }
 
-// FindOrganizationWithBrand returns the named organization if it has a brand. The name can be an organization ID, a slug, a connection ID
-// or a domain.
+// FindOrganizationWithBrand returns the named organization if it has a brand. The name can be an organization ID, a
+// slug, a connection ID or a domain.
 func (f Finder) FindOrganizationWithBrand(ctx context.Context, name string) (*directory.Organization, bool) {
 	if o := f.findBrandedOrganization(ctx, state.Local(), name); o != nil {
 		return o.Record(), true

@@ -20,7 +20,9 @@ type Service struct{ ledger.Ledger }
 // Operations returns the API operations that the service implements.
 func (s Service) Operations() []api.Handler {
 	return []api.Handler{
-		api.Bind(api.Do.GetBrand, s.getBrand), api.Bind(api.Do.UpdateBrand, s.updateBrand), api.Bind(api.Do.DeleteBrand, s.deleteBrand),
+		api.Bind(api.Do.GetBrand, s.getBrand),
+		api.Bind(api.Do.UpdateBrand, s.updateBrand),
+		api.Bind(api.Do.DeleteBrand, s.deleteBrand),
 	}
 }
 
@@ -63,7 +65,9 @@ func (s Service) updateBrand(ctx context.Context, call api.Call, in api.Patch[ap
 
 // deleteBrand removes an organization's brand. It succeeds if the organization has none.
 func (s Service) deleteBrand(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	_, err := s.modifyBrand(ctx, call, func(*directory.Brand) (directory.BrandFields, error) { return directory.BrandFields{}, nil })
+	_, err := s.modifyBrand(ctx, call, func(*directory.Brand) (directory.BrandFields, error) {
+		return directory.BrandFields{}, nil
+	})
 	return api.None{}, err
 }
 

@@ -9,9 +9,11 @@ import (
 	"domicile/internal/api"
 )
 
-// diffConnectionRequest lists the changes that activating a connection request would make. Activation never removes a domain from
-// the organization, so only added domains are listed. Each domain is added as soon as it is verified.
-func diffConnectionRequest(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
+// diffConnectionRequest lists the changes that activating a connection request would make. Activation never removes a
+// domain from the organization, so only added domains are listed. Each domain is added as soon as it is verified.
+func diffConnectionRequest(
+	request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization,
+) []api.Change {
 	next := request.ToConnection()
 	next.Enabled = true
 	if active == nil {
@@ -25,7 +27,8 @@ func diffConnectionRequest(request *directory.ConnectionRequest, active *directo
 			domains = append(domains, name)
 		}
 	}
-	before, after := connectionDisplayFields(active), connectionDisplayFields(next)
+	before := connectionDisplayFields(active)
+	after := connectionDisplayFields(next)
 	before = append(before, organizationDisplayFields(org.Domains, org.BreakGlass, org.Phone)...)
 	after = append(after, organizationDisplayFields(domains, request.BreakGlass, request.Phone)...)
 	if request.DirectorySync && org.SCIM < directory.SCIMApproved {

@@ -10,7 +10,8 @@ import (
 
 // Every field that a review can show must have a label in the console.
 func TestDiffConnectionRequest_everyFieldHasLabel(t *testing.T) {
-	all := slices.Concat(connectionDisplayFields(new(directory.Connection)), organizationDisplayFields(nil, nil, directory.PhonePolicy{}))
+	all := slices.Concat(connectionDisplayFields(new(directory.Connection)),
+		organizationDisplayFields(nil, nil, directory.PhonePolicy{}))
 	request := &directory.ConnectionRequest{
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{DirectorySync: true, ClientSecret: []byte("x")},
 	}

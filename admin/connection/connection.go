@@ -149,8 +149,8 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 // a different party. A new secret replaces the old one immediately. Use rotateSecret to keep both secrets valid for a
 // while.
 //
-// PutConnection returns KindForbidden if the connection is enabled and the plan does not include sign-in. It returns KindConflict
-// in these cases:
+// PutConnection returns KindForbidden if the connection is enabled and the plan does not include sign-in. It returns
+// KindConflict in these cases:
 //   - Another connection in the region uses the same client.
 //   - One of the domains belongs to another enabled connection in the organization.
 //   - trust_shared_callback is required but not set.
@@ -176,7 +176,8 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 		return api.Connection{}, err
 	}
 	replace := func(o *state.Organization, next *directory.Connection) error {
-		if r.Name == "" || r.Name == connectionName(o, next) { // the client omitted the name or sent back the displayed name unchanged
+		if r.Name == "" || r.Name == connectionName(o, next) {
+			// the client omitted the name or sent back the displayed name unchanged
 			r.Name = next.Name
 		}
 		next.Domains, next.Enabled = requested.Domains, requested.Enabled
@@ -264,7 +265,8 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 		next.PreviousSecret = nil
 	}
 	if next.Issuer != in.Issuer || next.ClientID != in.ClientID {
-		next.Algorithm, next.AlgorithmOffered = "", "" // a different client may use a different algorithm; the ledger resets these fields too
+		// a different client may use a different algorithm; the ledger resets these fields too
+		next.Algorithm, next.AlgorithmOffered = "", ""
 	}
 	next.Issuer = in.Issuer
 	next.ClientID = in.ClientID
@@ -514,7 +516,8 @@ func checkDomainsAvailable(o *state.Organization, next *directory.Connection) er
 	for _, domain := range next.Domains {
 		if other, ok := o.ConnectionByListedDomain(domain); ok && next.Enabled && other.ID != next.ID {
 			errs = append(errs, directory.Errorf(directory.KindConflict, "domains",
-				"domain %s is already used by connection %q; remove the domain from that connection first", domain, names[other.ID]))
+				"domain %s is already used by connection %q; remove the domain from that connection first", domain,
+				names[other.ID]))
 		}
 	}
 	return directory.JoinErrors(errs...)

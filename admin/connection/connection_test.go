@@ -389,7 +389,8 @@ func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 			[]string{"auth_method_not_offered"},
 		},
 		"methods omitted": {
-			func(i *admintest.Issuer) { i.SetField("token_endpoint_auth_methods_supported", nil) }, func(*api.NewConnection) {}, nil,
+			func(i *admintest.Issuer) { i.SetField("token_endpoint_auth_methods_supported", nil) },
+			func(*api.NewConnection) {}, nil,
 		},
 		"form_post": {
 			func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.ResponseMode = "form_post" },

@@ -40,8 +40,8 @@ func NormalizeIssuerURL(text string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(text, "/"), wellKnown)
 }
 
-// fetchDiscoveryDocument fetches and validates the discovery document for a registration, and copies the document's issuer to the
-// registration. It returns the identity provider's metadata and any warnings.
+// fetchDiscoveryDocument fetches and validates the discovery document for a registration, and copies the document's
+// issuer to the registration. It returns the identity provider's metadata and any warnings.
 func (s *Service) fetchDiscoveryDocument(ctx context.Context, r *registration) (*api.Discovery, error) {
 	var m discoveryDocument
 	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &m); err != nil {

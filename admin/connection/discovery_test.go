@@ -21,7 +21,9 @@ func TestCollectWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 		{"https://acme.okta.com", "login", false},
 	} {
 		m := discoveryDocument{Metadata: api.Metadata{Issuer: test.issuer}}
-		warnings := m.collectWarnings(test.issuer, &directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Prompt: test.prompt})
+		warnings := m.collectWarnings(test.issuer, &directory.ConnectionSettings{
+			AuthMethod: directory.AuthBasic, Prompt: test.prompt,
+		})
 		warned := slices.ContainsFunc(warnings, func(w api.Warning) bool { return w.Code == "prompt_login_not_taken" })
 		if warned != test.want {
 			t.Errorf("%s with %q: %v", test.issuer, test.prompt, warnings)

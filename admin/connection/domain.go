@@ -246,7 +246,8 @@ func (s *Service) RecheckDomains(ctx context.Context) error {
 	group.SetLimit(maxConcurrentRechecks)
 	for o := range view.Organizations() {
 		for domain := range o.Domains() {
-			if ctx.Err() == nil && domain.IsCheckDue(now) && view.LatestMove(domain.Organization).State != directory.MoveFrozen {
+			if ctx.Err() == nil && domain.IsCheckDue(now) &&
+				view.LatestMove(domain.Organization).State != directory.MoveFrozen {
 				group.Go(func() error {
 					call := api.Call{Caller: api.Caller{Actor: recheckActor}, Organization: string(domain.Organization)}
 					_, err := s.checkDNS(ctx, call, domain)

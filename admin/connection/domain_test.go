@@ -303,7 +303,8 @@ func TestVerifyDomain_findsMisplacedRecord(t *testing.T) {
 		}
 		h.DNS.SetTXT(test.at)
 	}
-	if result := h.verifyDomain(t, org, "acme.example", "missing").CheckResult; result.FoundAt != "" || result.RelativeName != "" {
+	if result := h.verifyDomain(t, org, "acme.example", "missing").CheckResult; result.FoundAt != "" ||
+		result.RelativeName != "" {
 		t.Errorf("without a record: %+v", result)
 	}
 }

@@ -24,7 +24,8 @@ func (s *Service) newSetEnabledHandler(enabled bool) api.Method[api.None, api.Co
 			next := *old
 			next.Enabled = enabled
 			if enabled {
-				if err := directory.JoinErrors(checkPlanAllowsSignIn(view, o, ""), checkNameAndDomainsAvailable(o, &next)); err != nil {
+				if err := directory.JoinErrors(checkPlanAllowsSignIn(view, o, ""),
+					checkNameAndDomainsAvailable(o, &next)); err != nil {
 					return err
 				}
 			}

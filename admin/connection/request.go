@@ -166,9 +166,9 @@ func (s *Service) createConnectionRequest(
 	return s.getRequestWithDiscoveryResult(ctx, call, discovery)
 }
 
-// editConnectionRequest changes a request and resets it to a draft. As with PutConnection, an existing client secret is kept only
-// if the issuer and client ID stay the same. An edit that changes either one without providing a new secret is
-// rejected.
+// editConnectionRequest changes a request and resets it to a draft. As with PutConnection, an existing client secret is
+// kept only if the issuer and client ID stay the same. An edit that changes either one without providing a new secret
+// is rejected.
 //
 // The errors are the same as for createConnectionRequest. In addition, the error is KindConflict if the request has
 // ever been activated, and KindStale if the given version is outdated.
@@ -356,7 +356,8 @@ func checkClientAvailable(
 		return nil
 	case holder.Organization == request.Organization:
 		return directory.Errorf(directory.KindConflict, "client_id",
-			"connection %q already uses this issuer and client_id; create a request to change that connection instead", connectionName(o, holder))
+			"connection %q already uses this issuer and client_id; create a request to change that connection instead",
+			connectionName(o, holder))
 	default:
 		return directory.Errorf(directory.KindConflict, "client_id",
 			"another connection in this region already uses this issuer and client_id; register a separate client with the identity provider")
@@ -508,7 +509,8 @@ func checkStepAllowed(
 	view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep,
 ) error {
 	if !request.State.AllowsStep(step) {
-		return directory.Errorf(directory.KindConflict, "state", "a connection request in the %s state does not allow the %q action",
+		return directory.Errorf(directory.KindConflict, "state",
+			"a connection request in the %s state does not allow the %q action",
 			request.State, step)
 	}
 	if step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate {
@@ -562,7 +564,9 @@ func (s *Service) revalidateConnectionRequest(
 	if err != nil {
 		return api.Discovery{}, err
 	}
-	found, err := s.fetchDiscoveryDocument(ctx, &registration{Issuer: request.Issuer, ConnectionSettings: request.ConnectionSettings})
+	found, err := s.fetchDiscoveryDocument(ctx, &registration{
+		Issuer: request.Issuer, ConnectionSettings: request.ConnectionSettings,
+	})
 	if err != nil {
 		return api.Discovery{}, err
 	}

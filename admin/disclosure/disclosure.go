@@ -11,8 +11,9 @@ func CanReadAttribute(call api.Call, name string) bool {
 	return len(call.Permissions) == 0 || directory.ContainsAttribute(call.Attributes, name)
 }
 
-// ValidateAttributeListChange validates a change to the list of attributes granted to an application, API key or webhook. It returns
-// KindForbidden if the caller is an API key and tries to add an attribute that it cannot read itself.
+// ValidateAttributeListChange validates a change to the list of attributes granted to an application, API key or
+// webhook. It returns KindForbidden if the caller is an API key and tries to add an attribute that it cannot read
+// itself.
 func ValidateAttributeListChange(call api.Call, list, before []string) error {
 	if err := directory.ValidateAttributes("attributes", list); err != nil {
 		return err

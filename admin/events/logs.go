@@ -54,7 +54,9 @@ func (m *eventMerger) addLogs(o *state.Organization, seq uint64) {
 		return newAuditEvent(o.Record(), offsetAudit, row)
 	}))
 	m.add(collections.MapSeq(o.SignInsFrom(seq), func(row *directory.SignIn) PositionedEvent { return newSignInEvent(o, row) }))
-	m.add(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) PositionedEvent { return newSignInEvent(o, row) }))
+	m.add(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) PositionedEvent {
+		return newSignInEvent(o, row)
+	}))
 }
 
 // addAllLogs adds the region's audit log and the logs of all organizations.

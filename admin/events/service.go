@@ -185,7 +185,10 @@ func (s *Service) EmitSnapshot(ctx context.Context, call api.Call, emit func(api
 		}
 	}
 	return emit(api.Event{
-		Type: "snapshot.end", ID: FormatCursor(rows.PositionBeforeLastEvents(0)), Time: view.Timestamp().UTC(), Organization: call.Organization,
+		Type:         "snapshot.end",
+		ID:           FormatCursor(rows.PositionBeforeLastEvents(0)),
+		Time:         view.Timestamp().UTC(),
+		Organization: call.Organization,
 	})
 }
 

@@ -93,7 +93,8 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 		}
 		for other := range access.IterateTeams(o, fields.DisplayNameKey) {
 			if other.Key == fields.DisplayNameKey && other.Key != existing.Key {
-				return teamIDs{}, conflictErrorf("the ID belongs to team %q, but the name belongs to another team", existing.Name)
+				return teamIDs{}, conflictErrorf("the ID belongs to team %q, but the name belongs to another team",
+					existing.Name)
 			}
 			break
 		}

@@ -101,7 +101,8 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmOffered, owner, []string{
 			"A sign-in to The acme was refused", "accept the new algorithm"}},
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmChanged, owner, []string{
-			"https://idp.example now uses a new algorithm to sign ID tokens for The acme", "no longer advertises the previous one"}},
+			"https://idp.example now uses a new algorithm to sign ID tokens for The acme",
+			"no longer advertises the previous one"}},
 		{
 			directory.MessageRootEmailReverted, "rosa@acme.example", "eve@evil.example",
 			append([]string{"desk@saas.example"}, "review@saas.example", "rosa@acme.example"), []string{

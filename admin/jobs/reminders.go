@@ -35,7 +35,8 @@ func (r reminderJob) run(ctx context.Context) error {
 		case directory.KindUnavailable, directory.KindExpired:
 			return fmt.Errorf("cannot record the secret expiry reminder: %w", err)
 		default:
-			errs = append(errs, fmt.Errorf("cannot record the secret expiry reminder for connection %s: %w", connection.ID, err))
+			errs = append(errs,
+				fmt.Errorf("cannot record the secret expiry reminder for connection %s: %w", connection.ID, err))
 		}
 	}
 	return errors.Join(errs...)

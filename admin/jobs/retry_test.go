@@ -50,7 +50,8 @@ func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 	}
 	env.checkRecipients("after the greylisting", "ana@acme.example", "bea@beta.example", "bo@beta.example", "rosa@acme.example")
 	if env.countPendingMessages() != 1 || unknown.Load() != 1 {
-		t.Errorf("%d messages are pending, and the unknown address was tried %d times", env.countPendingMessages(), unknown.Load())
+		t.Errorf("%d messages are pending, and the unknown address was tried %d times", env.countPendingMessages(),
+			unknown.Load())
 	}
 }
 

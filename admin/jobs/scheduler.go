@@ -19,10 +19,11 @@ import (
 
 // Deps holds the dependencies of the jobs. A field is required unless its comment says what happens when it is unset.
 type Deps struct {
-	Viewer    state.Viewer
-	Proposer  command.Proposer
-	IsLeader  func() bool  // reports whether this node is currently the leader; must not block
-	Quiet     func() bool  // reports whether the region is in quiet mode after a restore; must not block; if nil, quiet mode is always off
+	Viewer   state.Viewer
+	Proposer command.Proposer
+	IsLeader func() bool // reports whether this node is currently the leader; must not block
+	// reports whether the region is in quiet mode after a restore; must not block; if nil, quiet mode is always off
+	Quiet     func() bool
 	Mailer    *mail.Sender // nil if email is disabled
 	Operators []string     // email addresses to notify of new connection requests; if empty, no such emails are sent
 	Region    directory.Region

@@ -152,7 +152,8 @@ func RetryIfStale(change func() error) error {
 	return directory.Unavailable(time.Second, err, "the resource is being modified by other requests; try again")
 }
 
-// ReadModifyWrite calls ReadOrganization and passes the result to the given function. It retries both steps in the same way as RetryIfStale.
+// ReadModifyWrite calls ReadOrganization and passes the result to the given function. It retries both steps in the same
+// way as RetryIfStale.
 func (l Ledger) ReadModifyWrite(ctx context.Context, call api.Call, change func(*state.View, *state.Organization) error) error {
 	return RetryIfStale(func() error {
 		view, o, err := l.ReadOrganization(ctx, call)

@@ -115,7 +115,8 @@ func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook
 		next.Paused = next.Paused || pause
-		if next.Cursor = (directory.EventPosition{}); webhook.SubscribesToLogs() || webhook.Cursor.Before(o.PositionBeforeLastEvents(0)) {
+		if next.Cursor = (directory.EventPosition{}); webhook.SubscribesToLogs() ||
+			webhook.Cursor.Before(o.PositionBeforeLastEvents(0)) {
 			next.Cursor = StaleCursor
 		}
 		state.Webhooks.Put(fork, &next)

@@ -53,7 +53,8 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 		return api.Arrival{}, err
 	}
 	o, _ := view.Organization(id)
-	if move := view.LatestMove(id); move.State != directory.MoveArrived || move.Other.ID != cmd.From.ID || move.Frozen != x.Frozen {
+	if move := view.LatestMove(id); move.State != directory.MoveArrived || move.Other.ID != cmd.From.ID ||
+		move.Frozen != x.Frozen {
 		if err := s.checkImportable(view, id, &x); err != nil {
 			return api.Arrival{}, err
 		}
@@ -125,7 +126,8 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 	case created+directory.ArchiveTTL < directory.Time(s.Now().UnixMicro()):
 		return conflictErrorf("the archive's data is more than a week old; " + startOverHint)
 	case move.State == directory.MoveLeft && created <= move.Modified:
-		return conflictErrorf("the archive is out of date because the organization has moved from this cluster to %s", clusterName(&move.Other))
+		return conflictErrorf("the archive is out of date because the organization has moved from this cluster to %s",
+			clusterName(&move.Other))
 	case created <= tombstone.Deleted, x.Frozen != 0 && created <= tombstone.Discarded:
 		return conflictErrorf("the archive is out of date because the organization was deleted in this cluster or its move was discarded; " + startOverHint)
 	}

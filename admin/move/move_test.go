@@ -312,7 +312,8 @@ func TestMove_requiresOwnerConsent(t *testing.T) {
 	wantError(t, "the operator's API keys cannot")(us.giveConsent(ctx, operator, api.MoveConsent{Region: "eu"}))
 	wantError(t, "no move to")(us.giveConsent(ctx, owner, api.MoveConsent{Region: "ch"}))
 	us.approveMove(eu)
-	wantError(t, "cancel it first")(us.requestMove(ctx, operator, toAPIDestination(newCluster(t, "ch", "three").localCluster())))
+	wantError(t, "cancel it first")(us.requestMove(ctx, operator,
+		toAPIDestination(newCluster(t, "ch", "three").localCluster())))
 	must(us.cancelMove(ctx, owner, none))
 	wantError(t, "must consent to the move first")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
 	us.createFinalArchive(eu)
@@ -513,7 +514,8 @@ func FuzzOpenEnvelope(f *testing.F) {
 		Keyring:  must(seal.ParseKeyring(must(os.ReadFile("testdata/keyring.json")))),
 		Identity: seal.Identity{Region: "us", Cluster: "two"}, Region: directory.Region{ID: "us"},
 	}
-	good := must(s.newEnvelopeSealer(acme, s.localCluster().Key, new(s.localCluster()))).seal(api.EnvelopePart, "id", []byte("content"))
+	good := must(s.newEnvelopeSealer(acme, s.localCluster().Key, new(s.localCluster()))).seal(api.EnvelopePart, "id",
+		[]byte("content"))
 	f.Add(must(json.Marshal(good)))
 	f.Fuzz(func(t *testing.T, line []byte) {
 		var e api.Envelope

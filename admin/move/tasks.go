@@ -43,7 +43,8 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 			client.Name)
 	}
 	for c := range o.Connections() {
-		add(from.URL != to.URL, "owner", "If the identity provider has a logout URI, replace it.", to.BackchannelLogoutURI(c.ID))
+		add(from.URL != to.URL, "owner", "If the identity provider has a logout URI, replace it.",
+			to.BackchannelLogoutURI(c.ID))
 		add(c.AuthMethod == directory.AuthPrivateKey, "owner",
 			"Give the identity provider the key or certificate of the new cluster.", to.ClientKeysURI())
 	}

@@ -138,7 +138,8 @@ func TestService_newNumberRequiresConfirmation(t *testing.T) {
 	}
 	_, err = h.confirm("ada", challenge, code)
 	wantError(t, "reused code", err, directory.KindReplayed, "already been used")
-	if n, err := h.ResetNumber(t.Context(), callAs("ada")); err != nil || n.Number != provided || !n.Confirmed || n.EnteredNumber != "" {
+	if n, err := h.ResetNumber(t.Context(), callAs("ada")); err != nil || n.Number != provided || !n.Confirmed ||
+		n.EnteredNumber != "" {
 		t.Errorf("after resetting the number: %+v, %v", n, err)
 	}
 }
@@ -167,7 +168,9 @@ func TestConfirm_rejectsInvalidCodes(t *testing.T) {
 		"no code":             {"ada", challenge, "", directory.KindInvalid, "8 digits"},
 		"letters":             {"ada", challenge, "1234567a", directory.KindInvalid, "8 digits"},
 		"without a challenge": {"ada", "", code, directory.KindConflict, "the authorization code has expired"},
-		"a broken challenge":  {"ada", challenge[:len(challenge)-2], code, directory.KindConflict, "the authorization code has expired"},
+		"a broken challenge": {
+			"ada", challenge[:len(challenge)-2], code, directory.KindConflict, "the authorization code has expired",
+		},
 		"another user's code": {"alan", challenge, code, directory.KindConflict, "the authorization code has expired"},
 	} {
 		_, err := h.confirm(test.user, test.challenge, test.code)

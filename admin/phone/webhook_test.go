@@ -21,7 +21,8 @@ import (
 func newWebhook(t *testing.T, address, secret string) *phone.Webhook {
 	t.Helper()
 	client := egress.New(egress.Config{
-		AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond, BeforeConnect: egresstest.AllowLoopbackOnly(t),
+		AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond,
+		BeforeConnect: egresstest.AllowLoopbackOnly(t),
 	})
 	hook, err := phone.NewWebhook(address, seal.NewSecret(secret), client, time.Now)
 	if err != nil {

@@ -19,7 +19,8 @@ func (p *planner) restoreConnections() {
 		case !exists:
 			s := newConnectionStep(changeRestore, old, new(toPutConnection(old)))
 			s.WidensAccess = old.Enabled
-			if row, ok := p.findDeletionIfUnchanged("connection", string(old.ID)); !ok || old.Enabled && !wasTrueBeforeChange(row, "enabled") {
+			if row, ok := p.findDeletionIfUnchanged("connection", string(old.ID)); !ok ||
+				old.Enabled && !wasTrueBeforeChange(row, "enabled") {
 				s = s.requireOptIn(reasonMayBeOutdated)
 			}
 			p.applyStep(s)

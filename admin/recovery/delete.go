@@ -62,6 +62,8 @@ func (s *Service) saveCopy(ctx context.Context, call api.Call, seq uint64) (stri
 	if err != nil {
 		return "", err
 	}
-	saved, err := s.Backups.AddCopy(ctx, s.Now(), seq, func(w io.Writer) error { return s.Write(w, view.ExtractOrganization(o)) })
+	saved, err := s.Backups.AddCopy(ctx, s.Now(), seq, func(w io.Writer) error {
+		return s.Write(w, view.ExtractOrganization(o))
+	})
 	return saved.Name, err
 }

@@ -289,7 +289,8 @@ func TestDelete_warnsIfNoCopyIsSaved(t *testing.T) {
 	var log strings.Builder
 	w.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	w.Write = func(io.Writer, *state.View) error { return errors.New("no space left") }
-	if w.deleteOrganization(); !strings.Contains(log.String(), "organization=acme") || !strings.Contains(log.String(), "no space left") {
+	if w.deleteOrganization(); !strings.Contains(log.String(), "organization=acme") ||
+		!strings.Contains(log.String(), "no space left") {
 		t.Errorf("unexpected log output: %q", log.String())
 	}
 }

@@ -165,7 +165,8 @@ func (r *recovery) recreate(
 		if slices.Contains(r.ExtraIDs, step.ID) {
 			r.recordStep(step, outcomeDone, "")
 		} else {
-			r.recordStep(step, outcomeHeldBack, "the API key that created this item was revoked after the organization was deleted")
+			r.recordStep(step, outcomeHeldBack,
+				"the API key that created this item was revoked after the organization was deleted")
 		}
 	}
 	for _, name := range missing {

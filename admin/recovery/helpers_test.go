@@ -141,6 +141,8 @@ func (w *world) tightenSecurity() {
 	w.changeConnection(func(c *command.PutConnection) { c.Enabled = false })
 	w.changeWebhook(func(h *command.PutWebhook) { h.Secret = []byte("rotated") })
 	w.changeSettings(func(s *settings) { s.Withheld, s.SignIn.RequireSSO = []string{"title"}, true })
-	w.MustApply(acme, &command.MoveUser{ID: "cat", UserFields: newCreateUserCommand("kitty", directory.SourceInvited).UserFields})
+	w.MustApply(acme, &command.MoveUser{
+		ID: "cat", UserFields: newCreateUserCommand("kitty", directory.SourceInvited).UserFields,
+	})
 	w.MustApply(acme, &command.RevokeToken{ID: "token"})
 }

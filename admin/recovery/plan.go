@@ -212,7 +212,8 @@ func (p *planner) restoreMappings() {
 	s := newStep(changeRevert, "rules", "group mappings", &command.PutAccess{ExpectVersion: current.Version, Settings: old})
 	s.WidensAccess = old.OwnerByGroup && !current.OwnerByGroup
 	s.widens = func(before, after orgView) bool {
-		return access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.Timestamp()}).Gain > 0
+		return access.Compare(before.Organization, after.Organization,
+			access.CompareOptions{Now: after.region.Timestamp()}).Gain > 0
 	}
 	p.applyStep(s.withFields(func(org orgView) []fieldValue { // Report the inactive mode's mappings, which the audit log omits.
 		settings := org.Rules().Settings()

@@ -272,7 +272,8 @@ func TestRecover_keepsRevocationsOfDeletedOrganization(t *testing.T) {
 	before, name := w.describeState(), w.takeBackup()
 	ann, _ := w.organization().User("ann")
 	for _, p := range []command.Payload{
-		&command.ReplaceUser{ID: "ann", UserFields: command.UserFieldsOf(ann).WithActive(false)}, &command.DeleteUser{ID: "bob"},
+		&command.ReplaceUser{ID: "ann", UserFields: command.UserFieldsOf(ann).WithActive(false)},
+		&command.DeleteUser{ID: "bob"},
 		&command.RevokeToken{ID: "token"}, &command.DeleteSCIMClient{ID: "client"},
 	} {
 		w.MustApply(acme, p)

@@ -89,7 +89,8 @@ func (r *recovery) run(ctx context.Context) error {
 	}
 	after := r.runSteps(ctx, then, before)
 	if r.err == nil && after.Organization != before.Organization {
-		difference := access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.Timestamp()})
+		difference := access.Compare(before.Organization, after.Organization,
+			access.CompareOptions{Now: after.region.Timestamp()})
 		r.result.Gain = r.result.Gain + difference.Gain
 		r.result.Lose = difference.Lose
 		r.result.UndoAlso = r.collectUndoIDs(before, after)
@@ -175,7 +176,8 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 		r.result.Steps = r.result.Steps[:first+len(applied)]
 	}
 	for _, id := range r.ExtraIDs {
-		if r.result.Remaining == 0 && !slices.ContainsFunc(r.result.Steps, func(s api.RecoveryStep) bool { return s.ID == id }) {
+		if r.result.Remaining == 0 &&
+			!slices.ContainsFunc(r.result.Steps, func(s api.RecoveryStep) bool { return s.ID == id }) {
 			r.recordStep(api.RecoveryStep{ID: id, Name: id, Change: changeRestore}, outcomeSkipped,
 				"no restorable item has this ID")
 		}

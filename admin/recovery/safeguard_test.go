@@ -158,7 +158,8 @@ func TestPreview_listsAllStepsAfterDeadline(t *testing.T) {
 		now = now.Add(requestTimeout / 8)
 		return now
 	}
-	preview, untried := w.run(w.previewRecovery, api.Recovery{Backup: name}), 0
+	preview := w.run(w.previewRecovery, api.Recovery{Backup: name})
+	untried := 0
 	for _, step := range preview.Steps {
 		if step.Outcome == outcomeUntried {
 			untried++

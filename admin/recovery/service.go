@@ -56,7 +56,9 @@ const (
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
 	return []api.Handler{
-		api.Bind(do.ListBackups, s.handleListBackups), api.Bind(do.PreviewRecovery, s.previewRecovery), api.Bind(do.RecoverOrganization, s.runRecovery),
+		api.Bind(do.ListBackups, s.handleListBackups),
+		api.Bind(do.PreviewRecovery, s.previewRecovery),
+		api.Bind(do.RecoverOrganization, s.runRecovery),
 	}
 }
 
@@ -114,7 +116,8 @@ func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup,
 	return found[i], nil
 }
 
-// readOrganization reads an organization from a backup. If ctx is done first, it returns an error that asks the caller to retry.
+// readOrganization reads an organization from a backup. If ctx is done first, it returns an error that asks the caller
+// to retry.
 func (s *Service) readOrganization(ctx context.Context, from backup.Backup, name string) (orgView, error) {
 	read := s.startRead(from, name)
 	select {

@@ -51,7 +51,8 @@ func newSettingsSafeguards() []safeguard[settings] {
 		}.Lifetime() > directory.SignInPolicy{SessionLifetime: current}.Lifetime()
 	}
 	return []safeguard[settings]{
-		newSafeguard("sign_in.require_sso", reasonStricter, func(s *settings) *bool { return &s.SignIn.RequireSSO }, wouldTurnOff),
+		newSafeguard("sign_in.require_sso", reasonStricter, func(s *settings) *bool { return &s.SignIn.RequireSSO },
+			wouldTurnOff),
 		newSafeguard("sign_in.session_lifetime", reasonStricter, func(s *settings) *directory.Time {
 			return &s.SignIn.SessionLifetime
 		}, longer),
@@ -60,7 +61,8 @@ func newSettingsSafeguards() []safeguard[settings] {
 		}, wouldRaiseLimit[directory.Time]),
 		newSafeguard("single_token", reasonStricter, func(s *settings) *bool { return &s.SingleToken }, wouldTurnOff),
 		newSafeguard("phone.may_change", reasonStricter, func(s *settings) *bool { return &s.Phone.MayChange }, wouldTurnOn),
-		newSafeguard("phone.must_confirm", reasonStricter, func(s *settings) *bool { return &s.Phone.MustConfirm }, wouldTurnOff),
+		newSafeguard("phone.must_confirm", reasonStricter, func(s *settings) *bool { return &s.Phone.MustConfirm },
+			wouldTurnOff),
 	}
 }
 
@@ -79,7 +81,8 @@ func removeString(list []string, item string) []string {
 func (p *planner) restoreDomains() {
 	for old := range p.then.Domains() {
 		if _, exists := p.now.Domain(old.Name); !exists {
-			p.applyStep(newDomainClaimStep(changeRestore, old.Name, &command.PutDomain{Name: old.Name, Challenge: old.Challenge}))
+			p.applyStep(newDomainClaimStep(changeRestore, old.Name,
+				&command.PutDomain{Name: old.Name, Challenge: old.Challenge}))
 		}
 	}
 	for _, name := range p.then.Record().Domains {

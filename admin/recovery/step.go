@@ -18,8 +18,9 @@ type step struct {
 	remark  string          // reported if the step is applied
 	item    string          // ID of the item that the step changes, if it differs from the step's ID
 
-	values func(orgView) []fieldValue       // returns fields that are missing from the command's audit row
-	widens func(before, after orgView) bool // reports whether the step grants more access; nil if the planner sets WidensAccess directly
+	values func(orgView) []fieldValue // returns fields that are missing from the command's audit row
+	// reports whether the step grants more access; nil if the planner sets WidensAccess directly
+	widens func(before, after orgView) bool
 }
 
 // The kinds of change that a step makes.

@@ -196,7 +196,8 @@ func TestRecover_unselectedStepsDoNotStarveOthers(t *testing.T) {
 		w.Advance(requestTimeout / 20)
 		return try(view, c)
 	}
-	if done := w.restore(api.Recovery{Backup: name}); done.Applied != 2 || done.Remaining != 0 || len(heldBackIDs(done)) != leavers {
+	if done := w.restore(api.Recovery{Backup: name}); done.Applied != 2 || done.Remaining != 0 ||
+		len(heldBackIDs(done)) != leavers {
 		t.Errorf("%d steps are done, %d are left and %d are held back", done.Applied, done.Remaining, len(heldBackIDs(done)))
 	}
 }

@@ -21,7 +21,8 @@ func (p *planner) restoreWebhooks() {
 		put.SetCursor, put.From = true, move.StaleCursor
 		s := newWebhookStep(changeRestore, old, &put)
 		s.WidensAccess = !old.Paused
-		if row, ok := p.findDeletionIfUnchanged("webhook", string(old.ID)); !ok || !old.Paused && wasTrueBeforeChange(row, "paused") {
+		if row, ok := p.findDeletionIfUnchanged("webhook", string(old.ID)); !ok ||
+			!old.Paused && wasTrueBeforeChange(row, "paused") {
 			s = s.requireOptIn(reasonMayBeOutdated)
 		}
 		p.applyStep(s)

@@ -101,7 +101,8 @@ func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api
 	for _, node := range s.collectNodeReports(ctx) {
 		if node.ActiveKey != s.Keyring.ActiveID() {
 			return api.Keyring{}, directory.Errorf(directory.KindConflict, "",
-				"node %s is not responding or has a different active key; install the same keyring on every node first", node.Node)
+				"node %s is not responding or has a different active key; install the same keyring on every node first",
+				node.Node)
 		}
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())

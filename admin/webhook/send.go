@@ -186,7 +186,9 @@ func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (eve
 	lost, err := s.Events.FindLastExpiredPosition(ctx, call)
 	needed := events.PositionedEvent{
 		Position: lost,
-		Event:    api.Event{ID: events.FormatCursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization},
+		Event: api.Event{
+			ID: events.FormatCursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization,
+		},
 	}
 	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
@@ -194,11 +196,12 @@ func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (eve
 // expediteState tracks expedited events and the receiver's Retry-After deadline. An event is expedited (sent out of
 // order) if it ends a user's access and is queued behind an event that the receiver rejected.
 type expediteState struct {
-	upTo      directory.EventPosition  // position of the last scanned event
-	rejected  []events.PositionedEvent // expedited events that were also rejected; retried during the next wait
-	retryAt   directory.Time           // nothing is sent before this time
-	outdated  map[string]bool          // users who need their expedited events resent because an older event was delivered later
-	rescanEnd directory.EventPosition  // end of the range already scanned; within it, events are resent only for outdated users
+	upTo     directory.EventPosition  // position of the last scanned event
+	rejected []events.PositionedEvent // expedited events that were also rejected; retried during the next wait
+	retryAt  directory.Time           // nothing is sent before this time
+	// users who need their expedited events resent because an older event was delivered later
+	outdated  map[string]bool
+	rescanEnd directory.EventPosition // end of the range already scanned; within it, events are resent only for outdated users
 }
 
 func (s *expediteState) isThrottled(now time.Time) bool { return now.Before(s.retryAt.UTC()) }
@@ -245,9 +248,9 @@ func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 // maxExpeditedRetries limits how many rejected expedited events are kept for retrying.
 const maxExpeditedRetries = 100
 
-// sendExpeditedEvents sends queued events that end a user's access, letting them overtake a rejected event. If the retry parameter
-// is true, it first retries the expedited events that were rejected earlier. It reports whether the receiver is still
-// responding.
+// sendExpeditedEvents sends queued events that end a user's access, letting them overtake a rejected event. If the
+// retry parameter is true, it first retries the expedited events that were rejected earlier. It reports whether the
+// receiver is still responding.
 //
 // Every expedited event is sent again later, in order. The early copy has its own ID. Otherwise the receiver would drop
 // the later copy as a duplicate, and an older event would take effect last.

@@ -62,7 +62,8 @@ func (l *Link) recordFailure(to Address, err error) {
 		latest, err = &s.untrusted, fmt.Errorf(
 			"%w; install the current ca.pem on this node, or issue a new certificate for %s", err, name)
 	case errors.Is(err, seal.ErrRevoked), errors.Is(err, seal.ErrExpired):
-		latest, err = &s.untrusted, fmt.Errorf("%w; issue a new certificate for %s, or remove that node from the region", err, name)
+		latest, err = &s.untrusted, fmt.Errorf(
+			"%w; issue a new certificate for %s, or remove that node from the region", err, name)
 	default:
 		return
 	}
@@ -75,8 +76,8 @@ func (l *Link) recordFailure(to Address, err error) {
 	}
 }
 
-// isCertificateRejection reports whether the other end sent a TLS alert about this node's certificate. Package tls does not export
-// the type of received alerts.
+// isCertificateRejection reports whether the other end sent a TLS alert about this node's certificate. Package tls does
+// not export the type of received alerts.
 func isCertificateRejection(err error) bool {
 	alert, ok := errors.AsType[*net.OpError](err)
 	return ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate")

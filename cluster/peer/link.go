@@ -85,9 +85,10 @@ type Link struct {
 	stopped chan struct{}
 	done    sync.WaitGroup
 
-	mu     sync.Mutex
-	conns  map[net.Conn]raft.ServerID // maps each TCP connection to the caller's ID, if the connection is incoming; guarded by mu
-	fenced bool                       // guarded by mu
+	mu sync.Mutex
+	// maps each TCP connection to the caller's ID, if the connection is incoming; guarded by mu
+	conns  map[net.Conn]raft.ServerID
+	fenced bool // guarded by mu
 }
 
 // NewLink returns a Link that is ready to dial. Call Serve to accept connections.

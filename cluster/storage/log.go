@@ -34,7 +34,9 @@ type sealedLog struct {
 	refs    []*raft.Log
 }
 
-func newSealedLog(inner raft.LogStore, keyring *seal.Keyring, id seal.Identity, tally *logByteCounter, metrics *metrics) *sealedLog {
+func newSealedLog(
+	inner raft.LogStore, keyring *seal.Keyring, id seal.Identity, tally *logByteCounter, metrics *metrics,
+) *sealedLog {
 	return &sealedLog{
 		LogStore: inner,
 		box:      keyring.Box("raft-log", id.Region, id.Cluster),

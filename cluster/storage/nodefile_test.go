@@ -66,8 +66,10 @@ func TestLoadNodeFile_rejectsInvalidDirectories(t *testing.T) {
 		"incarnation ID is missing": {
 			dirWithFile(nodeFile, `{"format":1,"region":"eu"}`), testIdentity, []string{"incarnation ID is missing"},
 		},
-		"log without node.json": {dirWithFile(boltFile, "log"), testIdentity, []string{"from an unknown node", "rejoin the cluster"}},
-		"not a directory":       {filepath.Join(dirWithFile("file", ""), "file"), testIdentity, []string{"not a directory"}},
+		"log without node.json": {
+			dirWithFile(boltFile, "log"), testIdentity, []string{"from an unknown node", "rejoin the cluster"},
+		},
+		"not a directory": {filepath.Join(dirWithFile("file", ""), "file"), testIdentity, []string{"not a directory"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -171,7 +171,8 @@ func waitForEqualStates(t *testing.T, a, trn *testRaftNode) {
 func TestFollower_installsSnapshot(t *testing.T) {
 	leaderBench, followerBench := newFixture(t), newFixture(t)
 	leader := startLeader(t, leaderBench)
-	follower := startRaft(t, followerBench, "b", 10240) // The follower has a different keyring, which affects only its own disk.
+	// The follower has a different keyring, which affects only its own disk.
+	follower := startRaft(t, followerBench, "b", 10240)
 	leader.addAsNonvoter(t, follower)
 	waitForEqualStates(t, leader, follower)
 	if got := follower.machine.restoreCount(); got != 1 {

@@ -242,9 +242,9 @@ func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	return max(index, last) + 1, max(term, current) + 1, nil
 }
 
-// LogBytesSinceSnapshot returns the number of encrypted bytes appended to the log since the start of the newest snapshot, or since
-// startup if no snapshot has been taken since then. Entries covered by a snapshot are not counted, even if Raft keeps
-// them for slow followers.
+// LogBytesSinceSnapshot returns the number of encrypted bytes appended to the log since the start of the newest
+// snapshot, or since startup if no snapshot has been taken since then. Entries covered by a snapshot are not counted,
+// even if Raft keeps them for slow followers.
 func (s *Storage) LogBytesSinceSnapshot() int64 { return s.tally.sinceSnapshot() }
 
 // Collectors returns the Prometheus collectors for the caller to register.

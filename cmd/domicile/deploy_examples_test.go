@@ -105,7 +105,8 @@ func TestDeployExamples_traefikReplacesIdentityHeaders(t *testing.T) {
 		}
 	}
 	verify := file.HTTP.Middlewares["verify"].ForwardAuth
-	if !slices.Equal(verify.Response, apps.IdentityHeaderNames()) || !strings.HasSuffix(verify.Address, apps.PathVerify) || verify.Trust {
+	if !slices.Equal(verify.Response, apps.IdentityHeaderNames()) ||
+		!strings.HasSuffix(verify.Address, apps.PathVerify) || verify.Trust {
 		t.Errorf("unexpected forwardAuth settings: %+v", verify)
 	}
 	if signIn := file.HTTP.Middlewares["sign-in"].Errors; signIn.Query != apps.PathStart+"?rd={url}" ||

@@ -20,7 +20,8 @@ var level8Samples = []command.Payload{
 		Attributes: []string{"title"},
 	}},
 	&command.JoinSession{
-		Session: sampleHash(12), Application: "application-1", Code: sampleHash(14), CodeExpiry: start + 60_000_000, Chain: true,
+		Session: sampleHash(12), Application: "application-1", Code: sampleHash(14), CodeExpiry: start + 60_000_000,
+		Chain: true,
 	},
 	&command.RotateRefresh{Session: sampleHash(12), Application: "application-1", Chain: 8},
 	&command.RotateRefresh{Session: sampleHash(12), Application: "application-1", Chain: 8, TokenIndex: 5},

@@ -19,8 +19,9 @@ var level4Samples = []command.Payload{
 		Drop: []command.Grant{{User: "user-1", Team: "team-2", Override: true}},
 	},
 	&command.PutAccess{Settings: directory.AccessSettings{
-		Mode: directory.AccessManual, OwnerByGroup: true, Guard: directory.LossThresholds{People: 20, Percent: 5, Window: 600_000_000},
-		Auto: directory.AccessRules{Filter: []string{"eng-*", "staff"}, TeamRole: directory.RoleAdministrator},
+		Mode: directory.AccessManual, OwnerByGroup: true,
+		Guard: directory.LossThresholds{People: 20, Percent: 5, Window: 600_000_000},
+		Auto:  directory.AccessRules{Filter: []string{"eng-*", "staff"}, TeamRole: directory.RoleAdministrator},
 		Manual: directory.AccessRules{
 			DefaultRole: directory.RoleMember, Roles: []directory.GroupRole{{Group: "group-1", Role: directory.RoleOwner}},
 			Teams: []directory.GroupTeam{{Group: "group-1", Team: "team-1", Role: directory.RoleAdministrator}},

@@ -35,9 +35,15 @@ var sessionSamples = []command.Payload{
 		},
 		ProviderSID: "sid-1", Context: "urn:mfa", AuthTime: start - 1_000_000, Algorithm: "RS256",
 	},
-	&command.JoinSession{Session: sampleHash(12), Application: "application-1", Code: sampleHash(14), CodeExpiry: start + 60_000_000},
-	&command.TouchSessions{Uses: []command.SessionUse{{Hash: sampleHash(12), At: start + 1_000_000}, {Hash: sampleHash(99), At: start}}},
-	&command.PutSetupLink{Email: "root@acme.example", Handle: "handle-1", Hash: sampleHash(23), Expires: start + 86_400_000_000},
+	&command.JoinSession{
+		Session: sampleHash(12), Application: "application-1", Code: sampleHash(14), CodeExpiry: start + 60_000_000,
+	},
+	&command.TouchSessions{
+		Uses: []command.SessionUse{{Hash: sampleHash(12), At: start + 1_000_000}, {Hash: sampleHash(99), At: start}},
+	},
+	&command.PutSetupLink{
+		Email: "root@acme.example", Handle: "handle-1", Hash: sampleHash(23), Expires: start + 86_400_000_000,
+	},
 	&command.PutPasskey{
 		Setup: command.Setup{Link: sampleHash(23), Next: sampleHash(24)}, Email: "root@acme.example", Handle: "handle-1",
 		Passkey: directory.Passkey{
@@ -50,15 +56,19 @@ var sessionSamples = []command.Payload{
 	},
 	&command.OpenLocalSession{
 		ID: "session-3", Hash: sampleHash(17), Email: "root@acme.example", User: "root-1", Challenge: sampleHash(18),
-		ChallengeExpiry: start + 300_000_000, Recovery: sampleHash(15), Passkey: "raw\x00id", SignCount: 8, Lifetime: 3600_000_000,
+		ChallengeExpiry: start + 300_000_000, Recovery: sampleHash(15), Passkey: "raw\x00id", SignCount: 8,
+		Lifetime:       3600_000_000,
 		SessionDetails: command.SessionDetails{Methods: []string{"hwk"}, Agent: "Safari on iOS", Address: "2001:db8::7"},
 	},
 	&command.DeletePasskey{Email: "root@acme.example", ID: "raw\x00id"},
 	&command.DeleteCredentials{Email: "root@acme.example"},
 	&command.CountAttempt{
-		Counts: []command.AttemptCount{{Key: sampleHash(19), Limit: 5}, {Key: sampleHash(20), Limit: 20}}, Expires: start + 900_000_000,
+		Counts:  []command.AttemptCount{{Key: sampleHash(19), Limit: 5}, {Key: sampleHash(20), Limit: 20}},
+		Expires: start + 900_000_000,
 	},
-	&command.CountAttempt{Counts: []command.AttemptCount{{Key: sampleHash(22), Limit: 5}}, Expires: start + 900_000_000, Void: true},
+	&command.CountAttempt{
+		Counts: []command.AttemptCount{{Key: sampleHash(22), Limit: 5}}, Expires: start + 900_000_000, Void: true,
+	},
 	&command.RemindSecret{Connection: "connection-1", Stage: 2},
 	&command.RecordRefusals{Rows: []directory.SignIn{
 		{

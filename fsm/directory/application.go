@@ -18,12 +18,13 @@ type ApplicationFields struct {
 	RedirectURIs   []string // allowed redirect_uri values; see IsRegisteredURI for how they are matched
 	LogoutURIs     []string // post_logout_redirect_uris (OpenID Connect RP-Initiated Logout §3), matched like RedirectURIs
 	BackChannelURI string   // optional URL that is notified when a session ends (Back-Channel Logout §2.2)
-	InitiateURI    string   // optional URL that starts a sign-in to the application (initiate_login_uri, OpenID Connect Core §4)
-	Default        bool     // users are sent to this application if they sign in without choosing one
-	Description    string   // displayed below the name in a user's list of applications
-	Algorithm      string   // signing algorithm for ID and logout tokens: AlgorithmRSA, or empty for AlgorithmEC
-	RefreshTokens  bool     // whether the application receives refresh tokens
-	Attributes     []string // user attributes that the application receives in addition to the standard claims
+	// optional URL that starts a sign-in to the application (initiate_login_uri, OpenID Connect Core §4)
+	InitiateURI   string
+	Default       bool     // users are sent to this application if they sign in without choosing one
+	Description   string   // displayed below the name in a user's list of applications
+	Algorithm     string   // signing algorithm for ID and logout tokens: AlgorithmRSA, or empty for AlgorithmEC
+	RefreshTokens bool     // whether the application receives refresh tokens
+	Attributes    []string // user attributes that the application receives in addition to the standard claims
 }
 
 // Signing algorithms that an application can use (RFC 7518 §3.1).

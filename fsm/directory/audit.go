@@ -112,7 +112,8 @@ const (
 	MaxAuditRows   = 10_000 // limit for rows about users; all other rows have a separate limit of the same size
 	MaxAuditDetail = 500    // bytes
 
-	MaxRegionAudit       = 20_000 // limit for rows about organizations in the region's log; all other rows have a separate limit of the same size
+	// limit for rows about organizations in the region's log; all other rows have a separate limit of the same size
+	MaxRegionAudit       = 20_000
 	RegionAuditRetention = 365 * day
 
 	maxAuditSubject = 320

@@ -40,10 +40,11 @@ const (
 
 // ConnectionSettings holds the configurable fields of a connection, apart from the issuer and the client credentials.
 type ConnectionSettings struct {
-	AuthMethod     AuthMethod
-	Scopes         []string // in addition to openid, profile and email
-	ResponseMode   ResponseMode
-	Prompt         string   // OIDC prompt parameter: "", "login", "consent" or "select_account"; see also idp.Provider.NoPromptLogin
+	AuthMethod   AuthMethod
+	Scopes       []string // in addition to openid, profile and email
+	ResponseMode ResponseMode
+	// OIDC prompt parameter: "", "login", "consent" or "select_account"; see also idp.Provider.NoPromptLogin
+	Prompt         string
 	MaxAge         int64    // maximum number of seconds since the user authenticated at the IdP; 0 if not requested
 	ACRValues      []string // the IdP must return one of these values; empty if not requested
 	SharedRedirect bool     // the IdP redirects to /signin-oidc instead of the connection's own redirect URI
@@ -70,7 +71,8 @@ type Connection struct {
 	ClientID     string
 	ClientSecret seal.Sealed // sealed for the organization, the connection ID and the field "client_secret"
 	ConnectionSettings
-	Domains  []string // case-folded email domains that use this connection; empty means every domain that no other connection lists
+	// case-folded email domains that use this connection; empty means every domain that no other connection lists
+	Domains  []string
 	Enabled  bool
 	Created  Time
 	Modified Time

@@ -91,14 +91,15 @@ func TestValidateBreakGlass(t *testing.T) {
 		addresses []string
 		kind      directory.Kind
 	}{
-		"none":                        {nil, 0},
-		"maximum number":              {many[1:], 0},
-		"subdomain":                   {[]string{"a@deep.down.acme.example"}, 0},
-		"too many":                    {many, directory.KindTooLarge},
-		"upper case":                  {[]string{"A@acme.example"}, directory.KindInvalid},
-		"twice":                       {[]string{"a@acme.example", "a@acme.example"}, directory.KindInvalid},
-		"not an email address":        {[]string{"acme.example"}, directory.KindInvalid},
-		"not ASCII":                   {[]string{"\u0430@acme.example"}, directory.KindInvalid}, // the Cyrillic letter that looks like "a"
+		"none":                 {nil, 0},
+		"maximum number":       {many[1:], 0},
+		"subdomain":            {[]string{"a@deep.down.acme.example"}, 0},
+		"too many":             {many, directory.KindTooLarge},
+		"upper case":           {[]string{"A@acme.example"}, directory.KindInvalid},
+		"twice":                {[]string{"a@acme.example", "a@acme.example"}, directory.KindInvalid},
+		"not an email address": {[]string{"acme.example"}, directory.KindInvalid},
+		// the Cyrillic letter that looks like "a"
+		"not ASCII":                   {[]string{"\u0430@acme.example"}, directory.KindInvalid},
 		"other domain":                {[]string{"a@other.example"}, directory.KindInvalid},
 		"parent domain":               {[]string{"a@acme.test"}, directory.KindInvalid},
 		"domain with the same suffix": {[]string{"a@notacme.example"}, directory.KindInvalid},

@@ -8,15 +8,16 @@ import "fmt"
 // record is equivalent to no record.
 type Credentials struct {
 	Organization OrganizationID
-	Email        string     // case-folded; unique within the organization
-	User         ResourceID // invited user that the credentials belong to; if empty, they belong to whoever has the email address
-	Handle       string     // random WebAuthn user handle, unique in the region
-	Passkeys     []Passkey
-	Recovery     []Hash // hashes of unused recovery codes
-	Links        []EnrollmentLink
-	Created      Time
-	Modified     Time
-	Version      uint64
+	Email        string // case-folded; unique within the organization
+	// invited user that the credentials belong to; if empty, they belong to whoever has the email address
+	User     ResourceID
+	Handle   string // random WebAuthn user handle, unique in the region
+	Passkeys []Passkey
+	Recovery []Hash // hashes of unused recovery codes
+	Links    []EnrollmentLink
+	Created  Time
+	Modified Time
+	Version  uint64
 }
 
 // IsEmpty reports whether c has no passkeys, recovery codes or enrollment links.

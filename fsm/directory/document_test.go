@@ -81,7 +81,8 @@ func TestDocument_LookupString(t *testing.T) {
 		"empty document":        {"", "userName", "", false, false},
 		"truncated document":    {`{"userName":"a`, "userName", "", false, false},
 	} {
-		if text, ok, certain := PackDocument(c.document).LookupString(c.member); text != c.want || ok != c.ok || certain != c.certain {
+		if text, ok, certain := PackDocument(c.document).LookupString(c.member); text != c.want || ok != c.ok ||
+			certain != c.certain {
 			t.Errorf("%s: %q, %v, %v", name, text, ok, certain)
 		}
 	}
@@ -106,7 +107,8 @@ func BenchmarkDocument(b *testing.B) {
 		}
 	})
 	b.Run("unpack", func(b *testing.B) {
-		d, out := PackDocument(sampleDocument), make([]byte, 0, len(sampleDocument))
+		d := PackDocument(sampleDocument)
+		out := make([]byte, 0, len(sampleDocument))
 		b.ReportAllocs()
 		for b.Loop() {
 			d.Append(out)

@@ -14,7 +14,8 @@ type Grant struct {
 	Role     RoleID
 	Expires  Time // 0 means never
 
-	Converted bool // whether the grant replaces group-based access that was lost or that ended when the user was detached from the IdP
+	// whether the grant replaces group-based access that was lost or that ended when the user was detached from the IdP
+	Converted bool
 	Created   Time
 	Actor     string // who created the grant
 	Loss      uint64 // if the grant restores lost access, the seq of that loss

@@ -38,9 +38,11 @@ const (
 	DivergenceNone Divergence = ""
 	// DivergenceExcluded means that a majority of the voters have different data than this node. The node serves no
 	// requests.
-	DivergenceExcluded   Divergence = "excluded"
-	DivergenceDisputed   Divergence = "disputed"   // running checksums differ between nodes, with no majority; writes are blocked
-	DivergenceMismatched Divergence = "mismatched" // a full comparison of the nodes' data found differences, with no majority; requests are still served
+	DivergenceExcluded Divergence = "excluded"
+	// running checksums differ between nodes, with no majority; writes are blocked
+	DivergenceDisputed Divergence = "disputed"
+	// a full comparison of the nodes' data found differences, with no majority; requests are still served
+	DivergenceMismatched Divergence = "mismatched"
 )
 
 // The states of a Member.

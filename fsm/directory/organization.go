@@ -46,25 +46,29 @@ type OrganizationFields struct {
 	RootEmail string      `audit:"root.email"` // the root user's case-folded email address; may be empty
 	Profile   SCIMProfile `audit:"scim_profile"`
 
-	SCIM       ProvisioningState `audit:"scim"`
-	SCIMPaused bool              `audit:"scim_paused"` // if true, the IdP is told to retry later; provisioned data is not affected
+	SCIM ProvisioningState `audit:"scim"`
+	// if true, the IdP is told to retry later; provisioned data is not affected
+	SCIMPaused bool `audit:"scim_paused"`
 	// Principal is the name under which the SCIM connection appears in the audit and sync logs. If it is empty,
 	// DefaultPrincipal is used.
 	Principal    string       `audit:"scim_principal"`
 	DeletePolicy DeletePolicy `audit:"delete_policy"` // what happens when the IdP deletes a user
 	SingleToken  bool         `audit:"single_token"`  // if true, creating a bearer token immediately revokes all others
-	Plan         string       `audit:"plan"`          // plan name, or empty for the region's default plan; see Settings.EffectivePlan
+	// plan name, or empty for the region's default plan; see Settings.EffectivePlan
+	Plan string `audit:"plan"`
 
 	// Suspended blocks sign-in for everyone except owners, who can use only the console. SCIM keeps running, so that
 	// users who leave during the suspension do not regain access when it is lifted.
 	Suspended bool `audit:"suspended"`
 
-	SignIn     SignInPolicy `audit:"sign_in"`
-	BreakGlass []string     `audit:"break_glass"` // case-folded email addresses that can sign in if the IdP is down; see ValidateBreakGlass
-	Phone      PhonePolicy  `audit:"phone"`
+	SignIn SignInPolicy `audit:"sign_in"`
+	// case-folded email addresses that can sign in if the IdP is down; see ValidateBreakGlass
+	BreakGlass []string    `audit:"break_glass"`
+	Phone      PhonePolicy `audit:"phone"`
 
-	ReferenceID string   `audit:"reference_id"`        // optional ID in the SaaS product's own database; unique in the region
-	Withheld    []string `audit:"withheld_attributes"` // user attributes that are hidden from all applications, API keys and webhooks
+	ReferenceID string `audit:"reference_id"` // optional ID in the SaaS product's own database; unique in the region
+	// user attributes that are hidden from all applications, API keys and webhooks
+	Withheld []string `audit:"withheld_attributes"`
 }
 
 // RootEmailChange records that the root user changed their own email address. Within RootEmailRevertPeriod, the holder

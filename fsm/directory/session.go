@@ -33,10 +33,11 @@ type Session struct {
 	Created      Time
 	Expires      Time // absolute expiry time
 
-	Kind         SessionKind
-	Email        string          // for SessionBreakGlass, the email address that was used to sign in
-	Idle         Time            // idle timeout; 0 means none
-	Seen         Time            // when the session was last used; 0 if unused since sign-in; may be out of date, because it is updated in batches
+	Kind  SessionKind
+	Email string // for SessionBreakGlass, the email address that was used to sign in
+	Idle  Time   // idle timeout; 0 means none
+	// when the session was last used; 0 if unused since sign-in; may be out of date, because it is updated in batches
+	Seen         Time
 	Subject      string          // the user's subject (sub) at the IdP, used to match logout requests; set only for SessionSSO
 	ProviderSID  string          // the IdP's session ID (OpenID Connect Back-Channel Logout §2.1)
 	Methods      []string        // authentication methods (the amr claim, RFC 8176)

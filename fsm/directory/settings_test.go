@@ -47,7 +47,9 @@ func TestSettings_EffectivePlan(t *testing.T) {
 
 func TestSettings_SCIMRateLimit(t *testing.T) {
 	for rate, want := range map[int]int{0: 100, 1: 1, 5000: 5000, -1: 0, -9: 0} {
-		if got := (&directory.Settings{SettingsFields: directory.SettingsFields{RequestRate: rate}}).SCIMRateLimit(); got != want {
+		if got := (&directory.Settings{
+			SettingsFields: directory.SettingsFields{RequestRate: rate},
+		}).SCIMRateLimit(); got != want {
 			t.Errorf("rate %d gives %d, want %d", rate, got, want)
 		}
 	}

@@ -46,20 +46,22 @@ type SignIn struct {
 	Connection ConnectionID // set for SignInProvider
 	User       ResourceID   // user who signed in; for a refusal, the matching user, if any
 	Session    SessionID    // session that was opened
-	Email      string       // email address of the root user or break-glass account, or the email address that an unknown user tried to sign in with
-	Linked     bool         // whether this sign-in linked the IdP account to the user
-	Agent      string       // browser family, such as "Firefox on Linux"
-	Address    string       // IP address of the browser
-	Measures   string       // diagnostics about an unexpected response from the IdP, such as "status=429 bytes=0"
+	// email address of the root user or break-glass account, or the email address that an unknown user tried to sign in with
+	Email    string
+	Linked   bool   // whether this sign-in linked the IdP account to the user
+	Agent    string // browser family, such as "Firefox on Linux"
+	Address  string // IP address of the browser
+	Measures string // diagnostics about an unexpected response from the IdP, such as "status=429 bytes=0"
 }
 
 // Limits on an organization's sign-in log. Refusals have a separate limit, so that they never evict successful
 // sign-ins.
 const (
-	BaseSignInLimit   = 5000    // initial limit; it grows by one for every user or group that is created
-	HardSignInLimit   = 100_000 // upper bound, regardless of the number of users
-	MaxRefusals       = 5000
-	LegacyMaxRefusals = 1000 // limit on refusals before level 6; at those levels, successful sign-ins were capped at BaseSignInLimit
+	BaseSignInLimit = 5000    // initial limit; it grows by one for every user or group that is created
+	HardSignInLimit = 100_000 // upper bound, regardless of the number of users
+	MaxRefusals     = 5000
+	// limit on refusals before level 6; at those levels, successful sign-ins were capped at BaseSignInLimit
+	LegacyMaxRefusals = 1000
 	SignInRetention   = 365 * day
 	MaxRefusalBatch   = 100 // refusals per command
 	MaxRefusalAge     = day // a refusal's timestamp is clamped to at most this long before it is recorded

@@ -9,9 +9,10 @@ import (
 // Limits on an organization's sync log. When MaxSyncText is exceeded, the Document and Operations fields of the oldest
 // rows are cleared. The rows themselves are kept.
 const (
-	MaxSyncIdle         = 2000      // rows for requests that changed nothing
-	MaxSyncFailures     = 5000      // rows for failed requests
-	BaseSyncChangeLimit = 10_000    // initial limit on rows for successful changes; the limit grows by one for each user or group created
+	MaxSyncIdle     = 2000 // rows for requests that changed nothing
+	MaxSyncFailures = 5000 // rows for failed requests
+	// initial limit on rows for successful changes; the limit grows by one for each user or group created
+	BaseSyncChangeLimit = 10_000
 	HardSyncChangeLimit = 1_000_000 // upper bound on rows for successful changes, regardless of the number of users
 	MaxSyncRows         = 1000      // limit on all rows combined; used only before level 6
 	MaxSyncText         = 256 << 10 // total bytes of Document and Operations in all rows
@@ -217,7 +218,9 @@ type SyncCommonFields struct {
 
 // CommonFields returns the fields that the row can share with other rows.
 func (r *SyncRow) CommonFields() SyncCommonFields {
-	return SyncCommonFields{r.Actor, r.Resource, r.Status, r.Changed, r.ScimType, r.Method, r.Client, r.Changes, r.Quirks, r.Ignored}
+	return SyncCommonFields{
+		r.Actor, r.Resource, r.Status, r.Changed, r.ScimType, r.Method, r.Client, r.Changes, r.Quirks, r.Ignored,
+	}
 }
 
 // Outcome returns the result of the request.

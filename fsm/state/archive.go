@@ -106,9 +106,9 @@ func (a *ArrivingOrganization) yieldTables(yield func(anyTable, store) bool) {
 	}
 }
 
-// AddArrivingOrganization adds an organization that was read from an archive to the ledger. The organization keeps its versions and
-// log positions, so the ledger's seq may have to jump ahead to exceed them. AddArrivingOrganization returns the resulting seq of the
-// current command.
+// AddArrivingOrganization adds an organization that was read from an archive to the ledger. The organization keeps its
+// versions and log positions, so the ledger's seq may have to jump ahead to exceed them. AddArrivingOrganization
+// returns the resulting seq of the current command.
 func (s *State) AddArrivingOrganization(a *ArrivingOrganization) (seq uint64) {
 	o, id := a.Organization, a.record.ID
 	s.seq = max(s.seq, a.archiveState.seq+1)
@@ -171,8 +171,8 @@ func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) 
 	return false
 }
 
-// addArrivingRecords adds an organization's records to the region's tables and region-wide indexes. It ignores any other records in
-// the archive.
+// addArrivingRecords adds an organization's records to the region's tables and region-wide indexes. It ignores any
+// other records in the archive.
 func (t *table[P]) addArrivingRecords(s *State, from store, id directory.OrganizationID) {
 	to := writableStore(s)
 	if o, isOrganization := from.(*Organization); isOrganization {

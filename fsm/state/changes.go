@@ -23,7 +23,8 @@ type Changes struct {
 	Connections      map[directory.ConnectionID]*directory.Connection
 	Erased           []*directory.User
 	ErasedReferences map[directory.ResourceID]string // reference IDs of the erased users
-	Republished      []*directory.User               // users whose records are unchanged, but whose data as seen by applications has changed
+	// users whose records are unchanged, but whose data as seen by applications has changed
+	Republished []*directory.User
 
 	RecordChanged bool                    // whether the organization's own record was written
 	Record        *directory.Organization // the previous record; nil if the organization is new

@@ -51,8 +51,9 @@ func countIf[T any](seq iter.Seq[T], match func(T) bool) int {
 }
 
 type checker struct {
-	err              error
-	regionWideCounts map[any]int // expected size of each region-wide index; the map key is the index or, for a hash index, its table
+	err error
+	// expected size of each region-wide index; the map key is the index or, for a hash index, its table
+	regionWideCounts map[any]int
 }
 
 func (c *checker) assert(ok bool, format string, args ...any) {
@@ -167,7 +168,8 @@ func (c *checker) checkMembers(o *Organization) {
 		_, groupExists := o.GroupByNumber(p.group)
 		_, isUser := o.UserByNumber(p.member)
 		_, isGroup := o.GroupByNumber(p.member)
-		c.assert(groupExists && (isUser || isGroup), "the membership of resource %d in group %d refers to a missing user or group",
+		c.assert(groupExists && (isUser || isGroup),
+			"the membership of resource %d in group %d refers to a missing user or group",
 			p.member, p.group)
 		c.assert(p.group != p.member, "group %d is a member of itself", p.group)
 	}

@@ -129,7 +129,8 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 // addEvent adds a row to the region's feed and the organization's feed. If the organization was deleted, o must be nil.
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	tree.Set(&s.events.rows, row)
-	if o == nil || row.Kind.OutlivesOrganization() { // An organization's feed never has rows that outlive it, even if it is recreated.
+	if o == nil || row.Kind.OutlivesOrganization() {
+		// An organization's feed never has rows that outlive it, even if it is recreated.
 		return
 	}
 	tree.Set(&o.events.rows, row)
@@ -170,7 +171,8 @@ func (s *State) sweepDeletedOrganizationEvents() {
 			return
 		}
 		tree.Delete(&s.events.rows, oldest)
-		if s.level >= wire.Level10 && oldest.Organization != "" { // Rows without an organization are placeholders, not real events.
+		if s.level >= wire.Level10 && oldest.Organization != "" {
+			// Rows without an organization are placeholders, not real events.
 			s.eventsSwept = oldest.EventPosition
 		}
 	}

@@ -26,8 +26,8 @@ func (t *tables) ActiveFreeze(id directory.OrganizationID) (*directory.Freeze, b
 	return freeze, ok && t.at < freeze.Expires
 }
 
-// ExtractOrganization returns a view that contains only one organization, its API keys and webhooks, and the region's roles. The
-// view has no sessions and no region-wide events. The organization's data is shared with v, not copied.
+// ExtractOrganization returns a view that contains only one organization, its API keys and webhooks, and the region's
+// roles. The view has no sessions and no region-wide events. The organization's data is shared with v, not copied.
 func (v *View) ExtractOrganization(o *Organization) *View {
 	s := New(v.identity)
 	s.seq = v.seq

@@ -25,7 +25,9 @@ func addLifecycleData(s *State, o *Organization) {
 			Changes: []string{"active"}, Quirks: []string{"case"},
 		},
 	}, 1000, 1)
-	o.AppendSyncRow(&directory.SyncRow{Seq: 1, Ordinal: 1, At: 900, Status: 409, Detail: "taken", ScimType: "uniqueness"}, 1000, 1)
+	o.AppendSyncRow(&directory.SyncRow{
+		Seq: 1, Ordinal: 1, At: 900, Status: 409, Detail: "taken", ScimType: "uniqueness",
+	}, 1000, 1)
 	o.RecordSyncNotification(1, 950)
 	for i, expires := range []directory.Time{8000, 0} {
 		id := directory.ResourceID(fmt.Sprintf("gone-%d", i))

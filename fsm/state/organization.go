@@ -207,7 +207,9 @@ func (o *Organization) NumberOf(id directory.ResourceID) (directory.Number, bool
 
 // ResolveIDsToNumbers converts user and group IDs to their numbers, preserving the order. It also returns the IDs that were not
 // found.
-func (o *Organization) ResolveIDsToNumbers(ids []directory.ResourceID) (numbers []directory.Number, unknown []directory.ResourceID) {
+func (o *Organization) ResolveIDsToNumbers(
+	ids []directory.ResourceID,
+) (numbers []directory.Number, unknown []directory.ResourceID) {
 	for len(ids) > 0 {
 		found := tree.LookupNearbyIDs(&o.users, ids)
 		if len(found) == 0 {

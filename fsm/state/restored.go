@@ -210,7 +210,8 @@ func (c *checker) checkRestoredAccess(o *Organization) {
 	}
 	for former := range o.FormerGroups() {
 		hasMembers := o.HasRestoredMembers(former.Group.Number)
-		c.assert(hasMembers == former.InUse, "deleted group %s has InUse = %t, but HasRestoredMembers returned %t", former.Group.ID,
+		c.assert(hasMembers == former.InUse, "deleted group %s has InUse = %t, but HasRestoredMembers returned %t",
+			former.Group.ID,
 			former.InUse, hasMembers)
 		_, exists := o.GroupByNumber(former.Group.Number)
 		c.assert(!exists, "number %d is used by both an existing group and a deleted group", former.Group.Number)

@@ -170,7 +170,8 @@ func (t *tables) RedactErasedUsers(o *Organization, row *directory.SyncRow) {
 	}
 	for _, key := range row.SearchKeys() {
 		switch {
-		case isErased(directory.ResourceID(key)): // The ID itself is harmless, but the request may also contain the person's name.
+		case isErased(directory.ResourceID(key)):
+			// The ID itself is harmless, but the request may also contain the person's name.
 			row.DropRequest()
 		case row.Changed || !t.IsNameErasedSince(o, key, row.At):
 		case row.Resource == "Group" || o.IsIDInUse(row.ID) && directory.SearchKey(row.Name) != key:

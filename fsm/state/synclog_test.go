@@ -148,8 +148,8 @@ func BenchmarkSyncLog_heap(b *testing.B) {
 	}
 }
 
-// FindSyncRowForChange must find the same row as a full scan of the log, even if many changes occur within one second and the log
-// also contains failures.
+// FindSyncRowForChange must find the same row as a full scan of the log, even if many changes occur within one second
+// and the log also contains failures.
 func TestFindSyncChange(t *testing.T) {
 	p := newSyncLogFixture(t)
 	patched := directory.SyncNote{Method: directory.SyncPatch}

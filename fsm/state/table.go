@@ -366,7 +366,8 @@ func (t *table[P]) restore(_ *loader, st writableStore, r *wire.Reader) error {
 // check compares the indexes with a scan of the records in st. For region-wide indexes, it also counts the records, so
 // that checkRegionWide can verify the totals.
 func (t *table[P]) check(c *checker, v *View, st store) {
-	own, region := t.readOnlySet(st.ownRecordSets()), t.readOnlySet(&v.sets)
+	own := t.readOnlySet(st.ownRecordSets())
+	region := t.readOnlySet(&v.sets)
 	counts := make([]int, len(t.indexes))
 	for row := range own.rows.All() {
 		for i, idx := range t.indexes {

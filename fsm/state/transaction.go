@@ -17,8 +17,9 @@ var transactions = declareTable(table[*usedTransaction]{
 		f.Fixed(t.hash[:])
 		wire.Int(f, &t.expires)
 	},
-	order:  func(a, b *usedTransaction) bool { return lessHash(a.hash, b.hash) },
-	expiry: func(t *usedTransaction) directory.Time { return t.expires + 1 }, // the transaction is still valid at exactly t.expires
+	order: func(a, b *usedTransaction) bool { return lessHash(a.hash, b.hash) },
+	// the transaction is still valid at exactly t.expires
+	expiry: func(t *usedTransaction) directory.Time { return t.expires + 1 },
 
 	nothingToErase: "The table contains only hashes of random values.",
 })

@@ -31,8 +31,8 @@ type tables struct {
 	founded  directory.Time      // see BootstrappedAt
 	checksum Checksum
 
-	// eventsSwept is the position of the last event that sweepDeletedOrganizationEvents removed. Such events belong to deleted or moved
-	// organizations.
+	// eventsSwept is the position of the last event that sweepDeletedOrganizationEvents removed. Such events belong to
+	// deleted or moved organizations.
 	eventsSwept directory.EventPosition
 
 	organizations tree.Of[organizationRow] // ordered by organization ID

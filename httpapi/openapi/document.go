@@ -104,7 +104,8 @@ func (r *Route) buildOperationObject(parameters []object) object {
 		})
 	}
 	doc := object{
-		"operationId": r.ID, "tags": []string{r.Chapter}, "summary": r.Summary, "responses": r.buildResponseObjects(len(parameters) > 0),
+		"operationId": r.ID, "tags": []string{r.Chapter}, "summary": r.Summary,
+		"responses": r.buildResponseObjects(len(parameters) > 0),
 	}
 	if r.Description != "" {
 		doc["description"] = r.Description
@@ -119,8 +120,8 @@ func (r *Route) buildOperationObject(parameters []object) object {
 	return doc
 }
 
-// securityRequirements returns the route's security requirements. A request must satisfy any one of them. An empty list means that
-// no authentication is required.
+// securityRequirements returns the route's security requirements. A request must satisfy any one of them. An empty list
+// means that no authentication is required.
 func (r *Route) securityRequirements() []object {
 	security := []object{}
 	if !r.IsPublic() {

@@ -137,7 +137,8 @@ func (checker *validator) nextToken() (json.Token, error) {
 }
 
 func (checker *validator) syntaxError() error {
-	return directory.Errorf(directory.KindInvalid, "", "the request body contains invalid JSON at byte %d", checker.dec.InputOffset())
+	return directory.Errorf(directory.KindInvalid, "", "the request body contains invalid JSON at byte %d",
+		checker.dec.InputOffset())
 }
 
 // validateValue reads the next value and validates it against s. If s has no type, any value is accepted.

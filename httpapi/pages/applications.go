@@ -16,7 +16,8 @@ var applicationPages = []Page{
 		Requires: api.Do.GetApplication, Show: showApplication, Actions: map[string]Action{
 			"save":   newFormAction(api.Do.UpdateApplication, Result{Text: "The application was updated."}),
 			"rotate": rotateApplicationSecret,
-			"finish": newButtonAction(api.Do.FinishApplicationRotation, Result{Text: "The previous secret is no longer valid."}),
+			"finish": newButtonAction(api.Do.FinishApplicationRotation,
+				Result{Text: "The previous secret is no longer valid."}),
 			"delete": withConfirmation(deleteApplicationPrompt, newButtonAction(api.Do.DeleteApplication, Result{
 				Text: "The application was deleted.", Redirect: "/applications",
 			})),

@@ -12,7 +12,8 @@ var attributePages = []Page{
 	{
 		Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", Requires: api.Do.ListAttributes,
 		Show: showAttributes, Actions: map[string]Action{
-			"withhold": newWithholdingAction(true, "This attribute is now withheld.", "All custom attributes are now withheld."),
+			"withhold": newWithholdingAction(true, "This attribute is now withheld.",
+				"All custom attributes are now withheld."),
 			"release": newWithholdingAction(false, "This attribute is no longer withheld.",
 				"Custom attributes are no longer withheld by default. You can still withhold them individually."),
 		},

@@ -132,7 +132,9 @@ func createSCIMClient(req *Request) (Result, error) {
 	if len(client.RedirectURIs) > 0 {
 		values = append(values, Value{"Authorization URL", client.AuthorizeURL})
 	}
-	return Result{Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new client", Values: values}}, nil
+	return Result{
+		Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new client", Values: values},
+	}, nil
 }
 
 // approvalCode is a code that approves an OAuth client. The identity provider opens our authorization page, and the

@@ -276,7 +276,9 @@ func (f *mappingForm) buildTables(roles []string) {
 	if !f.IsOwner {
 		roles = slices.DeleteFunc(roles, func(role string) bool { return role == "owner" })
 	}
-	f.TeamMappings = mappingTable{Field: "manual.teams", Mode: "manual", ForTeams: true, Roles: []string{"member", "administrator"}}
+	f.TeamMappings = mappingTable{
+		Field: "manual.teams", Mode: "manual", ForTeams: true, Roles: []string{"member", "administrator"},
+	}
 	for _, m := range f.Manual.Teams {
 		f.TeamMappings.Rows = append(f.TeamMappings.Rows, mappingRow{
 			m.Group, f.Names[m.Group], m.Team, f.Names[m.Team], m.Role, f.DeletedGroups[m.Group],
@@ -288,7 +290,11 @@ func (f *mappingForm) buildTables(roles []string) {
 		mappings          []api.GroupRole
 	}{{"auto", f.Auto.DefaultRole, f.Auto.Roles}, {"manual", f.Manual.DefaultRole, f.Manual.Roles}} {
 		table := mappingTable{
-			Field: section.mode + ".roles", Mode: section.mode, Roles: roles, DefaultRole: section.defaultRole, IsOwner: f.IsOwner,
+			Field:       section.mode + ".roles",
+			Mode:        section.mode,
+			Roles:       roles,
+			DefaultRole: section.defaultRole,
+			IsOwner:     f.IsOwner,
 		}
 		for _, m := range section.mappings {
 			table.Rows = append(table.Rows, mappingRow{

@@ -194,7 +194,8 @@ func hasOwnerLockoutRisk(req *Request, organization api.Organization) (bool, err
 		addresses = append(addresses, organization.Root.Email)
 	}
 	known, err := loadBreakGlassAddresses(req, addresses)
-	if err != nil || slices.ContainsFunc(known, func(a breakGlassAddress) bool { return a.HasCredentials || !a.CredentialsKnown }) {
+	if err != nil ||
+		slices.ContainsFunc(known, func(a breakGlassAddress) bool { return a.HasCredentials || !a.CredentialsKnown }) {
 		return false, err
 	}
 	owners, err := runOp(req, api.Do.ListUsers, api.UserQuery{Role: "owner", Paging: api.Paging{PageSize: 200}})
@@ -253,7 +254,8 @@ func (o *overviewData) checkDirectorySync(req *Request) error {
 		sync.LastUsed != nil, req.URL("/directory-sync"),
 	})
 	if sync.SCIMPaused {
-		o.addWarning("Directory sync is paused. People will not be added or removed until you resume syncing.", req.URL("/directory-sync"))
+		o.addWarning("Directory sync is paused. People will not be added or removed until you resume syncing.",
+			req.URL("/directory-sync"))
 	}
 	if sync.SCIM != "active" {
 		return nil
@@ -261,8 +263,9 @@ func (o *overviewData) checkDirectorySync(req *Request) error {
 	health := Health{Title: "Directory sync", URL: req.URL("/sync-log"), LastSuccess: sync.LastUsed}
 	failure, err := findUnresolvedSyncFailure(req)
 	if failure != nil {
-		health.LastFailure, health.FailureReason = &failure.At, ui.ToSentence(req.Language.Translate(directory.ParseStoredError(0, "",
-			failure.Detail).Message()))
+		health.LastFailure, health.FailureReason = &failure.At, ui.ToSentence(
+			req.Language.Translate(directory.ParseStoredError(0, "",
+				failure.Detail).Message()))
 	}
 	o.Health = append(o.Health, health)
 	return err

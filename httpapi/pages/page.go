@@ -235,8 +235,8 @@ func HomeURL(all []Page, caller api.Caller, slug string) string {
 	return "/"
 }
 
-// NewForbiddenPathMatcher returns a function that reports whether a page path is forbidden for the caller. If the caller may open
-// every page, NewForbiddenPathMatcher returns nil.
+// NewForbiddenPathMatcher returns a function that reports whether a page path is forbidden for the caller. If the
+// caller may open every page, NewForbiddenPathMatcher returns nil.
 func NewForbiddenPathMatcher(all []Page, caller api.Caller, slug string) func(path string) bool {
 	if !slices.ContainsFunc(all, func(page Page) bool { return !page.Requires.Allows(caller) }) {
 		return nil
@@ -244,7 +244,9 @@ func NewForbiddenPathMatcher(all []Page, caller api.Caller, slug string) func(pa
 	return func(path string) bool {
 		relative, ok := strings.CutPrefix(path, RootURL(slug))
 		return ok &&
-			slices.ContainsFunc(all, func(page Page) bool { return page.matchesPath(relative) && !page.Requires.Allows(caller) })
+			slices.ContainsFunc(all, func(page Page) bool {
+				return page.matchesPath(relative) && !page.Requires.Allows(caller)
+			})
 	}
 }
 

@@ -84,12 +84,14 @@ func restoreOrganization(req *Request) (Result, error) {
 	done := Result{Text: "%d changes were made.", Args: []any{result.Applied}}
 	if result.Remaining > 0 {
 		done = Result{
-			Text: "%d changes were made and %d remain. Run the restore again to continue.", Args: []any{result.Applied, result.Remaining},
+			Text: "%d changes were made and %d remain. Run the restore again to continue.",
+			Args: []any{result.Applied, result.Remaining},
 		}
 	}
 	if result.UndoBackup != "" {
 		undo := url.Values{
-			"exactly": {"true"}, "backup": {result.UndoBackup}, "also": result.UndoAlso[:min(len(result.UndoAlso), maxUndoChoices)],
+			"exactly": {"true"}, "backup": {result.UndoBackup},
+			"also": result.UndoAlso[:min(len(result.UndoAlso), maxUndoChoices)],
 		}
 		done.UndoPath = "/recovery?" + undo.Encode()
 	}

@@ -22,7 +22,8 @@ var RegionPages = slices.Concat(
 var regionPages = []Page{
 	{Path: "", Title: "Region", File: "region", Requires: api.Do.ListMembers, Show: showRegion, Actions: map[string]Action{
 		"lead": transferLeadership, "remove": withConfirmation(confirmRemoveNode, removeNode), "allow": allowNodeToRejoin,
-		"loud": withConfirmation(confirmEndQuiet, leaveQuietMode), "loud-drop": withConfirmation(confirmEndQuietAndDiscard, leaveQuietMode),
+		"loud":      withConfirmation(confirmEndQuiet, leaveQuietMode),
+		"loud-drop": withConfirmation(confirmEndQuietAndDiscard, leaveQuietMode),
 	}},
 	{Path: "/reviews", Title: "Reviews", File: "reviews", Requires: api.Do.ReviewRequests, Show: showPendingReviews},
 }
@@ -138,7 +139,9 @@ func leaveQuietMode(req *Request) (Result, error) {
 
 func allowNodeToRejoin(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.AllowMember, api.None{}, req.Form.Get("id"))
-	return Result{Text: "%s can now rejoin the region. Start the node with an empty data directory.", Args: []any{req.Form.Get("id")}}, err
+	return Result{
+		Text: "%s can now rejoin the region. Start the node with an empty data directory.", Args: []any{req.Form.Get("id")},
+	}, err
 }
 
 func removeNode(req *Request) (Result, error) {

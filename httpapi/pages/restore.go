@@ -46,7 +46,9 @@ func showRestorePage(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := restoreData{NextPeople: req.nextPageURL("/restore", deleted.NextPage), CanErase: api.Do.EraseUser.Allows(req.Caller)}
+	data := restoreData{
+		NextPeople: req.nextPageURL("/restore", deleted.NextPage), CanErase: api.Do.EraseUser.Allows(req.Caller),
+	}
 	names := make(map[string]actorView)
 	for _, user := range deleted.Users {
 		data.People = append(data.People, deletedUserRow{user, req.lookupActor(user.Deleted.Actor, names)})

@@ -61,7 +61,9 @@ func showMappingReview(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := mappingReviewData{AccessPreview: preview, Draft: string(text), URL: req.URL("/rules/review"), FormURL: req.URL("/rules")}
+	data := mappingReviewData{
+		AccessPreview: preview, Draft: string(text), URL: req.URL("/rules/review"), FormURL: req.URL("/rules"),
+	}
 	data.TotalTeams, data.Teams = len(preview.Teams), preview.Teams[:min(len(preview.Teams), maxTeamsShown)]
 	if next := defaultRole(&in.AccessFields); directory.RoleID(next).Rank() > directory.RoleID(
 		defaultRole(&current.AccessFields)).Rank() {
@@ -72,7 +74,8 @@ func showMappingReview(req *Request) (any, error) {
 	}
 	for i := range preview.Page {
 		p := &preview.Page[i]
-		before, after := collectScopedRoles(&p.Before), collectScopedRoles(&p.After)
+		before := collectScopedRoles(&p.Before)
+		after := collectScopedRoles(&p.After)
 		data.Changes = append(data.Changes, userAccessChange{
 			p.ID, p.UserName, subtractRoles(after, before), subtractRoles(before, after),
 		})

@@ -109,8 +109,9 @@ type connectionDetails struct {
 	LastSignIn            *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
 	UnverifiedDomains     []string   // the connection's unverified domains, whose users are not sent to it to sign in
 	AnyHasExplicitDomains bool       // whether any enabled connection lists its domains explicitly
-	OverriddenBy          string     // name of the connection that takes precedence over this one, if any; see findOverridingConnectionName
-	PendingRequestID      string     // ID of the pending request to change the connection, if any
+	// name of the connection that takes precedence over this one, if any; see findOverridingConnectionName
+	OverriddenBy     string
+	PendingRequestID string // ID of the pending request to change the connection, if any
 }
 
 // Unused reports whether the connection is enabled but has never been used to sign in.
@@ -349,7 +350,8 @@ func initialConnectionForm(existing any, organization api.Organization) url.Valu
 // fields, because the admin service determines what has changed. It omits the old expiry date of the client secret,
 // because that date would be wrong for a new secret.
 func mergeConnectionForm(req *Request, initial url.Values) url.Values {
-	values, touched := maps.Clone(initial), req.filterEditedFields(req.Form)
+	values := maps.Clone(initial)
+	touched := req.filterEditedFields(req.Form)
 	values.Del("client_secret_expires_at")
 	maps.Copy(values, touched)
 	values.Set("free_domains", "true")
@@ -416,7 +418,8 @@ func editConnectionRequest(req *Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	_, err = runForm(req, api.Do.EditConnectionRequest, mergeConnectionForm(req, data.(connectionRequestData).InitialValues), req.ID)
+	_, err = runForm(req, api.Do.EditConnectionRequest,
+		mergeConnectionForm(req, data.(connectionRequestData).InitialValues), req.ID)
 	return Result{Text: "Saved. The request is now a draft again."}, err
 }
 

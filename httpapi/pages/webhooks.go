@@ -61,7 +61,8 @@ func newEventListLoader(list api.Operation[api.EventQuery, api.Events]) func(*Re
 	return func(req *Request) (any, error) {
 		page, err := runOp(req, list, api.EventQuery{Last: maxEventsShown, Size: maxEventsShown})
 		slices.Reverse(page.Events)
-		visits := map[string]*Request{req.Organization.ID: req} // requests scoped to each organization, keyed by organization ID
+		// requests scoped to each organization, keyed by organization ID
+		visits := map[string]*Request{req.Organization.ID: req}
 		actors := make(map[string]actorView)
 		rows := make([]eventRow, len(page.Events))
 		for i, event := range page.Events {
@@ -156,7 +157,8 @@ func newTestEventAction(op api.Operation[api.None, api.Delivery]) Action {
 		}
 		if delivery.Problem != "" {
 			return Result{
-				Text: "Response: %d after %d ms. %s", Args: []any{delivery.Status, delivery.DurationMillis, APIMessage(delivery.Problem)},
+				Text: "Response: %d after %d ms. %s",
+				Args: []any{delivery.Status, delivery.DurationMillis, APIMessage(delivery.Problem)},
 			}, err
 		}
 		return Result{Text: "Response: %d after %d ms.", Args: []any{delivery.Status, delivery.DurationMillis}}, err

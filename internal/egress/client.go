@@ -20,7 +20,8 @@ import (
 )
 
 const (
-	defaultConnectTimeout = 5 * time.Second // long enough to recover from two lost packets during the DNS lookup or TCP handshake
+	// long enough to recover from two lost packets during the DNS lookup or TCP handshake
+	defaultConnectTimeout = 5 * time.Second
 	defaultHeaderTimeout  = 10 * time.Second
 	defaultTotalTimeout   = 15 * time.Second
 	defaultMaxBody        = 768 << 10
@@ -36,14 +37,16 @@ const (
 type Config struct {
 	Kind Kind // category under which connections are counted
 
-	AllowPrivate  []netip.Prefix  // private IP ranges to allow (RFC 1918, carrier-grade NAT, IPv6 unique local); other ranges are ignored
+	// private IP ranges to allow (RFC 1918, carrier-grade NAT, IPv6 unique local); other ranges are ignored
+	AllowPrivate  []netip.Prefix
 	AllowLoopback bool            // allow loopback on any port; for development and tests
 	AllowHTTP     bool            // allow HTTP and port 80; for development and tests
 	AllowPorts    []uint16        // allowed ports in addition to 443
 	Ports         func() []uint16 // like AllowPorts, but called for each connection; may be nil
 	RootCAs       *x509.CertPool  // nil for the system roots
 
-	ConnectTimeout time.Duration // timeout for the DNS lookup and TCP connect combined, and separately for the TLS handshake; default 5s
+	// timeout for the DNS lookup and TCP connect combined, and separately for the TLS handshake; default 5s
+	ConnectTimeout time.Duration
 	HeaderTimeout  time.Duration // timeout for receiving the response headers; default 10s
 	TotalTimeout   time.Duration // timeout for the whole request, including the body; default 15s
 	MaxBody        int64         // maximum response size in bytes; default 768 KiB

@@ -35,11 +35,11 @@ type peerFiles struct {
 	authorities *Authorities
 }
 
-// LoadPeerCredentials loads a node's certificate, private key and CA file. The key file must not be readable by other users. The CA
-// file holds one CA, or two during a rotation.
+// LoadPeerCredentials loads a node's certificate, private key and CA file. The key file must not be readable by other
+// users. The CA file holds one CA, or two during a rotation.
 //
-// LoadPeerCredentials returns an error unless the certificate is currently valid, was signed by one of the CAs, and belongs to the
-// same region and cluster as the CAs.
+// LoadPeerCredentials returns an error unless the certificate is currently valid, was signed by one of the CAs, and
+// belongs to the same region and cluster as the CAs.
 func LoadPeerCredentials(certFile, keyFile, caFile string) (*PeerCredentials, error) {
 	p := &PeerCredentials{certFile: certFile, keyFile: keyFile, caFile: caFile}
 	if err := p.Refresh(); err != nil {

@@ -279,7 +279,8 @@ func TestPeerCredentials_reloadsChangedFiles(t *testing.T) {
 		"PEM":         {"", key.Reveal()},
 	} {
 		writePeer(t, dir, []byte(content[0]), NewSecret(content[1]), us.cert)
-		if _, _, serverErr, clientErr = runHandshake(t, config, client.ClientConfig("n1")); serverErr != nil || clientErr != nil {
+		if _, _, serverErr, clientErr = runHandshake(t, config, client.ClientConfig("n1")); serverErr != nil ||
+			clientErr != nil {
 			t.Error(serverErr, clientErr)
 		}
 		assertErrorContains(t, server.Refresh(), want)

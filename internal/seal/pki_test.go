@@ -26,7 +26,9 @@ func newTestRegion(t testing.TB, name string) testRegion {
 	return testRegion{cert, key}
 }
 
-func (r testRegion) issueCertificate(t testing.TB, node string, now time.Time, validity time.Duration) (certPEM []byte, keyPEM Secret) {
+func (r testRegion) issueCertificate(
+	t testing.TB, node string, now time.Time, validity time.Duration,
+) (certPEM []byte, keyPEM Secret) {
 	t.Helper()
 	certPEM, keyPEM, err := IssueNodeCertificate(r.cert, r.key, node, []string{"localhost", "127.0.0.1", "::1"}, now, validity)
 	if err != nil {

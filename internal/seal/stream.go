@@ -180,7 +180,8 @@ func (s *streamReader) decryptNextChunk() {
 	index := s.count
 	plain, err := s.aead.Open(s.plain[:0], s.nextNonce(last), sealed, s.aad)
 	if err != nil || (last && len(plain) == 0 && index > 0) {
-		s.err = fmt.Errorf("cannot read sealed stream: %w because chunk %d was modified, reordered or truncated", ErrNotAuthentic, index)
+		s.err = fmt.Errorf("cannot read sealed stream: %w because chunk %d was modified, reordered or truncated",
+			ErrNotAuthentic, index)
 		return
 	}
 	s.rest = plain

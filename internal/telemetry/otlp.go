@@ -41,7 +41,8 @@ func (f *failureLog) record(err error, count int) {
 		f.log.Info(f.subject+" exported again", "lost", f.lost)
 		f.lost = 0
 	case err != nil && f.lost == 0:
-		f.log.Warn(f.subject+" could not be exported because the collector was unreachable or rejected the request", "error", err)
+		f.log.Warn(f.subject+" could not be exported because the collector was unreachable or rejected the request",
+			"error", err)
 		fallthrough
 	case err != nil:
 		f.lost += max(count, 1)

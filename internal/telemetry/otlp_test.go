@@ -55,7 +55,9 @@ func TestExport_addsDefaultSignalPath(t *testing.T) {
 		}
 	}
 	c := newFakeCollector(t)
-	tracing, err := NewTracing(t.Context(), TraceConfig{Endpoint: ResolveSettings(FileSettings{Traces: c.URL}, nil).Traces, Sample: 1})
+	tracing, err := NewTracing(t.Context(), TraceConfig{
+		Endpoint: ResolveSettings(FileSettings{Traces: c.URL}, nil).Traces, Sample: 1,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

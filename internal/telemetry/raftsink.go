@@ -56,7 +56,10 @@ func raftGauges() []raftMetric {
 			"raft.boltdb.freelistBytes", "domicile_raft_boltdb_freelist_bytes",
 			"Size of the log store's free list, in bytes.", 1, nil,
 		},
-		{"raft.boltdb.freePageBytes", "domicile_raft_boltdb_free_page_bytes", "Total size of the log store's free pages, in bytes.", 1, nil},
+		{
+			"raft.boltdb.freePageBytes", "domicile_raft_boltdb_free_page_bytes",
+			"Total size of the log store's free pages, in bytes.", 1, nil,
+		},
 	}
 }
 
@@ -88,7 +91,10 @@ func raftSamples() []raftMetric {
 			"raft.fsm.applyBatch", "domicile_raft_fsm_apply_seconds", "Time taken by the FSM to apply a batch of entries.",
 			milli, fast,
 		},
-		{"raft.fsm.applyBatchNum", "domicile_raft_fsm_apply_entries", "Number of entries in each batch that the FSM applies.", 1, size},
+		{
+			"raft.fsm.applyBatchNum", "domicile_raft_fsm_apply_entries",
+			"Number of entries in each batch that the FSM applies.", 1, size,
+		},
 		{
 			"raft.rpc.installSnapshot", "domicile_raft_install_snapshot_seconds",
 			"Time taken to install a snapshot from the leader.", milli, slow,
@@ -113,7 +119,10 @@ func raftSamples() []raftMetric {
 			"raft.boltdb.storeLogs", "domicile_raft_boltdb_store_seconds",
 			"Time taken to write entries to the log store, including fsync.", milli, fast,
 		},
-		{"raft.boltdb.logsPerBatch", "domicile_raft_boltdb_batch_entries", "Number of entries in each write to the log store.", 1, size},
+		{
+			"raft.boltdb.logsPerBatch", "domicile_raft_boltdb_batch_entries",
+			"Number of entries in each write to the log store.", 1, size,
+		},
 		{
 			"raft.boltdb.writeCapacity", "domicile_raft_boltdb_write_capacity",
 			"Estimated write capacity of the log store, in entries per second.", 1, rate,

@@ -145,7 +145,8 @@ func FuzzResolveSettings(f *testing.F) {
 		file := FileSettings{
 			Traces: "http://127.0.0.1", Metrics: "http://127.0.0.1", Logs: "http://127.0.0.1", Sample: new(0.5),
 		}
-		with, without := ResolveSettings(file, fakeEnv(env)), ResolveSettings(file, nil)
+		with := ResolveSettings(file, fakeEnv(env))
+		without := ResolveSettings(file, nil)
 		if with.Service, with.Warnings = without.Service, nil; !reflect.DeepEqual(with, without) {
 			t.Fatalf("variables changed %+v to %+v", without, with)
 		}

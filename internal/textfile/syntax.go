@@ -30,7 +30,8 @@ var expectations = []struct{ suffix, want string }{
 func CheckJSON(text []byte) error {
 	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
 		valid := strings.ToValidUTF8(string(text), "\x00")
-		return fmt.Errorf("contains invalid UTF-8 at %s; save the file as UTF-8", formatPosition(text, strings.IndexByte(valid, 0)))
+		return fmt.Errorf("contains invalid UTF-8 at %s; save the file as UTF-8",
+			formatPosition(text, strings.IndexByte(valid, 0)))
 	}
 	if len(bytes.TrimSpace(text)) == 0 {
 		return errors.New("is empty")

@@ -103,7 +103,8 @@ func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 		if !ok {
 			return nil, newBrandError("color", "color %q must be a hex color such as #1f6153", c.Color)
 		}
-		b.Color, b.ButtonTextColor, b.StyleSheetURL = c.Color, parsed.textColor().String(), b.assets.add("brand.css", buildBrandStyleSheet(parsed))
+		b.Color, b.ButtonTextColor, b.StyleSheetURL = c.Color, parsed.textColor().String(), b.assets.add("brand.css",
+			buildBrandStyleSheet(parsed))
 	}
 	if c.Logo != "" {
 		var err error

@@ -20,15 +20,16 @@ type Console struct {
 	Operator       bool                   // the caller can also open the region's pages
 	IsForbidden    func(path string) bool // reports whether a page is forbidden; if nil, all pages are allowed
 	Menu           []Menu
-	SuccessMessage string                            // result message for the previous form submission, if any
-	UndoURL        string                            // URL of the page that undoes the submission, if any
-	Errors         []FormError                       // validation errors, if the form was rejected
-	ConflictURL    string                            // link to the conflicting resource, if any
-	Submitted      url.Values                        // submitted values, if the form is being redisplayed
-	SealSecret     func(field, secret string) string // encrypts a submitted secret, so that it can be kept in the form if the form is redisplayed
-	APICall        string                            // equivalent API call, such as "GET /api/v1/…"
-	Data           any                               // template data, defined in package httpapi/pages
-	Content        template.HTML                     // set by Render
+	SuccessMessage string      // result message for the previous form submission, if any
+	UndoURL        string      // URL of the page that undoes the submission, if any
+	Errors         []FormError // validation errors, if the form was rejected
+	ConflictURL    string      // link to the conflicting resource, if any
+	Submitted      url.Values  // submitted values, if the form is being redisplayed
+	// encrypts a submitted secret, so that it can be kept in the form if the form is redisplayed
+	SealSecret func(field, secret string) string
+	APICall    string        // equivalent API call, such as "GET /api/v1/…"
+	Data       any           // template data, defined in package httpapi/pages
+	Content    template.HTML // set by Render
 }
 
 // Menu is a group of links in the navigation.

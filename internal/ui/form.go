@@ -25,8 +25,9 @@ type Form struct {
 
 // Names of hidden fields that forms use internally. They are not part of any API operation.
 const (
-	fieldDigests = "_was"  // digests of the field values at the time the form was rendered
-	FieldKept    = "_kept" // preserves a secret when a form is redisplayed; holds the field name, a space, and the result of Console.SealSecret
+	fieldDigests = "_was" // digests of the field values at the time the form was rendered
+	// preserves a secret when a form is redisplayed; holds the field name, a space, and the result of Console.SealSecret
+	FieldKept = "_kept"
 )
 
 // control is an input, select or textarea element.

@@ -170,7 +170,8 @@ func (f *Form) findControl(formErr *FormError) *control {
 		}
 		if strings.HasPrefix(c.name, name+".") || strings.HasSuffix(c.name, "."+name) {
 			near = cmp.Or(near, c)
-			if value, _ := f.controlValue(c); value != "" && quoted == nil && strings.Contains(formErr.Text, strconv.Quote(value)) {
+			if value, _ := f.controlValue(c); value != "" && quoted == nil &&
+				strings.Contains(formErr.Text, strconv.Quote(value)) {
 				quoted = c
 			}
 		}

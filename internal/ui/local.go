@@ -65,7 +65,8 @@ func (c RecoveryCodes) Text() string {
 // DataURL returns the result of Text as a data URL for download. The file must be embedded in the page, because the server
 // does not keep the codes after showing them.
 func (c RecoveryCodes) DataURL() template.URL {
-	return template.URL("data:text/plain;charset=utf-8," + url.PathEscape(c.Text())) // the text is escaped, so the result is always a plain-text data URL
+	// the text is escaped, so the result is always a plain-text data URL
+	return template.URL("data:text/plain;charset=utf-8," + url.PathEscape(c.Text()))
 }
 
 // ManageCredentials is the page on which users manage their passkeys and recovery codes.

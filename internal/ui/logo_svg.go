@@ -74,7 +74,8 @@ type svgDocument struct {
 func openSVG(file string) (xml.StartElement, *svgDocument, error) {
 	document := &svgDocument{Decoder: xml.NewDecoder(strings.NewReader(file))}
 	document.Entity = make(map[string]string)
-	document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { // treat every charset as Latin-1, because the checks look only at ASCII characters
+	document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) {
+		// treat every charset as Latin-1, because the checks look only at ASCII characters
 		return charmap.ISO8859_1.NewDecoder().Reader(in), nil
 	}
 	root, err := document.nextElement()
@@ -139,7 +140,8 @@ func (n *svgNode) check(inMetadata bool) error {
 			return err
 		}
 		return n.checkAttributes()
-	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorNamespace: // Only Illustrator reads this element.
+	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorNamespace:
+		// Only Illustrator reads this element.
 	case name == "foreignObject", space == htmlNamespace, space == mathMLNamespace,
 		space == svgNamespace && !inMetadata && !slices.Contains(svgElements, name):
 		return newUnsupportedSVGError(name)
@@ -181,7 +183,8 @@ func (n *svgNode) checkAttributes() error {
 		case name == "href" && !strings.HasPrefix(value, "#") && !strings.HasPrefix(value, "data:image/"), animated == "href":
 			return errExternal
 		case a.Name.Space != "", name == "id", strings.HasPrefix(name, "data-"), strings.HasPrefix(name, "aria-"):
-		case n.XMLName.Space != svgNamespace && strings.Contains(name, "_"): // allow attributes such as only_selected, which Inkscape's path effects use
+		case n.XMLName.Space != svgNamespace && strings.Contains(name, "_"):
+			// allow attributes such as only_selected, which Inkscape's path effects use
 		case strings.HasPrefix(name, "on"), strings.HasPrefix(animated, "on"):
 			return errScript
 		case hasExternalReference(value):

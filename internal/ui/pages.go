@@ -53,8 +53,9 @@ type Asset struct {
 type Pages struct {
 	languages []*Language
 	matcher   language.Matcher
-	byFile    map[*Language]func() map[string]*template.Template // for each language, a function that returns the templates by file name, parsing them on first use
-	assets    assets
+	// for each language, a function that returns the templates by file name, parsing them on first use
+	byFile map[*Language]func() map[string]*template.Template
+	assets assets
 }
 
 // assets is a set of static files.
@@ -89,8 +90,9 @@ func readPages() *Pages {
 func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 	functions := template.FuncMap{
 		"asset": p.assetURL, "t": l.Text, "translate": l.Translate, "translateText": l.TranslateText,
-		"fill": l.TextWithArgs, "bold": l.TextWithBoldArgs, "label": l.Label, "minute": l.FormatTime, "lastday": l.FormatLastDay,
-		"span": l.FormatDuration, "setting": l.FormatSetting,
+		"fill": l.TextWithArgs, "bold": l.TextWithBoldArgs, "label": l.Label, "minute": l.FormatTime,
+		"lastday": l.FormatLastDay,
+		"span":    l.FormatDuration, "setting": l.FormatSetting,
 		"language": func() *Language { return l }, "languages": p.Languages,
 	}
 	for name, function := range templateFuncs {

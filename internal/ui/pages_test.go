@@ -44,10 +44,12 @@ func samplePages() map[string]Page {
 			Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}},
 		},
 		"who": AccountChooser{
-			Frame: frame, Application: evil, ExpectedEmail: evil, CurrentUser: evil, CurrentOrganization: evil, SwitchURL: evil, ContinueURL: evil, BackURL: evil,
+			Frame: frame, Application: evil, ExpectedEmail: evil, CurrentUser: evil, CurrentOrganization: evil,
+			SwitchURL: evil, ContinueURL: evil, BackURL: evil,
 		},
 		"who, other organization": AccountChooser{
-			Frame: frame, Application: evil, Organization: evil, CurrentUser: evil, CurrentOrganization: evil, SwitchURL: evil, BackURL: evil,
+			Frame: frame, Application: evil, Organization: evil, CurrentUser: evil, CurrentOrganization: evil,
+			SwitchURL: evil, BackURL: evil,
 		},
 		"connect": OAuthConsent{
 			Frame: frame, Client: evil, Organization: evil, Host: evil, Hidden: []Field{{evil, evil}}, Notice: evil,
@@ -71,7 +73,8 @@ func samplePages() map[string]Page {
 		},
 		"set up without passkeys": Enrollment{Frame: frame, Organization: evil, Email: evil, CanCreateCodes: true},
 		"codes": RecoveryCodes{
-			Frame: frame, Passkey: evil, Email: evil, Codes: []string{evil}, SignInURL: evil, AddPasskeyURL: evil, ContinueURL: "/", ContinueLabel: evil,
+			Frame: frame, Passkey: evil, Email: evil, Codes: []string{evil}, SignInURL: evil, AddPasskeyURL: evil,
+			ContinueURL: "/", ContinueLabel: evil,
 		},
 		"keys": ManageCredentials{
 			Frame: frame, Email: evil, Passkeys: []Passkey{{evil, evil, evil, evil}, {}}, Action: "/account/keys",

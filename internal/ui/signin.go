@@ -29,9 +29,10 @@ type Region struct {
 // SignIn is the sign-in page, which asks for an email address and a region.
 type SignIn struct {
 	Frame
-	Regions      []Region
-	Remembered   bool   // this browser has signed in here before
-	Organization string // organization name if the user followed its sign-in link; the page then does not ask for an email address
+	Regions    []Region
+	Remembered bool // this browser has signed in here before
+	// organization name if the user followed its sign-in link; the page then does not ask for an email address
+	Organization string
 	Slug         string // the organization's slug
 	GenericURL   string // URL of the generic sign-in page, which asks for an email address
 	Email        string // initial value supplied by an application, if any
@@ -89,10 +90,11 @@ type Message struct {
 	RetryConnection  string // if set, the button retries the sign-in with this connection ID instead of opening Link
 	PostURL          string // if set, the button posts an empty form to this path
 	SwitchConnection string // if set, the page offers to switch accounts using this connection ID
-	ForceLogin       bool   // force reauthentication when switching accounts, because the identity provider did not show its account chooser
-	ReturnTo         string // URL to open after signing in, if any
-	Link             string // target of the button: a local path or an application's URL
-	BackURL          string // path back to the application that requested the sign-in, if any
+	// force reauthentication when switching accounts, because the identity provider did not show its account chooser
+	ForceLogin bool
+	ReturnTo   string // URL to open after signing in, if any
+	Link       string // target of the button: a local path or an application's URL
+	BackURL    string // path back to the application that requested the sign-in, if any
 	// Submitted holds the values of a rejected form. If it is set, the page shows a button that resubmits the values to the
 	// same URL, and Link opens in a new tab.
 	Submitted url.Values

@@ -169,7 +169,9 @@ func (s *Service) loadRequest(ctx context.Context, sealed string) (*request, err
 
 // checkRedirectRegistered checks that the redirect URI is registered for the application, and returns the view that contains
 // the registration.
-func (s *Service) checkRedirectRegistered(ctx context.Context, id directory.ApplicationID, redirect string) (*state.View, error) {
+func (s *Service) checkRedirectRegistered(
+	ctx context.Context, id directory.ApplicationID, redirect string,
+) (*state.View, error) {
 	var authErr *authserver.Error
 	view, ok, err := s.findMatchingView(ctx, func(view *state.View) bool {
 		authErr = validateClientRedirect(view, id, redirect)
@@ -213,12 +215,14 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	return AuthorizeResult{Location: location}, err
 }
 
-// requireReauthentication starts a new sign-in because the current session does not satisfy the request. If the user has already
-// signed in for this request, another attempt would not help, so the application gets an error instead.
+// requireReauthentication starts a new sign-in because the current session does not satisfy the request. If the user
+// has already signed in for this request, another attempt would not help, so the application gets an error instead.
 //
 // There is one exception. Some identity providers never send auth_time, so the session's authentication time may be
 // unknown. In that case, the identity provider is asked once to reauthenticate the user.
-func (s *Service) requireReauthentication(r *request, session *directory.Session, target SignInTarget) (AuthorizeResult, error) {
+func (s *Service) requireReauthentication(
+	r *request, session *directory.Session, target SignInTarget,
+) (AuthorizeResult, error) {
 	authTimeUnknown := r.MaxAge > 0 && !r.ForceLogin && knownAuthTime(session) == 0
 	switch {
 	case authTimeUnknown:

@@ -147,7 +147,8 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 	if err != nil || resumed.Location != "" {
 		t.Errorf("resume without a session: %+v, %v", resumed, err)
 	}
-	done, err := h.newNode(h.ring).ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request) // resume on another node
+	// resume on another node
+	done, err := h.newNode(h.ring).ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
 	if err != nil || parseQuery(t, done.Location).Get("state") != long || parseQuery(t, done.Location).Get("code") == "" {
 		t.Errorf("%+v, %v", done, err)
 	}
@@ -210,11 +211,15 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 		want  apps.AuthRequirements
 		pairs []string
 	}{
-		"login":             {apps.AuthRequirements{ForceLogin: true}, []string{"prompt", "login"}},
-		"max_age 0":         {apps.AuthRequirements{ForceLogin: true}, []string{"max_age", "0"}},
-		"max_age":           {apps.AuthRequirements{MaxAge: 600}, []string{"max_age", "600"}},
-		"login and max_age": {apps.AuthRequirements{ForceLogin: true, MaxAge: 600}, []string{"prompt", "login", "max_age", "600"}},
-		"login and account": {apps.AuthRequirements{ForceLogin: true, Select: true}, []string{"prompt", "login select_account"}},
+		"login":     {apps.AuthRequirements{ForceLogin: true}, []string{"prompt", "login"}},
+		"max_age 0": {apps.AuthRequirements{ForceLogin: true}, []string{"max_age", "0"}},
+		"max_age":   {apps.AuthRequirements{MaxAge: 600}, []string{"max_age", "600"}},
+		"login and max_age": {
+			apps.AuthRequirements{ForceLogin: true, MaxAge: 600}, []string{"prompt", "login", "max_age", "600"},
+		},
+		"login and account": {
+			apps.AuthRequirements{ForceLogin: true, Select: true}, []string{"prompt", "login select_account"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)

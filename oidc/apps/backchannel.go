@@ -40,8 +40,14 @@ func (s *Service) buildLogoutRequest(ctx context.Context, message *directory.Mes
 	}
 	now := s.now()
 	token, err := s.sign(view, application, typeLogoutToken, logoutToken{
-		Issuer: s.issuer, Audience: application.ID, Subject: message.Subject, Session: message.Detail, ID: s.NewID(),
-		Issued: unixSeconds(now), Expires: unixSeconds(s.timeFromNow(TokenLifetime)), Events: map[string]struct{}{eventLogout: {}},
+		Issuer:   s.issuer,
+		Audience: application.ID,
+		Subject:  message.Subject,
+		Session:  message.Detail,
+		ID:       s.NewID(),
+		Issued:   unixSeconds(now),
+		Expires:  unixSeconds(s.timeFromNow(TokenLifetime)),
+		Events:   map[string]struct{}{eventLogout: {}},
 	})
 	if err != nil {
 		return "", "", err

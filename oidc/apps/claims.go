@@ -63,10 +63,11 @@ type Claims struct {
 	EmailVerified *bool  `json:"email_verified,omitempty"`
 	Phone         string `json:"phone_number,omitempty"` // in ITU-T E.164 format
 	// true if the user entered a verification code that was sent to the number
-	PhoneVerified  *bool              `json:"phone_number_verified,omitempty"`
-	Organization   organizationInfo   `json:"organization"`
-	Role           directory.RoleID   `json:"organization_role"`
-	Roles          []directory.RoleID `json:"organization_roles,omitempty"` // the user's additional roles, which are defined by the region
+	PhoneVerified *bool            `json:"phone_number_verified,omitempty"`
+	Organization  organizationInfo `json:"organization"`
+	Role          directory.RoleID `json:"organization_role"`
+	// the user's additional roles, which are defined by the region
+	Roles          []directory.RoleID `json:"organization_roles,omitempty"`
 	Teams          []teamClaim        `json:"teams"`
 	TeamsTruncated bool               `json:"teams_truncated,omitempty"` // the user has more teams than are listed
 	// TeamsURL is set if the list of teams is truncated. The application can fetch a longer list from it with the

@@ -43,7 +43,8 @@ func TestVerifySession(t *testing.T) {
 		"none": {"", directory.KindUnauthenticated}, "unknown": {"x", directory.KindUnauthenticated},
 		"break-glass": {h.signInLocally("fire@acme.example"), directory.KindForbidden},
 	} {
-		if got, err := h.VerifySession(t.Context(), test.cookie); directory.KindOf(err) != test.kind || got != (apps.Identity{}) {
+		if got, err := h.VerifySession(t.Context(), test.cookie); directory.KindOf(err) != test.kind ||
+			got != (apps.Identity{}) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}

@@ -71,10 +71,11 @@ func newHarness(t testing.TB) *harness {
 // newNode returns another Service for the same region.
 func (h *harness) newNode(ring *seal.Keyring) *apps.Service {
 	return apps.New(apps.Deps{
-		Proposer: h, Viewer: h, Keyring: ring, Identity: testIdentity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolveSession,
-		Touch:  h.touchSession,
-		HTTP:   http.DefaultClient,
-		Region: directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://Login.eu.example.com:443/login"},
+		Proposer: h, Viewer: h, Keyring: ring, Identity: testIdentity(), NewID: seal.NewID, Now: h.Now,
+		Resolve: h.resolveSession,
+		Touch:   h.touchSession,
+		HTTP:    http.DefaultClient,
+		Region:  directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://Login.eu.example.com:443/login"},
 	})
 }
 

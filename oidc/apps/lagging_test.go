@@ -32,9 +32,10 @@ func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
 	lagging := laggingViewer{h, h.FSM.View()}
 	cookie := h.signIn(rosa, h.Now())
 	node := apps.New(apps.Deps{
-		Proposer: h, Viewer: lagging, Keyring: h.ring, Identity: testIdentity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolveSession,
-		HTTP:   http.DefaultClient,
-		Region: directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://login.eu.example.com/login"},
+		Proposer: h, Viewer: lagging, Keyring: h.ring, Identity: testIdentity(), NewID: seal.NewID, Now: h.Now,
+		Resolve: h.resolveSession,
+		HTTP:    http.DefaultClient,
+		Region:  directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://login.eu.example.com/login"},
 	})
 	for name, pairs := range map[string][]string{
 		"login":   {"prompt", "login"},

@@ -166,7 +166,8 @@ func TestRefresh_tokenSurvivesOutage(t *testing.T) {
 	token := h.obtainRefreshToken(spa, h.signIn(rosa, h.Now()))
 	wantUnavailable := func() {
 		t.Helper()
-		if _, err := h.IssueTokens(t.Context(), newRefreshRequest(spa, token)); directory.KindOf(err) != directory.KindUnavailable {
+		if _, err := h.IssueTokens(t.Context(),
+			newRefreshRequest(spa, token)); directory.KindOf(err) != directory.KindUnavailable {
 			t.Errorf("got %v", err)
 		}
 	}

@@ -44,11 +44,13 @@ type request struct {
 	// Subject is the sub claim of the id_token_hint. If it is set, the signed-in user must match it.
 	Subject  directory.ResourceID `json:"sub,omitempty"`
 	Received directory.Time       `json:"iat"` // when the request was first received
-	Seq      uint64               `json:"seq"` // the ledger's seq when the request arrived; a session with a higher seq counts as new
+	// the ledger's seq when the request arrived; a session with a higher seq counts as new
+	Seq uint64 `json:"seq"`
 	// Expires is the time after which the application may have discarded the request.
-	Expires    directory.Time `json:"exp"`
-	SwitchUser bool           `json:"switch,omitempty"` // true if the browser is signed in to the IdP as a user other than the expected one
-	resumed    bool           // whether the browser has returned from a sign-in or an intermediate page
+	Expires directory.Time `json:"exp"`
+	// true if the browser is signed in to the IdP as a user other than the expected one
+	SwitchUser bool `json:"switch,omitempty"`
+	resumed    bool // whether the browser has returned from a sign-in or an intermediate page
 	expectedUser
 }
 
@@ -89,7 +91,8 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 	if text := values.Get("id_token_hint"); text != "" {
 		hint, ok := s.verifyIDTokenHint(view, text)
 		if !ok {
-			return r, authserver.NewError(authserver.CodeInvalidRequest, "id_token_hint must be an ID token issued by this server")
+			return r, authserver.NewError(authserver.CodeInvalidRequest,
+				"id_token_hint must be an ID token issued by this server")
 		}
 		r.Subject = hint.Subject
 	}
@@ -112,7 +115,8 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 	// PKCE is required for every application (RFC 9700 §2.1.1), and the method must be S256. The default method,
 	// "plain", offers no protection because the challenge is the verifier itself (RFC 7636 §4.3).
 	if r.Challenge == "" || values.Get("code_challenge_method") != methodS256 {
-		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge is required, and code_challenge_method must be S256")
+		return authserver.NewError(authserver.CodeInvalidRequest,
+			"code_challenge is required, and code_challenge_method must be S256")
 	}
 	if raw, err := base64.RawURLEncoding.Strict().DecodeString(r.Challenge); err != nil || len(raw) != challengeSize {
 		return authserver.NewError(authserver.CodeInvalidRequest,
@@ -149,7 +153,8 @@ func (r *request) parsePrompt(text string) *authserver.Error {
 			r.SelectAccount = true
 		case "consent":
 		default:
-			return authserver.NewError(authserver.CodeInvalidRequest, "prompt must be \"none\", \"login\" or \"select_account\"")
+			return authserver.NewError(authserver.CodeInvalidRequest,
+				"prompt must be \"none\", \"login\" or \"select_account\"")
 		}
 	}
 	if r.Silent && len(prompts) > 1 {

@@ -22,8 +22,8 @@ type ApplicationLink struct {
 	Default     bool   // true if users are sent here when they sign in without a return URL
 }
 
-// ListApplicationLinks returns the region's applications with their start URLs, sorted by name. It omits applications that a browser
-// cannot reach. It may fail with KindUnavailable.
+// ListApplicationLinks returns the region's applications with their start URLs, sorted by name. It omits applications
+// that a browser cannot reach. It may fail with KindUnavailable.
 func (s *Service) ListApplicationLinks(ctx context.Context) ([]ApplicationLink, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {

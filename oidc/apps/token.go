@@ -125,8 +125,8 @@ func verifyCodeBinding(r *authserver.Request, c *authCode) *authserver.Error {
 	return nil
 }
 
-// addApplicationToSession consumes the authorization code and registers the application to be notified when the session ends. It
-// returns the command's sequence number in the ledger.
+// addApplicationToSession consumes the authorization code and registers the application to be notified when the session
+// ends. It returns the command's sequence number in the ledger.
 func (s *Service) addApplicationToSession(
 	ctx context.Context, a *directory.Application, session *directory.Session, c *authCode,
 ) (uint64, error) {

@@ -106,7 +106,8 @@ func TestToken_claimsDependOnScopesAndUser(t *testing.T) {
 		info.EmailVerified == nil || *info.EmailVerified {
 		t.Errorf("userinfo of an unverified address: %+v, %v", info, err)
 	}
-	if identity, err := h.VerifySession(t.Context(), claimed); err != nil || identity.User != "claimed" || identity.Email != "" {
+	if identity, err := h.VerifySession(t.Context(), claimed); err != nil || identity.User != "claimed" ||
+		identity.Email != "" {
 		t.Errorf("a proxy gets an unverified address: %+v, %v", identity, err)
 	}
 	if claims := idToken(h.signInLocally("root@acme.example"), "openid"); claims["organization_role"] != "owner" ||
@@ -376,7 +377,8 @@ func TestUserInfo(t *testing.T) {
 	cookie := h.signIn(rosa, time.Time{})
 	access := h.obtainTokens(cookie).Access.Reveal()
 	claims, err := h.newNode(h.ring).UserInfo(t.Context(), access)
-	if err != nil || claims.Subject != rosa || claims.Email != "rosa@acme.example" || claims.Session != h.sessionForCookie(cookie).ID {
+	if err != nil || claims.Subject != rosa || claims.Email != "rosa@acme.example" ||
+		claims.Session != h.sessionForCookie(cookie).ID {
 		t.Errorf("%+v, %v", claims, err)
 	}
 	for name, token := range map[string]string{

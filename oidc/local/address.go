@@ -125,8 +125,8 @@ func (s *Service) confirmEmailChange(
 	return EmailChange{Email: c.Email, ClearCookie: s.cookieName(purposeAddress)}, nil
 }
 
-// emailChangeRefusalReason is like reasonForLedgerError, but for a change to the root user's email address. The ledger's state may
-// have changed since the code was requested.
+// emailChangeRefusalReason is like reasonForLedgerError, but for a change to the root user's email address. The
+// ledger's state may have changed since the code was requested.
 func emailChangeRefusalReason(err error) Reason {
 	switch directory.KindOf(err) {
 	case directory.KindConflict:
@@ -169,7 +169,8 @@ func (s *Service) SendEmailChangeNotice(ctx context.Context, org directory.Organ
 	}
 	move, ok := s.findEmailChange(o.Record(), seq)
 	if !ok {
-		return directory.Errorf(directory.KindNotFound, "", "this change to the root user's email address can no longer be undone")
+		return directory.Errorf(directory.KindNotFound, "",
+			"this change to the root user's email address can no longer be undone")
 	}
 	token, err := s.box.SealJSON(undoLink{undoLinkFormat, org, seq}, []byte(undoLinkLabel))
 	if err != nil {

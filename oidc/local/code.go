@@ -191,7 +191,9 @@ func (s *Service) issueCode(
 }
 
 // issueDecoyCode mimics issueCode for an unknown email address, but sends no email.
-func (s *Service) issueDecoyCode(ctx context.Context, c *challenge, org directory.OrganizationID, email string) (Cookie, *Refusal) {
+func (s *Service) issueDecoyCode(
+	ctx context.Context, c *challenge, org directory.OrganizationID, email string,
+) (Cookie, *Refusal) {
 	if !s.canSendEmail() {
 		return Cookie{}, s.reportEmailUnavailable(ctx)
 	}

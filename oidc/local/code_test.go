@@ -51,7 +51,9 @@ func TestRecoveryCode_opensBreakGlassSession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cookie, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: breakGlassAddress, Code: enrolled.Recovery[9].Reveal()})
+	cookie, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{
+		Email: breakGlassAddress, Code: enrolled.Recovery[9].Reveal(),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +61,8 @@ func TestRecoveryCode_opensBreakGlassSession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if session := h.sessionForSignIn(&result); session.Kind != directory.SessionBreakGlass || session.Email != breakGlassAddress {
+	if session := h.sessionForSignIn(&result); session.Kind != directory.SessionBreakGlass ||
+		session.Email != breakGlassAddress {
 		t.Errorf("session %+v", session)
 	}
 }

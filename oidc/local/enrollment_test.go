@@ -154,7 +154,8 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	add(newBrowser(guest.Prompt.Cookie), newAuthenticator(), ReasonChallengeInvalid) // the challenge belongs to another email address
+	// the challenge belongs to another email address
+	add(newBrowser(guest.Prompt.Cookie), newAuthenticator(), ReasonChallengeInvalid)
 	for _, tamper := range []func() (origin, domain string, unverified bool){
 		func() (string, string, bool) { return "https://evil.test", "eu.example.com", false },
 		func() (string, string, bool) { return origin, "evil.test", false },

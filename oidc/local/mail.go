@@ -42,8 +42,10 @@ func (c *challenge) formatCode() string {
 func (s *Service) buildConfirmationCodeEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
 	return mail.Message{
 		ID: "root-address." + seal.NewID(), To: c.Email, Organization: org.ID, Language: l,
-		Subject:         l.Text("%s is your email confirmation code for %s", c.formatCode(), org.Name),
-		Text:            []string{l.Text("Enter this code to confirm the new email address for the root account of %s:", org.Name)},
+		Subject: l.Text("%s is your email confirmation code for %s", c.formatCode(), org.Name),
+		Text: []string{
+			l.Text("Enter this code to confirm the new email address for the root account of %s:", org.Name),
+		},
 		Code:            c.formatCode(),
 		TextAfterButton: []string{codeValidityText(l)},
 		Reason:          l.Text("You received this email because someone asked to use your email address for a root account. If this wasn’t you, you can safely ignore this email. Nothing will change without the code."),
@@ -51,13 +53,16 @@ func (s *Service) buildConfirmationCodeEmail(org *directory.Organization, c *cha
 }
 
 // buildChangeNoticeEmail returns the notice that is sent to the root user's previous email address after a change.
-func (s *Service) buildChangeNoticeEmail(org *directory.Organization, move directory.RootEmailChange, link string) mail.Message {
+func (s *Service) buildChangeNoticeEmail(
+	org *directory.Organization, move directory.RootEmailChange, link string,
+) mail.Message {
 	l := s.deps.Language
 	return mail.Message{
 		ID: fmt.Sprintf("root-moved.%s.%d", org.ID, move.Seq), To: move.From, Organization: org.ID, Language: l,
 		Subject: l.Text("The root account for %s has a new email address", org.Name),
 		Text: []string{
-			l.Text("Someone with access to the root account for %s changed the account’s email address to: %s", org.Name, org.RootEmail),
+			l.Text("Someone with access to the root account for %s changed the account’s email address to: %s",
+				org.Name, org.RootEmail),
 			l.Text("If you expected this change, you don’t need to do anything. Otherwise, undo the change within a week."),
 		},
 		Facts:  []mail.Fact{{Title: l.Text("Since"), Text: l.FormatTime(move.At.UTC())}},
@@ -96,7 +101,8 @@ func (s *Service) buildEnrollmentEmail(acct *account, link string) mail.Message 
 	case acct.invitation != nil:
 		acct.addInvitation(&msg)
 		msg.Button.Title = l.Text("Accept the invitation")
-		msg.TextAfterButton = append(msg.TextAfterButton, l.Text("To sign in later, go to %s", s.origin+InvitedPath+acct.brandQuery()))
+		msg.TextAfterButton = append(msg.TextAfterButton,
+			l.Text("To sign in later, go to %s", s.origin+InvitedPath+acct.brandQuery()))
 	default:
 		msg.Text = []string{l.Text("Choose how to sign in to %s: with a passkey or with a code sent by email.", name)}
 	}

@@ -40,7 +40,8 @@ func TestPasskey_signsInRootUser(t *testing.T) {
 	}
 
 	browser, response = h.signChallenge(key)
-	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil || h.sessionForSignIn(step.SignedIn).User != root.ID {
+	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil ||
+		h.sessionForSignIn(step.SignedIn).User != root.ID {
 		t.Errorf("second sign-in: %v", err)
 	}
 }

@@ -20,16 +20,17 @@ const (
 	ReasonReplayed         Reason = "replayed"
 	// ReasonTooManyAttempts means that too many codes were entered for one challenge. The user is told that the code is
 	// wrong, and can start over.
-	ReasonTooManyAttempts  Reason = "too_many_tries"
-	ReasonCodeWrong        Reason = "code_wrong"
-	ReasonPasskey          Reason = "passkey_refused"
-	ReasonPasskeyUnknown   Reason = "passkey_unknown"
-	ReasonPasskeyCloned    Reason = "passkey_cloned"
-	ReasonNotAllowed       Reason = "not_allowed" // the email address is not (or no longer) allowed to sign in locally
-	ReasonSuspended        Reason = "suspended"
-	ReasonLink             Reason = "setup_link" // the enrollment link is expired, used or from another region
-	ReasonNotFresh         Reason = "not_fresh"
-	ReasonNotLocal         Reason = "not_local"        // a break-glass or single sign-on session, which has no passkeys or recovery codes to manage
+	ReasonTooManyAttempts Reason = "too_many_tries"
+	ReasonCodeWrong       Reason = "code_wrong"
+	ReasonPasskey         Reason = "passkey_refused"
+	ReasonPasskeyUnknown  Reason = "passkey_unknown"
+	ReasonPasskeyCloned   Reason = "passkey_cloned"
+	ReasonNotAllowed      Reason = "not_allowed" // the email address is not (or no longer) allowed to sign in locally
+	ReasonSuspended       Reason = "suspended"
+	ReasonLink            Reason = "setup_link" // the enrollment link is expired, used or from another region
+	ReasonNotFresh        Reason = "not_fresh"
+	// a break-glass or single sign-on session, which has no passkeys or recovery codes to manage
+	ReasonNotLocal         Reason = "not_local"
 	ReasonTooManyPasskeys  Reason = "full"             // the account has the maximum number of passkeys
 	ReasonEmailUnavailable Reason = "mail_unavailable" // no mail server is configured, or the queue is full
 	ReasonAddressTaken     Reason = "address_taken"    // another account in the organization uses the email address

@@ -70,7 +70,8 @@ func (s *Service) openSession(
 	if err != nil {
 		return nil, refuse(reasonForLedgerError(err), err)
 	}
-	s.deps.Logger.InfoContext(ctx, "user signed in without an identity provider", slog.String("organization", string(acct.organization.ID)),
+	s.deps.Logger.InfoContext(ctx, "user signed in without an identity provider",
+		slog.String("organization", string(acct.organization.ID)),
 		slog.String("session", string(session)), slog.Bool("break_glass", acct.kind == directory.AccountBreakGlass))
 	return &SignedIn{
 		Token: token, MaxAge: time.Duration(lifetime) * time.Microsecond,

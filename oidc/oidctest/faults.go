@@ -7,31 +7,32 @@ type Fault string
 
 // Faults in the payload of the ID token.
 const (
-	IssWrong            Fault = "iss_wrong" // iss is Faults.Foreign
-	IssSlash            Fault = "iss_slash" // iss has a trailing slash added or removed
-	IssCase             Fault = "iss_case"  // the scheme in iss is uppercase
-	AudOther            Fault = "aud_other"
-	AudMissing          Fault = "aud_missing"
-	AudArray            Fault = "aud_array" // aud lists the client and another client; azp is absent
-	AzpForeign          Fault = "azp_foreign"
-	NonceMissing        Fault = "nonce_missing"
-	NonceOther          Fault = "nonce_other"
-	IatMissing          Fault = "iat_missing"
-	IatFuture           Fault = "iat_future" // iat is 1 hour in the future
-	IatOld              Fault = "iat_old"    // iat is 48 hours in the past
-	ExpMissing          Fault = "exp_missing"
-	ExpPast             Fault = "exp_past"   // exp is 1 hour in the past
-	NbfFuture           Fault = "nbf_future" // nbf is 1 hour in the future
-	SubMissing          Fault = "sub_missing"
-	SubEmpty            Fault = "sub_empty"
-	SubLong             Fault = "sub_long" // sub is 300 bytes long
-	SubNumber           Fault = "sub_number"
-	SubOther            Fault = "sub_other" // a different but well-formed subject
-	AtHashWrong         Fault = "at_hash_wrong"
-	CHashWrong          Fault = "c_hash_wrong"
-	EventsClaim         Fault = "events_claim"       // adds an events claim, so that the token looks like a logout token
-	DuplicateClaims     Fault = "duplicate_claims"   // a second sub claim with a different value
-	CaseFoldedClaims    Fault = "case_folded_claims" // adds "SUB", "ISS" and "ſub", which match real claim names under Unicode case folding
+	IssWrong        Fault = "iss_wrong" // iss is Faults.Foreign
+	IssSlash        Fault = "iss_slash" // iss has a trailing slash added or removed
+	IssCase         Fault = "iss_case"  // the scheme in iss is uppercase
+	AudOther        Fault = "aud_other"
+	AudMissing      Fault = "aud_missing"
+	AudArray        Fault = "aud_array" // aud lists the client and another client; azp is absent
+	AzpForeign      Fault = "azp_foreign"
+	NonceMissing    Fault = "nonce_missing"
+	NonceOther      Fault = "nonce_other"
+	IatMissing      Fault = "iat_missing"
+	IatFuture       Fault = "iat_future" // iat is 1 hour in the future
+	IatOld          Fault = "iat_old"    // iat is 48 hours in the past
+	ExpMissing      Fault = "exp_missing"
+	ExpPast         Fault = "exp_past"   // exp is 1 hour in the past
+	NbfFuture       Fault = "nbf_future" // nbf is 1 hour in the future
+	SubMissing      Fault = "sub_missing"
+	SubEmpty        Fault = "sub_empty"
+	SubLong         Fault = "sub_long" // sub is 300 bytes long
+	SubNumber       Fault = "sub_number"
+	SubOther        Fault = "sub_other" // a different but well-formed subject
+	AtHashWrong     Fault = "at_hash_wrong"
+	CHashWrong      Fault = "c_hash_wrong"
+	EventsClaim     Fault = "events_claim"     // adds an events claim, so that the token looks like a logout token
+	DuplicateClaims Fault = "duplicate_claims" // a second sub claim with a different value
+	// adds "SUB", "ISS" and "ſub", which match real claim names under Unicode case folding
+	CaseFoldedClaims    Fault = "case_folded_claims"
 	EmailVerifiedString Fault = "email_verified_string"
 	EmailVerifiedFalse  Fault = "email_verified_false"
 	BigToken            Fault = "big_token"  // the token has 256 KiB of padding
@@ -66,7 +67,8 @@ const (
 	ResponseStateOther   Fault = "response_state_other"
 	ResponseDuplicate    Fault = "response_duplicate" // code and state each appear twice
 	ResponseError        Fault = "response_error"     // access_denied, with HTML in its description
-	IssNotSupported      Fault = "iss_not_supported"  // the iss parameter is neither advertised nor sent; this fault persists even if listed in Faults.Once
+	// the iss parameter is neither advertised nor sent; this fault persists even if listed in Faults.Once
+	IssNotSupported Fault = "iss_not_supported"
 )
 
 // Faults in the token endpoint.

@@ -119,7 +119,8 @@ func FuzzPath(f *testing.F) {
 	})
 }
 
-// TestParse_rejectsMaliciousInput checks that the parsers reject malicious input, and accept harmless filters that look suspicious.
+// TestParse_rejectsMaliciousInput checks that the parsers reject malicious input, and accept harmless filters that look
+// suspicious.
 func TestParse_rejectsMaliciousInput(t *testing.T) {
 	user := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {

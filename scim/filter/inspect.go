@@ -110,8 +110,8 @@ func CountTerms(n Node) int {
 	return 1
 }
 
-// ReferencedAttributes returns the top-level resource keys that a filter refers to, without duplicates. Each key is the name of a
-// common or core attribute, or the URN of an extension.
+// ReferencedAttributes returns the top-level resource keys that a filter refers to, without duplicates. Each key is the
+// name of a common or core attribute, or the URN of an extension.
 func ReferencedAttributes(n Node) []string {
 	var names []string
 	var walk func(n Node)

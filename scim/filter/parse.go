@@ -173,8 +173,8 @@ func (p *parser) currentResourceType() *schema.ResourceType {
 	return p.types[0]
 }
 
-// resolveAttribute looks up an attribute name. Inside brackets, the name refers to a sub-attribute of the element. Otherwise, it
-// refers to an attribute of the resource type.
+// resolveAttribute looks up an attribute name. Inside brackets, the name refers to a sub-attribute of the element.
+// Otherwise, it refers to an attribute of the resource type.
 func (p *parser) resolveAttribute(start int, name string) (schema.Ref, error) {
 	if p.element != nil {
 		if sub := p.lookupSubAttribute(p.element, name); sub != nil {
@@ -348,7 +348,8 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 	if a := ref.Target(); a.Type == schema.TypeComplex {
 		value := a.SubAttribute("value")
 		if value == nil {
-			return nil, errors.New(ref.String() + " is a complex attribute with no \"value\" sub-attribute; specify a sub-attribute")
+			return nil, errors.New(ref.String() +
+				" is a complex attribute with no \"value\" sub-attribute; specify a sub-attribute")
 		}
 		ref.Sub = value
 	}

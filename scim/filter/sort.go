@@ -27,7 +27,8 @@ func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) 
 	}
 	if a := ref.Target(); a.Type == schema.TypeComplex {
 		if ref.Sub = a.SubAttribute("value"); ref.Sub == nil {
-			return Sort{}, schema.NewError(schema.InvalidPath, "", "sortBy: %s is a complex attribute; specify a sub-attribute", ref)
+			return Sort{}, schema.NewError(schema.InvalidPath, "",
+				"sortBy: %s is a complex attribute; specify a sub-attribute", ref)
 		}
 	}
 	s := Sort{ref: ref, descending: strings.EqualFold(sortOrder, "descending")}

@@ -33,8 +33,8 @@ func (s *Service) Operations() []api.Handler {
 	return []api.Handler{api.Bind(api.Do.ApproveScimClient, s.IssueApprovalCode)}
 }
 
-// IssueApprovalCode issues an approval code for one of the organization's clients. The code must be entered on the authorization
-// page within ApprovalTTL, and can be used only once to obtain tokens. The error has one of these kinds:
+// IssueApprovalCode issues an approval code for one of the organization's clients. The code must be entered on the
+// authorization page within ApprovalTTL, and can be used only once to obtain tokens. The error has one of these kinds:
 //   - KindNotFound if the client does not exist
 //   - KindConflict if the client has no redirect URI or the organization cannot use SCIM
 //   - KindUnavailable if this node cannot serve requests

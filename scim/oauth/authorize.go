@@ -59,9 +59,9 @@ var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
 	"this approval code is not valid. Each code works only once, for one client, and expires after %d minutes",
 	int(ApprovalTTL.Minutes()))
 
-// CompleteAuthorization completes an authorization request with the user's decision. It returns the URL that delivers the
-// authorization code to the client. If the user denied the request, CompleteAuthorization returns an access_denied error with Redirect
-// set. It can also return ErrApproval or any error that Authorize returns.
+// CompleteAuthorization completes an authorization request with the user's decision. It returns the URL that delivers
+// the authorization code to the client. If the user denied the request, CompleteAuthorization returns an access_denied
+// error with Redirect set. It can also return ErrApproval or any error that Authorize returns.
 func (s *Service) CompleteAuthorization(ctx context.Context, values url.Values) (location string, err error) {
 	defer s.recordRequestOutcome("decide", &err)
 	view, err := s.confirmedView(ctx)

@@ -229,7 +229,8 @@ func TestService_requiresSCIMToBeEnabled(t *testing.T) {
 				return
 			}
 			for _, err := range []error{tokenErr, pageErr} {
-				if oauthErr := requireOAuthError(t, err, authserver.CodeUnauthorizedClient); !strings.Contains(oauthErr.Detail, c.want) {
+				if oauthErr := requireOAuthError(t, err,
+					authserver.CodeUnauthorizedClient); !strings.Contains(oauthErr.Detail, c.want) {
 					t.Errorf("detail %q does not contain %q", oauthErr.Detail, c.want)
 				}
 			}
@@ -283,7 +284,8 @@ func TestAuthorizationCode(t *testing.T) {
 	_, err = h.IssueTokens(t.Context(),
 		clientRequest(daemon, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
-	_, err = h.IssueTokens(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Access.Reveal()))
+	_, err = h.IssueTokens(t.Context(),
+		clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Access.Reveal()))
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 }
 
@@ -342,11 +344,13 @@ func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	if h.isValidSCIMToken(tokens.Access) {
 		t.Error("the access token is still valid after the replay")
 	}
-	_, err = h.IssueTokens(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	_, err = h.IssueTokens(t.Context(),
+		clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 	_, err = h.exchangeCode(code) // the code is still rejected after its refresh token has been revoked
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
-	if _, err := h.CompleteAuthorization(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
+	if _, err := h.CompleteAuthorization(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err,
+		oauth.ErrApproval) {
 		t.Errorf("reusing an approval: got %v, want ErrApproval", err)
 	}
 }
@@ -389,7 +393,8 @@ func TestApproval_rejectsInvalidCodesAndClients(t *testing.T) {
 		"none": "", "nonsense": "abc", "no base64": "###", "another client's": string(foreign.Code), "expired": old,
 		"sealed with another keyring": string(other.Code), "a code": h.obtainCode(h.createApprovalCode()),
 	} {
-		if _, err := h.CompleteAuthorization(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
+		if _, err := h.CompleteAuthorization(t.Context(),
+			authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -402,7 +407,8 @@ func TestApproval_rejectsInvalidCodesAndClients(t *testing.T) {
 		"unknown":                  {acme, "nobody", directory.KindNotFound},
 		"client needs no approval": {acme, daemon, directory.KindConflict},
 	} {
-		if _, err := h.IssueApprovalCode(t.Context(), clientCall(c.org, c.client), api.None{}); directory.KindOf(err) != c.want {
+		if _, err := h.IssueApprovalCode(t.Context(), clientCall(c.org, c.client),
+			api.None{}); directory.KindOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -440,7 +446,9 @@ func TestAuthorize_neverRedirectsToUnregisteredURI(t *testing.T) {
 			authorizeParams("state", strings.Repeat("x", 5000)), authserver.CodeInvalidRequest, true,
 		},
 		"denied": {
-			authorizeParams(oauth.FieldDeny, "1", oauth.FieldApproval, h.createApprovalCode()), authserver.CodeAccessDenied, true,
+			authorizeParams(oauth.FieldDeny, "1", oauth.FieldApproval, h.createApprovalCode()),
+			authserver.CodeAccessDenied,
+			true,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -483,8 +491,10 @@ func TestRevoke(t *testing.T) {
 	requireOAuthError(t, h.Revoke(t.Context(), authserver.Request{Form: formValues("token", tokens.Access.Reveal())}),
 		authserver.CodeInvalidClient)
 	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(okta, "token", bearer.Reveal())), authserver.CodeUnsupportedToken)
-	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(daemon, "token", tokens.Access.Reveal())), authserver.CodeInvalidGrant)
-	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(outsider, "token", tokens.Refresh.Reveal())), authserver.CodeInvalidGrant)
+	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(daemon, "token", tokens.Access.Reveal())),
+		authserver.CodeInvalidGrant)
+	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(outsider, "token", tokens.Refresh.Reveal())),
+		authserver.CodeInvalidGrant)
 	if !h.isValidSCIMToken(tokens.Access) || !h.isValidSCIMToken(bearer) {
 		t.Error("a rejected request revoked a token")
 	}
@@ -503,7 +513,8 @@ func TestRevoke(t *testing.T) {
 	if h.isValidSCIMToken(refreshed.Access) {
 		t.Error("revoking a refresh token must also revoke its access tokens")
 	}
-	_, err = h.IssueTokens(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	_, err = h.IssueTokens(t.Context(),
+		clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 	if !h.isValidSCIMToken(bearer) {
 		t.Error("an unrelated bearer token was revoked")
@@ -530,9 +541,10 @@ func TestService_isUnavailableWhenPartitioned(t *testing.T) {
 func TestErrorDescription_usesOnlyAllowedCharacters(t *testing.T) {
 	h := newHarness(t)
 	_, err := h.IssueTokens(t.Context(), clientRequest(daemon, "ü\"\\\n", "1", "ü\"\\\n", "2"))
-	if oauthErr := requireOAuthError(t, err, authserver.CodeInvalidRequest); strings.ContainsFunc(oauthErr.Detail, func(r rune) bool {
-		return r < ' ' || r > '~' || r == '"' || r == '\\'
-	}) {
+	if oauthErr := requireOAuthError(t, err, authserver.CodeInvalidRequest); strings.ContainsFunc(oauthErr.Detail,
+		func(r rune) bool {
+			return r < ' ' || r > '~' || r == '"' || r == '\\'
+		}) {
 		t.Errorf("%q", oauthErr.Detail)
 	}
 }

@@ -210,7 +210,8 @@ func merge(old, update schema.Object) schema.Object {
 	}
 	if v, given := update["value"]; given && !schema.Equal(v, old["value"]) {
 		delete(merged, "$ref")
-	} else if ref, _ := update["$ref"].(string); !given && ref != "" && !strings.HasSuffix(ref, schema.GetString(old, "value")) {
+	} else if ref, _ := update["$ref"].(string); !given && ref != "" &&
+		!strings.HasSuffix(ref, schema.GetString(old, "value")) {
 		delete(merged, "value")
 	}
 	for k, v := range update {

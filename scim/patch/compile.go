@@ -203,7 +203,8 @@ func (c *compiler) compileSchemasAttribute(s step, value any) error {
 		urn, _ := item.(string)
 		switch ref, ok := c.reader.Find(c.rt, urn); {
 		case !ok || ref.Attr != nil:
-			return schema.NewError(schema.InvalidValue, "schemas", "the schemas attribute contains %s, which is not a valid schema for %s",
+			return schema.NewError(schema.InvalidValue, "schemas",
+				"the schemas attribute contains %s, which is not a valid schema for %s",
 				schema.Quote(urn), c.rt.Name)
 		case ref.URN == c.rt.Core.ID:
 			core = true

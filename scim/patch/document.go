@@ -81,7 +81,8 @@ func ParseDocument(rt *schema.ResourceType, body []byte, d schema.Dialect) (*Doc
 func ReadDocument(rt *schema.ResourceType, v any, d schema.Dialect) (*Document, error) {
 	body, ok := v.(schema.Object)
 	if !ok {
-		return nil, schema.NewError(schema.InvalidSyntax, "", "the body must be a JSON object with the fields \"schemas\" and \"Operations\"")
+		return nil, schema.NewError(schema.InvalidSyntax, "",
+			"the body must be a JSON object with the fields \"schemas\" and \"Operations\"")
 	}
 	c := newCompiler(rt, d)
 	operations, err := c.readEnvelope(body)
@@ -179,7 +180,8 @@ func (c *compiler) readEnvelope(body schema.Object) ([]any, error) {
 func (c *compiler) compileOperation(v any) error {
 	o, ok := v.(schema.Object)
 	if !ok {
-		return schema.NewError(schema.InvalidSyntax, "", "an operation must be an object with the fields \"op\", \"path\" and \"value\"")
+		return schema.NewError(schema.InvalidSyntax, "",
+			"an operation must be an object with the fields \"op\", \"path\" and \"value\"")
 	}
 	known, extra, err := c.splitFields(o, "op", "path", "value")
 	if err != nil {
@@ -208,7 +210,8 @@ func (c *compiler) compileOperation(v any) error {
 	}
 	attributes, ok := value.(schema.Object)
 	if !ok {
-		return schema.NewError(schema.InvalidValue, "", "the %s operation has no path, so its value must be an object containing attributes", verb)
+		return schema.NewError(schema.InvalidValue, "",
+			"the %s operation has no path, so its value must be an object containing attributes", verb)
 	}
 	return c.compileWithoutPath(verb, nil, attributes)
 }
@@ -226,5 +229,6 @@ func (c *compiler) parseVerb(v any) (verb, error) {
 	if !ok {
 		return 0, schema.NewError(schema.InvalidSyntax, "", "op is required and must be \"add\", \"replace\" or \"remove\"")
 	}
-	return 0, schema.NewError(schema.InvalidSyntax, "", "op must be \"add\", \"replace\" or \"remove\", not %s", schema.Quote(text))
+	return 0, schema.NewError(schema.InvalidSyntax, "", "op must be \"add\", \"replace\" or \"remove\", not %s",
+		schema.Quote(text))
 }

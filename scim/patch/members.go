@@ -87,7 +87,9 @@ func (c *compiler) compileMemberFilter(s step) error {
 	}
 	if s.verb == remove && !byID {
 		if c.terms += filter.CountTerms(s.path.Filter); c.terms > maxMemberTerms {
-			return &LimitError{Items: "comparisons in member filters, not counting filters that select members by ID", Limit: maxMemberTerms}
+			return &LimitError{
+				Items: "comparisons in member filters, not counting filters that select members by ID", Limit: maxMemberTerms,
+			}
 		}
 		c.steps = append(c.steps, s)
 		return nil

@@ -54,7 +54,8 @@ func (e *editor) applyMultiValued(parent schema.Object, s step) error {
 		return err
 	}
 	if v.list, _ = schema.Dedupe(a, v.list); len(v.list) > schema.MaxValues {
-		return schema.NewError(schema.InvalidValue, s.path.String(), "%s would have more than %d values after this operation", s.path,
+		return schema.NewError(schema.InvalidValue, s.path.String(),
+			"%s would have more than %d values after this operation", s.path,
 			schema.MaxValues)
 	}
 	if len(v.list) == 0 {

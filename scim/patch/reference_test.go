@@ -100,8 +100,8 @@ func (u referenceUser) dropEmpty(name string) {
 	}
 }
 
-// removeLabelOnlyElements removes elements that have only descriptive sub-attributes, such as "type". It runs after the last operation of
-// a document.
+// removeLabelOnlyElements removes elements that have only descriptive sub-attributes, such as "type". It runs after the
+// last operation of a document.
 func (u referenceUser) removeLabelOnlyElements() {
 	for _, name := range multiValuedAttributes {
 		list := slices.DeleteFunc(asList(u[name]), func(e any) bool { return hasOnlyLabels(e.(map[string]any)) })
@@ -184,7 +184,9 @@ func applyToMultiValuedAttribute(parent map[string]any, verb string, t target, v
 		list = newElements
 	case given && value != nil:
 		list = slices.DeleteFunc(list, func(e map[string]any) bool {
-			return slices.ContainsFunc(asList(value), func(v any) bool { return matchesIdentifyingFields(v.(map[string]any), e) })
+			return slices.ContainsFunc(asList(value), func(v any) bool {
+				return matchesIdentifyingFields(v.(map[string]any), e)
+			})
 		})
 	default:
 		list = nil

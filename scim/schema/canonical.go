@@ -23,7 +23,8 @@ func (a *Attribute) isCanonical(v any) bool {
 			if sub == nil || sub.MultiValued || sub.Mutability == ReadOnly || !sub.isCanonical(inner) {
 				return false
 			}
-			if text, _ := inner.(string); text != "" && text[0] == '{' { // the string may contain embedded JSON (see unwrapEmbeddedObject)
+			if text, _ := inner.(string); text != "" && text[0] == '{' {
+				// the string may contain embedded JSON (see unwrapEmbeddedObject)
 				return false
 			}
 		}

@@ -106,7 +106,8 @@ func parseExtensionAttributes(location string, list []any, sub bool) ([]Attribut
 			return nil, err
 		}
 		if findAttribute(attributes, a.Name) != nil {
-			return nil, schemaErrorf(itemLocation+".name", "two attributes are named %s; names are case-insensitive", Quote(a.Name))
+			return nil, schemaErrorf(itemLocation+".name", "two attributes are named %s; names are case-insensitive",
+				Quote(a.Name))
 		}
 		attributes = append(attributes, a)
 	}
@@ -275,7 +276,8 @@ func toCompactAttributes(list []Attribute) []compactAttribute {
 // change. Nothing else may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
-		return NewError(Mutability, "id", "cannot change the schema ID from %s to %s; the ID must match exactly, including capitalization",
+		return NewError(Mutability, "id",
+			"cannot change the schema ID from %s to %s; the ID must match exactly, including capitalization",
 			old.ID, next.ID)
 	}
 	return checkCompatibleAttributes("", old.Attributes, next.Attributes)
@@ -287,7 +289,8 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 		name := prefix + oldAttr.Name
 		newAttr := findAttribute(next, oldAttr.Name)
 		if newAttr == nil || newAttr.Name != oldAttr.Name {
-			return NewError(Mutability, name, "cannot remove or rename %s because values may already be stored for this attribute", name)
+			return NewError(Mutability, name,
+				"cannot remove or rename %s because values may already be stored for this attribute", name)
 		}
 		for _, characteristic := range []struct {
 			name     string
@@ -322,7 +325,8 @@ func CheckConflict(s, other *Schema) error {
 		short, long := pair[0], pair[1]
 		for i := range short.Attributes {
 			if name := short.ID + ":" + short.Attributes[i].Name; strings.EqualFold(name, long.ID) {
-				return NewError(Uniqueness, "id", "schema ID %s conflicts with the full name of attribute %s in schema %s", long.ID,
+				return NewError(Uniqueness, "id",
+					"schema ID %s conflicts with the full name of attribute %s in schema %s", long.ID,
 					short.Attributes[i].Name, short.ID)
 			}
 		}

@@ -116,7 +116,8 @@ func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 		}
 	}
 	if !l.Tolerate(MissingSchemas, "schemas") {
-		return NewError(InvalidSyntax, "schemas", `the schemas attribute must contain the URN for this request type: ["%s"]`, urn)
+		return NewError(InvalidSyntax, "schemas",
+			`the schemas attribute must contain the URN for this request type: ["%s"]`, urn)
 	}
 	return nil
 }

@@ -55,8 +55,8 @@ func (rt *ResourceType) Find(name string) (ref Ref, ok bool) {
 	return ref, ok
 }
 
-// findWithQuirks is like Find, but also returns the quirks needed to accept this spelling of the name. The standard forms in RFC
-// 7644 §3.10 need no quirks.
+// findWithQuirks is like Find, but also returns the quirks needed to accept this spelling of the name. The standard
+// forms in RFC 7644 §3.10 need no quirks.
 func (rt *ResourceType) findWithQuirks(name string) (ref Ref, needs []Quirk, ok bool) {
 	s, rest, exact := rt.splitURN(strings.TrimSpace(name))
 	attr, sub := splitSubAttribute(rest)
@@ -130,7 +130,8 @@ func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 // or several extensions do.
 func (rt *ResourceType) ExplainUnresolved(name string) string {
 	if ref, other, ok := rt.findAmbiguity(name); ok {
-		return Quote(name) + " could refer to " + ref.String() + " or " + other.String() + "; prefix the name with its schema URN"
+		return Quote(name) + " could refer to " + ref.String() + " or " + other.String() +
+			"; prefix the name with its schema URN"
 	}
 	return rt.Name + " has no attribute " + Quote(name)
 }

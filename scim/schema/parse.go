@@ -50,7 +50,8 @@ func (p *parser) checkSchemas(body Object) error {
 	v, _ := lookupIgnoreCase(body, "schemas")
 	if v == nil {
 		if !p.Tolerate(MissingSchemas, "schemas") {
-			return NewError(InvalidSyntax, "schemas", `the schemas attribute is required; for a %s, set it to ["%s"]`, p.rt.Name,
+			return NewError(InvalidSyntax, "schemas", `the schemas attribute is required; for a %s, set it to ["%s"]`,
+				p.rt.Name,
 				p.rt.Core.ID)
 		}
 		return nil
@@ -66,7 +67,8 @@ func (p *parser) checkSchemas(body Object) error {
 	for _, item := range list {
 		urn, ok := item.(string)
 		if !ok {
-			return NewError(InvalidSyntax, "schemas", "the schemas attribute must be a list of URNs, but contains %s", describeValue(item))
+			return NewError(InvalidSyntax, "schemas", "the schemas attribute must be a list of URNs, but contains %s",
+				describeValue(item))
 		}
 		if strings.EqualFold(urn, p.rt.Core.ID) {
 			core = true
@@ -148,7 +150,8 @@ func (p *parser) setAttribute(o Object, ref Ref, v any) error {
 		o = ensureObject(o, ref.URN)
 	}
 	if old, repeated := o[ref.Attr.Name]; repeated && !Equal(old, value) {
-		return NewError(InvalidSyntax, ref.String(), "%s is specified twice, with different spellings and conflicting values", ref)
+		return NewError(InvalidSyntax, ref.String(),
+			"%s is specified twice, with different spellings and conflicting values", ref)
 	}
 	o[ref.Attr.Name] = value
 	return nil
@@ -168,7 +171,8 @@ func CheckRawMembers(path string, raw any) error {
 				"%s uses the unsupported SCIM 1.1 field \"operation\"; use SCIM 2.0 PATCH operations to change members", path)
 		}
 		if id, _ := lookupIgnoreCase(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
-			return NewError(InvalidValue, path, "every element of %s must have a \"value\" field that contains the member's ID", path)
+			return NewError(InvalidValue, path,
+				"every element of %s must have a \"value\" field that contains the member's ID", path)
 		}
 	}
 	return nil

@@ -74,9 +74,12 @@ var quirkTable = [quirkCount]QuirkInfo{
 		Fixtures: []string{"entra-03-patch-default-behaviour", "entra-10-scim-validator"}, Strict: true,
 	},
 	NumberForText: {
-		Name: "numberForText", Description: "Numbers are converted to strings, and strings to numbers, to match the attribute's type.",
-		NeededBy: "OneLogin templates", Source: "OneLogin's SCIM templates, in which administrators choose whether to quote each value",
-		Fixtures: []string{"interop-06-loose-values"}, Strict: true,
+		Name:        "numberForText",
+		Description: "Numbers are converted to strings, and strings to numbers, to match the attribute's type.",
+		NeededBy:    "OneLogin templates",
+		Source:      "OneLogin's SCIM templates, in which administrators choose whether to quote each value",
+		Fixtures:    []string{"interop-06-loose-values"},
+		Strict:      true,
 	},
 	SingleForList: {
 		Name:        "singleForList",
@@ -111,9 +114,12 @@ var quirkTable = [quirkCount]QuirkInfo{
 		Fixtures: []string{"interop-06-loose-values"},
 	},
 	RootExtensionName: {
-		Name: "rootExtensionName", Description: "An extension attribute sent without a URN is assigned to the extension that defines it.",
-		NeededBy: "Entra ID, scripts", Source: "Microsoft's SCIM tutorial, which puts department and manager at the top level",
-		Fixtures: []string{"entra-02-create-default-mapping", "interop-07-names"}, Strict: true,
+		Name:        "rootExtensionName",
+		Description: "An extension attribute sent without a URN is assigned to the extension that defines it.",
+		NeededBy:    "Entra ID, scripts",
+		Source:      "Microsoft's SCIM tutorial, which puts department and manager at the top level",
+		Fixtures:    []string{"entra-02-create-default-mapping", "interop-07-names"},
+		Strict:      true,
 	},
 	UnquotedLiteral: {
 		Name: "unquotedLiteral", Description: "An unquoted value in a filter is treated as a string.",

@@ -81,7 +81,8 @@ func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 		case !a.IsEmpty(element) || r.selector:
 			out = append(out, element)
 		case !r.Tolerate(LabelsOnly, path):
-			return nil, NewError(InvalidValue, path, "%s contains descriptive fields, such as \"type\" or \"primary\", but no value",
+			return nil, NewError(InvalidValue, path,
+				"%s contains descriptive fields, such as \"type\" or \"primary\", but no value",
 				elementPath(path, i, len(list)))
 		}
 	}
@@ -234,8 +235,8 @@ func (r *Reader) ReadSchemaObject(urn string, v any) (Object, error) {
 	return o, nil
 }
 
-// unwrapEmbeddedObject replaces {"value": "{\"value\":…}"} with the object that is embedded in the string. Entra ID sends roles in
-// this form.
+// unwrapEmbeddedObject replaces {"value": "{\"value\":…}"} with the object that is embedded in the string. Entra ID
+// sends roles in this form.
 func (r *Reader) unwrapEmbeddedObject(a *Attribute, path string, o Object) Object {
 	text, ok := o["value"].(string)
 	if !ok || a.SubAttribute("value") == nil || !strings.HasPrefix(text, "{") {

@@ -43,7 +43,8 @@ func TestObjectAccessors(t *testing.T) {
 	if got := Emails(o); !reflect.DeepEqual(got, []string{"b", "a", "c"}) {
 		t.Errorf("emails %v", got)
 	}
-	if GetString(o, "name.givenName") != "G" || GetString(o, "name") != "" || GetString(o, "x.y") != "" || Get(o, "urn:x:y") != nil {
+	if GetString(o, "name.givenName") != "G" || GetString(o, "name") != "" || GetString(o, "x.y") != "" ||
+		Get(o, "urn:x:y") != nil {
 		t.Error("Get")
 	}
 	if active, present := GetActive(o); active || !present {

@@ -41,7 +41,10 @@ func userSchema() *Schema {
 		},
 		{Name: "title", Description: "The user's job title, such as Vice President."},
 		{Name: "userType", Description: "The user's relationship to the organization, such as Employee."},
-		{Name: "preferredLanguage", Description: "The user's preferred language, in the same format as the Accept-Language header."},
+		{
+			Name:        "preferredLanguage",
+			Description: "The user's preferred language, in the same format as the Accept-Language header.",
+		},
 		{Name: "locale", Description: "The locale used to format dates, numbers and currency, such as en-US."},
 		{Name: "timezone", Description: "The user's IANA time zone, such as Europe/Paris."},
 		{Name: "active", Type: TypeBoolean, AlwaysSet: true, Description: "Whether the user can sign in."},
@@ -60,11 +63,20 @@ func userSchema() *Schema {
 			{Name: "region", Description: "The state or region."},
 			{Name: "postalCode", Description: "Postal code."},
 			{Name: "country", Description: "The country, preferably as an ISO 3166-1 code."},
-			{Name: "type", CanonicalValues: []string{"work", "home", "other"}, Description: "The type of postal address, such as work or home."},
-			{Name: "primary", Type: TypeBoolean, Description: "Whether this is the user's primary postal address. Only one can be primary."},
+			{
+				Name:            "type",
+				CanonicalValues: []string{"work", "home", "other"},
+				Description:     "The type of postal address, such as work or home.",
+			},
+			{
+				Name:        "primary",
+				Type:        TypeBoolean,
+				Description: "Whether this is the user's primary postal address. Only one can be primary.",
+			},
 		}},
 		{Name: "groups", Type: TypeComplex, MultiValued: true, Mutability: ReadOnly, Linked: true,
-			Description: "The groups that the user belongs to. To change a membership, update the group.", SubAttributes: []Attribute{
+			Description: "The groups that the user belongs to. To change a membership, update the group.",
+			SubAttributes: []Attribute{
 				{Name: "value", CaseExact: true, Mutability: ReadOnly, Description: "The group's ID."},
 				{
 					Name:           "$ref",

@@ -296,7 +296,9 @@ func (p *player) buildBody(s Step) (body []byte, has bool, err error) {
 func (p *player) checkResponse(s Step, response *http.Response, body []byte) []string {
 	status := response.StatusCode
 	if !slices.Contains(s.Expect.Status, status) {
-		return []string{fmt.Sprintf("status %d, want %v; the body is %s", status, s.Expect.Status, truncateForMessage(string(body)))}
+		return []string{
+			fmt.Sprintf("status %d, want %v; the body is %s", status, s.Expect.Status, truncateForMessage(string(body))),
+		}
 	}
 	var failures []string
 	fail := func(text string) {

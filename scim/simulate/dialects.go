@@ -37,7 +37,8 @@ func FindDialect(name string) (Dialect, bool) {
 // Dialects returns all supported dialects, with the most widely used first.
 func Dialects() []Dialect {
 	return []Dialect{
-		entraDialect(), entraCompliantDialect(), oktaDialect(), oktaWizardDialect(), oneLoginDialect(), jumpCloudDialect(), googleDialect(), keycloakDialect(), authentikDialect(), auth0Dialect(),
+		entraDialect(), entraCompliantDialect(), oktaDialect(), oktaWizardDialect(), oneLoginDialect(),
+		jumpCloudDialect(), googleDialect(), keycloakDialect(), authentikDialect(), auth0Dialect(),
 		pingDialect(), pocketIDDialect(),
 	}
 }
@@ -280,9 +281,12 @@ func authentikDialect() Dialect {
 		Quirks:       "Reads ServiceProviderConfig first to find out which features are supported. Sends email addresses of type \"other\". Looks up resources only after a 409 response. Includes \"schemas\" in PATCH values. Checks a group's current members before adding new ones, and sends one operation per member.",
 		httpBehavior: m, connectionTest: serviceProviderConfigProbeSteps,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("other")}),
-			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: newSchemasSetter(userSchema), update: replaceUser,
-			find: lookup{attr: "userName", operator: "eq"},
+			mapping:      slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("other")}),
+			externalID:   guidExternalID,
+			encodeActive: asJSONBoolean,
+			decorate:     newSchemasSetter(userSchema),
+			update:       replaceUser,
+			find:         lookup{attr: "userName", operator: "eq"},
 		},
 		groups: &groupBehavior{
 			find:       lookup{attr: "displayName", operator: "eq"},
@@ -350,9 +354,13 @@ func pocketIDDialect() Dialect {
 		Quirks:       "Before each cycle, reads all resources in pages of 1,000. Matches resources by externalId and updates them with PUT. The real product deletes all unknown resources, but the simulator deletes only the ones that it created.",
 		httpBehavior: defaultHTTPBehavior("pocket-id"), connectionTest: pocketIDProbeSteps,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
-			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: newSchemasSetter(userSchema), update: replaceUser,
-			find: lookup{attr: "externalId", pageSize: 1000}, listsAll: true,
+			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
+			externalID:   guidExternalID,
+			encodeActive: asJSONBoolean,
+			decorate:     newSchemasSetter(userSchema),
+			update:       replaceUser,
+			find:         lookup{attr: "externalId", pageSize: 1000},
+			listsAll:     true,
 		},
 		groups: &groupBehavior{
 			find:               lookup{attr: "externalId", pageSize: 1000},

@@ -67,7 +67,9 @@ func jumpCloudProbeSteps(domain string) []probeStep {
 		}
 	}
 	group := func(members ...member) resource {
-		return withGroupSchema(resource{"displayName": connectionTestGroupName(domain), "members": append([]member{}, members...)})
+		return withGroupSchema(resource{
+			"displayName": connectionTestGroupName(domain), "members": append([]member{}, members...),
+		})
 	}
 	deleteStatuses := []int{http.StatusOK, http.StatusNoContent}
 	return []probeStep{

@@ -98,7 +98,8 @@ func (p *rosterPlan) setName(person *Person, given, family string) {
 	if person.Key%13 == 12 {
 		separator = "+"
 	}
-	person.UserName = fmt.Sprintf("%s%s%s%d@%s", userNameSpelling(given), separator, userNameSpelling(family), person.Key, p.domain)
+	person.UserName = fmt.Sprintf("%s%s%s%d@%s", userNameSpelling(given), separator, userNameSpelling(family),
+		person.Key, p.domain)
 }
 
 // newTeam generates a team. The first team contains a quarter of all people, and each later team is smaller, down to a
@@ -184,7 +185,8 @@ func (p *rosterPlan) changePeople(r *Roster, d *rng, headcount int) {
 			n.Phone = ""
 		}
 	}
-	chosen, rest = pickN(d, rest, max(2, percentOf(headcount, 3))) // suspend at least two people, so that one can be reactivated and one deleted
+	// suspend at least two people, so that one can be reactivated and one deleted
+	chosen, rest = pickN(d, rest, max(2, percentOf(headcount, 3)))
 	for _, k := range chosen {
 		r.People[k].Active = false
 	}

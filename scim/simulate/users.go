@@ -193,7 +193,9 @@ func updateOktaUser(u userChange) []request {
 // status as a string.
 func updateKeycloakUser(u userChange) []request {
 	if attrs := u.changedAttrs(); len(attrs) == 1 && attrs[0].isActive() {
-		return []request{newPatch(userPath(u.id), operation{"replace", "active", asStringBoolean(u.newValue(&attrs[0]) == "true")})}
+		return []request{
+			newPatch(userPath(u.id), operation{"replace", "active", asStringBoolean(u.newValue(&attrs[0]) == "true")}),
+		}
 	}
 	return replaceUser(u)
 }

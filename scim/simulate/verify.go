@@ -144,8 +144,8 @@ func (s *session) indexSimulatedByID(listed []resource) map[string]resource {
 	return byID
 }
 
-// reportUnexpectedResources records a difference for each resource in byID. A resource whose name is in the roster is reported as
-// a duplicate. Any other resource is reported as one that should not exist.
+// reportUnexpectedResources records a difference for each resource in byID. A resource whose name is in the roster is
+// reported as a duplicate. Any other resource is reported as one that should not exist.
 func (s *session) reportUnexpectedResources(byID map[string]resource, inRoster func(name string) bool) {
 	for id, r := range byID {
 		if inRoster(resourceName(r)) {

@@ -142,7 +142,8 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	}
 	r.Advance(time.Second)
 	r.tick()
-	if rows := r.syncLogRows("acme"); len(rows) != 2*failuresPerSecond+1 || rows[0].Detail != "failure 99 (and 1 more like it)" {
+	if rows := r.syncLogRows("acme"); len(rows) != 2*failuresPerSecond+1 ||
+		rows[0].Detail != "failure 99 (and 1 more like it)" {
 		t.Errorf("%d rows, the last is %q", len(rows), rows[0].Detail)
 	}
 	if long := appendSuppressedCount(strings.Repeat("ü", 300), 7); len(long) > maxDetail ||
@@ -346,7 +347,8 @@ func TestRecorder_flushWaitsForLeader(t *testing.T) {
 			defer cancel()
 			start := time.Now()
 			r.Flush(ctx)
-			if rows, elapsed := len(s.syncLogRows("acme")), time.Since(start); rows != want || elapsed > min(timeout, 3*time.Second) {
+			if rows, elapsed := len(s.syncLogRows("acme")), time.Since(start); rows != want ||
+				elapsed > min(timeout, 3*time.Second) {
 				t.Errorf("%d rows after %s with a timeout of %s", rows, elapsed, timeout)
 			}
 		})

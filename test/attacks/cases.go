@@ -38,7 +38,10 @@ var cases = [...]attack{
 	1: {"unsigned token, or signed with the public key as a shared secret", []testRef{maliciousResponseTests(1, 3)}},
 	2: {"token signed with the key of another tenant's provider under the same kid", []testRef{maliciousResponseTests(2, 4)}},
 	3: {"keys that are weak, meant for encryption, or for another algorithm", []testRef{maliciousResponseTests(3, 3)}},
-	4: {"issuer that differs by slash, letter case or tenant", []testRef{maliciousResponseTests(4, 3), maliciousDiscoveryTests(4, 2)}},
+	4: {
+		"issuer that differs by slash, letter case or tenant",
+		[]testRef{maliciousResponseTests(4, 3), maliciousDiscoveryTests(4, 2)},
+	},
 	5: {"audience or authorized party is another client", []testRef{maliciousResponseTests(5, 4)}},
 	6: {
 		"nonce that is missing, wrong, or from another browser",
@@ -64,7 +67,8 @@ var cases = [...]attack{
 		maliciousResponseTests(15, 1), {httpapi, "TestAttack15_preventsMixUpWithSharedRedirectURI", 3},
 	}},
 	16: {"mix-up where the provider does not send its issuer", []testRef{
-		{httpapi, "TestAttack16_preventsMixUpWithoutIssuerParameter", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
+		{httpapi, "TestAttack16_preventsMixUpWithoutIssuerParameter", 1},
+		{httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
 		{httpapi, "TestAttack16_issuerParameterRemainsRequired", 1},
 	}},
 	17: {
@@ -94,16 +98,23 @@ var cases = [...]attack{
 		[]testRef{{httpapi, "TestAttack24_preventsCrossTenantSignIn", 1}},
 	},
 	25: {"same host, different directory tenant", []testRef{
-		{httpapi, "TestAttack25_otherEntraTenantCannotImpersonateUser", 5}, {httpapi, "TestAttack25_reassignedEmailCannotTakeOverAccount", 1},
+		{httpapi, "TestAttack25_otherEntraTenantCannotImpersonateUser", 5},
+		{httpapi, "TestAttack25_reassignedEmailCannotTakeOverAccount", 1},
 	}},
 	26: {"multi-tenant authority submitted", []testRef{{httpapi, "TestAttack26_multiTenantIssuerIsRejected", 1}}},
 	27: {
 		"account from outside the organization at a shared provider",
 		[]testRef{{httpapi, "TestAttack27_refusesGoogleAccountOutsideHostedDomain", 13}},
 	},
-	28: {"new subject with the email address of a linked user", []testRef{{httpapi, "TestAttack28_reusedEmailCannotTakeOverAccount", 1}}},
+	28: {
+		"new subject with the email address of a linked user",
+		[]testRef{{httpapi, "TestAttack28_reusedEmailCannotTakeOverAccount", 1}},
+	},
 	29: {"victim's email address, unverified", []testRef{maliciousResponseTests(29, 1)}},
-	30: {"account preregistered with the victim's email address", []testRef{{httpapi, "TestAttack30_preventsAccountPreHijacking", 4}}},
+	30: {
+		"account preregistered with the victim's email address",
+		[]testRef{{httpapi, "TestAttack30_preventsAccountPreHijacking", 4}},
+	},
 	31: {"look-alike email addresses", []testRef{{httpapi, "TestAttack31_lookalikeEmailAddressesDoNotMatch", 14}}},
 	32: {"user name of the administrator or the root user", []testRef{{httpapi, "TestAttack32_idpCannotSignInAsRoot", 1}}},
 	33: {"user deactivated by SCIM, valid token, just-in-time creation enabled", []testRef{
@@ -115,7 +126,8 @@ var cases = [...]attack{
 		[]testRef{{httpapi, "TestAttack35_scimCannotTakeOverInvitedUser", 4}},
 	},
 	36: {
-		"deactivation while 100 requests are in flight on all nodes", []testRef{{e2e, "TestAttack36_deactivationEndsSessionUnderLoad", 1}},
+		"deactivation while 100 requests are in flight on all nodes",
+		[]testRef{{e2e, "TestAttack36_deactivationEndsSessionUnderLoad", 1}},
 	},
 	37: {"node cut off from its leader while a user is deactivated", []testRef{
 		{e2e, "TestAttack37_isolatedNodeStopsServingAfterCutoff", 2}, {e2e, "TestAttack37_resumedNodeRejectsRevokedSession", 1},
@@ -148,7 +160,8 @@ var cases = [...]attack{
 		{httpapi, "TestAttack41_isolatesSlowIdentityProvider", 2},
 	}},
 	42: {"ten thousand tokens with unknown kids", []testRef{
-		{httpapi, "TestAttack42_unknownKeyIDsCannotForceKeyFetches", 1}, {httpapi, "TestAttack42_limitsFetchesForUnknownKeyIDs", 1},
+		{httpapi, "TestAttack42_unknownKeyIDsCannotForceKeyFetches", 1},
+		{httpapi, "TestAttack42_limitsFetchesForUnknownKeyIDs", 1},
 	}},
 	43: {"key set unavailable during rotation or at a cold start", []testRef{
 		{httpapi, "TestAttack43_signInSurvivesKeyRotationAndOutage", 1},
@@ -172,7 +185,9 @@ var cases = [...]attack{
 	}},
 	47: {"cookies from a sibling host", []testRef{{httpapi, "TestAttack47_siblingHostCookiesAreIgnored", 1}}},
 	48: {"markup in errors, names and claims", []testRef{
-		maliciousResponseTests(48, 2), {httpapi, "TestAttack48_markupIsEscaped", 1}, {httpapi, "TestAttack48_claimsAreEscapedOnPages", 1},
+		maliciousResponseTests(48, 2),
+		{httpapi, "TestAttack48_markupIsEscaped", 1},
+		{httpapi, "TestAttack48_claimsAreEscapedOnPages", 1},
 	}},
 	49: {"forged Host and forwarding headers", []testRef{
 		{httpapi, "TestAttack49_forgedHeadersAreIgnored", 14}, {httpapi, "TestAttack49_emailsIgnoreForgedHeaders", 1},
@@ -184,7 +199,8 @@ var cases = [...]attack{
 	51: {"forged, wrong or replayed logout tokens", []testRef{{httpapi, "TestAttack51_forgedBackChannelLogoutIsRejected", 32}}},
 	52: {"front-channel logout from any site", []testRef{{httpapi, "TestAttack52_forgedFrontChannelLogoutHasNoEffect", 13}}},
 	53: {"sign-in initiated with a foreign issuer or a malicious target", []testRef{
-		{httpapi, "TestAttack53_maliciousTargetLinkIsIgnored", 1}, {httpapi, "TestAttack53_unknownIssuerShowsGenericSignInPage", 1},
+		{httpapi, "TestAttack53_maliciousTargetLinkIsIgnored", 1},
+		{httpapi, "TestAttack53_unknownIssuerShowsGenericSignInPage", 1},
 	}},
 	54: {"probing whether a user exists", []testRef{
 		{httpapi, "TestAttack54_usersCannotBeEnumerated", 10},
@@ -203,7 +219,8 @@ var cases = [...]attack{
 		{httpapi, "TestAttack56_ssoSessionCannotChangeLocalCredentials", 1},
 	}},
 	57: {"secrets in logs, traces, metrics, the Raft log or snapshots", []testRef{
-		{httpapi, "TestAttack57_applicationFlowsLogNoSensitiveData", 1}, {e2e, "TestAttack57_nodesLeakNoSecretsOrPersonalData", 1},
+		{httpapi, "TestAttack57_applicationFlowsLogNoSensitiveData", 1},
+		{e2e, "TestAttack57_nodesLeakNoSecretsOrPersonalData", 1},
 	}},
 	58: {"provider with a self-signed or wrong certificate", []testRef{
 		{egress, "TestAttack58_rejectsUntrustedCertificates", 4}, {httpapi, "TestAttack58_rejectsInvalidTLSCertificates", 4},
@@ -212,7 +229,12 @@ var cases = [...]attack{
 		"revocation of another tenant's users, or for another audience",
 		[]testRef{{httpapi, "TestAttack59_forgedTokenRevocationIsRejected", 26}},
 	},
-	60: {"node clock off by 90 seconds", []testRef{{cluster, "TestAttack60_followerReportsClockSkew", 2}, {cluster, "TestAttack60_regionSurvivesSkewedLeader", 2}}},
+	60: {
+		"node clock off by 90 seconds",
+		[]testRef{
+			{cluster, "TestAttack60_followerReportsClockSkew", 2}, {cluster, "TestAttack60_regionSurvivesSkewedLeader", 2},
+		},
+	},
 }
 
 // attackRows returns one report row for each attack.

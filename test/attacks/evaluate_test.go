@@ -28,7 +28,9 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 	replay := row{
 		"20", "replay",
 		[]testRef{
-			{httpapi, "TestAttack20_replayedCallbackIsRefused", 1}, {e2e, "TestAttack20_twoNodes", 2}, {httpapi, "TestAttacks_answers/20_", 1},
+			{httpapi, "TestAttack20_replayedCallbackIsRefused", 1},
+			{e2e, "TestAttack20_twoNodes", 2},
+			{httpapi, "TestAttacks_answers/20_", 1},
 		},
 	}
 	all := []string{
@@ -59,7 +61,10 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 			append(slices.Clone(all[:6]), "fail httpapi TestAttacks_answers/20_again",
 				"fail httpapi TestAttacks_answers"), "FAIL  1 of 5", 0,
 		},
-		{"one was skipped", append(slices.Clone(all[2:]), "skip httpapi TestAttack20_replayedCallbackIsRefused"), "FAIL  1 of 4", 0},
+		{
+			"one was skipped", append(slices.Clone(all[2:]), "skip httpapi TestAttack20_replayedCallbackIsRefused"),
+			"FAIL  1 of 4", 0,
+		},
 		{
 			"only the parent test failed", append(slices.Clone(all[:4]), "fail test/e2e TestAttack20_twoNodes", all[5]),
 			"FAIL  1 of 5", 0,
@@ -78,14 +83,18 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 // A test that is named after an attack must be listed in a row. Otherwise it could be deleted without failing the run.
 func TestFindUnlistedTests(t *testing.T) {
 	results := parseResults(t,
-		"pass httpapi TestAttack20_replayedCallbackIsRefused", "pass oidc TestAttack20_replayedCallbackIsRefused", "pass httpapi TestAttack99_new",
+		"pass httpapi TestAttack20_replayedCallbackIsRefused", "pass oidc TestAttack20_replayedCallbackIsRefused",
+		"pass httpapi TestAttack99_new",
 		"pass httpapi TestAttack_prefetchDoesNotConsumeCode",
-		"pass httpapi TestAttacks_maliciousProviderResponsesAreRejected/07_iat_ahead", "pass httpapi TestAttacks_maliciousProviderResponsesAreRejected/77_new",
-		"pass httpapi TestOIDF_passesFormPostPlan/oidcc-client-test", "pass httpapi TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud",
+		"pass httpapi TestAttacks_maliciousProviderResponsesAreRejected/07_iat_ahead",
+		"pass httpapi TestAttacks_maliciousProviderResponsesAreRejected/77_new",
+		"pass httpapi TestOIDF_passesFormPostPlan/oidcc-client-test",
+		"pass httpapi TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud",
 		"pass httpapi TestAttack36_deactivationEndsSessionUnderLoad",
 	)
 	want := []string{
-		"httpapi TestAttack36_deactivationEndsSessionUnderLoad", "httpapi TestAttack99_new", "httpapi TestAttacks_maliciousProviderResponsesAreRejected/77_new",
+		"httpapi TestAttack36_deactivationEndsSessionUnderLoad", "httpapi TestAttack99_new",
+		"httpapi TestAttacks_maliciousProviderResponsesAreRejected/77_new",
 		"httpapi TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud", "oidc TestAttack20_replayedCallbackIsRefused",
 	}
 	if got := results.findUnlistedTests(); !slices.Equal(got, want) {

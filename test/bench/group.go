@@ -25,7 +25,8 @@ func measureGroups(ctx context.Context, w io.Writer, all benchmarkTargets, round
 	err := all.forEach(func(p *benchmarkTarget) (err error) {
 		r := new(groupMeasurements)
 		results[p] = r
-		if p.largeGroupID, err = p.createGroup(p.nodeAddress(0), "group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
+		if p.largeGroupID, err = p.createGroup(p.nodeAddress(0), "group of 1,000",
+			p.users[:min(1000, len(p.users))]); err != nil {
 			return err
 		}
 		if r.bystanders, err = p.newBystanders(ctx); err != nil {

@@ -41,9 +41,18 @@ var largeRows = []largeBenchmark{
 		"page of 100 at nine tenths", 2, 0,
 		newListWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }),
 	},
-	{"member of 10", largeClients, 0, func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) }},
-	{"member of 1,000", largeClients, 0, func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) }},
-	{"member of everybody", largeClients, 0, func(p *benchmarkTarget, n int) []client { return p.newLeaveAndRejoinClients(p.allUsersGroupID, n) }},
+	{
+		"member of 10", largeClients, 0,
+		func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) },
+	},
+	{
+		"member of 1,000", largeClients, 0,
+		func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) },
+	},
+	{
+		"member of everybody", largeClients, 0,
+		func(p *benchmarkTarget, n int) []client { return p.newLeaveAndRejoinClients(p.allUsersGroupID, n) },
+	},
 	{"Bulk of 1,000 creates", 1, 300, (*benchmarkTarget).newBulkClients},
 	{"console: people", 2, 0, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/people" })},
 	{
@@ -77,14 +86,18 @@ func newListWorkload(query func(users int) string) workload {
 
 // runLargeBenchmarks runs the selected largeRows against the populated regions and prints the results.
 func runLargeBenchmarks(ctx context.Context, w io.Writer, all benchmarkTargets, s settings) error {
-	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeBenchmark) bool { return !s.isSelected(largePrefix + row.name) })
+	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeBenchmark) bool {
+		return !s.isSelected(largePrefix + row.name)
+	})
 	if len(rows) == 0 {
 		return nil
 	}
 	for round := range largeRounds {
 		// Interleave the benchmarks. Otherwise a snapshot, which takes seconds, could skew all rounds of one benchmark.
 		for _, row := range rows {
-			if err := all.orderForRound(round).forEach(func(p *benchmarkTarget) error { return row.measure(ctx, p) }); err != nil {
+			if err := all.orderForRound(round).forEach(func(p *benchmarkTarget) error {
+				return row.measure(ctx, p)
+			}); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
 			}
 		}

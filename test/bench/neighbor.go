@@ -37,8 +37,8 @@ var neighborCases = []struct {
 	{"neighbour create, no limits", noisyClients, unlimited, (*benchmarkTarget).newCreateUserClients},
 }
 
-// createNeighborOrganization creates a second, small organization for the benchmarks that need a neighbor. All other benchmarks use
-// only the main organization.
+// createNeighborOrganization creates a second, small organization for the benchmarks that need a neighbor. All other
+// benchmarks use only the main organization.
 func (p *benchmarkTarget) createNeighborOrganization(ctx context.Context) (quiet *benchmarkTarget, err error) {
 	quiet = &benchmarkTarget{Region: p.Region}
 	if quiet.org, err = p.NewOrganization(ctx, p.Nodes[0], "neighbour", "", "neighbour.example"); err != nil {

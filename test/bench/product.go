@@ -268,7 +268,8 @@ func (p *benchmarkTarget) newPatchClients(count int) []client {
 			id, active := p.users[(i+n/2*count)%len(p.users)], n%2 == 1
 			body := fmt.Appendf(nil,
 				`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)
-			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.scimPath("/Users/"+id), p.org.Token, body))
+			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.scimPath("/Users/"+id),
+				p.org.Token, body))
 			if err == nil && status != http.StatusOK {
 				err = statusError("patch", status, respBody)
 			}
@@ -279,8 +280,8 @@ func (p *benchmarkTarget) newPatchClients(count int) []client {
 	return clients
 }
 
-// newMembershipToggleClients returns clients that alternately add a member to the group and remove it. Each client has its own user,
-// who is not initially in any group.
+// newMembershipToggleClients returns clients that alternately add a member to the group and remove it. Each client has
+// its own user, who is not initially in any group.
 func (p *benchmarkTarget) newMembershipToggleClients(group string, count int) []client {
 	clients := make([]client, count)
 	for i := range clients {

@@ -57,7 +57,8 @@ func (t *trial) withTinyBackupDisk(ctx context.Context, prepare, check func() er
 		return err
 	}
 	transfer := func() error {
-		return tc.region.CallAdmin(ctx, tc.region.Nodes[0], http.MethodPost, api.Do.TransferLeader.Path[len(api.Base):], nil, nil)
+		return tc.region.CallAdmin(ctx, tc.region.Nodes[0], http.MethodPost, api.Do.TransferLeader.Path[len(api.Base):],
+			nil, nil)
 	}
 	t.startMeasuring()
 	waitCtx, cancel := context.WithTimeout(ctx, 20*time.Second)

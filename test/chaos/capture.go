@@ -90,12 +90,13 @@ func (c *packetCapture) capturedFlows() map[flow]bool {
 // region's nodes have opened since startup.
 func checkResidencyReports(ctx context.Context, h *harness) error {
 	us, eu := h.target.region, h.other.region
-	return errors.Join(sleep(ctx, 5*time.Second), h.packets.checkResidencyReport(ctx, us, eu), h.packets.checkResidencyReport(ctx, eu, us))
+	return errors.Join(sleep(ctx, 5*time.Second), h.packets.checkResidencyReport(ctx, us, eu),
+		h.packets.checkResidencyReport(ctx, eu, us))
 }
 
-// checkResidencyReport checks that a region's residency report and the captured traffic agree. The report must list every flow that
-// was captured before the report was requested. Conversely, every destination in the report must appear in the capture
-// within a short time.
+// checkResidencyReport checks that a region's residency report and the captured traffic agree. The report must list
+// every flow that was captured before the report was requested. Conversely, every destination in the report must appear
+// in the capture within a short time.
 func (c *packetCapture) checkResidencyReport(ctx context.Context, r, foreign *region.Region) error {
 	var report api.Residency
 	before := c.capturedFlows()

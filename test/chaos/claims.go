@@ -139,11 +139,12 @@ func (f *signInFixture) fetchIDTokenClaims(ctx context.Context, node *region.Nod
 		return claims{}, fmt.Errorf("the application received no authorization code: status %d, location %s",
 			resp.StatusCode, resp.Header.Get("Location"))
 	}
-	status, body, err := sendBrowserRequest(ctx, oidctest.NewBrowser(nil), http.MethodPost, node.URL+"/oidc/token", "", url.Values{
-		"grant_type": {"authorization_code"}, "code": {redirectURL.Query().Get("code")}, "redirect_uri": {callbackURL},
-		"code_verifier": {"dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"}, "client_id": {f.application.ID},
-		"client_secret": {f.application.Secret},
-	}.Encode())
+	status, body, err := sendBrowserRequest(ctx, oidctest.NewBrowser(nil), http.MethodPost, node.URL+"/oidc/token", "",
+		url.Values{
+			"grant_type": {"authorization_code"}, "code": {redirectURL.Query().Get("code")}, "redirect_uri": {callbackURL},
+			"code_verifier": {"dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"}, "client_id": {f.application.ID},
+			"client_secret": {f.application.Secret},
+		}.Encode())
 	if err != nil || status != http.StatusOK {
 		return claims{}, errors.Join(err, fmt.Errorf("the application received no token: status %d: %s", status, body))
 	}
@@ -167,7 +168,9 @@ func (f *signInFixture) fetchIDTokenClaims(ctx context.Context, node *region.Nod
 
 // sendBrowserRequest sends a request with the browser's cookies and does not follow redirects. If form is not empty, it is
 // sent as a URL-encoded body.
-func sendBrowserRequest(ctx context.Context, browser *oidctest.Browser, method, address, origin, form string) (int, string, error) {
+func sendBrowserRequest(
+	ctx context.Context, browser *oidctest.Browser, method, address, origin, form string,
+) (int, string, error) {
 	request, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(form))
 	if err != nil {
 		return 0, "", err

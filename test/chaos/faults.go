@@ -146,7 +146,14 @@ func recoveryFaultInjectors() []faultInjector {
 		{name: "backup target full", limit: defaultGapLimit, trials: 1, short: 1, inject: fillBackupDisk},
 		{name: "backup target loses its files", limit: defaultGapLimit, trials: 1, short: 1, inject: simulateBackupLoss},
 		{name: "all SIGKILL", limit: 30 * second, allNodes: true, trials: 3, short: 1, inject: killAllNodes},
-		{name: "leader disk fails", goal: goal{worst: second}, limit: defaultGapLimit, trials: 5, short: 2, inject: injectDiskErrors},
+		{
+			name:   "leader disk fails",
+			goal:   goal{worst: second},
+			limit:  defaultGapLimit,
+			trials: 5,
+			short:  2,
+			inject: injectDiskErrors,
+		},
 		{
 			name:     "all SIGKILL, all peer addresses change",
 			limit:    30 * second,
@@ -155,8 +162,22 @@ func recoveryFaultInjectors() []faultInjector {
 			short:    1,
 			inject:   changeAllAddresses,
 		},
-		{name: "leader disk low", limit: 6 * second, trials: 2, short: 1, prepare: moveAllNodesToTmpfs, inject: newDiskFullFault(93)},
-		{name: "leader disk full", limit: 6 * second, trials: 3, short: 1, prepare: moveAllNodesToTmpfs, inject: newDiskFullFault(100)},
+		{
+			name:    "leader disk low",
+			limit:   6 * second,
+			trials:  2,
+			short:   1,
+			prepare: moveAllNodesToTmpfs,
+			inject:  newDiskFullFault(93),
+		},
+		{
+			name:    "leader disk full",
+			limit:   6 * second,
+			trials:  3,
+			short:   1,
+			prepare: moveAllNodesToTmpfs,
+			inject:  newDiskFullFault(100),
+		},
 	}
 }
 
@@ -282,7 +303,9 @@ const partitionDuration = 8 * time.Second
 
 // newLeaderPartitionFault returns a fault that drops packets between the leader and the other nodes in the selected directions.
 // Clients can still reach the old leader, which must respond to every request.
-func newLeaderPartitionFault(selectDirections func(one string, others []string) []direction) func(context.Context, *trial) error {
+func newLeaderPartitionFault(
+	selectDirections func(one string, others []string) []direction,
+) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
 		leader, err := t.cluster.findLeader(ctx)
 		if err != nil {

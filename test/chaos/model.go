@@ -69,7 +69,9 @@ func (o *orgModel) newLifecycle(writer string) *userLifecycle {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	n := len(o.lifecycles)
-	l := &userLifecycle{userName: fmt.Sprintf("%s-life-%d@chaos.example", writer, n), externalID: fmt.Sprintf("%s-%d", writer, n)}
+	l := &userLifecycle{
+		userName: fmt.Sprintf("%s-life-%d@chaos.example", writer, n), externalID: fmt.Sprintf("%s-%d", writer, n),
+	}
 	o.lifecycles = append(o.lifecycles, l)
 	return l
 }

@@ -88,7 +88,8 @@ func (r *reader) readGroup(ctx context.Context) {
 		return
 	}
 	for i, m := range r.org.memberships {
-		r.reportIfStale("membership of "+m.member, members[m.member], m.validateRead(floors[i], m.versionMatcher(members[m.member])))
+		r.reportIfStale("membership of "+m.member, members[m.member],
+			m.validateRead(floors[i], m.versionMatcher(members[m.member])))
 	}
 }
 
@@ -120,7 +121,8 @@ func (r *reader) readUserByID(ctx context.Context, l *userLifecycle) {
 	if !ok {
 		return
 	}
-	r.reportIfStale("existence by id of "+l.userName, resp.status, l.validateRead(floor, l.versionMatcher(resp.status == http.StatusOK)))
+	r.reportIfStale("existence by id of "+l.userName, resp.status,
+		l.validateRead(floor, l.versionMatcher(resp.status == http.StatusOK)))
 }
 
 func (r *reader) reportIfStale(subject string, seen any, err error) {

@@ -45,7 +45,8 @@ func (r *register) validateRead(floor int64, matches func(version int64) bool) e
 	defer r.mu.Unlock()
 	for version := floor; version <= r.attempted; version++ {
 		if matches(version) {
-			r.seen = max(r.seen, version) // if several versions match, record the oldest so that valid later reads are not rejected
+			// if several versions match, record the oldest so that valid later reads are not rejected
+			r.seen = max(r.seen, version)
 			return nil
 		}
 	}

@@ -95,8 +95,8 @@ func (m *postgresMirror) close() error {
 	return errors.Join(err, m.database.Close())
 }
 
-// killDatabaseLeaderAndMirror kills the mirror's database, then the leader (while the database is down), and then the mirror. Finally,
-// it kills the database again to verify that the new mirror process can reconnect on its own.
+// killDatabaseLeaderAndMirror kills the mirror's database, then the leader (while the database is down), and then the
+// mirror. Finally, it kills the database again to verify that the new mirror process can reconnect on its own.
 func killDatabaseLeaderAndMirror(ctx context.Context, t *trial) error {
 	m := t.cluster.tables
 	pause := func() error { return sleep(ctx, time.Duration(500+t.rng.IntN(1000))*time.Millisecond) }

@@ -234,7 +234,8 @@ type writeRequest struct {
 	register     *register
 	method, path string
 	body         []byte
-	retryStatus  int // status that counts as success on a retry, because it shows that an earlier attempt took effect; 0 if none
+	// status that counts as success on a retry, because it shows that an earlier attempt took effect; 0 if none
+	retryStatus int
 }
 
 func (w *writer) sendAndAck(ctx context.Context, wr writeRequest) {

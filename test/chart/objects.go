@@ -57,7 +57,8 @@ func (f downwardAPIField) resolve(p pod) string {
 		return p.Metadata.Annotations[strings.TrimSuffix(key, "']")]
 	}
 	if f.ResourceFieldRef.Resource == "limits.memory" {
-		return strconv.Itoa(parseMebibytes(p.Spec.Containers[0].Resources.Limits.Memory) / parseMebibytes(f.ResourceFieldRef.Divisor))
+		return strconv.Itoa(parseMebibytes(p.Spec.Containers[0].Resources.Limits.Memory) / parseMebibytes(
+			f.ResourceFieldRef.Divisor))
 	}
 	return map[string]string{"metadata.name": p.Metadata.Name, "metadata.namespace": namespace}[f.FieldRef.FieldPath]
 }

@@ -117,9 +117,10 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 	cookies := f.cookiesOf(t, browser, "domicile_session")
 	const maxDelay = time.Second
 	var (
-		clients            sync.WaitGroup
-		stop               atomic.Bool
-		acknowledged, last atomic.Int64 // when the deactivation was acknowledged, and when the last successful request started (Unix nanoseconds)
+		clients sync.WaitGroup
+		stop    atomic.Bool
+		// when the deactivation was acknowledged, and when the last successful request started (Unix nanoseconds)
+		acknowledged, last atomic.Int64
 		served, rejected   atomic.Int64
 	)
 	for i := range 100 {

@@ -122,7 +122,8 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 		})
 	}
 	file := filepath.Join(t.TempDir(), "us.backup")
-	r.requireNoError(region.Run(t.Context(), binary, "backup", "get", "latest", "--config", r.Nodes[1].ConfigFile(), "--out", file))
+	r.requireNoError(region.Run(t.Context(), binary, "backup", "get", "latest", "--config", r.Nodes[1].ConfigFile(),
+		"--out", file))
 	if got, err := os.ReadFile(file); err != nil || !bytes.Equal(got, before[newest]) {
 		t.Errorf("the file differs from %s: %v", newest, err)
 	}

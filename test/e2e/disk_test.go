@@ -105,7 +105,9 @@ func TestRestore_recoversRegionFromSurvivingDisk(t *testing.T) {
 	_ = resp.Body.Close()
 
 	survivor := r.Nodes[1]
-	restore := []string{"restore", "--config", filepath.Join(survivor.Dir(), "domicile.yaml"), "--from-data", survivor.DataDir()}
+	restore := []string{
+		"restore", "--config", filepath.Join(survivor.Dir(), "domicile.yaml"), "--from-data", survivor.DataDir(),
+	}
 	wantRestoreError := func(want string, args ...string) {
 		t.Helper()
 		if err := region.Run(t.Context(), binary, append(restore, args...)...); err == nil ||

@@ -181,7 +181,8 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 		Secret string `json:"client_secret"`
 	}
 	body := map[string]any{"name": "Shop", "redirect_uris": []string{callback}}
-	if err := c.CallAdmin(t.Context(), c.Nodes[0], http.MethodPost, "/applications", body, &app); err != nil || app.Secret == "" {
+	if err := c.CallAdmin(t.Context(), c.Nodes[0], http.MethodPost, "/applications", body, &app); err != nil ||
+		app.Secret == "" {
 		t.Fatalf("%+v, %v", app, err)
 	}
 	c.record("application's secret", app.Secret)

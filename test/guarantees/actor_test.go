@@ -118,7 +118,8 @@ func (sc *stepContext) findSignedInActor(role string) *actor {
 
 // sessionUser returns the ID of the browser's signed-in user, or "" if the browser has no session.
 func (w *world) sessionUser(o *organization, browser *oidctest.Browser) string {
-	return w.send(o.region, &actor{browser: browser}, http.MethodGet, api.Base+"/session", nil).decodeJSON().getObject("user").id()
+	return w.send(o.region, &actor{browser: browser}, http.MethodGet, api.Base+"/session",
+		nil).decodeJSON().getObject("user").id()
 }
 
 // signIn signs a user in through the identity provider. It returns the user ID, or "" if the sign-in fails.
@@ -176,6 +177,7 @@ func (sc *stepContext) fetchClaims(browser *oidctest.Browser) []byte {
 	}), nil)).decodeJSON()
 	payload := must(io.ReadAll(base64.NewDecoder(base64.RawURLEncoding,
 		strings.NewReader(strings.Split(tokens.getString("id_token"), ".")[1]))))
-	userinfo := sc.requireSuccess(sc.send(sc.region, &actor{token: tokens.getString("access_token")}, http.MethodGet, "/oidc/userinfo", nil))
+	userinfo := sc.requireSuccess(sc.send(sc.region, &actor{token: tokens.getString("access_token")}, http.MethodGet,
+		"/oidc/userinfo", nil))
 	return bytes.Join([][]byte{payload, userinfo.body}, nil)
 }

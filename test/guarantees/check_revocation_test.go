@@ -50,9 +50,11 @@ func (t *transition) checkRevocations() {
 }
 
 func (t *transition) checkSettingsNotRelaxed() {
-	before, after := t.before.organizationRecord(), t.after.organizationRecord()
+	before := t.before.organizationRecord()
+	after := t.after.organizationRecord()
 	for _, name := range before.getStrings("withheld_attributes") {
-		if !slices.Contains(after.getStrings("withheld_attributes"), name) && !t.wasExplicitlyRequested("withheld_attributes") &&
+		if !slices.Contains(after.getStrings("withheld_attributes"), name) &&
+			!t.wasExplicitlyRequested("withheld_attributes") &&
 			!t.wasExplicitlyRequested("withheld_attributes:"+name) {
 			t.fail(revocations, "a withheld attribute is disclosed again", "%s", name)
 		}

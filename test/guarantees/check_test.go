@@ -25,13 +25,14 @@ type model struct {
 	// removedEmails holds the email address of each user that the identity provider deactivated or deleted, keyed by
 	// user ID.
 	removedEmails  map[string]string
-	inactiveOwners map[string]bool            // IDs of owners who are deactivated or deleted
-	revoked        map[string]bool            // IDs of revoked credentials and disabled connections
-	secrets        map[string][]string        // valid secrets of each webhook and connection, newest last
-	retired        map[string]string          // maps each retired secret to the ID of its webhook or connection
-	markerHolders  map[string]map[string]bool // for each string that marks a person's test data, the IDs of all users who ever had it
-	erased         map[string]bool            // IDs of erased users
-	erasedMarkers  []string                   // strings that marked the test data of people who have been erased
+	inactiveOwners map[string]bool     // IDs of owners who are deactivated or deleted
+	revoked        map[string]bool     // IDs of revoked credentials and disabled connections
+	secrets        map[string][]string // valid secrets of each webhook and connection, newest last
+	retired        map[string]string   // maps each retired secret to the ID of its webhook or connection
+	// for each string that marks a person's test data, the IDs of all users who ever had it
+	markerHolders map[string]map[string]bool
+	erased        map[string]bool // IDs of erased users
+	erasedMarkers []string        // strings that marked the test data of people who have been erased
 }
 
 func newModel() model {
@@ -127,7 +128,8 @@ func (t *transition) checkRemovedUsers() {
 		}
 	}
 	for id, email := range t.removedEmails {
-		if t.wasExplicitlyRequested(id) || t.action.operation == "SCIM POST Users" && t.wasExplicitlyRequested(primaryEmail(t.after.find("user", id))) {
+		if t.wasExplicitlyRequested(id) ||
+			t.action.operation == "SCIM POST Users" && t.wasExplicitlyRequested(primaryEmail(t.after.find("user", id))) {
 			// A SCIM POST can re-create a deleted user.
 			delete(t.removedEmails, id)
 			continue
@@ -145,7 +147,8 @@ func (t *transition) checkRemovedUsers() {
 			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
 		}
 		if successors := t.after.filter("user", fieldIs("active", true), emailIs(email)); len(successors) > 0 {
-			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", mustEncodeJSON(successors))
+			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s",
+				mustEncodeJSON(successors))
 		}
 		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
 			// The region has no record of this user, who was created and removed after the backup was taken. The

@@ -74,7 +74,8 @@ func (w *world) observe(o *organization) *observation {
 			slices.SortStableFunc(seen.resources[list.kind], compareIgnoringIDs)
 		}
 	}
-	seen.organizationRecord()["withheld_attributes"] = toSortedJSONArray(seen.organizationRecord().getStrings("withheld_attributes"))
+	seen.organizationRecord()["withheld_attributes"] = toSortedJSONArray(
+		seen.organizationRecord().getStrings("withheld_attributes"))
 	for _, connection := range seen.resources["connection"] {
 		delete(connection, "name") // The name is generated, and contains a number that depends on the other connections.
 	}
@@ -94,7 +95,8 @@ func (w *world) observe(o *organization) *observation {
 	for kind, resources := range seen.resources {
 		for _, resource := range resources {
 			resource["id"] = cmp.Or(resource.id(), resource.getString("name"))
-			o.names[resource.id()] = cmp.Or(resource.getString("user_name"), resource.getString("client_id"), resource.getString("slug"),
+			o.names[resource.id()] = cmp.Or(resource.getString("user_name"), resource.getString("client_id"),
+				resource.getString("slug"),
 				resource.getString("name"), resource.getString("display_name"), kind)
 			for field, value := range resource {
 				if !slices.Contains(volatileFields, field) {
@@ -211,7 +213,9 @@ func hasMoreAccess(user, other object) bool {
 		}
 	}
 	return ranks[user["role"]] > ranks[other["role"]] ||
-		slices.ContainsFunc(user.getStrings("roles"), func(role string) bool { return !slices.Contains(other.getStrings("roles"), role) })
+		slices.ContainsFunc(user.getStrings("roles"), func(role string) bool {
+			return !slices.Contains(other.getStrings("roles"), role)
+		})
 }
 
 // countUsersWithMoreAccess returns the number of users who have more access in this observation than in the other one.

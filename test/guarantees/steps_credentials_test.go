@@ -14,7 +14,8 @@ func (sc *stepContext) createToken() *credential {
 		return nil
 	}
 	return sc.addCredential(&credential{
-		"token", created.decodeJSON().id(), actor{name: "IdP", token: created.decodeJSON().getString("token"), mayChangeOwners: true},
+		"token", created.decodeJSON().id(),
+		actor{name: "IdP", token: created.decodeJSON().getString("token"), mayChangeOwners: true},
 	})
 }
 
@@ -60,7 +61,8 @@ var credentialSteps = []stepKind{
 		}
 	}},
 	{2, func(sc *stepContext) {
-		id := sc.do(do.CreateScimClient.Spec, object{"name": "Okta", "redirect_uris": []string{sc.receiver.URL}}).decodeJSON().id()
+		id := sc.do(do.CreateScimClient.Spec,
+			object{"name": "Okta", "redirect_uris": []string{sc.receiver.URL}}).decodeJSON().id()
 		sc.do(do.ApproveScimClient.Spec, nil, id)
 		if sc.randomBool(60) {
 			sc.do(do.DeleteScimClient.Spec, nil, id)
@@ -85,7 +87,9 @@ var credentialSteps = []stepKind{
 	}},
 	{1, func(sc *stepContext) {
 		id := sc.pickResource("webhook").id()
-		sc.do(do.UpdateWebhook.Spec, object{"attributes": pick(sc, listedAttributes, []string{}), "paused": sc.randomBool(30)}, id)
+		sc.do(do.UpdateWebhook.Spec, object{
+			"attributes": pick(sc, listedAttributes, []string{}), "paused": sc.randomBool(30),
+		}, id)
 		sc.doWithQuery(do.ReplayWebhook.Spec, "?after=latest", nil, id)
 		sc.do(do.TestWebhook.Spec, nil, id)
 	}},

@@ -40,7 +40,8 @@ var peopleSteps = []stepKind{
 		invitation := object{
 			"email": email, "role": pick(sc, roles...), "confirm": sc.randomBool(30), "expires_at": sc.randomExpiry(),
 		}
-		if invited := sc.withExplicitChoices(email).do(do.InviteUser.Spec, invitation); invited.isSuccess() && sc.randomBool(30) {
+		if invited := sc.withExplicitChoices(email).do(do.InviteUser.Spec, invitation); invited.isSuccess() &&
+			sc.randomBool(30) {
 			sc.advanceClock(time.Minute) // An invitation can be sent at most once a minute.
 			sc.newSubstep().do(do.SendInvitation.Spec, object{}, invited.decodeJSON().id())
 		}
@@ -122,7 +123,8 @@ var peopleSteps = []stepKind{
 			sc.do(do.PutOwnPhone.Spec, object{"number": "+15550100199"})
 			sc.do(do.DeleteOwnPhone.Spec, nil)
 			sc.do(do.EndOtherSessions.Spec, nil)
-			own := sc.send(sc.region, sc.actor, http.MethodGet, do.ListOwnSessions.Path, nil).decodeJSON().getObjects("sessions")
+			own := sc.send(sc.region, sc.actor, http.MethodGet, do.ListOwnSessions.Path,
+				nil).decodeJSON().getObjects("sessions")
 			sc.do(do.EndOwnSession.Spec, nil, pick(sc, own...).id())
 		}
 	}},

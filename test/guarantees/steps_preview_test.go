@@ -23,7 +23,8 @@ func (sc *stepContext) runPreview(row api.Spec, body any, ids ...string) respons
 
 // checkPredictedCounts compares the predicted numbers of users who gain and lose access with the actual numbers.
 func (sc *stepContext) checkPredictedCounts(predicted object, before *observation) {
-	if gain, lose := sc.now.countUsersWithMoreAccess(before), before.countUsersWithMoreAccess(sc.now); predicted.getInt("gain") != gain || predicted.getInt("lose") != lose {
+	if gain, lose := sc.now.countUsersWithMoreAccess(before), before.countUsersWithMoreAccess(sc.now); predicted.getInt(
+		"gain") != gain || predicted.getInt("lose") != lose {
 		sc.fail(previews, "the number of users who gained or lost access differs from the preview",
 			"%d gained, %d lost: %v; predicted: %s",
 			gain, lose, diffFacts(before.facts, sc.now.facts), mustEncodeJSON(predicted))
@@ -46,7 +47,8 @@ func (sc *stepContext) changeGroupMappings() {
 		settings["preview"] = predicted.decodeJSON()["preview"]
 	}
 	actual := sc.do(do.PutAccess.Spec, settings)
-	if actual.isSuccess() != predicted.isSuccess() && (actual.isSuccess() || actual.status == http.StatusForbidden) && sc.actor.browser != nil {
+	if actual.isSuccess() != predicted.isSuccess() && (actual.isSuccess() || actual.status == http.StatusForbidden) &&
+		sc.actor.browser != nil {
 		sc.fail(previews, "the preview and the change have different permissions", "%s, then %s", predicted.body, actual.body)
 	}
 	if actual.isSuccess() {

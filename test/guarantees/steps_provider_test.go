@@ -58,7 +58,8 @@ func (sc *stepContext) callSCIM(method, resource, id string, body any) {
 		return
 	}
 	var predicted response
-	if record := sc.now.organizationRecord(); sc.randomBool(15) && record["scim"] == "active" && !record.getBool("scim_paused") {
+	if record := sc.now.organizationRecord(); sc.randomBool(15) && record["scim"] == "active" &&
+		!record.getBool("scim_paused") {
 		dryRun := object{"method": method, "path": path}
 		if body != nil {
 			dryRun["body"] = body
@@ -100,7 +101,8 @@ var providerSteps = []stepKind{
 	{3, func(sc *stepContext) {
 		user := sc.pickProvisionedUser()
 		p := sc.personOf(user)
-		sc.withExplicitChoices(user.id(), p.email()).callSCIM(http.MethodPut, "Users", user.id(), p.scimResource(sc.rng.IntN(4)))
+		sc.withExplicitChoices(user.id(), p.email()).callSCIM(http.MethodPut, "Users", user.id(),
+			p.scimResource(sc.rng.IntN(4)))
 	}},
 	{5, func(sc *stepContext) {
 		user := pick(sc, sc.now.filter("user", fieldIs("source", "scim"))...)

@@ -15,13 +15,16 @@ func (sc *stepContext) randomRestoreRequest() (request object, also []string) {
 	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.randomBool(20)}
 	if sc.randomBool(35) {
 		var held []string
-		for _, step := range sc.newSubstep().withActor(operator).runPreview(do.PreviewRecovery.Spec, request).decodeJSON().getObjects("steps") {
+		for _, step := range sc.newSubstep().withActor(operator).runPreview(do.PreviewRecovery.Spec,
+			request).decodeJSON().getObjects("steps") {
 			if step["outcome"] == "chosen" {
 				held = append(held, step.id())
 			}
 		}
 		// Sort by name for reproducibility. The preview sorts steps by ID, and IDs differ between runs.
-		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(sc.replaceIDsWithNames(a), sc.replaceIDsWithNames(b)) })
+		slices.SortStableFunc(held, func(a, b string) int {
+			return strings.Compare(sc.replaceIDsWithNames(a), sc.replaceIDsWithNames(b))
+		})
 		if len(held) > 0 {
 			also = []string{pick(sc, held...)}
 			request["also"] = also
@@ -74,7 +77,8 @@ func (sc *stepContext) checkPreviewListsAllChanges(predicted object, before *obs
 			return step["outcome"] == "done" && (step.id() == c.id || resource == c.id || ofOrganization)
 		})
 		hidden := c.field == "attributes" && c.kind == "user" && // The operator does not see withheld attributes.
-			mustEncodeJSON(before.organizationRecord()["withheld_attributes"]) != mustEncodeJSON(sc.now.organizationRecord()["withheld_attributes"])
+			mustEncodeJSON(before.organizationRecord()["withheld_attributes"]) != mustEncodeJSON(
+				sc.now.organizationRecord()["withheld_attributes"])
 		if !listed && !hidden && (!isDerivedChange(c) || predicted.getInt("done") == 0) {
 			sc.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c,
 				mustEncodeJSON(predicted["steps"]))
@@ -197,7 +201,8 @@ func (sc *stepContext) deleteOrganization() {
 	sc.deletedWithoutCopy = deleted.isSuccess() && (full || sc.level < command.Level10)
 }
 
-// restoreDeletedOrganization restores a deleted organization. If a copy was saved before the deletion, all users must be restored.
+// restoreDeletedOrganization restores a deleted organization. If a copy was saved before the deletion, all users must
+// be restored.
 func (sc *stepContext) restoreDeletedOrganization() {
 	before, lossy := sc.now, sc.deletedWithoutCopy
 	s := sc.newSubstep()
@@ -215,7 +220,8 @@ func (sc *stepContext) restoreDeletedOrganization() {
 		}
 	}
 	for _, user := range before.resources["user"] {
-		if sc.now.find("user", user.id()) == nil && !lossy && !before.newExpiryPredicate(sc.clock.Now())(user.getObject("invitation")) {
+		if sc.now.find("user", user.id()) == nil && !lossy &&
+			!before.newExpiryPredicate(sc.clock.Now())(user.getObject("invitation")) {
 			sc.fail(previews, "undoing a deletion lost a user", "%s", mustEncodeJSON(user))
 		}
 	}

@@ -47,7 +47,8 @@ func (sc *stepContext) updateOrganization(field string, change object) {
 func (sc *stepContext) requestConnection() {
 	connection := pick(sc, sc.now.resources["connection"]...)
 	created := sc.newSubstep().do(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
-	id, version := created.decodeJSON().id(), created.decodeJSON()["version"]
+	id := created.decodeJSON().id()
+	version := created.decodeJSON()["version"]
 	advance := func(row api.Spec, body object) bool {
 		body["version"] = version
 		s := sc.newSubstep().withActor(operator)

@@ -18,7 +18,8 @@ func (sc *stepContext) uploadArchive(archive response, to *region) object {
 // moveOrganization moves the organization to the other region, or cancels the move partway through.
 func (sc *stepContext) moveOrganization() {
 	from, to := sc.region, sc.otherRegion(sc.region)
-	sc.requireSuccess(sc.withActor(operator).do(do.RequestMove.Spec, sc.doAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()))
+	sc.requireSuccess(sc.withActor(operator).do(do.RequestMove.Spec,
+		sc.doAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()))
 	consent := object{"region": to.ID}
 	if !sc.newSubstep().do(do.ConsentToMove.Spec, consent).isSuccess() {
 		if owner := sc.findSignedInActor("owner"); owner == nil ||

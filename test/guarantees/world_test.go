@@ -139,7 +139,8 @@ func (w *world) advanceClock(d time.Duration) {
 	}
 }
 
-// removeExpiredRecords applies a no-op command in each region, because expired records are removed only when an entry is applied.
+// removeExpiredRecords applies a no-op command in each region, because expired records are removed only when an entry
+// is applied.
 func (w *world) removeExpiredRecords() {
 	for _, r := range w.regions {
 		r.ledger.MustApply("", &command.RaiseLevel{Level: w.level})

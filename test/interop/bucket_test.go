@@ -134,7 +134,8 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	ada := provisionUser(t, acme.SCIMClient(r.Nodes[1]), "ada", "ada@acme.example")
-	out, err := exec.CommandContext(t.Context(), r.Binary, "backup", "probe", "--config", r.Nodes[0].ConfigFile()).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), r.Binary, "backup", "probe", "--config",
+		r.Nodes[0].ConfigFile()).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "lifecycle rule") {
 		t.Errorf("the probe does not warn about old versions: %v: %s", err, out)
 	}

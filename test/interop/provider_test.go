@@ -111,7 +111,9 @@ func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 	}
 	provider := newCertifiedProvider(t, client, false)
 	tenant := newTenant(t, "certified-logout", "ada")
-	conn := tenant.createConnection(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
+	conn := tenant.createConnection(t, map[string]any{
+		"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret,
+	})
 	client["redirect_uris"] = []string{conn.RedirectURI}
 	client["post_logout_redirect_uris"] = []string{us.Nodes[0].URL + "/logout/done"}
 	provider.restart(t)
@@ -137,7 +139,9 @@ func TestCertifiedProvider_receivesForwardedPromptAndLogout(t *testing.T) {
 	}
 	provider := newCertifiedProvider(t, client, false)
 	tenant := newTenant(t, "certified-application", "ada")
-	conn := tenant.createConnection(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
+	conn := tenant.createConnection(t, map[string]any{
+		"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret,
+	})
 	client["redirect_uris"] = []string{conn.RedirectURI}
 	client["post_logout_redirect_uris"] = []string{us.Nodes[0].URL + "/logout/done"}
 	provider.restart(t)

@@ -80,8 +80,10 @@ func TestRecipes(t *testing.T) {
 	// The rows in the users table are not linked to anyone yet, so this is when an impostor could claim them.
 	createLookalikeOrganization(t, d)
 	each("a user of the other region cannot claim a row", func(t *testing.T, r recipe) {
-		d.newUser("ada").openAndClick(t, r.eu, "Sign in").requireText(t, "User 100: ada@acme.example", "Organization: Impostors")
-		d.newUser("eve").openAndClick(t, r.eu, "Sign in").requireText(t, "User 101: eve@acme.example", "Organization: Impostors")
+		d.newUser("ada").openAndClick(t, r.eu, "Sign in").requireText(t, "User 100: ada@acme.example",
+			"Organization: Impostors")
+		d.newUser("eve").openAndClick(t, r.eu, "Sign in").requireText(t, "User 101: eve@acme.example",
+			"Organization: Impostors")
 	})
 	provisionUser(t, d.scimClient(), "mallory", "bob@elsewhere.example")
 	each("an unverified address cannot claim a row", func(t *testing.T, r recipe) {
@@ -111,7 +113,8 @@ func TestRecipes(t *testing.T) {
 		requireNoError(t, err)
 		blocks := regexp.MustCompile("(?s)```sql\n(.*?);\n```").FindAllStringSubmatch(string(manual), 2)
 		query := blocks[0][1][:strings.LastIndex(blocks[0][1], "JOIN")] + blocks[1][1]
-		if ids := r.queryFirstColumn(t, "SELECT id FROM ("+query+") joined ORDER BY id"); !slices.Equal(ids, []int64{1, 2, 102}) {
+		if ids := r.queryFirstColumn(t, "SELECT id FROM ("+query+") joined ORDER BY id"); !slices.Equal(ids,
+			[]int64{1, 2, 102}) {
 			t.Errorf("the query returned the rows %v", ids)
 		}
 	})
@@ -133,7 +136,8 @@ func TestRecipes(t *testing.T) {
 		ada.browse(t, r.us).requireText(t, "User 1:")
 	})
 
-	requireNoError(t, d.operatorClient(0).Do(t.Context(), http.MethodPost, "/roles", map[string]any{"id": "auditor", "name": "Auditor"}, nil))
+	requireNoError(t,
+		d.operatorClient(0).Do(t.Context(), http.MethodPost, "/roles", map[string]any{"id": "auditor", "name": "Auditor"}, nil))
 	requireNoError(t, d.operatorClient(0).Do(t.Context(), http.MethodPut, acme+"/users/"+d.userID(t, "alan")+"/roles/auditor",
 		map[string]any{}, nil))
 	replaceAttribute(t, d, "alan", "emails", []map[string]any{{"value": "turing@acme.example", "primary": true}})
@@ -195,11 +199,14 @@ func TestRecipes(t *testing.T) {
 		}
 	})
 	d.start(t)
-	each("sessions resume when the region is back", func(t *testing.T, r recipe) { ada.browse(t, r.us).requireText(t, "User 1:") })
+	each("sessions resume when the region is back", func(t *testing.T, r recipe) {
+		ada.browse(t, r.us).requireText(t, "User 1:")
+	})
 }
 
-// createLookalikeOrganization creates another customer's organization in the "eu" region, using Acme's domain. One of its users has
-// Ada's email address, marked as verified. Another has a reference ID that points to Alan's row in the users table.
+// createLookalikeOrganization creates another customer's organization in the "eu" region, using Acme's domain. One of
+// its users has Ada's email address, marked as verified. Another has a reference ID that points to Alan's row in the
+// users table.
 func createLookalikeOrganization(t *testing.T, d *devInstance) {
 	t.Helper()
 	var users []oidctest.User
@@ -229,7 +236,8 @@ func createLookalikeOrganization(t *testing.T, d *devInstance) {
 func setReferenceID(t *testing.T, operator region.API, organization, userID, id string) {
 	t.Helper()
 	users := []map[string]any{{"id": userID, "reference_id": id}}
-	requireNoError(t, operator.Do(t.Context(), http.MethodPut, organization+"/reference-ids", map[string]any{"users": users}, nil))
+	requireNoError(t,
+		operator.Do(t.Context(), http.MethodPut, organization+"/reference-ids", map[string]any{"users": users}, nil))
 }
 
 // replaceAttribute changes an attribute of an Acme user over SCIM.

@@ -83,7 +83,8 @@ func (r *Region) forEachResource(
 ) error {
 	for read := 0; ; {
 		query := url.Values{"startIndex": {fmt.Sprint(read + 1)}, "count": {"500"}, "attributes": {"id," + attribute}}
-		status, raw, err := Call(ctx, r.Client, http.MethodGet, o.SCIMBaseURL(r.Nodes[0])+path+"?"+query.Encode(), o.Token, "", nil)
+		status, raw, err := Call(ctx, r.Client, http.MethodGet, o.SCIMBaseURL(r.Nodes[0])+path+"?"+query.Encode(),
+			o.Token, "", nil)
 		var list struct {
 			Total     int `json:"totalResults"`
 			Resources []json.RawMessage
@@ -107,7 +108,8 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 	for token := ""; ; {
 		var page api.Teams
 		query := url.Values{"page_size": {"200"}, "page_token": {token}}
-		if err := r.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/teams?"+query.Encode(), nil, &page); err != nil {
+		if err := r.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/teams?"+query.Encode(), nil,
+			&page); err != nil {
 			return err
 		}
 		for _, team := range page.Teams {

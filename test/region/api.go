@@ -54,7 +54,8 @@ func (r *Region) NewOrganization(
 	var created struct {
 		Token string `json:"token"`
 	}
-	err := r.CallAdmin(ctx, node, http.MethodPost, "/organizations/"+o.ID+"/scim-tokens", map[string]any{"name": "test"}, &created)
+	err := r.CallAdmin(ctx, node, http.MethodPost, "/organizations/"+o.ID+"/scim-tokens",
+		map[string]any{"name": "test"}, &created)
 	if err != nil {
 		return Organization{}, err
 	}

@@ -28,7 +28,8 @@ func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permissio
 	}
 	defer provider.Close()
 	node, path := r.Nodes[0], "/organizations/"+o.ID
-	admin, scim := r.AdminAPI(node), API{r.Client, o.SCIMBaseURL(node), o.Token}
+	admin := r.AdminAPI(node)
+	scim := API{r.Client, o.SCIMBaseURL(node), o.Token}
 	var connection, user struct{ ID string }
 	fields := map[string]any{"issuer": provider.Issuer(), "client_id": "consent", "client_secret": ownerPassword}
 	if err := admin.Do(ctx, http.MethodPost, path+"/connections", fields, &connection); err != nil {

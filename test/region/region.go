@@ -394,7 +394,9 @@ func (o *Options) addresses() ([]listenAddresses, error) {
 		all = append(all, listenAddresses{host + ":8080", host + ":9080", host + ":7946"})
 	}
 	for n := 1; o.Port != 0 && n <= o.Size; n++ {
-		all = append(all, listenAddresses{LoopbackAddress(o.Port + n), LoopbackAddress(o.Port + 10 + n), LoopbackAddress(o.Port + 20 + n)})
+		all = append(all, listenAddresses{
+			LoopbackAddress(o.Port + n), LoopbackAddress(o.Port + 10 + n), LoopbackAddress(o.Port + 20 + n),
+		})
 	}
 	if all != nil {
 		return all, nil

@@ -121,16 +121,19 @@ type defect struct {
 func serverDefects() []defect {
 	return []defect{
 		{
-			"a deletion is acknowledged and not done", "entra", ackWithoutForwarding(matchRequest(http.MethodDelete, "/Users/")),
+			"a deletion is acknowledged and not done", "entra",
+			ackWithoutForwarding(matchRequest(http.MethodDelete, "/Users/")),
 			simulate.KindExtra,
 		},
 		{
 			"a new member is acknowledged and forgotten", "entra",
-			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Groups/", `"op":"Add","path":"members"`)), simulate.KindLost,
+			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Groups/", `"op":"Add","path":"members"`)),
+			simulate.KindLost,
 		},
 		{
 			"a member who left stays", "jumpcloud",
-			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Groups/", `"op":"remove","path":"members"`)), simulate.KindExtra,
+			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Groups/", `"op":"remove","path":"members"`)),
+			simulate.KindExtra,
 		},
 		{
 			"a change is acknowledged and forgotten", "jumpcloud",
@@ -142,7 +145,8 @@ func serverDefects() []defect {
 		},
 		{
 			"a new name is acknowledged and forgotten", "jumpcloud",
-			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Groups/", `"path":"displayName"`)), simulate.KindMismatch,
+			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Groups/", `"path":"displayName"`)),
+			simulate.KindMismatch,
 		},
 		{
 			"a group's members are not stored", "okta-wizard", ackWithoutForwarding(matchRequest(http.MethodPut, "/Groups/")),
@@ -163,7 +167,10 @@ func serverDefects() []defect {
 		},
 		{"a filter is ignored", "entra", ignoreFilters(), simulate.KindBadResponse},
 		{"nothing can be changed", "auth0", rejectOnce(matchRequest(http.MethodPut, "/Users/")), simulate.KindRejected},
-		{"nothing can ever be deleted", "google", failMatchingRequests(matchRequest(http.MethodDelete, "/Users/")), simulate.KindFailed},
+		{
+			"nothing can ever be deleted", "google", failMatchingRequests(matchRequest(http.MethodDelete, "/Users/")),
+			simulate.KindFailed,
+		},
 	}
 }
 

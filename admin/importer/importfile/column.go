@@ -135,7 +135,8 @@ func (p *Plan) checkHeader(t *table) error {
 	}
 	for _, c := range p.options.columnMappings() {
 		if !t.hasColumn(c.field) {
-			p.addNote(Source{Location: t.file}, fmt.Sprintf("cannot find the column %q specified for the field %s", c.header, c.field))
+			p.addNote(Source{Location: t.file},
+				fmt.Sprintf("cannot find the column %q specified for the field %s", c.header, c.field))
 		}
 	}
 	if !slices.ContainsFunc([]string{
@@ -143,7 +144,8 @@ func (p *Plan) checkHeader(t *table) error {
 	}, t.hasColumn) {
 		return errors.New("the table has no email, team or organization column; map one with a flag such as --column email=Contact")
 	}
-	if !t.hasColumn("organization") && !t.hasColumn("organization_id") && !t.hasColumn("organization_slug") && p.options.Organization == "" {
+	if !t.hasColumn("organization") && !t.hasColumn("organization_id") && !t.hasColumn("organization_slug") &&
+		p.options.Organization == "" {
 		return errors.New("the table has no organization column; specify --organization")
 	}
 	var ignored []string
@@ -167,8 +169,8 @@ type columnStats struct {
 	firstRestriction string // line and value of the first cell that may restrict an account
 }
 
-// scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It returns an error if any unmapped columns
-// might mark accounts as disabled or locked. The error lists those columns.
+// scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It returns an error
+// if any unmapped columns might mark accounts as disabled or locked. The error lists those columns.
 func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	columns := make([]columnStats, len(t.header))
 	t.escaped = make([]bool, len(t.header))

@@ -57,8 +57,9 @@ type realmGroup struct {
 type realmOrganization struct {
 	ID, Name, Alias string
 	Enabled         *bool
-	Domains         []struct{ Name, IdentityProviderAlias string } // Since Keycloak 26.8, each domain specifies its identity provider.
-	Members         []struct {
+	// Since Keycloak 26.8, each domain specifies its identity provider.
+	Domains []struct{ Name, IdentityProviderAlias string }
+	Members []struct {
 		Username string
 		Groups   []string // group IDs
 	}
@@ -108,7 +109,8 @@ func (k keycloakExport) addToPlan(p *Plan) error {
 	case len(selected) != 1:
 		return fmt.Errorf("the export contains the realms %s; choose one with --realm", strings.Join(names, ", "))
 	case k[selected[0]].Enabled != nil && !*k[selected[0]].Enabled:
-		return fmt.Errorf(`realm %s is disabled in Keycloak; to import it anyway, set "enabled" to true in the file`, selected[0])
+		return fmt.Errorf(`realm %s is disabled in Keycloak; to import it anyway, set "enabled" to true in the file`,
+			selected[0])
 	case len(k[selected[0]].Organizations) == 0 && p.options.Organization == "":
 		return fmt.Errorf("realm %s has no organizations; use --organization to specify where to import its users", selected[0])
 	}
@@ -129,9 +131,10 @@ func (k keycloakExport) addToPlan(p *Plan) error {
 type realmImport struct {
 	*Plan
 	*realm
-	memberships map[string][]orgMembership                     // keyed by username
-	accounts    map[*Organization]map[string]api.ImportAccount // the inner map is keyed by identity provider alias; each account's Subject is empty
-	groups      map[string]realmGroup                          // keyed by group path; each group's Name is its team name
+	memberships map[string][]orgMembership // keyed by username
+	// the inner map is keyed by identity provider alias; each account's Subject is empty
+	accounts map[*Organization]map[string]api.ImportAccount
+	groups   map[string]realmGroup // keyed by group path; each group's Name is its team name
 	// attributed records which realm groups belong to each organization. A group belongs to an organization if at least
 	// one group member is in that organization and no other.
 	attributed map[orgGroup]bool
@@ -326,7 +329,8 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		unverified = new(true)
 	}
 	if prof.email == "" {
-		if prof.email, _ = text.ParseEmail(user.Username); prof.email != "" { // Keycloak does not verify an email address that is used as a username.
+		if prof.email, _ = text.ParseEmail(user.Username); prof.email != "" {
+			// Keycloak does not verify an email address that is used as a username.
 			unverified = new(true)
 		}
 	}

@@ -132,8 +132,8 @@ func (p *realmProvider) secret() api.Secret {
 // socialProviders lists the Keycloak provider types that let anyone create an account.
 var socialProviders = strings.Fields("apple bitbucket facebook github gitlab google instagram linkedin linkedin-openid-connect microsoft paypal stackoverflow twitter")
 
-// allowsJustInTimeProvisioning reports whether Keycloak added every new user of the identity provider to the organization. If not,
-// it adds a finding with the reason.
+// allowsJustInTimeProvisioning reports whether Keycloak added every new user of the identity provider to the
+// organization. If not, it adds a finding with the reason.
 func (r *realmImport) allowsJustInTimeProvisioning(p *realmProvider, owner providerOwner, domains []string) bool {
 	condition := r.describeNewUserRestriction(p)
 	switch {

@@ -23,7 +23,9 @@ func buildRealmJSON(provider, flows string) string {
 
 func checkFinding(t *testing.T, p *Plan, name, reason string) {
 	t.Helper()
-	if !slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.Description == name && strings.Contains(f.Reason, reason) }) {
+	if !slices.ContainsFunc(p.Findings, func(f Finding) bool {
+		return f.Description == name && strings.Contains(f.Reason, reason)
+	}) {
 		t.Errorf("no finding contains %q for %s: %+v", reason, name, p.Findings)
 	}
 }

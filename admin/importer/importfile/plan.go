@@ -396,7 +396,8 @@ func (o *Organization) addTeam(next *Team) (int, error) {
 		if !known || k.field == "name" && valuesConflict(o.Teams[i].SCIMID, next.SCIMID) {
 			continue
 		}
-		if other := o.Teams[i]; valuesConflict(other.ReferenceID, next.ReferenceID) || valuesConflict(other.SCIMID, next.SCIMID) {
+		if other := o.Teams[i]; valuesConflict(other.ReferenceID, next.ReferenceID) ||
+			valuesConflict(other.SCIMID, next.SCIMID) {
 			return 0, fmt.Errorf("the team at %s has the same %s but a different ID", other.Location, k.field)
 		}
 		index = i

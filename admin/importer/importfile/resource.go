@@ -37,7 +37,8 @@ func (prof *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	if userName == "" {
 		return p
 	}
-	user := newObjectOmittingEmpty("userName", userName, "externalId", prof.externalID, "displayName", prof.name, "title", prof.title,
+	user := newObjectOmittingEmpty("userName", userName, "externalId", prof.externalID, "displayName", prof.name,
+		"title", prof.title,
 		"locale", prof.locale, "timezone", prof.timeZone)
 	user["schemas"], user["active"] = []string{userSchema}, !prof.inactive
 	if prof.email != "" {
@@ -46,7 +47,8 @@ func (prof *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	if name := newObjectOmittingEmpty("givenName", prof.givenName, "familyName", prof.familyName); len(name) > 0 {
 		user["name"] = name
 	}
-	enterprise := newObjectOmittingEmpty("department", prof.department, "division", prof.division, "costCenter", prof.costCenter,
+	enterprise := newObjectOmittingEmpty("department", prof.department, "division", prof.division, "costCenter",
+		prof.costCenter,
 		"employeeNumber", prof.employeeNumber)
 	if len(enterprise) > 0 {
 		user["schemas"], user[enterpriseSchema] = []string{userSchema, enterpriseSchema}, enterprise

@@ -215,7 +215,8 @@ func appendUnique[T comparable](list []T, item T) []T {
 }
 
 func (p *Plan) resolveRowOrganization(r *row) (*Organization, error) {
-	name, slug := r.getSingleLine("organization"), r.get("organization_slug")
+	name := r.getSingleLine("organization")
+	slug := r.get("organization_slug")
 	named := api.ImportOrganization{KnownAs: cmp.Or(slug, name), IgnoreNames: slug != "", ReferenceID: r.get("organization_id")}
 	if named.KnownAs+named.ReferenceID == "" {
 		return p.defaultOrganization()

@@ -119,8 +119,8 @@ func isSCIMResource(document json.RawMessage) bool {
 	return true
 }
 
-// rejectNonSCIMStateAttributes rejects an active user who has a non-SCIM state attribute, such as "enabled": false. The import would drop
-// that attribute and leave the user active.
+// rejectNonSCIMStateAttributes rejects an active user who has a non-SCIM state attribute, such as "enabled": false. The
+// import would drop that attribute and leave the user active.
 func rejectNonSCIMStateAttributes(attributes map[string]json.RawMessage) error {
 	if string(attributes["active"]) == "false" {
 		return nil

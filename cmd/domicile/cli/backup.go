@@ -120,7 +120,8 @@ func (c *client) downloadBackup(
 	if ring != nil {
 		verified, err := storage.VerifyBackup(bufio.NewReader(copied), ring)
 		if err != nil {
-			_, _ = io.Copy(io.Discard, body) // Read the rest of the body, because the node cannot start another backup until this download ends.
+			// Read the rest of the body, because the node cannot start another backup until this download ends.
+			_, _ = io.Copy(io.Discard, body)
 			return 0, nil, err
 		}
 		summary = &verified

@@ -286,7 +286,8 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 }
 
 func confirmStartOver(cmd *cobra.Command, l backupLocation, backups []backup.Backup, yes bool) error {
-	cmd.PrintErrf("Backups in %s: %d (newest: %s). The new region will contain NONE of the data in these backups.\n", l.store.Location,
+	cmd.PrintErrf("Backups in %s: %d (newest: %s). The new region will contain NONE of the data in these backups.\n",
+		l.store.Location,
 		len(backups), backups[0].Name)
 	switch {
 	case yes:

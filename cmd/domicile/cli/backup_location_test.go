@@ -153,7 +153,8 @@ func TestOrgRestore_failsFastIfBackupLocationFails(t *testing.T) {
 	for _, args := range [][]string{
 		{"org", "restore", "acme", "--from", "2030-01-01T00:00:00Z", "--dry-run"}, {"backup", "now"}, {"backup", "list"},
 	} {
-		if err := s.runAgainstURL(ctx, s.url, args...); err == nil || !strings.Contains(err.Error(), "no such file or directory") {
+		if err := s.runAgainstURL(ctx, s.url, args...); err == nil ||
+			!strings.Contains(err.Error(), "no such file or directory") {
 			t.Errorf("%q: %v", args, err)
 		}
 	}

@@ -113,8 +113,10 @@ func newConnectionAlgorithmCommand(res resource[api.Connection]) *cobra.Command 
 		Short: "Accept the identity provider's new signing algorithm, or keep the current one",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
-	accept := cmd.Flags().String("accept", "", "algorithm to accept, such as ES256; must be the current algorithm or the identity provider's new one")
-	anyAlgorithm := cmd.Flags().Bool("any", false, "accept any algorithm at the next sign-in, and require that algorithm from then on")
+	accept := cmd.Flags().String("accept", "",
+		"algorithm to accept, such as ES256; must be the current algorithm or the identity provider's new one")
+	anyAlgorithm := cmd.Flags().Bool("any", false,
+		"accept any algorithm at the next sign-in, and require that algorithm from then on")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *anyAlgorithm == (*accept != "") {
 			return Usagef("specify exactly one of --accept and --any")

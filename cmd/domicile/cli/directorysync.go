@@ -12,7 +12,8 @@ func newDirectorySyncCommand() *cobra.Command {
 	return newCommandGroup("directory-sync", "Manage and review requests for directory sync (SCIM)", t,
 		newShowCommand(res, "request", do.RequestDirectorySync, ""),
 		newShowCommand(res, "withdraw", do.WithdrawDirectorySync, "Withdraw a directory sync request"),
-		newShowCommand(res, "return", do.ReturnDirectorySync, "Return a directory sync request to its author with a note (operator only)"),
+		newShowCommand(res, "return", do.ReturnDirectorySync,
+			"Return a directory sync request to its author with a note (operator only)"),
 		newShowCommand(res, "approve", do.ApproveDirectorySync, "Approve a directory sync request (operator only)"),
 		newShowCommand(res, "activate", do.ActivateDirectorySync, ""))
 }

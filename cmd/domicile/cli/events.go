@@ -174,7 +174,8 @@ func newWebhookCommand() *cobra.Command {
 		},
 	}
 	cmd := newCommandGroup("webhook", "Manage webhooks, which deliver events to your URLs", t,
-		newShowCommand(res, "create", do.CreateWebhook, "Create a webhook and print its signing secret, which is shown only once",
+		newShowCommand(res, "create", do.CreateWebhook,
+			"Create a webhook and print its signing secret, which is shown only once",
 			"domicile webhook create --name Product --to https://product.example/events --type user."),
 		newListCommand(res, "list", do.ListWebhooks, "List webhooks"),
 		newShowCommand(res, "get", do.GetWebhook, "Show a webhook and its recent deliveries"),

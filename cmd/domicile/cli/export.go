@@ -267,7 +267,8 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 			return nil, err
 		}
 		role := row.getString("role")
-		needsDetails = role != "" && role != "member" || row.getString("roles") != "" // a user with only the default role needs no details
+		// a user with only the default role needs no details
+		needsDetails = role != "" && role != "member" || row.getString("roles") != ""
 	}
 	if !needsDetails {
 		return row, nil

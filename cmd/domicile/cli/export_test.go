@@ -178,7 +178,8 @@ func TestOrgExport_writesOrganizationData(t *testing.T) {
 		if file.Rows != nil && len(readJSON[[]any](t, filepath.Join(dir, file.Name))) != *file.Rows {
 			t.Errorf("%s does not have %d rows", file.Name, *file.Rows)
 		}
-		if formatted, err := marshalPrintableJSON(json.RawMessage(text), ""); err != nil || string(formatted)+"\n" != string(text) {
+		if formatted, err := marshalPrintableJSON(json.RawMessage(text), ""); err != nil ||
+			string(formatted)+"\n" != string(text) {
 			t.Errorf("%s is not indented correctly, %v:\n%.300s", file.Name, err, text)
 		}
 		for _, secret := range secrets {

@@ -81,7 +81,8 @@ func newImportCommand() *cobra.Command {
 func (f *importFlags) parse(files int) (err error) {
 	for _, column := range f.columns {
 		if name, header, ok := strings.Cut(column, "="); !ok || f.SetColumn(name, header) != nil {
-			return Usagef("--column must be FIELD=HEADER, where FIELD is one of %s", strings.Join(importfile.FieldNames(), ", "))
+			return Usagef("--column must be FIELD=HEADER, where FIELD is one of %s",
+				strings.Join(importfile.FieldNames(), ", "))
 		}
 	}
 	if f.SCIM.Path, err = importfile.ParseSCIMPath(f.SCIM.Path); err != nil {

@@ -154,7 +154,8 @@ func TestImport_importsCSVFile(t *testing.T) {
 		t.Error("the second run wrote to the ledger")
 	}
 
-	s.runImport(1, file, "--create-organizations").assertCounts(t, "organizations", map[string]int{"created": 1, "unchanged": 1})
+	s.runImport(1, file, "--create-organizations").assertCounts(t, "organizations",
+		map[string]int{"created": 1, "unchanged": 1})
 	s.importedUser("beta-inc", "7")
 	s.runImport(0, writeFile(t, "members.csv", "user_id;team;team_id;team_role\n1;Board;t9;admin\n"), "--organization", "acme")
 	s.assertTeamMembers("acme", "Board", "ann@acme.example administrator")
@@ -465,7 +466,8 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s.run("token", "revoke", "acme", string(token.ID), "--yes")
 	s.runImport(1, append(args, "acme")...).assertFinding(t, "--organization", "has been revoked")
 	idp.call(401, "GET", "/Users", "")
-	s.runImport(0, append(args, "beta")...) // another organization may import the revoked token, in case the first import was a mistake
+	// another organization may import the revoked token, in case the first import was a mistake
+	s.runImport(0, append(args, "beta")...)
 }
 
 func TestImport_onlyAddsDataToExistingUsers(t *testing.T) {
@@ -483,7 +485,8 @@ func TestImport_onlyAddsDataToExistingUsers(t *testing.T) {
 		}
 	}
 	table(0, "id,email,role,team,team_id\n1,ann@acme.example,admin,Ops,7\n2,bob@acme.example,admin,Sales,8\n")
-	table(1, "id,email,role\n2,ann@acme.example,owner\n").assertFinding(t, "t.csv:2", "the row's ID belongs to bob@acme.example")
+	table(1, "id,email,role\n2,ann@acme.example,owner\n").assertFinding(t, "t.csv:2",
+		"the row's ID belongs to bob@acme.example")
 	table(1, "id,team,team_id\n2,Sales,7\n").assertFinding(t, "t.csv:2", `the row's ID belongs to team "Ops"`)
 	wantRole("1", directory.RoleAdministrator)
 	wantRole("2", directory.RoleAdministrator)

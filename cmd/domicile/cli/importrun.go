@@ -98,7 +98,8 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 		r.addProgress(len(o.People))
 		return nil
 	}
-	if match := out.Organization.Match; match != nil && (o.Location != "--organization" || match.By == "name" || o.IgnoreNames) {
+	if match := out.Organization.Match; match != nil &&
+		(o.Location != "--organization" || match.By == "name" || o.IgnoreNames) {
 		note := fmt.Sprintf("matches the existing organization %s by its %s", match.Slug,
 			strings.ReplaceAll(match.By, "_", " "))
 		r.addFinding(importfile.Finding{Source: o.Source, Reason: note})
@@ -118,7 +119,9 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 	}
 	orgPart.SCIM = &o.SCIM
 	if out, err = r.send(orgPart); err == nil {
-		r.recordOutcome("SCIM endpoints", &importfile.Source{Location: o.Location, Description: "SCIM endpoint of " + o.Description},
+		r.recordOutcome("SCIM endpoints", &importfile.Source{
+			Location: o.Location, Description: "SCIM endpoint of " + o.Description,
+		},
 			*cmp.Or(out.SCIM, &out.Organization))
 	}
 	return err
@@ -145,7 +148,8 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 		person.Accounts = remaining
 		person.ProviderPending = person.ProviderOnly
 		r.addFinding(importfile.Finding{
-			Source: person.Source, Reason: "skipped the linked account at " + c.Description + ", because its connection was not imported",
+			Source: person.Source,
+			Reason: "skipped the linked account at " + c.Description + ", because its connection was not imported",
 		})
 	}
 	return nil

@@ -56,7 +56,8 @@ func checkIssuers(members []api.Member, issuer string) error {
 		case m.Issuer == issuer:
 		case m.Issuer != "":
 			problems = append(problems,
-				fmt.Sprintf("%s has a certificate from CA %s (copy the new certificate and key to that node)", m.Node, m.Issuer))
+				fmt.Sprintf("%s has a certificate from CA %s (copy the new certificate and key to that node)", m.Node,
+					m.Issuer))
 		case m.State == "down":
 			problems = append(problems, m.Node+" is not responding (start or remove that node)")
 		default:

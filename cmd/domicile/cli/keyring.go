@@ -26,7 +26,8 @@ func NewKeyringCommand() *cobra.Command {
 	activate := f.String("activate", "", "ID of the key to use for encryption from now on")
 	reseal := f.Bool("reseal", false, "re-encrypt the region's stored secrets with the active key")
 	status := f.Bool("status", false, "show which nodes have each key and what data still depends on it")
-	remove := f.String("remove", "", "ID of the key to remove from the file; fails if any data is still encrypted with that key")
+	remove := f.String("remove", "",
+		"ID of the key to remove from the file; fails if any data is still encrypted with that key")
 	cmd.MarkFlagsMutuallyExclusive("activate", "reseal", "status", "remove")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {

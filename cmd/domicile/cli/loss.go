@@ -88,7 +88,8 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 		Example: "domicile loss restore acme 4711 ada@acme.example\ndomicile loss restore acme 4711 --group IT --since '2026-12-22 20:14:03Z'",
 		Args:    ValidateArgs(cobra.MinimumNArgs(2)),
 	}
-	people := cmd.Flags().StringArray("person", nil, "restore access only for the user with this ID, name or email address (repeatable)")
+	people := cmd.Flags().StringArray("person", nil,
+		"restore access only for the user with this ID, name or email address (repeatable)")
 	groups := cmd.Flags().StringArray("group", nil,
 		"restore only access that was lost through the group with this ID or name (repeatable)")
 	since := cmd.Flags().String("since", "",

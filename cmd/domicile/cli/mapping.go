@@ -20,7 +20,8 @@ func newMappingCommand() *cobra.Command {
 		newShowCommand(res, "get", api.Do.GetAccess, "Show the active group mappings"),
 		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
 		newMappingUndoCommand(t), newMappingTakeOverCommand(res),
-		newMappingWaitOrActivateCommand(t, "wait", "Keep syncing groups, but do not apply the group mappings until you run 'domicile mapping activate'", true),
+		newMappingWaitOrActivateCommand(t, "wait",
+			"Keep syncing groups, but do not apply the group mappings until you run 'domicile mapping activate'", true),
 		newMappingWaitOrActivateCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
@@ -200,7 +201,8 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 		Args:  ValidateArgs(cobra.ExactArgs(1)),
 	}
 	flags := addApplyFlags(cmd)
-	version := cmd.Flags().Uint64("version", 0, "version to restore, as listed by 'domicile mapping history' (default: the previous version)")
+	version := cmd.Flags().Uint64("version", 0,
+		"version to restore, as listed by 'domicile mapping history' (default: the previous version)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		versions, err := t.listMappingVersions(cmd, args[0])
 		if err != nil {

@@ -160,8 +160,8 @@ func (f eventFeed) FetchSource(ctx context.Context, organization string) (source
 	return source, markPermanentIfClientError(err)
 }
 
-// markPermanentIfClientError marks an API error as permanent if retrying cannot fix it. A permanent error stops the mirror. Other
-// errors are returned unchanged.
+// markPermanentIfClientError marks an API error as permanent if retrying cannot fix it. A permanent error stops the
+// mirror. Other errors are returned unchanged.
 func markPermanentIfClientError(err error) error {
 	if status := errorStatus(err); status/100 == 4 && status != http.StatusRequestTimeout &&
 		status != http.StatusTooManyRequests {
@@ -176,7 +176,9 @@ func (f eventFeed) OpenSnapshot(ctx context.Context, organization string) (io.Re
 }
 
 // FetchEvents implements mirror.Feed.
-func (f eventFeed) FetchEvents(ctx context.Context, organization, after string, wait time.Duration) (page api.Events, err error) {
+func (f eventFeed) FetchEvents(
+	ctx context.Context, organization, after string, wait time.Duration,
+) (page api.Events, err error) {
 	query := url.Values{"after": {after}, "page_size": {"1000"}, "wait": {strconv.Itoa(int(wait.Seconds()))}}
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "?"+query.Encode()), nil, &page)
 	if status := errorStatus(err); status == http.StatusGone || status == http.StatusBadRequest {

@@ -19,7 +19,8 @@ import (
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.MoveStatus]{target: t, table: newMoveStatusTable}
-	return newCommandGroup("move", "Move an organization to another cluster step by step ('domicile org move' runs all the steps for you)", t,
+	return newCommandGroup("move",
+		"Move an organization to another cluster step by step ('domicile org move' runs all the steps for you)", t,
 		newShowCommand(res, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
 		newMoveDestinationCommand(t),
 		newMoveStepCommand(res, "request", do.RequestMove, "to",

@@ -255,5 +255,6 @@ func TestOrgRestore_restoresAllDeletedData(t *testing.T) {
 	withLogs := s.exportFiles("index", "audit")
 	s.run("org", "delete", "acme", "--yes")
 	s.run(restore[:6]...)
-	assertExportsEqual(t, s.exportFiles(), withLogs, `"cursor": .*`) // the cursor changes, so that consumers read a new snapshot
+	// the cursor changes, so that consumers read a new snapshot
+	assertExportsEqual(t, s.exportFiles(), withLogs, `"cursor": .*`)
 }

@@ -58,7 +58,8 @@ func NewParentCommand(use, short string, children ...*cobra.Command) *cobra.Comm
 		Use: use, Short: short,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return Usagef("'%s' has no subcommand %q; run '%s --help' for usage", cmd.CommandPath(), args[0], cmd.CommandPath())
+				return Usagef("'%s' has no subcommand %q; run '%s --help' for usage", cmd.CommandPath(), args[0],
+					cmd.CommandPath())
 			}
 			return nil
 		},

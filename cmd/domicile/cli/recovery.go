@@ -34,7 +34,8 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 			if err := confirmRestorePlan(cmd, t, &plan, yes); err != nil {
 				return err
 			}
-			body["backup"] = plan.Backup.Name // select the backup by name, because a timestamp might now match a different backup
+			// select the backup by name, because a timestamp might now match a different backup
+			body["backup"] = plan.Backup.Name
 			for total := (api.Recovered{}); ; {
 				result, err := sendRestoreRequest(t, cmd, o, args, body)
 				if err != nil {

@@ -23,7 +23,8 @@ func newRoleCommand() *cobra.Command {
 }
 
 func newAssignRoleCommand(t *target) *cobra.Command {
-	cmd := newShowCommand(newUserAccessResource(t), "give-role", api.Do.GiveRole, "Manually assign an organization role to a user")
+	cmd := newShowCommand(newUserAccessResource(t), "give-role", api.Do.GiveRole,
+		"Manually assign an organization role to a user")
 	cmd.Long = "Assigns an organization role to a user: owner, administrator, or a custom role (see 'domicile role list')."
 	cmd.Example = "domicile user give-role acme ada@acme.example administrator --expires 30d"
 	return cmd

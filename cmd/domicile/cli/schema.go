@@ -25,8 +25,10 @@ func newSchemaCommand() *cobra.Command {
 func newSchemaPutCommand(t *target) *cobra.Command {
 	var resource string
 	cmd := &cobra.Command{
-		Use: "put ORGANIZATION FILE", Short: "Create an extension schema or add attributes to one", Args: ValidateArgs(cobra.ExactArgs(2)),
-		Long: "Reads a schema in the format of RFC 7643 section 7 from a file, or from standard input if FILE is -. You can add\nattributes to an existing schema. You cannot remove attributes, because users or groups may have values for them.",
+		Use:   "put ORGANIZATION FILE",
+		Short: "Create an extension schema or add attributes to one",
+		Args:  ValidateArgs(cobra.ExactArgs(2)),
+		Long:  "Reads a schema in the format of RFC 7643 section 7 from a file, or from standard input if FILE is -. You can add\nattributes to an existing schema. You cannot remove attributes, because users or groups may have values for them.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			document, err := readJSONObject(args[1], cmd.InOrStdin())
 			if err != nil {

@@ -70,7 +70,8 @@ func (f *simulateFlags) addFlags(cmd *cobra.Command) {
 	flags.IntVar(&f.groups, "groups", 10, "number of groups in the initial cycle")
 	flags.IntVar(&f.cycles, "cycles", 2, "number of incremental cycles after the initial one")
 	flags.Uint64Var(&f.seed, "seed", 1, "random seed; the same seed produces the same directory and the same changes")
-	flags.IntVar(&f.concurrency, "concurrency", 0, "number of concurrent requests (the default depends on the identity provider)")
+	flags.IntVar(&f.concurrency, "concurrency", 0,
+		"number of concurrent requests (the default depends on the identity provider)")
 	flags.Float64Var(&f.rate, "rate", 0, "maximum number of requests per second (default: no limit)")
 	flags.BoolVar(&f.keep, "keep", false, "keep the test directory after the run (the default unless --clean-up is set)")
 	flags.BoolVar(&f.cleanUp, "clean-up", false, "delete the test directory after the run")

@@ -43,32 +43,33 @@ func newAuditExportCommand(t *target) *cobra.Command {
 
 func newAuditVerifyCommand(t *target) *cobra.Command {
 	var after, afterCA string
-	cmd := newVerifyCommand("Verify that an audit log export is complete and unmodified (no running region required)", func(cmd *cobra.Command, ca, file string) error {
-		s, log, err := readAuditLog(cmd, "--ca", ca, file)
-		if err != nil {
-			return err
-		}
-		if after != "" {
-			earlierStatement, earlier, err := readAuditLog(cmd, "--after-ca", cmp.Or(afterCA, ca), after)
+	cmd := newVerifyCommand("Verify that an audit log export is complete and unmodified (no running region required)",
+		func(cmd *cobra.Command, ca, file string) error {
+			s, log, err := readAuditLog(cmd, "--ca", ca, file)
 			if err != nil {
 				return err
 			}
-			if earlierStatement.At.After(s.At) {
-				return Usagef("the file passed to --after must be the older of the two exports")
+			if after != "" {
+				earlierStatement, earlier, err := readAuditLog(cmd, "--after-ca", cmp.Or(afterCA, ca), after)
+				if err != nil {
+					return err
+				}
+				if earlierStatement.At.After(s.At) {
+					return Usagef("the file passed to --after must be the older of the two exports")
+				}
+				if err := log.VerifyContinuity(earlier, s.At); err != nil {
+					return fmt.Errorf("%s: %w", file, err)
+				}
 			}
-			if err := log.VerifyContinuity(earlier, s.At); err != nil {
-				return fmt.Errorf("%s: %w", file, err)
-			}
-		}
-		cmd.PrintErrln(describeSignature(&s))
-		return t.print(cmd.OutOrStdout(), log, table{rows: [][]string{
-			{"log of", cmp.Or(log.Organization, "the region")},
-			{"rows", fmt.Sprint(log.Rows)},
-			{"of these older than the chain", fmt.Sprint(log.Unchained)},
-			{"rows pruned before them", fmt.Sprint(log.Pruned)},
-			{"values erased", fmt.Sprint(log.Erased)},
-		}})
-	})
+			cmd.PrintErrln(describeSignature(&s))
+			return t.print(cmd.OutOrStdout(), log, table{rows: [][]string{
+				{"log of", cmp.Or(log.Organization, "the region")},
+				{"rows", fmt.Sprint(log.Rows)},
+				{"of these older than the chain", fmt.Sprint(log.Unchained)},
+				{"rows pruned before them", fmt.Sprint(log.Pruned)},
+				{"values erased", fmt.Sprint(log.Erased)},
+			}})
+		})
 	cmd.Flags().StringVar(&after, "after", "",
 		"also verify that the log has not been rewritten since the earlier export in `file`")
 	cmd.Flags().StringVar(&afterCA, "after-ca", "",

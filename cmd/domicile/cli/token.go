@@ -12,7 +12,8 @@ func newTokenCommand() *cobra.Command {
 		target: t, columns: "NAME name, ENDS WITH hint, CREATED created_at, EXPIRES expires_at, LAST USED last_used_at, FROM last_ip, ID id", emptyText: "No SCIM tokens.", firstRows: "token, scim base",
 	}
 	return newCommandGroup("token", "Manage an organization's SCIM bearer tokens", t,
-		withDefaultName(newShowCommand(res, "create", do.CreateScimToken, "Create a SCIM token and print it; the token is shown only once")),
+		withDefaultName(newShowCommand(res, "create", do.CreateScimToken,
+			"Create a SCIM token and print it; the token is shown only once")),
 		newListCommand(res, "list", do.ListScimTokens, "List an organization's SCIM tokens"),
 		newActionCommand(t, "revoke", do.RevokeScimToken, "Revoke a SCIM token", "Revoked token %s."))
 }

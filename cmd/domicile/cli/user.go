@@ -58,7 +58,8 @@ func newUserInviteCommand(res resource[api.UserWithGroups]) *cobra.Command {
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewUser]())
 	teams := cmd.Flags().StringArray("team", nil, "ID or name of a team to add the user to (repeatable)")
-	teamRole := cmd.Flags().String("team-role", "member", "the user's role in the teams given with --team: member or administrator")
+	teamRole := cmd.Flags().String("team-role", "member",
+		"the user's role in the teams given with --team: member or administrator")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.buildBody(cmd)
 		if err != nil {

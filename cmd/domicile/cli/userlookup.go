@@ -93,7 +93,8 @@ func requireSingleMatch[T any](matches []T, name string, describe func(T) (id, l
 		id, label := describe(match)
 		candidates = append(candidates, id+" ("+label+")")
 	}
-	return "", fmt.Errorf("%s is ambiguous (%d matches); specify one of these IDs: %s", name, len(matches), strings.Join(candidates, ", "))
+	return "", fmt.Errorf("%s is ambiguous (%d matches); specify one of these IDs: %s", name, len(matches),
+		strings.Join(candidates, ", "))
 }
 
 // resolveUsers resolves IDs, user names or email addresses to user IDs.

@@ -40,7 +40,8 @@ const portCount = 300
 // is too long for a socket.
 func (o *Options) Validate() error {
 	if o.BasePort < 1 || o.BasePort > 1<<16-portCount {
-		return fmt.Errorf("the dev installation needs %d ports, so the base port must be between 1 and %d (got %d)", portCount, 1<<16-portCount,
+		return fmt.Errorf("the dev installation needs %d ports, so the base port must be between 1 and %d (got %d)",
+			portCount, 1<<16-portCount,
 			o.BasePort)
 	}
 	dir, err := filepath.Abs(o.Dir)
@@ -110,7 +111,8 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 }
 
-// removeInstallation removes an earlier dev installation. It returns an error if the directory does not look like a dev installation.
+// removeInstallation removes an earlier dev installation. It returns an error if the directory does not look like a dev
+// installation.
 func removeInstallation(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0 {

@@ -84,7 +84,8 @@ type SpareClientManifest struct {
 type LoginManifest struct {
 	Email    string `json:"email"`
 	Password string `json:"password"`
-	Owner    bool   `json:"owner,omitempty"` // whether the user is an organization owner, with full access to the organization's console
+	// whether the user is an organization owner, with full access to the organization's console
+	Owner bool `json:"owner,omitempty"`
 }
 
 var ownerSuffix = map[bool]string{true: "  owner of their organization"}

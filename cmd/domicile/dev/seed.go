@@ -130,8 +130,8 @@ func ownerConsoleURL(rl regionLayout, connection ConnectionManifest) string {
 	return rl.loginURL() + "/initiate/" + url.PathEscape(connection.ID) + "?" + query.Encode()
 }
 
-// provisionUsersAndGroups creates users and groups through SCIM. It returns the ID of the first user, who will become the owner of
-// the organization.
+// provisionUsersAndGroups creates users and groups through SCIM. It returns the ID of the first user, who will become
+// the owner of the organization.
 func provisionUsersAndGroups(ctx context.Context, scim region.API, d demoOrganization) (owner string, err error) {
 	members := make(map[string][]map[string]any)
 	var groups []string // in order of first appearance

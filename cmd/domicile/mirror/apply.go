@@ -50,7 +50,9 @@ func (t *transaction) apply(ctx context.Context, events []api.Event) error {
 	for part := range slices.Chunk(events, batchSize) {
 		var batch pgx.Batch
 		for i := range part {
-			emitStatements(&part[i], func(statement string, args ...any) { batch.Queue(t.substituteSchema(statement), args...) })
+			emitStatements(&part[i], func(statement string, args ...any) {
+				batch.Queue(t.substituteSchema(statement), args...)
+			})
 		}
 		if err := t.SendBatch(ctx, &batch).Close(); err != nil {
 			return err

@@ -28,7 +28,8 @@ func (m *Mirror) loadSnapshot(ctx context.Context, reason string) error {
 		return s.replaceTables(ctx, m.state.version, &m.source, func() (string, error) { return m.stageSnapshot(ctx, &s) })
 	})
 	if err == nil {
-		m.syncedAttributes, m.missedPosition = sanitizeAll(m.source.Attributes), ""
+		m.syncedAttributes = sanitizeAll(m.source.Attributes)
+		m.missedPosition = ""
 		m.Log.Info("applied the snapshot", append(s.rowCountLogAttrs(), "took", time.Since(start).Round(time.Millisecond))...)
 	}
 	return err

@@ -42,7 +42,8 @@ var (
 				email = u.Emails[0]
 			}
 			return []any{
-				e.Organization, u.ID, nullIfEmpty(u.ReferenceID), sanitize(u.UserName), nullIfEmpty(u.DisplayName), nullIfEmpty(email),
+				e.Organization, u.ID, nullIfEmpty(u.ReferenceID), sanitize(u.UserName), nullIfEmpty(u.DisplayName),
+				nullIfEmpty(email),
 				u.Verified != nil && *u.Verified,
 				sanitizeAll(u.Emails), nullIfEmpty(u.ExternalID), nullIfEmpty(u.Phone), u.Confirmed, *u.Active, u.Source,
 				toJSONB(u.Attributes), u.Created, u.Modified, false,

@@ -216,7 +216,8 @@ func mailOAuthWarning(ctx context.Context, cfg config.Config) string {
 	case errors.Is(err, egress.ErrRefusedAddress):
 		return fmt.Sprintf("sending email will fail because the host %s in mail.oauth.token_url cannot be used: %v. To allow a private network, add it to mail.oauth.allow_private", address.Host, err)
 	case err != nil:
-		return fmt.Sprintf("sending email will fail because the host %s in mail.oauth.token_url cannot be used: %v", address.Host, err)
+		return fmt.Sprintf("sending email will fail because the host %s in mail.oauth.token_url cannot be used: %v",
+			address.Host, err)
 	}
 	return ""
 }

@@ -498,7 +498,8 @@ func TestExpiredCertificate_warnsWithoutAffectingReadiness(t *testing.T) {
 	if status != http.StatusOK || !strings.Contains(text, "[!]certificate the public certificate expired") {
 		t.Errorf("/readyz returned %d %s", status, text)
 	}
-	if _, text := tn.getOpsEndpoint("/metrics"); !strings.Contains(text, "domicile_public_certificate_expiry_timestamp_seconds") {
+	if _, text := tn.getOpsEndpoint("/metrics"); !strings.Contains(text,
+		"domicile_public_certificate_expiry_timestamp_seconds") {
 		t.Error("the expiry metric is missing")
 	}
 	for !strings.Contains(log.String(), "the public certificate expired") {
@@ -511,7 +512,8 @@ func TestExpiredCertificate_warnsWithoutAffectingReadiness(t *testing.T) {
 	for left, want := range map[time.Duration]string{
 		15 * 24 * time.Hour: "", 13*24*time.Hour + time.Minute: "in 13 days", -49 * time.Hour: "2 days ago",
 	} {
-		if got := n.keys.live.describeCertificateProblem(expiry.Add(-left)); want == "" && got != "" || !strings.Contains(got, want) {
+		if got := n.keys.live.describeCertificateProblem(expiry.Add(-left)); want == "" && got != "" ||
+			!strings.Contains(got, want) {
 			t.Errorf("%s before expiry: %q", left, got)
 		}
 	}

@@ -36,11 +36,18 @@ func (n *node) buildResidencyReport(from int) ([]byte, error) {
 	}
 	called := egress.DefaultCounter.Destinations()
 	return json.Marshal(api.NodeReport{
-		Version: release.Version(), Machine: machine, Volume: describeVolume(n.cfg.DataDir, string(mounts)),
-		KeyringFrom: keyring, Keys: n.keys.keyring.IDs(), ActiveKey: n.keys.keyring.ActiveID(), Resealed: n.cluster.IsResealed(),
-		KeyringError:  n.keys.reloads.lastError(),
-		OperatorToken: n.keys.live.operatorTokenHash() != [32]byte{}, Allowed: n.allowedDestinations(),
-		Since: n.countsSince, Called: called[min(from, len(called)):min(from+destinationsPerPage, len(called))],
+		Version:        release.Version(),
+		Machine:        machine,
+		Volume:         describeVolume(n.cfg.DataDir, string(mounts)),
+		KeyringFrom:    keyring,
+		Keys:           n.keys.keyring.IDs(),
+		ActiveKey:      n.keys.keyring.ActiveID(),
+		Resealed:       n.cluster.IsResealed(),
+		KeyringError:   n.keys.reloads.lastError(),
+		OperatorToken:  n.keys.live.operatorTokenHash() != [32]byte{},
+		Allowed:        n.allowedDestinations(),
+		Since:          n.countsSince,
+		Called:         called[min(from, len(called)):min(from+destinationsPerPage, len(called))],
 		BackupWarnings: n.backups.warnings(),
 	})
 }

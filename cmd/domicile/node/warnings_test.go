@@ -20,7 +20,8 @@ func TestResidencyReport_includesKeyringError(t *testing.T) {
 	writeFile(t, tn.path("keyring.json"), []byte("{"))
 	hangUp()
 	waitForLog(t, log, "rejected the new keyring")
-	if report, err := n.buildResidencyReport(0); err != nil || !strings.Contains(string(report), `"keyring_error":"cannot load keyring`) {
+	if report, err := n.buildResidencyReport(0); err != nil ||
+		!strings.Contains(string(report), `"keyring_error":"cannot load keyring`) {
 		t.Errorf("got %s, %v", report, err)
 	}
 }

@@ -35,8 +35,9 @@ type Server struct {
 	packets net.PacketConn
 	wg      sync.WaitGroup
 
-	mu      sync.Mutex
-	records map[string][][]string   // TXT records by name, without the trailing dot; each record is a list of strings; guarded by mu
+	mu sync.Mutex
+	// TXT records by name, without the trailing dot; each record is a list of strings; guarded by mu
+	records map[string][][]string
 	hosts   map[string]*hostRecords // keyed by name, without the trailing dot; guarded by mu
 	mode    Mode                    // guarded by mu
 	queries map[string]int          // number of queries by network; guarded by mu

@@ -74,8 +74,9 @@ func (a *Authenticator) Create(options []byte) ([]byte, error) {
 	}
 	a.passkeys = append(a.passkeys, created)
 	return marshalCredential(created.id, map[string]any{
-		"clientDataJSON": encodeBase64URL(a.clientData("webauthn.create", opts.Challenge)), "attestationObject": encodeBase64URL(object),
-		"transports": []string{"internal"},
+		"clientDataJSON":    encodeBase64URL(a.clientData("webauthn.create", opts.Challenge)),
+		"attestationObject": encodeBase64URL(object),
+		"transports":        []string{"internal"},
 	})
 }
 
@@ -101,7 +102,8 @@ func (a *Authenticator) Get(options []byte) ([]byte, error) {
 		return nil, err
 	}
 	return marshalCredential(newest.id, map[string]any{
-		"clientDataJSON": encodeBase64URL(client), "authenticatorData": encodeBase64URL(data), "signature": encodeBase64URL(signature),
+		"clientDataJSON": encodeBase64URL(client), "authenticatorData": encodeBase64URL(data),
+		"signature":  encodeBase64URL(signature),
 		"userHandle": encodeBase64URL(newest.handle),
 	})
 }

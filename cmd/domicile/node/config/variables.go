@@ -21,7 +21,8 @@ func (c *Config) expandVariables() error {
 		if !variableName.MatchString(name) {
 			errs = append(errs, fmt.Errorf("variables[%d] %q must be the name of an environment variable, like NODE", i, name))
 		} else if value == "" {
-			errs = append(errs, fmt.Errorf("environment variable %s is listed in the variables setting but is unset or empty", name))
+			errs = append(errs,
+				fmt.Errorf("environment variable %s is listed in the variables setting but is unset or empty", name))
 		}
 		pairs = append(pairs, "${"+name+"}", value)
 	}

@@ -52,7 +52,9 @@ func TestExpandVariables_insertsValuesLiterally(t *testing.T) {
 func TestExpandVariables_reportsInvalidEntries(t *testing.T) {
 	t.Setenv("NODE", "")
 	_, err := load(t, minimalConfig+`variables: [NODE, "${NODE}"]`)
-	for _, want := range []string{"NODE is listed in the variables setting but is unset or empty", `variables[1] "${NODE}" must be the name`} {
+	for _, want := range []string{
+		"NODE is listed in the variables setting but is unset or empty", `variables[1] "${NODE}" must be the name`,
+	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}

@@ -172,8 +172,17 @@ func New(p Parts) (*Services, error) {
 		return nil, fmt.Errorf("cannot start the administration API: %w", err)
 	}
 	s.Apps = apps.New(apps.Deps{
-		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, HTTP: p.Applications,
-		Resolve: newSessionResolver(s.SignIn), Touch: s.SignIn.TouchSession, NewID: seal.NewID, Now: p.Now, Registry: p.Registry,
+		Proposer: p.Ledger,
+		Viewer:   p.Ledger,
+		Keyring:  p.Keyring,
+		Identity: identity,
+		Region:   p.Region,
+		HTTP:     p.Applications,
+		Resolve:  newSessionResolver(s.SignIn),
+		Touch:    s.SignIn.TouchSession,
+		NewID:    seal.NewID,
+		Now:      p.Now,
+		Registry: p.Registry,
 	})
 	s.HTTP = s.newHTTPDeps(p, identity, engine, tokens)
 	return s, nil
