@@ -207,7 +207,7 @@ func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	tn.propose(&command.StepConnectionRequest{
 		ID: "r", To: directory.ConnectionRequestReturned, Note: "Please use another client.",
 	})
-	tn.checkConsolePage(b, "", []string{"The operator has requested changes to your request for Head office."}, nil)
+	tn.checkConsolePage(b, "", []string{"The operator has asked for changes to your request for Head office."}, nil)
 }
 
 // An owner can test and disable a connection from the connection list. Before the connection is disabled, the console

@@ -43,7 +43,7 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 	for _, want := range []string{
 		`Person’s roles changed ann@acme.example · + Administrator, Payments`, "+ Member, Short-lived",
 		"Team deleted Short-lived", "Webhook changed Archive", "Webhook changed Past", "Webhook deleted Past",
-		"Settings changed acme · New tokens replace all others",
+		"Settings changed acme · New tokens replace all existing tokens",
 		"Key created x · Permissions: people:read",
 	} {
 		if !strings.Contains(text, want) {

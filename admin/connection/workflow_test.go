@@ -174,7 +174,7 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	in.FreeDomains = true
 	msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict,
 		"domains", apitest.NewFullPatch(in))
-	if !strings.Contains(msg, `acme.example belongs to the connection "Headquarters"`) ||
+	if !strings.Contains(msg, `acme.example is already used by connection "Headquarters"`) ||
 		strings.Contains(msg, first.Connection) {
 		t.Error(msg)
 	}

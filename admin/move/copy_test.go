@@ -34,7 +34,7 @@ func TestCopyOfCopy_cannotReplaceDeletedOriginal(t *testing.T) {
 	}
 	must(copyTo(home, staging))
 	home.log.MustApply(acme, &command.DeleteOrganization{})
-	wantError(t, "would prevent restoring it")(copyTo(staging, home))
+	wantError(t, "could not be restored if this test copy")(copyTo(staging, home))
 	for range 2 { // A deleted copy does not block another copy.
 		must(copyTo(staging, development))
 		development.log.MustApply(acme, &command.DeleteOrganization{})
@@ -64,7 +64,7 @@ func TestMovedCopy_cannotReplaceDeletedOriginal(t *testing.T) {
 	home.log.MustApply(acme, &command.EraseUser{ID: "bob"})
 	home.log.MustApply(acme, &command.DeleteOrganization{})
 	development.log.Advance(time.Minute)
-	wantError(t, "would prevent restoring it")(home.importArchive(development.createFinalArchive(home)))
+	wantError(t, "could not be restored if this test copy")(home.importArchive(development.createFinalArchive(home)))
 	if !home.view().IsErased(acme, "bob") {
 		t.Error("the erasure record was lost")
 	}

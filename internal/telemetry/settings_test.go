@@ -55,7 +55,7 @@ func TestResolveSettings_selectsCollectorURLs(t *testing.T) {
 		},
 		"another exporter": {
 			variables: baseVariable + "METRICS_EXPORTER=prometheus", want: [3]string{traces, "", logs},
-			warning: `is treated as "none"`,
+			warning: `as "none" because`,
 		},
 		"grpc": {variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc", warning: "grpc"},
 		"grpc except for logs": {

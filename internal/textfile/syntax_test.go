@@ -11,8 +11,8 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"{\n  \"mode\": \"auto\"\n  \"roles\": []\n}": `is not valid JSON at line 3, column 3: expected a comma or } after the previous value`,
 		"{\"a\": [1 2]}":         `line 1, column 10: expected a comma or ] after`,
-		"{\"ä\": 1,\n}":          `line 2, column 1: expected a key in "double quotes"; remove any trailing comma before the bracket`,
-		"[1,]":                   `column 4: expected a value; remove any trailing comma before the bracket`,
+		"{\"ä\": 1,\n}":          `line 2, column 1: expected a key in "double quotes"; JSON does not allow a trailing comma before a closing bracket`,
+		"[1,]":                   `column 4: expected a value; JSON does not allow a trailing comma before a closing bracket`,
 		"{\"ä\" 1}":              `column 6: expected a colon after the key`,
 		"{\n// rules\n\"a\": 1}": `line 2, column 1: expected a key in "double quotes"; JSON does not allow comments`,
 		"```json\n{}\n```":       "line 1, column 1: expected a value; delete the ```",
@@ -20,9 +20,9 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 		"{“a”: 1}":               `column 2: expected a key in "double quotes", but found a typographic quote (“)`,
 		"{\u00a0\"a\": 1}":       `column 2: expected a key in "double quotes", but found a no-break space (U+00A0)`,
 		"{\"a\": tru}":           `column 10: expected a number, true, false, null or a string`,
-		"{\"a\": \"x\ny\"}":      `line 1, column 9: expected \n or \t in the string, not a literal line break`,
+		"{\"a\": \"x\ny\"}":      `line 1, column 9: expected \n or \t instead of a literal line break`,
 		"{\"a\": \"\\x\"}":       `after a backslash`,
-		"{\"a\": 1} {}":          `column 10: expected no more text`,
+		"{\"a\": 1} {}":          `column 10: expected the end of the input`,
 		"{\"a\": {\n":            `is not valid JSON: unexpected end of input at line 2, column 1`,
 		" \r\n":                  "is empty",
 		`{"a": [{"b": 1}, {"b": 2, "c": "b"}], "d": {},
@@ -43,13 +43,13 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 func TestExplainYAMLError_reportsInvisibleCharacters(t *testing.T) {
 	broken := errors.New("broken")
 	for text, want := range map[string]string{
-		"a: b\nlisten:\u00a0x:1":         "broken; line 2 contains a no-break space (U+00A0), but YAML requires an ordinary space",
+		"a: b\nlisten:\u00a0x:1":         "broken; line 2 contains a no-break space (U+00A0), but YAML requires a regular space",
 		"a:\r\n \u00a0b: c\r\n":          "broken; line 2 has a no-break space (U+00A0)",
 		"a\u00a0: b":                     "broken; line 1 has a no-break space",
 		"```yaml\na: b\n```":             "broken; delete the ``` in line 1",
 		"a: b\u200b":                     "broken; line 1 has an invisible character (U+200B)",
 		"a:\n  -\u00a0b: c":              "broken; line 2 has a no-break space",
-		"a:\n\tb: c":                     "broken; line 2 contains a tab, but YAML requires an ordinary space",
+		"a:\n\tb: c":                     "broken; line 2 contains a tab, but YAML requires a regular space",
 		"a: b\nc: caf\xe9":               "broken; line 2 contains invalid UTF-8 (save the file as UTF-8)",
 		"a:\tb\t\n# \u00a0\nc: x\u00a0y": "broken",
 	} {

@@ -50,7 +50,7 @@ func (r *row) checkCells() error {
 		case typeName.MatchString(cell):
 			problems = append(problems,
 				field+" "+directory.Truncate(cell, 40)+
-					" is a type name, not a value; export again with the values joined by semicolons")
+					" is a type name, not a list of values; export the file again with the values separated by semicolons")
 		}
 	}
 	if len(problems) > 0 {

@@ -70,7 +70,7 @@ func TestMapping_decodesAndValidatesFiles(t *testing.T) {
 		"mode: auto":                          "is not valid JSON",
 		"[]":                                  "must contain a JSON object",
 		"null":                                "must contain a JSON object",
-		good + good:                           "expected no more text after the top-level value",
+		good + good:                           "expected the end of the input after the top-level value",
 		strings.Replace(good, "ü", "\xfc", 1): "save it as UTF-8",
 		`{"mode":"a"}`:                        "mode must be one of auto, manual",
 		strings.Replace(good, "küche", "Küchen",

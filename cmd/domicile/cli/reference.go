@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"net/http"
 
 	"github.com/spf13/cobra"
@@ -28,7 +27,10 @@ func newSetReferenceIDCommand(t *target, kind, example string) *cobra.Command {
 			if err := c.call(cmd.Context(), http.MethodPut, path+"/reference-ids", body, nil); err != nil {
 				return err
 			}
-			return t.PrintResult(cmd.OutOrStdout(), "The reference ID of %s is now %s.", args[1], cmp.Or(args[2], "removed"))
+			if args[2] == "" {
+				return t.PrintResult(cmd.OutOrStdout(), "Removed the reference ID of %s.", args[1])
+			}
+			return t.PrintResult(cmd.OutOrStdout(), "The reference ID of %s is now %s.", args[1], args[2])
 		},
 	}
 }

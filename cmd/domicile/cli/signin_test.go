@@ -107,7 +107,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 		"connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "subsidiary", "--client-secret-file",
 		secret, "--domain",
 	}
-	s.assertError(1, `belongs to the connection "`, append(set, "Corp.example")...)
+	s.assertError(1, `is already used by connection "`, append(set, "Corp.example")...)
 	s.runJSON(&conn, append(set, "Sub.example")...)
 	if len(conn.Domains) != 1 || conn.Domains[0] != "sub.example" {
 		t.Fatalf("set %+v", conn)
@@ -144,8 +144,8 @@ func TestDomainCommand(t *testing.T) {
 	s.assertError(1, wanted+"v=spf1 -all | domicile-verification=wrong", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name+".corp.example", created.Record.Value)
 	s.assertError(1,
-		"the record is named _domicile-challenge.corp.example.corp.example instead of _domicile-challenge.corp.example. Many DNS providers append the domain "+
-			"automatically, so enter only _domicile-challenge as the name", "domain", "verify", "acme", "corp.example")
+		"the DNS record is named _domicile-challenge.corp.example.corp.example instead of _domicile-challenge.corp.example. Many DNS providers append the domain "+
+			"automatically. Enter only _domicile-challenge as the record name", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, `"`+created.Record.Value+`"`)
 	if out := collapseSpaces(s.run("domain", "verify", "acme", "corp.example")); !strings.Contains(out, "state verified") {
 		t.Fatalf("verified\n%s", out)

@@ -74,7 +74,7 @@ func (f *simulateFlags) addFlags(cmd *cobra.Command) {
 		"number of concurrent requests (the default depends on the identity provider)")
 	flags.Float64Var(&f.rate, "rate", 0, "maximum number of requests per second (default: no limit)")
 	flags.BoolVar(&f.keep, "keep", false, "keep the test directory after the run (the default unless --clean-up is set)")
-	flags.BoolVar(&f.cleanUp, "clean-up", false, "delete the test directory after the run")
+	flags.BoolVar(&f.cleanUp, "clean-up", false, "delete the test users and groups after the run")
 	flags.BoolVar(&f.list, "list", false, "list the available dialects and their characteristics")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print the progress of each phase, even if the output is not a terminal")
 	f.output.AddFlag(cmd)
