@@ -202,8 +202,8 @@ func TestArchitecture(t *testing.T) {
 		"libraries":   codebase.checkLibraryImports,
 		"determinism": codebase.checkDeterminism, "map order": codebase.checkMapIteration,
 		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizeLimits,
-		"no init, no skip":         codebase.checkBannedFunctions,
-		"machine-specific strings": codebase.checkMachineSpecificStrings,
+		"no init, no skip":         codebase.checkNoInitsOrSkips,
+		"machine-specific strings": codebase.checkNoMachineSpecificStrings,
 	} {
 		t.Run(name, func(t *testing.T) { rule(codebase{t, c.fset, c.files}) })
 	}
@@ -556,9 +556,9 @@ func (c codebase) checkSizeLimits() {
 	}
 }
 
-// checkBannedFunctions reports init functions and test skips. Init functions hide wiring that should be visible in cmd,
+// checkNoInitsOrSkips reports init functions and test skips. Init functions hide wiring that should be visible in cmd,
 // and skipped tests cannot catch bugs.
-func (c codebase) checkBannedFunctions() {
+func (c codebase) checkNoInitsOrSkips() {
 	for _, f := range c.files {
 		ast.Inspect(f.tree, func(n ast.Node) bool {
 			switch n := n.(type) {
@@ -590,7 +590,7 @@ var machineSpecific = regexp.MustCompile(strings.Join([]string{
 	`(^|[\s"'=(:` + "`" + `])/(work|root|home/[a-z]+|Users/[a-z]+)/`,
 }, "|"))
 
-func (c codebase) checkMachineSpecificStrings() {
+func (c codebase) checkNoMachineSpecificStrings() {
 	c.walk(func(name string) {
 		text, err := os.ReadFile(name)
 		if err != nil {

@@ -24,7 +24,7 @@ func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None)
 	recipients := view.Recipients(org.ID)
 	return api.Attributes{
 		Withheld: org.Withheld,
-		Attributes: collections.Map(attributeNames(o), func(name string) api.Attribute {
+		Attributes: collections.Map(listAttributeNames(o), func(name string) api.Attribute {
 			attr := api.Attribute{
 				Name:     name,
 				Withheld: directory.ContainsAttribute(org.Withheld, name),
@@ -40,9 +40,9 @@ func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None)
 	}, nil
 }
 
-// attributeNames returns the names of the standard attributes, followed by those of the stored attributes in the
+// listAttributeNames returns the names of the standard attributes, followed by those of the stored attributes in the
 // organization's user extension schemas.
-func attributeNames(o *state.Organization) []string {
+func listAttributeNames(o *state.Organization) []string {
 	names := directory.StandardAttributes()
 	for stored := range o.Schemas() {
 		extension, err := schema.ParseExtension([]byte(stored.Document))
@@ -64,7 +64,7 @@ func attributeNames(o *state.Organization) []string {
 func validateWithheldAttributes(o *state.Organization, withheld []string) error {
 	for _, name := range withheld {
 		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) &&
-			!directory.ContainsAttribute(attributeNames(o), name) {
+			!directory.ContainsAttribute(listAttributeNames(o), name) {
 			return directory.Errorf(directory.KindInvalid, "withheld_attributes",
 				"attribute %q is not defined in any of the organization's schemas", name)
 		}

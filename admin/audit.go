@@ -65,7 +65,7 @@ func (s *Service) exportAuditLog(ctx context.Context, call api.Call, _ api.None)
 type auditLog struct {
 	view         *state.View
 	o            *state.Organization // nil for the region's log
-	deletedTeams map[string]string   // maps team IDs to names; see deletedTeamNames
+	deletedTeams map[string]string   // maps team IDs to names; see findDeletedTeamNames
 	oldest       *time.Time          // time of the oldest row; nil if the log is empty
 }
 
@@ -86,7 +86,7 @@ func (s *Service) queryAuditLog(
 		if log.o, err = ledger.FindOrganization(view, call); err != nil {
 			return nil, nil, err
 		}
-		rows, first, log.deletedTeams = log.o.AuditRows(), log.o.AuditRowsFrom(0), deletedTeamNames(log.o)
+		rows, first, log.deletedTeams = log.o.AuditRows(), log.o.AuditRowsFrom(0), findDeletedTeamNames(log.o)
 	}
 	log.oldest = firstRowTime(first, func(row *directory.AuditRow) directory.Time { return row.At })
 	matchesUser := func(*directory.AuditRow) bool { return true }
@@ -185,9 +185,9 @@ func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 	return mentions
 }
 
-// deletedTeamNames returns the last known names of deleted teams, by team ID. It finds only teams whose deletion is
+// findDeletedTeamNames returns the last known names of deleted teams, by team ID. It finds only teams whose deletion is
 // still in the audit log.
-func deletedTeamNames(o *state.Organization) map[string]string {
+func findDeletedTeamNames(o *state.Organization) map[string]string {
 	names := make(map[string]string)
 	for row := range o.AuditRows() {
 		if row.Event == "team.deleted" {

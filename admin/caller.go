@@ -29,7 +29,7 @@ func (s *Service) ResolveSessionCaller(
 			caller.Authority = api.BreakGlass
 		}
 	default:
-		caller.Authority = userAuthority(o, user, directory.Time(s.deps.Now().UnixMicro()))
+		caller.Authority = deriveUserAuthority(o, user, directory.Time(s.deps.Now().UnixMicro()))
 	}
 	return caller, nil
 }
@@ -58,8 +58,8 @@ func (s *Service) findSessionOrganization(ctx context.Context, session *director
 	return nil, ledger.OrganizationNotFoundError(session.Organization)
 }
 
-// userAuthority returns a user's level of authority in the console, or 0 if the user has no access.
-func userAuthority(o *state.Organization, user *directory.User, now directory.Time) api.Authority {
+// deriveUserAuthority returns a user's level of authority in the console, or 0 if the user has no access.
+func deriveUserAuthority(o *state.Organization, user *directory.User, now directory.Time) api.Authority {
 	if user.Source == directory.SourceRoot && o.Record().AccountKind(user.Email()) != directory.AccountRoot ||
 		o.IsLockedOut(user, now) {
 		return 0

@@ -95,14 +95,14 @@ func (s *Service) listPendingReviews(ctx context.Context, _ api.Call, in api.Pag
 	if err != nil {
 		return api.Reviews{}, err
 	}
-	rest := collections.Filter(pendingReviews(view), func(r *api.Review) bool {
+	rest := collections.Filter(findPendingReviews(view), func(r *api.Review) bool {
 		return r.Organization.ID > org || r.Organization.ID == org && r.ID > id
 	})
 	page, next := paging.TakePage(rest, size, func(r *api.Review) string { return r.Organization.ID + "/" + r.ID })
 	return api.Reviews{NextPage: next, Reviews: collections.Map(page, func(r *api.Review) api.Review { return *r })}, nil
 }
 
-func pendingReviews(view *state.View) iter.Seq[*api.Review] {
+func findPendingReviews(view *state.View) iter.Seq[*api.Review] {
 	return func(yield func(*api.Review) bool) {
 		for o := range view.Organizations() {
 			org := o.Record()

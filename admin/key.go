@@ -226,7 +226,7 @@ func (s *Service) hasCreatorLostAccess(view *state.View, k *directory.Key) bool 
 		return true
 	}
 	user, ok := o.User(directory.ResourceID(id))
-	return !ok || !user.Active || userAuthority(o, user, now) < api.Owner
+	return !ok || !user.Active || deriveUserAuthority(o, user, now) < api.Owner
 }
 
 // convertIDs converts a slice of IDs to another string type.

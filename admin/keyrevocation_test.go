@@ -86,7 +86,7 @@ func TestRevokeKey_cascadesThroughRevokedKeys(t *testing.T) {
 	}
 }
 
-func TestRevokeKey_doesNotCascadeInWrongScope(t *testing.T) {
+func TestRevokeKey_cascadesOnlyWithinScope(t *testing.T) {
 	k := newKeyChain(t, command.MaxLevel)
 	apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.child.ID), directory.KindNotFound, "",
 		cascade)

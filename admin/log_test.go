@@ -24,7 +24,7 @@ func (h *harness) auditEvents(t *testing.T, org string, q api.AuditQuery) (event
 
 // Logs can be searched by date, by event, and by any of a user's names. This also works for users who were deleted or
 // were never allowed to sign in.
-func TestLogs_searchByUserDateAndEvent(t *testing.T) {
+func TestLogs_areSearchable(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	h.Ledger.Stop(time.Date(2030, 1, 30, 12, 0, 0, 0, time.UTC))

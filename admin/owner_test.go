@@ -342,7 +342,7 @@ func TestKeys_teamPermissionsAllowAssigningOwnerRole(t *testing.T) {
 	}
 }
 
-func TestTakeOverGroups_onlyOwnersCanReplaceOwnerGroup(t *testing.T) {
+func TestTakeOverGroups_requiresOwnerToReplaceOwnerGroup(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
 	f.mustApply(&command.DeleteGroup{ID: "board"})
 	f.mustApply(&command.CreateGroup{

@@ -12,7 +12,7 @@ import (
 
 // While SCIM is on, only the identity provider can change provisioned users and groups. Once SCIM is off, they can be
 // renamed and deleted manually.
-func TestProvisionedResources_areEditableOnlyWhenSCIMIsOff(t *testing.T) {
+func TestProvisionedResources_areReadOnlyWhileSCIMIsEnabled(t *testing.T) {
 	h := newHarness(t)
 	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
 		Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"},

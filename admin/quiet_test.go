@@ -12,7 +12,7 @@ import (
 
 // A restored region stays in quiet mode until the operator turns it off. In the meantime, the region reports what is
 // waiting to be sent.
-func TestQuietMode_lastsUntilOperatorEndsIt(t *testing.T) {
+func TestQuietMode_lastsUntilEndedByOperator(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{})
 	apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{

@@ -77,7 +77,7 @@ func TestSCIMClient_rejectsInvalidInput(t *testing.T) {
 		api.NewScimClient{Name: "one more"})
 }
 
-func TestSCIMCredentials_requirePlanWithSCIM(t *testing.T) {
+func TestSCIMCredentials_requirePlanThatIncludesSCIM(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic}, DefaultPlan: "basic"})

@@ -28,8 +28,8 @@ func (h *harness) signInLocally(t *testing.T, org, email string) string {
 	return id
 }
 
-// createConnectedOrganization creates an organization with a connection and three invited users.
-func (h *harness) createConnectedOrganization(t *testing.T, slug string) (c *directory.Connection, users []string) {
+// createOrganizationWithConnection creates an organization with a connection and three invited users.
+func (h *harness) createOrganizationWithConnection(t *testing.T, slug string) (c *directory.Connection, users []string) {
 	t.Helper()
 	org := h.CreateOrganization(t, slug)
 	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org),
@@ -54,8 +54,8 @@ func (h *harness) listAllSessions(t *testing.T, org, user string, size int) (all
 
 func TestSessions(t *testing.T) {
 	h := newHarness(t)
-	connection, users := h.createConnectedOrganization(t, "acme")
-	otherConnection, others := h.createConnectedOrganization(t, "other")
+	connection, users := h.createOrganizationWithConnection(t, "acme")
+	otherConnection, others := h.createOrganizationWithConnection(t, "other")
 	org := string(connection.Organization)
 	other := string(otherConnection.Organization)
 	var ids []string
@@ -109,8 +109,8 @@ func TestSessions(t *testing.T) {
 
 func TestLinkedAccounts(t *testing.T) {
 	h := newHarness(t)
-	connection, users := h.createConnectedOrganization(t, "acme")
-	otherConnection, others := h.createConnectedOrganization(t, "other")
+	connection, users := h.createOrganizationWithConnection(t, "acme")
+	otherConnection, others := h.createOrganizationWithConnection(t, "other")
 	org := string(connection.Organization)
 	other := string(otherConnection.Organization)
 	for _, user := range users {
@@ -155,7 +155,7 @@ func TestLinkedAccounts(t *testing.T) {
 
 func TestAuditLog(t *testing.T) {
 	h := newHarness(t)
-	connection, users := h.createConnectedOrganization(t, "acme")
+	connection, users := h.createOrganizationWithConnection(t, "acme")
 	org := string(connection.Organization)
 	apitest.Run(t, h, api.Do.EndUserSessions, apitest.AsOwner(org, users[0]))
 	h.ClaimDomain(t, org, "acme.example")

@@ -61,7 +61,7 @@ func (s *Service) querySignIns(
 		return nil, nil, err
 	}
 	matches := newSignInFilter(q, o)
-	return o, collections.Filter(signInsWithOutcome(o, q.Outcome), func(row *directory.SignIn) bool {
+	return o, collections.Filter(filterSignInsByOutcome(o, q.Outcome), func(row *directory.SignIn) bool {
 		return inPeriod(row.At) && matches(row)
 	}), nil
 }
@@ -102,7 +102,7 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 	return out
 }
 
-func signInsWithOutcome(o *state.Organization, outcome string) iter.Seq[*directory.SignIn] {
+func filterSignInsByOutcome(o *state.Organization, outcome string) iter.Seq[*directory.SignIn] {
 	switch outcome {
 	case outcomeSignedIn:
 		return o.SignIns()

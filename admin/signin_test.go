@@ -27,8 +27,8 @@ func (h *harness) listAllSignIns(t *testing.T, org string, q api.SignInQuery) (r
 
 func TestSignIns(t *testing.T) {
 	h := newHarness(t)
-	connection, users := h.createConnectedOrganization(t, "acme")
-	otherConnection, others := h.createConnectedOrganization(t, "other")
+	connection, users := h.createOrganizationWithConnection(t, "acme")
+	otherConnection, others := h.createOrganizationWithConnection(t, "other")
 	org := string(connection.Organization)
 	h.SignIn(t, otherConnection, others[0], "x")
 	h.SignIn(t, connection, users[0], "ann")

@@ -187,7 +187,7 @@ func (s *Service) findCandidateUsers(
 	case q.search != "":
 		return o.SearchUsers(q.search, directory.Number(number)), position, nil
 	}
-	return usersSortedBySource(o, directory.Source(source), directory.Number(number)), position, nil
+	return iterateUsersBySource(o, directory.Source(source), directory.Number(number)), position, nil
 }
 
 // findUsersByNameOrEmail returns the users whose case-folded userName or email address equals the given name, sorted by
@@ -212,9 +212,9 @@ func findUsersByReferenceID(o *state.Organization, reference string) iter.Seq[*d
 	}
 }
 
-// usersSortedBySource returns an iterator over users, sorted by source and then by age, oldest first. It starts after the
+// iterateUsersBySource returns an iterator over users, sorted by source and then by age, oldest first. It starts after the
 // user with the given source and user number.
-func usersSortedBySource(o *state.Organization, source directory.Source, number directory.Number) iter.Seq[*directory.User] {
+func iterateUsersBySource(o *state.Organization, source directory.Source, number directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for ; source.Valid(); source, number = source+1, 0 {
 			for u := range o.UsersAfter(source, number) {

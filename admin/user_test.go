@@ -123,7 +123,7 @@ func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 
 // If the identity provider deactivated a user, only an owner can invite that user, and the owner must confirm the
 // invitation.
-func TestInviteUser_deactivatedUserRequiresOwnerConfirmation(t *testing.T) {
+func TestInviteUser_requiresOwnerConfirmationIfDeactivated(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	deactivated := h.createUser(org, directory.SourceSCIM, "ann@acme.example", "ann@acme.example")

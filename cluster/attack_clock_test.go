@@ -53,10 +53,10 @@ func (c *skewedCluster) awaitOffset(t *testing.T, node int, want time.Duration) 
 // awaitWarning waits until a node has logged the clock skew warning.
 func (c *skewedCluster) awaitWarning(t *testing.T, node int) {
 	t.Helper()
-	clustertest.Eventually(t, "the log of "+c.Name(node)+" has the warning", c.newWarningCheck(node), nil)
+	clustertest.Eventually(t, "the log of "+c.Name(node)+" has the warning", c.skewWarningCondition(node), nil)
 }
 
-func (c *skewedCluster) newWarningCheck(node int) func() bool {
+func (c *skewedCluster) skewWarningCondition(node int) func() bool {
 	return func() bool {
 		return strings.Contains(c.logs[node].String(), "this node's clock differs from the leader's")
 	}
@@ -88,7 +88,7 @@ func TestAttack60_followerReportsClockSkew(t *testing.T) {
 			c.checkServing(t, 60)
 			for _, good := range []int{leader, otherFollower} {
 				c.awaitOffset(t, good, 0)
-				if c.newWarningCheck(good)() {
+				if c.skewWarningCondition(good)() {
 					t.Errorf("%s has a correct clock, but logged:\n%s", c.Name(good), c.logs[good].String())
 				}
 			}

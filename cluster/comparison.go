@@ -100,7 +100,7 @@ func (n *Node) scheduleComparisons(ctx context.Context) {
 			!n.comparisons.status().isDue(time.Now()) {
 			continue
 		}
-		ready := !slices.ContainsFunc(n.listParticipants(ctx), func(m directory.Member) bool {
+		ready := !slices.ContainsFunc(n.listNonExcludedNodes(ctx), func(m directory.Member) bool {
 			return m.State != directory.MemberUp || m.Version != n.comparisons.release
 		})
 		if ready {
@@ -109,8 +109,8 @@ func (n *Node) scheduleComparisons(ctx context.Context) {
 	}
 }
 
-// listParticipants returns the state and health of every node that is not known to be excluded.
-func (n *Node) listParticipants(ctx context.Context) []directory.Member {
+// listNonExcludedNodes returns the state and health of every node that is not known to be excluded.
+func (n *Node) listNonExcludedNodes(ctx context.Context) []directory.Member {
 	return slices.DeleteFunc(n.fetchMemberHealth(ctx), func(m directory.Member) bool {
 		return m.Divergence == directory.DivergenceExcluded
 	})
@@ -149,7 +149,7 @@ func (n *Node) runComparisons(ctx context.Context) {
 
 // pollDigests requests the digest of every node that is not excluded.
 func (n *Node) pollDigests(ctx context.Context) agreement.Poll {
-	participants := n.listParticipants(ctx)
+	participants := n.listNonExcludedNodes(ctx)
 	servers := slices.DeleteFunc(n.members.activeServers(), func(s raft.Server) bool {
 		return !slices.ContainsFunc(participants, func(m directory.Member) bool { return m.ID == string(s.ID) })
 	})

@@ -42,7 +42,7 @@ func (n *Node) localReportPage(from int) ([]byte, error) {
 
 // Sign signs the text with this node's certificate and returns the signed statement.
 func (n *Node) Sign(text []byte) ([]byte, error) {
-	return n.config.Credentials.Sign(text, n.config.Now())
+	return n.config.Credentials.SignStatement(text, n.config.Now())
 }
 
 // IsResealed reports whether this node's log and snapshots are encrypted only with the active key.

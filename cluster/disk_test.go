@@ -158,7 +158,7 @@ func setDiskFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, ful
 	t.Helper()
 	disk.Full.Store(full)
 	clustertest.Eventually(t, "the node has measured its disk", func() bool {
-		return errors.Is(node.DiskWarning(), storage.ErrLowSpace) == full
+		return errors.Is(node.CheckDiskSpace(), storage.ErrLowSpace) == full
 	}, nil)
 }
 

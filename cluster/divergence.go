@@ -56,9 +56,9 @@ func (d *divergenceTracker) isExcluded() bool { return d.exclusion.Load() != nil
 
 func (d *divergenceTracker) isDisputed() bool { return d.disputedAt.Load() != 0 }
 
-// noMajorityIndex returns the field that records where the voters disagree: disputedAt for the running checksum, or
+// disagreementIndexField returns the field that records where the voters disagree: disputedAt for the running checksum, or
 // mismatchedAt for the full state.
-func (d *divergenceTracker) noMajorityIndex(s pollSubject) *atomic.Uint64 {
+func (d *divergenceTracker) disagreementIndexField(s pollSubject) *atomic.Uint64 {
 	if s == subjectEntries {
 		return &d.disputedAt
 	}
@@ -138,7 +138,7 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 		if s == subjectEntries && !n.divergence.isDisputed() {
 			own.Index = n.findDivergenceIndex(ctx, own.Index, poll.DifferingVoters())
 		}
-		if n.setNoMajorityIndex(s, own.Index) {
+		if n.setDisagreementIndex(s, own.Index) {
 			n.logger.Error("nodes hold different data, and no majority agrees. Start any voters that are down, or run 'domicile member keep'",
 				"compared", subjectNames[s], "entry", own.Index, "differing", differing, "writes_stopped", s == subjectEntries)
 		}
@@ -146,7 +146,7 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 		if s == subjectEntries {
 			n.divergence.differsFromLeader.Store(false)
 		}
-		if n.setNoMajorityIndex(s, 0) {
+		if n.setDisagreementIndex(s, 0) {
 			n.logger.Info("this node agrees with a majority of the voters again", "compared", subjectNames[s])
 		}
 	case agreement.Inconclusive:
@@ -176,13 +176,13 @@ func (n *Node) findDivergenceIndex(ctx context.Context, last uint64, differing [
 // the nodes still agree there.
 func (n *Node) checkpointForPoll(s pollSubject) (own agreement.Checkpoint, ok bool) {
 	own = n.latestCheckpoint(s)
-	return own, own.Index != 0 && own.Index >= n.divergence.noMajorityIndex(s).Load()
+	return own, own.Index != 0 && own.Index >= n.divergence.disagreementIndexField(s).Load()
 }
 
-// setNoMajorityIndex records the log index at which no majority of voters agreed. An index of 0 clears the record. It
+// setDisagreementIndex records the log index at which no majority of voters agreed. An index of 0 clears the record. It
 // reports whether anything changed.
-func (n *Node) setNoMajorityIndex(s pollSubject, index uint64) bool {
-	at := n.divergence.noMajorityIndex(s)
+func (n *Node) setDisagreementIndex(s pollSubject, index uint64) bool {
+	at := n.divergence.disagreementIndexField(s)
 	if before := at.Load(); (before == 0) == (index == 0) || !at.CompareAndSwap(before, index) {
 		return false
 	}

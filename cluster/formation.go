@@ -115,10 +115,10 @@ func (m *membership) isRemoved() bool {
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
-// isDetached reports whether this node was removed from its cluster and no longer has a leader. If the node is still in
-// the Raft configuration, isDetached returns false until Timing.Leave has passed. Load balancers may still send it
+// isRemovedAndLeaderless reports whether this node was removed from its cluster and no longer has a leader. If the node is still in
+// the Raft configuration, isRemovedAndLeaderless returns false until Timing.Leave has passed. Load balancers may still send it
 // requests during that time, so it waits for elections to finish like any other node.
-func (m *membership) isDetached() bool {
+func (m *membership) isRemovedAndLeaderless() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
 	}

@@ -50,7 +50,7 @@ func TestBatcher_entriesStayWithinLimits(t *testing.T) {
 	}
 }
 
-func TestBatcher_queuesBehindPendingEntry(t *testing.T) {
+func TestBatcher_delaysPartialBatchWhileEntryIsInFlight(t *testing.T) {
 	tests := map[string]struct {
 		inFlight      int64
 		waiting, size int // number and total size in bytes of the queued commands
@@ -173,7 +173,7 @@ func TestVerifyQuorum_failsWithoutVoters(t *testing.T) {
 }
 
 // Raft's VerifyLeader may count an acknowledgment that was sent before the read began, so this package must not use it.
-func TestVerifyLeader_isNotUsed(t *testing.T) {
+func TestPackage_neverCallsVerifyLeader(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)

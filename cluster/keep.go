@@ -83,13 +83,13 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	if n.divergence.isDisputed() {
 		s = subjectEntries
 	}
-	if n.divergence.noMajorityIndex(s).Load() == 0 {
+	if n.divergence.disagreementIndexField(s).Load() == 0 {
 		return nil // An earlier request has already resolved the divergence.
 	}
 	// Log the operator's choice first, because it can take effect even if this request fails: from now on, another
 	// voter may copy this node's log and give it a majority.
 	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
-	for catchUpDeadline := time.Now().Add(catchUpTimeout); n.divergence.noMajorityIndex(s).Load() != 0; {
+	for catchUpDeadline := time.Now().Add(catchUpTimeout); n.divergence.disagreementIndexField(s).Load() != 0; {
 		if err := n.runResolutionStep(ctx, s, catchUpDeadline); err != nil {
 			return err
 		}
@@ -110,7 +110,7 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 // node's state instead of replaying the log, which might produce a different state.
 func (n *Node) snapshotAndTruncateLog(ctx context.Context) error {
 	// Wait until diverged nodes are excluded. Otherwise the snapshot could overwrite the data that they must preserve.
-	for slices.ContainsFunc(n.listParticipants(ctx), func(m directory.Member) bool {
+	for slices.ContainsFunc(n.listNonExcludedNodes(ctx), func(m directory.Member) bool {
 		return m.Divergence != directory.DivergenceNone
 	}) {
 		if err := pause.For(ctx, disputeInterval); err != nil {
@@ -145,14 +145,14 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 	poll := n.pollMembers(ctx, s, own, n.members.voters(), nil)
 	switch poll.Verdict() {
 	case agreement.Confirmed:
-		n.setNoMajorityIndex(s, 0)
+		n.setDisagreementIndex(s, 0)
 		return nil
 	case agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "",
 			"cannot keep the data on %s because it differs from the data that a majority of the voters now hold",
 			n.identity.Node)
 	}
-	members := n.listParticipants(ctx)
+	members := n.listNonExcludedNodes(ctx)
 	if ctx.Err() != nil { // The voters did not respond because the request has ended.
 		return newUnavailableError(ctx.Err(), "timed out while changing the voters; try again")
 	}

@@ -40,7 +40,7 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 }
 
 // A command that needs a higher level waits for the level to be raised, and is rejected after a timeout.
-func TestLevel_commandsWaitForTheirLevel(t *testing.T) {
+func TestLevel_commandsWaitForRequiredLevel(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)

@@ -43,7 +43,7 @@ func (l *livenessTracker) logChanges(m *membership) {
 			firstSeen = time.Now()
 			l.firstSeen[server.ID] = firstSeen
 		}
-		last := latestTime(m.contacts.last(server.ID), l.started, firstSeen)
+		last := latestTime(m.contacts.lastContact(server.ID), l.started, firstSeen)
 		since, wasUnreachable := l.unreachable[server.ID]
 		switch reachable := server.ID == m.self.ID || time.Since(last) < unreachableAfter; {
 		case !reachable && !wasUnreachable:

@@ -36,7 +36,7 @@ func newMetrics(n *Node) *metrics {
 		return prometheus.NewHistogram(prometheus.HistogramOpts{Name: "domicile_cluster_" + name, Help: help, Buckets: buckets})
 	}
 	return &metrics{
-		gauges: n.gauges(),
+		gauges: n.newStateGauges(),
 		proposeSeconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "domicile_cluster_propose_seconds", Buckets: seconds,
 			Help: "Time from receiving a write request to sending its response, by outcome.",
@@ -58,8 +58,8 @@ func newMetrics(n *Node) *metrics {
 	}
 }
 
-// gauges returns the gauges that read the node's state at collection time.
-func (n *Node) gauges() []prometheus.Collector {
+// newStateGauges returns the gauges that read the node's state at collection time.
+func (n *Node) newStateGauges() []prometheus.Collector {
 	gauge := func(name, help string, read func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "domicile_cluster_" + name, Help: help}, read)
 	}

@@ -30,7 +30,7 @@ func (s *peerSession) handleProgress(ctx context.Context, r *wire.Reader, w *wir
 	if r.Len() > 0 {
 		ctx, cancel := context.WithTimeout(ctx, appliedWait)
 		defer cancel()
-		_ = s.node.fsm.WaitSeq(ctx, r.Uint())
+		_ = s.node.fsm.WaitForSeq(ctx, r.Uint())
 		w.Uint(s.node.raft.LastIndex())
 		w.Uint(s.node.fsm.View().Seq())
 		return r.Finish()

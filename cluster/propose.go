@@ -140,7 +140,7 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 			r.maybeApplied = r.maybeApplied || statusForError(err) != statusRetry
 			lastErr = err
 		}
-		if n.members.isDetached() {
+		if n.members.isRemovedAndLeaderless() {
 			return command.Result{}, newUnavailableError(lastErr, "%s", errRemoved)
 		}
 		if err := leader.waitBeforeRetry(ctx, n.stopped, &backoff); err != nil {
@@ -239,7 +239,7 @@ func (n *Node) forward(ctx context.Context, leader *leader, r *request) (command
 	if err := resp.Finish(); err != nil {
 		return command.Result{}, fmt.Errorf("cannot decode the leader's response: %w", err)
 	}
-	n.applied.forMember(leader.address.ID).advance(result.Seq)
+	n.applied.appliedSeqFor(leader.address.ID).advance(result.Seq)
 	return result, nil
 }
 

@@ -23,7 +23,7 @@ import (
 // is a *directory.Error of kind KindUnavailable.
 func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	seq := f.Seq()
-	if n.members.isDetached() {
+	if n.members.isRemovedAndLeaderless() {
 		return nil, newUnavailableError(nil, "%s", errRemoved)
 	}
 	if n.signedOff.Load() {
@@ -70,7 +70,7 @@ func (n *Node) waitForView(ctx context.Context, seq uint64) (*state.View, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.config.Timing.ReadWait)
 	defer cancel()
-	if err := n.fsm.WaitSeq(ctx, seq); err != nil {
+	if err := n.fsm.WaitForSeq(ctx, seq); err != nil {
 		return nil, newUnavailableError(err, "this node is lagging behind the leader; try again")
 	}
 	return n.fsm.View(), nil

@@ -123,7 +123,7 @@ func TestRemove_losesNoRequests(t *testing.T) {
 }
 
 // A node that is being removed keeps serving requests during an election.
-func TestRemove_nodeKeepsServingDuringElection(t *testing.T) {
+func TestRemove_departingNodeKeepsServingDuringElection(t *testing.T) {
 	c := clustertest.New(t, 5, clustertest.Options{})
 	c.WaitIdle()
 	load := newScaleDownLoad(t, c)
@@ -205,7 +205,7 @@ func (l *scaleDownLoad) stopNode(node int) {
 func useShortLeaveTimeout(_ int, config *cluster.Config) { config.Timing.Leave = 2 * time.Second }
 
 // A removed node rejects requests immediately and gives the reason, instead of waiting for a leader.
-func TestRemove_nodeRejectsRequestsImmediately(t *testing.T) {
+func TestRemove_removedNodeRejectsRequestsImmediately(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: useShortLeaveTimeout})
 	c.WaitIdle()
 	removed := c.Followers()[0]

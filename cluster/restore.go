@@ -40,7 +40,7 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
-	if err := errors.Join(config.checkDataDirEmpty(), config.checkCanBeSoleFounder(ctx)); err != nil {
+	if err := errors.Join(config.checkDataDirEmpty(), config.checkNoSplitBrainRisk(ctx)); err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
 	identity := config.Credentials.Identity()
@@ -55,7 +55,7 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
-	view, err := fsm.Verify(ledger, state.Identity{Region: identity.Region, Cluster: identity.Cluster})
+	view, err := fsm.VerifySnapshot(ledger, state.Identity{Region: identity.Region, Cluster: identity.Cluster})
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
@@ -101,8 +101,8 @@ func (c Config) checkDataDirEmpty() error {
 	return nil
 }
 
-// checkCanBeSoleFounder returns an error if restoring on this node could result in two clusters.
-func (c Config) checkCanBeSoleFounder(ctx context.Context) error {
+// checkNoSplitBrainRisk returns an error if restoring on this node could result in two clusters.
+func (c Config) checkNoSplitBrainRisk(ctx context.Context) error {
 	if c.Advertise == "" {
 		return errors.New("an advertise address is required")
 	}
@@ -143,16 +143,16 @@ func (c Config) writeRestoredDataDir(writeLedger func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	nodeFile, err := c.initUnusedDisk(disk, writeLedger)
+	nodeFile, err := c.initEmptyDisk(disk, writeLedger)
 	if err := errors.Join(err, disk.Close()); err != nil {
 		return err
 	}
 	return nodeFile.Write(c.DataDir)
 }
 
-// initUnusedDisk is like initFromLedger, but requires a disk without data. It checks the disk again while holding the
+// initEmptyDisk is like initFromLedger, but requires a disk without data. It checks the disk again while holding the
 // directory's lock, because a supervisor may have started the node while the backup was being read.
-func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer) error) (storage.NodeFile, error) {
+func (c Config) initEmptyDisk(disk *storage.Storage, writeLedger func(io.Writer) error) (storage.NodeFile, error) {
 	next, _, err := disk.NextIndexAndTerm()
 	if err != nil {
 		return storage.NodeFile{}, err

@@ -46,7 +46,7 @@ func restoreData(
 	if !inPlace {
 		err = config.checkDataDirEmpty()
 	}
-	if err := errors.Join(err, config.checkCanBeSoleFounder(ctx)); err != nil {
+	if err := errors.Join(err, config.checkNoSplitBrainRisk(ctx)); err != nil {
 		return summary, err
 	}
 	disk, err := config.openDisk(dir)

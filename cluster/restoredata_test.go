@@ -76,7 +76,7 @@ func TestRestoreData_includesUncommittedEntries(t *testing.T) {
 }
 
 // A region can also be restored from a non-voter's disk, even on another node. The source directory is not modified.
-func TestRestoreData_acceptsNonvoterDiskOnAnotherNode(t *testing.T) {
+func TestRestoreData_restoresFromNonvoterDisk(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Founders: 3, Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Promote = time.Hour
 	}})

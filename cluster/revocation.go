@@ -24,11 +24,11 @@ func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, server := range n.members.servers() {
-		if server.ID != n.self.ID && n.applied.forMember(server.ID).seq.Load() < seq {
+		if server.ID != n.self.ID && n.applied.appliedSeqFor(server.ID).seq.Load() < seq {
 			wg.Go(func() { n.awaitRevocationOnMember(ctx, peer.ParseAddress(server.Address), seq) })
 		}
 	}
-	_ = n.fsm.WaitSeq(ctx, seq) // If this times out, this node is also cut off and rejects local views.
+	_ = n.fsm.WaitForSeq(ctx, seq) // If this times out, this node is also cut off and rejects local views.
 	wg.Wait()
 }
 
@@ -55,7 +55,7 @@ func (n *Node) awaitRevocationOnMember(ctx context.Context, member peer.Address,
 func (n *Node) hasApplied(ctx context.Context, member peer.Address, seq uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*appliedWait)
 	defer cancel()
-	known := n.applied.forMember(member.ID)
+	known := n.applied.appliedSeqFor(member.ID)
 	select {
 	case known.calling <- struct{}{}:
 		defer func() { <-known.calling }()
@@ -98,7 +98,7 @@ func (s *appliedSeq) advance(seq uint64) {
 	}
 }
 
-func (a *appliedTracker) forMember(member raft.ServerID) *appliedSeq {
+func (a *appliedTracker) appliedSeqFor(member raft.ServerID) *appliedSeq {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.members == nil {
@@ -155,7 +155,7 @@ type confirmationTracker struct {
 func (c *confirmationTracker) record(term uint64, member raft.ServerID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.forTerm(term)[member] = time.Now()
+	c.timesForTerm(term)[member] = time.Now()
 }
 
 // age returns the time since a node's state was last confirmed. If there is no record for this term, age starts
@@ -166,7 +166,7 @@ func (c *confirmationTracker) age(term uint64, member raft.ServerID) time.Durati
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	last := c.forTerm(term)
+	last := c.timesForTerm(term)
 	at, ok := last[member]
 	if !ok {
 		at = time.Now()
@@ -175,8 +175,8 @@ func (c *confirmationTracker) age(term uint64, member raft.ServerID) time.Durati
 	return time.Since(at)
 }
 
-// forTerm returns the confirmation times for term, discarding those of any other term. The caller must hold mu.
-func (c *confirmationTracker) forTerm(term uint64) map[raft.ServerID]time.Time {
+// timesForTerm returns the confirmation times for term, discarding those of any other term. The caller must hold mu.
+func (c *confirmationTracker) timesForTerm(term uint64) map[raft.ServerID]time.Time {
 	if c.last == nil || c.term != term {
 		c.term, c.last = term, make(map[raft.ServerID]time.Time)
 	}
@@ -198,7 +198,7 @@ func (n *Node) stopServingViews(ctx context.Context) {
 	_, _ = n.runOnLeader(ctx, local, callSignOff, nil) // On error, revocations wait for Timing.Cutoff instead.
 }
 
-func (s *peerSession) handleSignOff(_ context.Context, r *wire.Reader, _ *wire.Writer) error {
+func (s *peerSession) handleStoppedServingViews(_ context.Context, r *wire.Reader, _ *wire.Writer) error {
 	if err := r.Finish(); err != nil {
 		return err
 	}
@@ -223,5 +223,5 @@ func (s *peerSession) recordConfirmation(term uint64) {
 func (c *confirmationTracker) invalidate(term uint64, member raft.ServerID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.forTerm(term)[member] = time.Time{}
+	c.timesForTerm(term)[member] = time.Time{}
 }

@@ -58,7 +58,7 @@ var slowHandlers = map[peer.Kind]func(*peerSession, context.Context, *wire.Reade
 	callDescribe:        (*peerSession).handleDescribe,
 	callHandOver:        (*peerSession).handleHandOver,
 	callConfirmationAge: (*peerSession).handleConfirmationAge,
-	callSignOff:         (*peerSession).handleSignOff,
+	callSignOff:         (*peerSession).handleStoppedServingViews,
 	callChecksum:        (*peerSession).handleChecksum,
 	callKeep:            (*peerSession).handleKeepData,
 }

@@ -11,9 +11,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// dropResponses drops a machine's responses to all requests that contain entries. The requests themselves reach the
+// newDropResponsesFault drops a machine's responses to all requests that contain entries. The requests themselves reach the
 // machine only while the deliver function returns true.
-func dropResponses(to *machine, deliver func() bool) fault {
+func newDropResponsesFault(to *machine, deliver func() bool) fault {
 	return fault{request: func(m message, send func() error) error {
 		if args, ok := m.args.(*raft.AppendEntriesRequest); !ok || m.to != to.name || len(args.Entries) == 0 {
 			return send()
@@ -30,7 +30,7 @@ func TestDivergence_voterBreaksTieAfterLostResponse(t *testing.T) {
 		leader, diverged, witness := w.startThreeNodes()
 		log := witness.node().Raft()
 		fork := leader.node().Raft().LastIndex() + 1
-		heal := w.faults.add(dropResponses(witness, func() bool { return log.LastIndex() < fork }))
+		heal := w.faults.add(newDropResponsesFault(witness, func() bool { return log.LastIndex() < fork }))
 		w.forkLog([]*machine{diverged})
 		w.waitUntil("the witness has stored the entry", time.Second, func() bool { return log.LastIndex() >= fork })
 		w.kill(witness)
@@ -46,10 +46,10 @@ func TestDivergence_voterBreaksTieAfterLostResponse(t *testing.T) {
 func TestDivergence_resolvesAfterLostResponses(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, kept, witness := w.startThreeNodes()
-		deliver := w.faults.add(dropEntries(func(m message) bool { return m.to == kept.name }))
+		deliver := w.faults.add(newDropEntriesFault(func(m message) bool { return m.to == kept.name }))
 		w.forkLog([]*machine{kept})
 		w.kill(witness)
-		heal := w.faults.add(dropResponses(kept, func() bool { return true }))
+		heal := w.faults.add(newDropResponsesFault(kept, func() bool { return true }))
 		deliver()
 		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, kept)
 		time.Sleep(time.Second)

@@ -113,7 +113,7 @@ func (w *world) restart(machines ...*machine) {
 	}
 }
 
-func TestDivergence_excludesFollowerWithinOneSecond(t *testing.T) {
+func TestDivergence_divergedFollowerIsExcludedWithinOneSecond(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, third := w.startThreeNodes()
 		w.forkLog([]*machine{diverged})
@@ -157,7 +157,7 @@ func TestDivergence_divergedNodeRejectsConfirmedReads(t *testing.T) {
 	})
 }
 
-func TestDivergence_excludesLeaderWithinOneSecond(t *testing.T) {
+func TestDivergence_divergedLeaderIsExcludedWithinOneSecond(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		diverged, second, third := w.startThreeNodes()
 		w.forkLog([]*machine{second, third})
@@ -277,7 +277,7 @@ func TestDivergence_tieBlocksWritesUntilResolved(t *testing.T) {
 func TestDivergence_restartedVoterBreaksTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, witness := w.startThreeNodes()
-		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
+		heal := w.faults.add(newDropEntriesFault(func(m message) bool { return m.to == diverged.name }))
 		w.forkLog([]*machine{diverged})
 		w.kill(witness)
 		heal()
@@ -291,9 +291,9 @@ func TestDivergence_restartedVoterBreaksTie(t *testing.T) {
 func TestDivergence_slowVoterBreaksTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, witness := w.startThreeNodes()
-		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
+		heal := w.faults.add(newDropEntriesFault(func(m message) bool { return m.to == diverged.name }))
 		w.forkLog([]*machine{diverged})
-		w.faults.addFor(2*time.Second, dropEntries(func(m message) bool { return m.to == witness.name }))
+		w.faults.addTemporarily(2*time.Second, newDropEntriesFault(func(m message) bool { return m.to == witness.name }))
 		w.clients.requests.Go(func() { w.tryWrite(leader) }) // Only the two nodes that disagree receive this later entry.
 		time.Sleep(20 * time.Millisecond)
 		heal()
@@ -360,7 +360,7 @@ func TestDivergence_blocksNonvoterPromotion(t *testing.T) {
 	})
 }
 
-func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
+func TestDivergence_operatorResolvesThreeWaySplit(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, kept, third := w.startThreeNodes()
 		if err := leader.node().KeepDataOf(context.Background(), kept.name,
@@ -509,7 +509,7 @@ func TestDivergence_isNotReportedAfterRestore(t *testing.T) {
 			w.wipe(m)
 		}
 		// The operator overrules the majority, and restores from the excluded node's disk.
-		_, err := cluster.RestoreData(context.Background(), w.config(diverged), diverged.dir,
+		_, err := cluster.RestoreData(context.Background(), w.nodeConfig(diverged), diverged.dir,
 			func(storage.BackupSummary) error { return nil })
 		if err != nil {
 			w.t.Fatal(err)

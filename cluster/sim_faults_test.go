@@ -53,7 +53,7 @@ func (fs *faultSet) add(f fault) (remove func()) {
 	}
 }
 
-func (fs *faultSet) addFor(d time.Duration, f fault) { time.AfterFunc(d, fs.add(f)) }
+func (fs *faultSet) addTemporarily(d time.Duration, f fault) { time.AfterFunc(d, fs.add(f)) }
 
 func (fs *faultSet) list() []*fault {
 	fs.mu.Lock()
@@ -106,8 +106,8 @@ func newSlowDiskFault(d time.Duration, machines ...*machine) fault {
 
 var errDropped = errors.New("dropped by the simulation")
 
-// dropEntries drops the requests that match, except for heartbeats.
-func dropEntries(match func(message) bool) fault {
+// newDropEntriesFault drops the requests that match, except for heartbeats.
+func newDropEntriesFault(match func(message) bool) fault {
 	return fault{request: func(m message, send func() error) error {
 		if match(m) && !m.isHeartbeat() {
 			return errDropped

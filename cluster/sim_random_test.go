@@ -50,8 +50,8 @@ func runRandomFaults(w *world, plan *lockedRand) {
 			c.SnapshotInterval = 300 * time.Millisecond
 		}
 	}
-	kinds := slices.DeleteFunc(slices.Clone(faultKinds), func(faultKind) bool { return plan.withProbability(0.4) })
-	changeMembers := plan.withProbability(0.4)
+	kinds := slices.DeleteFunc(slices.Clone(faultKinds), func(faultKind) bool { return plan.trueWithProbability(0.4) })
+	changeMembers := plan.trueWithProbability(0.4)
 	w.logger.Info("SIM plan", "nodes", size, "trailing_logs", trailing, "membership_changes", changeMembers)
 	w.bootstrap(size)
 
@@ -65,10 +65,10 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	}
 	for len(kinds) > 0 && pause.For(ctx, plan.durationBetween(100*time.Millisecond, 1500*time.Millisecond)) == nil {
 		victim := pick(plan, w.allMachines())
-		if leader := w.leader(); plan.withProbability(0.5) && leader != nil {
+		if leader := w.leader(); plan.trueWithProbability(0.5) && leader != nil {
 			victim = leader
 		}
-		for more := true; more; more = plan.withProbability(0.5) { // Faults on one node often occur together.
+		for more := true; more; more = plan.trueWithProbability(0.5) { // Faults on one node often occur together.
 			kind := pick(plan, kinds)
 			d := plan.durationBetween(20*time.Millisecond, 3*time.Second)
 			w.logger.Info("SIM fault", "kind", kind.name, "node", victim.name, "for", d)
@@ -78,12 +78,12 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	<-ctx.Done()
 	w.faults.clear()
 	faultsStopped.Store(true)
-	stopSnapshots(w)
+	disableSnapshots(w)
 	stopped := time.Now()
 	actors.Wait()
 
 	var down []*machine
-	for settled && len(down) < (len(w.allMachines())-1)/2 && plan.withProbability(0.5) {
+	for settled && len(down) < (len(w.allMachines())-1)/2 && plan.trueWithProbability(0.5) {
 		down = append(down, pick(plan, w.machinesExcept(down...)))
 		w.kill(down[len(down)-1])
 	}
@@ -101,9 +101,9 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	}
 }
 
-// stopSnapshots prevents new snapshots, because a snapshot could unblock a stuck follower and hide a bug. A real node
+// disableSnapshots prevents new snapshots, because a snapshot could unblock a stuck follower and hide a bug. A real node
 // may go for hours without taking one.
-func stopSnapshots(w *world) {
+func disableSnapshots(w *world) {
 	for _, m := range w.allMachines() {
 		if n := m.node(); n != nil {
 			config := n.Raft().ReloadableConfig()
@@ -128,8 +128,8 @@ type faultKind struct {
 
 var faultKinds = []faultKind{
 	{"late packets", func(w *world, victim *machine, d time.Duration) {
-		w.faults.addFor(d, fault{latency: func(from, to string) time.Duration {
-			if (from == victim.address || to == victim.address) && w.withProbability(0.5) {
+		w.faults.addTemporarily(d, fault{latency: func(from, to string) time.Duration {
+			if (from == victim.address || to == victim.address) && w.trueWithProbability(0.5) {
 				return w.durationBetween(20*time.Millisecond, time.Second)
 			}
 			return 0
@@ -137,7 +137,7 @@ var faultKinds = []faultKind{
 	}},
 	{"delayed requests, timely heartbeats", func(w *world, victim *machine, d time.Duration) {
 		end := time.Now().Add(d)
-		w.faults.addFor(d, fault{request: func(m message, send func() error) error {
+		w.faults.addTemporarily(d, fault{request: func(m message, send func() error) error {
 			if (m.from == victim.name || m.to == victim.name) && !m.isHeartbeat() {
 				time.Sleep(time.Until(end))
 			}
@@ -145,11 +145,11 @@ var faultKinds = []faultKind{
 		}})
 	}},
 	{"lost requests and responses", func(w *world, victim *machine, d time.Duration) {
-		w.faults.addFor(d, fault{request: func(m message, send func() error) error {
-			if m.from != victim.name && m.to != victim.name || w.withProbability(0.5) {
+		w.faults.addTemporarily(d, fault{request: func(m message, send func() error) error {
+			if m.from != victim.name && m.to != victim.name || w.trueWithProbability(0.5) {
 				return send()
 			}
-			if w.withProbability(0.5) {
+			if w.trueWithProbability(0.5) {
 				_ = send()
 			}
 			return errDropped
@@ -163,7 +163,7 @@ var faultKinds = []faultKind{
 			func(_, to string) bool { return to == victim.address },
 			func(from, to string) bool { return from == victim.address && to == other.address },
 		})
-		w.faults.addFor(d, fault{latency: func(from, to string) time.Duration {
+		w.faults.addTemporarily(d, fault{latency: func(from, to string) time.Duration {
 			if isCut(from, to) { // Add jitter, because each connection has its own retransmission timer.
 				return time.Until(end) + w.durationBetween(time.Millisecond, 200*time.Millisecond)
 			}
@@ -173,10 +173,10 @@ var faultKinds = []faultKind{
 	{"refused connections", func(w *world, victim *machine, d time.Duration) {
 		share := 2 * w.float()
 		w.network.RefuseConnections(victim.address, d)
-		w.network.Reset(func(_, to string) bool { return to == victim.address && w.withProbability(share) })
+		w.network.Reset(func(_, to string) bool { return to == victim.address && w.trueWithProbability(share) })
 	}},
 	{"slow disk", func(w *world, victim *machine, d time.Duration) {
-		w.faults.addFor(d, newSlowDiskFault(w.durationBetween(10*time.Millisecond, 200*time.Millisecond), victim))
+		w.faults.addTemporarily(d, newSlowDiskFault(w.durationBetween(10*time.Millisecond, 200*time.Millisecond), victim))
 	}},
 	{"leadership transfer", func(w *world, victim *machine, _ time.Duration) {
 		if n, to := victim.node(), pick(w.lockedRand, w.allMachines()); n != nil {
@@ -195,8 +195,8 @@ var faultKinds = []faultKind{
 		}
 	}},
 	{"crash between writes", func(w *world, _ *machine, d time.Duration) {
-		w.faults.addFor(d, fault{write: func(p *process, op string, write func() error) error {
-			if w.withProbability(0.01) || op == storage.OpSet && w.withProbability(0.1) {
+		w.faults.addTemporarily(d, fault{write: func(p *process, op string, write func() error) error {
+			if w.trueWithProbability(0.01) || op == storage.OpSet && w.trueWithProbability(0.1) {
 				w.crash(p)
 			}
 			return write()
@@ -211,7 +211,7 @@ func runMembershipChanges(ctx context.Context, w *world, size int) (settled bool
 		switch m := pick(w.lockedRand, w.allMachines()); {
 		case len(w.allMachines()) > size:
 			removeNode(ctx, w, m)
-		case w.withProbability(0.5):
+		case w.trueWithProbability(0.5):
 			w.start(w.addMachine())
 		default:
 			w.kill(m)

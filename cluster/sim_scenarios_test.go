@@ -278,11 +278,11 @@ func TestSimulation_toleratesLostResponseAfterSnapshot(t *testing.T) {
 
 // A deposed leader has uncommitted entries up to and beyond the index of its successor's snapshot (hashicorp/raft issue
 // 697).
-func TestSimulation_deletesLogThatContradictsSnapshot(t *testing.T) {
+func TestSimulation_deletesEntriesThatContradictSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
 		old, successor, _ := w.startThreeNodes()
-		heal := w.faults.add(dropEntries(func(m message) bool { return m.from == old.name }))
+		heal := w.faults.add(newDropEntriesFault(func(m message) bool { return m.from == old.name }))
 		for range 20 {
 			old.node().Raft().Barrier(0)
 		}
@@ -344,7 +344,7 @@ func TestSimulation_leaderRestartsIfConfigurationWriteFails(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, _ := w.startThreeNodes()
 		n := leader.node()
-		w.faults.addFor(10*time.Millisecond, newFullDiskFault(leader))
+		w.faults.addTemporarily(10*time.Millisecond, newFullDiskFault(leader))
 		n.Raft().AddNonvoter("stranger.1", "stranger.1@127.0.0.1:1", 0, 0)
 		w.mustServe(10*time.Second, second)
 		w.mustConverge()
@@ -355,7 +355,7 @@ func TestSimulation_leaderRestartsIfConfigurationWriteFails(t *testing.T) {
 }
 
 // One voter is down while a fourth is added. Then the leader is lost, and only the new voter has all entries.
-func TestSimulation_voterElectsUnknownCandidate(t *testing.T) {
+func TestSimulation_grantsVoteToUnknownCandidate(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, absent := w.startThreeNodes()
 		w.kill(absent)
@@ -366,7 +366,7 @@ func TestSimulation_voterElectsUnknownCandidate(t *testing.T) {
 		})
 		w.mustServe(time.Second, second, added)
 
-		w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to == second.name }))
+		w.faults.add(newDropEntriesFault(func(m message) bool { return m.from == leader.name && m.to == second.name }))
 		w.clients.requests.Go(func() { w.tryWrite(leader) })
 		w.waitUntil("the new node is ahead", time.Second, func() bool {
 			return added.node().Raft().LastIndex() > second.node().Raft().LastIndex()
@@ -383,7 +383,7 @@ func TestSimulation_nodeRejoinsAfterUncommittedJoin(t *testing.T) {
 		simulate(t, 1, func(w *world) {
 			leader, second, third := w.startThreeNodes()
 			added := w.addMachine()
-			heal := w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to != added.name }))
+			heal := w.faults.add(newDropEntriesFault(func(m message) bool { return m.from == leader.name && m.to != added.name }))
 			w.start(added)
 			w.waitUntil("the new node has the entry", time.Second, func() bool {
 				return added.node() != nil && len(added.node().Members()) == 4

@@ -190,7 +190,7 @@ func (w *world) leader() (leader *machine) {
 	return leader
 }
 
-func (w *world) config(m *machine) cluster.Config {
+func (w *world) nodeConfig(m *machine) cluster.Config {
 	config := cluster.Config{
 		DataDir: m.dir, Listen: m.address, Advertise: m.address, Credentials: m.credentials, Keyring: w.keyring,
 		Logger: w.logger.With("node", m.name), Bind: w.network.Bind,
@@ -217,7 +217,7 @@ func (w *world) start(m *machine) {
 	if m.keepDown.Load() || !m.process.CompareAndSwap(nil, p) {
 		return
 	}
-	config := w.config(m)
+	config := w.nodeConfig(m)
 	config.Exit = func(code int) {
 		if p.killed.Load() {
 			return
@@ -352,7 +352,7 @@ func (r *lockedRand) float() float64 {
 	return r.rng.Float64()
 }
 
-func (r *lockedRand) withProbability(p float64) bool { return r.float() < p }
+func (r *lockedRand) trueWithProbability(p float64) bool { return r.float() < p }
 
 // durationBetween returns a random duration from a log-uniform distribution, so that each order of magnitude is equally likely.
 func (r *lockedRand) durationBetween(low, high time.Duration) time.Duration {

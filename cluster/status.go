@@ -239,8 +239,8 @@ func (n *Node) checkRecentlyConfirmed() error {
 	return err
 }
 
-// DiskWarning returns an error while the disk is nearly full, whether or not the node is ready. It never blocks.
-func (n *Node) DiskWarning() error {
+// CheckDiskSpace returns an error while the disk is nearly full, whether or not the node is ready. It never blocks.
+func (n *Node) CheckDiskSpace() error {
 	if err := n.storage.CheckHealth(); errors.Is(err, storage.ErrLowSpace) {
 		return err
 	}

@@ -55,7 +55,7 @@ func (t *transport) AppendEntries(
 ) error {
 	if isHeartbeat(args) {
 		// Slow down heartbeats. Raft sends up to ten per timeout period, and they are most of an idle region's load.
-		time.Sleep(time.Until(t.contacts.last(id).Add(t.heartbeatDelay)))
+		time.Sleep(time.Until(t.contacts.lastContact(id).Add(t.heartbeatDelay)))
 	}
 	if err := t.node.withholdEntries(id, to, args); err != nil {
 		return err
@@ -101,8 +101,8 @@ func (c *contactTracker) record(id raft.ServerID) {
 	c.at[id] = time.Now()
 }
 
-// last returns when a node last responded, or the zero time if it never has.
-func (c *contactTracker) last(id raft.ServerID) time.Time {
+// lastContact returns when a node last responded, or the zero time if it never has.
+func (c *contactTracker) lastContact(id raft.ServerID) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.at[id]

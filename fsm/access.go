@@ -41,7 +41,7 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 		return command.Result{}, nil
 	}
 	tx.auditGrants(g)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // auditGrants records changed grants in the audit log. The entry lists up to two grants of the first affected user, and
@@ -214,7 +214,7 @@ func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Re
 		changes = diffValues(before, accessAuditValues(o))
 	}
 	tx.audit("access.rules_changed", "", next.Mode.String(), changes...)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // validateMappingTargets rejects group mappings to roles or teams that do not exist.

@@ -33,7 +33,7 @@ func putApplication(tx *txn, p *command.PutApplication) (command.Result, *direct
 	next.Created = base.Created
 	state.Applications.Put(tx.state, next)
 	tx.auditManual("application.changed", string(p.ID), p.Name, auditDiff(tx, old, next, applicationAuditValues)...)
-	return tx.changedResult(next.Created), nil
+	return tx.resultForChange(next.Created), nil
 }
 
 func deleteApplication(tx *txn, a *command.DeleteApplication) (command.Result, *directory.Error) {
@@ -43,7 +43,7 @@ func deleteApplication(tx *txn, a *command.DeleteApplication) (command.Result, *
 	}
 	state.Applications.Delete(tx.state, application)
 	tx.auditManual("application.deleted", string(a.ID), "", auditDiff(tx, application, nil, applicationAuditValues)...)
-	return tx.changedResult(application.Created), nil
+	return tx.resultForChange(application.Created), nil
 }
 
 func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *directory.Error) {
@@ -77,5 +77,5 @@ func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *director
 	// have the same timestamp.
 	created := max(tx.now, newest.Created+1)
 	tx.state.PutSigningKey(&directory.SigningKey{ID: p.ID, Use: p.Use, Private: p.Private, Public: p.Public, Created: created})
-	return tx.changedResult(created), nil
+	return tx.resultForChange(created), nil
 }

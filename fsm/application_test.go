@@ -10,7 +10,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func putApplicationCommand(id string, version uint64) *command.PutApplication {
+func newPutApplicationCommand(id string, version uint64) *command.PutApplication {
 	return &command.PutApplication{
 		ID:            directory.ApplicationID(id),
 		ExpectVersion: version,
@@ -31,18 +31,18 @@ func TestPutApplication_validatesAndEnforcesLimit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
-			bad := putApplicationCommand("portal", 0)
+			bad := newPutApplicationCommand("portal", 0)
 			change(bad)
 			l.mustReject("", bad, directory.KindInvalid)
 		})
 	}
 	l.TB = t
-	l.mustReject("", putApplicationCommand("portal", 1), directory.KindNotFound)
-	first := l.mustApply("", putApplicationCommand("portal", 0))
-	l.mustReject("", putApplicationCommand("portal", 0), directory.KindConflict)
-	l.mustReject("", putApplicationCommand("portal", first.Version+1), directory.KindStale)
+	l.mustReject("", newPutApplicationCommand("portal", 1), directory.KindNotFound)
+	first := l.mustApply("", newPutApplicationCommand("portal", 0))
+	l.mustReject("", newPutApplicationCommand("portal", 0), directory.KindConflict)
+	l.mustReject("", newPutApplicationCommand("portal", first.Version+1), directory.KindStale)
 	l.now++
-	second := putApplicationCommand("portal", first.Version)
+	second := newPutApplicationCommand("portal", first.Version)
 	second.SecretHash, second.PreviousHash = testHash(1), testHash(2)
 	l.mustApply("", second)
 	a, _ := l.fsm.View().Application("portal")
@@ -51,15 +51,15 @@ func TestPutApplication_validatesAndEnforcesLimit(t *testing.T) {
 		t.Errorf("application %+v", a)
 	}
 	for i := range directory.MaxApplications - 1 {
-		l.mustApply("", putApplicationCommand(fmt.Sprint(i), 0))
+		l.mustApply("", newPutApplicationCommand(fmt.Sprint(i), 0))
 	}
-	l.mustReject("", putApplicationCommand("more", 0), directory.KindTooLarge)
+	l.mustReject("", newPutApplicationCommand("more", 0), directory.KindTooLarge)
 	l.mustApply("", &command.DeleteApplication{ID: "0"})
 	l.mustReject("", &command.DeleteApplication{ID: "0"}, directory.KindNotFound)
-	l.mustApply("", putApplicationCommand("more", 0))
+	l.mustApply("", newPutApplicationCommand("more", 0))
 }
 
-func putSigningKeyCommand(id, expect string) *command.PutSigningKey {
+func newPutSigningKeyCommand(id, expect string) *command.PutSigningKey {
 	return &command.PutSigningKey{
 		ID: id, Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: "{}", Expect: expect,
 	}
@@ -78,7 +78,7 @@ func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
-			bad := putSigningKeyCommand("a", "")
+			bad := newPutSigningKeyCommand("a", "")
 			change(bad)
 			l.mustReject("", bad, directory.KindInvalid)
 		})
@@ -86,13 +86,13 @@ func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 	l.TB = t
 	// Two nodes try to create the first key, and only one succeeds. Keys are sorted in creation order rather than by
 	// ID, even if they have the same timestamp.
-	results := l.send(l.newCommand("", putSigningKeyCommand("z", "")), l.newCommand("", putSigningKeyCommand("y", "")),
-		l.newCommand("", putSigningKeyCommand("a", "z")))
+	results := l.send(l.newCommand("", newPutSigningKeyCommand("z", "")), l.newCommand("", newPutSigningKeyCommand("y", "")),
+		l.newCommand("", newPutSigningKeyCommand("a", "z")))
 	if results[0].Error != nil || directory.KindOf(results[1].Err()) != directory.KindStale || results[2].Error != nil {
 		t.Fatalf("results %+v", results)
 	}
-	l.mustReject("", putSigningKeyCommand("z", "a"), directory.KindConflict)
-	other := putSigningKeyCommand("z", "")
+	l.mustReject("", newPutSigningKeyCommand("z", "a"), directory.KindConflict)
+	other := newPutSigningKeyCommand("z", "")
 	other.Use = directory.KeyClientAssertion
 	l.mustReject("", other, directory.KindConflict)
 	other.ID = "other"
@@ -100,7 +100,7 @@ func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 	last := "a"
 	for i := range directory.MaxSigningKeys - 1 {
 		l.now += 1000
-		l.mustApply("", putSigningKeyCommand(fmt.Sprint(i), last))
+		l.mustApply("", newPutSigningKeyCommand(fmt.Sprint(i), last))
 		last = fmt.Sprint(i)
 	}
 	var kids []string

@@ -237,9 +237,9 @@ func (tx *txn) writableOrganization() (*state.Organization, *directory.Error) {
 	return o, nil
 }
 
-// changedResult returns the result for a command that modified a resource. The argument is the resource's creation
+// resultForChange returns the result for a command that modified a resource. The argument is the resource's creation
 // time.
-func (tx *txn) changedResult(created directory.Time) command.Result {
+func (tx *txn) resultForChange(created directory.Time) command.Result {
 	return command.Result{Version: tx.seq, Changed: true, Created: created, Modified: tx.now}
 }
 
@@ -287,7 +287,7 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 		tx.state.BeginFeed(tx.seq)
 	}
 	if reachesLevel10 {
-		tx.dropTestCopyErasureRecords()
+		tx.dropErasuresFromTestCopies()
 	}
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }

@@ -27,13 +27,13 @@ func stageArchivePart(tx *txn, p *command.StagePart) (command.Result, *directory
 	state.ArchiveParts.Put(tx.state, &directory.ArchivePart{
 		Organization: tx.organizationID, ID: p.ID, Content: p.Content, Expires: tx.now + directory.ArchiveTTL,
 	})
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func dropArchiveParts(tx *txn, _ *command.DropParts) (command.Result, *directory.Error) {
 	tx.state.DropArchiveParts(tx.organizationID)
 	tx.state.RecordAbandonedMove(tx.organizationID)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // arrivalEvents maps each reason for loading an organization from an archive to its audit event.
@@ -87,7 +87,7 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 		})
 	}
 	tx.auditTransfer(arrivalEvents[cmd.Reason], o, &cmd.From)
-	return tx.changedResult(o.Record().Created), nil
+	return tx.resultForChange(o.Record().Created), nil
 }
 
 // checkOrganizationAbsent returns a conflict if the command's organization already exists.

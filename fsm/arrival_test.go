@@ -38,16 +38,16 @@ func encodeArchive(t testing.TB, view *state.View, o *state.Organization) []byte
 	return archive.Bytes()
 }
 
-// archiveImportCommands returns the commands that create an organization from an archive.
-func archiveImportCommands(archive []byte) []command.Payload {
+// buildArchiveImportCommands returns the commands that create an organization from an archive.
+func buildArchiveImportCommands(archive []byte) []command.Payload {
 	return []command.Payload{
 		&command.StagePart{Content: string(archive)},
 		&command.Arrive{Reason: directory.ArrivalMoved, Parts: []directory.PartID{{}}},
 	}
 }
 
-// archiveFrames returns the frames of an archive, each prefixed with its tag.
-func archiveFrames(archive []byte) (frames []string) {
+// splitArchiveFrames returns the frames of an archive, each prefixed with its tag.
+func splitArchiveFrames(archive []byte) (frames []string) {
 	for r := wire.NewReader(string(archive)); r.Len() > 0; {
 		frames = append(frames, fmt.Sprint(r.Uint(), " ", r.Text()))
 	}
@@ -90,10 +90,10 @@ func TestImportArchive_reproducesOrganization(t *testing.T) {
 			before, _ := f.View().Organization(id)
 			archive := encodeArchive(t, f.View(), before)
 			do(id, &command.DeleteOrganization{})
-			do(id, archiveImportCommands(archive)...)
+			do(id, buildArchiveImportCommands(archive)...)
 			after, _ := f.View().Organization(id)
-			wantFrames := archiveFrames(archive)
-			gotFrames := archiveFrames(encodeArchive(t, f.View(), after))
+			wantFrames := splitArchiveFrames(archive)
+			gotFrames := splitArchiveFrames(encodeArchive(t, f.View(), after))
 			gotFrames = slices.DeleteFunc(gotFrames, func(frame string) bool {
 				return strings.Contains(frame, "organization.arrived")
 			})
@@ -119,7 +119,7 @@ func TestImportArchive_reproducesOrganization(t *testing.T) {
 // dryRunArchiveImport performs a dry run of importing an archive into an empty region.
 func dryRunArchiveImport(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
 	_, view = DryRun(newFSM(t).View(), command.Command{Payload: &command.RaiseLevel{Level: command.MaxLevel}})
-	for _, p := range archiveImportCommands(archive) {
+	for _, p := range buildArchiveImportCommands(archive) {
 		result, view = DryRun(view, command.Command{Organization: id, Payload: p})
 	}
 	return result, view

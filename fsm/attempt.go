@@ -34,7 +34,7 @@ func countAttempt(tx *txn, cmd *command.CountAttempt) (command.Result, *director
 	for i := range counted {
 		state.Attempts.Put(tx.state, &counted[i])
 	}
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func tooManyAttemptsError() *directory.Error {

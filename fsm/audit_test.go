@@ -69,7 +69,7 @@ func TestAudit_recordsCredentialChanges(t *testing.T) {
 	l.updateAcme(func(f *command.OrganizationFields) { f.BreakGlass = []string{"glass@acme.example"} })
 	before := len(l.auditLines())
 	l.mustApply("acme", &command.PutSetupLink{Email: address, Handle: "handle", Hash: testHash(1), Expires: l.now + 60_000_000})
-	l.mustApply("acme", l.putPasskeyCommand(address, 0))
+	l.mustApply("acme", l.newPutPasskeyCommand(address, 0))
 	l.mustApply("acme", &command.PutRecovery{Email: address, Hashes: []directory.Hash{testHash(2)}})
 	l.mustApply("acme", l.localSignInCommand(3, address))
 	l.mustApply("acme", l.localSignInCommand(4, "glass@acme.example"))
@@ -110,14 +110,14 @@ func TestAudit_isEmptyAtLevel1(t *testing.T) {
 	}
 }
 
-func TestAudit_isLimitedInSize(t *testing.T) {
+func TestAudit_enforcesSizeLimit(t *testing.T) {
 	l := newLedger(t).raiseToLevel2().withAcme(0)
 	long := strings.Repeat("x", 5000)
 	for i := range directory.MaxAuditRows {
 		name := fmt.Sprintf("d%d.example", i%90)
 		l.mustApply("acme", &command.PutDomain{Name: name, Challenge: fmt.Sprint("challenge", i)})
 	}
-	l.mustApply("acme", putConnectionRequestCommand("request", "new"))
+	l.mustApply("acme", newPutConnectionRequestCommand("request", "new"))
 	l.advanceConnectionRequest("request", directory.ConnectionRequestSubmitted)
 	l.mustApply("acme", &command.EndSessions{All: true, Cause: long})
 	l.mustApply("acme", &command.PutDomain{Name: "more.example", Challenge: "challenge"})

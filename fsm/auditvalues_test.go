@@ -31,7 +31,7 @@ func formatAuditRow(row *directory.AuditRow) string {
 
 // Manual changes are audited with the actor and the old and new values. Changes by the identity provider are not
 // audited.
-func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
+func TestAudit_recordsOldAndNewValues(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.withAcme(1)
@@ -76,7 +76,7 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 	}
 }
 
-func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
+func TestAudit_recordsOrganizationSettingChanges(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.withAcme(0)

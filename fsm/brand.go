@@ -28,7 +28,7 @@ func putBrand(tx *txn, o *state.Organization, p *command.PutBrand) (command.Resu
 		state.Brands.Put(o, &directory.Brand{BrandFields: p.BrandFields, Modified: tx.now, Version: tx.seq})
 	}
 	tx.audit(event, o.Record().Slug, "", auditDiff(tx, &old.BrandFields, &p.BrandFields, brandAuditValues)...)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // brandAuditValues returns the audit values of a brand. The logo is represented by a prefix of its hash, which is enough to

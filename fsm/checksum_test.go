@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestChecksum_isMaintainedFromLevel9(t *testing.T) {
+func TestChecksum_startsAtLevel9(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level8})
 	seen := map[state.Checksum]bool{l.fsm.View().Checksum(): true}

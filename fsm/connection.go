@@ -44,7 +44,7 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 	writeConnection(tx, o, old, next)
 	tx.audit("connection.changed", string(p.ID), strings.Join(changed, ", "),
 		auditDiff(tx, old, next, connectionAuditValues)...)
-	return tx.changedResult(next.Created), nil
+	return tx.resultForChange(next.Created), nil
 }
 
 // notifyConnectionChange emails the organization's owner when a connection is changed directly, without a connection
@@ -242,7 +242,7 @@ func pinAlgorithm(tx *txn, o *state.Organization, p *command.PinAlgorithm) (comm
 		tx.notifyConnectionChange(connection.ID, "algorithm")
 	}
 	setConnectionAlgorithm(tx, o, connection, p.Algorithm)
-	return tx.changedResult(connection.Created), nil
+	return tx.resultForChange(connection.Created), nil
 }
 
 func deleteConnection(tx *txn, o *state.Organization, c *command.DeleteConnection) (command.Result, *directory.Error) {
@@ -254,5 +254,5 @@ func deleteConnection(tx *txn, o *state.Organization, c *command.DeleteConnectio
 	tx.notifyConnectionChange(c.ID, "deleted")
 	tx.state.DeleteConnection(o, connection)
 	tx.audit("connection.deleted", string(c.ID), "", auditDiff(tx, connection, nil, connectionAuditValues)...)
-	return tx.changedResult(connection.Created), nil
+	return tx.resultForChange(connection.Created), nil
 }

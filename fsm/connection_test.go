@@ -14,7 +14,7 @@ import (
 // no other enabled connection may use them.
 func TestConnection_domainsAreExclusive(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.putActiveRequest(putConnectionRequestCommand("request", "first"))
+	l.putActiveRequest(newPutConnectionRequestCommand("request", "first"))
 	first, _ := l.organization("acme").Connection("first")
 	if !slices.Equal(first.Domains, []string{"acme.example", "more.example"}) {
 		t.Fatalf("%+v", first)
@@ -31,7 +31,7 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	l.mustApply("acme", put(true, "other.example"))
 	l.mustApply("acme", put(false, "more.example")) // allowed while the connection is disabled
 
-	l.mustApply("acme", putConnectionRequestCommand("another", "third", func(p *command.PutConnectionRequest) {
+	l.mustApply("acme", newPutConnectionRequestCommand("another", "third", func(p *command.PutConnectionRequest) {
 		p.Domains, p.BreakGlass = []string{"acme.example"}, nil
 	}))
 	l.advanceConnectionRequest("another", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)

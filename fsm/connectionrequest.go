@@ -43,7 +43,7 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 	}
 	state.ConnectionRequests.Put(o, next)
 	tx.audit("request.changed", string(p.ID), "", auditDiff(tx, old, next, connectionRequestAuditValues)...)
-	return tx.changedResult(next.Created), nil
+	return tx.resultForChange(next.Created), nil
 }
 
 // checkRequestedConnection checks that the requested connection is new or belongs to the organization. It also checks
@@ -141,7 +141,7 @@ func transitionConnectionRequest(
 		Kind: directory.MessageConnectionRequest, Subject: string(r.ID), Detail: r.To.String(),
 	})
 	tx.audit("request."+r.To.String(), string(r.ID), r.Note)
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 // activateConnectionRequest applies a request's settings to its connection. It moves the client secret to the
@@ -258,7 +258,7 @@ func deleteConnectionRequest(
 	}
 	state.ConnectionRequests.Delete(o, request)
 	tx.audit("request.deleted", string(r.ID), "", auditDiff(tx, request, nil, connectionRequestAuditValues)...)
-	return tx.changedResult(request.Created), nil
+	return tx.resultForChange(request.Created), nil
 }
 
 // asRefusal converts a validation error from package directory to a refusal. It returns nil if err is nil.

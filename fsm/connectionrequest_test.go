@@ -41,9 +41,9 @@ func assertList(t *testing.T, label string, got []string, want ...string) {
 	}
 }
 
-// putConnectionRequestCommand returns a command that creates a connection request with a client secret and a
+// newPutConnectionRequestCommand returns a command that creates a connection request with a client secret and a
 // break-glass address.
-func putConnectionRequestCommand(
+func newPutConnectionRequestCommand(
 	id, connection string, change ...func(*command.PutConnectionRequest),
 ) *command.PutConnectionRequest {
 	p := &command.PutConnectionRequest{
@@ -98,19 +98,19 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
-			l.mustReject("acme", putConnectionRequestCommand("request", "new", c.change), c.want)
+			l.mustReject("acme", newPutConnectionRequestCommand("request", "new", c.change), c.want)
 		})
 	}
 	l.TB = t
-	l.mustReject("other", putConnectionRequestCommand("request", "connection"), directory.KindConflict)
+	l.mustReject("other", newPutConnectionRequestCommand("request", "connection"), directory.KindConflict)
 	// Another organization can use the same request ID. It can also use the same connection ID, as long as that
 	// connection does not exist yet.
-	l.mustApply("other", putConnectionRequestCommand("request", "new"))
-	first := l.mustApply("acme", putConnectionRequestCommand("request", "new"))
-	l.mustReject("acme", putConnectionRequestCommand("request", "new"), directory.KindConflict)
-	l.mustReject("acme", putConnectionRequestCommand("another", "new"), directory.KindConflict)
+	l.mustApply("other", newPutConnectionRequestCommand("request", "new"))
+	first := l.mustApply("acme", newPutConnectionRequestCommand("request", "new"))
+	l.mustReject("acme", newPutConnectionRequestCommand("request", "new"), directory.KindConflict)
+	l.mustReject("acme", newPutConnectionRequestCommand("another", "new"), directory.KindConflict)
 	expecting := func(version uint64) *command.PutConnectionRequest {
-		return putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
+		return newPutConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
 			p.ExpectVersion, p.ClientID = version, "changed"
 		})
 	}
@@ -126,16 +126,16 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 		t.Errorf("a changed request: %+v", cr)
 	}
 	for i := range directory.MaxConnectionRequests - 1 {
-		l.mustApply("acme", putConnectionRequestCommand(fmt.Sprint(i), fmt.Sprint("connection", i)))
+		l.mustApply("acme", newPutConnectionRequestCommand(fmt.Sprint(i), fmt.Sprint("connection", i)))
 	}
-	l.mustReject("acme", putConnectionRequestCommand("last", "last"), directory.KindTooLarge)
+	l.mustReject("acme", newPutConnectionRequestCommand("last", "last"), directory.KindTooLarge)
 	l.mustApply("acme", &command.DeleteConnectionRequest{ID: "0"})
 	l.mustReject("acme", &command.DeleteConnectionRequest{ID: "0"}, directory.KindNotFound)
 }
 
 func TestStepConnectionRequest_activatesConnection(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.putActiveRequest(putConnectionRequestCommand("request", "new"))
+	l.putActiveRequest(newPutConnectionRequestCommand("request", "new"))
 	o := l.organization("acme")
 	c, _ := o.Connection("new")
 	if !c.Enabled || c.Issuer != "https://new.example" || c.Prompt != "login" ||
@@ -157,7 +157,7 @@ func TestStepConnectionRequest_activatesConnection(t *testing.T) {
 		"request.submitted request note", "request.changed request")
 
 	l.mustReject("acme", &command.DeleteConnectionRequest{ID: "request"}, directory.KindConflict)
-	l.mustReject("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
+	l.mustReject("acme", newPutConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
 		p.ExpectVersion = cr.Version
 	}), directory.KindConflict)
 	l.advanceConnectionRequest("request", directory.ConnectionRequestDisabled)
@@ -176,7 +176,7 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestSubmitted},
 		directory.KindNotFound)
 	first := l.mustApply("acme",
-		putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ClientSecret = nil }))
+		newPutConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ClientSecret = nil }))
 	step := func(version uint64, to directory.ConnectionRequestState, note string) *command.StepConnectionRequest {
 		return &command.StepConnectionRequest{ID: "request", ExpectVersion: version, To: to, Note: note}
 	}
@@ -202,7 +202,7 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	}
 	// With private_key_jwt, the request needs no secret.
 	version := l.mustApply("acme", step(0, directory.ConnectionRequestDraft, "")).Version
-	l.mustApply("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
+	l.mustApply("acme", newPutConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
 		p.ExpectVersion = version
 		p.ClientSecret = nil
 		p.AuthMethod = directory.AuthPrivateKey
@@ -216,9 +216,9 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 func TestStepConnectionRequest_replacesActiveRequest(t *testing.T) {
 	l := newLedger(t).withAcme(1).raiseToLevel2()
 	same := func(p *command.PutConnectionRequest) { p.Issuer, p.ClientID = "https://idp.example", "client" }
-	l.putActiveRequest(putConnectionRequestCommand("first", "connection", same))
+	l.putActiveRequest(newPutConnectionRequestCommand("first", "connection", same))
 	l.mustApply("acme", l.signInCommand(0, 0))
-	l.putActiveRequest(putConnectionRequestCommand("second", "connection", same))
+	l.putActiveRequest(newPutConnectionRequestCommand("second", "connection", same))
 	o := l.organization("acme")
 	c, _ := o.Connection("connection")
 	if string(c.ClientSecret) != "secret of second" || string(c.PreviousSecret) != "secret of first" {
@@ -230,14 +230,14 @@ func TestStepConnectionRequest_replacesActiveRequest(t *testing.T) {
 	if l.fsm.View().SessionCount() != 1 {
 		t.Error("a rotation ended a session")
 	}
-	l.putActiveRequest(putConnectionRequestCommand("third", "connection", same, func(p *command.PutConnectionRequest) {
+	l.putActiveRequest(newPutConnectionRequestCommand("third", "connection", same, func(p *command.PutConnectionRequest) {
 		p.ClientSecret, p.SecretExpires = nil, 0
 	}))
 	if c, _ := l.organization("acme").Connection("connection"); string(c.ClientSecret) != "secret of second" ||
 		string(c.PreviousSecret) != "secret of first" || c.SecretExpires != testEpoch+1000 {
 		t.Errorf("without a new secret: %+v", c)
 	}
-	l.putActiveRequest(putConnectionRequestCommand("fourth", "connection"))
+	l.putActiveRequest(newPutConnectionRequestCommand("fourth", "connection"))
 	o = l.organization("acme")
 	if c, _ := o.Connection("connection"); string(c.PreviousSecret) != "" || l.fsm.View().SessionCount() != 0 {
 		t.Errorf("another provider's connection is %+v, with %d sessions", c, l.fsm.View().SessionCount())
@@ -287,7 +287,7 @@ func TestStepConnectionRequest_keepsSecretOnlyIfCompatible(t *testing.T) {
 				put.ClientSecret, put.PreviousSecret = seal.Sealed("old"), seal.Sealed("older")
 			}
 			l.mustApply("acme", put)
-			l.putActiveRequest(putConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
+			l.putActiveRequest(newPutConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
 				p.Issuer, p.ClientID, p.ClientSecret, p.SecretExpires = put.Issuer, put.ClientID, seal.Sealed(c.secret), 0
 				p.AuthMethod = c.to
 			}))
@@ -303,7 +303,7 @@ func TestStepConnectionRequest_keepsSecretOnlyIfCompatible(t *testing.T) {
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
 	})
-	l.mustApply("acme", putConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
+	l.mustApply("acme", newPutConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
 		p.Issuer = "https://idp.example"
 		p.ClientID = "client"
 		p.ClientSecret = nil
@@ -314,7 +314,7 @@ func TestStepConnectionRequest_keepsSecretOnlyIfCompatible(t *testing.T) {
 		directory.KindInvalid)
 }
 
-func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
+func TestPutConnection_resetsRemindersWhenExpiryChanges(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(expires directory.Time, scopes ...string) *directory.Connection {
 		l.mustApply("acme", &command.PutConnection{

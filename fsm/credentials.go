@@ -35,7 +35,7 @@ func putEnrollmentLink(tx *txn, o *state.Organization, p *command.PutSetupLink) 
 	next.Modified, next.Version = tx.now, tx.seq
 	tx.state.PutCredentials(o, &next)
 	tx.audit("credentials.link_made", p.Email, "")
-	return tx.changedResult(next.Created), nil
+	return tx.resultForChange(next.Created), nil
 }
 
 // consumeEnrollmentLink uses up the enrollment link, if any, that authorized a credential change. It also invalidates
@@ -162,7 +162,7 @@ func deleteCredentials(tx *txn, o *state.Organization, c *command.DeleteCredenti
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
 			"this email address has no passkeys or recovery codes")
 	}
-	tx.signInUser = userForCredentials(o, c.Email)
+	tx.signInUser = findUserByCredentialsEmail(o, c.Email)
 	endLocalSessions(tx, o, current)
 	next := directory.Credentials{Organization: current.Organization, Email: current.Email, Created: current.Created}
 	tx.audit("credentials.deleted", c.Email, "")
@@ -241,5 +241,5 @@ func (tx *txn) saveCredentials(o *state.Organization, next *directory.Credential
 	next.Modified, next.Version = tx.now, tx.seq
 	tx.state.PutCredentials(o, next)
 	tx.enqueueMessage(directory.Message{Kind: directory.MessageCredentials, Subject: next.Email, Detail: detail})
-	return tx.changedResult(next.Created)
+	return tx.resultForChange(next.Created)
 }

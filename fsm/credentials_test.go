@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func (l *ledger) putPasskeyCommand(email string, n int) *command.PutPasskey {
+func (l *ledger) newPutPasskeyCommand(email string, n int) *command.PutPasskey {
 	return &command.PutPasskey{Email: email, Handle: "handle-" + email, Passkey: directory.Passkey{
 		ID: fmt.Sprint("key-", n), PublicKey: "cose", SignCount: 3, Flags: 0x45, AAGUID: "0123456789abcdef", Name: "laptop",
 	}}
@@ -24,7 +24,7 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 	l.mustApply("other", &command.CreateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "other", RootEmail: "a@acme.example"},
 	})
-	r := l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 0))
+	r := l.mustApply("acme", l.newPutPasskeyCommand("a@acme.example", 0))
 	c, _ := l.organization("acme").Credentials("a@acme.example")
 	if c.Handle != "handle-a@acme.example" || c.Version != r.Seq || c.Created != l.now ||
 		c.Passkeys[0].Created != l.now || c.Organization != "acme" {
@@ -85,19 +85,19 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := l.putPasskeyCommand("a@acme.example", 1)
+			p := l.newPutPasskeyCommand("a@acme.example", 1)
 			want := change(p)
 			l.mustReject("acme", p, want)
 		})
 	}
-	inOtherOrg := l.putPasskeyCommand("a@acme.example", 1)
+	inOtherOrg := l.newPutPasskeyCommand("a@acme.example", 1)
 	l.mustReject("other", inOtherOrg, directory.KindConflict) // the handle is in use
 	inOtherOrg.Handle, inOtherOrg.ID = "handle-other", "key-0"
 	l.mustReject("other", inOtherOrg, directory.KindConflict) // the passkey ID is in use
 	for n := 1; n < directory.MaxPasskeys; n++ {
-		l.mustApply("acme", l.putPasskeyCommand("a@acme.example", n))
+		l.mustApply("acme", l.newPutPasskeyCommand("a@acme.example", n))
 	}
-	l.mustReject("acme", l.putPasskeyCommand("a@acme.example", 99), directory.KindTooLarge)
+	l.mustReject("acme", l.newPutPasskeyCommand("a@acme.example", 99), directory.KindTooLarge)
 	if found, ok := l.fsm.View().CredentialsByPasskey("key-9"); !ok || found.Email != "a@acme.example" ||
 		found.Created != c.Created {
 		t.Errorf("by passkey: %+v", found)
@@ -114,8 +114,8 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.inviteUser("a", "a@acme.example")
-	l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 0))
-	l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 1))
+	l.mustApply("acme", l.newPutPasskeyCommand("a@acme.example", 0))
+	l.mustApply("acme", l.newPutPasskeyCommand("a@acme.example", 1))
 	missing := &command.DeletePasskey{Email: "a@acme.example", ID: "key-2"}
 	l.mustReject("acme", missing, directory.KindNotFound)
 	l.mustReject("acme", &command.DeletePasskey{Email: "b@acme.example", ID: "key-0"}, directory.KindNotFound)
@@ -132,7 +132,7 @@ func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	if _, ok := l.fsm.View().CredentialsByHandle("handle-a@acme.example"); ok {
 		t.Error("the handle is still in the index")
 	}
-	l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 0))
+	l.mustApply("acme", l.newPutPasskeyCommand("a@acme.example", 0))
 	l.checkAndReloadFromSnapshot()
 }
 
@@ -264,7 +264,7 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			for _, p := range c.before {
 				l.mustApply("acme", p)
 			}
-			l.mustApply("acme", l.putPasskeyCommand(address, 0))
+			l.mustApply("acme", l.newPutPasskeyCommand(address, 0))
 			l.mustApply("acme", &command.PutRecovery{
 				Email: address, Hashes: []directory.Hash{testHash(500)},
 			})
@@ -295,7 +295,7 @@ func TestDeleteCredentials_endsSessions(t *testing.T) {
 	l.inviteUser("a", "a@acme.example")
 	addresses := []string{"root@acme.example", "one@acme.example", "two@acme.example", "a@acme.example"}
 	for n, address := range addresses {
-		l.mustApply("acme", l.putPasskeyCommand(address, n))
+		l.mustApply("acme", l.newPutPasskeyCommand(address, n))
 		cmd := l.localSignInCommand(n, address)
 		if address == "a@acme.example" {
 			cmd.User = "a"
@@ -432,7 +432,7 @@ func TestEnrollmentLinks_areSingleUseAndExpire(t *testing.T) {
 	}
 	l.mustReject("nowhere", link(1), directory.KindNotFound)
 	passkeyViaLink := func(n, link, next int) *command.PutPasskey {
-		p := l.putPasskeyCommand(address, n)
+		p := l.newPutPasskeyCommand(address, n)
 		if link > 0 {
 			p.Link = testHash(link)
 		}

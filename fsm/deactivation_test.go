@@ -9,7 +9,7 @@ import (
 
 // A failed deactivation request often mentions a second user, such as a manager. Erasing that second user must not hide
 // the failure.
-func TestErasure_keepsOtherUsersFailedDeactivations(t *testing.T) {
+func TestErasure_keepsFailedDeactivationsOfOtherUsers(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	l.mustApply("acme", &command.CreateUser{
 		ID: "manager", Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "Marker"),

@@ -35,7 +35,7 @@ func putDomain(tx *txn, o *state.Organization, p *command.PutDomain) (command.Re
 	}
 	state.Domains.Put(o, next)
 	tx.audit("domain.claimed", p.Name, "")
-	return tx.changedResult(next.Created), nil
+	return tx.resultForChange(next.Created), nil
 }
 
 func recordDomainCheck(tx *txn, o *state.Organization, d *command.CheckDomain) (command.Result, *directory.Error) {
@@ -65,7 +65,7 @@ func recordDomainCheck(tx *txn, o *state.Organization, d *command.CheckDomain) (
 	case next.Misses == 1:
 		reportDomainStatus(tx, &next, "missed")
 	}
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 // checkCanAddDomain checks that a domain already belongs to the organization or can be added to it.
@@ -130,7 +130,7 @@ func deleteDomain(tx *txn, o *state.Organization, d *command.DeleteDomain) (comm
 		changed = "domains"
 	}
 	tx.audit("domain.deleted", d.Name, changed)
-	return tx.changedResult(domain.Created), nil
+	return tx.resultForChange(domain.Created), nil
 }
 
 // dropDomainClaims deletes the claims for domains that were removed from the organization.

@@ -11,7 +11,7 @@ import (
 
 const oneDay = directory.Time(24 * 3600 * 1_000_000)
 
-func (l *ledger) reportDNSCheck(found bool) command.Result {
+func (l *ledger) applyDNSCheckResult(found bool) command.Result {
 	l.Helper()
 	return l.mustApply("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: found})
 }
@@ -31,12 +31,12 @@ func TestDomains_followVerificationLifecycle(t *testing.T) {
 		claim().State != directory.DomainPending {
 		t.Errorf("a check for another challenge: %+v", r)
 	}
-	l.reportDNSCheck(false)
+	l.applyDNSCheckResult(false)
 	if claim().Checked != l.now || claim().Misses != 0 {
 		t.Errorf("a check that found nothing yet: %+v", claim())
 	}
 	before := l.acmeRecord().Version
-	found := l.reportDNSCheck(true)
+	found := l.applyDNSCheckResult(true)
 	if org := l.acmeRecord(); org.Version != found.Version || org.Version == before ||
 		fmt.Sprint(org.Domains) != "[acme.example new.example]" {
 		t.Errorf("organization %+v", org)
@@ -46,7 +46,7 @@ func TestDomains_followVerificationLifecycle(t *testing.T) {
 		t.Errorf("the claim of a verified domain: %+v", r)
 	}
 	for range 3 {
-		l.reportDNSCheck(false)
+		l.applyDNSCheckResult(false)
 		if claim().Misses == 1 {
 			assertList(t, "messages", l.outboxLines(), "5 new.example verified", "5 new.example missed")
 		}
@@ -55,7 +55,7 @@ func TestDomains_followVerificationLifecycle(t *testing.T) {
 	if claim().State != directory.DomainVerified {
 		t.Error("the domain was marked as lost too early")
 	}
-	l.reportDNSCheck(false)
+	l.applyDNSCheckResult(false)
 	if org := l.acmeRecord(); claim().State != directory.DomainLost || fmt.Sprint(org.Domains) != "[acme.example]" {
 		t.Errorf("claim %+v, organization %+v", claim(), org)
 	}
@@ -107,9 +107,9 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 	l.mustApply("other", put)
 	l.mustApply("other", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true})
 	l.mustReject("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true}, directory.KindConflict)
-	l.reportDNSCheck(false) // DNS checks continue for acme's claim
+	l.applyDNSCheckResult(false) // DNS checks continue for acme's claim
 	l.mustApply("other", &command.DeleteDomain{Name: "new.example"})
-	l.reportDNSCheck(true)
+	l.applyDNSCheckResult(true)
 	if holder, _ := l.fsm.View().OrganizationByDomain("new.example"); holder.Record().ID != "acme" {
 		t.Errorf("the domain belongs to %s, want acme", holder.Record().ID)
 	}

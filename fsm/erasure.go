@@ -6,9 +6,9 @@ import (
 	"domicile/fsm/command"
 )
 
-// dropTestCopyErasureRecords removes the erasure records that test copies left behind. Below level 10, erasing a user in
+// dropErasuresFromTestCopies removes the erasure records that test copies left behind. Below level 10, erasing a user in
 // a test copy also marked the same user ID as erased in every other organization.
-func (tx *txn) dropTestCopyErasureRecords() {
+func (tx *txn) dropErasuresFromTestCopies() {
 	for _, o := range slices.Collect(tx.state.Organizations()) {
 		if tx.state.Tombstone(o.Record().ID).Arrived != 0 {
 			// The organization was imported from an archive, so the region may have held a test copy of it earlier.

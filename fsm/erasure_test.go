@@ -197,7 +197,7 @@ func (l *ledger) auditHashes() (hashes []directory.Hash) {
 	return hashes
 }
 
-func TestErasure_coversLateLogRows(t *testing.T) {
+func TestErasure_redactsRowsLoggedLater(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	l.seedPersonalData()
 	before := l.now

@@ -290,7 +290,7 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 
 // A restarted node returns the same feed snapshot, because the snapshot does not depend on the writer's in-memory
 // change tracking.
-func TestFeed_snapshotIsSameAfterRestart(t *testing.T) {
+func TestFeed_snapshotIsUnchangedAfterRestart(t *testing.T) {
 	f, _ := newRandomRegion(t, 0, 100)
 	for restarted := range cloneViaSnapshot(t, f).View().Organizations() {
 		o, _ := f.View().Organization(restarted.Record().ID)

@@ -16,7 +16,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// FSM is the replicated state machine of one node. Raft's FSM goroutine is its only writer. View, Index and WaitSeq are
+// FSM is the replicated state machine of one node. Raft's FSM goroutine is its only writer. View, Index and WaitForSeq are
 // safe for concurrent use.
 type FSM struct {
 	identity state.Identity
@@ -57,8 +57,8 @@ func (f *FSM) Index() uint64 { return f.index.Load() }
 // RestoreCount returns the number of snapshots restored since the node started.
 func (f *FSM) RestoreCount() uint64 { return f.restoreCount.Load() }
 
-// WaitSeq blocks until the command with the given seq has been applied and published, or until ctx is done.
-func (f *FSM) WaitSeq(ctx context.Context, seq uint64) error {
+// WaitForSeq blocks until the command with the given seq has been applied and published, or until ctx is done.
+func (f *FSM) WaitForSeq(ctx context.Context, seq uint64) error {
 	for f.View().Seq() < seq {
 		f.mu.Lock()
 		applied := f.applied
@@ -195,9 +195,9 @@ func (f *FSM) Restore(in io.ReadCloser) error {
 	return in.Close()
 }
 
-// Verify reads a snapshot into a separate state and checks that its records are consistent. It is used to verify
+// VerifySnapshot reads a snapshot into a separate state and checks that its records are consistent. It is used to verify
 // backups.
-func Verify(in io.Reader, identity state.Identity) (*state.View, error) {
+func VerifySnapshot(in io.Reader, identity state.Identity) (*state.View, error) {
 	restored, err := state.Restore(in, identity, command.MaxLevel)
 	if err != nil {
 		return nil, err

@@ -222,11 +222,11 @@ func TestRestore_rejectsForeignOrTruncatedSnapshot(t *testing.T) {
 	if f.View().Digest() != digest || f.RestoreCount() != 0 {
 		t.Error("a rejected snapshot changed the state")
 	}
-	got, err := Verify(bytes.NewReader(data), testIdentity)
+	got, err := VerifySnapshot(bytes.NewReader(data), testIdentity)
 	if err != nil || got.Digest() != l.fsm.View().Digest() {
 		t.Errorf("verify: %v", err)
 	}
-	if _, err := Verify(bytes.NewReader(data[:len(data)-1]), testIdentity); err == nil {
+	if _, err := VerifySnapshot(bytes.NewReader(data[:len(data)-1]), testIdentity); err == nil {
 		t.Error("Verify accepted a truncated backup")
 	}
 }
@@ -259,14 +259,14 @@ func TestWaitSeq_returnsWhenAppliedOrCanceled(t *testing.T) {
 	for seq := range uint64(20) {
 		if seq <= last {
 			reached.Go(func() {
-				if err := l.fsm.WaitSeq(ctx, seq); err != nil || l.fsm.View().Seq() < seq {
+				if err := l.fsm.WaitForSeq(ctx, seq); err != nil || l.fsm.View().Seq() < seq {
 					t.Errorf("waiting for seq %d: %v", seq, err)
 				}
 			})
 			continue
 		}
 		beyond.Go(func() {
-			if err := l.fsm.WaitSeq(ctx, seq); !errors.Is(err, context.Canceled) {
+			if err := l.fsm.WaitForSeq(ctx, seq); !errors.Is(err, context.Canceled) {
 				t.Errorf("waiting for seq %d of %d: %v", seq, last, err)
 			}
 		})

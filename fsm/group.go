@@ -38,7 +38,7 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 	}
 	tx.dropStagedChange(o, change.staged)
 	tx.subject = groupSyncSubject(group)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (command.Result, *directory.Error) {
@@ -83,7 +83,7 @@ func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (comman
 	tx.cause = lossCauseForGroupUpdate(o.Rules(), old, &next)
 	o.PutGroup(old, &next)
 	tx.syncTeamName(o, &next)
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 // lossCauseForGroupUpdate returns the cause to record when users lose access because their group was updated.
@@ -154,7 +154,7 @@ func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (comman
 	}
 	tx.subject = groupSyncSubject(group).withoutDocument()
 	tx.auditManual("group.deleted", string(d.ID), group.DisplayName)
-	return tx.changedResult(group.Created), nil
+	return tx.resultForChange(group.Created), nil
 }
 
 // inheritFromDeletedGroup lets a group take over from a deleted group with the same external ID. This preserves the
@@ -201,8 +201,8 @@ func (tx *txn) membershipStartTime() uint32 {
 	return uint32(tx.now / 1_000_000) // a uint32 holds Unix seconds until the year 2106
 }
 
-// touchGroup gives a group a new version without changing its fields.
-func touchGroup(tx *txn, o *state.Organization, group *directory.Group) {
+// bumpGroupVersion gives a group a new version without changing its fields.
+func bumpGroupVersion(tx *txn, o *state.Organization, group *directory.Group) {
 	next := *group
 	next.Modified, next.Version = tx.now, tx.seq
 	o.PutGroup(group, &next)
@@ -237,7 +237,7 @@ func resolveMemberChange(
 		change.add = append(change.add, part.Add...)
 	}
 	slices.Sort(change.add)
-	change.add = o.FilterExisting(slices.Compact(change.add))
+	change.add = o.FilterExistingNumbers(slices.Compact(change.add))
 	return change, nil
 }
 

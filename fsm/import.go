@@ -70,7 +70,7 @@ func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser
 	if c.Source != directory.SourceSCIM {
 		return nil
 	}
-	if user, awaited := o.UserAwaitingSCIM(c.UserNameKey, c.Emails); awaited {
+	if user, awaited := o.FindUserAwaitingSCIM(c.UserNameKey, c.Emails); awaited {
 		return directory.Errorf(directory.KindConflict, "userName",
 			"user %s was already imported with this user name or email address", user.ID)
 	}
@@ -118,7 +118,7 @@ func putSCIMID(tx *txn, o *state.Organization, p *command.PutSCIMID) (command.Re
 			"ID %s is already used by another user or group", p.ID)
 	}
 	state.Imports.Put(o, &directory.ImportRecord{Organization: tx.organizationID, ID: p.ID, Group: isGroup, SCIMID: p.SCIMID})
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func putSCIMPath(tx *txn, o *state.Organization, p *command.PutSCIMPath) (command.Result, *directory.Error) {
@@ -127,7 +127,7 @@ func putSCIMPath(tx *txn, o *state.Organization, p *command.PutSCIMPath) (comman
 	}
 	state.SCIMPaths.Put(o, &directory.SCIMPath{Path: p.Path})
 	tx.audit("organization.imported", "", "SCIM path "+p.Path)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func putAccountLink(tx *txn, o *state.Organization, p *command.PutLink) (command.Result, *directory.Error) {
@@ -144,5 +144,5 @@ func putAccountLink(tx *txn, o *state.Organization, p *command.PutLink) (command
 	if !linked {
 		return command.Result{}, refusal
 	}
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }

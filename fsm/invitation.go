@@ -43,7 +43,7 @@ func findInvitedUsers(o *state.Organization, name string, addresses []string) []
 	}
 	names := append([]string{name}, addresses...)
 	slices.Sort(names)
-	return slices.Collect(o.InvitedUsers(slices.Compact(names)...))
+	return slices.Collect(o.UsersWithPendingInvitation(slices.Compact(names)...))
 }
 
 // findRecentDeprovisioning returns "deactivated" or "deleted" if the identity provider recently deactivated or deleted a
@@ -159,7 +159,7 @@ func sendInvitation(tx *txn, o *state.Organization, s *command.SendInvitation) (
 	tx.signInUser = user
 	tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	tx.auditManual("user.invited_again", string(s.ID), "")
-	return tx.changedResult(user.Created), nil
+	return tx.resultForChange(user.Created), nil
 }
 
 func expiryInPastError() *directory.Error {

@@ -144,7 +144,7 @@ func TestInvitations_areUnusableImmediatelyAfterExpiry(t *testing.T) {
 
 // An invitation is preserved when its user is deleted and restored. Once the invitation has expired, the user cannot be
 // restored.
-func TestInvitations_surviveDeleteAndRestore(t *testing.T) {
+func TestInvitations_areRestoredWithDeletedUser(t *testing.T) {
 	l := newInvitationLedger(t)
 	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
 	l.mustApply("acme", &command.DeleteUser{ID: "ada"})
@@ -300,7 +300,7 @@ func TestInvitations_areReplacedOnlyWhilePending(t *testing.T) {
 
 // If the identity provider deactivated or deleted a user, inviting that user requires an owner's confirmation. The
 // invitation does not bring back the user's earlier grants.
-func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
+func TestInvitations_requireConfirmationAfterDeprovisioning(t *testing.T) {
 	for name, test := range map[string]struct {
 		deprovision    func(l *ledger)
 		forgottenAfter directory.Time // how long confirmation is required; if 0, the test confirms instead of waiting

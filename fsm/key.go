@@ -56,7 +56,7 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	}
 	state.Keys.Put(tx.state, key)
 	tx.audit("key.created", string(k.ID), key.Name, auditDiff(tx, nil, key, apiKeyAuditValues)...)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func recordLinkOpened(tx *txn, k *command.OpenKey) (command.Result, *directory.Error) {
@@ -77,7 +77,7 @@ func recordLinkOpened(tx *txn, k *command.OpenKey) (command.Result, *directory.E
 	}
 	state.Keys.Put(tx.state, &next)
 	tx.audit("key.opened", string(k.ID), "")
-	return tx.changedResult(key.Created), nil
+	return tx.resultForChange(key.Created), nil
 }
 
 func deleteKey(tx *txn, k *command.DeleteKey) (command.Result, *directory.Error) {
@@ -87,7 +87,7 @@ func deleteKey(tx *txn, k *command.DeleteKey) (command.Result, *directory.Error)
 	}
 	state.Keys.Delete(tx.state, key)
 	tx.audit("key.deleted", string(k.ID), key.Name, auditDiff(tx, key, nil, apiKeyAuditValues)...)
-	return tx.changedResult(key.Created), nil
+	return tx.resultForChange(key.Created), nil
 }
 
 // touchKey is like touchToken, but records the use of an API key.

@@ -42,13 +42,13 @@ func restoreUser(tx *txn, o *state.Organization, u *command.RestoreUser) (comman
 	for _, number := range deleted.Groups {
 		if group, ok := o.GroupByNumber(number); ok {
 			o.AddMember(number, user.Number, tx.membershipStartTime())
-			touchGroup(tx, o, group)
+			bumpGroupVersion(tx, o, group)
 		}
 	}
 	tx.state.DropStaleOverrides(o, user.Number)
 	tx.subject = userSyncSubject(&user, user.Attributes.Text())
 	tx.audit("user.restored", string(u.ID), "", auditDiff(tx, nil, &user, userAuditValues)...)
-	return tx.changedResult(user.Created), nil
+	return tx.resultForChange(user.Created), nil
 }
 
 func eraseUser(tx *txn, o *state.Organization, u *command.EraseUser) (command.Result, *directory.Error) {
@@ -59,7 +59,7 @@ func eraseUser(tx *txn, o *state.Organization, u *command.EraseUser) (command.Re
 	tx.state.EraseDeletedUser(o, deleted)
 	tx.subject = userSyncSubject(deleted.User, "")
 	tx.audit("user.erased", string(u.ID), "")
-	return tx.changedResult(deleted.User.Created), nil
+	return tx.resultForChange(deleted.User.Created), nil
 }
 
 func convertUsers(tx *txn, o *state.Organization, c *command.ConvertUsers) (command.Result, *directory.Error) {
@@ -76,7 +76,7 @@ func convertUsers(tx *txn, o *state.Organization, c *command.ConvertUsers) (comm
 		return command.Result{}, nil
 	}
 	tx.audit("users.converted", "", strconv.Itoa(converted))
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // validateConversion checks a request to change the source of users, which determines who manages them. It rejects
@@ -157,7 +157,7 @@ func renameUsers(tx *txn, o *state.Organization, _ *command.RenameUsers) (comman
 		tx.releaseFormerNames(o, user)
 	}
 	tx.audit("users.renamed", "", strconv.Itoa(len(next)))
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func applyRename(tx *txn, rename directory.UserRename) *directory.User {

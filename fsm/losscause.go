@@ -30,7 +30,7 @@ func (tx *txn) recordAccessLoss(p command.Payload, reductions []feed.AccessReduc
 			if _, known := slices.BinarySearch(tx.lost, user.Number); known {
 				continue
 			}
-			for _, lost := range lostTeamsAndRoles(&reductions[0]) {
+			for _, lost := range listLostTeamsAndRoles(&reductions[0]) {
 				step := finder.find(user, lost)
 				if users[step] == nil {
 					steps = append(steps, step)
@@ -44,8 +44,8 @@ func (tx *txn) recordAccessLoss(p command.Payload, reductions []feed.AccessReduc
 	}
 }
 
-// lostTeamsAndRoles returns the teams and roles that one user lost.
-func lostTeamsAndRoles(reduction *feed.AccessReduction) (lost []directory.LossStep) {
+// listLostTeamsAndRoles returns the teams and roles that one user lost.
+func listLostTeamsAndRoles(reduction *feed.AccessReduction) (lost []directory.LossStep) {
 	if reduction.Role != "" {
 		lost = append(lost, directory.LossStep{Role: reduction.Role})
 	}

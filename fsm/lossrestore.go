@@ -35,7 +35,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 	}
 	changed := false
 	for _, membership := range memberships {
-		if _, ok := o.TargetGroupForRestore(membership); !ok && tx.state.Level() >= command.Level6 {
+		if _, ok := o.FindGroupForRestore(membership); !ok && tx.state.Level() >= command.Level6 {
 			continue // already restored by this loop, possibly through an equivalent group
 		}
 		changed = true
@@ -51,7 +51,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 	}
 	o.UpdateLoss(loss.Seq, func(l *directory.Loss) { l.RestoredBy = tx.actor })
 	tx.audit("loss.restored", fmt.Sprint(r.Loss), "")
-	return tx.changedResult(loss.Begun), nil
+	return tx.resultForChange(loss.Begun), nil
 }
 
 // findRestorableAccess returns what a command would restore: group memberships, and the teams and roles to restore as grants.
@@ -70,7 +70,7 @@ func findRestorableAccess(
 			}
 			if fact.Group == directory.LostAccess {
 				grants = append(grants, fact)
-			} else if group, ok := o.TargetGroupForRestore(fact); ok && o.Rules().GroupsApplyTo(user) {
+			} else if group, ok := o.FindGroupForRestore(fact); ok && o.Rules().GroupsApplyTo(user) {
 				memberships = append(memberships, directory.LossFact{User: fact.User, Group: group})
 			}
 		}
@@ -134,7 +134,7 @@ func revokeRestoredAccess(tx *txn, o *state.Organization, r *command.EndRestored
 		return command.Result{}, nil
 	}
 	tx.audit("loss.restore_ended", fmt.Sprint(r.Loss), "")
-	return tx.changedResult(loss.Begun), nil
+	return tx.resultForChange(loss.Begun), nil
 }
 
 // dropRedundantRestoredGrants deletes a restored grant once a group provides the same access. Otherwise the user would

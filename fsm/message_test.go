@@ -58,7 +58,7 @@ func TestAckMessages(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	ackAllMessages(l)
 	for n := range 3 {
-		l.mustApply("acme", l.putPasskeyCommand("root@acme.example", n))
+		l.mustApply("acme", l.newPutPasskeyCommand("root@acme.example", n))
 	}
 	waiting := slices.Collect(l.fsm.View().Messages())
 	id := func(n int) directory.MessageID {
@@ -90,7 +90,7 @@ func TestMessages_haveUniquePositions(t *testing.T) {
 	ackAllMessages(l)
 	for n := range 3 {
 		l.mustApply("acme", l.signInCommandWithDetails(0, n))
-		l.mustApply("acme", l.joinSessionCommand(n, "notified", n))
+		l.mustApply("acme", l.newJoinSessionCommand(n, "notified", n))
 	}
 	ended := l.mustApply("acme", &command.EndSessions{ID: "session-0"})
 	l.fsm = cloneViaSnapshot(t, l.fsm)

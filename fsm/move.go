@@ -73,7 +73,7 @@ func transitionMoveState(tx *txn, o *state.Organization, m *command.StepMove) (c
 	if old.State == directory.MoveRequested && m.To == directory.MoveConsented {
 		tx.auditKeyCreator()
 	}
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func recordArchiveTransfer(tx *txn, o *state.Organization, a *command.NoteArchive) (command.Result, *directory.Error) {
@@ -89,7 +89,7 @@ func recordArchiveTransfer(tx *txn, o *state.Organization, a *command.NoteArchiv
 		}
 	}
 	tx.auditTransfer(event, o, &a.Destination)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // auditTransfer records a transfer of the organization's data to or from another cluster. The row is written to both

@@ -23,7 +23,7 @@ func createOrganization(tx *txn, o *command.CreateOrganization) (command.Result,
 	org := newOrganizationRecord(tx, &o.OrganizationFields, tx.now)
 	writeOrganization(tx, new(directory.Organization), org)
 	tx.audit(eventCreated, o.Slug, o.Name, auditDiff(tx, nil, org, organizationAuditValues)...)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganization) (command.Result, *directory.Error) {
@@ -71,7 +71,7 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSuspended, Detail: directory.DetailResumed})
 	}
 	tx.audit(event, u.Slug, strings.Join(changed, ", "), auditDiff(tx, old, next, organizationAuditValues)...)
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 func deleteOrganization(tx *txn, o *state.Organization, d *command.DeleteOrganization) (command.Result, *directory.Error) {
@@ -84,7 +84,7 @@ func deleteOrganization(tx *txn, o *state.Organization, d *command.DeleteOrganiz
 	state.Freezes.Delete(tx.state, &directory.Freeze{Organization: tx.organizationID})
 	tx.state.DeleteOrganization(o)
 	tx.auditManual(directory.AuditOrganizationDeleted, o.Record().Slug, "")
-	return tx.changedResult(o.Record().Created), nil
+	return tx.resultForChange(o.Record().Created), nil
 }
 
 // checkOrganizationUnique checks that the slug, reference ID and domains are not used by another organization.

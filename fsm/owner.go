@@ -149,9 +149,9 @@ func effectiveMappings(s *directory.AccessSettings) *directory.AccessRules {
 	return s.ActiveRules()
 }
 
-// userForCredentials returns the user who signs in with the credentials for the given email address. It returns nil for
+// findUserByCredentialsEmail returns the user who signs in with the credentials for the given email address. It returns nil for
 // a break-glass address, because break-glass accounts do not count as owners.
-func userForCredentials(o *state.Organization, address string) *directory.User {
+func findUserByCredentialsEmail(o *state.Organization, address string) *directory.User {
 	switch kind, user := o.AccountKind(address); {
 	case kind == directory.AccountBreakGlass:
 		return nil

@@ -62,7 +62,7 @@ func TestOwnerProtection_rollsBackOnlyRejectedCommand(t *testing.T) {
 }
 
 // A rollback discards everything that the command wrote. Writes from earlier entries in the same batch are kept.
-func TestRollBack_discardsAllWritesOfCommand(t *testing.T) {
+func TestRollBack_discardsCommandWrites(t *testing.T) {
 	for seed := range uint64(3) {
 		plain := newFSM(t)
 		disturbed := newFSM(t)

@@ -26,7 +26,7 @@ func putPhone(tx *txn, o *state.Organization, p *command.PutPhone) (command.Resu
 	phone.Own = p.Number
 	o.PutPhone(&phone)
 	tx.auditManual("user.phone_changed", string(p.User), "")
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func confirmPhone(tx *txn, o *state.Organization, p *command.ConfirmPhone) (command.Result, *directory.Error) {
@@ -41,8 +41,8 @@ func confirmPhone(tx *txn, o *state.Organization, p *command.ConfirmPhone) (comm
 		return command.Result{}, refusal
 	}
 	tx.state.MarkTransactionUsed(p.Challenge, p.ChallengeExpiry)
-	o.PutPhone(o.Phone(user.Number).WithConfirmed(strings.Clone(p.Number)))
-	return tx.changedResult(tx.now), nil
+	o.PutPhone(o.Phone(user.Number).WithConfirmedNumber(strings.Clone(p.Number)))
+	return tx.resultForChange(tx.now), nil
 }
 
 // validatePhoneCommand looks up the user that a phone command refers to. It also checks that the phone number is empty

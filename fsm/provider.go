@@ -41,7 +41,7 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 	cached.TTL = p.TTL
 	next.Version = tx.seq
 	state.Providers.Put(tx.state, &next)
-	return tx.changedResult(0), nil
+	return tx.resultForChange(0), nil
 }
 
 // validateProviderDocument checks that a document is within the limits. The ledger does not parse the document's

@@ -17,9 +17,9 @@ const (
 
 const anIssuer = "https://idp.example"
 
-// putProviderCommand returns a command that stores an identity provider's discovery document or key set. The command
+// newPutProviderCommand returns a command that stores an identity provider's discovery document or key set. The command
 // includes the hash of the currently stored copy, as if a service had just read it.
-func (l *ledger) putProviderCommand(document directory.ProviderDocument, text string, at directory.Time) *command.PutProvider {
+func (l *ledger) newPutProviderCommand(document directory.ProviderDocument, text string, at directory.Time) *command.PutProvider {
 	put := &command.PutProvider{Issuer: anIssuer, Document: document, Text: text, Fetched: at}
 	if p, ok := l.fsm.View().Provider(anIssuer); ok {
 		put.Seen = p.CachedCopy(document).Hash()
@@ -48,7 +48,7 @@ func TestPutProvider(t *testing.T) {
 		{"from the future", metadata, "m2", testEpoch + anHour, "m2 0 k2 1"},
 	} {
 		before := l.fsm.View().Seq()
-		r := l.mustApply("", l.putProviderCommand(c.document, c.text, c.at))
+		r := l.mustApply("", l.newPutProviderCommand(c.document, c.text, c.at))
 		if got := l.formatStoredDocuments(); got != c.want {
 			t.Errorf("%s: stored %q, want %q", c.name, got, c.want)
 		}
@@ -58,17 +58,17 @@ func TestPutProvider(t *testing.T) {
 		l.checkAndReloadFromSnapshot()
 	}
 	l.now += 10 * aMinute
-	l.mustApply("", l.putProviderCommand(keys, "", l.now-aMinute))
-	l.mustApply("", l.putProviderCommand(metadata, "", l.now))
+	l.mustApply("", l.newPutProviderCommand(keys, "", l.now-aMinute))
+	l.mustApply("", l.newPutProviderCommand(metadata, "", l.now))
 	if got := l.formatStoredDocuments(); got != "m2 10 k2 1" {
 		t.Errorf("after ten minutes, stored %q", got)
 	}
 	l.now += anHour
-	short := l.putProviderCommand(metadata, "", l.now)
+	short := l.newPutProviderCommand(metadata, "", l.now)
 	short.TTL = 4 * aMinute
 	l.mustApply("", short)
 	l.now += 2 * aMinute
-	l.mustApply("", l.putProviderCommand(metadata, "", l.now))
+	l.mustApply("", l.newPutProviderCommand(metadata, "", l.now))
 	if p, _ := l.fsm.View().Provider(anIssuer); l.formatStoredDocuments() != "m2 0 k2 63" || p.Metadata.TTL != 0 {
 		t.Errorf("a short-lived document was not refreshed on every fetch: %q, %+v", l.formatStoredDocuments(), p.Metadata)
 	}
@@ -90,7 +90,7 @@ func (l *ledger) formatStoredDocuments() (text string) {
 
 func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.mustApply("", l.putProviderCommand(directory.ProviderKeys, "k", testEpoch-1))
+	l.mustApply("", l.newPutProviderCommand(directory.ProviderKeys, "k", testEpoch-1))
 	for name, c := range map[string]struct {
 		change func(*command.PutProvider)
 		want   directory.Kind
@@ -120,7 +120,7 @@ func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 		}, directory.KindStale},
 	} {
 		t.Run(name, func(t *testing.T) {
-			put := l.putProviderCommand(directory.ProviderKeys, "k2", testEpoch)
+			put := l.newPutProviderCommand(directory.ProviderKeys, "k2", testEpoch)
 			c.change(put)
 			l.mustReject("", put, c.want)
 		})
@@ -135,11 +135,11 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(text, from, to string) *command.PutProvider {
 		l.now += aMinute
-		p := l.putProviderCommand(directory.ProviderMetadata, text, l.now)
+		p := l.newPutProviderCommand(directory.ProviderMetadata, text, l.now)
 		p.Moves = []directory.EndpointMove{{Endpoint: "jwks_uri", From: from, To: to, At: 7}}
 		return p
 	}
-	l.mustApply("", l.putProviderCommand(directory.ProviderMetadata, "0", l.now))
+	l.mustApply("", l.newPutProviderCommand(directory.ProviderMetadata, "0", l.now))
 	first, late := put("1", "a", "b"), put("1", "a", "b")
 	l.mustApply("", first)
 	l.mustReject("", late, directory.KindStale)
@@ -157,7 +157,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	if len(p.Moves) != directory.MaxProviderMoves || p.Moves[0].From != "2" || p.Moves[9].To != "12" || p.Moves[9].At != l.now {
 		t.Errorf("moves %+v", p.Moves)
 	}
-	l.mustApply("", l.putProviderCommand(directory.ProviderKeys, "k", l.now))
+	l.mustApply("", l.newPutProviderCommand(directory.ProviderKeys, "k", l.now))
 	if after, _ := l.fsm.View().Provider(anIssuer); !reflect.DeepEqual(after.Moves, p.Moves) {
 		t.Errorf("storing keys changed the moves: %+v", after.Moves)
 	}
@@ -185,5 +185,5 @@ func TestPutProvider_evictsUnusedIssuersAtLimit(t *testing.T) {
 		l.mustApply("", put(issuer))
 	}
 	l.mustReject("", put("https://more"), directory.KindTooLarge)
-	l.mustApply("", l.putProviderCommand(directory.ProviderMetadata, "m", testEpoch))
+	l.mustApply("", l.newPutProviderCommand(directory.ProviderMetadata, "m", testEpoch))
 }

@@ -23,7 +23,7 @@ func transitionProvisioningState(
 		tx.notifyProvisioningState(p.To)
 	}
 	tx.audit("scim."+p.To.String(), "", p.Note)
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 // setProvisioningState changes the SCIM state of an organization.

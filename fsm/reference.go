@@ -35,7 +35,7 @@ func putReferenceIDs(tx *txn, o *state.Organization, p *command.PutReferences) (
 		o.PutReference(directory.Reference{Kind: r.Kind, ID: strings.Clone(r.ID), Value: strings.Clone(r.Value)})
 	}
 	o.TrimReferences()
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // validateReferenceIDs rejects a command that would give two users or two teams the same reference ID. The reference ID

@@ -10,9 +10,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// assignReferencesCommand returns a command that assigns the reference IDs to users 0, 1, and so on. The value "-" skips a
+// newAssignReferencesCommand returns a command that assigns the reference IDs to users 0, 1, and so on. The value "-" skips a
 // user.
-func assignReferencesCommand(values ...string) *command.PutReferences {
+func newAssignReferencesCommand(values ...string) *command.PutReferences {
 	p := new(command.PutReferences)
 	for i, value := range values {
 		if value != "-" {
@@ -28,7 +28,7 @@ func newReferenceLedger(t *testing.T) *ledger {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level8})
 	l.withAcme(3)
-	l.mustApply("acme", assignReferencesCommand("a", "b"))
+	l.mustApply("acme", newAssignReferencesCommand("a", "b"))
 	return l
 }
 
@@ -47,18 +47,18 @@ func (l *ledger) collectUserEvents(p command.Payload) (events []string) {
 
 func TestPutReferences_rejectsInvalidCommands(t *testing.T) {
 	l := newReferenceLedger(t)
-	twice := assignReferencesCommand("x")
-	first := assignReferencesCommand("x")
+	twice := newAssignReferencesCommand("x")
+	first := newAssignReferencesCommand("x")
 	many := new(command.PutReferences)
-	twice.References = append(twice.References, assignReferencesCommand("y").References...)
+	twice.References = append(twice.References, newAssignReferencesCommand("y").References...)
 	first.OnlyFirst = true
 	many.References = make([]directory.Reference, directory.MaxReferencesBatch+1)
 	for p, kind := range map[*command.PutReferences]directory.Kind{
-		assignReferencesCommand("x", "-", "b"): directory.KindConflict, first: directory.KindConflict,
-		assignReferencesCommand("x", "x"): directory.KindInvalid, twice: directory.KindInvalid,
-		assignReferencesCommand("x", "a b"):               directory.KindInvalid,
-		assignReferencesCommand(strings.Repeat("x", 129)): directory.KindInvalid,
-		assignReferencesCommand("x", "-", "-", "d"):       directory.KindNotFound, many: directory.KindTooLarge,
+		newAssignReferencesCommand("x", "-", "b"): directory.KindConflict, first: directory.KindConflict,
+		newAssignReferencesCommand("x", "x"): directory.KindInvalid, twice: directory.KindInvalid,
+		newAssignReferencesCommand("x", "a b"):               directory.KindInvalid,
+		newAssignReferencesCommand(strings.Repeat("x", 129)): directory.KindInvalid,
+		newAssignReferencesCommand("x", "-", "-", "d"):       directory.KindNotFound, many: directory.KindTooLarge,
 	} {
 		l.mustReject("acme", p, kind)
 	}
@@ -76,16 +76,16 @@ func TestPutReferences_eventsOmitReassignedIDs(t *testing.T) {
 		payload command.Payload
 		want    []string
 	}{
-		{assignReferencesCommand("a", "b"), nil},
-		{assignReferencesCommand("b", "a"), []string{"user.updated user-0 b", "user.updated user-1 a"}},
+		{newAssignReferencesCommand("a", "b"), nil},
+		{newAssignReferencesCommand("b", "a"), []string{"user.updated user-0 b", "user.updated user-1 a"}},
 		{&command.DeleteUser{ID: "user-0"}, []string{"user.deleted user-0 b"}},
 		{&command.RestoreUser{ID: "user-0"}, []string{"user.restored user-0 b"}},
 		{&command.DeleteUser{ID: "user-0"}, []string{"user.deleted user-0 b"}},
-		{assignReferencesCommand("-", "-", "b"), []string{"user.updated user-2 b"}},
+		{newAssignReferencesCommand("-", "-", "b"), []string{"user.updated user-2 b"}},
 		{&command.EraseUser{ID: "user-0"}, []string{"user.erased user-0 "}},
 		{&command.DeleteUser{ID: "user-1", Erase: true}, []string{"user.deleted user-1 a", "user.erased user-1 a"}},
 		{invited, []string{"user.created user-3 "}},
-		{assignReferencesCommand("-", "-", "-", "a"), []string{"user.updated user-3 a"}},
+		{newAssignReferencesCommand("-", "-", "-", "a"), []string{"user.updated user-3 a"}},
 		{provisioned, []string{"user.created successor a", "user.deleted user-3 ", "user.erased user-3 "}},
 	} {
 		if got := l.collectUserEvents(step.payload); !slices.Equal(got, step.want) {

@@ -19,7 +19,7 @@ func recordNodes(tx *txn, n *command.NoteNodes) (command.Result, *directory.Erro
 			continue
 		}
 		tx.state.PutKnownNode(&directory.KnownNode{Name: strings.Clone(name), Joined: tx.now})
-		result = tx.changedResult(tx.now)
+		result = tx.resultForChange(tx.now)
 	}
 	tx.auditManual("member.joined", strings.Join(n.Names, ", "), "")
 	return result, nil
@@ -40,7 +40,7 @@ func removeNode(tx *txn, n *command.RemoveNode) (command.Result, *directory.Erro
 	next.Removed, next.Actor = tx.now, strings.Clone(tx.actor)
 	tx.state.PutKnownNode(&next)
 	tx.auditManual("member.removed", n.Name, "")
-	return tx.changedResult(next.Joined), nil
+	return tx.resultForChange(next.Joined), nil
 }
 
 // allowNodeToRejoin lets a removed node rejoin. It deletes the node's record, so that the node is treated as new when it
@@ -52,12 +52,12 @@ func allowNodeToRejoin(tx *txn, n *command.AllowNode) (command.Result, *director
 	}
 	tx.state.DeleteKnownNode(n.Name)
 	tx.auditManual("member.allowed", n.Name, "")
-	return tx.changedResult(0), nil
+	return tx.resultForChange(0), nil
 }
 
 func recordDivergenceResolution(tx *txn, n *command.KeepNode) (command.Result, *directory.Error) {
 	tx.auditManual("member.kept", n.Name, "")
-	return tx.changedResult(0), nil
+	return tx.resultForChange(0), nil
 }
 
 func isValidNodeName(name string) bool { return name != "" && len(name) <= directory.MaxNodeName }
@@ -71,7 +71,7 @@ func endQuietMode(tx *txn, q *command.EndQuiet) (command.Result, *directory.Erro
 		tx.state.DropMessages()
 	}
 	tx.auditManual("region.restored", "", "")
-	return tx.changedResult(0), nil
+	return tx.resultForChange(0), nil
 }
 
 func recordBackup(tx *txn, n *command.NoteBackup) (command.Result, *directory.Error) {
@@ -81,11 +81,11 @@ func recordBackup(tx *txn, n *command.NoteBackup) (command.Result, *directory.Er
 	}
 	tx.state.PutLatestBackup(&directory.Backup{At: at, Actor: strings.Clone(tx.actor), Seq: n.Seq, Size: n.Size})
 	tx.auditManual("backup.taken", fmt.Sprint(n.Seq), "")
-	return tx.changedResult(0), nil
+	return tx.resultForChange(0), nil
 }
 
 func resealSecrets(tx *txn, r *command.Reseal) (command.Result, *directory.Error) {
 	tx.state.Reseal(tx.organizationID, r.Secrets)
 	tx.audit("secrets.resealed", "", "")
-	return tx.changedResult(0), nil
+	return tx.resultForChange(0), nil
 }

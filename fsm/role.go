@@ -28,7 +28,7 @@ func putRole(tx *txn, p *command.PutRole) (command.Result, *directory.Error) {
 	next.Created = base.Created
 	state.Roles.Put(tx.state, next)
 	tx.auditManual("role.changed", string(p.ID), p.Name, auditDiff(tx, old, next, roleAuditValues)...)
-	return tx.changedResult(next.Created), nil
+	return tx.resultForChange(next.Created), nil
 }
 
 func deleteRole(tx *txn, r *command.DeleteRole) (command.Result, *directory.Error) {
@@ -44,7 +44,7 @@ func deleteRole(tx *txn, r *command.DeleteRole) (command.Result, *directory.Erro
 	}
 	state.Roles.Delete(tx.state, role)
 	tx.auditManual("role.deleted", string(r.ID), "", auditDiff(tx, role, nil, roleAuditValues)...)
-	return tx.changedResult(role.Created), nil
+	return tx.resultForChange(role.Created), nil
 }
 
 // findRolesInUse returns the roles that are used in role assignments or in group mappings, whether automatic or manual.

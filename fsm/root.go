@@ -51,7 +51,7 @@ func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (comma
 	}
 	tx.enqueueMessage(directory.Message{Kind: directory.MessageRootEmailChanged, Subject: old.RootEmail, Detail: r.To})
 	tx.audit("root.moved", r.To, r.From)
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 // checkRootEmailNotReused rejects giving the root user's email address to another user, who could not sign in with it.
@@ -87,7 +87,7 @@ func revertRootEmail(tx *txn, o *state.Organization, seq uint64) (command.Result
 	tx.enqueueMessage(directory.Message{
 		Kind: directory.MessageRootEmailReverted, Subject: moves[i].From, Detail: old.RootEmail,
 	})
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 // setRootEmail changes the root user's email address and ends the user's sessions, so that a stolen session does not

@@ -19,7 +19,7 @@ func newRootUserLedger(t *testing.T) *ledger {
 	l := newSessionLedger(t, 0)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	l.setRootEmail(founder)
-	l.mustApply("acme", l.putPasskeyCommand(founder, 0))
+	l.mustApply("acme", l.newPutPasskeyCommand(founder, 0))
 	l.mustApply("acme", &command.PutRecovery{
 		Email: founder, Handle: "handle-" + founder, Hashes: []directory.Hash{testHash(50)},
 	})
@@ -45,7 +45,7 @@ func (l *ledger) signInRoot(address string, n int) {
 	})
 }
 
-func (l *ledger) changeRootEmailCommand(from, to string, n int) *command.MoveRoot {
+func (l *ledger) newChangeRootEmailCommand(from, to string, n int) *command.MoveRoot {
 	return &command.MoveRoot{From: from, To: to, Challenge: testHash(300 + n), ChallengeExpiry: l.now + 600_000_000}
 }
 
@@ -53,7 +53,7 @@ func (l *ledger) changeRootEmailCommand(from, to string, n int) *command.MoveRoo
 // but is signed out. The identity provider can then provision a regular user with the founder's personal email address.
 func TestChangeRootEmail(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.mustApply("acme", l.changeRootEmailCommand(founder, shared, 1))
+	l.mustApply("acme", l.newChangeRootEmailCommand(founder, shared, 1))
 	o := l.organization("acme")
 	credentials, ok := o.Credentials(shared)
 	if !ok || len(credentials.Passkeys) != 1 || len(credentials.Recovery) != 1 || credentials.Handle != "handle-"+founder {
@@ -79,7 +79,7 @@ func TestChangeRootEmail(t *testing.T) {
 		Active: true, UserName: founder, UserNameKey: founder, Emails: []string{founder}, Attributes: "{}",
 	}})
 	// Changing the email address back would lock out the user who now has that address.
-	l.mustReject("acme", l.changeRootEmailCommand(shared, founder, 2), directory.KindConflict)
+	l.mustReject("acme", l.newChangeRootEmailCommand(shared, founder, 2), directory.KindConflict)
 	l.checkAndReloadFromSnapshot()
 }
 
@@ -104,16 +104,16 @@ func TestChangeRootEmail_rejectsInvalidChanges(t *testing.T) {
 		"invited user":        {founder, "guest@contractor.org", directory.KindConflict},
 		"outdated address":    {"old@acme.example", shared, directory.KindStale},
 	} {
-		t.Run(name, func(t *testing.T) { l.mustReject("acme", l.changeRootEmailCommand(c.from, c.to, 1), c.want) })
+		t.Run(name, func(t *testing.T) { l.mustReject("acme", l.newChangeRootEmailCommand(c.from, c.to, 1), c.want) })
 	}
-	late := l.changeRootEmailCommand(founder, shared, 1)
+	late := l.newChangeRootEmailCommand(founder, shared, 1)
 	late.ChallengeExpiry = l.now - 1
 	l.mustReject("acme", late, directory.KindUnauthenticated)
-	l.mustApply("acme", l.changeRootEmailCommand(founder, shared, 1))
-	l.mustReject("acme", l.changeRootEmailCommand(shared, "next@acme.example", 1), directory.KindReplayed)
+	l.mustApply("acme", l.newChangeRootEmailCommand(founder, shared, 1))
+	l.mustReject("acme", l.newChangeRootEmailCommand(shared, "next@acme.example", 1), directory.KindReplayed)
 	l.mustApply("acme", &command.DeleteCredentials{Email: shared})
 	// The change is rejected because the root user has no credentials and could not sign in afterward.
-	l.mustReject("acme", l.changeRootEmailCommand(shared, "next@acme.example", 2), directory.KindConflict)
+	l.mustReject("acme", l.newChangeRootEmailCommand(shared, "next@acme.example", 2), directory.KindConflict)
 	l.checkAndReloadFromSnapshot()
 }
 
@@ -121,9 +121,9 @@ func TestChangeRootEmail_rejectsInvalidChanges(t *testing.T) {
 // attacker then loses all credentials and sessions, regardless of any changes made in the meantime.
 func TestRevertRootEmail_locksOutNewAddress(t *testing.T) {
 	l := newRootUserLedger(t)
-	first := l.mustApply("acme", l.changeRootEmailCommand(founder, "eve@evil.example", 1)).Seq
-	l.mustApply("acme", l.putPasskeyCommand("eve@evil.example", 7))
-	second := l.mustApply("acme", l.changeRootEmailCommand("eve@evil.example", "eve@other.example", 2)).Seq
+	first := l.mustApply("acme", l.newChangeRootEmailCommand(founder, "eve@evil.example", 1)).Seq
+	l.mustApply("acme", l.newPutPasskeyCommand("eve@evil.example", 7))
+	second := l.mustApply("acme", l.newChangeRootEmailCommand("eve@evil.example", "eve@other.example", 2)).Seq
 	l.signInRoot("eve@other.example", 3)
 
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: 1}, directory.KindStale)
@@ -146,8 +146,8 @@ func TestRevertRootEmail_locksOutNewAddress(t *testing.T) {
 // Reverting also signs out an attacker who changed the email address and then changed it back.
 func TestRevertRootEmail_alwaysEndsSessions(t *testing.T) {
 	l := newRootUserLedger(t)
-	first := l.mustApply("acme", l.changeRootEmailCommand(founder, "eve@evil.example", 1)).Seq
-	l.mustApply("acme", l.changeRootEmailCommand("eve@evil.example", founder, 2))
+	first := l.mustApply("acme", l.newChangeRootEmailCommand(founder, "eve@evil.example", 1)).Seq
+	l.mustApply("acme", l.newChangeRootEmailCommand("eve@evil.example", founder, 2))
 	l.signInRoot(founder, 3)
 	l.mustApply("acme", &command.MoveRoot{RevertSeq: first})
 	if o := l.organization("acme"); o.Record().RootEmail != founder || o.CredentialsCount() != 0 ||
@@ -159,13 +159,13 @@ func TestRevertRootEmail_alwaysEndsSessions(t *testing.T) {
 
 func TestRevertRootEmail_failsAfterDeadline(t *testing.T) {
 	l := newRootUserLedger(t)
-	first := l.mustApply("acme", l.changeRootEmailCommand(founder, shared, 1)).Seq
-	second := l.mustApply("acme", l.changeRootEmailCommand(shared, "b@acme.example", 2)).Seq
-	l.mustApply("acme", l.changeRootEmailCommand("b@acme.example", "c@acme.example", 3))
-	l.mustReject("acme", l.changeRootEmailCommand("c@acme.example", "d@acme.example", 4), directory.KindTooLarge)
+	first := l.mustApply("acme", l.newChangeRootEmailCommand(founder, shared, 1)).Seq
+	second := l.mustApply("acme", l.newChangeRootEmailCommand(shared, "b@acme.example", 2)).Seq
+	l.mustApply("acme", l.newChangeRootEmailCommand("b@acme.example", "c@acme.example", 3))
+	l.mustReject("acme", l.newChangeRootEmailCommand("c@acme.example", "d@acme.example", 4), directory.KindTooLarge)
 	l.now += directory.RootEmailRevertPeriod
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale)
-	next := l.mustApply("acme", l.changeRootEmailCommand("c@acme.example", "d@acme.example", 5)).Seq
+	next := l.mustApply("acme", l.newChangeRootEmailCommand("c@acme.example", "d@acme.example", 5)).Seq
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale)
 	if moves := l.organization("acme").Record().RootMoves; len(moves) != 1 {
 		t.Errorf("moves %+v", moves)

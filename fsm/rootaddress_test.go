@@ -12,7 +12,7 @@ func userFieldsWithEmails(name string, addresses ...string) command.UserFields {
 	return command.UserFields{Active: true, UserName: name, UserNameKey: name, Emails: addresses, Attributes: "{}"}
 }
 
-func (l *ledger) replaceUserCommand(id directory.ResourceID, f command.UserFields) *command.ReplaceUser {
+func (l *ledger) newReplaceUserCommand(id directory.ResourceID, f command.UserFields) *command.ReplaceUser {
 	user, _ := l.organization("acme").User(id)
 	return &command.ReplaceUser{ID: id, ExpectVersion: user.Version, UserFields: f}
 }
@@ -35,15 +35,15 @@ func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 			l.mustReject("acme", create, directory.KindConflict)
 			l.mustReject("acme", &command.Import{Steps: []command.Payload{create}}, directory.KindConflict)
 		}
-		l.mustReject("acme", l.replaceUserCommand("bo", f), directory.KindConflict)
+		l.mustReject("acme", l.newReplaceUserCommand("bo", f), directory.KindConflict)
 	}
-	move := l.replaceUserCommand("bo", userFieldsWithEmails(founder, "other@acme.example"))
+	move := l.newReplaceUserCommand("bo", userFieldsWithEmails(founder, "other@acme.example"))
 	l.mustReject("acme", &command.MoveUser{ID: "bo", ExpectVersion: move.ExpectVersion, UserFields: move.UserFields},
 		directory.KindConflict)
 	l.mustReject("acme", &command.RestoreUser{ID: "former"}, directory.KindConflict)
-	l.mustReject("acme", l.changeRootEmailCommand(founder, "bo@acme.example", 1), directory.KindConflict)
+	l.mustReject("acme", l.newChangeRootEmailCommand(founder, "bo@acme.example", 1), directory.KindConflict)
 
-	l.mustApply("acme", l.changeRootEmailCommand(founder, shared, 2))
+	l.mustApply("acme", l.newChangeRootEmailCommand(founder, shared, 2))
 	l.mustApply("acme", &command.RestoreUser{ID: "former"})
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
@@ -52,7 +52,7 @@ func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 
 // The operator can give the root user an email address that another user already has, for example if the root user's
 // mailbox is lost. The other user can still be updated and deleted.
-func TestRootEmail_allowsUpdatingUserWithSameEmail(t *testing.T) {
+func TestRootEmail_userWithSameAddressCanBeUpdated(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	f := userFieldsWithEmails("bo", "bo@acme.example")
@@ -60,7 +60,7 @@ func TestRootEmail_allowsUpdatingUserWithSameEmail(t *testing.T) {
 	l.setRootEmail("bo@acme.example")
 	for _, active := range []bool{false, true} {
 		f.Active, f.DisplayName = active, "Bo"
-		l.mustApply("acme", l.replaceUserCommand("bo", f))
+		l.mustApply("acme", l.newReplaceUserCommand("bo", f))
 		if user, _ := l.organization("acme").User("bo"); user.Active != active {
 			t.Errorf("active is %v, want %v", user.Active, active)
 		}

@@ -48,7 +48,7 @@ func TestSessions_surviveUnrelatedChanges(t *testing.T) {
 	}
 }
 
-func TestSessions_oldestAreEvictedAtLimit(t *testing.T) {
+func TestOpenSession_evictsOldestSessionAtLimit(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.mustApply("acme", l.signInCommand(1, 1000))
 	for n := range directory.MaxSessionsPerUser + 3 {

@@ -38,7 +38,7 @@ func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Re
 		URN: p.URN, Resource: p.Resource, Document: p.Document, Created: old.Created, Modified: tx.now, Version: tx.seq,
 	})
 	tx.audit("schema.changed", p.URN, "")
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 // validateSchema checks the resource type, the document size and the URN format. deleteSchema relies on that format
@@ -84,7 +84,7 @@ func deleteSchema(tx *txn, o *state.Organization, s *command.DeleteSchema) (comm
 	}
 	o.DeleteSchema(schema, tx.seq)
 	tx.audit("schema.deleted", s.URN, "")
-	return tx.changedResult(schema.Created), nil
+	return tx.resultForChange(schema.Created), nil
 }
 
 // findResourceUsingSchema returns a user or group that has values for a schema. It only needs a substring search for

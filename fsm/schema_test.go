@@ -11,7 +11,7 @@ import (
 
 const employee = "urn:acme:scim:Employee"
 
-func putEmployeeSchemaCommand(document string) *command.PutSchema {
+func newPutEmployeeSchemaCommand(document string) *command.PutSchema {
 	return &command.PutSchema{URN: employee, Resource: "User", Document: document}
 }
 
@@ -20,10 +20,10 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 	if v := l.organization("acme").SchemasVersion(); v != 0 {
 		t.Errorf("a new organization has schemas version %d", v)
 	}
-	expecting := putEmployeeSchemaCommand("{}")
+	expecting := newPutEmployeeSchemaCommand("{}")
 	expecting.ExpectVersion = 3
 	l.mustReject("acme", expecting, directory.KindNotFound)
-	first := l.mustApply("acme", putEmployeeSchemaCommand("{}"))
+	first := l.mustApply("acme", newPutEmployeeSchemaCommand("{}"))
 	l.mustReject("acme", expecting, directory.KindStale)
 	for name, c := range map[string]struct {
 		p    command.PutSchema
@@ -49,11 +49,11 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 		})
 	}
 	l.TB = t
-	if r := l.mustApply("acme", putEmployeeSchemaCommand("{}")); r.Changed || r.Version != first.Version {
+	if r := l.mustApply("acme", newPutEmployeeSchemaCommand("{}")); r.Changed || r.Version != first.Version {
 		t.Errorf("storing the same document again: %+v", r)
 	}
 	l.now++
-	second := l.mustApply("acme", putEmployeeSchemaCommand(`{"a":1}`))
+	second := l.mustApply("acme", newPutEmployeeSchemaCommand(`{"a":1}`))
 	o := l.organization("acme")
 	schema, _ := o.Schema(employee)
 	if schema.Version != second.Seq || schema.Created != first.Created || schema.Modified != l.now ||
@@ -79,7 +79,7 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 // string value or in a resource of another type.
 func TestDeleteSchema_rejectsSchemaInUse(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.mustApply("acme", putEmployeeSchemaCommand("{}"))
+	l.mustApply("acme", newPutEmployeeSchemaCommand("{}"))
 	l.mustApply("acme", &command.PutSchema{URN: "urn:acme:scim:Team", Resource: "Group"})
 	values := testUserFields(0, true)
 	values.Attributes = `{"userName":"a","` + employee + `":{"badge":7}}`
@@ -126,8 +126,8 @@ func TestPutSchema_rejectsAttributeRemovalOrTypeChange(t *testing.T) {
 		for _, level := range []uint64{command.Level9, command.Level10} {
 			l := newLedger(t).withAcme(0)
 			l.mustApply("", &command.RaiseLevel{Level: level})
-			next := putEmployeeSchemaCommand(c.next)
-			next.ExpectVersion = l.mustApply("acme", putEmployeeSchemaCommand(document(badge, desk))).Version
+			next := newPutEmployeeSchemaCommand(c.next)
+			next.ExpectVersion = l.mustApply("acme", newPutEmployeeSchemaCommand(document(badge, desk))).Version
 			err := l.send(l.newCommand("acme", next))[0].Error
 			if want := c.grows || level < command.Level10; (err == nil) != want {
 				t.Errorf("%s at level %d: %v", name, level, err)

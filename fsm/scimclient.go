@@ -23,7 +23,7 @@ func createSCIMClient(tx *txn, o *state.Organization, s *command.CreateSCIMClien
 		Created: tx.now, Version: tx.seq,
 	})
 	tx.audit("client.created", string(s.ID), "")
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func deleteSCIMClient(tx *txn, o *state.Organization, s *command.DeleteSCIMClient) (command.Result, *directory.Error) {
@@ -33,5 +33,5 @@ func deleteSCIMClient(tx *txn, o *state.Organization, s *command.DeleteSCIMClien
 	}
 	tx.state.DeleteSCIMClient(o, client)
 	tx.audit("client.deleted", string(s.ID), "")
-	return tx.changedResult(client.Created), nil
+	return tx.resultForChange(client.Created), nil
 }

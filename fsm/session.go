@@ -46,7 +46,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 		session.AuthTime = cmd.AuthTime
 	}
 	tx.logSignIn(o, tx.createSession(o, user, session), "", cmd.Measures, linked)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // suspendedError returns the refusal for a sign-in to a suspended organization. Services recognize this error by its
@@ -126,7 +126,7 @@ func closeSession(tx *txn, s *command.CloseSession) (command.Result, *directory.
 		return command.Result{}, nil
 	}
 	tx.state.DeleteSession(session)
-	return tx.changedResult(session.Created), nil
+	return tx.resultForChange(session.Created), nil
 }
 
 func endSessions(tx *txn, o *state.Organization, e *command.EndSessions) (command.Result, *directory.Error) {
@@ -147,7 +147,7 @@ func endSessions(tx *txn, o *state.Organization, e *command.EndSessions) (comman
 		return command.Result{}, nil
 	}
 	tx.auditEndedSessions(e)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // auditEndedSessions writes an audit row that says whose sessions were ended and why. No row is written when users sign
@@ -275,7 +275,7 @@ func addApplicationToSession(tx *txn, o *state.Organization, j *command.JoinSess
 	if j.Chain {
 		state.Sessions.Put(o, session.WithChain(directory.RefreshChain{ID: tx.seq, Application: application.ID}))
 	}
-	return tx.changedResult(session.Created), nil
+	return tx.resultForChange(session.Created), nil
 }
 
 func rotateRefreshToken(tx *txn, o *state.Organization, r *command.RotateRefresh) (command.Result, *directory.Error) {
@@ -288,7 +288,7 @@ func rotateRefreshToken(tx *txn, o *state.Organization, r *command.RotateRefresh
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain",
 			"the refresh token is no longer valid")
 	}
-	if used, ok := chain.FindUseInGracePeriod(r.TokenIndex, tx.now); ok {
+	if used, ok := chain.FindRecentTokenUse(r.TokenIndex, tx.now); ok {
 		return command.Result{Modified: used}, nil
 	}
 	if r.TokenIndex != chain.TokenIndex {
@@ -296,7 +296,7 @@ func rotateRefreshToken(tx *txn, o *state.Organization, r *command.RotateRefresh
 		return command.Result{Changed: true}, nil
 	}
 	state.Sessions.Put(o, session.WithChain(chain.Rotate(tx.now)))
-	return tx.changedResult(session.Created), nil
+	return tx.resultForChange(session.Created), nil
 }
 
 func deleteAccountLink(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
@@ -310,5 +310,5 @@ func deleteAccountLink(tx *txn, o *state.Organization, d *command.DeleteLink) (c
 		tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool { return s.Connection == link.Connection })
 	}
 	tx.audit("link.deleted", string(d.Connection), "")
-	return tx.changedResult(link.Created), nil
+	return tx.resultForChange(link.Created), nil
 }

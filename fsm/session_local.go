@@ -55,10 +55,10 @@ func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSess
 		tx.audit("session."+session.Kind.String(), address, string(cmd.ID))
 	}
 	tx.logSignIn(o, tx.createSession(o, user, session), address, "", false)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
-func uniqueRootUserNameKey(o *state.Organization, id directory.ResourceID) string {
+func chooseRootUserNameKey(o *state.Organization, id directory.ResourceID) string {
 	if _, taken := o.UserByName(rootKey); taken {
 		return rootKey + string(id)
 	}
@@ -144,7 +144,7 @@ func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*d
 	if exists {
 		next = *old
 	} else {
-		next.Number, next.UserNameKey = o.NextNumber(), uniqueRootUserNameKey(o, id)
+		next.Number, next.UserNameKey = o.NextNumber(), chooseRootUserNameKey(o, id)
 	}
 	next.UserName = "root"
 	next.Emails = nil

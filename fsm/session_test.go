@@ -32,7 +32,7 @@ func newSessionLedger(t testing.TB, users int) *ledger {
 	return l
 }
 
-func (l *ledger) joinSessionCommand(session int, application directory.ApplicationID, code int) *command.JoinSession {
+func (l *ledger) newJoinSessionCommand(session int, application directory.ApplicationID, code int) *command.JoinSession {
 	return &command.JoinSession{
 		Session: testHash(session), Application: application, Code: testHash(10_000 + code), CodeExpiry: l.now + 60_000_000,
 	}
@@ -107,7 +107,7 @@ func TestOpenSession_storesSessionDetails(t *testing.T) {
 
 // At level 1, a sign-in is stored exactly as it was in the first release. Any additional details in the command are
 // ignored.
-func TestOpenSession_ignoresDetailsAtLevelOne(t *testing.T) {
+func TestOpenSession_ignoresDetailsAtLevel1(t *testing.T) {
 	plain, detailed := newLedger(t).withAcme(1), newLedger(t).withAcme(1)
 	plain.mustApply("acme", plain.signInCommand(0, 0))
 	detailed.mustApply("acme", detailed.signInCommandWithDetails(0, 0))
@@ -267,17 +267,17 @@ func TestJoinSession(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	l.mustApply("acme", l.signInCommandWithDetails(0, 0))
 	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
-	l.mustReject("nowhere", l.joinSessionCommand(0, "notified", 0), directory.KindNotFound)
-	l.mustReject("other", l.joinSessionCommand(0, "notified", 0), directory.KindUnauthenticated)
-	l.mustReject("acme", l.joinSessionCommand(1, "notified", 0), directory.KindUnauthenticated)
-	l.mustReject("acme", l.joinSessionCommand(0, "nothing", 0), directory.KindNotFound)
-	late := l.joinSessionCommand(0, "notified", 0)
+	l.mustReject("nowhere", l.newJoinSessionCommand(0, "notified", 0), directory.KindNotFound)
+	l.mustReject("other", l.newJoinSessionCommand(0, "notified", 0), directory.KindUnauthenticated)
+	l.mustReject("acme", l.newJoinSessionCommand(1, "notified", 0), directory.KindUnauthenticated)
+	l.mustReject("acme", l.newJoinSessionCommand(0, "nothing", 0), directory.KindNotFound)
+	late := l.newJoinSessionCommand(0, "notified", 0)
 	late.CodeExpiry = l.now - 1
 	l.mustReject("acme", late, directory.KindUnauthenticated)
-	l.mustApply("acme", l.joinSessionCommand(0, "notified", 0))
-	l.mustReject("acme", l.joinSessionCommand(0, "quiet", 0), directory.KindReplayed)
-	l.mustApply("acme", l.joinSessionCommand(0, "notified", 1))
-	l.mustApply("acme", l.joinSessionCommand(0, "quiet", 2))
+	l.mustApply("acme", l.newJoinSessionCommand(0, "notified", 0))
+	l.mustReject("acme", l.newJoinSessionCommand(0, "quiet", 0), directory.KindReplayed)
+	l.mustApply("acme", l.newJoinSessionCommand(0, "notified", 1))
+	l.mustApply("acme", l.newJoinSessionCommand(0, "quiet", 2))
 	session, _ := l.fsm.View().Session(testHash(0))
 	if want := []directory.ApplicationID{"notified", "quiet"}; !slices.Equal(session.Applications, want) {
 		t.Errorf("applications %v, want %v", session.Applications, want)
@@ -289,7 +289,7 @@ func TestJoinSession(t *testing.T) {
 				Name: "x", RedirectURIs: []string{"https://app.example/callback"},
 			},
 		})
-		l.mustApply("acme", l.joinSessionCommand(0, id, 10+i))
+		l.mustApply("acme", l.newJoinSessionCommand(0, id, 10+i))
 	}
 	session, _ = l.fsm.View().Session(testHash(0))
 	if n := len(session.Applications); n != directory.MaxSessionApplications || slices.Contains(session.Applications, "quiet") {
@@ -316,8 +316,8 @@ func TestSessionEnd_notifiesApplications(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 1)
 			l.mustApply("acme", l.signInCommandWithDetails(0, 0))
-			l.mustApply("acme", l.joinSessionCommand(0, "notified", 0))
-			l.mustApply("acme", l.joinSessionCommand(0, "quiet", 1))
+			l.mustApply("acme", l.newJoinSessionCommand(0, "notified", 0))
+			l.mustApply("acme", l.newJoinSessionCommand(0, "quiet", 1))
 			if end == nil {
 				l.now += 600_000_000
 				end = &command.CloseSession{}

@@ -21,7 +21,7 @@ func putSettings(tx *txn, p *command.PutSettings) (command.Result, *directory.Er
 	}
 	tx.state.PutSettings(next)
 	tx.auditManual("settings.changed", "", "", auditDiff(tx, old, next, settingsAuditValues)...)
-	return tx.changedResult(0), nil
+	return tx.resultForChange(0), nil
 }
 
 func validateSettingsFields(f *command.SettingsFields) *directory.Error {

@@ -68,7 +68,7 @@ func TestPut_rejectsSecondWriteWithoutVersion(t *testing.T) {
 		l.mustApply("", &command.RaiseLevel{Level: level})
 		for organization, pair := range map[directory.OrganizationID][2]command.Payload{
 			"":     {&command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 7}}, &command.PutSettings{}},
-			"acme": {putEmployeeSchemaCommand("{}"), putEmployeeSchemaCommand(`{"a":1}`)},
+			"acme": {newPutEmployeeSchemaCommand("{}"), newPutEmployeeSchemaCommand(`{"a":1}`)},
 		} {
 			l.mustApply(organization, pair[0])
 			if later == 0 {

@@ -57,7 +57,7 @@ func recordSignInRefusals(tx *txn, o *state.Organization, r *command.RecordRefus
 	if !written {
 		return command.Result{}, nil
 	}
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // userExistsOrIsRestorable reports whether a user exists, or was deleted and can still be restored.

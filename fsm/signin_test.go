@@ -159,7 +159,7 @@ func TestSignIns_areRemovedOnErasure(t *testing.T) {
 }
 
 // There is no sign-in log at level 1.
-func TestSignIns_areNotLoggedAtLevelOne(t *testing.T) {
+func TestSignIns_areNotLoggedAtLevel1(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	l.mustApply("acme", l.signInCommand(0, 0))
 	if got := l.signInLogLines(); len(got) > 0 {

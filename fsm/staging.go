@@ -36,7 +36,7 @@ func stageMembers(tx *txn, o *state.Organization, s *command.StageMembers) (comm
 			"a large membership change can have at most %d parts", directory.MaxStagedParts)
 	}
 	state.StagedChanges.Put(o, next)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // dropStagedChange deletes a staged change after it has been applied. It does nothing if change is nil.

@@ -126,7 +126,7 @@ func TestStageMembers_enforcesConstraints(t *testing.T) {
 	}
 }
 
-func TestStageMembers_limitsParts(t *testing.T) {
+func TestStageMembers_enforcesPartLimit(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	for range directory.MaxStagedParts {
 		l.mustApply("acme", &command.StageMembers{Change: testChangeID(1)})
@@ -153,7 +153,7 @@ func TestStagedChange_expires(t *testing.T) {
 	}
 }
 
-func TestStageMembers_limitsMembers(t *testing.T) {
+func TestStageMembers_enforcesMemberLimit(t *testing.T) {
 	const part = 2500
 	l := newLedger(t).withAcme(0)
 	for i := 0; i < part; i += 250 {

@@ -124,7 +124,7 @@ func TestStoredFormats_roundTrip(t *testing.T) {
 	}
 }
 
-func TestStoredFormats_canOmitValues(t *testing.T) {
+func TestWithoutValues_redactsStoredDetail(t *testing.T) {
 	const stored = `slug "…" is taken`
 	if got := directory.ParseStoredError(directory.KindConflict, "slug",
 		`slug "acme" is taken`).WithoutValues().StoredDetail(); got != stored {

@@ -72,7 +72,7 @@ func appendSyncLog(tx *txn, _ *state.Organization, a *command.AppendSyncLog) (co
 	if len(a.Rows) == 0 {
 		return command.Result{}, nil
 	}
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 func markSyncFailuresNotified(tx *txn, o *state.Organization, n *command.MarkNotified) (command.Result, *directory.Error) {
@@ -85,5 +85,5 @@ func markSyncFailuresNotified(tx *txn, o *state.Organization, n *command.MarkNot
 		return command.Result{}, nil
 	}
 	o.RecordSyncNotification(n.Failures, tx.now)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }

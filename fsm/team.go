@@ -41,7 +41,7 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 	tx.audit("team.changed", string(p.ID), "", auditDiff(tx, &oldName, &next.Name, func(name *string) []auditValue {
 		return []auditValue{stringValue("name", *name)}
 	})...)
-	return tx.changedResult(next.Created), nil
+	return tx.resultForChange(next.Created), nil
 }
 
 // checkTeamNameAvailable rejects a name that another team already uses. Duplicates are still possible, because the
@@ -77,7 +77,7 @@ func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.
 	}
 	tx.audit("team.deleted", string(d.ID), team.Name)
 	tx.state.DeleteTeam(o, team)
-	return tx.changedResult(team.Created), nil
+	return tx.resultForChange(team.Created), nil
 }
 
 // teamSourceGroup returns the group that a team is currently derived from, if any.

@@ -33,7 +33,7 @@ func createToken(tx *txn, o *state.Organization, cmd *command.CreateToken) (comm
 	if first := &cmd.Tokens[0]; first.Kind == directory.TokenBearer { // OAuth tokens are issued hourly and are not audited
 		tx.audit("token.created", string(first.ID), first.Name)
 	}
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // validateTokenSet checks that tokens is either a single token, or an access token and a refresh token for the same
@@ -116,7 +116,7 @@ func revokeToken(tx *txn, o *state.Organization, r *command.RevokeToken) (comman
 	}
 	state.Tokens.Delete(o, token)
 	tx.audit("token.revoked", string(r.ID), "")
-	return tx.changedResult(token.Created), nil
+	return tx.resultForChange(token.Created), nil
 }
 
 func touchTokens(tx *txn, cmd *command.TouchTokens) (command.Result, *directory.Error) {

@@ -74,7 +74,7 @@ func TestUnverifiedEmail_takeoverDropsOnlyUnverifiedLinks(t *testing.T) {
 	}
 }
 
-func TestUnverifiedEmail_flagIsPerAddress(t *testing.T) {
+func TestUnverifiedEmail_appliesOnlyToImportedAddress(t *testing.T) {
 	l := newUnverifiedEmailLedger(t)
 	renamed := testUserFields(1, true)
 	renamed.DisplayName = "Another name"
@@ -97,7 +97,7 @@ func TestUnverifiedEmail_linksRemainAfterVerification(t *testing.T) {
 	l.assertUnverified(false, "connection", "other")
 }
 
-func TestUnverifiedEmail_eventRowPreservesFlag(t *testing.T) {
+func TestEventRow_encodesEmailUnverified(t *testing.T) {
 	for _, unverified := range []bool{false, true} {
 		var w wire.Writer
 		format.EventRow(wire.ForWriter(&w), &directory.EventRow{

@@ -58,7 +58,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	}
 	tx.auditUserCreated(user, replaced)
-	return tx.changedResult(tx.now), nil
+	return tx.resultForChange(tx.now), nil
 }
 
 // auditUserCreated records a new user in the audit log. Users that the identity provider creates are recorded only if
@@ -126,7 +126,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 		tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeactivated}, directory.LostActiveStatus, old)
 	}
 	tx.auditManual("user.changed", string(u.ID), "", auditDiff(tx, old, next, userAuditValues)...)
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 func changeUserEmail(tx *txn, o *state.Organization, u *command.MoveUser) (command.Result, *directory.Error) {
@@ -164,7 +164,7 @@ func changeUserEmail(tx *txn, o *state.Organization, u *command.MoveUser) (comma
 	}
 	tx.subject = userSyncSubject(next, u.Attributes)
 	tx.audit("user.moved", string(u.ID), "", auditDiff(tx, old, next, userAuditValues)...)
-	return tx.changedResult(old.Created), nil
+	return tx.resultForChange(old.Created), nil
 }
 
 // validateEmailChange checks that a user's email address can be changed. The new address must not be in use. It also
@@ -216,7 +216,7 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 	} else {
 		tx.auditManual("user.deleted", string(d.ID), "", auditDiff(tx, user, nil, userAuditValues)...)
 	}
-	return tx.changedResult(user.Created), nil
+	return tx.resultForChange(user.Created), nil
 }
 
 // removeUser deletes a user. The user can be restored later unless erase is true.
@@ -237,7 +237,7 @@ func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase boo
 func touchParentGroups(tx *txn, o *state.Organization, member directory.Number) {
 	for _, number := range slices.Collect(o.GroupsOf(member)) {
 		if group, ok := o.GroupByNumber(number); ok {
-			touchGroup(tx, o, group)
+			bumpGroupVersion(tx, o, group)
 		}
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// changeUserEmailCommand returns a command that changes a user's email address.
-func changeUserEmailCommand(id directory.ResourceID, address string) *command.MoveUser {
+// newChangeUserEmailCommand returns a command that changes a user's email address.
+func newChangeUserEmailCommand(id directory.ResourceID, address string) *command.MoveUser {
 	return &command.MoveUser{ID: id, UserFields: createUserWithEmailCommand(id, 0, address).UserFields}
 }
 
@@ -29,7 +29,7 @@ func TestChangeUserEmail_transfersPendingInvitation(t *testing.T) {
 		return &command.PutSetupLink{Email: address, Handle: "handle-" + address, Hash: testHash(n), Expires: l.now + 60*minute}
 	}
 	l.mustApply("acme", link("ada@acme.example", 1))
-	l.mustApply("acme", changeUserEmailCommand("ada", "ada@else.example"))
+	l.mustApply("acme", newChangeUserEmailCommand("ada", "ada@else.example"))
 	if _, ok := l.organization("acme").Credentials("ada@acme.example"); ok {
 		t.Error("the link for the old address still works")
 	}
@@ -48,7 +48,7 @@ func TestChangeUserEmail_transfersPendingInvitation(t *testing.T) {
 }
 
 // The old email address can no longer be used to access the account. Existing sessions and passkeys are revoked.
-func TestChangeUserEmail_revokesAccessViaOldAddress(t *testing.T) {
+func TestChangeUserEmail_locksOutOldAddress(t *testing.T) {
 	l := newEmailChangeLedger(t)
 	l.mustApply("acme", &command.PutPasskey{
 		Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
@@ -56,7 +56,7 @@ func TestChangeUserEmail_revokesAccessViaOldAddress(t *testing.T) {
 	session := l.signInCommand(0, 0)
 	session.User = "ada"
 	l.mustApply("acme", session)
-	l.mustApply("acme", changeUserEmailCommand("ada", "lee@acme.example"))
+	l.mustApply("acme", newChangeUserEmailCommand("ada", "lee@acme.example"))
 	o := l.organization("acme")
 	if _, ok := o.Credentials("ada@acme.example"); ok || l.fsm.View().SessionCount() != 0 {
 		t.Errorf("old address has credentials = %t; %d sessions", ok, l.fsm.View().SessionCount())
@@ -83,29 +83,29 @@ func TestChangeUserEmail_rejectsInvalidChanges(t *testing.T) {
 	idle := createUserWithEmailCommand("idle", directory.SourceInvited, "idle@acme.example")
 	idle.Active = false
 	l.mustApply("acme", idle)
-	stale := changeUserEmailCommand("ada", "lee@acme.example")
+	stale := newChangeUserEmailCommand("ada", "lee@acme.example")
 	stale.ExpectVersion = 1
-	two := changeUserEmailCommand("ada", "lee@acme.example")
+	two := newChangeUserEmailCommand("ada", "lee@acme.example")
 	two.Emails = append(two.Emails, "other@acme.example")
 	for name, test := range map[string]struct {
 		change *command.MoveUser
 		kind   directory.Kind
 	}{
-		"another user's address":       {changeUserEmailCommand("ada", "bob@acme.example"), directory.KindConflict},
-		"another user's name":          {changeUserEmailCommand("ada", "idle@acme.example"), directory.KindConflict},
-		"the root user's address":      {changeUserEmailCommand("ada", "root@acme.example"), directory.KindConflict},
-		"deprovisioned user's address": {changeUserEmailCommand("ada", "gone@acme.example"), directory.KindConflict},
-		"root user":                    {changeUserEmailCommand("root", "lee@acme.example"), directory.KindConflict},
-		"deactivated user":             {changeUserEmailCommand("idle", "lee@acme.example"), directory.KindConflict},
-		"no address":                   {changeUserEmailCommand("ada", "lee"), directory.KindInvalid},
+		"another user's address":       {newChangeUserEmailCommand("ada", "bob@acme.example"), directory.KindConflict},
+		"another user's name":          {newChangeUserEmailCommand("ada", "idle@acme.example"), directory.KindConflict},
+		"the root user's address":      {newChangeUserEmailCommand("ada", "root@acme.example"), directory.KindConflict},
+		"deprovisioned user's address": {newChangeUserEmailCommand("ada", "gone@acme.example"), directory.KindConflict},
+		"root user":                    {newChangeUserEmailCommand("root", "lee@acme.example"), directory.KindConflict},
+		"deactivated user":             {newChangeUserEmailCommand("idle", "lee@acme.example"), directory.KindConflict},
+		"no address":                   {newChangeUserEmailCommand("ada", "lee"), directory.KindInvalid},
 		"two addresses":                {two, directory.KindInvalid},
 		"stale version":                {stale, directory.KindStale},
-		"nobody":                       {changeUserEmailCommand("nobody", "lee@acme.example"), directory.KindNotFound},
+		"nobody":                       {newChangeUserEmailCommand("nobody", "lee@acme.example"), directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.mustReject("acme", test.change, test.kind)
 		})
 	}
 	l.assertAccess("ada", "member", "payments administrator")
-	l.mustApply("acme", changeUserEmailCommand("ada", "lee@acme.example"))
+	l.mustApply("acme", newChangeUserEmailCommand("ada", "lee@acme.example"))
 }

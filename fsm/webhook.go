@@ -56,7 +56,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	}
 	state.Webhooks.Put(tx.state, next)
 	tx.audit("webhook.changed", string(p.ID), next.Name, auditDiff(tx, old, next, webhookAuditValues)...)
-	return tx.changedResult(next.Created), nil
+	return tx.resultForChange(next.Created), nil
 }
 
 func deleteWebhook(tx *txn, w *command.DeleteWebhook) (command.Result, *directory.Error) {
@@ -66,7 +66,7 @@ func deleteWebhook(tx *txn, w *command.DeleteWebhook) (command.Result, *director
 	}
 	state.Webhooks.Delete(tx.state, webhook)
 	tx.audit("webhook.deleted", string(w.ID), webhook.Name, auditDiff(tx, webhook, nil, webhookAuditValues)...)
-	return tx.changedResult(webhook.Created), nil
+	return tx.resultForChange(webhook.Created), nil
 }
 
 // ackWebhook records a webhook's delivery progress. If the same event keeps failing for a long time, it sends one alert
@@ -79,7 +79,7 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	if move := tx.state.LatestMove(tx.organizationID); move.State == directory.MoveLeft &&
 		w.Cursor == move.FinalEvent().EventPosition {
 		state.Webhooks.Delete(tx.state, old) // the organization has moved, and its final event has been delivered
-		return tx.changedResult(old.Created), nil
+		return tx.resultForChange(old.Created), nil
 	}
 	next := *old
 	next.WebhookProgress = old.WithAttempts(w.Cursor, w.Failing, w.Attempts)

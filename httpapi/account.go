@@ -35,7 +35,7 @@ func (srv *server) getAccount(c *gin.Context) error {
 		notice, _ := srv.popFlash(c)
 		return srv.renderAccount(c, principal, http.StatusOK, notice, false)
 	case directory.KindUnauthenticated:
-		return redirect(c, withReturnTo(pathLogin, pathAccount))
+		return redirect(c, appendReturnTo(pathLogin, pathAccount))
 	default:
 		return srv.renderUnavailable(c, true)
 	}
@@ -66,7 +66,7 @@ func (srv *server) renderAccount(c *gin.Context, principal oidc.Principal, statu
 		})
 	}
 	if srv.Phone != nil {
-		call, err := newPhoneCall(principal, nil)
+		call, err := newOwnPhoneCall(principal, nil)
 		if err != nil {
 			return err
 		}
@@ -92,7 +92,7 @@ func (srv *server) postAccount(c *gin.Context) error {
 	}
 	principal, err := srv.currentUser(c)
 	if directory.KindOf(err) == directory.KindUnauthenticated {
-		return redirect(c, withReturnTo(pathLogin, pathAccount))
+		return redirect(c, appendReturnTo(pathLogin, pathAccount))
 	} else if err != nil {
 		return srv.renderUnavailable(c, false)
 	}
@@ -115,7 +115,7 @@ func (srv *server) runAccountAction(
 	c *gin.Context, principal oidc.Principal, formValue func(string) string,
 ) (notice string, err error) {
 	ctx := c.Request.Context()
-	call, err := newPhoneCall(principal, nil)
+	call, err := newOwnPhoneCall(principal, nil)
 	if err != nil {
 		return "", err
 	}

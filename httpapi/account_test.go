@@ -10,7 +10,7 @@ import (
 )
 
 // A break-glass session shows the holder of the break-glass address, not the root user.
-func TestBreakGlass_showsActualUser(t *testing.T) {
+func TestBreakGlass_showsAccountHolder(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	checkIdentity := func(name, email string) {

@@ -24,7 +24,7 @@ func TestLookUpDomain(t *testing.T) {
 	t.Parallel()
 	env := newAdminEnv(t)
 	acme := env.addTenant("acme", "acme.example", "xn--bcher-kva.example")
-	sub := acme.addSubsidiary("xn--bcher-kva.example")
+	sub := acme.addSecondConnection("xn--bcher-kva.example")
 	acme.propose(&command.PutDomain{Name: "claimed.example", Challenge: strings.Repeat("c", 52)})
 	want := func(name string, want api.DomainLookup) {
 		t.Helper()

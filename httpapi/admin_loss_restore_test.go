@@ -32,7 +32,7 @@ func (p *provisionedOrg) mustSendSCIM(status int, method, path, body string) map
 	})
 }
 
-func groupDocument(name string, userIDs []string) string {
+func buildSCIMGroupJSON(name string, userIDs []string) string {
 	members := make([]string, len(userIDs))
 	for i, id := range userIDs {
 		members[i] = `{"value":"` + id + `"}`
@@ -43,7 +43,7 @@ func groupDocument(name string, userIDs []string) string {
 
 func (p *provisionedOrg) createGroup(name string, userIDs []string) string {
 	p.t.Helper()
-	return p.mustSendSCIM(http.StatusCreated, "POST", "/Groups", groupDocument(name, userIDs))["id"].(string)
+	return p.mustSendSCIM(http.StatusCreated, "POST", "/Groups", buildSCIMGroupJSON(name, userIDs))["id"].(string)
 }
 
 // applyMappings previews the group mappings and then applies them.
@@ -80,14 +80,14 @@ func (p *provisionedOrg) getLatestLoss() (path string, byUser map[string][]map[s
 }
 
 // Renaming a group so that it no longer matches the filter is recorded as a loss.
-func TestLosses_areRecordedWhenFilterExcludesRenamedGroup(t *testing.T) {
+func TestGroupRename_recordsLossIfFilteredOut(t *testing.T) {
 	p := newProvisionedOrg(t, 20)
 	group := p.createGroup("site-a", p.users)
 	p.applyMappings(`{"auto":{"filter":["site-*"]}}`)
 	if teams := p.getUserAccess(0)["teams"].([]any); len(teams) != 1 || len(p.listLosses()) != 0 {
 		t.Fatalf("teams %v, losses %v", teams, p.listLosses())
 	}
-	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Standort A", p.users))
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, buildSCIMGroupJSON("Standort A", p.users))
 	const why = "the group site-a was renamed to Standort A, which the filter site-* excludes"
 	loss := p.listLosses()[0].(map[string]any)
 	if loss["people"] != 20.0 || loss["much"] != true || loss["why"] != why {
@@ -123,7 +123,7 @@ func TestLosses_areRecordedWhenFilterExcludesRenamedGroup(t *testing.T) {
 	if loss := p.listLosses()[0].(map[string]any); loss["restored"] != 0.0 {
 		t.Errorf("%v restored memberships remain in addition to those from the group", loss["restored"])
 	}
-	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Standort A", nil))
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, buildSCIMGroupJSON("Standort A", nil))
 	if teams := p.getUserAccess(3)["teams"].([]any); len(teams) != 0 {
 		t.Errorf("teams after emptying the group: %v", teams)
 	}
@@ -160,7 +160,7 @@ func TestLosses_areRecordedWhenMappingsChange(t *testing.T) {
 
 // The identity provider deletes a group and recreates it without an externalId. The mapping remembers the group's name,
 // so a single request can point the mapping to the new group.
-func TestMappings_canBePointedToRecreatedGroup(t *testing.T) {
+func TestMappings_canSwitchToRecreatedGroup(t *testing.T) {
 	p := newProvisionedOrg(t, 2)
 	old := p.createGroup("IT", p.users)
 	p.applyMappings(`{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`)
@@ -197,9 +197,9 @@ func TestMappings_canBePointedToRecreatedGroup(t *testing.T) {
 func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 	p := newProvisionedOrg(t, 14)
 	group := p.createGroup("Staff", p.users)
-	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Staff", p.users[1:]))
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, buildSCIMGroupJSON("Staff", p.users[1:]))
 	time.Sleep(2 * time.Millisecond)
-	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Staff", nil))
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, buildSCIMGroupJSON("Staff", nil))
 	path, byUser := p.getLatestLoss()
 	first, later := byUser[p.users[0]][0], byUser[p.users[1]][0]
 	if first["at"] == later["at"] || first["request_id"] == later["request_id"] ||
@@ -225,7 +225,7 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	p := newProvisionedOrg(t, 4)
 	staff := p.createGroup("Staff", p.users)
 	site := p.createGroup("Site", p.users)
-	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+staff, groupDocument("Staff", p.users[1:]))
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+staff, buildSCIMGroupJSON("Staff", p.users[1:]))
 	p.mustSendSCIM(http.StatusNoContent, "DELETE", "/Groups/"+site, "")
 	path, _ := p.getLatestLoss()
 	page, cookie := "/console/acme/restore"+path[strings.LastIndex(path, "/"):], p.signInAsOperator()

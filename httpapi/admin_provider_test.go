@@ -18,7 +18,7 @@ import (
 // algorithm.
 func (f *orgFixture) signInWithAlgorithm(algorithm string) {
 	f.env.t.Helper()
-	connection, _ := f.view().Connection(directory.ConnectionID(f.params["connection"]))
+	connection, _ := f.readView().Connection(directory.ConnectionID(f.params["connection"]))
 	_, hash := seal.MintToken("dom_us_session_")
 	_, transaction := seal.MintToken("t")
 	f.propose(&command.OpenSession{
@@ -115,14 +115,14 @@ func TestListProviders_returnsStoredMetadata(t *testing.T) {
 		t.Fatalf("providers %v", all)
 	}
 	f := env.newOrgFixture("acme")
-	connection, _ := f.view().Connection(directory.ConnectionID(f.params["connection"]))
+	connection, _ := f.readView().Connection(directory.ConnectionID(f.params["connection"]))
 	fetched := directory.Time(time.Now().Add(-time.Hour).UnixMicro())
 	putMetadata := func(issuer, text string, moves ...directory.EndpointMove) {
 		t.Helper()
 		put := &command.PutProvider{
 			Issuer: issuer, Document: directory.ProviderMetadata, Text: text, Fetched: fetched, Moves: moves,
 		}
-		if p, ok := f.view().Provider(issuer); ok {
+		if p, ok := f.readView().Provider(issuer); ok {
 			put.Seen = p.Metadata.Hash()
 		}
 		env.ledger.MustApply("", put)

@@ -160,7 +160,7 @@ func TestSingleTokenMode_revokesPreviousToken(t *testing.T) {
 	}
 }
 
-func TestSingleTokenMode_keepsOneTokenAfterConcurrentRequests(t *testing.T) {
+func TestSingleTokenMode_concurrentRequestsLeaveOneToken(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme")
 	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"single"}`})

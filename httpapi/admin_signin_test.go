@@ -25,7 +25,7 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 		}
 		t.Run(r.ID, func(t *testing.T) {
 			env.t = t
-			defer env.expectUnchanged(f)()
+			defer env.newUnchangedStateCheck(f)()
 			for name, test := range map[string]struct {
 				adminRequest
 				want int

@@ -11,7 +11,7 @@ import (
 )
 
 // This test queries the sign-in log with each filter, and then checks which callers may read it.
-func TestSignInLog_enforcesFiltersAndPermissions(t *testing.T) {
+func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 	env := newAdminEnv(t)
 	// each organization has three sessions: the root user's, a break-glass account's and an invited user's
 	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")

@@ -20,7 +20,7 @@ func (srv *server) apiRoutes() []route {
 	for _, r := range all {
 		run := srv.operationHandler(r)
 		if r.IsWriteWithoutBody() {
-			run = openapi.RejectBody(run)
+			run = openapi.RequireEmptyBody(run)
 		}
 		if r.CallsExternalHost {
 			run = srv.withOutboundLimit(run)

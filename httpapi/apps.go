@@ -29,7 +29,7 @@ func (srv *server) appRoutes() []route {
 	routes := []route{
 		{http.MethodGet, apps.PathMetadata, classApps, srv.withCORS(srv.getOIDCMetadata), nil},
 		{http.MethodGet, apps.PathKeys, classApps, srv.withCORS(srv.getJWKS), nil},
-		{http.MethodGet, apps.PathAuthorize, classSignIn, srv.withThrottle(limit.Client, srv.authorizeApp), nil},
+		{http.MethodGet, apps.PathAuthorize, classSignIn, srv.withThrottle(limit.Client, srv.handleAuthorizationRequest), nil},
 		{http.MethodPost, apps.PathAuthorize, classSignIn, srv.redirectPostToGet(apps.PathAuthorize), nil},
 		{http.MethodPost, apps.PathToken, classApps, srv.withThrottle(limit.Client, srv.withCORS(srv.issueAppTokens)), nil},
 		{http.MethodOptions, apps.PathToken, classApps, srv.handlePreflight, nil},

@@ -94,7 +94,7 @@ func (srv *server) startProxySignIn(c *gin.Context) error {
 	}
 	switch directory.KindOf(err) {
 	case 0:
-		return redirectExternal(c, target)
+		return redirectToExternalURL(c, target)
 	case directory.KindUnauthenticated:
 	case directory.KindUnavailable:
 		return srv.renderUnavailable(c, true)

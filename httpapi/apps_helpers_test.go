@@ -150,8 +150,8 @@ func tokenRequestForm(code string, pairs ...string) url.Values {
 	}, pairs...)
 }
 
-// doFromBackend sends a request without cookies, as the application's server does.
-func (env *appEnv) doFromBackend(method, path string, form url.Values, header ...string) reply {
+// sendBackendRequest sends a request without cookies, as the application's server does.
+func (env *appEnv) sendBackendRequest(method, path string, form url.Values, header ...string) reply {
 	env.testEnv.t.Helper()
 	return env.do(env.newBrowser(), method, path, form, header...)
 }

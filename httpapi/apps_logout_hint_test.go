@@ -58,7 +58,7 @@ func TestAppLogout_usesHintWhenCookieIsMissing(t *testing.T) {
 	env.wantPostLogoutRedirect(env.do(cookieless, http.MethodPost, apps.PathLogout, form))
 	env.wantSignedIn(phone, false)
 	env.wantSignedIn(laptop, true)
-	if a := env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
+	if a := env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
 		"Bearer "+access); a.status != http.StatusUnauthorized {
 		t.Errorf("userinfo after the logout: %d", a.status)
 	}
@@ -92,7 +92,7 @@ func TestAppLogout_reportsSignOutAccurately(t *testing.T) {
 	env.wantSignedIn(sam, true)
 }
 
-func TestAppLogout_endsBothSessionsOfSameUser(t *testing.T) {
+func TestAppLogout_endsCookieAndHintSessions(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	b := env.newSignedInBrowser(appUserEmail)
 	laptop := env.newSignedInBrowser(appUserEmail)

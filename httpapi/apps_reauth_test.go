@@ -236,7 +236,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 // Google supports neither prompt=login nor auth_time, so it receives prompt=select_account instead. Selecting an
 // account does not count as reauthentication. The application therefore gets a login_required error, and the user is
 // not stranded on a Google page.
-func TestApps_returnsLoginRequiredForGoogleReauthentication(t *testing.T) {
+func TestApps_cannotForceGoogleReauthentication(t *testing.T) {
 	for name, test := range map[string]struct {
 		connPrompt string // the connection's prompt setting
 		pairs      []string

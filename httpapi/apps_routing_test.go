@@ -82,7 +82,7 @@ func (env *appEnv) signInAndFollowRedirects(b *oidctest.Browser, a reply, email 
 func (env *appEnv) wantCodeForUser(a reply, email string) {
 	env.testEnv.t.Helper()
 	access, _ := env.redeemCode(env.appCallbackParams(a).Get("code"))
-	if info := env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
+	if info := env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
 		"Bearer "+access); !strings.Contains(info.body, `"email":"`+email+`"`) {
 		env.testEnv.t.Errorf("userinfo = %s, want user %s", info.body, email)
 	}
@@ -170,7 +170,7 @@ func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	env.updateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
-	sub := env.addSubsidiary("sub.example")
+	sub := env.addSecondConnection("sub.example")
 	sub.wantIdPRedirect(env.requestAuthorization(env.newBrowser(), "login_hint", "bob@sub.example"))
 	sub.wantIdPRedirect(env.requestAuthorization(env.newBrowser(), "organization", "sub.example"))
 	sub.wantIdPRedirect(env.requestAuthorization(env.newBrowser(), "organization", "acme.example", "login_hint",
@@ -321,7 +321,7 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	env.updateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
-	sub := env.addSubsidiary("sub.example")
+	sub := env.addSecondConnection("sub.example")
 	sub.addProvisionedUser("bob", "bob@sub.example")
 	b := env.newSignedInBrowser("bob@sub.example")
 	for _, test := range []struct {

@@ -34,9 +34,9 @@ const (
 	postLogoutCookie = "domicile_goodbye"
 )
 
-// authorizeApp handles GET /oidc/authorize. It redirects to the application with the authorization response, or to the
+// handleAuthorizationRequest handles GET /oidc/authorize. It redirects to the application with the authorization response, or to the
 // sign-in page if the user must sign in first.
-func (srv *server) authorizeApp(c *gin.Context) error {
+func (srv *server) handleAuthorizationRequest(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
 		return srv.handleAppError(c, &authserver.Error{
@@ -67,7 +67,7 @@ func (srv *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResu
 	case err != nil:
 		return srv.handleAppError(c, err)
 	case next.Location != "":
-		return redirectExternal(c, next.Location)
+		return redirectToExternalURL(c, next.Location)
 	case next.AccountChoice != nil:
 		return srv.renderAccountChooser(c, next)
 	}
@@ -110,8 +110,8 @@ func (srv *server) redirectPostToGet(path string) handler {
 
 const maxRedirectQuery = 16 << 10 // in bytes; half of the size limit for request headers
 
-// redirectExternal redirects the browser to a URL that may be on another site, such as an application's.
-func redirectExternal(c *gin.Context, location string) error {
+// redirectToExternalURL redirects the browser to a URL that may be on another site, such as an application's.
+func redirectToExternalURL(c *gin.Context, location string) error {
 	c.Writer.Header().Set("Location", location)
 	c.Writer.WriteHeader(http.StatusSeeOther)
 	c.Writer.WriteHeaderNow()
@@ -130,7 +130,7 @@ func (srv *server) handleAppError(c *gin.Context, err error) error {
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(authErr.Code))
 	if authErr.Redirect != "" {
-		return redirectExternal(c, authErr.Redirect)
+		return redirectToExternalURL(c, authErr.Redirect)
 	}
 	return srv.render(c, http.StatusBadRequest, ui.Message{
 		Frame:     srv.frame("Cannot continue"),
@@ -200,7 +200,7 @@ func (srv *server) postAppLogout(c *gin.Context) error {
 	case !logout.OtherSession:
 		return srv.signOut(c, logout)
 	case logout.Location != "":
-		return redirectExternal(c, logout.Location)
+		return redirectToExternalURL(c, logout.Location)
 	}
 	// Do not show the usual signed-out page, because another user may still be signed in on this browser.
 	return srv.render(c, http.StatusOK, ui.Message{
@@ -209,9 +209,9 @@ func (srv *server) postAppLogout(c *gin.Context) error {
 	})
 }
 
-// redirectURLAfterLogout returns the application's post-logout redirect URL, or "" if there is none. It is called when the
+// postLogoutRedirectURL returns the application's post-logout redirect URL, or "" if there is none. It is called when the
 // browser returns from signing out at the identity provider.
-func (srv *server) redirectURLAfterLogout(c *gin.Context) string {
+func (srv *server) postLogoutRedirectURL(c *gin.Context) string {
 	value := cookieValue(c.Request, srv.cookieName(postLogoutCookie))
 	if value == "" || srv.Apps == nil {
 		return ""

@@ -88,7 +88,7 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 // Every endpoint in the discovery document exists, and scripts on other sites may read the document.
 func TestApps_advertisedEndpointsExist(t *testing.T) {
 	env := newAppEnv(t, false)
-	a := env.doFromBackend(http.MethodGet, apps.PathMetadata, nil)
+	a := env.sendBackendRequest(http.MethodGet, apps.PathMetadata, nil)
 	var doc map[string]any
 	if err := json.Unmarshal([]byte(a.body), &doc); err != nil || a.status != http.StatusOK {
 		t.Fatalf("%d %s", a.status, a.body)
@@ -102,13 +102,13 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 	} {
 		address, _ := doc[field].(string)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			if a := env.doFromBackend(method, address, url.Values{}); a.status == http.StatusNotFound || a.status >= 500 {
+			if a := env.sendBackendRequest(method, address, url.Values{}); a.status == http.StatusNotFound || a.status >= 500 {
 				t.Errorf("%s %s: %d", method, address, a.status)
 			}
 		}
 	}
 	for _, path := range []string{apps.PathToken, apps.PathUserinfo} {
-		a := env.doFromBackend(http.MethodOptions, path, nil, "Origin", "https://spa.example",
+		a := env.sendBackendRequest(http.MethodOptions, path, nil, "Origin", "https://spa.example",
 			"Access-Control-Request-Method", "POST")
 		if a.status != http.StatusNoContent || a.header.Get("Access-Control-Allow-Headers") == "" ||
 			a.header.Get("Access-Control-Allow-Credentials") != "" {
@@ -116,14 +116,14 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 		}
 	}
 	// The authorization server that identity providers use for SCIM has its own issuer URL.
-	if other := env.doFromBackend(http.MethodGet, "/.well-known/oauth-authorization-server",
+	if other := env.sendBackendRequest(http.MethodGet, "/.well-known/oauth-authorization-server",
 		nil); strings.Contains(other.body, "/oidc") {
 		t.Errorf("the OAuth server metadata refers to the OIDC issuer: %s", other.body)
 	}
 }
 
 // An authorization code can be redeemed only once, even by concurrent requests to different nodes.
-func TestApps_codeIsRedeemedOnceAcrossNodes(t *testing.T) {
+func TestAuthorizationCode_canBeRedeemedOnlyOnce(t *testing.T) {
 	env := newAppEnv(t, false)
 	code := env.obtainCode(env.newSignedInBrowser(appUserEmail))
 	statuses := make([]int, 20)
@@ -190,7 +190,7 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 		"unknown code": {tokenRequestForm("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := env.doFromBackend(http.MethodPost, apps.PathToken, test.form)
+			a := env.sendBackendRequest(http.MethodPost, apps.PathToken, test.form)
 			var oauthErr struct{ Error, ErrorDescription string }
 			if err := json.Unmarshal([]byte(a.body), &oauthErr); err != nil || a.status != test.status ||
 				oauthErr.Error != string(test.code) {
@@ -204,16 +204,16 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 			}
 		})
 	}
-	if a := env.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm("x"), "Content-Type",
+	if a := env.sendBackendRequest(http.MethodPost, apps.PathToken, tokenRequestForm("x"), "Content-Type",
 		"application/json"); a.status != http.StatusBadRequest {
 		t.Errorf("JSON: %d", a.status)
 	}
-	if a := env.doFromBackend(http.MethodGet, apps.PathToken+"?"+tokenRequestForm(env.obtainCode(b)).Encode(),
+	if a := env.sendBackendRequest(http.MethodGet, apps.PathToken+"?"+tokenRequestForm(env.obtainCode(b)).Encode(),
 		nil); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("GET: %d", a.status)
 	}
 	env.ledger.SetUnavailable(true)
-	if a := env.doFromBackend(http.MethodPost, apps.PathToken,
+	if a := env.sendBackendRequest(http.MethodPost, apps.PathToken,
 		tokenRequestForm("x")); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
 		t.Errorf("cut off: %d %v", a.status, a.header)
 	}
@@ -229,7 +229,7 @@ func (env *appEnv) newRedeemedCode(b *oidctest.Browser) string {
 // redeemCode exchanges an authorization code for an access token and an ID token.
 func (env *appEnv) redeemCode(code string) (access, id string) {
 	env.testEnv.t.Helper()
-	a := env.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
+	a := env.sendBackendRequest(http.MethodPost, apps.PathToken, tokenRequestForm(code))
 	var tokens struct {
 		Access string `json:"access_token"`
 		ID     string `json:"id_token"`
@@ -246,7 +246,7 @@ func TestApps_deactivationRevokesAccessToken(t *testing.T) {
 	env := newAppEnv(t, false)
 	access, _ := env.redeemCode(env.obtainCode(env.newSignedInBrowser(appUserEmail)))
 	getUserinfo := func(header ...string) reply {
-		return env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, header...)
+		return env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, header...)
 	}
 	bearer := []string{"Authorization", "Bearer " + access}
 	if a := getUserinfo(bearer...); a.status != http.StatusOK ||
@@ -407,14 +407,14 @@ func TestApps_publishesSigningKeyBeforeUse(t *testing.T) {
 }
 
 // The logs contain no authorization code, token, secret or email address.
-func TestAttack57_applicationFlowsLogNoSensitiveData(t *testing.T) {
+func TestAttack57_keepsSensitiveDataOutOfLogs(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newSignedInBrowser(appUserEmail)
 	code := env.appCallbackParams(env.clickLink(b, env.requestAuthorization(b, "login_hint", "canary@acme.example"),
 		"Continue as "+appUserEmail)).Get("code")
 	access, id := env.redeemCode(code)
-	env.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
-	env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+	env.sendBackendRequest(http.MethodPost, apps.PathToken, tokenRequestForm(code))
+	env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
 	env.get(b, apps.PathLogout+"?id_token_hint="+id)
 	env.get(b, apps.PathVerify)
 	for name, canary := range map[string]string{

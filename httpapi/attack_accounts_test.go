@@ -172,7 +172,7 @@ const userSchema = "urn:ietf:params:scim:schemas:core:2.0:User"
 // provisionUser creates a user through SCIM with the given JSON fields, and returns the user's ID.
 func (tn *tenant) provisionUser(token, jsonFields string) string {
 	tn.env.t.Helper()
-	a := tn.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"active":true,`+jsonFields+`}`)
+	a := tn.sendSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"active":true,`+jsonFields+`}`)
 	var created struct{ ID string }
 	if err := json.Unmarshal([]byte(a.body), &created); err != nil || a.status != http.StatusCreated || created.ID == "" {
 		tn.env.t.Fatalf("%d %s", a.status, a.body)
@@ -190,7 +190,7 @@ func TestAttack34_externalIDsAreOpaqueAndIsolated(t *testing.T) {
 	alice := acme.provisionUser(token, `"userName":"alice","externalId":"7"`)
 	bob := acme.provisionUser(token, `"userName":"bob","externalId":"`+alice+`"`)
 	foreignID := evil.provisionUser(evilToken, `"userName":"eve","externalId":"7"`)
-	if a := acme.doSCIM(token, http.MethodPost, "/Users",
+	if a := acme.sendSCIM(token, http.MethodPost, "/Users",
 		`{"schemas":["`+userSchema+`"],"userName":"carol","externalId":8}`); a.status < 400 &&
 		!strings.Contains(a.body, `"externalId":"8"`) {
 		t.Errorf("a numeric externalId was not converted to a string: %d %s", a.status, a.body)
@@ -214,7 +214,7 @@ func TestAttack34_externalIDsAreOpaqueAndIsolated(t *testing.T) {
 	e.t = t
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":false}]}`
 	put := `{"schemas":["` + userSchema + `"],"userName":"mine","active":false}`
-	before := evil.doSCIM(evilToken, http.MethodGet, "/Users/"+foreignID, "").body
+	before := evil.sendSCIM(evilToken, http.MethodGet, "/Users/"+foreignID, "").body
 	for _, id := range []string{
 		foreignID, "1", "0", "-1", "7", string(evil.id), string(evil.id) + "%2FUsers%2F" + foreignID,
 		"..%2F..%2F" + string(evil.id) + "%2FUsers%2F" + foreignID,
@@ -222,24 +222,24 @@ func TestAttack34_externalIDsAreOpaqueAndIsolated(t *testing.T) {
 		for method, body := range map[string]string{
 			http.MethodGet: "", http.MethodPut: put, http.MethodPatch: patch, http.MethodDelete: "",
 		} {
-			if a := acme.doSCIM(token, method, "/Users/"+id, body); a.status != http.StatusNotFound {
+			if a := acme.sendSCIM(token, method, "/Users/"+id, body); a.status != http.StatusNotFound {
 				t.Errorf("%s %s: %d %s", method, id, a.status, a.body)
 			}
-			if a := evil.doSCIM(token, method, "/Users/"+id, body); a.status != http.StatusUnauthorized {
+			if a := evil.sendSCIM(token, method, "/Users/"+id, body); a.status != http.StatusUnauthorized {
 				t.Errorf("%s %s at the other organization's URL: %d %s", method, id, a.status, a.body)
 			}
 		}
 	}
-	group := acme.doSCIM(token, http.MethodPost, "/Groups",
+	group := acme.sendSCIM(token, http.MethodPost, "/Groups",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g","members":[{"value":"`+foreignID+`"}]}`)
-	if group.status < 400 && strings.Contains(acme.doSCIM(token, http.MethodGet, "/Groups", "").body, foreignID) {
+	if group.status < 400 && strings.Contains(acme.sendSCIM(token, http.MethodGet, "/Groups", "").body, foreignID) {
 		t.Errorf("a user of another organization became a group member: %d %s", group.status, group.body)
 	}
-	if a := acme.doSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`id eq "`+foreignID+`"`),
+	if a := acme.sendSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`id eq "`+foreignID+`"`),
 		""); !strings.Contains(a.body, `"totalResults":0`) {
 		t.Errorf("the filter found a user of another organization: %d %s", a.status, a.body)
 	}
-	if after := evil.doSCIM(evilToken, http.MethodGet, "/Users/"+foreignID, "").body; after != before ||
+	if after := evil.sendSCIM(evilToken, http.MethodGet, "/Users/"+foreignID, "").body; after != before ||
 		!strings.Contains(after, "eve") {
 		t.Errorf("changed from\n%s\nto\n%s", before, after)
 	}
@@ -271,22 +271,22 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 		http.MethodGet: "", http.MethodDelete: "", http.MethodPatch: emailPatch("mallory@acme.example"),
 		http.MethodPut: `{"schemas":["` + userSchema + `"],"userName":"mallory@acme.example","active":true}`,
 	} {
-		if a := acme.doSCIM(token, method, "/Users/"+string(guest), body); a.status != http.StatusNotFound {
+		if a := acme.sendSCIM(token, method, "/Users/"+string(guest), body); a.status != http.StatusNotFound {
 			t.Errorf("%s: %d %s", method, a.status, a.body)
 		}
 	}
-	if a := acme.doSCIM(token, http.MethodPost, "/Users",
+	if a := acme.sendSCIM(token, http.MethodPost, "/Users",
 		`{"schemas":["`+userSchema+`"],"userName":"`+strings.ToUpper(invitedEmail)+`"}`); a.status != http.StatusConflict {
 		t.Errorf("creating a user with the same name: %d %s", a.status, a.body)
 	}
-	if a := acme.doSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`emails.value eq "`+invitedEmail+`"`),
+	if a := acme.sendSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`emails.value eq "`+invitedEmail+`"`),
 		""); !strings.Contains(a.body, `"totalResults":0`) {
 		t.Errorf("the filter found the invited user: %s", a.body)
 	}
 	mallory := acme.provisionUser(token, `"userName":"mallory@acme.example"`)
 	for _, address := range []string{invitedEmail, "victim@evil.example", "root@acme.example", "root@evil.example"} {
 		e.t = t
-		if a := acme.doSCIM(token, http.MethodPatch, "/Users/"+mallory, emailPatch(address)); a.status >= 500 {
+		if a := acme.sendSCIM(token, http.MethodPatch, "/Users/"+mallory, emailPatch(address)); a.status >= 500 {
 			t.Errorf("%s: %d %s", address, a.status, a.body)
 		}
 		t.Run("email set to "+address, func(t *testing.T) {

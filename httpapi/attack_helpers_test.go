@@ -102,8 +102,8 @@ func (tn *tenant) enableSCIM() string {
 	return tn.env.createSCIMToken(tn.id)
 }
 
-// doSCIM sends a SCIM request, as the tenant's identity provider would.
-func (tn *tenant) doSCIM(token, method, path, body string) reply {
+// sendSCIM sends a SCIM request, as the tenant's identity provider would.
+func (tn *tenant) sendSCIM(token, method, path, body string) reply {
 	tn.env.t.Helper()
 	return tn.env.send(method, tn.env.server.URL+"/scim/v2/"+string(tn.id)+path, "application/scim+json", body,
 		"Authorization", "Bearer "+token)

@@ -35,9 +35,9 @@ var forgedHeaderSets = map[string]map[string]string{
 	},
 }
 
-// doWithForgedHeaders sends a request with the browser's cookies and the given headers. It does not send the request
+// sendWithForgedHeaders sends a request with the browser's cookies and the given headers. It does not send the request
 // through the browser, because the browser would select cookies by the forged Host header.
-func (e *testEnv) doWithForgedHeaders(
+func (e *testEnv) sendWithForgedHeaders(
 	b *oidctest.Browser, method, target string, form url.Values, headers map[string]string,
 ) reply {
 	e.t.Helper()
@@ -111,7 +111,7 @@ func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientI
 	e := env.testEnv
 	e.t.Helper()
 	b := e.newBrowser()
-	started := e.doWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}}, headers)
+	started := e.sendWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}}, headers)
 	e.checkNoForgedHost(started, "start")
 	idpURL := started.header.Get("Location")
 	if want := e.server.URL + "/signin-oidc/" + string(env.connection); mustParseURL(e.t,
@@ -119,7 +119,7 @@ func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientI
 		e.t.Fatalf("the sign-in redirected to %q: %d", idpURL, started.status)
 	}
 	callback := e.authenticateAtIdP(b, idpURL, appUserEmail)
-	done := e.doWithForgedHeaders(b, http.MethodGet, callback, nil, headers)
+	done := e.sendWithForgedHeaders(b, http.MethodGet, callback, nil, headers)
 	e.checkNoForgedHost(done, "callback")
 	if done.status != http.StatusSeeOther || done.header.Get("Location") != "/" {
 		e.t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
@@ -139,19 +139,19 @@ func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientI
 		"/", "/login", "/login/acme", "/logout", "/nowhere", "/login?return_to=https://evil.example",
 		"/oidc/authorize?client_id=x",
 	} {
-		e.checkNoForgedHost(e.doWithForgedHeaders(anonymous, http.MethodGet, path, nil, headers), path)
+		e.checkNoForgedHost(e.sendWithForgedHeaders(anonymous, http.MethodGet, path, nil, headers), path)
 	}
 	for _, path := range []string{
 		"/", "/oidc/.well-known/openid-configuration", "/.well-known/oauth-authorization-server", "/api/v1/openapi.json",
 	} {
 		plain := e.get(b, path)
-		forged := e.doWithForgedHeaders(b, http.MethodGet, path, nil, headers)
+		forged := e.sendWithForgedHeaders(b, http.MethodGet, path, nil, headers)
 		e.checkNoForgedHost(forged, path)
 		if forged.status != plain.status || forged.body != plain.body {
 			e.t.Errorf("%s differs: %d and %d\n%s", path, plain.status, forged.status, forged.body)
 		}
 	}
-	logoutResp := e.doWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
+	logoutResp := e.sendWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
 	e.checkNoForgedHost(logoutResp, "sign-out")
 	if to := mustParseURL(e.t,
 		logoutResp.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), e.server.URL+"/") {
@@ -164,7 +164,7 @@ func TestAttack49_emailsIgnoreForgedHeaders(t *testing.T) {
 	env := newLocalEnv(t)
 	for name, headers := range forgedHeaderSets {
 		form := url.Values{"email": {invitedEmail}, "organization": {"acme"}}
-		sent := env.doWithForgedHeaders(env.newBrowser(), http.MethodPost, env.server.URL+"/login/local/mail", form, headers)
+		sent := env.sendWithForgedHeaders(env.newBrowser(), http.MethodPost, env.server.URL+"/login/local/mail", form, headers)
 		env.checkNoForgedHost(sent, name)
 		emails := env.takeEmails()
 		if len(emails) != 1 {

@@ -80,7 +80,7 @@ func (e *testEnv) serveOnNode(
 // Two nodes receive 10,000 sign-ins, 10,000 logout tokens and 10,000 revocation requests, each with a different key ID.
 // Each node must fetch the identity provider's keys at most once in 30 seconds, across all three kinds of request.
 // Users must still be able to sign in after a real key rotation.
-func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
+func TestAttack42_limitsKeyFetchesUnderLoad(t *testing.T) {
 	t.Parallel()
 	const count, step, refetchInterval = 10_000, 15 * time.Millisecond, 30 * time.Second
 	e := newTestEnv(t, false)

@@ -23,7 +23,7 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 	f, thief := env.newOrgFixture("acme"), admintest.NewIssuer(t)
 	path := f.path + "/connections/" + f.params["connection"]
 	stored := func() *directory.Connection {
-		connection, ok := f.view().Connection(directory.ConnectionID(f.params["connection"]))
+		connection, ok := f.readView().Connection(directory.ConnectionID(f.params["connection"]))
 		if !ok {
 			t.Fatal("connection not found")
 		}
@@ -215,10 +215,10 @@ func parseURLOrEmpty(address string) *url.URL {
 	return u
 }
 
-// runAndFingerprint calls the given function and returns the fingerprint of the response, along with the number of
+// fingerprintAttempt calls the given function and returns the fingerprint of the response, along with the number of
 // ledger writes and identity provider requests. Equal results mean that the server did the same work for two requests,
 // so an attacker cannot tell the requests apart by timing.
-func (e *testEnv) runAndFingerprint(tn *tenant, try func() reply) string {
+func (e *testEnv) fingerprintAttempt(tn *tenant, try func() reply) string {
 	e.t.Helper()
 	seq := e.ledger.FSM.View().Seq()
 	idpRequests := len(tn.provider.Requests())
@@ -309,9 +309,9 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	for name, tries := range groups {
 		t.Run(name, func(t *testing.T) {
 			e.t = t
-			first := e.runAndFingerprint(acme, tries[0])
+			first := e.fingerprintAttempt(acme, tries[0])
 			for i, try := range tries[1:] {
-				if got := e.runAndFingerprint(acme, try); got != first {
+				if got := e.fingerprintAttempt(acme, try); got != first {
 					t.Errorf("probe %d:\n%s\nwant:\n%s", i+1, got, first)
 				}
 			}

@@ -167,7 +167,7 @@ func TestAttack16_issuerParameterRemainsRequired(t *testing.T) {
 
 // Users can sign in through an identity provider that does not check the PKCE verifier. Even then, a code stolen from
 // one browser is useless in another, because the ID token contains the first browser's nonce.
-func TestAttack23_rejectsStolenCodeWithoutPKCE(t *testing.T) {
+func TestAttack23_rejectsStolenCodeEvenWithoutPKCE(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")

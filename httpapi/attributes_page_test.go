@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestAttributesPage_keepsCustomAttributesWithheld(t *testing.T) {
+func TestAttributesPage_preservesWithheldCustomAttributes(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	urn := f.params["urn"]
@@ -40,7 +40,7 @@ func TestAttributesPage_keepsCustomAttributesWithheld(t *testing.T) {
 			`":{"salary":"1"}}`)
 	read := adminRequest{
 		method: "GET", path: f.path + "/users/" + user["id"].(string),
-		token: env.authHeaderForNewRegionKey(`"rights":["people:read"],"attributes":["custom"]`),
+		token: env.createAPIKeyAuthHeader(`"rights":["people:read"],"attributes":["custom"]`),
 	}
 	if got := fetchJSON[api.User](env, read).Attributes; len(got) != 0 {
 		t.Errorf("the API key can read withheld attributes: %s", got)

@@ -21,9 +21,9 @@ func (f *orgFixture) provisionEmployee() string {
 			`":{"department":"Sums"}}`)["id"].(string)
 }
 
-// authHeaderForNewRegionKey creates a region-wide API key with the given JSON fields, and returns it as an Authorization
+// createAPIKeyAuthHeader creates a region-wide API key with the given JSON fields, and returns it as an Authorization
 // header value.
-func (env *adminEnv) authHeaderForNewRegionKey(jsonFields string) string {
+func (env *adminEnv) createAPIKeyAuthHeader(jsonFields string) string {
 	return "Bearer " + env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/keys", body: `{"name":"Mirror",` + jsonFields + `}`,
 	})["key"].(string)
@@ -53,9 +53,9 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	ada := f.provisionEmployee()
-	listing := env.authHeaderForNewRegionKey(
+	listing := env.createAPIKeyAuthHeader(
 		`"rights":["events:write","people:read","keys:write"],"attributes":["title","department"]`)
-	plain := env.authHeaderForNewRegionKey(`"rights":["events:read","people:read"]`)
+	plain := env.createAPIKeyAuthHeader(`"rights":["events:read","people:read"]`)
 	checkAttributes := func(key, want string) {
 		t.Helper()
 		for what, got := range map[string]map[string]json.RawMessage{
@@ -133,7 +133,7 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 }
 
 // Applications that match users by email address need to know whether the organization owns the email domain.
-func TestEvents_deriveEmailVerifiedFromDomainOwnership(t *testing.T) {
+func TestEvents_emailVerificationDependsOnDomainOwnership(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	ada := f.provisionEmployee()
@@ -168,7 +168,7 @@ func TestReferenceIDs_canBeSetAndQueried(t *testing.T) {
 			t.Fatalf("%d %s", got.status, got.body)
 		}
 	}
-	put.token = env.authHeaderForNewRegionKey(`"rights":["people:write"]`)
+	put.token = env.createAPIKeyAuthHeader(`"rights":["people:write"]`)
 	env.wantProblem(put, http.StatusForbidden, "teams")
 
 	for value, want := range map[string]int{"7": 1, "8": 0, "": 0} {

@@ -120,7 +120,7 @@ func (f *orgFixture) linkIdentity() {
 	f.params["link"] = links[0].(map[string]any)["id"].(string)
 }
 
-func (f *orgFixture) view() *state.View {
+func (f *orgFixture) readView() *state.View {
 	f.env.t.Helper()
 	view, err := f.env.ledger.View(f.env.t.Context(), state.Confirmed())
 	if err != nil {
@@ -166,7 +166,7 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 	for _, r := range apiRoutes() {
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
 			env.t = t
-			defer env.expectUnchanged(theirs)()
+			defer env.newUnchangedStateCheck(theirs)()
 			orgScoped := strings.Contains(r.Path, "/organizations/:id")
 			if api.Owner.AtLeast(r.MinAuthority) && !orgScoped {
 				t.Fatal("the route is open to owners but is not scoped to an organization")
@@ -219,7 +219,7 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 		}
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
 			env.t = t
-			defer env.expectUnchanged(f)()
+			defer env.newUnchangedStateCheck(f)()
 			for name, test := range map[string]struct {
 				adminRequest
 				want int
@@ -275,14 +275,14 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	}
 }
 
-// expectUnchanged records the organization's state and returns a function that checks it. The check fails if the state
+// newUnchangedStateCheck records the organization's state and returns a function that checks it. The check fails if the state
 // has changed or any command has reached the ledger in the meantime.
-func (env *adminEnv) expectUnchanged(f *orgFixture) func() {
+func (env *adminEnv) newUnchangedStateCheck(f *orgFixture) func() {
 	env.t.Helper()
-	seq, before := f.view().Seq(), env.snapshotOrg(f)
+	seq, before := f.readView().Seq(), env.snapshotOrg(f)
 	return func() {
 		env.t.Helper()
-		if now := f.view().Seq(); now != seq {
+		if now := f.readView().Seq(); now != seq {
 			env.t.Errorf("%d commands reached the ledger", now-seq)
 		}
 		if after := env.snapshotOrg(f); !equalJSON(before, after) {

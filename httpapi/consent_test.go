@@ -58,7 +58,7 @@ func TestMoveConsent_requiresOwnerCredentials(t *testing.T) {
 	if status := consent(ownerChildKey); status != http.StatusOK {
 		t.Fatalf("a key that descends from an owner gets %d", status)
 	}
-	stored, _ := f.view().Organization(f.id)
+	stored, _ := f.readView().Organization(f.id)
 	root, _ := stored.RootUser()
 	row := env.do(adminRequest{method: "GET", path: f.path + "/audit?page_size=1"}).body
 	for _, want := range []string{

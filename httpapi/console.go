@@ -96,7 +96,7 @@ func (srv *server) redirectToConsole(c *gin.Context) error {
 	case err == nil:
 		return redirect(c, pages.HomeURL(pages.OrganizationPages, caller, o.Slug))
 	case directory.KindOf(err) == directory.KindUnauthenticated:
-		return redirect(c, withReturnTo(pathLogin, pathConsole))
+		return redirect(c, appendReturnTo(pathLogin, pathConsole))
 	default:
 		return srv.renderUnavailable(c, true)
 	}
@@ -120,7 +120,7 @@ func (srv *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.R
 	case kind == directory.KindUnauthenticated && slug == "":
 		return nil, true, srv.renderOperatorSignIn(c)
 	case kind == directory.KindUnauthenticated:
-		return nil, true, redirect(c, withReturnTo(pathLogin, c.Request.URL.RequestURI()))
+		return nil, true, redirect(c, appendReturnTo(pathLogin, c.Request.URL.RequestURI()))
 	case kind == directory.KindUnavailable && c.Request.Method == http.MethodGet:
 		return nil, true, srv.renderUnavailable(c, true)
 	default:
@@ -207,7 +207,7 @@ func (srv *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 		if err != nil {
 			return err
 		}
-		return srv.render(c, http.StatusOK, srv.withLayout(c, all, page, req, ui.Console{
+		return srv.render(c, http.StatusOK, srv.wrapInLayout(c, all, page, req, ui.Console{
 			File: page.File, SuccessMessage: flash, UndoURL: undo, Data: data,
 		}))
 	}
@@ -261,7 +261,7 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 				srv.setCookie(c, srv.cookieName(createdCookie), form, createdMaxAge)
 			}
 			return srv.render(c, http.StatusOK,
-				srv.withLayout(c, all, page, req, ui.Console{File: done.File, Submitted: req.Form, Data: done.Data}))
+				srv.wrapInLayout(c, all, page, req, ui.Console{File: done.File, Submitted: req.Form, Data: done.Data}))
 		case err == nil && done.TestSignIn != nil:
 			return srv.startTestSignIn(c, req, done.TestSignIn)
 		case err == nil:
@@ -291,8 +291,8 @@ var correctableKinds = []directory.Kind{
 	directory.KindTooLarge,
 }
 
-// withLayout wraps a page's content in the console layout, which includes the title, the menu and the current caller.
-func (srv *server) withLayout(
+// wrapInLayout wraps a page's content in the console layout, which includes the title, the menu and the current caller.
+func (srv *server) wrapInLayout(
 	c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request, content ui.Console,
 ) ui.Console {
 	content.Frame, content.HomeURL, content.Organization = srv.frame(page.Title), pages.HomeURL(all, req.Caller,

@@ -57,7 +57,7 @@ func (tn *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.V
 
 // Submitting a connection's form without edits creates a connection request that changes nothing. This holds even if
 // the organization's settings change before that request is activated.
-func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
+func TestConnectionForm_changesNothingIfUnedited(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic?connection=" + string(tn.connection)
 	form := defaultFormValues(t, reply{body: e.get(b, page).body}, "create")
@@ -104,7 +104,7 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 func TestConsole_flagsUnusedConnection(t *testing.T) {
 	_, tn, b := newTenantWithOwner(t)
 	tn.checkConsolePage(b, "/sign-in", nil, []string{"No one has signed in through this connection yet"})
-	other := tn.addSubsidiary("new.example")
+	other := tn.addSecondConnection("new.example")
 	tn.checkConsolePage(b, "/sign-in", []string{
 		"No one has signed in through this connection yet", "when these domains are verified: new.example",
 	}, nil)
@@ -116,7 +116,7 @@ func TestConsole_flagsUnusedConnection(t *testing.T) {
 // The log and the test sign-in both report the specific reason for a refusal, such as the use of a break-glass address.
 func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 	e, tn, _ := newTenantWithOwner(t)
-	sub := tn.addSubsidiary("sub.example") // has just-in-time provisioning enabled
+	sub := tn.addSecondConnection("sub.example") // has just-in-time provisioning enabled
 	tn.setBreakGlassAddresses("it@acme.example")
 	sub.addIdPUser("it", "it@acme.example", nil)
 	sub.addIdPUser("far", "far@else.example", nil)
@@ -150,7 +150,7 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 }
 
 // The holder of a setup link is not allowed to see whether a break-glass address has been set up.
-func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
+func TestSetupLinks_hideBreakGlassStatus(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	tn.setBreakGlassAddresses("it@acme.example")
 	tn.checkConsolePage(b, "/sign-in", []string{"it@acme.example", "sign-in not set up yet"}, []string{">ready"})
@@ -243,7 +243,7 @@ func (tn *tenant) storedConnection() *directory.Connection {
 
 // The connection form offers the same settings as the API. The console's sign-in settings page links to the section
 // where setup links are managed.
-func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
+func TestConnectionForm_acceptsAdvancedSettings(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	tn.checkConsolePage(b, "/sign-in", []string{`href="keys#links"`}, nil)
 	page := "/console/acme/connect/generic"
@@ -262,7 +262,7 @@ func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
 }
 
 // The form shows each validation error next to its field, and the client secret does not have to be entered again.
-func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
+func TestConnectionForm_showsAllErrors(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic"
 	form := defaultFormValues(t, reply{body: e.get(b, page).body}, "create")
@@ -304,7 +304,7 @@ func TestConsole_omitsDefaultDomainForSecondConnection(t *testing.T) {
 		strings.Count(body, "all verified domains") != 1 {
 		t.Errorf("the page shows both connections as covering all domains\n%s", body)
 	}
-	tn.addSubsidiary("new.example")
+	tn.addSecondConnection("new.example")
 	tn.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
 }
 

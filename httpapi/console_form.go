@@ -22,7 +22,7 @@ func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *
 		return nil // the resource was deleted; the action will report that
 	}
 	forms, err := srv.pages.RenderForms(req.Language,
-		srv.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
+		srv.wrapInLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (srv *server) renderPageWithErrors(
 			Field: other.Field, Text: ui.ToSentence(req.Language.Translate(other.Message())),
 		})
 	}
-	return srv.render(c, httpErr.status, srv.withLayout(c, all, page, req, ui.Console{
+	return srv.render(c, httpErr.status, srv.wrapInLayout(c, all, page, req, ui.Console{
 		File: page.File, Errors: fieldErrors, ConflictURL: conflictLink, Submitted: req.Form, Data: data,
 		SealSecret: func(field, secret string) string {
 			return srv.Console.SealFormSecret(secret, formSecretScope(c, req, field)...)
@@ -84,7 +84,7 @@ func (srv *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *p
 		return err
 	}
 	return srv.render(c, http.StatusOK,
-		srv.withLayout(c, all, page, req, ui.Console{File: page.File, Submitted: req.Form, Data: data}))
+		srv.wrapInLayout(c, all, page, req, ui.Console{File: page.File, Submitted: req.Form, Data: data}))
 }
 
 // restoreFormSecrets restores the secret fields that the user filled in before the form was rejected. Newly entered

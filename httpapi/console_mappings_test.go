@@ -138,7 +138,7 @@ func TestConsole_previewsMappingsOncePerRequest(t *testing.T) {
 
 // A form can hold hundreds of group mappings. When the form is redisplayed, it contains all rows except those that the
 // user removed.
-func TestConsole_formSupportsHundredsOfMappings(t *testing.T) {
+func TestMappingsForm_supportsHundredsOfRows(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	form := url.Values{"do": {"edit"}, "mode": {"manual"}}

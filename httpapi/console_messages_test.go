@@ -63,7 +63,7 @@ func TestConsole_normalizesDomainInput(t *testing.T) {
 
 // Reloading the page that shows a new secret does not create a second secret. If the user reopens the form and submits
 // the same values, a second secret is created.
-func TestConsole_avoidsDuplicateSecretOnReload(t *testing.T) {
+func TestConsole_reloadDoesNotCreateSecondSecret(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	env.server.Client().Jar, _ = cookiejar.New(nil)

@@ -9,7 +9,7 @@ import (
 
 // A team administrator sees a link to the team on the home page, and can add members by email address. All other
 // console pages are forbidden.
-func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
+func TestTeamAdministrator_canManageOnlyOwnTeam(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	f.setUpConsoleUsers()

@@ -71,7 +71,7 @@ func TestKeyring_listsKeyNeededToUndoDeletion(t *testing.T) {
 	}
 }
 
-func TestRestorePage_listsChangesWithManyDeletedUsers(t *testing.T) {
+func TestRestorePage_handlesManyDeletedUsers(t *testing.T) {
 	env := newAdminEnv(t)
 	env.enableBackups()
 	id := directory.OrganizationID(path.Base(env.createOrganization("acme")))

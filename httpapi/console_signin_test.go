@@ -16,7 +16,7 @@ import (
 // An owner requests a connection with the redirect URI from the setup guide. The owner then tests the connection before
 // it is activated. The test sign-in shows who would be signed in. Only the owner's browser sees the result, and nothing
 // is written to the ledger.
-func TestConsole_testSignInLeavesLedgerUnchanged(t *testing.T) {
+func TestConsoleTestSignIn_leavesLedgerUnchanged(t *testing.T) {
 	e := newTestEnv(t, false)
 	tn := e.addTenant("acme", "acme.example")
 	tn.propose(&command.ChangeGrants{

@@ -162,7 +162,7 @@ func (f *orgFixture) submitAsOwner(path string, form url.Values) reply {
 }
 
 // A rejected form is shown again with the user's input and the reason.
-func TestConsole_rejectedFormKeepsInput(t *testing.T) {
+func TestConsole_keepsInputWhenFormIsRejected(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	for _, c := range []struct {

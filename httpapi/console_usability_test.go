@@ -241,7 +241,7 @@ func TestRejectedForm_showsErrorsAndKeepsSecret(t *testing.T) {
 
 	const secret = "dont-show-me" // replaces the stored secret "hush"
 	sealedLen := func() int {
-		o, _ := f.view().Organization(f.id)
+		o, _ := f.readView().Organization(f.id)
 		request, _ := o.ConnectionRequest(directory.ConnectionRequestID(f.params["request"]))
 		return len(request.ClientSecret)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // If the receiving application has stopped a webhook, the webhook's page says so and offers a restart button.
-func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
+func TestConsole_canRestartStoppedWebhook(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	id := f.createResource("/webhooks", `{"name":"Shop","url":"https://shop.example/events"}`)

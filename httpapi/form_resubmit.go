@@ -18,7 +18,7 @@ func (srv *server) renderResubmitPage(c *gin.Context) error {
 		Text:      "The information you entered has not been lost.",
 		Advice:    "Sign in again in a new tab, then return to this page and resubmit the form. If you originally signed in with a link, open that link in the new tab.",
 		Action:    "Sign in again in a new tab",
-		Link:      withReturnTo(pathLogin, c.Request.URL.RequestURI()),
+		Link:      appendReturnTo(pathLogin, c.Request.URL.RequestURI()),
 		Submitted: c.Request.PostForm,
 	}
 	if c.Param("organization") == "" {

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// createKeyWithChild creates an API key for the organization and uses it to create a second key. It returns the ID of
+// createParentAndChildKeys creates an API key for the organization and uses it to create a second key. It returns the ID of
 // the first key and the Authorization header for the second.
-func (f *orgFixture) createKeyWithChild() (id, child string) {
+func (f *orgFixture) createParentAndChildKeys() (id, child string) {
 	f.env.t.Helper()
 	first := f.env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: f.path + "/keys", body: `{"name":"First","rights":["keys:write"]}`,
@@ -21,10 +21,10 @@ func (f *orgFixture) createKeyWithChild() (id, child string) {
 	return first["id"].(string), "Bearer " + second["key"].(string)
 }
 
-func TestRevokeKey_cascadesOnlyOnRequest(t *testing.T) {
+func TestRevokeKey_revokesChildKeysOnlyIfRequested(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
-	id, child := f.createKeyWithChild()
+	id, child := f.createParentAndChildKeys()
 	path := f.path + "/keys/" + id
 	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
 	env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/keys", token: child})
@@ -40,7 +40,7 @@ func TestConsole_offersToRevokeChildKeys(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	for button, want := range map[string]int{"revoke-only": http.StatusOK, "revoke-all": http.StatusUnauthorized} {
-		id, child := f.createKeyWithChild()
+		id, child := f.createParentAndChildKeys()
 		// The page's script adds sure=true after showing its own confirmation dialog. Even then, the server must first
 		// list the keys that this key created.
 		page := f.submitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})

@@ -14,9 +14,9 @@ import (
 // the browser's later requests.
 func (srv *server) linkCookieName() string { return srv.cookieName("domicile_visit") }
 
-// getLink handles GET /enter/:secret. A setup link takes effect immediately. A console link works only once, so the
+// getLinkPage handles GET /enter/:secret. A setup link takes effect immediately. A console link works only once, so the
 // user must click a button to redeem it. Without that step, an email scanner or a link preview could consume the link.
-func (srv *server) getLink(c *gin.Context) error {
+func (srv *server) getLinkPage(c *gin.Context) error {
 	link, err := srv.Console.FindLink(c.Request.Context(), c.Param("secret"))
 	switch {
 	case err != nil:
@@ -35,8 +35,8 @@ func (srv *server) getLink(c *gin.Context) error {
 	})
 }
 
-// postLink handles POST /enter/:secret.
-func (srv *server) postLink(c *gin.Context) error {
+// postLinkPage handles POST /enter/:secret.
+func (srv *server) postLinkPage(c *gin.Context) error {
 	if _, handled, err := srv.parseForm(c); handled {
 		return err
 	}

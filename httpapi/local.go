@@ -75,7 +75,7 @@ func (srv *server) renderLocalSignIn(
 	if target := oidc.SanitizeReturnURL(formValue("return_to")); target != "/" {
 		page.ReturnTo = target
 	}
-	page.BackURL, page.Self = withReturnTo(pathLogin, page.ReturnTo), srv.addBrandToLink(c, withReturnTo(p.path, page.ReturnTo))
+	page.BackURL, page.Self = appendReturnTo(pathLogin, page.ReturnTo), srv.addBrandToLink(c, appendReturnTo(p.path, page.ReturnTo))
 	if link := srv.addBrandToLink(c, page.BackURL); !strings.HasPrefix(link, pathLocal+"?") {
 		// The organization has an identity provider, so go back to its own sign-in page.
 		page.BackURL = link
@@ -109,7 +109,7 @@ func (srv *server) parseForm(c *gin.Context) (formValue func(string) string, han
 	return c.Request.PostForm.Get, false, nil
 }
 
-func (srv *server) browserInfo(c *gin.Context) local.Browser {
+func (srv *server) browserFromRequest(c *gin.Context) local.Browser {
 	return local.Browser{
 		Cookies:  c.Request.Cookies(),
 		Agent:    oidc.BrowserFamily(c.Request.UserAgent()),
@@ -125,7 +125,7 @@ func (srv *server) passkeySignInHandler(p *localSignInPage) handler {
 		if handled {
 			return err
 		}
-		step, err := srv.Local.SignInWithPasskey(c.Request.Context(), srv.browserInfo(c), []byte(formValue("response")))
+		step, err := srv.Local.SignInWithPasskey(c.Request.Context(), srv.browserFromRequest(c), []byte(formValue("response")))
 		if err != nil {
 			return srv.renderLocalRefusal(c, err, p.path, formValue("return_to"))
 		}
@@ -141,7 +141,7 @@ func (srv *server) passkeySignInHandler(p *localSignInPage) handler {
 func (srv *server) startRecoveryCodeSignIn(c *gin.Context) error {
 	return srv.startCodeSignIn(c, breakGlassSignIn, noticeRecovery, func(formValue func(string) string) (local.Cookie, error) {
 		return srv.Local.CheckRecoveryCode(c.Request.Context(), local.RecoveryRequest{
-			Email: normalizeEmail(formValue("email")), Code: formValue("recovery"), Browser: srv.browserInfo(c),
+			Email: normalizeEmail(formValue("email")), Code: formValue("recovery"), Browser: srv.browserFromRequest(c),
 		})
 	})
 }
@@ -152,7 +152,7 @@ func (srv *server) startEmailSignIn(c *gin.Context) error {
 	return srv.startCodeSignIn(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
 		return srv.Local.RequestEmailCode(c.Request.Context(), local.EmailCodeRequest{
 			Email: normalizeEmail(formValue("email")), Organization: srv.resolveSlug(c, formValue("organization"), true),
-			Network: cmp.Or(site, network), Browser: srv.browserInfo(c),
+			Network: cmp.Or(site, network), Browser: srv.browserFromRequest(c),
 		})
 	})
 }
@@ -181,11 +181,11 @@ func (srv *server) startCodeSignIn(
 func (srv *server) redirectToCodePage(c *gin.Context, p *localSignInPage, cookie local.Cookie, returnTo string) error {
 	srv.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
 	srv.setBrandCookie(c)
-	return redirect(c, withReturnTo(p.codePath(), returnTo))
+	return redirect(c, appendReturnTo(p.codePath(), returnTo))
 }
 
-// withReturnTo appends the return_to query parameter to the path of one of our pages.
-func withReturnTo(page, returnTo string) string {
+// appendReturnTo appends the return_to query parameter to the path of one of our pages.
+func appendReturnTo(page, returnTo string) string {
 	return page + buildSafeQuery(url.Values{"return_to": {returnTo}})
 }
 
@@ -200,10 +200,10 @@ func (srv *server) renderCodePage(c *gin.Context, p *localSignInPage, status int
 		Frame:    srv.frame(p.title),
 		Action:   p.codePath(),
 		ReturnTo: oidc.SanitizeReturnURL(returnTo),
-		BackURL:  srv.addBrandToLink(c, withReturnTo(p.path, returnTo)),
+		BackURL:  srv.addBrandToLink(c, appendReturnTo(p.path, returnTo)),
 		Notice:   notice,
 	}
-	page.Self = withReturnTo(p.codePath(), returnTo)
+	page.Self = appendReturnTo(p.codePath(), returnTo)
 	return srv.render(c, status, page)
 }
 
@@ -215,7 +215,7 @@ func (srv *server) codeSignInHandler(p *localSignInPage) handler {
 			return err
 		}
 		srv.restoreBrandFromCookie(c)
-		done, err := srv.Local.SignInWithCode(c.Request.Context(), srv.browserInfo(c), formValue("code"))
+		done, err := srv.Local.SignInWithCode(c.Request.Context(), srv.browserFromRequest(c), formValue("code"))
 		switch class := localRefusalClass(err); {
 		case class == local.ClassForm, class == local.ClassWrongCode:
 			return srv.renderCodePage(c, p, http.StatusBadRequest, formValue("return_to"), noticeCode)
@@ -229,12 +229,12 @@ func (srv *server) codeSignInHandler(p *localSignInPage) handler {
 // finishLocalSignIn replaces the browser's previous session with the new one, and redirects to the returnTo URL. A
 // break-glass user goes to our home page instead, because a break-glass session is only for repairing sign-in and
 // grants no access to applications.
-func (srv *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
+func (srv *server) finishLocalSignIn(c *gin.Context, done local.SignInResult, returnTo string) error {
 	if oldToken := srv.sessionToken(c.Request); oldToken != "" {
 		// Ignore errors, because the cookie is replaced anyway and the old session eventually expires.
 		_ = srv.SignIn.Close(c.Request.Context(), oldToken)
 	}
-	srv.deleteCookiesIfSet(c, done.ClearCookie, srv.SignIn.HintCookieName(), srv.linkCookieName())
+	srv.deleteCookiesIfSet(c, done.ClearCookie, srv.SignIn.LogoutHintCookieName(), srv.linkCookieName())
 	telemetry.EventFrom(c.Request.Context()).SetOrganization(string(done.Organization))
 	srv.setCookie(c, srv.SignIn.SessionCookieName(), done.Token.Reveal(), done.MaxAge)
 	srv.setCookie(c, srv.cookieName(regionCookie), srv.Region.ID, regionMaxAge)

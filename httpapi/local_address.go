@@ -54,7 +54,7 @@ func (srv *server) renderEmailChangeForm(c *gin.Context, status int, notice stri
 // confirmEmailChange handles POST /account/address. A successful change ends all of the user's sessions, including the
 // current one.
 func (srv *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue func(string) string) error {
-	changed, err := srv.Local.ConfirmEmailChange(c.Request.Context(), p, srv.browserInfo(c), formValue("code"))
+	changed, err := srv.Local.ConfirmEmailChange(c.Request.Context(), p, srv.browserFromRequest(c), formValue("code"))
 	switch class := localRefusalClass(err); {
 	case class == local.ClassForm, class == local.ClassWrongCode:
 		return srv.renderEmailChangeForm(c, http.StatusBadRequest, noticeCode)

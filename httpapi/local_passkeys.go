@@ -108,7 +108,7 @@ func (srv *server) credentialFormHandler(
 
 // addPasskey handles POST /account/keys/passkey.
 func (srv *server) addPasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
-	added, err := srv.Local.AddPasskey(c.Request.Context(), p, srv.browserInfo(c), passkeyFromForm(formValue))
+	added, err := srv.Local.AddPasskey(c.Request.Context(), p, srv.browserFromRequest(c), passkeyFromForm(formValue))
 	switch {
 	case canRetryPasskey(err):
 		return srv.renderPasskeysPage(c, p, http.StatusBadRequest, passkeyErrorNotice(err))

@@ -46,7 +46,7 @@ func (srv *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo 
 	page.Frame = srv.frame(page.Heading)
 	page.Reference = refusal.Reference
 	if page.Action != "" && page.Link == "" {
-		page.Link = srv.addBrandToLink(c, withReturnTo(back, returnTo))
+		page.Link = srv.addBrandToLink(c, appendReturnTo(back, returnTo))
 	}
 	if response.Status == http.StatusServiceUnavailable {
 		c.Writer.Header().Set("Retry-After", pageRetrySeconds)

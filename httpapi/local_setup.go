@@ -43,7 +43,7 @@ func (srv *server) enrollPasskey(c *gin.Context) error {
 	if handled {
 		return err
 	}
-	enrolled, err := srv.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), srv.browserInfo(c),
+	enrolled, err := srv.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), srv.browserFromRequest(c),
 		passkeyFromForm(formValue))
 	switch {
 	case canRetryPasskey(err):
@@ -72,7 +72,7 @@ func (srv *server) enrollWithEmailCode(c *gin.Context) error {
 		return err
 	}
 	network, site := limit.NetworkKeys(c.ClientIP())
-	cookie, err := srv.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), srv.browserInfo(c))
+	cookie, err := srv.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), srv.browserFromRequest(c))
 	if err != nil {
 		return srv.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}

@@ -142,7 +142,7 @@ func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 
 // Responses must not reveal which users exist. They are identical for known and unknown email addresses, and for
 // correct and incorrect recovery codes.
-func TestAttack54_localResponsesAreIdentical(t *testing.T) {
+func TestAttack54_localSignInPreventsUserEnumeration(t *testing.T) {
 	env := newLocalEnv(t)
 	codes := env.enroll(rootEmail, env.newAuthenticator())
 	guess := "AAAAA-AAAAA-AAAAA-AAAAA"

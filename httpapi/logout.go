@@ -82,16 +82,16 @@ func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 		_, _ = srv.currentUser(c) // called only to select the brand of the signed-out page
 		srv.setBrandCookie(c)
 		var err error
-		idpLogout, err = srv.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, srv.SignIn.HintCookieName()))
+		idpLogout, err = srv.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, srv.SignIn.LogoutHintCookieName()))
 		if err != nil {
 			return srv.renderUnavailable(c, false)
 		}
 	}
 	srv.deleteCookie(c, srv.SignIn.SessionCookieName())
-	srv.deleteCookiesIfSet(c, srv.SignIn.HintCookieName(), srv.linkCookieName(), srv.cookieName(postLogoutCookie))
+	srv.deleteCookiesIfSet(c, srv.SignIn.LogoutHintCookieName(), srv.linkCookieName(), srv.cookieName(postLogoutCookie))
 	switch {
 	case appLogout.Location != "" && (idpLogout.URL == "" || appLogout.SealedLocation == ""):
-		return redirectExternal(c, appLogout.Location)
+		return redirectToExternalURL(c, appLogout.Location)
 	case idpLogout.Local:
 		return redirect(c, pathLogout+"?"+fieldLocalSession)
 	case idpLogout.URL == "":
@@ -108,7 +108,7 @@ func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 // setLogoutHint stores the identity provider's logout hint in a cookie. If this sign-in has no hint, it deletes any
 // cookie left over from an earlier sign-in.
 func (srv *server) setLogoutHint(c *gin.Context, done oidc.SignInResult) {
-	name := srv.SignIn.HintCookieName()
+	name := srv.SignIn.LogoutHintCookieName()
 	switch {
 	case done.LogoutHint != "":
 		srv.setCookie(c, name, done.LogoutHint, done.Lifetime)
@@ -123,8 +123,8 @@ func (srv *server) finishLogout(c *gin.Context) error {
 	name := srv.SignIn.LogoutStateCookieName()
 	mismatch := srv.SignIn.RecordLogoutCallback(c.Query("state"), cookieValue(c.Request, name))
 	srv.deleteCookiesIfSet(c, name, srv.cookieName(postLogoutCookie))
-	if location := srv.redirectURLAfterLogout(c); location != "" && !mismatch {
-		return redirectExternal(c, location)
+	if location := srv.postLogoutRedirectURL(c); location != "" && !mismatch {
+		return redirectToExternalURL(c, location)
 	}
 	return srv.showSignedOut(c, "Your session has ended. You were also signed out at your identity provider.")
 }
@@ -156,7 +156,7 @@ func (srv *server) handleBackchannelLogout(c *gin.Context) error {
 	}
 	err := srv.SignIn.BackchannelLogout(c.Request.Context(), connectionParam(c), tokens[0])
 	if err != nil {
-		return mapLogoutRefusal(c, err, func(oidc.Reason) logoutError {
+		return convertLogoutRefusal(c, err, func(oidc.Reason) logoutError {
 			return logoutError{http.StatusBadRequest, codeInvalidRequest, "the logout token is invalid"}
 		})
 	}
@@ -177,7 +177,7 @@ func (srv *server) revokeUserSessions(c *gin.Context) error {
 			"a token from the identity provider is required; send it in the header 'Authorization: Bearer <token>'")
 	}
 	if err := srv.SignIn.RevokeUser(c.Request.Context(), connectionParam(c), token, body); err != nil {
-		return mapLogoutRefusal(c, err, revocationError)
+		return convertLogoutRefusal(c, err, revocationError)
 	}
 	c.Writer.WriteHeader(http.StatusNoContent)
 	c.Writer.WriteHeaderNow()
@@ -192,7 +192,7 @@ func (srv *server) handleFrontchannelLogout(c *gin.Context) error {
 	}
 	origin, err := srv.SignIn.FrontchannelLogout(c.Request.Context(), connectionParam(c), c.Request.URL.Query())
 	if err != nil {
-		return mapLogoutRefusal(c, err, func(oidc.Reason) logoutError {
+		return convertLogoutRefusal(c, err, func(oidc.Reason) logoutError {
 			return logoutError{
 				http.StatusBadRequest, codeInvalidRequest,
 				"iss and sid are required, and iss must match the connection's issuer",
@@ -247,9 +247,9 @@ func revocationError(reason oidc.Reason) logoutError {
 	}
 }
 
-// mapLogoutRefusal converts a logout refusal into an error response. Temporary failures become 503, so that the
+// convertLogoutRefusal converts a logout refusal into an error response. Temporary failures become 503, so that the
 // identity provider retries.
-func mapLogoutRefusal(c *gin.Context, err error, toError func(oidc.Reason) logoutError) error {
+func convertLogoutRefusal(c *gin.Context, err error, toError func(oidc.Reason) logoutError) error {
 	refused, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
 		return err

@@ -478,7 +478,7 @@ func TestRevocation_rejectsInvalidRequests(t *testing.T) {
 
 // The local session ends even if the identity provider does not support logout or is unreachable. The session stays
 // valid if the node is cut off from the cluster, or if the request comes from another site.
-func TestLogout_endsSessionWithoutIdPLogout(t *testing.T) {
+func TestLogout_succeedsIfIdPLogoutIsUnavailable(t *testing.T) {
 	t.Run("no end_session_endpoint", func(t *testing.T) {
 		e := newTestEnv(t, false)
 		acme := e.addTenant("acme", "acme.example")

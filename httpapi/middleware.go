@@ -151,9 +151,9 @@ func (srv *server) responseHeaders(cl *routeClass) []staticHeader {
 	return headers
 }
 
-// registerUnmatchedHandlers installs the handlers for requests that match no route. The path determines the format of the error
+// registerFallbackHandlers installs the handlers for requests that match no route. The path determines the format of the error
 // response.
-func (srv *server) registerUnmatchedHandlers(engine *gin.Engine) {
+func (srv *server) registerFallbackHandlers(engine *gin.Engine) {
 	newHandler := func(status int) gin.HandlerFunc {
 		handlers := make(map[string]*routeHandler)
 		for _, root := range []string{scimRoot, apiRoot, "/"} {

@@ -11,7 +11,7 @@ import (
 	"domicile/httpapi"
 )
 
-func TestUnmatchedRoutes_chooseErrorFormatByPath(t *testing.T) {
+func TestUnknownRoute_errorFormatDependsOnPath(t *testing.T) {
 	env := newAdminEnv(t)
 	for _, test := range []struct {
 		method, path, mediaType string

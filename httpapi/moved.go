@@ -20,15 +20,15 @@ func (srv *server) withMovedOrganizationCheck(next handler) handler {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {
 			return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 		}
-		if move, moved := srv.Console.FindCompletedMove(c.Request.Context(), requestedOrganization(c)); moved {
+		if move, moved := srv.Console.FindCompletedMove(c.Request.Context(), organizationFromRequest(c)); moved {
 			return srv.renderMovedPage(c, move)
 		}
 		return next(c)
 	}
 }
 
-// requestedOrganization returns the most specific organization identifier that the request contains.
-func requestedOrganization(c *gin.Context) string {
+// organizationFromRequest returns the most specific organization identifier that the request contains.
+func organizationFromRequest(c *gin.Context) string {
 	form := c.Request.Form
 	named := cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), extractSlug(form.Get("organization")))
 	if named != "" || strings.HasPrefix(c.FullPath(), invitedSignIn.path) {

@@ -31,8 +31,8 @@ func (srv *server) oauthRoutes() []route {
 	}
 	return []route{
 		{http.MethodGet, oauth.PathMetadata, classOAuth, srv.getOAuthMetadata, nil},
-		{http.MethodGet, oauth.PathAuthorize, classSignIn, srv.getConsent, nil},
-		{http.MethodPost, oauth.PathAuthorize, classSignIn, srv.postConsent, nil},
+		{http.MethodGet, oauth.PathAuthorize, classSignIn, srv.getConsentPage, nil},
+		{http.MethodPost, oauth.PathAuthorize, classSignIn, srv.postConsentPage, nil},
 		{http.MethodPost, oauth.PathToken, classOAuth, srv.issueOAuthTokens, nil},
 		{http.MethodPost, oauth.PathRevoke, classOAuth, srv.revokeOAuthToken, nil},
 	}
@@ -98,8 +98,8 @@ func parseOAuthRequest(c *gin.Context) (authserver.Request, error) {
 	return authserver.Request{Authorization: c.GetHeader("Authorization"), Form: c.Request.PostForm}, nil
 }
 
-// getConsent handles GET /oauth/authorize, the page on which an owner approves a client.
-func (srv *server) getConsent(c *gin.Context) error {
+// getConsentPage handles GET /oauth/authorize, the page on which an owner approves a client.
+func (srv *server) getConsentPage(c *gin.Context) error {
 	prompt, err := srv.OAuth.Authorize(c.Request.Context(), c.Request.URL.Query())
 	if err != nil {
 		return srv.handleConsentError(c, err)
@@ -107,9 +107,9 @@ func (srv *server) getConsent(c *gin.Context) error {
 	return srv.render(c, http.StatusOK, srv.newConsentPage(prompt, ""))
 }
 
-// postConsent handles POST /oauth/authorize. It redirects to the client, or shows the page again if the approval code
+// postConsentPage handles POST /oauth/authorize. It redirects to the client, or shows the page again if the approval code
 // is invalid.
-func (srv *server) postConsent(c *gin.Context) error {
+func (srv *server) postConsentPage(c *gin.Context) error {
 	if !srv.isSameOrigin(c.Request) {
 		return srv.rejectCrossOriginForm(c)
 	}

@@ -56,7 +56,7 @@ var (
 
 // routes returns the complete routing table.
 func (srv *server) routes() []route {
-	return slices.Concat(srv.scimRoutes(), srv.signInRoutes(), srv.logoutRoutes(), srv.localRoutes(), srv.accountRoutes(),
+	return slices.Concat(srv.scimRoutes(), srv.signInRoutes(), srv.logoutRoutes(), srv.localSignInRoutes(), srv.accountRoutes(),
 		srv.phoneRoutes(), srv.consoleRoutes(), srv.oauthRoutes(), srv.appRoutes(), srv.apiRoutes())
 }
 
@@ -139,15 +139,15 @@ func (srv *server) signInRoutes() []route {
 		selfServiceRoute(api.Do.ListOwnSessions.Spec, srv.listOwnSessions),
 		selfServiceRoute(api.Do.EndOtherSessions.Spec, srv.endOtherSessions),
 		selfServiceRoute(api.Do.EndOwnSession.Spec, srv.endOwnSession),
-		{http.MethodGet, admin.EnterPath + ":secret", classSignIn, throttle(srv.getLink), nil},
-		{http.MethodPost, admin.EnterPath + ":secret", classSignIn, throttle(srv.postLink), nil},
+		{http.MethodGet, admin.EnterPath + ":secret", classSignIn, throttle(srv.getLinkPage), nil},
+		{http.MethodPost, admin.EnterPath + ":secret", classSignIn, throttle(srv.postLinkPage), nil},
 		{http.MethodGet, ui.StaticRoot + ":file", classStatic, srv.getAsset, nil},
 		{http.MethodGet, ui.BrandsRoot + ":organization/:file", classStatic, srv.getBrandAsset, nil},
 	}
 }
 
-// localRoutes returns the routes for users who sign in without an identity provider.
-func (srv *server) localRoutes() []route {
+// localSignInRoutes returns the routes for users who sign in without an identity provider.
+func (srv *server) localSignInRoutes() []route {
 	if srv.Local == nil {
 		return nil
 	}

@@ -132,7 +132,7 @@ func (srv *server) newRouter() (*gin.Engine, error) {
 			engine.Handle(r.method, r.path, srv.newRouteHandler(r))
 		}
 	}
-	srv.registerUnmatchedHandlers(engine)
+	srv.registerFallbackHandlers(engine)
 	return engine, nil
 }
 

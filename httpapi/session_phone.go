@@ -32,10 +32,10 @@ func (srv *server) phoneRoutes() []route {
 	}
 }
 
-// newPhoneCall returns an api.Call for an operation on the signed-in user's own phone number. It rejects break-glass
+// newOwnPhoneCall returns an api.Call for an operation on the signed-in user's own phone number. It rejects break-glass
 // sessions, because they act on behalf of the root user. A non-nil err is returned unchanged, so callers can pass in
 // the results of currentUser directly.
-func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
+func newOwnPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	if err == nil && principal.Kind == directory.SessionBreakGlass {
 		err = directory.Errorf(directory.KindForbidden, "",
 			"a break-glass session can be used only to manage connection settings")
@@ -50,7 +50,7 @@ func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 }
 
 func (srv *server) getPhone(c *gin.Context) error {
-	call, err := newPhoneCall(srv.currentUser(c))
+	call, err := newOwnPhoneCall(srv.currentUser(c))
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (srv *server) getPhone(c *gin.Context) error {
 }
 
 func (srv *server) putPhone(c *gin.Context) error {
-	call, err := newPhoneCall(srv.authenticateWriteRequest(c))
+	call, err := newOwnPhoneCall(srv.authenticateWriteRequest(c))
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (srv *server) putPhone(c *gin.Context) error {
 }
 
 func (srv *server) deletePhone(c *gin.Context) error {
-	call, err := newPhoneCall(srv.authenticateWriteRequest(c))
+	call, err := newOwnPhoneCall(srv.authenticateWriteRequest(c))
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (srv *server) deletePhone(c *gin.Context) error {
 }
 
 func (srv *server) sendPhoneCode(c *gin.Context) error {
-	call, err := newPhoneCall(srv.authenticateWriteRequest(c))
+	call, err := newOwnPhoneCall(srv.authenticateWriteRequest(c))
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (srv *server) sendPhoneCode(c *gin.Context) error {
 }
 
 func (srv *server) confirmPhone(c *gin.Context) error {
-	call, err := newPhoneCall(srv.authenticateWriteRequest(c))
+	call, err := newOwnPhoneCall(srv.authenticateWriteRequest(c))
 	if err != nil {
 		return err
 	}

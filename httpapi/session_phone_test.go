@@ -63,7 +63,7 @@ func (env *appEnv) sendPhoneRequest(b *oidctest.Browser, method, subpath, body s
 func (env *appEnv) fetchPhoneClaims(b *oidctest.Browser) (number string, verified bool) {
 	env.testEnv.t.Helper()
 	access, _ := env.redeemCode(env.obtainCode(b, "scope", "openid phone"))
-	a := env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+	a := env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
 	var claims struct {
 		Number   string `json:"phone_number"`
 		Verified bool   `json:"phone_number_verified"`

@@ -70,7 +70,7 @@ func (srv *server) newLoginPageWithReturnTo(c *gin.Context, notice, returnTo str
 		page.Email = directory.Truncate(email, maxInputLength)
 	}
 	page.LocalURL, page.BackURL, page.Self = srv.localSignInURL("",
-		page.ReturnTo), signInCancellationURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
+		page.ReturnTo), signInCancellationURL(page.ReturnTo), appendReturnTo(pathLogin, page.ReturnTo)
 	return page
 }
 
@@ -87,8 +87,8 @@ func (srv *server) getOrganizationLoginPage(c *gin.Context) error {
 	}
 	page := srv.newLoginPage(c, "")
 	page.Regions = srv.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
-	page.Organization, page.Slug, page.GenericURL = organization.Name, organization.Slug, withReturnTo(pathLogin, page.ReturnTo)
-	page.Self = withReturnTo(pathLogin+"/"+organization.Slug, page.ReturnTo)
+	page.Organization, page.Slug, page.GenericURL = organization.Name, organization.Slug, appendReturnTo(pathLogin, page.ReturnTo)
+	page.Self = appendReturnTo(pathLogin+"/"+organization.Slug, page.ReturnTo)
 	page.LocalURL = srv.localSignInURL(organization.Slug, page.ReturnTo)
 	return srv.render(c, http.StatusOK, page)
 }
@@ -137,7 +137,7 @@ func (srv *server) startSignIn(c *gin.Context) error {
 	if !request.Requirements.Select && srv.isAlreadySignedIn(c, request) && srv.resumeIfSignedIn(c, request.ReturnTo) {
 		return nil
 	}
-	return srv.handleProviderRedirect(c, request)
+	return srv.startProviderSignIn(c, request)
 }
 
 // switchRegion redirects the browser to another region's sign-in page. If returnTo refers to an application's pending
@@ -149,13 +149,13 @@ func (srv *server) switchRegion(c *gin.Context, id, input, returnTo string) erro
 			continue
 		}
 		if link := srv.appSignInURL(c, region, returnTo); link != "" {
-			return redirectExternal(c, link)
+			return redirectToExternalURL(c, link)
 		}
 		query := ""
 		if email := normalizeEmail(input); directory.EmailDomain(email) != "" {
 			query = "?" + url.Values{fieldHint: {email}}.Encode()
 		}
-		return redirectExternal(c, region.LoginURL+query)
+		return redirectToExternalURL(c, region.LoginURL+query)
 	}
 	return redirect(c, pathLogin)
 }
@@ -172,8 +172,8 @@ func (srv *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) 
 		email != "" && (email == principal.User.Email() || email == directory.Fold(principal.User.UserName))
 }
 
-// handleProviderRedirect redirects the browser to the identity provider, or renders an error page.
-func (srv *server) handleProviderRedirect(c *gin.Context, request oidc.StartRequest) error {
+// startProviderSignIn redirects the browser to the identity provider, or renders an error page.
+func (srv *server) startProviderSignIn(c *gin.Context, request oidc.StartRequest) error {
 	if err := srv.redirectToProvider(c, request); err != nil {
 		return srv.renderSignInRefusal(c, err, request)
 	}
@@ -278,7 +278,7 @@ func (srv *server) handleFailedCallback(c *gin.Context, err error, connection di
 	}
 	_, demand := srv.findPendingApplication(c, refusal.ReturnTo)
 	switch {
-	case refusals.MayBeRepeatedCallback(refusal) && demand == (oidc.AuthRequirements{}) && srv.isSignedIn(c):
+	case refusals.IsPossibleDuplicateCallback(refusal) && demand == (oidc.AuthRequirements{}) && srv.isSignedIn(c):
 		return redirect(c, oidc.SanitizeReturnURL(refusal.ReturnTo))
 	case refusal.Retry != nil:
 		retry := *refusal.Retry
@@ -351,7 +351,7 @@ func (srv *server) renderSignInRefusal(c *gin.Context, err error, request oidc.S
 		if class != oidc.ClassInvalid && class != oidc.ClassNotProvisioned {
 			page.RetryConnection = connection
 		}
-		if refusals.MayWorkWithAnotherAccount(refusal) {
+		if refusals.CanRetryWithAnotherAccount(refusal) {
 			page.SwitchConnection = connection
 			page.ForceLogin = refusal.SelectAccount
 		}

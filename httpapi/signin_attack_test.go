@@ -220,7 +220,7 @@ func TestAttack14_callbackForAnotherConnectionIsRefused(t *testing.T) {
 
 // A malicious discovery document sends browsers to another identity provider. The attack fails because each connection
 // has its own redirect URI, which the other identity provider does not accept.
-func TestAttack17_separateRedirectURIsPreventMixUp(t *testing.T) {
+func TestAttack17_preventsMixUpViaDiscoveryDocument(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
@@ -349,7 +349,7 @@ func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
 		want   oidc.Reason
 	}{
 		{"tampered", func(_ *oidctest.Browser, c *http.Cookie) {
-			c.Value = c.Value[:len(c.Value)/2] + differentChar(c.Value[len(c.Value)/2]) + c.Value[len(c.Value)/2+1:]
+			c.Value = c.Value[:len(c.Value)/2] + pickDifferentChar(c.Value[len(c.Value)/2]) + c.Value[len(c.Value)/2+1:]
 		}, oidc.ReasonTransactionInvalid},
 		{"truncated", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = c.Value[:40] }, oidc.ReasonTransactionInvalid},
 		{"empty", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = "" }, oidc.ReasonTransactionInvalid},
@@ -405,7 +405,7 @@ func (e *testEnv) newForeignTransactionCookie(tn *tenant) string {
 	return redirect.CookieValue
 }
 
-func differentChar(c byte) string {
+func pickDifferentChar(c byte) string {
 	if c == 'A' {
 		return "B"
 	}

@@ -12,9 +12,9 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// addSubsidiary adds a second connection to the tenant's organization. The connection has its own identity provider and
+// addSecondConnection adds a second connection to the tenant's organization. The connection has its own identity provider and
 // covers only the given domain.
-func (tn *tenant) addSubsidiary(domain string) *tenant {
+func (tn *tenant) addSecondConnection(domain string) *tenant {
 	e := tn.env
 	e.t.Helper()
 	sub := &tenant{
@@ -28,10 +28,10 @@ func (tn *tenant) addSubsidiary(domain string) *tenant {
 
 // If an organization has two identity providers, each user is sent to the correct one. Neither identity provider can
 // sign in the other's users.
-func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
+func TestSignIn_selectsConnectionByDomain(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example", "sub.example")
-	sub := acme.addSubsidiary("sub.example")
+	sub := acme.addSecondConnection("sub.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	sub.addProvisionedUser("sub-bob", "bob@sub.example")
 	guest := acme.addUser(directory.SourceInvited, "guest@acme.example", "guest@acme.example")

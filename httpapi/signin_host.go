@@ -25,17 +25,17 @@ const (
 // redirected is not redirected again.
 func (srv *server) requireLoginHost(next handler) handler {
 	return func(c *gin.Context) error {
-		if !srv.isOtherHost(c.Request) || hasCookie(c.Request, srv.cookieName(hostRedirectCookie)) {
+		if !srv.isNonLoginHost(c.Request) || hasCookie(c.Request, srv.cookieName(hostRedirectCookie)) {
 			return next(c)
 		}
 		srv.setCookie(c, srv.cookieName(hostRedirectCookie), "yes", hostRedirectMaxAge)
-		return redirectExternal(c, srv.loginOrigin()+c.Request.URL.EscapedPath()+buildSafeQuery(c.Request.URL.Query()))
+		return redirectToExternalURL(c, srv.loginOrigin()+c.Request.URL.EscapedPath()+buildSafeQuery(c.Request.URL.Query()))
 	}
 }
 
-// isOtherHost reports whether the request's host differs from the sign-in host. It ignores the port, because cookies
+// isNonLoginHost reports whether the request's host differs from the sign-in host. It ignores the port, because cookies
 // are not port-specific.
-func (srv *server) isOtherHost(r *http.Request) bool {
+func (srv *server) isNonLoginHost(r *http.Request) bool {
 	page, err := url.Parse(srv.Region.LoginURL)
 	host := (&url.URL{Host: r.Host}).Hostname()
 	return err == nil && host != "" && !strings.EqualFold(host, page.Hostname())

@@ -35,11 +35,11 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 	// anyway, to avoid a redirect loop.
 	b := env.newBrowser()
 	headers := map[string]string{"Host": "backend.internal:8443"}
-	first := env.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers)
+	first := env.sendWithForgedHeaders(b, http.MethodGet, "/login", nil, headers)
 	if first.status != http.StatusSeeOther || first.header.Get("Location") != env.origin()+"/login" {
 		t.Errorf("%d to %q", first.status, first.header.Get("Location"))
 	}
-	env.wantPage(env.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work email")
+	env.wantPage(env.sendWithForgedHeaders(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work email")
 }
 
 // A GET request for a form's action URL redirects to the page that contains the form.
@@ -64,7 +64,7 @@ func TestSignIn_redirectsGetRequestsBackToForm(t *testing.T) {
 
 // If a user signs in with an IdP account that has no access yet, the user can try another account. The application's
 // request remains pending.
-func TestApps_keepsRequestPendingForUnprovisionedUser(t *testing.T) {
+func TestApps_letsUnprovisionedUserSwitchAccounts(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.tenant.addIdPUser("eve", "eve@acme.example", nil)
 	b := env.newBrowser()
@@ -84,7 +84,7 @@ func TestApps_keepsRequestPendingForUnprovisionedUser(t *testing.T) {
 }
 
 // After a local sign-in, the signed-out page does not mention an identity provider.
-func TestSignedOutPage_omitsIdPForLocalSession(t *testing.T) {
+func TestSignedOutPage_omitsIdPAfterLocalSignIn(t *testing.T) {
 	env := newLocalEnv(t)
 	b := env.newBrowser()
 	key := env.newAuthenticator()

@@ -27,7 +27,7 @@ func (srv *server) startIdPInitiatedSignIn(c *gin.Context) error {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	form := c.Request.Form
-	target, err := srv.resolveTargetLink(c, form.Get(fieldTarget))
+	target, err := srv.resolveTargetLinkURI(c, form.Get(fieldTarget))
 	if err != nil {
 		return srv.renderUnavailable(c, c.Request.Method == http.MethodGet)
 	}
@@ -38,12 +38,12 @@ func (srv *server) startIdPInitiatedSignIn(c *gin.Context) error {
 	if request.Connection == "" && request.Issuer == "" {
 		return srv.render(c, http.StatusOK, srv.newLoginPage(c, ""))
 	}
-	return srv.handleProviderRedirect(c, request)
+	return srv.startProviderSignIn(c, request)
 }
 
-// resolveTargetLink returns the local path that leads to a target_link_uri. It returns "/" unless the URI belongs to this
+// resolveTargetLinkURI returns the local path that leads to a target_link_uri. It returns "/" unless the URI belongs to this
 // service or to a registered application.
-func (srv *server) resolveTargetLink(c *gin.Context, target string) (string, error) {
+func (srv *server) resolveTargetLinkURI(c *gin.Context, target string) (string, error) {
 	u, err := url.Parse(target)
 	if err != nil || srv.Apps == nil || strings.EqualFold(u.Scheme+"://"+u.Host, srv.loginOrigin()) {
 		return oidc.SanitizeReturnURL(strings.TrimPrefix(target, srv.loginOrigin())), nil

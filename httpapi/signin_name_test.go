@@ -52,7 +52,7 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 }
 
 // If the DNS record was created under the wrong name, the domains page shows both the wrong name and the correct one.
-func TestDomainsPage_explainsMisplacedRecord(t *testing.T) {
+func TestDomainsPage_explainsMisnamedDNSRecord(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	created := env.mustDo(http.StatusCreated, adminRequest{

@@ -103,7 +103,7 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 
 // A node does not know which authorization codes other nodes have redeemed. Replaying a callback on another node still
 // fails, because the identity provider accepts each code only once.
-func TestSignIn_reliesOnIdPToRejectCrossNodeReplay(t *testing.T) {
+func TestCrossNodeReplay_isRejectedByIdP(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")

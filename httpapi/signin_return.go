@@ -167,7 +167,7 @@ func (srv *server) redirectToAppStartPage(c *gin.Context, id directory.Applicati
 	case app.URL == "":
 		return redirect(c, "/")
 	case app.Registered:
-		return redirectExternal(c, app.URL)
+		return redirectToExternalURL(c, app.URL)
 	}
 	return srv.render(c, http.StatusOK, ui.Message{
 		Frame:   srv.frame("Continue"),
@@ -200,7 +200,7 @@ func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 		// If the lookup fails, fall back to our home page, which also lists the applications.
 		if app, err := srv.findApplication(c, func(place *apps.ApplicationLink) bool { return place.Default }); err == nil &&
 			app.URL != "" {
-			return redirectExternal(c, app.URL)
+			return redirectToExternalURL(c, app.URL)
 		}
 	}
 	return redirect(c, returnTo)
@@ -216,7 +216,7 @@ func (srv *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
 		next, err := srv.Apps.ResumeAuthorization(c.Request.Context(), session, srv.resolveResumeParam(c, pending))
-		return err == nil && next.Location != "" && redirectExternal(c, next.Location) == nil
+		return err == nil && next.Location != "" && redirectToExternalURL(c, next.Location) == nil
 	}
 	return strings.HasPrefix(returnTo, apps.PathStart+"?") && srv.isSignedIn(c) &&
 		redirect(c, oidc.SanitizeReturnURL(returnTo)) == nil

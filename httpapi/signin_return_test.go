@@ -118,7 +118,7 @@ func (env *appEnv) setInitiateLoginURI(uri string, isDefault bool) {
 
 // A user who starts from a tile on the identity provider's dashboard ends up in the default application. If there is no
 // default, the user sees a list of all applications.
-func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
+func TestIdPInitiatedSignIn_opensDefaultApplication(t *testing.T) {
 	env := newAppEnv(t, false)
 	tile := "/login/initiate/" + string(env.connection)
 	b := env.newBrowser()

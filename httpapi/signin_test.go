@@ -407,7 +407,7 @@ func TestSignIn_logsNoPersonalData(t *testing.T) {
 }
 
 // A user who is provisioned just before the callback arrives can sign in.
-func TestSignIn_acceptsUserProvisionedDuringSignIn(t *testing.T) {
+func TestSignIn_acceptsUserProvisionedJustBeforeCallback(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addIdPUser("sub-bob", "bob@acme.example", nil)

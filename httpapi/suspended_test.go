@@ -30,7 +30,7 @@ func TestSuspension_blocksAccessToApplications(t *testing.T) {
 	if a := env.get(b, apps.PathVerify); a.status != http.StatusUnauthorized {
 		t.Errorf("a session from before the suspension: status %d, want 401", a.status)
 	}
-	if a := env.doFromBackend(http.MethodPost, apps.PathToken,
+	if a := env.sendBackendRequest(http.MethodPost, apps.PathToken,
 		tokenRequestForm(code)); a.status != http.StatusBadRequest ||
 		!strings.Contains(a.body, string(authserver.CodeInvalidGrant)) {
 		t.Errorf("redeeming a code from before the suspension: %d %s", a.status, a.body)

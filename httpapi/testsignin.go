@@ -66,7 +66,7 @@ func (srv *server) renderTestSignInResult(c *gin.Context, req *pages.Request, re
 		return err
 	}
 	result.TargetID, result.StartURL = req.ID, pages.TestSignInStartURL(req)
-	page := srv.withLayout(c, pages.OrganizationPages, &pages.TestSignInPage, req,
+	page := srv.wrapInLayout(c, pages.OrganizationPages, &pages.TestSignInPage, req,
 		ui.Console{File: pages.TestSignInPage.File, Data: result})
 	page.APICall = "" // a test sign-in has no equivalent API call
 	return srv.render(c, http.StatusOK, page)

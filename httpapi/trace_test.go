@@ -45,7 +45,7 @@ func TestServerSpans_followHTTPConventions(t *testing.T) {
 			method: http.MethodGet, path: path, class: classAPI, handler: func(*gin.Context) error { return err },
 		}))
 	}
-	srv.registerUnmatchedHandlers(engine)
+	srv.registerFallbackHandlers(engine)
 	for _, request := range []*http.Request{
 		httptest.NewRequest(http.MethodGet, "/scim/v2/acme/Users/rosa@acme.example?filter=rosa", nil),
 		httptest.NewRequest(http.MethodGet, "/broken", nil),

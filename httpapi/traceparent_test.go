@@ -118,7 +118,7 @@ func TestTraceparent_continuesTraceOfTrustedCaller(t *testing.T) {
 	}
 }
 
-func TestTraceparent_onlyLinksToUntrustedTrace(t *testing.T) {
+func TestTraceparent_startsNewTraceForUntrustedCaller(t *testing.T) {
 	for name, request := range untrustedCallers {
 		request.config.Sample = 1
 		spans, log, requestID := request.send(t)

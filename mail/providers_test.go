@@ -164,7 +164,7 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 }
 
 // If the server rejects an email because of its declared size, other emails are not affected.
-func TestSend_sizeLimitAffectsOnlyOversizedEmail(t *testing.T) {
+func TestSend_rejectsOnlyOversizedEmail(t *testing.T) {
 	server := new(mailtest.Sink).Server()
 	server.MaxMessageBytes = 100
 	err := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, server, false)}).Send(t.Context(),

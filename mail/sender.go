@@ -133,7 +133,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 }
 
 func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
-	conn, err := s.dial(egress.WithCounting(ctx, egress.ToMail, s.config.Server), "tcp", s.config.Server)
+	conn, err := s.dial(egress.WithConnectionCounting(ctx, egress.ToMail, s.config.Server), "tcp", s.config.Server)
 	if err != nil {
 		return fmt.Errorf("cannot connect to the mail server: %w", err)
 	}

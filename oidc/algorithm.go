@@ -48,13 +48,13 @@ func tokenAlgorithm(raw string) string {
 	return alg
 }
 
-// violatesPin reports whether an otherwise valid token uses an algorithm other than the one pinned for the connection.
+// violatesAlgorithmPin reports whether an otherwise valid token uses an algorithm other than the one pinned for the connection.
 // The algorithm is pinned at the first sign-in. Without the pin, an attacker could get the identity provider to enable
 // another key type, and then use the weakest available algorithm.
 //
 // If the identity provider no longer advertises the pinned algorithm, the change is assumed to be deliberate. It is not
 // a violation, and the next sign-in updates the pin.
-func (signed signingInfo) violatesPin(connection *directory.Connection) bool {
+func (signed signingInfo) violatesAlgorithmPin(connection *directory.Connection) bool {
 	return connection.Algorithm != "" && connection.Algorithm != signed.algorithm &&
 		slices.Contains(signed.advertised, connection.Algorithm)
 }
@@ -62,7 +62,7 @@ func (signed signingInfo) violatesPin(connection *directory.Connection) bool {
 // checkPinnedAlgorithm refuses a sign-in if its token violates the connection's algorithm pin. It records the token's
 // algorithm in the ledger so that an owner can accept the change.
 func (s *Service) checkPinnedAlgorithm(ctx context.Context, connection *directory.Connection, signed signingInfo) *Refusal {
-	if !signed.violatesPin(connection) {
+	if !signed.violatesAlgorithmPin(connection) {
 		return nil
 	}
 	if connection.AlgorithmOffered != signed.algorithm {

@@ -82,7 +82,7 @@ func addCertificate(public *jose.JSONWebKey, signer crypto.Signer, region string
 
 // SigningKeyScope returns the seal.Scope that binds an encrypted private signing key to its ledger row.
 func SigningKeyScope(identity state.Identity, id string) seal.Scope {
-	return directory.SigningKeyRow(id).SealContext(identity.Region, identity.Cluster, "")
+	return directory.SigningKeySecretRow(id).SealContext(identity.Region, identity.Cluster, "")
 }
 
 // ClientKeys returns the JSON Web Key Set that identity providers use to verify our client assertions. The set is
@@ -155,7 +155,7 @@ func (s *Service) buildAssertionCredentials(
 	var keys []*directory.SigningKey
 	audience := connection.Issuer
 	if connection.UsesCertificate() {
-		keys = directory.CertificateKeysFor(connection, view.SigningKeys(directory.KeyCertificate), s.now())
+		keys = directory.CertificateKeysForConnection(connection, view.SigningKeys(directory.KeyCertificate), s.now())
 		audience = meta.TokenEndpoint
 	} else if key, ok := directory.ActiveSigningKey(view.SigningKeys(directory.KeyClientAssertion), s.now()); ok {
 		keys = append(keys, key)

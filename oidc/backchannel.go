@@ -51,7 +51,7 @@ func (s *Service) processBackchannelLogout(ctx context.Context, id directory.Con
 	if reason != "" {
 		return newRefusal(reason, nil)
 	}
-	if signed.violatesPin(connection) {
+	if signed.violatesAlgorithmPin(connection) {
 		// unlike a sign-in, do not offer the algorithm to an owner, who might pin one that ID tokens do not use
 		return newRefusal(ReasonAlgorithmChanged, nil)
 	}

@@ -17,9 +17,9 @@ var errClaims = errors.New("claims must be a single well-formed JSON object")
 // encoding/json matches "SUB" and "ſub" to "sub", and lets the last duplicate win.
 type claimSet map[string]json.RawMessage
 
-// caseSensitiveNames returns the claim and header names that must be spelled exactly. parseClaims rejects variants that
+// caseSensitiveClaimNames returns the claim and header names that must be spelled exactly. parseClaims rejects variants that
 // differ only by case.
-func caseSensitiveNames() []string {
+func caseSensitiveClaimNames() []string {
 	return []string{
 		"iss", "sub", "aud", "exp", "nbf", "iat", "jti", "azp", "nonce", "acr", "amr", "auth_time", "at_hash", "c_hash",
 		"events", "sid", "email", "email_verified", "xms_edov", "preferred_username", "upn", "oid", "tid", "hd",
@@ -29,7 +29,7 @@ func caseSensitiveNames() []string {
 }
 
 // parseClaims parses a single JSON object. It rejects duplicate members, invalid UTF-8 and trailing data. It also
-// rejects any name that differs only in case from one in caseSensitiveNames, using Unicode case folding.
+// rejects any name that differs only in case from one in caseSensitiveClaimNames, using Unicode case folding.
 func parseClaims(text []byte) (claimSet, error) {
 	if !utf8.Valid(text) {
 		return nil, errClaims
@@ -39,7 +39,7 @@ func parseClaims(text []byte) (claimSet, error) {
 		return nil, errClaims
 	}
 	claims := claimSet{}
-	names := caseSensitiveNames()
+	names := caseSensitiveClaimNames()
 	for decoder.More() {
 		token, err := decoder.Token()
 		if err != nil {

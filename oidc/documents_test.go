@@ -28,7 +28,7 @@ func TestAttack43_restartedNodeUsesStoredMetadata(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
-	f.flushDocuments()
+	f.flushProviderDocuments()
 	f.provider.SetFaults(providerDown)
 	f.restart()
 	f.mustSignIn("alice@acme.example")
@@ -54,7 +54,7 @@ func TestAttack43_restartedNodeToleratesUnresponsiveIdP(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
-	f.flushDocuments()
+	f.flushProviderDocuments()
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHang}})
 	f.restart()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*renewTimeout)
@@ -76,7 +76,7 @@ func TestFlow_usesKeysFetchedByAnotherNode(t *testing.T) {
 	f.Advance(time.Minute)
 	f.restart()
 	f.mustSignIn("alice@acme.example")
-	f.flushDocuments()
+	f.flushProviderDocuments()
 	f.provider.SetFaults(providerDown)
 	f.service = firstNode
 	f.mustSignIn("alice@acme.example")
@@ -88,7 +88,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	issuer := f.provider.Issuer()
 	seq := func() uint64 {
 		t.Helper()
-		f.flushDocuments()
+		f.flushProviderDocuments()
 		return f.FSM.View().Seq()
 	}
 	refresh := func() {

@@ -39,7 +39,7 @@ type SignInResult struct {
 	Organization      directory.OrganizationID
 	ReturnTo          string // a path on this origin
 	TransactionCookie string // name of the cookie that tracked this sign-in; the caller must delete it
-	// optional value for the cookie named by HintCookieName, which has the same lifetime as the session
+	// optional value for the cookie named by LogoutHintCookieName, which has the same lifetime as the session
 	LogoutHint string
 }
 

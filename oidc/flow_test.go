@@ -193,8 +193,8 @@ func (f *flow) assertRefusal(err error, want Reason) {
 	}
 }
 
-// flushDocuments writes newly fetched discovery documents and key sets to the ledger.
-func (f *flow) flushDocuments() { f.service.providers.Flush(context.Background()) }
+// flushProviderDocuments writes newly fetched discovery documents and key sets to the ledger.
+func (f *flow) flushProviderDocuments() { f.service.providers.Flush(context.Background()) }
 
 func (f *flow) organization() *state.Organization {
 	o, ok := f.FSM.View().Organization(acme)
@@ -332,8 +332,8 @@ func TestFlow_worksAtFirstLedgerLevel(t *testing.T) {
 	}
 	f.Advance(2 * 60e9)
 	f.mustSignIn("alice@acme.example")
-	f.service.flushTouches(t.Context())
-	f.flushDocuments()
+	f.service.flushSessionActivity(t.Context())
+	f.flushProviderDocuments()
 }
 
 // An IdP-initiated sign-in identifies its connection either by ID or by an issuer that only one connection uses.

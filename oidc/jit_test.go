@@ -167,7 +167,7 @@ func TestJIT_sanitizesNames(t *testing.T) {
 	}
 }
 
-func TestJIT_userDocumentMatchesSCIMEncoding(t *testing.T) {
+func TestJIT_encodesUserLikeSCIM(t *testing.T) {
 	for _, person := range []directory.Person{
 		{UserName: "x@acme.example", Email: "x@acme.example"},
 		{UserName: `Zoë "<&>" \`, ExternalID: "7", DisplayName: "Zoë <b>", Email: "Z@acme.example"},

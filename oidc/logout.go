@@ -36,11 +36,11 @@ type LogoutRedirect struct {
 // identity provider.
 func (s *Service) LogoutStateCookieName() string { return s.cookieName("domicile_logout") }
 
-// HintCookieName returns the name of the cookie that holds SignInResult.LogoutHint.
-func (s *Service) HintCookieName() string { return s.cookieName("domicile_hint") }
+// LogoutHintCookieName returns the name of the cookie that holds SignInResult.LogoutHint.
+func (s *Service) LogoutHintCookieName() string { return s.cookieName("domicile_hint") }
 
 // SignOut ends the session, like Close. It also returns a redirect that ends the session at the identity provider
-// (OpenID Connect RP-Initiated Logout 1.0 §2). The last argument is the value of the cookie named by HintCookieName, or
+// (OpenID Connect RP-Initiated Logout 1.0 §2). The last argument is the value of the cookie named by LogoutHintCookieName, or
 // "" if the browser has no such cookie. Any error is a *directory.Error with KindUnavailable, and means that the
 // session may still be open.
 func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (LogoutRedirect, error) {
@@ -84,7 +84,7 @@ func (s *Service) buildLogoutRedirect(
 		"post_logout_redirect_uri": {s.deps.Region.SignedOutURI()},
 		"state":                    {state},
 	}
-	if token, ok := s.openHint(session, connection.Issuer, hint); ok {
+	if token, ok := s.openLogoutHint(session, connection.Issuer, hint); ok {
 		query.Set("id_token_hint", token)
 	}
 	separator := "?"
@@ -110,29 +110,29 @@ func (s *Service) RecordLogoutCallback(stateParam, cookieValue string) (mismatch
 	return false
 }
 
-// sealHint encrypts an ID token for the cookie named by HintCookieName. The value can be decrypted only in this region,
-// and only for this session and issuer. sealHint returns "" if the token is too long for a cookie.
-func (s *Service) sealHint(session directory.SessionID, issuer, token string) string {
+// sealLogoutHint encrypts an ID token for the cookie named by LogoutHintCookieName. The value can be decrypted only in this region,
+// and only for this session and issuer. sealLogoutHint returns "" if the token is too long for a cookie.
+func (s *Service) sealLogoutHint(session directory.SessionID, issuer, token string) string {
 	if token == "" {
 		return ""
 	}
-	value := s.hints.SealText([]byte(token), s.hintAAD(session, issuer))
+	value := s.hints.SealText([]byte(token), s.logoutHintAAD(session, issuer))
 	if len(value) > maxSealedHint {
 		return ""
 	}
 	return value
 }
 
-func (s *Service) openHint(session directory.SessionID, issuer, value string) (string, bool) {
+func (s *Service) openLogoutHint(session directory.SessionID, issuer, value string) (string, bool) {
 	if value == "" || len(value) > maxSealedHint {
 		return "", false
 	}
-	token, err := s.hints.OpenText(value, s.hintAAD(session, issuer))
+	token, err := s.hints.OpenText(value, s.logoutHintAAD(session, issuer))
 	return string(token), err == nil
 }
 
-func (s *Service) hintAAD(session directory.SessionID, issuer string) []byte {
-	return []byte(s.HintCookieName() + "\x00" + string(session) + "\x00" + issuer)
+func (s *Service) logoutHintAAD(session directory.SessionID, issuer string) []byte {
+	return []byte(s.LogoutHintCookieName() + "\x00" + string(session) + "\x00" + issuer)
 }
 
 // FrontchannelLogout ends the local sessions that belong to one identity provider session. The identity provider

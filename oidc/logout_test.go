@@ -14,7 +14,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestSealHint_opensOnlyInOriginalContext(t *testing.T) {
+func TestSealLogoutHint_bindsHintToContext(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	newService := func(region string, dev bool) *Service {
 		identity := testIdentity()
@@ -22,23 +22,23 @@ func TestSealHint_opensOnlyInOriginalContext(t *testing.T) {
 		return New(Deps{Keyring: ring, Identity: identity, Dev: dev})
 	}
 	s := newService("eu", false)
-	value := s.sealHint("session", testIssuer, "header.payload.signature")
-	if token, ok := s.openHint("session", testIssuer, value); !ok || token != "header.payload.signature" {
+	value := s.sealLogoutHint("session", testIssuer, "header.payload.signature")
+	if token, ok := s.openLogoutHint("session", testIssuer, value); !ok || token != "header.payload.signature" {
 		t.Fatalf("opened %q, %v", token, ok)
 	}
-	if strings.Contains(value, "payload") || s.sealHint("session", testIssuer, "") != "" {
+	if strings.Contains(value, "payload") || s.sealLogoutHint("session", testIssuer, "") != "" {
 		t.Errorf("sealed %q", value)
 	}
 	for name, open := range map[string]func() (string, bool){
-		"other session": func() (string, bool) { return s.openHint("another", testIssuer, value) },
-		"other issuer":  func() (string, bool) { return s.openHint("session", testIssuer+"/", value) },
-		"other region":  func() (string, bool) { return newService("us", false).openHint("session", testIssuer, value) },
-		"other cookie":  func() (string, bool) { return newService("eu", true).openHint("session", testIssuer, value) },
-		"altered":       func() (string, bool) { return s.openHint("session", testIssuer, value[:40]+"AAAA"+value[44:]) },
-		"none":          func() (string, bool) { return s.openHint("session", testIssuer, "") },
-		"not base64":    func() (string, bool) { return s.openHint("session", testIssuer, "*") },
+		"other session": func() (string, bool) { return s.openLogoutHint("another", testIssuer, value) },
+		"other issuer":  func() (string, bool) { return s.openLogoutHint("session", testIssuer+"/", value) },
+		"other region":  func() (string, bool) { return newService("us", false).openLogoutHint("session", testIssuer, value) },
+		"other cookie":  func() (string, bool) { return newService("eu", true).openLogoutHint("session", testIssuer, value) },
+		"altered":       func() (string, bool) { return s.openLogoutHint("session", testIssuer, value[:40]+"AAAA"+value[44:]) },
+		"none":          func() (string, bool) { return s.openLogoutHint("session", testIssuer, "") },
+		"not base64":    func() (string, bool) { return s.openLogoutHint("session", testIssuer, "*") },
 		"too long": func() (string, bool) {
-			return s.openHint("session", testIssuer, strings.Repeat("A", maxSealedHint+1))
+			return s.openLogoutHint("session", testIssuer, strings.Repeat("A", maxSealedHint+1))
 		},
 	} {
 		if token, ok := open(); ok {
@@ -47,7 +47,7 @@ func TestSealHint_opensOnlyInOriginalContext(t *testing.T) {
 	}
 	longest := 0
 	for n := 2000; n < 4000; n += 10 {
-		if value := s.sealHint("session", testIssuer, strings.Repeat("x", n)); value != "" {
+		if value := s.sealLogoutHint("session", testIssuer, strings.Repeat("x", n)); value != "" {
 			longest = len(value)
 		}
 	}

@@ -45,7 +45,7 @@ func (r *region) runRefreshJob() {
 
 func (r *region) flushAllNodes() {
 	for n := range r.nodes {
-		r.useNode(n).flushDocuments()
+		r.useNode(n).flushProviderDocuments()
 	}
 }
 
@@ -135,7 +135,7 @@ func TestNodes_honorCacheControl(t *testing.T) {
 	for range 3 {
 		r.Advance(6 * time.Minute)
 		r.useNode(1).mustSignIn("alice@acme.example")
-		r.useNode(1).flushDocuments()
+		r.useNode(1).flushProviderDocuments()
 		r.useNode(0).mustSignIn("alice@acme.example")
 	}
 	r.assertFetchCounts("discovery document cached for five minutes", 3, 0)

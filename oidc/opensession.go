@@ -85,7 +85,7 @@ func (s *Service) openSession(ctx context.Context, p sessionParams) (SignInResul
 		Organization:      p.connection.Organization,
 		ReturnTo:          SanitizeReturnURL(p.transaction.ReturnTo),
 		TransactionCookie: s.transactionCookieName(p.transaction.State),
-		LogoutHint:        s.sealHint(payload.ID, p.connection.Issuer, p.identity.token),
+		LogoutHint:        s.sealLogoutHint(payload.ID, p.connection.Issuer, p.identity.token),
 	}, nil
 }
 

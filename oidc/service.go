@@ -41,7 +41,7 @@ type Service struct {
 	providers *provider.Client
 	order     *credentialOrder
 	usedCodes *usedCodeSet
-	touches   *touchBuffer
+	touches   *activityBuffer
 	refusals  *refusalBuffer
 	test      *testSignIn // non-nil only for a test sign-in
 }
@@ -68,7 +68,7 @@ func New(deps Deps) *Service {
 		}),
 		order:     newCredentialOrder(),
 		usedCodes: newUsedCodeSet(),
-		touches:   newTouchBuffer(),
+		touches:   newActivityBuffer(),
 		refusals:  newRefusalBuffer(),
 	}
 }
@@ -78,7 +78,7 @@ func New(deps Deps) *Service {
 func (s *Service) Run(ctx context.Context) {
 	var group sync.WaitGroup
 	group.Go(func() { s.providers.Run(ctx) })
-	group.Go(func() { runEvery(ctx, touchFlushInterval, s.flushTouches) })
+	group.Go(func() { runEvery(ctx, touchFlushInterval, s.flushSessionActivity) })
 	group.Go(func() { runEvery(ctx, refusalFlushInterval, s.flushRefusals) })
 	group.Wait()
 }

@@ -17,19 +17,19 @@ const (
 	maxTouches         = 50_000           // maximum number of sessions with buffered activity on this node
 )
 
-// touchBuffer buffers the time at which each session was last used, so that requests do not trigger writes. The buffer
+// activityBuffer buffers the time at which each session was last used, so that requests do not trigger writes. The buffer
 // is lost if the process exits. In that case, activity is recorded the next time the session is used.
-type touchBuffer struct {
+type activityBuffer struct {
 	mu   sync.Mutex
 	uses map[directory.Hash]directory.Time // guarded by mu
 }
 
-func newTouchBuffer() *touchBuffer {
-	return &touchBuffer{uses: make(map[directory.Hash]directory.Time)}
+func newActivityBuffer() *activityBuffer {
+	return &activityBuffer{uses: make(map[directory.Hash]directory.Time)}
 }
 
 // add records the latest use of a session. It returns false if the buffer is full.
-func (t *touchBuffer) add(hash directory.Hash, at directory.Time) bool {
+func (t *activityBuffer) add(hash directory.Hash, at directory.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if _, known := t.uses[hash]; !known && len(t.uses) >= maxTouches {
@@ -40,7 +40,7 @@ func (t *touchBuffer) add(hash directory.Hash, at directory.Time) bool {
 }
 
 // drain empties the buffer and returns its contents as commands of at most command.MaxSessionUses entries each.
-func (t *touchBuffer) drain() []command.TouchSessions {
+func (t *activityBuffer) drain() []command.TouchSessions {
 	t.mu.Lock()
 	uses := t.uses
 	t.uses = make(map[directory.Hash]directory.Time)
@@ -67,10 +67,10 @@ func (s *Service) touchSession(session *directory.Session, now directory.Time) {
 	}
 }
 
-// flushTouches writes the buffered session activity to the ledger. It is called by Run every ten seconds. While this
+// flushSessionActivity writes the buffered session activity to the ledger. It is called by Run every ten seconds. While this
 // node is partitioned, the activity stays buffered. If a write fails, its entries are buffered again. Duplicates are
 // harmless, because the ledger keeps only the latest use.
-func (s *Service) flushTouches(ctx context.Context) {
+func (s *Service) flushSessionActivity(ctx context.Context) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return
@@ -79,7 +79,7 @@ func (s *Service) flushTouches(ctx context.Context) {
 		if view.Level() < command.Level2 {
 			continue // recording session activity requires ledger level 2
 		}
-		if err := s.writeTouchBatch(ctx, &batch); err != nil {
+		if err := s.writeSessionActivity(ctx, &batch); err != nil {
 			s.deps.Logger.WarnContext(ctx, "failed to record session activity; will retry", slog.Any("error", err))
 			for _, use := range batch.Uses {
 				if !s.touches.add(use.Hash, use.At) {
@@ -92,7 +92,7 @@ func (s *Service) flushTouches(ctx context.Context) {
 	}
 }
 
-func (s *Service) writeTouchBatch(ctx context.Context, batch *command.TouchSessions) error {
+func (s *Service) writeSessionActivity(ctx context.Context, batch *command.TouchSessions) error {
 	ctx, cancel := context.WithTimeout(ctx, touchWriteTimeout)
 	defer cancel()
 	_, err := propose(ctx, s.deps.Proposer, command.Command{Actor: serviceActor, Payload: batch})

@@ -71,7 +71,7 @@ func TestSession_expiresWhenIdle(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			f.service.flushTouches(t.Context())
+			f.service.flushSessionActivity(t.Context())
 		}
 		if got := f.FSM.View().Seq() - writes; got != 6 {
 			t.Errorf("%d writes", got)
@@ -84,7 +84,7 @@ func TestSession_expiresWhenIdle(t *testing.T) {
 		if _, err := f.service.ResolveSession(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
 			t.Errorf("after the idle timeout: %v", err)
 		}
-		f.service.flushTouches(t.Context())
+		f.service.flushSessionActivity(t.Context())
 		if got := f.FSM.View().Seq() - writes; got != 6 {
 			t.Errorf("activity was recorded for an expired session: %d writes", got)
 		}
@@ -104,9 +104,9 @@ func TestSessionActivity_survivesPartition(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.SetUnavailable(true)
-	f.service.flushTouches(t.Context())
+	f.service.flushSessionActivity(t.Context())
 	f.SetUnavailable(false)
-	f.service.flushTouches(t.Context())
+	f.service.flushSessionActivity(t.Context())
 	if session, _ := f.FSM.View().SessionByID(result.Session); session.Seen == 0 {
 		t.Error("the session activity was not recorded")
 	}
@@ -128,16 +128,16 @@ func TestSessionActivity_isWrittenAfterElection(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.SetBeforeApplyHook(func(command.Command) error { return directory.Errorf(directory.KindUnavailable, "", "no leader") })
-	f.service.flushTouches(t.Context())
+	f.service.flushSessionActivity(t.Context())
 	f.SetBeforeApplyHook(nil)
-	f.service.flushTouches(t.Context())
+	f.service.flushSessionActivity(t.Context())
 	if session, _ := f.FSM.View().SessionByID(result.Session); session.Seen == 0 {
 		t.Error("the session activity was not recorded")
 	}
 }
 
-func TestTouchBuffer_limitsBufferAndBatchSize(t *testing.T) {
-	touches := newTouchBuffer()
+func TestActivityBuffer_limitsCapacityAndBatchSize(t *testing.T) {
+	touches := newActivityBuffer()
 	for i := range uint32(2 * maxTouches) {
 		var hash directory.Hash
 		binary.BigEndian.PutUint32(hash[:], i%(maxTouches+100))

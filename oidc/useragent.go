@@ -26,8 +26,8 @@ var (
 // the user than a session list needs.
 func BrowserFamily(userAgent string) string {
 	userAgent = userAgent[:min(len(userAgent), maxUserAgent)]
-	browser := matchAgent(browserPatterns, userAgent)
-	system := matchAgent(osPatterns, userAgent)
+	browser := matchUserAgent(browserPatterns, userAgent)
+	system := matchUserAgent(osPatterns, userAgent)
 	switch {
 	case browser == "":
 		return system
@@ -38,7 +38,7 @@ func BrowserFamily(userAgent string) string {
 	}
 }
 
-func matchAgent(patterns []agentPattern, userAgent string) string {
+func matchUserAgent(patterns []agentPattern, userAgent string) string {
 	for _, m := range patterns {
 		if strings.Contains(userAgent, m.substring) {
 			return m.name

@@ -160,7 +160,7 @@ func (j *bulkJob) run(ctx context.Context) {
 			if j.hasReachedErrorLimit() {
 				return
 			}
-			j.runBatch(ctx, j.nextBatch(ctx, i))
+			j.runBatch(ctx, j.prepareNextBatch(ctx, i))
 			progress = true
 		}
 		if !progress && !j.breakCycle(ctx) {

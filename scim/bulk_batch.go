@@ -15,10 +15,10 @@ import (
 // Concurrent operations can share Raft log entries. The limit leaves capacity for other writes.
 const maxConcurrentSteps = 128
 
-// nextBatch returns the next steps that can run concurrently, beginning at the given index. Operations can run
+// prepareNextBatch returns the next steps that can run concurrently, beginning at the given index. Operations can run
 // concurrently if their order does not affect the result. This requires that they use the same method, have no bulkId
 // references, and share no IDs, names or email addresses (see bulkStep.claims).
-func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
+func (j *bulkJob) prepareNextBatch(ctx context.Context, start int) []*bulkStep {
 	first := j.newStep(ctx, j.operations[start])
 	steps, claimed := []*bulkStep{first}, make(map[string]bool)
 	if first.exclusive {

@@ -34,10 +34,10 @@ func TestBulk_createsUnrelatedUsersConcurrently(t *testing.T) {
 	})
 	var operations, want []string
 	for i := range users {
-		operations = append(operations, bulkPost("Users", fmt.Sprint("b", i), userJSON(fmt.Sprint("u", i))))
+		operations = append(operations, bulkPostJSON("Users", fmt.Sprint("b", i), userJSON(fmt.Sprint("u", i))))
 		want = append(want, "201")
 	}
-	operations, want = append(operations, bulkPost("Users", "again", userJSON("U7"))), append(want, "409")
+	operations, want = append(operations, bulkPostJSON("Users", "again", userJSON("U7"))), append(want, "409")
 	br := env.sendBulk(t, operations...)
 	if got := br.statuses(); !slices.Equal(got, want) {
 		t.Errorf("statuses %v", got)
@@ -66,8 +66,8 @@ func TestBulk_matchesSequentialExecution(t *testing.T) {
 		operations := randomOperations(rng)
 		limit := rng.IntN(3) * rng.IntN(8)
 		sequential, batched := newTestEnv(t), newTestEnv(t)
-		ids := sequential.createExistingUsers(t)
-		batchedIDs := batched.createExistingUsers(t)
+		ids := sequential.createInitialUsers(t)
+		batchedIDs := batched.createInitialUsers(t)
 		batched.ledger.SetBeforeApplyHook(func(command.Command) error {
 			time.Sleep(rand.N(100 * time.Microsecond))
 			return nil
@@ -98,8 +98,8 @@ func TestBulk_matchesSequentialExecution(t *testing.T) {
 
 const existingUserCount = 8
 
-// createExistingUsers creates the users on which the random operations act, and returns their IDs keyed by name.
-func (env *testEnv) createExistingUsers(t *testing.T) map[string]string {
+// createInitialUsers creates the users on which the random operations act, and returns their IDs keyed by name.
+func (env *testEnv) createInitialUsers(t *testing.T) map[string]string {
 	t.Helper()
 	ids := make(map[string]string)
 	for i := range existingUserCount {
@@ -138,7 +138,7 @@ func randomOperations(rng *rand.Rand) []bulkOperationBuilder {
 				id := ids[old]
 				switch method {
 				case 0, 1:
-					return bulkPost("Users", fmt.Sprint("b", number), body)
+					return bulkPostJSON("Users", fmt.Sprint("b", number), body)
 				case 2:
 					return fmt.Sprintf(`{"method":"PATCH","path":"/Users/%s","data":{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[%s]}}`, id, change)
 				}
@@ -178,6 +178,6 @@ func TestBulk_propagatesPanicToCaller(t *testing.T) {
 			t.Errorf("recovered %v", recovered)
 		}
 	}()
-	env.sendBulk(t, bulkPost("Users", "a", userJSON("a")), bulkPost("Users", "b", userJSON("b")))
+	env.sendBulk(t, bulkPostJSON("Users", "a", userJSON("a")), bulkPostJSON("Users", "b", userJSON("b")))
 	t.Error("the request did not panic")
 }

@@ -37,7 +37,7 @@ func (env *testEnv) sendBulkWithErrorLimit(t *testing.T, failOnErrors int, opera
 	return br
 }
 
-func bulkPost(kind, bulkID, data string) string {
+func bulkPostJSON(kind, bulkID, data string) string {
 	return fmt.Sprintf(`{"method":"POST","path":"/%s","bulkId":%q,"data":%s}`, kind, bulkID, data)
 }
 
@@ -52,10 +52,10 @@ func (br bulkResponse) statuses() (list []string) {
 func TestBulk_resolvesForwardAndCircularReferences(t *testing.T) {
 	env := newTestEnv(t)
 	br := env.sendBulk(t,
-		bulkPost("Groups", "A", groupJSON("A", "bulkId:B", "bulkId:u")),
-		bulkPost("Groups", "B", groupJSON("B", "bulkId:A")),
+		bulkPostJSON("Groups", "A", groupJSON("A", "bulkId:B", "bulkId:u")),
+		bulkPostJSON("Groups", "B", groupJSON("B", "bulkId:A")),
 		`{"method":"PATCH","path":"/Users/bulkId:u","data":{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"add","path":"title","value":"T"}]}}`,
-		bulkPost("Users", "u", userJSON("u")),
+		bulkPostJSON("Users", "u", userJSON("u")),
 	)
 	if got := br.statuses(); !slices.Equal(got, []string{"201", "201", "200", "201"}) {
 		t.Fatalf("statuses %v: %+v", got, br)
@@ -78,10 +78,10 @@ func TestBulk_reportsErrorsPerOperation(t *testing.T) {
 	env := newTestEnv(t)
 	env.create(t, scim.Users, userJSON("taken"))
 	br := env.sendBulk(t,
-		bulkPost("Groups", "g", groupJSON("g", "bulkId:bad")),
-		bulkPost("Users", "bad", userJSON("TAKEN")),
-		bulkPost("Users", "good", userJSON("good")),
-		bulkPost("Groups", "nowhere", groupJSON("n", "bulkId:nothing")),
+		bulkPostJSON("Groups", "g", groupJSON("g", "bulkId:bad")),
+		bulkPostJSON("Users", "bad", userJSON("TAKEN")),
+		bulkPostJSON("Users", "good", userJSON("good")),
+		bulkPostJSON("Groups", "nowhere", groupJSON("n", "bulkId:nothing")),
 		`{"method":"POST","path":"/Users","data":`+userJSON("x")+`}`,
 		`{"method":"GET","path":"/Users/1"}`,
 		`{"method":"DELETE","path":"/Printers/1"}`,
@@ -101,8 +101,8 @@ func TestBulk_reportsErrorsPerOperation(t *testing.T) {
 	if n := env.currentOrganization().GroupCount(directory.SourceSCIM); n != 0 {
 		t.Errorf("%d groups", n)
 	}
-	if got := env.sendBulkWithErrorLimit(t, 2, bulkPost("Users", "1", userJSON("TAKEN")),
-		bulkPost("Users", "2", userJSON("taken")), bulkPost("Users", "3", userJSON("z"))); len(got.Operations) != 2 {
+	if got := env.sendBulkWithErrorLimit(t, 2, bulkPostJSON("Users", "1", userJSON("TAKEN")),
+		bulkPostJSON("Users", "2", userJSON("taken")), bulkPostJSON("Users", "3", userJSON("z"))); len(got.Operations) != 2 {
 		t.Errorf("processing continued after two failures: %+v", got)
 	}
 }
@@ -122,8 +122,8 @@ func TestBulk_rejectsInvalidRequests(t *testing.T) {
 		"empty":         {fmt.Sprintf(`{"schemas":[%q],"Operations":[]}`, scim.BulkRequestURN), 400, "Operations"},
 		"not an object": {fmt.Sprintf(`{"schemas":[%q],"Operations":[1]}`, scim.BulkRequestURN), 400, "object"},
 		"twice": {
-			fmt.Sprintf(`{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN, bulkPost("Users", "1", "{}"),
-				bulkPost("Users", "1", "{}")), 400, "twice",
+			fmt.Sprintf(`{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN, bulkPostJSON("Users", "1", "{}"),
+				bulkPostJSON("Users", "1", "{}")), 400, "twice",
 		},
 		"invalid failOnErrors": {
 			fmt.Sprintf(`{"schemas":[%q],"failOnErrors":"many","Operations":[{}]}`, scim.BulkRequestURN), 400, "failOnErrors",

@@ -8,9 +8,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// findUserLeftActive returns the user that a failed request tried to deactivate or delete, if that user is still
+// findStillActiveUser returns the user that a failed request tried to deactivate or delete, if that user is still
 // active. Requests are all-or-nothing (RFC 7644 §3.5.2), so even an unrelated error leaves the user with access.
-func (r *request) findUserLeftActive() (*directory.User, bool) {
+func (r *request) findStillActiveUser() (*directory.User, bool) {
 	if r.kind != Users || r.lastOrganization == nil {
 		return nil, false
 	}
@@ -33,12 +33,12 @@ func isDeactivation(v any) bool {
 		return slices.ContainsFunc(v, isDeactivation)
 	case schema.Object:
 		if path, _ := getField(v, "path").(string); path != "" && !strings.EqualFold(path, schema.UserURN) {
-			return isActivePath(path) && isFalse(getField(v, "value"))
+			return isActiveAttributePath(path) && isFalse(getField(v, "value"))
 		}
 		for key, value := range v {
 			nested := strings.EqualFold(key, "Operations") || strings.EqualFold(key, "value") ||
 				strings.EqualFold(key, schema.UserURN)
-			if isActivePath(key) && isFalse(value) || nested && isDeactivation(value) {
+			if isActiveAttributePath(key) && isFalse(value) || nested && isDeactivation(value) {
 				return true
 			}
 		}
@@ -46,7 +46,7 @@ func isDeactivation(v any) bool {
 	return false
 }
 
-func isActivePath(path string) bool {
+func isActiveAttributePath(path string) bool {
 	return strings.EqualFold(path, "active") || strings.EqualFold(path, schema.UserURN+":active")
 }
 

@@ -388,7 +388,7 @@ func (env *randomEnv) randomEdgeCaseString(minFragments int) string {
 
 // Substring filters on names and email addresses use the ledger's search index. They must give the same results as a
 // full scan.
-func TestList_substringFiltersMatchFullScan(t *testing.T) {
+func TestList_substringSearchMatchesFullScan(t *testing.T) {
 	env := newRandomEnv(t, 1, 0, 0)
 	for i := range 200 {
 		o := schema.Object{
@@ -441,9 +441,9 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 	}
 }
 
-// TestList_substringFiltersHandleWhitespace checks that filters containing whitespace work, even though the ledger's
+// TestList_substringSearchHandlesWhitespace checks that filters containing whitespace work, even though the ledger's
 // search index trims names and replaces newlines with spaces.
-func TestList_substringFiltersHandleWhitespace(t *testing.T) {
+func TestList_substringSearchHandlesWhitespace(t *testing.T) {
 	env := newRandomEnv(t, 1, 100, 0)
 	id := env.create(t, scim.Users,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"rare@x","displayName":" Zoë\n Quist "}`, schema.UserURN))

@@ -24,7 +24,7 @@ func (r *request) recordFailure(err error) {
 			return
 		}
 	}
-	r.Recorder.Add(r.Organization, r.newFailureSyncRow(scimErr))
+	r.Recorder.Add(r.Organization, r.newSyncRowForFailure(scimErr))
 }
 
 // newSyncRow returns the sync log row for a request that did not write to the ledger.
@@ -39,8 +39,8 @@ func (r *request) newSyncRow() directory.SyncRow {
 	}
 }
 
-// newFailureSyncRow returns the sync log row for a failed request. The row must not contain the value of a secret attribute.
-func (r *request) newFailureSyncRow(scimErr *Error) directory.SyncRow {
+// newSyncRowForFailure returns the sync log row for a failed request. The row must not contain the value of a secret attribute.
+func (r *request) newSyncRowForFailure(scimErr *Error) directory.SyncRow {
 	t := r.lastTypes
 	if t == nil {
 		t = r.sharedState.types.standard
@@ -55,7 +55,7 @@ func (r *request) newFailureSyncRow(scimErr *Error) directory.SyncRow {
 	if o, ok := body.(schema.Object); ok && row.Name == "" && r.kind < kinds {
 		row.Name, _ = getField(o, nameAttribute(r.kind)).(string)
 	}
-	if user, ok := r.findUserLeftActive(); ok {
+	if user, ok := r.findStillActiveUser(); ok {
 		row.ID = user.ID
 		row.Name = user.UserName
 		row.Detail = directory.NotDeactivated + row.Detail

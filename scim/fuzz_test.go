@@ -179,12 +179,12 @@ func FuzzBulk(f *testing.F) {
 		f.Add([]byte(body))
 	}
 	for _, operations := range []string{
-		bulkPost("Groups", "a", groupJSON("a", "bulkId:b")) + "," + bulkPost("Groups", "b", groupJSON("b", "bulkId:a")),
-		bulkPost("Users", "a", userJSON("bulkId:a")) +
+		bulkPostJSON("Groups", "a", groupJSON("a", "bulkId:b")) + "," + bulkPostJSON("Groups", "b", groupJSON("b", "bulkId:a")),
+		bulkPostJSON("Users", "a", userJSON("bulkId:a")) +
 			`,{"method":"patch","path":"/Users/bulkId:a","data":{"Operations":[{"op":"add","path":"title","value":"bulkId:a"}]}}`,
-		bulkPost("Users", "a", `{"userName":"x","manager":"bulkId:b"}`) + "," +
-			bulkPost("Users", "b", `{"userName":"y","manager":"bulkId:a"}`),
-		bulkPost("Groups", "a", groupJSON("a", "bulkId:a")) +
+		bulkPostJSON("Users", "a", `{"userName":"x","manager":"bulkId:b"}`) + "," +
+			bulkPostJSON("Users", "b", `{"userName":"y","manager":"bulkId:a"}`),
+		bulkPostJSON("Groups", "a", groupJSON("a", "bulkId:a")) +
 			`,{"method":"DELETE","path":"/Groups/bulkId:a"},{"method":"DELETE","path":"/Groups/bulkId:a"}`,
 		`{"method":"PUT","path":"//Users//x","version":"W/\"1\"","data":[]},{"method":"","path":""},{"path":"/Me"},{"method":"POST","path":"/Bulk","bulkId":"c"}`,
 	} {

@@ -32,7 +32,7 @@ func (r *request) listMatches(ctx context.Context, v *view, q *compiledQuery, po
 	m := matcher{ctx: ctx, v: v, q: q, pos: pos, budget: maxScan, partial: schema.Object{}}
 	defer func() { r.Metrics.recordScannedRows(maxScan - m.budget) }()
 	for i := range q.plans {
-		if err := m.collect(&q.plans[i], q.sorts[i]); err != nil {
+		if err := m.collectMatches(&q.plans[i], q.sorts[i]); err != nil {
 			return page{}, err
 		}
 	}
@@ -51,8 +51,8 @@ func (r *request) listMatches(ctx context.Context, v *view, q *compiledQuery, po
 	return m.buildPage(window, b)
 }
 
-// collect adds the matches of one resource type.
-func (m *matcher) collect(p *plan, s filter.Sort) error {
+// collectMatches adds the matches of one resource type.
+func (m *matcher) collectMatches(p *plan, s filter.Sort) error {
 	candidates, scan := p.candidates(m.v.Organization)
 	attrs := collectNeededAttributes(m.v.types.byKind[p.kind], p.kind, p.rest, s)
 	seen := 0
@@ -68,7 +68,7 @@ func (m *matcher) collect(p *plan, s filter.Sort) error {
 		if scan {
 			m.budget--
 		}
-		key, ok, err := m.evaluate(p, s, &attrs, &r)
+		key, ok, err := m.evaluateCandidate(p, s, &attrs, &r)
 		if err != nil {
 			return err
 		}
@@ -87,8 +87,8 @@ func (m *matcher) collect(p *plan, s filter.Sort) error {
 	return nil
 }
 
-// evaluate reports whether a candidate matches, and returns its sort key.
-func (m *matcher) evaluate(p *plan, s filter.Sort, attrs *neededAttributes, r *record) (filter.Key, bool, error) {
+// evaluateCandidate reports whether a candidate matches, and returns its sort key.
+func (m *matcher) evaluateCandidate(p *plan, s filter.Sort, attrs *neededAttributes, r *record) (filter.Key, bool, error) {
 	for _, id := range p.members {
 		member, ok := findUserOrGroup(m.v.Organization, id)
 		if !ok || !m.v.IsMember(r.number, member.number) {

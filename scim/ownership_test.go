@@ -70,7 +70,7 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 }
 
 // A provisioned user automatically replaces a user whose invitation is still pending, and inherits that user's teams.
-func TestOwnership_replacesPendingInvitation(t *testing.T) {
+func TestOwnership_provisioningReplacesPendingInvitation(t *testing.T) {
 	env := newTestEnv(t)
 	hidden := env.createHiddenUser(t, directory.SourceInvited, "ann@example.com")
 	env.ledger.MustApply(env.org, &command.PutTeam{

@@ -68,7 +68,7 @@ func newPlan(kind Kind, n filter.Node) plan {
 	p := plan{kind: kind}
 	var rest []filter.Node
 	best, indexedTerm := -1, -1
-	for _, term := range splitAndTerms(n) {
+	for _, term := range splitConjunction(n) {
 		compare, value := asStringComparison(term)
 		if value != "" && compare.Op == filter.Eq && compare.Ref.String() == "members.value" {
 			p.members = append(p.members, directory.ResourceID(value))
@@ -141,14 +141,14 @@ func (p *plan) useValuePathIndex(n filter.Node) {
 	}
 }
 
-func splitAndTerms(n filter.Node) []filter.Node {
+func splitConjunction(n filter.Node) []filter.Node {
 	and, ok := n.(filter.And)
 	if !ok {
 		return []filter.Node{n}
 	}
 	var parts []filter.Node
 	for _, child := range and {
-		parts = append(parts, splitAndTerms(child)...)
+		parts = append(parts, splitConjunction(child)...)
 	}
 	return parts
 }

@@ -60,8 +60,8 @@ func (t *resourceTypes) mentionsSecret(text string) bool {
 // maxDocument is the maximum size of a stored document in bytes. Resources are not meant to hold files.
 const maxDocument = 256 << 10
 
-// encode returns the stored form of a resource.
-func (t *resourceTypes) encode(kind Kind, o schema.Object) (string, error) {
+// encodeResource returns the stored form of a resource.
+func (t *resourceTypes) encodeResource(kind Kind, o schema.Object) (string, error) {
 	document := schema.Encode(t.byKind[kind], o)
 	if len(document) > maxDocument {
 		return "", directory.Errorf(directory.KindTooLarge, "", "the %s would be too large (%d bytes, limit %d)",

@@ -204,8 +204,8 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 func TestSyncLog_recordsEachBulkOperation(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	env.sendBulk(t,
-		bulkPost("Users", "a", userJSON("anna")),
-		bulkPost("Users", "b", `{"schemas":["`+userURN+`"],"userName":"Anna","password":"secret-1"}`),
+		bulkPostJSON("Users", "a", userJSON("anna")),
+		bulkPostJSON("Users", "b", `{"schemas":["`+userURN+`"],"userName":"Anna","password":"secret-1"}`),
 		`{"method":"PATCH","path":"/Users/bulkId:a","data":{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"add","path":"title","value":"T"}]}}`,
 		`{"method":"DELETE","path":"/Printers/1"}`,
 	)
@@ -278,7 +278,7 @@ func TestDryRun(t *testing.T) {
 		"bulk": {api.ScimTrial{
 			Method: "POST", Path: "/Bulk",
 			Body: fmt.Appendf(nil, `{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN,
-				bulkPost("Users", "n", userJSON("new")), bulkPost("Groups", "h", groupJSON("h", "bulkId:n"))),
+				bulkPostJSON("Users", "n", userJSON("new")), bulkPostJSON("Groups", "h", groupJSON("h", "bulkId:n"))),
 		}, 200,
 			`"201"`, "POST User/new true [] [] [] POST Group/h true [] [*] []"},
 	} {

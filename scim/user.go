@@ -13,7 +13,7 @@ import (
 
 // toUserFields converts a user resource to the fields that the ledger stores.
 func (t *resourceTypes) toUserFields(o schema.Object) (command.UserFields, error) {
-	document, err := t.encode(Users, o)
+	document, err := t.encodeResource(Users, o)
 	if err != nil {
 		return command.UserFields{}, err
 	}
@@ -145,7 +145,7 @@ func (r *request) resolveCreateConflict(
 	if err != nil {
 		return Response{}, err
 	}
-	existing, imported := v.UserAwaitingSCIM(fields.UserNameKey, fields.Emails)
+	existing, imported := v.FindUserAwaitingSCIM(fields.UserNameKey, fields.Emails)
 	if !imported {
 		var ok bool
 		existing, ok = v.UserByName(fields.UserNameKey)

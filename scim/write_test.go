@@ -79,7 +79,7 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 }
 
 // Changing members by ID takes one command and needs no version check, so concurrent changes do not conflict.
-func TestMembers_changesByIDNeverConflict(t *testing.T) {
+func TestMembers_updatingByIDNeverConflicts(t *testing.T) {
 	env := newTestEnv(t)
 	a := env.create(t, scim.Users, userJSON("a"))
 	b := env.create(t, scim.Users, userJSON("b"))

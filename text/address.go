@@ -88,9 +88,9 @@ func ParseEmail(text string) (string, error) {
 	return "", message.Errorf("%q is not an email address; use a format like kim@acme.example", truncate(input))
 }
 
-// splitAddresses splits a list of email addresses. Each entry may include a display name, and display names may contain
+// splitEmailAddresses splits a list of email addresses. Each entry may include a display name, and display names may contain
 // commas.
-func splitAddresses(text string) []string {
+func splitEmailAddresses(text string) []string {
 	var all []string
 	pending := "" // first part of a display name that contains a comma
 	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(",;，；、\n\r\t", r) }) {
@@ -167,6 +167,6 @@ func ParseContact(text string) (string, error) {
 	if !strings.Contains(input, "@") || strings.Contains(input, "/") {
 		return ParseURL(input)
 	}
-	address, err := Kind{ParseEmail, splitAddresses}.Parse(input)
+	address, err := Kind{ParseEmail, splitEmailAddresses}.Parse(input)
 	return "mailto:" + address, err
 }

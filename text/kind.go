@@ -20,7 +20,7 @@ type Kind struct {
 // required depends on the field.
 var kinds = map[string]Kind{
 	"domain": {ParseDomain, splitWords},
-	"email":  {ParseEmail, splitAddresses},
+	"email":  {ParseEmail, splitEmailAddresses},
 	"url":    {ParseURL, nil},         // a URL that is used for requests
 	"uri":    {ParseURI, nil},         // a URL that is compared exactly
 	"name":   {ParseName, nil},        // a resource name, or a search term for names

@@ -68,8 +68,8 @@ func newBenchLedger(b *testing.B) *fsmtest.Ledger {
 	return l
 }
 
-// manualBenchSettings returns manual mappings that assign a tenth of the groups to teams, and a tenth to a role.
-func manualBenchSettings() directory.AccessSettings {
+// newManualMappingSettings returns manual mappings that assign a tenth of the groups to teams, and a tenth to a role.
+func newManualMappingSettings() directory.AccessSettings {
 	s := directory.AccessSettings{Mode: directory.AccessManual}
 	for i := range benchMappings {
 		s.Manual.Teams = append(s.Manual.Teams, directory.GroupTeam{
@@ -104,7 +104,7 @@ func BenchmarkAccess(b *testing.B) {
 		o, _ := l.FSM.View().Organization(acme)
 		return o
 	}
-	for _, settings := range []directory.AccessSettings{{}, manualBenchSettings()} {
+	for _, settings := range []directory.AccessSettings{{}, newManualMappingSettings()} {
 		now := directory.Time(l.Now().UnixMicro())
 		save := func() {
 			l.MustApply(acme, &command.PutAccess{ExpectVersion: organization().Rules().Settings().Version, Settings: settings})
@@ -139,7 +139,7 @@ func BenchmarkAccess(b *testing.B) {
 			}
 		})
 		run("preview of the other mode", settings.Mode, func(b *testing.B) {
-			other := manualBenchSettings()
+			other := newManualMappingSettings()
 			if settings.Mode == directory.AccessManual {
 				other = directory.AccessSettings{}
 			}

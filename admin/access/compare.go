@@ -77,7 +77,7 @@ func Compare(before, after *state.Organization, opts CompareOptions) Difference 
 	c.compareGroupDerivedTeams()
 	for user := range before.AllUsers() {
 		c.compareUser(&UserDifference{
-			User: user, Before: before.DeriveAccess(user, opts.Now), After: userAccess(after, user.Number, opts.Now),
+			User: user, Before: before.DeriveAccess(user, opts.Now), After: deriveUserAccess(after, user.Number, opts.Now),
 		})
 	}
 	for user := range after.AllUsers() {
@@ -88,8 +88,8 @@ func Compare(before, after *state.Organization, opts CompareOptions) Difference 
 	return c.result()
 }
 
-// userAccess returns the access of the user with number n. The result is empty if the user does not exist.
-func userAccess(o *state.Organization, n directory.Number, now directory.Time) directory.Access {
+// deriveUserAccess returns the access of the user with number n. The result is empty if the user does not exist.
+func deriveUserAccess(o *state.Organization, n directory.Number, now directory.Time) directory.Access {
 	user, ok := o.UserByNumber(n)
 	if !ok {
 		return directory.Access{}

@@ -13,9 +13,9 @@ import (
 // because listing teams requires a count for each team and some teams contain every user.
 func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time) int {
 	var numbers []directory.Number
-	for _, group := range teamGroups(o, id) {
-		numbers = append(numbers, o.FilterProvisioned(o.CollectMembers(group.Number))...)
-		numbers = append(numbers, o.FilterProvisioned(slices.Collect(o.RestoredMembers(group.Number, 0)))...)
+	for _, group := range findTeamGroups(o, id) {
+		numbers = append(numbers, o.FilterProvisionedUsers(o.CollectMembers(group.Number))...)
+		numbers = append(numbers, o.FilterProvisionedUsers(slices.Collect(o.RestoredMembers(group.Number, 0)))...)
 	}
 	for grant := range o.TeamGrants(id) {
 		if user, ok := o.UserByNumber(grant.User); ok && user.Active && !grant.Override && !grant.Expired(now) {

@@ -39,11 +39,11 @@ func (s *Service) Explain(ctx context.Context, call api.Call, in api.Explanation
 		return out, directory.Errorf(directory.KindInvalid, "of", "%s matches %d teams; specify one by ID: %s", in.Target,
 			len(ids), strings.Join(ids, ", "))
 	}
-	out.UserName, out.Outcome = user.UserName, determineOutcome(o, user, &out)
+	out.UserName, out.Outcome = user.UserName, determineAccessOutcome(o, user, &out)
 	return out, nil
 }
 
-func determineOutcome(o *state.Organization, user *directory.User, e *api.AccessExplanation) string {
+func determineAccessOutcome(o *state.Organization, user *directory.User, e *api.AccessExplanation) string {
 	switch {
 	case len(e.Access.Reasons)+len(e.Access.Teams) > 0:
 		return "has"

@@ -38,9 +38,9 @@ func mergeUsers(sources []userSource, after directory.Number) iter.Seq[*director
 // A userSource returns an iterator over active users, sorted by user number and starting after n.
 type userSource func(n directory.Number) iter.Seq[*directory.User]
 
-// activeUsers returns an iterator over the active users with the given numbers. It skips numbers that belong to nested
+// iterateActiveUsers returns an iterator over the active users with the given numbers. It skips numbers that belong to nested
 // groups.
-func activeUsers(o *state.Organization, numbers iter.Seq[directory.Number]) iter.Seq[*directory.User] {
+func iterateActiveUsers(o *state.Organization, numbers iter.Seq[directory.Number]) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for number := range numbers {
 			if user, ok := o.UserByNumber(number); ok && user.Active && !yield(user) {
@@ -59,15 +59,15 @@ func groupMemberIterators(o *state.Organization) []func(group, n directory.Numbe
 // teamMemberSources returns the sources of a team's members: the identity provider's groups and manual grants.
 func teamMemberSources(o *state.Organization, id directory.TeamID, now directory.Time) []userSource {
 	var sources []userSource
-	for _, group := range teamGroups(o, id) {
+	for _, group := range findTeamGroups(o, id) {
 		for _, members := range groupMemberIterators(o) {
 			sources = append(sources, func(n directory.Number) iter.Seq[*directory.User] {
-				return collections.Filter(activeUsers(o, members(group.Number, n)), o.Rules().GroupsApplyTo)
+				return collections.Filter(iterateActiveUsers(o, members(group.Number, n)), o.Rules().GroupsApplyTo)
 			})
 		}
 	}
 	return append(sources, func(n directory.Number) iter.Seq[*directory.User] {
-		return activeUsers(o, func(yield func(directory.Number) bool) {
+		return iterateActiveUsers(o, func(yield func(directory.Number) bool) {
 			for grant := range o.TeamGrantsAfter(id, n) {
 				if !grant.Override && !grant.Expired(now) && !yield(grant.User) {
 					return
@@ -77,8 +77,8 @@ func teamMemberSources(o *state.Organization, id directory.TeamID, now directory
 	})
 }
 
-// teamGroups returns the groups whose members belong to a team.
-func teamGroups(o *state.Organization, id directory.TeamID) (groups []*directory.Group) {
+// findTeamGroups returns the groups whose members belong to a team.
+func findTeamGroups(o *state.Organization, id directory.TeamID) (groups []*directory.Group) {
 	if g, ok := findSourceGroup(o, id); ok {
 		groups = append(groups, g)
 	}

@@ -344,7 +344,7 @@ func TestPutAccess_preservesManualGrants(t *testing.T) {
 }
 
 // Commands that affect different users produce the same result in either order.
-func TestCommands_commuteAcrossUsers(t *testing.T) {
+func TestCommands_areOrderIndependentAcrossUsers(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		for range 10 {
 			one, other := r.randomUser(), r.randomUser()

@@ -54,7 +54,7 @@ func (r *randomOrg) propose(p command.Payload) bool {
 
 func (r *randomOrg) now() directory.Time { return directory.Time(r.Now().UnixMicro()) }
 
-func oneOf[T any](r *randomOrg, list ...T) T { return list[r.IntN(len(list))] }
+func pickOneOf[T any](r *randomOrg, list ...T) T { return list[r.IntN(len(list))] }
 
 func (r *randomOrg) randomUser() directory.ResourceID {
 	return directory.ResourceID(fmt.Sprint("person", r.IntN(13)))
@@ -63,9 +63,9 @@ func (r *randomOrg) randomUser() directory.ResourceID {
 // randomRole returns a team role, or an organization role if team is empty.
 func (r *randomOrg) randomRole(team directory.TeamID) directory.RoleID {
 	if team != "" {
-		return oneOf(r, directory.RoleMember, directory.RoleAdministrator)
+		return pickOneOf(r, directory.RoleMember, directory.RoleAdministrator)
 	}
-	return oneOf(r, directory.RoleAdministrator, directory.RoleOwner, "billing")
+	return pickOneOf(r, directory.RoleAdministrator, directory.RoleOwner, "billing")
 }
 
 func (r *randomOrg) randomTeam() directory.TeamID {
@@ -74,7 +74,7 @@ func (r *randomOrg) randomTeam() directory.TeamID {
 		ids = append(ids, id)
 	}
 	slices.Sort(ids)
-	return oneOf(r, ids...)
+	return pickOneOf(r, ids...)
 }
 
 func (r *randomOrg) randomGroup() *directory.Group {
@@ -82,11 +82,11 @@ func (r *randomOrg) randomGroup() *directory.Group {
 	if len(groups) == 0 {
 		return &directory.Group{ID: "none"}
 	}
-	return oneOf(r, groups...)
+	return pickOneOf(r, groups...)
 }
 
 func (r *randomOrg) randomGroupFields() command.GroupFields {
-	name := oneOf(r, "Sales", "Sales Europe", "Design", "Board", "Staff")
+	name := pickOneOf(r, "Sales", "Sales Europe", "Design", "Board", "Staff")
 	return command.GroupFields{
 		DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: fmt.Sprint("ext", r.IntN(9)),
 	}
@@ -118,7 +118,7 @@ func (r *randomOrg) randomCommand() command.Payload {
 		return &command.RestoreUser{ID: r.randomUser()}
 	case n < 18:
 		return &command.ConvertUsers{
-			IDs: []directory.ResourceID{r.randomUser()}, To: oneOf(r, directory.SourceSCIM, directory.SourceInvited),
+			IDs: []directory.ResourceID{r.randomUser()}, To: pickOneOf(r, directory.SourceSCIM, directory.SourceInvited),
 		}
 	default:
 		return r.randomUserCommand(r.randomUser())
@@ -135,10 +135,10 @@ func (r *randomOrg) randomUserCommand(id directory.ResourceID) command.Payload {
 	case 2, 3:
 		return &command.UpdateGroup{ID: r.randomGroup().ID, Mode: command.MembersDelta, Add: []directory.ResourceID{id}}
 	case 4:
-		team := oneOf(r, "", r.randomTeam())
+		team := pickOneOf(r, "", r.randomTeam())
 		return &command.ChangeGrants{Drop: []command.Grant{{User: id, Team: team, Override: team != "" && r.IntN(2) == 0}}}
 	}
-	team := oneOf(r, "", r.randomTeam(), r.randomTeam())
+	team := pickOneOf(r, "", r.randomTeam(), r.randomTeam())
 	grant := command.Grant{User: id, Team: team, Override: team != "" && r.IntN(2) == 0, Role: r.randomRole(team)}
 	if r.IntN(3) == 0 {
 		grant.Expires = r.now() + directory.Time(r.IntN(7200_000_000))
@@ -151,9 +151,9 @@ func (r *randomOrg) randomPutAccess() *command.PutAccess {
 	next := directory.AccessSettings{
 		Mode: directory.AccessMode(r.IntN(2)), Waiting: r.IntN(10) == 0, OwnerByGroup: true,
 		Auto: directory.AccessRules{
-			DefaultRole: oneOf(r, "", "", directory.RoleAdministrator), TeamRole: oneOf(r, "", directory.RoleAdministrator),
+			DefaultRole: pickOneOf(r, "", "", directory.RoleAdministrator), TeamRole: pickOneOf(r, "", directory.RoleAdministrator),
 		},
-		Manual: directory.AccessRules{DefaultRole: oneOf(r, "", "", directory.RoleMember)},
+		Manual: directory.AccessRules{DefaultRole: pickOneOf(r, "", "", directory.RoleMember)},
 	}
 	for _, name := range []string{"sales*", "*e*", "design", "board", "*s*a*", "none"} {
 		if r.IntN(6) == 0 {
@@ -173,7 +173,7 @@ func (r *randomOrg) randomPutAccess() *command.PutAccess {
 	for range 6 {
 		if len(stored) > 0 {
 			next.Manual.Teams = append(next.Manual.Teams, directory.GroupTeam{
-				Group: r.randomGroup().Origin(), Team: oneOf(r, stored...), Role: r.randomRole("any"),
+				Group: r.randomGroup().Origin(), Team: pickOneOf(r, stored...), Role: r.randomRole("any"),
 			})
 		}
 	}

@@ -26,16 +26,16 @@ func compareTeams(a, b *Team) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp
 // FindTeam returns the team with the given ID and reports whether it exists.
 func FindTeam(o *state.Organization, id directory.TeamID) (Team, bool) {
 	if group, ok := findSourceGroup(o, id); ok {
-		return markIfNameIsDuplicate(o, teamFromGroup(o, group, id)), true
+		return markDuplicateName(o, teamFromGroup(o, group, id)), true
 	}
 	stored, ok := o.StoredTeam(id)
 	if !ok {
 		return Team{}, false
 	}
-	return markIfNameIsDuplicate(o, teamFromRecord(stored)), true
+	return markDuplicateName(o, teamFromRecord(stored)), true
 }
 
-func markIfNameIsDuplicate(o *state.Organization, team Team) Team {
+func markDuplicateName(o *state.Organization, team Team) Team {
 	for other := range mergeTeams(o, team.Key) {
 		if other.Key != team.Key {
 			break
@@ -90,7 +90,7 @@ func IterateTeams(o *state.Organization, key string) iter.Seq[Team] {
 // given key.
 func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 	return func(yield func(Team) bool) {
-		next, stop := iter.Pull(teamsWithoutSourceGroup(o, key))
+		next, stop := iter.Pull(iterateTeamsWithoutSourceGroup(o, key))
 		defer stop()
 		stored, more := next()
 		for group := range o.EffectiveGroupsStartingAt(key) {
@@ -115,8 +115,8 @@ func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 	}
 }
 
-// teamsWithoutSourceGroup returns an iterator over the stored teams that are not derived from a group.
-func teamsWithoutSourceGroup(o *state.Organization, key string) iter.Seq[Team] {
+// iterateTeamsWithoutSourceGroup returns an iterator over the stored teams that are not derived from a group.
+func iterateTeamsWithoutSourceGroup(o *state.Organization, key string) iter.Seq[Team] {
 	return collections.MapSeq(collections.Filter(o.StoredTeamsStartingAt(key), func(stored *directory.Team) bool {
 		_, derived := findSourceGroup(o, stored.ID)
 		return !derived

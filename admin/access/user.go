@@ -40,16 +40,16 @@ func findGroupsExcludedByFilter(o *state.Organization, user *directory.User) (gr
 			groups = append(groups, api.GroupWithoutTeam{
 				UserGroup: api.UserGroup{ID: string(m.Group.ID), DisplayName: m.Group.DisplayName},
 				Filter:    settings.Auto.FilterSummary(),
-				Formerly:  formerGroupName(o, user, m.Group),
+				Formerly:  findFormerGroupName(o, user, m.Group),
 			})
 		}
 	}
 	return groups
 }
 
-// formerGroupName returns a group's previous name if the user lost a team membership when the group was renamed. It
+// findFormerGroupName returns a group's previous name if the user lost a team membership when the group was renamed. It
 // returns "" if no such loss is recorded.
-func formerGroupName(o *state.Organization, user *directory.User, group *directory.Group) string {
+func findFormerGroupName(o *state.Organization, user *directory.User, group *directory.Group) string {
 	for loss := range o.Losses() {
 		for fact := range o.LossFactsOf(loss.Seq, user.Number) {
 			if step, ok := o.LossStep(loss.Seq, fact.Step); ok && step.Cause == directory.LossRenamed &&

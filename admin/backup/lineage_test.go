@@ -201,7 +201,7 @@ func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
 		backupFileName("eu", f.now.Add(time.Second)))
 }
 
-func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
+func TestScheduler_takesBackupsAfterRestoreOrUpgrade(t *testing.T) {
 	for name, lineage := range map[string]Lineage{"upgraded": {}, "restored": {Founded: start.Add(-day), Restored: true}} {
 		lost, backups := newRegionWithBackups(t)
 		f := lost.newNodeInSameRegion()
@@ -218,7 +218,7 @@ func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
 
 // The region was bootstrapped without data while a node was running an earlier release, so neither ledger records a
 // bootstrap time.
-func TestScheduler_keepsBackupsAheadOfLedger(t *testing.T) {
+func TestScheduler_keepsBackupsWithMoreChangesThanLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 1000
 	lost.runForHours(t, 3)
@@ -282,7 +282,7 @@ func TestScheduler_keepsArchivedBackupsOlderThanLedger(t *testing.T) {
 	empty.wantFiles(t, backups)
 }
 
-func TestScheduler_retentionIgnoresOtherLedgers(t *testing.T) {
+func TestScheduler_retentionIgnoresBackupsOfOtherLedgers(t *testing.T) {
 	own, backups := newRegionWithBackups(t)
 	other := own.newNodeInSameRegion()
 	other.lineage = Lineage{Founded: start.Add(time.Minute), Restored: true}
@@ -316,7 +316,7 @@ func TestStore_avoidsFutureTimestamps(t *testing.T) {
 	})
 }
 
-func TestStore_keepsBackupReplacedDuringVerification(t *testing.T) {
+func TestStore_keepsBackupThatIsReplacedDuringVerification(t *testing.T) {
 	f, failed := newFixture(nil), false
 	f.Location = faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(op, name string) error {
 		if op == "open" && name != ownerFileName && !failed {

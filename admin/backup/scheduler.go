@@ -87,7 +87,7 @@ func (s *Scheduler) run(ctx context.Context) error {
 	}
 	if len(files) > 0 && files[0].At.Unix() > s.lastVerified.Load() {
 		// The newest backup was taken by a previous leader or by an operator.
-		s.adoptExistingBackup(ctx, files[0], lineage)
+		s.verifyAndRecordExistingBackup(ctx, files[0], lineage)
 	}
 	if !s.hasRecentBackup() {
 		created, err := s.Add(ctx, s.Now(), s.Take)
@@ -123,9 +123,9 @@ func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error)
 	return list, lineage, err
 }
 
-// adoptExistingBackup checks that an existing backup is complete and belongs to this ledger. If so, it records the
+// verifyAndRecordExistingBackup checks that an existing backup is complete and belongs to this ledger. If so, it records the
 // backup as the newest verified one.
-func (s *Scheduler) adoptExistingBackup(ctx context.Context, b Backup, lineage Lineage) {
+func (s *Scheduler) verifyAndRecordExistingBackup(ctx context.Context, b Backup, lineage Lineage) {
 	header, err := s.readHeader(ctx, b.Name)
 	if err == nil && !s.belongsToLedger(header, lineage) {
 		return

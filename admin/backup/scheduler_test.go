@@ -183,7 +183,7 @@ func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	}
 }
 
-func TestScheduler_rejectsForeignLocation(t *testing.T) {
+func TestScheduler_rejectsLocationOfAnotherCluster(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	newFixture(location).run(t)
 	for _, other := range []seal.Identity{{Region: "us", Cluster: "c1"}, {Region: "eu", Cluster: "c2"}} {

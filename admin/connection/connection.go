@@ -127,7 +127,7 @@ func deriveNextConnectionID(o *state.Organization) directory.ConnectionID {
 // toAPIConnection converts a connection to its API form, which omits the secrets.
 func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection) api.Connection {
 	registration := toAPIRegistration(c)
-	registration.Name = connectionName(o, c)
+	registration.Name = connectionDisplayName(o, c)
 	return api.Connection{
 		ID:               string(c.ID),
 		Registration:     registration,
@@ -176,7 +176,7 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 		return api.Connection{}, err
 	}
 	replace := func(o *state.Organization, next *directory.Connection) error {
-		if r.Name == "" || r.Name == connectionName(o, next) {
+		if r.Name == "" || r.Name == connectionDisplayName(o, next) {
 			// the client omitted the name or sent back the displayed name unchanged
 			r.Name = next.Name
 		}
@@ -475,9 +475,9 @@ func sortedConnections(o *state.Organization) []*directory.Connection {
 	})
 }
 
-// connectionName returns a connection's display name. The connection need not exist yet. The name is unique among both
+// connectionDisplayName returns a connection's display name. The connection need not exist yet. The name is unique among both
 // existing and requested connections.
-func connectionName(o *state.Organization, c *directory.Connection) string {
+func connectionDisplayName(o *state.Organization, c *directory.Connection) string {
 	all := sortedConnections(o)
 	for request := range o.ConnectionRequests() {
 		if _, ok := o.Connection(request.Connection); !ok && request.State.IsEditable() {

@@ -29,7 +29,7 @@ func (s *Service) newSetEnabledHandler(enabled bool) api.Method[api.None, api.Co
 					return err
 				}
 			}
-			request, to := findRequestToToggle(o, &next)
+			request, to := findRequestToEnableOrDisable(o, &next)
 			if request == nil {
 				return s.writeConnection(ctx, call, &next)
 			}
@@ -45,11 +45,11 @@ func (s *Service) newSetEnabledHandler(enabled bool) api.Method[api.None, api.Co
 	}
 }
 
-// findRequestToToggle returns the connection request to update when a connection is enabled or disabled, along with the
+// findRequestToEnableOrDisable returns the connection request to update when a connection is enabled or disabled, along with the
 // request's new state. When disabling, it picks the active request. When enabling, it picks the most recently disabled
 // one. It returns nil if there is no such request, which happens if the operator created or disabled the connection
 // directly.
-func findRequestToToggle(
+func findRequestToEnableOrDisable(
 	o *state.Organization, next *directory.Connection,
 ) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {
 	for request := range o.ConnectionRequests() {

@@ -45,9 +45,9 @@ func fromAPIRequestFields(in *api.RequestFields) connectionRequestFields {
 	}
 }
 
-// currentSettings returns the active settings that a request would replace, both in their stored form and as API
+// loadActiveSettings returns the active settings that a request would replace, both in their stored form and as API
 // request fields.
-func currentSettings(
+func loadActiveSettings(
 	o *state.Organization, request *directory.ConnectionRequest,
 ) (*directory.ConnectionRequestChoices, api.RequestFields) {
 	active, _ := o.Connection(request.Connection)
@@ -59,7 +59,7 @@ func currentSettings(
 		Phone:        input.PhonePolicyToAPI(current.Phone),
 	}
 	if active != nil {
-		fields.Name = connectionName(o, active)
+		fields.Name = connectionDisplayName(o, active)
 	}
 	return current, fields
 }
@@ -87,14 +87,14 @@ func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.Con
 	active, _ := o.Connection(r.Connection)
 	org, wanted := o.Record(), r.ToConnection()
 	registration := toAPIRegistration(wanted)
-	registration.Name = connectionName(o, wanted)
+	registration.Name = connectionDisplayName(o, wanted)
 	resp := api.ConnectionRequest{
 		ID:              string(r.ID),
 		Organization:    api.ConnectionRequestOwner{ID: string(org.ID), Slug: org.Slug, Name: org.Name},
 		Connection:      string(r.Connection),
 		State:           r.State.String(),
 		Registration:    registration,
-		ClientSecret:    secretState(r, active),
+		ClientSecret:    secretStateAfterActivation(r, active),
 		BreakGlass:      r.BreakGlass,
 		Phone:           input.PhonePolicyToAPI(r.Phone),
 		DirectorySync:   r.DirectorySync,
@@ -239,7 +239,7 @@ func (s *Service) prepareRequest(
 	if err != nil {
 		return nil, nil, err
 	}
-	current, base := currentSettings(o, old)
+	current, base := loadActiveSettings(o, old)
 	merged, err := applyPatch(base)
 	if err != nil {
 		return nil, nil, err
@@ -279,7 +279,7 @@ func (f *connectionRequestFields) keepNameIfUnchanged(
 		before = current.ToConnection()
 		before.ID = old.Connection
 	}
-	if f.Name == connectionName(o, before) {
+	if f.Name == connectionDisplayName(o, before) {
 		f.Name = before.Name
 	}
 }
@@ -334,10 +334,10 @@ func (f *connectionRequestFields) requireSecretIfClientChanges(o *state.Organiza
 	}
 	active, _ := o.Connection(old.Connection)
 	next := &directory.ConnectionRequest{Connection: old.Connection, ConnectionRequestChoices: choices}
-	if secretState(next, active) == secretKept {
+	if secretStateAfterActivation(next, active) == secretKept {
 		return nil
 	}
-	if before := secretState(old, active); before != secretGiven && before != secretKept {
+	if before := secretStateAfterActivation(old, active); before != secretGiven && before != secretKept {
 		return nil
 	}
 	return directory.Errorf(directory.KindInvalid, "client_secret",
@@ -357,7 +357,7 @@ func checkClientAvailable(
 	case holder.Organization == request.Organization:
 		return directory.Errorf(directory.KindConflict, "client_id",
 			"connection %q already uses this issuer and client_id; create a request to change that connection instead",
-			connectionName(o, holder))
+			connectionDisplayName(o, holder))
 	default:
 		return directory.Errorf(directory.KindConflict, "client_id",
 			"another connection in this region already uses this issuer and client_id; register a separate client with the identity provider")
@@ -532,7 +532,7 @@ func checkStepAllowed(
 		return err
 	}
 	active, exists := o.Connection(request.Connection)
-	if secretState(request, active) == secretMissing {
+	if secretStateAfterActivation(request, active) == secretMissing {
 		return directory.Errorf(directory.KindInvalid, "client_secret",
 			"the connection request is missing a client secret; edit the request to add one")
 	}
@@ -652,9 +652,9 @@ func findConnectionRequest(o *state.Organization, call api.Call, version uint64)
 	return ResolveRequest(o, request), nil
 }
 
-// secretState returns the state that the client secret would have if the request were activated. For a new connection,
+// secretStateAfterActivation returns the state that the client secret would have if the request were activated. For a new connection,
 // pass a nil *directory.Connection.
-func secretState(request *directory.ConnectionRequest, active *directory.Connection) string {
+func secretStateAfterActivation(request *directory.ConnectionRequest, active *directory.Connection) string {
 	switch {
 	case !request.AuthMethod.NeedsSecret():
 		return secretNotNeeded

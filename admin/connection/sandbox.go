@@ -91,7 +91,7 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 	call.Authority = api.Operator // the caller is already authorized, and some of these changes require operator authority
 	switch in {
 	case api.SignInTrial{}:
-		err = exactlyOneChangeError()
+		err = singleChangeRequiredError()
 	case api.SignInTrial{RequireSSO: true}:
 		_, err = s.deps.ChangeOrganization(ctx, svc.Ledger, call, `{"sign_in":{"require_sso":true}}`)
 	case api.SignInTrial{Suspended: true}:
@@ -106,7 +106,7 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 		call.ID = in.Domain
 		_, err = svc.deleteDomain(ctx, call, api.None{})
 	default:
-		err = exactlyOneChangeError()
+		err = singleChangeRequiredError()
 	}
 	if err != nil {
 		return api.SignInPreview{}, err
@@ -114,7 +114,7 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 	return s.compareSignInAccess(view, sandbox.view, directory.OrganizationID(call.Organization)), nil
 }
 
-func exactlyOneChangeError() error {
+func singleChangeRequiredError() error {
 	return directory.Errorf(directory.KindInvalid, "",
 		"specify exactly one of require_sso, disable_request, disable_connection, delete_domain or suspended")
 }

@@ -212,7 +212,7 @@ func TestGetConnection_keepsReportingRejectedSecret(t *testing.T) {
 
 // An owner can disable and enable any of the organization's connections, and can preview who would be locked out before
 // doing so.
-func TestConnection_canBeToggledByOwner(t *testing.T) {
+func TestConnection_ownerCanEnableAndDisable(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),

@@ -65,13 +65,13 @@ func (m *eventMerger) addAllLogs(view *state.View) {
 		return newAuditEvent(new(directory.Organization), offsetRegion, row)
 	}))
 	for o := range view.Organizations() {
-		m.addLogs(o, clampToArrivalSeq(view, o, m.after.Seq))
+		m.addLogs(o, clampToLastMoveSeq(view, o, m.after.Seq))
 	}
 }
 
-// clampToArrivalSeq returns seq, or the seq at which the organization last moved to this cluster if that is higher.
+// clampToLastMoveSeq returns seq, or the seq at which the organization last moved to this cluster if that is higher.
 // Rows from before the move must be skipped, because their positions belong to another cluster.
-func clampToArrivalSeq(view *state.View, o *state.Organization, seq uint64) uint64 {
+func clampToLastMoveSeq(view *state.View, o *state.Organization, seq uint64) uint64 {
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
 		return seq
 	}

@@ -79,7 +79,7 @@ type Page struct {
 func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (api.Events, error) {
 	after, err := s.ResolveCursor(ctx, call, in.After)
 	if in.Last > 0 {
-		after, err = s.findPositionBeforeLastN(ctx, call, in.Last)
+		after, err = s.findPositionBeforeLastEvents(ctx, call, in.Last)
 	}
 	if err != nil {
 		return api.Events{}, err
@@ -110,15 +110,15 @@ const (
 func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string) (directory.EventPosition, error) {
 	switch id {
 	case cursorLatest:
-		return s.findPositionBeforeLastN(ctx, call, 0)
+		return s.findPositionBeforeLastEvents(ctx, call, 0)
 	case cursorOldest:
 		return s.FindLastExpiredPosition(ctx, call)
 	}
 	return ParseCursor(id)
 }
 
-// findPositionBeforeLastN returns the position before the last n events.
-func (s *Service) findPositionBeforeLastN(ctx context.Context, call api.Call, n int) (directory.EventPosition, error) {
+// findPositionBeforeLastEvents returns the position before the last n events.
+func (s *Service) findPositionBeforeLastEvents(ctx context.Context, call api.Call, n int) (directory.EventPosition, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return directory.EventPosition{}, err

@@ -89,7 +89,7 @@ func TestList_reportsDeletedOrganization(t *testing.T) {
 
 // A reader must fetch a snapshot if it missed an organization's deletion event and that event has expired. Here the
 // cursor is at another organization's last expired event, so only the deletion makes a snapshot necessary.
-func TestList_requiresSnapshotIfDeletionEventExpired(t *testing.T) {
+func TestList_requiresSnapshotAfterDeletionEventExpires(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {
 		l.MustApply(id, &command.CreateOrganization{

@@ -48,7 +48,7 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 		return nil
 	case r.isUnverified():
 		return conflictErrorf("the email address is unverified and belongs to an existing user; " + trustHint)
-	case user.EmailUnverified && !p.needsHandover(user, r):
+	case user.EmailUnverified && !p.shouldHandOverToIdP(user, r):
 		return conflictErrorf("this unverified email address belongs to a previously imported user who may be a different person. Erase that user or change their email address")
 	}
 	return nil

@@ -11,16 +11,16 @@ import (
 	"domicile/fsm/directory"
 )
 
-// needsHandover reports whether the row transfers management of the user to the identity provider. It returns false if
+// shouldHandOverToIdP reports whether the row transfers management of the user to the identity provider. It returns false if
 // an earlier import already did so and an owner has since reversed that transfer.
-func (p *Part) needsHandover(user *directory.User, r *personRow) bool {
+func (p *Part) shouldHandOverToIdP(user *directory.User, r *personRow) bool {
 	return r.SCIMID != "" && user.Source != directory.SourceSCIM && p.currentOrg().SCIMID(user.ID) != r.SCIMID
 }
 
 // handOverToIdP transfers management of a user to the identity provider and records the provider's SCIM ID for the user.
 func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.User, error) {
 	switch {
-	case !p.needsHandover(user, r):
+	case !p.shouldHandOverToIdP(user, r):
 	case user.Source == directory.SourceRoot:
 		return nil, conflictErrorf("the root user cannot be managed through SCIM")
 	case r.UserName == "":

@@ -48,7 +48,7 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 		row.Outcome = api.ImportCreated
 		user, err = p.createUser(r)
 	}
-	if err == nil && user.EmailUnverified && r.confirmsUserEmail(user) && !p.needsHandover(user, r) {
+	if err == nil && user.EmailUnverified && r.confirmsUserEmail(user) && !p.shouldHandOverToIdP(user, r) {
 		user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: command.UserFieldsOf(user), VerifyEmail: true})
 	}
 	if err == nil && in.SCIMID != "" {
@@ -61,7 +61,7 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 	if err := p.setReferenceID(directory.ReferenceUser, row.ID, in.ReferenceID); err != nil {
 		return err
 	}
-	noteDifferences(user, r, row)
+	noteAccessDifferences(user, r, row)
 	p.addToTeams(user, in.In, row)
 	p.grantRoles(user, in.Roles, row)
 	p.linkAccounts(user, r, row)
@@ -168,8 +168,8 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	return user, err
 }
 
-// noteDifferences adds a note for each access-related difference between the user and the row.
-func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome) {
+// noteAccessDifferences adds a note for each access-related difference between the user and the row.
+func noteAccessDifferences(user *directory.User, r *personRow, row *api.ImportOutcome) {
 	if r.ID != "" && r.ID != string(user.ID) {
 		addNote(row,
 			"applications will see a new sub claim for this user. The original ID is preserved only if the user is new and the ID is a UUID that no other organization uses")

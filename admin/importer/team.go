@@ -74,9 +74,9 @@ func (p *Part) warnIfNameIsDuplicate(id directory.TeamID, row *api.ImportOutcome
 	return duplicate
 }
 
-// teamIDsFromTeam returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users are added
+// newTeamIDs returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users are added
 // to the group instead of the team. Otherwise, they would stay in the team after being removed from the group.
-func teamIDsFromTeam(t access.Team) teamIDs {
+func newTeamIDs(t access.Team) teamIDs {
 	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
 		return teamIDs{id: t.ID, group: t.Group.ID}
 	}
@@ -98,7 +98,7 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 			}
 			break
 		}
-		return teamIDsFromTeam(existing), nil
+		return newTeamIDs(existing), nil
 	}
 	if fields.DisplayName == "" {
 		return teamIDs{}, conflictErrorf("the team name is missing, and no existing team has this ID")
@@ -110,7 +110,7 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 		if other.HasDuplicateName {
 			return teamIDs{}, conflictErrorf("several existing teams have this name")
 		}
-		return teamIDsFromTeam(other), nil
+		return newTeamIDs(other), nil
 	}
 	if err := directory.ValidateText("name", fields.DisplayName); err != nil {
 		return teamIDs{}, err

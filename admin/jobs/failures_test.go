@@ -94,7 +94,7 @@ func TestFailureNotifier_newLeaderReusesMessageID(t *testing.T) {
 	env.addFailures("acme", directory.SyncRow{})
 	env.runNotifier(old)
 	env.Advance(time.Minute)
-	env.SetBeforeApplyHook(failAsUnavailable)
+	env.SetBeforeApplyHook(returnUnavailableError)
 	for range 3 {
 		if err := old.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
 			t.Errorf("with the ledger unavailable, run returned %v", err)
@@ -125,7 +125,7 @@ func TestFailureNotifier_retriesLedgerWriteWithoutResending(t *testing.T) {
 	env.addFailures("acme", directory.SyncRow{})
 	env.runNotifier(f)
 	env.Advance(time.Minute)
-	env.SetBeforeApplyHook(failAsUnavailable)
+	env.SetBeforeApplyHook(returnUnavailableError)
 	_ = f.run(t.Context())
 	env.SetBeforeApplyHook(nil)
 	env.addFailures("acme", directory.SyncRow{})

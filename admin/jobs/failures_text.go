@@ -19,7 +19,7 @@ const maxListedFailures = 10
 func (c emailComposer) composeFailureEmail(o *state.Organization) mail.Message {
 	org, counts := o.Record(), o.SyncCounts()
 	unreported := counts.Failures - counts.Notified
-	rows, active := findNewestFailures(o, unreported)
+	rows, active := findNewestUnreportedFailures(o, unreported)
 	email := mail.Message{
 		ID:           fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures),
 		To:           org.RootEmail,
@@ -71,10 +71,10 @@ func (c emailComposer) formatFailedDeactivations(rows []*directory.SyncRow) []st
 	return text
 }
 
-// findNewestFailures returns the most recent unreported failures, newest first. It also returns one unreported failed
+// findNewestUnreportedFailures returns the most recent unreported failures, newest first. It also returns one unreported failed
 // deactivation for each user who is still active, even if many newer failures followed. It stops searching once it has
 // found more than maxListedFailures such users.
-func findNewestFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
+func findNewestUnreportedFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
 	for row := range o.SyncLog() {
 		if unreported == 0 || len(active) > maxListedFailures {
 			break

@@ -55,8 +55,8 @@ func (env *testEnv) resetLedger(level uint64) {
 	})
 }
 
-// failAsUnavailable is a proposal hook that fails every command as if there were no leader.
-func failAsUnavailable(command.Command) error {
+// returnUnavailableError is a proposal hook that fails every command as if there were no leader.
+func returnUnavailableError(command.Command) error {
 	return directory.Unavailable(time.Second, nil, "no leader")
 }
 

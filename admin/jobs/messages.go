@@ -87,7 +87,7 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 		"{issuer}", c.findIssuer(o, m)).Replace
 	render := func(text string) string { return fill(c.Text(text)) }
 	var emails []mail.Message
-	owners, to := ownerEmails(o, m.At), slices.Clone(n.to(c, org, m))
+	owners, to := findOwnerEmails(o, m.At), slices.Clone(n.to(c, org, m))
 	if slices.Contains(to, "") { // The root user's email address is empty if there is no root user. Notify the owners instead.
 		to = append(to, owners...)
 	}
@@ -163,9 +163,9 @@ func (c emailComposer) composeRegionEmails(m *directory.Message) (emails []mail.
 // maxOwners limits the number of owners who receive an email.
 const maxOwners = 10
 
-// ownerEmails returns the root user's email address. If the organization has no root user, it returns the addresses
+// findOwnerEmails returns the root user's email address. If the organization has no root user, it returns the addresses
 // of users with the owner role.
-func ownerEmails(o *state.Organization, now directory.Time) (addresses []string) {
+func findOwnerEmails(o *state.Organization, now directory.Time) (addresses []string) {
 	if root := o.Record().RootEmail; root != "" {
 		return []string{root}
 	}

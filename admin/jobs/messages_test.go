@@ -41,7 +41,7 @@ func (env *testEnv) render(m *directory.Message) (to []string, subject, text str
 func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
-	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
 	env.createConnection("acme", "idp", 0)
 	env.MustApply("acme", &command.PutConnectionRequest{
 		ID: "r1", Connection: "idp2",
@@ -156,7 +156,7 @@ func TestEmails_includeOnlyRelevantReviewNote(t *testing.T) {
 }
 
 // Only the user's previous email address is notified, because the new one may belong to a stranger.
-func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
+func TestEmailChange_notifiesOnlyPreviousAddress(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
 	emails := env.newComposer().composeEmails(env.FSM.View(), &directory.Message{
@@ -176,10 +176,10 @@ func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 
 // Recipients other than the owner are advised to contact the owner. Break-glass addresses also get a link to the
 // break-glass sign-in page.
-func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
+func TestEmails_adviseOtherRecipientsToContactOwner(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
-	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
 	const signIn, people, emergency = "https://us.example.com/console/acme/sign-in", "https://us.example.com/console/acme/people", "https://us.example.com/login/emergency"
 	for _, tc := range []struct {
 		kind            directory.MessageKind
@@ -224,7 +224,7 @@ func TestEmails_distinguishActorFromOtherRecipients(t *testing.T) {
 		Active: true, UserName: "rosa@acme.example", UserNameKey: "rosa@acme.example", DisplayName: "Rosa Lind",
 		Emails: []string{"rosa@acme.example"}, Attributes: "{}",
 	}})
-	env.setBreakGlass("acme", "rosa@acme.example") // the operator also makes Rosa the root user
+	env.setBreakGlassEmails("acme", "rosa@acme.example") // the operator also makes Rosa the root user
 	for i, tc := range []struct {
 		actor string
 		do    command.Payload

@@ -22,7 +22,7 @@ func TestGauges(t *testing.T) {
 		SecretExpires:      toLedgerTime(env.Now())})
 	env.Advance(90 * time.Second)
 	env.createConnection("acme", "unknown", 0)
-	env.setBreakGlass("acme", "", "ana@acme.example")
+	env.setBreakGlassEmails("acme", "", "ana@acme.example")
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(NewGauges(env, env.Now))
 	values := gatherGauges(t, registry)

@@ -247,9 +247,9 @@ func (o *outbox) dequeue(ctx context.Context, q *queue) *delivery {
 func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err error) {
 	switch d.Kind {
 	case directory.MessageSetup:
-		return o.deliverLink(o.Setup != nil, func() error { return o.Setup(ctx, d.Organization, d.Subject) })
+		return o.deliverLinkEmail(o.Setup != nil, func() error { return o.Setup(ctx, d.Organization, d.Subject) })
 	case directory.MessageRootEmailChanged:
-		return o.deliverLink(o.Moved != nil, func() error { return o.Moved(ctx, d.Organization, d.Seq) })
+		return o.deliverLinkEmail(o.Moved != nil, func() error { return o.Moved(ctx, d.Organization, d.Seq) })
 	case directory.MessageLogout:
 	default:
 		return o.deliverEmails(ctx, d)
@@ -266,8 +266,8 @@ func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err 
 	return outcomeDelivered, err
 }
 
-// deliverLink emails a link to one recipient, unless the link would no longer work.
-func (o *outbox) deliverLink(configured bool, send func() error) (outcome string, err error) {
+// deliverLinkEmail emails a link to one recipient, unless the link would no longer work.
+func (o *outbox) deliverLinkEmail(configured bool, send func() error) (outcome string, err error) {
 	if o.Mailer == nil || !configured {
 		return outcomeNotSent, nil
 	}

@@ -108,7 +108,7 @@ func (env *testEnv) runOutbox(o *outbox) {
 
 func (env *testEnv) countPendingMessages() int { return env.FSM.View().MessageCount() }
 
-func (env *testEnv) setBreakGlass(org directory.OrganizationID, root string, addresses ...string) {
+func (env *testEnv) setBreakGlassEmails(org directory.OrganizationID, root string, addresses ...string) {
 	env.Helper()
 	env.MustApply(org, &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: string(org), Name: "The " + string(org), RootEmail: root, Profile: directory.ProfileInterop,
@@ -131,8 +131,8 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 	defer env.startMailServer()()
 	env.createOrganization("acme", "rosa@acme.example")
 	o := env.newOutbox(nil)
-	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "rosa@acme.example")
-	env.setBreakGlass("acme", "rosa@acme.example", "bo@acme.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "ana@acme.example", "rosa@acme.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "bo@acme.example")
 	for range 5 {
 		env.runOutbox(o)
 		env.Advance(time.Second)
@@ -152,7 +152,7 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 
 // When an email address is set up for local sign-in, its enrollment email is retried until the mail server accepts it.
 // The email is dropped if the address is no longer eligible.
-func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
+func TestOutbox_retriesEnrollmentWhileRecipientIsEligible(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
 	var calls []string
@@ -173,7 +173,7 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 		env.Advance(time.Second)
 		return env.countPendingMessages() == 0
 	})
-	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "ana@acme.example")
 	eventually(t, "the second address is processed", func() bool {
 		env.runOutbox(o)
 		env.Advance(time.Second)
@@ -221,7 +221,7 @@ func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "")
 	for i := range command.MaxMessageIDs + 1 {
-		env.setBreakGlass("acme", "", fmt.Sprintf("a%d@acme.example", i%2))
+		env.setBreakGlassEmails("acme", "", fmt.Sprintf("a%d@acme.example", i%2))
 	}
 	env.createApplications("shop")
 	env.queueLogouts("shop", 1)
@@ -261,7 +261,7 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	for number := range int64(2) {
 		running.Go(func() { node(number + 1).Run(ctx) })
 	}
-	env.SetBeforeApplyHook(failAsUnavailable)
+	env.SetBeforeApplyHook(returnUnavailableError)
 	leader.Store(1)
 	eventually(t, "the first leader delivers", func() bool { return len(shop.receivedSIDs()) == 20 })
 	leader.Store(2)
@@ -291,7 +291,7 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 	env.createApplications("slow", "quick")
 	env.queueLogouts("slow", 50)
 	sids := env.queueLogouts("quick", 50)
-	env.setBreakGlass("acme", "", "ana@acme.example")
+	env.setBreakGlassEmails("acme", "", "ana@acme.example")
 	deps := env.deps()
 	deps.Logout = newLogoutFunc(map[directory.ApplicationID]*receiver{"slow": slow, "quick": quick})
 	c := newFastScheduler(deps)
@@ -361,7 +361,7 @@ func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
 	var log strings.Builder
 	env.createOrganization("acme", "rosa@acme.example")
 	o := env.newOutbox(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
-	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "ana@acme.example")
 	for range 60 {
 		env.runOutbox(o)
 		env.Advance(time.Second)
@@ -396,7 +396,7 @@ func TestOutbox_abandonsRejectedRecipientAfterTwoDays(t *testing.T) {
 	env.createOrganization("acme", "rosa@acme.example")
 	var log strings.Builder
 	o := env.newOutbox(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
-	env.setBreakGlass("acme", "rosa@acme.example", "gone@acme.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "gone@acme.example")
 	for range 47 * 12 {
 		env.runOutbox(o)
 		env.Advance(5 * time.Minute)

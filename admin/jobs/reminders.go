@@ -22,7 +22,7 @@ func (r reminderJob) run(ctx context.Context) error {
 	now := toLedgerTime(r.Now())
 	var errs []error
 	for connection := range view.AllConnections() {
-		due := connection.DueReminderCount(now)
+		due := connection.CountDueReminders(now)
 		if !connection.Enabled || due <= connection.Reminded {
 			continue
 		}

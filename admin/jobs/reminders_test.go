@@ -80,7 +80,7 @@ func TestReminders_requireLedgerAndLeadership(t *testing.T) {
 	env.createOrganization("acme", "rosa@acme.example")
 	env.createConnection("acme", "idp", toLedgerTime(env.Now().Add(fullDay)))
 	r := reminderJob{env.deps()}
-	env.SetBeforeApplyHook(failAsUnavailable)
+	env.SetBeforeApplyHook(returnUnavailableError)
 	if err := r.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("with the ledger unavailable, run returned %v", err)
 	}

@@ -53,7 +53,7 @@ func TestOutbox_retriesUntilMailQuotaResets(t *testing.T) {
 			})
 		}
 	})
-	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "ana@acme.example")
 	for range 19 * 60 {
 		env.Advance(time.Minute)
 		env.runOutbox(o)

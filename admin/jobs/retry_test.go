@@ -40,8 +40,8 @@ func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 	env.createOrganization("acme", "rosa@acme.example")
 	env.createOrganization("beta", "bo@beta.example")
 	o := env.newOutbox(nil)
-	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "gone@acme.example")
-	env.setBreakGlass("beta", "bo@beta.example", "bea@beta.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "ana@acme.example", "gone@acme.example")
+	env.setBreakGlassEmails("beta", "bo@beta.example", "bea@beta.example")
 	env.runOutbox(o)
 	env.checkRecipients("at once", "bea@beta.example", "bo@beta.example", "rosa@acme.example")
 	for range 12 * 60 {
@@ -121,7 +121,7 @@ func TestEmails_limitRetriesOfUnconfirmedDeliveries(t *testing.T) {
 	env.address = address
 	env.createOrganization("acme", "rosa@acme.example")
 	o, f := env.newOutbox(nil), &failureNotifier{Deps: env.deps()}
-	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	env.setBreakGlassEmails("acme", "rosa@acme.example", "ana@acme.example")
 	env.addFailures("acme", directory.SyncRow{})
 	for range 24 * 60 {
 		env.Advance(time.Minute)

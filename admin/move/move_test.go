@@ -128,7 +128,7 @@ func newSourceCluster(t *testing.T, extraUsers int) *cluster {
 
 func (c *cluster) view() *state.View { return c.log.FSM.View() }
 
-func (c *cluster) approveMove(to *cluster) {
+func (c *cluster) requestAndConsentToMove(to *cluster) {
 	must(c.requestMove(c.t.Context(), operator, toAPIDestination(to.localCluster())))
 	must(c.giveConsent(c.t.Context(), owner, api.MoveConsent{Region: to.Region.ID}))
 }
@@ -146,7 +146,7 @@ func (c *cluster) writeArchive(order api.ArchiveOrder) []byte {
 
 // createFinalArchive approves a move to another cluster, freezes the organization, and returns its final archive.
 func (c *cluster) createFinalArchive(to *cluster) []api.Envelope {
-	c.approveMove(to)
+	c.requestAndConsentToMove(to)
 	must(c.freezeOrganization(c.t.Context(), operator, none))
 	return parseEnvelopes(c.writeArchive(api.ArchiveOrder{}))
 }
@@ -311,7 +311,7 @@ func TestMove_requiresOwnerConsent(t *testing.T) {
 	wantError(t, "must consent to the move first")(us.unfreezeOrganization(ctx, operator, none))
 	wantError(t, "the operator's API keys cannot")(us.giveConsent(ctx, operator, api.MoveConsent{Region: "eu"}))
 	wantError(t, "no move to")(us.giveConsent(ctx, owner, api.MoveConsent{Region: "ch"}))
-	us.approveMove(eu)
+	us.requestAndConsentToMove(eu)
 	wantError(t, "cancel it first")(us.requestMove(ctx, operator,
 		toAPIDestination(newCluster(t, "ch", "three").localCluster())))
 	must(us.cancelMove(ctx, owner, none))
@@ -366,7 +366,7 @@ func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 	must(two.importArchive(one.createFinalArchive(two)))
 	two.moveTo(three)
 	wantError(t, "has moved from this cluster")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
-	three.approveMove(one)
+	three.requestAndConsentToMove(one)
 	if three.log.MustApply(acme, &command.DeleteOrganization{}); three.view().Tombstone(acme).Arrived == 0 {
 		t.Error("a backup from before the arrival could be restored")
 	}
@@ -389,7 +389,7 @@ func TestMove_isRejectedInQuietMode(t *testing.T) {
 
 func TestArchive_sendsOnlyChangedParts(t *testing.T) {
 	one, two := newSourceCluster(t, 10_000), newCluster(t, "us", "two")
-	one.approveMove(two)
+	one.requestAndConsentToMove(two)
 	first := parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))
 	if arrival := must(two.importArchive(first)); arrival.Outcome != "checked" || two.describe() != "nothing" {
 		t.Errorf("an archive that is not final: %+v", arrival)
@@ -500,7 +500,7 @@ func TestArchive_golden(t *testing.T) {
 	}
 	for _, file := range files {
 		two := destination()
-		two.Keyring = two.Keyring.Rotate()
+		two.Keyring = two.Keyring.WithNewActiveKey()
 		if _, err := two.importArchive(parseEnvelopes(must(os.ReadFile(file)))); err != nil ||
 			two.describe() != fullDescription {
 			t.Errorf("%s: %v; %s", file, err, two.describe())

@@ -57,7 +57,7 @@ func TestDelete_canBeUndoneWithoutDataLoss(t *testing.T) {
 	}
 }
 
-func TestRecover_canBeUndoneForDeletedOrganization(t *testing.T) {
+func TestRecover_canBeUndoneAfterRestoringDeletedOrganization(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.describeState(), w.takeBackup()
 	w.changeEveryResource()
@@ -84,7 +84,7 @@ func TestRecover_findsDeletedOrganizationBySlug(t *testing.T) {
 	w.wantState(before)
 }
 
-func TestRecover_invalidatesLogEntryCursor(t *testing.T) {
+func TestRecover_invalidatesFeedCursorAtLogEntry(t *testing.T) {
 	w := newWorld(t)
 	feed := events.New(w.Ledger)
 	want := events.ReadOptions{Size: 1000, Logs: true}
@@ -130,7 +130,7 @@ func TestDelete_rejectsWritesWhileSavingCopy(t *testing.T) {
 	}
 }
 
-func TestDelete_savesNewCopyIfFreezeExpired(t *testing.T) {
+func TestDelete_savesNewCopyAfterFreezeExpires(t *testing.T) {
 	w := newWorld(t)
 	saved := 0
 	w.Write = func(to io.Writer, view *state.View) (err error) {
@@ -226,7 +226,7 @@ func TestRecover_keepsSecurityChangesIfCopyIsMissing(t *testing.T) {
 	}
 }
 
-func TestRecover_holdsBackSensitiveItemsAtLevel9(t *testing.T) {
+func TestRecover_requiresOptInForSensitiveItemsAtLevel9(t *testing.T) {
 	w := newWorldAtLevel(t, command.Level9)
 	w.changeWebhook(func(h *command.PutWebhook) { h.Attributes = []string{"title"} })
 	before, name := w.describeState(), w.takeBackup()

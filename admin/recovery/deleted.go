@@ -45,10 +45,10 @@ func findTombstone(view *state.View, name string) (*directory.Tombstone, error) 
 	}
 }
 
-// undelete recreates a deleted organization from its saved copy, or from the backup if there is no copy. The data is
+// restoreDeletedOrganization recreates a deleted organization from its saved copy, or from the backup if there is no copy. The data is
 // written in parts. If the deadline passes first, undelete records how many parts remain and returns a view without the
 // organization.
-func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
+func (r *recovery) restoreDeletedOrganization(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
 	id := then.Record().ID
 	if refusal := now.LatestMove(id).CheckWritable(); refusal != nil {
 		return nil, refusal
@@ -65,7 +65,7 @@ func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *sta
 		}
 		r.copy = tombstone.Copy
 		fork, o := saved.region.ForkOrganization(saved.Organization)
-		return r.recreate(ctx, fork, o, now)
+		return r.recreateOrganization(ctx, fork, o, now)
 	}
 	if len(r.Parts) > 0 {
 		return nil, directory.Errorf(directory.KindInvalid, "parts", "a deleted organization can only be restored in full")
@@ -76,7 +76,7 @@ func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *sta
 	r.WithoutUndo = true // A deleted organization has no current state to back up.
 	fork, o := then.region.ForkOrganization(then.Organization)
 	r.result.Doubts = applyTombstone(fork, o, tombstone, now)
-	return r.recreate(ctx, fork, o, now)
+	return r.recreateOrganization(ctx, fork, o, now)
 }
 
 // openCopy returns the saved copy of a deleted organization. The ok result is false if no copy was saved or the copy
@@ -99,8 +99,8 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 	return saved, err == nil, err
 }
 
-// recreate writes a draft organization to the ledger in parts, and then creates the organization with a single command.
-func (r *recovery) recreate(
+// recreateOrganization writes a draft organization to the ledger in parts, and then creates the organization with a single command.
+func (r *recovery) recreateOrganization(
 	ctx context.Context, fork *state.State, o *state.Organization, now *state.View,
 ) (*state.View, error) {
 	id := o.Record().ID

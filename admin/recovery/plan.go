@@ -40,7 +40,7 @@ var parts = []struct {
 	{"brand", (*planner).restoreBrand, (*planner).removeBrand},
 	{"credentials", (*planner).restoreCredentials, (*planner).removeCredentials},
 	{"schemas", (*planner).restoreSchemas, (*planner).removeSchemas},
-	{"people", (*planner).restoreUsers, (*planner).removeUsers},
+	{"people", (*planner).restoreUsers, (*planner).revertManualUserChanges},
 	{"teams", (*planner).restoreTeams, (*planner).removeTeams},
 	{"rules", (*planner).restoreMappings, nil},
 	{"roles", (*planner).restoreGrants, (*planner).removeGrants},

@@ -287,7 +287,7 @@ func TestRecover_keepsRevocationsOfDeletedOrganization(t *testing.T) {
 	w.wantState(before)
 }
 
-func TestRecover_dropsFormerPrivilegedAccounts(t *testing.T) {
+func TestRecover_omitsFormerRootAndBreakGlassAccounts(t *testing.T) {
 	w := newWorld(t)
 	fields := command.OrganizationFields(w.organization().Record().OrganizationFields)
 	fields.RootEmail = "old@acme.example"

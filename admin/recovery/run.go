@@ -77,7 +77,7 @@ func (r *recovery) run(ctx context.Context) error {
 	if o, exists := view.Organization(then.Record().ID); exists {
 		err = checkSameOrigin(then.Organization, o)
 	} else {
-		view, err = r.undelete(ctx, readCtx, then, view)
+		view, err = r.restoreDeletedOrganization(ctx, readCtx, then, view)
 	}
 	if err != nil || r.result.Remaining > 0 || r.copy == r.result.Backup.Name {
 		return err
@@ -218,7 +218,7 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 		return now
 	}
 	if err == nil && !r.preview {
-		if r.err = r.takeUndoBackup(ctx, now.region); r.err != nil {
+		if r.err = r.takeBackupForUndo(ctx, now.region); r.err != nil {
 			return now
 		}
 		view, err = r.commit(ctx, now.region, s.payload)
@@ -284,9 +284,9 @@ func (r *recovery) commit(ctx context.Context, view *state.View, p command.Paylo
 	return r.service.Viewer.View(ctx, state.AtLeast(result.Seq))
 }
 
-// takeUndoBackup takes a backup before the first step, so that the recovery can be undone. If the organization was just
+// takeBackupForUndo takes a backup before the first step, so that the recovery can be undone. If the organization was just
 // recreated from a copy, that copy serves as the backup. No backup is taken in quiet mode.
-func (r *recovery) takeUndoBackup(ctx context.Context, now *state.View) error {
+func (r *recovery) takeBackupForUndo(ctx context.Context, now *state.View) error {
 	switch {
 	case r.WithoutUndo:
 	case r.copy != "":

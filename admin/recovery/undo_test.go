@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestRecover_restoresTeamSharingGroupName(t *testing.T) {
+func TestRecover_restoresTeamWithSameNameAsGroup(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
 	name := w.takeBackup()
@@ -38,7 +38,7 @@ func TestRecover_undoPreservesDeletedUserData(t *testing.T) {
 	}
 }
 
-func TestRecover_holdsBackKeyWithRevokedCreator(t *testing.T) {
+func TestRecover_requiresOptInForKeyWithRevokedCreator(t *testing.T) {
 	for _, selected := range [][]string{nil, {"child"}} {
 		w := newWorld(t)
 		fields := directory.KeyFields{
@@ -124,7 +124,7 @@ func TestRecover_restoresTeamNamedAfterDeletedGroup(t *testing.T) {
 	}
 }
 
-func TestRecover_frozenOrganizationErrorMentionsMove(t *testing.T) {
+func TestRecover_mentionsMoveIfOrganizationIsFrozen(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
 	destination := directory.Cluster{

@@ -65,8 +65,8 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	}
 }
 
-// removeUsers reverses the manual changes that activated, restored or invited users since the backup.
-func (p *planner) removeUsers() {
+// revertManualUserChanges reverses the manual changes that activated, restored or invited users since the backup.
+func (p *planner) revertManualUserChanges() {
 	activated := p.findManuallyActivatedUsers()
 	for user := range p.now.AllUsers() {
 		old, deleted := p.findUserInBackup(user.ID)
@@ -117,7 +117,7 @@ func newUserStep(change string, user *directory.User, payload command.Payload) s
 	s.widens = newAccessGainCheck(user.ID)
 	_, replaces := payload.(*command.ReplaceUser)
 	return s.withFields(func(org orgView) []fieldValue {
-		access := accessOf(org, user.ID)
+		access := deriveUserAccess(org, user.ID)
 		var roles, teams []string
 		for _, role := range access.Roles {
 			roles = append(roles, string(role))
@@ -136,7 +136,7 @@ func newUserStep(change string, user *directory.User, payload command.Payload) s
 	})
 }
 
-func accessOf(org orgView, id directory.ResourceID) directory.Access {
+func deriveUserAccess(org orgView, id directory.ResourceID) directory.Access {
 	user, ok := org.User(id)
 	if !ok {
 		return directory.Access{}
@@ -148,7 +148,7 @@ func accessOf(org orgView, id directory.ResourceID) directory.Access {
 // before.
 func newAccessGainCheck(id directory.ResourceID) func(before, after orgView) bool {
 	return func(before, after orgView) bool {
-		had, has := accessOf(before, id), accessOf(after, id)
+		had, has := deriveUserAccess(before, id), deriveUserAccess(after, id)
 		newRole := func(role directory.RoleID) bool { return !slices.Contains(had.Roles, role) }
 		newTeam := func(team directory.TeamAccess) bool {
 			return !slices.ContainsFunc(had.Teams, func(t directory.TeamAccess) bool {

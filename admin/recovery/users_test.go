@@ -12,7 +12,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestRecover_adoptedUserStaysDeletedAfterDeprovisioning(t *testing.T) {
+func TestRecover_skipsInvitedUserDeletedByIdP(t *testing.T) {
 	for _, deletion := range []string{"none", "with a copy", "without a copy"} {
 		t.Run(deletion, func(t *testing.T) {
 			w := newWorld(t)
@@ -177,7 +177,7 @@ func TestRecover_exactModeRestoresTeamWithReusedName(t *testing.T) {
 	w.wantState(ruined)
 }
 
-func TestRecover_unselectedStepsDoNotStarveOthers(t *testing.T) {
+func TestRecover_skippedStepsDoNotExhaustTimeout(t *testing.T) {
 	const leavers = 40
 	w := newWorld(t)
 	id := func(i int) directory.ResourceID { return directory.ResourceID("leaver" + strconv.Itoa(i)) }

@@ -88,14 +88,14 @@ func (w *world) replaceUser(name, title string, active bool) {
 
 // A deactivated user stays deactivated even if the receiver drops duplicates. This works because the early copy of the
 // event has its own ID, and the event is later sent again in order.
-func TestWebhook_deactivationSurvivesDeduplication(t *testing.T) {
+func TestWebhook_userStaysDeactivatedIfReceiverDropsDuplicates(t *testing.T) {
 	w := newWorld(t)
 	d, r := newDedupReceiver(t)
 	poison := map[string]bool{"poison": true, "venom": true}
 	d.reject = func(e api.Event) bool { return poison[e.User.ID] }
 	w.createUser("ada")
 	w.createUser("alan")
-	w.create(t, r, "user.")
+	w.createWebhook(t, r, "user.")
 	w.createUser("poison")
 	w.replaceUser("ada", "Ada", true) // this event reports Ada as active
 	w.replaceUser("alan", "Alan", true)
@@ -130,7 +130,7 @@ func TestWebhook_expeditedEventIDIsValidCursor(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	w.createUser("ada")
-	w.create(t, &receiver{Server: server}, "user.")
+	w.createWebhook(t, &receiver{Server: server}, "user.")
 	w.createUser("poison")
 	w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
 	w.startSenders(t)
@@ -170,7 +170,7 @@ func newFixedResponseReceiver(t *testing.T, status int, header ...string) (*rece
 func TestWebhook_pausesAfter410Response(t *testing.T) {
 	w := newWorld(t)
 	r, requests := newFixedResponseReceiver(t, http.StatusGone)
-	created := w.create(t, r, "user.")
+	created := w.createWebhook(t, r, "user.")
 	call := api.Call{Organization: acme, ID: created.ID}
 	w.createUser("ada")
 	w.startSenders(t)
@@ -229,7 +229,7 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 			w := newWorld(t)
 			r, requests := newFixedResponseReceiver(t, c.status, "Retry-After", c.after)
 			w.createUser("ada")
-			created := w.create(t, r, "user.")
+			created := w.createWebhook(t, r, "user.")
 			call := api.Call{Organization: acme, ID: created.ID}
 			w.createUser("alan")
 			stop := w.startStoppableSenders(t)
@@ -274,7 +274,7 @@ func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	target := newReceiver(t)
 	r, _ := newFixedResponseReceiver(t, http.StatusMovedPermanently, "Location",
 		strings.Replace(target.URL, "//", "//us:er@", 1)+"/events?key=1")
-	created := w.create(t, r)
+	created := w.createWebhook(t, r)
 	delivery, err := w.SendTestEvent(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
 	if err != nil || delivery.Status != http.StatusMovedPermanently ||
 		delivery.Problem != "redirected to "+target.URL+"/events" {
@@ -286,7 +286,7 @@ func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 // URL can still be paused.
 func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
-	created := w.create(t, r)
+	created := w.createWebhook(t, r)
 	for _, address := range []string{
 		strings.Replace(r.URL, "//", "//user:password@", 1) + "/events", strings.Replace(r.URL, "//", "//user@", 1),
 	} {
@@ -335,7 +335,7 @@ func TestWebhook_signsRawBody(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	w.createUser("ada")
-	created := w.create(t, &receiver{Server: server}, "user.")
+	created := w.createWebhook(t, &receiver{Server: server}, "user.")
 	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(string(created.Secret), "whsec_"))
 	if err != nil {
 		t.Fatal(err)

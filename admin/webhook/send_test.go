@@ -141,7 +141,7 @@ func (w *world) startStoppableSenders(t *testing.T) (stop func()) {
 	return stop
 }
 
-func (w *world) create(t *testing.T, r *receiver, types ...string) api.CreatedWebhook {
+func (w *world) createWebhook(t *testing.T, r *receiver, types ...string) api.CreatedWebhook {
 	t.Helper()
 	created, err := w.Create(t.Context(), w.call, api.WebhookFields{Name: "Product", URL: r.URL, Types: types})
 	if err != nil {
@@ -164,7 +164,7 @@ func (w *world) createUser(name string) {
 func TestWebhook_deliversInOrder(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	w.createUser("before")
-	created := w.create(t, r, "user.")
+	created := w.createWebhook(t, r, "user.")
 	w.startSenders(t)
 	w.createUser("ada")
 	w.createUser("alan")
@@ -202,7 +202,7 @@ func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
 		}
 		return 0
 	}
-	created := w.create(t, r, "user.")
+	created := w.createWebhook(t, r, "user.")
 	w.createUser("poison")
 	for i := range 250 {
 		w.createUser("p" + strconv.Itoa(i))
@@ -248,7 +248,7 @@ func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 		}
 		return 0
 	}
-	w.create(t, r, "user.")
+	w.createWebhook(t, r, "user.")
 	w.createUser("ada")
 	var reads atomic.Int32
 	w.Events = events.New(hookedViewer{w.ledger, func() {
@@ -262,7 +262,7 @@ func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 
 // If the receiver rejects one expedited event, the expedited events for other users are still sent. Expedited attempts
 // appear in the delivery log.
-func TestWebhook_keepsExpeditingAfterRejection(t *testing.T) {
+func TestWebhook_expeditesOtherEventsAfterOneIsRejected(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	healed := false
 	r.reject = func(e api.Event) int {
@@ -271,7 +271,7 @@ func TestWebhook_keepsExpeditingAfterRejection(t *testing.T) {
 		}
 		return 0
 	}
-	created := w.create(t, r, "user.deleted")
+	created := w.createWebhook(t, r, "user.deleted")
 	for _, name := range []string{"poison", "ill", "ada"} {
 		w.createUser(name)
 		w.ledger.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(name)})
@@ -301,7 +301,7 @@ func TestWebhook_newLeaderKeepsBackoff(t *testing.T) {
 		tries <- time.Now()
 		return http.StatusInternalServerError
 	}
-	w.create(t, r, "user.")
+	w.createWebhook(t, r, "user.")
 	w.createUser("ada")
 	ctx, cancel := context.WithCancel(t.Context())
 	if err := w.Run(ctx, func() bool { return true }); err != nil {
@@ -326,8 +326,8 @@ func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
 	w := newWorld(t)
 	down := newReceiver(t)
 	up := newReceiver(t)
-	w.create(t, down)
-	w.create(t, up, "user.created")
+	w.createWebhook(t, down)
+	w.createWebhook(t, up, "user.created")
 	down.Close()
 	w.startSenders(t)
 	w.createUser("ada")
@@ -338,7 +338,7 @@ func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
 // rejected.
 func TestWebhook_supportsRotationAndReplay(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
-	created := w.create(t, r, "user.created")
+	created := w.createWebhook(t, r, "user.created")
 	call := api.Call{Organization: acme, ID: created.ID}
 	w.startSenders(t)
 	w.createUser("ada")

@@ -31,7 +31,7 @@ func TestHistory_limitsItsSize(t *testing.T) {
 	}
 }
 
-func TestHistory_blocksUntilIndexIsReached(t *testing.T) {
+func TestHistory_awaitBlocksUntilIndexIsReached(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var h History
 		time.AfterFunc(time.Second, func() { h.Add(Checkpoint{Index: 1}) })

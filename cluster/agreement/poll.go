@@ -29,8 +29,8 @@ const (
 
 func quorumSize(voters int) int { return voters/2 + 1 }
 
-// count returns the number of voters that reported sum.
-func (p Poll) count(sum Sum) (n int) {
+// countVotesFor returns the number of voters that reported sum.
+func (p Poll) countVotesFor(sum Sum) (n int) {
 	for _, v := range p.Votes {
 		if v.Known && v.Sum == sum {
 			n++
@@ -45,9 +45,9 @@ func (p Poll) differsFromOwn(v Vote) bool { return v.Known && v.Sum != p.Own }
 func (p Poll) Verdict() Verdict {
 	need := quorumSize(len(p.Votes))
 	switch {
-	case p.count(p.Own) >= need:
+	case p.countVotesFor(p.Own) >= need:
 		return Confirmed
-	case slices.ContainsFunc(p.Votes, func(v Vote) bool { return v.Known && p.count(v.Sum) >= need }):
+	case slices.ContainsFunc(p.Votes, func(v Vote) bool { return v.Known && p.countVotesFor(v.Sum) >= need }):
 		return Outvoted
 	case slices.ContainsFunc(p.Votes, p.differsFromOwn):
 		return Split
@@ -94,5 +94,5 @@ func (p Poll) NextVoterToDemote(down []string) string {
 	if len(differing) == 0 || responding-1 < quorumSize(len(p.Votes)-1) {
 		return silent[max(0, slices.IndexFunc(silent, func(voter string) bool { return slices.Contains(down, voter) }))]
 	}
-	return slices.MaxFunc(differing, func(a, b Vote) int { return p.count(a.Sum) - p.count(b.Sum) }).Voter
+	return slices.MaxFunc(differing, func(a, b Vote) int { return p.countVotesFor(a.Sum) - p.countVotesFor(b.Sum) }).Voter
 }

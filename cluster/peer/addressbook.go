@@ -83,9 +83,9 @@ type endpoint struct {
 	err           error
 }
 
-// endpoints returns a channel that yields a node's possible endpoints, most likely first. Cached endpoints are sent
+// resolveEndpoints returns a channel that yields a node's possible endpoints, most likely first. Cached endpoints are sent
 // immediately, followed by the results of new DNS lookups. The channel is closed after the last endpoint.
-func (b *addressBook) endpoints(ctx context.Context, to Address) <-chan endpoint {
+func (b *addressBook) resolveEndpoints(ctx context.Context, to Address) <-chan endpoint {
 	candidates := []string{to.Host}
 	if last := b.lastAddress(to.ID); last != "" && last != to.Host {
 		candidates = []string{last, to.Host}

@@ -58,7 +58,7 @@ func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 }
 
 // The system resolver tries the second name server after five seconds, by which time the dial has timed out.
-func TestDial_reusesDNSResultThatArrivedLate(t *testing.T) {
+func TestDial_cachesLateDNSResponse(t *testing.T) {
 	release := make(chan struct{})
 	var lookups atomic.Int64
 	eu := newTestCA(t, "eu")

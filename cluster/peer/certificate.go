@@ -89,8 +89,8 @@ func newRejectionError(peer string) error {
 	return fmt.Errorf("%s rejected this node's certificate as revoked, expired, or signed by an unknown CA. To fix this, %s", peer, seal.RenewAdvice)
 }
 
-// checkCredentials reloads this node's certificate, key and CA files, and logs an error if they cannot be used.
-func (l *Link) checkCredentials() {
+// reloadCredentials reloads this node's certificate, key and CA files, and logs an error if they cannot be used.
+func (l *Link) reloadCredentials() {
 	credentials := l.config.Credentials
 	err := credentials.Refresh()
 	var distrusted error

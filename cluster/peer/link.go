@@ -280,7 +280,7 @@ func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn
 			}
 		}
 	}
-	found := l.book.endpoints(ctx, to)
+	found := l.book.resolveEndpoints(ctx, to)
 	tried := map[string]bool{}
 	var failed error
 	var waiting []endpoint

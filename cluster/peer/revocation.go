@@ -28,7 +28,7 @@ func (l *Link) recheckCertificates() {
 			return
 		case <-ticker.C:
 		}
-		l.checkCredentials()
+		l.reloadCredentials()
 		authorities := l.config.Credentials.Authorities()
 		for _, conn := range l.activeConns() {
 			tracked := conn.(*trackedConn)

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// admitCandidate makes Raft process a vote request even if the candidate is not a voter in this node's configuration
+// allowUnknownCandidate makes Raft process a vote request even if the candidate is not a voter in this node's configuration
 // (possibly raft issue 472).
 //
 // Raft normally rejects such a request. However, this node may have been down when the candidate was promoted, and only
@@ -17,7 +17,7 @@ import (
 //
 // The workaround is to replace the ID in the request header with the ID of a known voter. Raft uses the ID only for the
 // voter check, and records the vote by server address. Terms and logs are compared as usual.
-func (t *Transport) admitCandidate(rpc raft.RPC) {
+func (t *Transport) allowUnknownCandidate(rpc raft.RPC) {
 	var header *raft.RPCHeader
 	switch args := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
@@ -39,10 +39,10 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 
 var errNotVoter = errors.New("this node is not a voter")
 
-// checkVoter prevents a non-voter from requesting votes. The sender has to check this, because admitCandidate disables
+// checkSenderIsVoter prevents a non-voter from requesting votes. The sender has to check this, because allowUnknownCandidate disables
 // the check on the receiving side. A late TimeoutNow request can turn even a non-voter into a candidate (raft issue
 // 727).
-func (t *Transport) checkVoter(header raft.RPCHeader) error {
+func (t *Transport) checkSenderIsVoter(header raft.RPCHeader) error {
 	isSelf := func(s raft.Server) bool { return s.Suffrage == raft.Voter && string(s.ID) == string(header.ID) }
 	if r := t.raft.Load(); r == nil || !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, isSelf) {
 		return errNotVoter

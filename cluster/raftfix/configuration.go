@@ -6,12 +6,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// GuardConfigurations returns a store that calls onLost when a leader fails to write a configuration entry (raft issue
+// GuardConfigurationWrites returns a store that calls onLost when a leader fails to write a configuration entry (raft issue
 // 726). onLost must stop the node.
 //
 // A leader adopts a new configuration even if it failed to store the entry. It would then count votes using a
 // configuration that is not in any log.
-func (t *Transport) GuardConfigurations(store raft.LogStore, onLost func(error)) raft.LogStore {
+func (t *Transport) GuardConfigurationWrites(store raft.LogStore, onLost func(error)) raft.LogStore {
 	return guardedLog{LogStore: store, transport: t, onLost: onLost}
 }
 

@@ -20,7 +20,7 @@ const (
 func (t *Transport) RequestVote(
 	id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
 ) error {
-	if err := t.checkVoter(args.RPCHeader); err != nil {
+	if err := t.checkSenderIsVoter(args.RPCHeader); err != nil {
 		return err
 	}
 	return retryOnBrokenConn(func() error { return t.Network.RequestVote(id, to, args, resp) })
@@ -30,7 +30,7 @@ func (t *Transport) RequestVote(
 func (t *Transport) RequestPreVote(
 	id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
-	if err := t.checkVoter(args.RPCHeader); err != nil {
+	if err := t.checkSenderIsVoter(args.RPCHeader); err != nil {
 		return err
 	}
 	return retryOnBrokenConn(func() error { return t.Network.RequestPreVote(id, to, args, resp) })

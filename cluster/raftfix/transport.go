@@ -61,7 +61,7 @@ func (t *Transport) receiveLoop() {
 	for {
 		select {
 		case rpc := <-incoming:
-			t.admitCandidate(rpc)
+			t.allowUnknownCandidate(rpc)
 			switch args := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest:
 				t.skipAppliedEntries(args)
@@ -103,7 +103,7 @@ func (t *Transport) call(rpc raft.RPC) raft.RPCResponse {
 func (t *Transport) AppendEntries(
 	id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
-	if err := t.checkTerm(args.Term); err != nil {
+	if err := t.checkStillLeaderInTerm(args.Term); err != nil {
 		return err
 	}
 	return t.Network.AppendEntries(id, to, args, resp)
@@ -114,7 +114,7 @@ func (t *Transport) InstallSnapshot(
 	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
-	if err := t.checkTerm(args.Term); err != nil {
+	if err := t.checkStillLeaderInTerm(args.Term); err != nil {
 		return err
 	}
 	return t.Network.InstallSnapshot(id, to, args, resp, data)

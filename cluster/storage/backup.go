@@ -152,7 +152,7 @@ func VerifyBackupForCluster(r io.Reader, keyring *seal.Keyring, id seal.Identity
 	if err != nil {
 		return BackupSummary{}, err
 	}
-	view, err := fsm.Verify(reader, state.Identity{Region: id.Region, Cluster: id.Cluster})
+	view, err := fsm.VerifySnapshot(reader, state.Identity{Region: id.Region, Cluster: id.Cluster})
 	if err != nil {
 		return BackupSummary{}, fmt.Errorf("verify backup: %w", err)
 	}
@@ -202,7 +202,7 @@ func openBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (*backupRe
 	if err != nil {
 		return nil, label{}, fmt.Errorf("read backup: %w", err)
 	}
-	if err := found.check(id); err != nil {
+	if err := found.checkIdentity(id); err != nil {
 		return nil, label{}, fmt.Errorf("cannot read backup: %w. A backup can only be restored into the cluster that created it", err)
 	}
 	plain, err := newBackupBox(keyring, id).NewReader(in, line)

@@ -51,7 +51,7 @@ func TestReadBackupKeyIDs_includesKeysUsedForSecrets(t *testing.T) {
 		t.Fatal(err)
 	}
 	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Secret: secret})
-	ring := old.Rotate()
+	ring := old.WithNewActiveKey()
 	if keys, err := ReadBackupKeyIDs(bytes.NewReader(mustWriteBackup(t, s.Publish(), ring))); err != nil ||
 		!slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
 		t.Errorf("BackupKeys() = %q, %v; want the old and the active key", keys, err)
@@ -103,7 +103,7 @@ func TestBackup_startsWithPlaintextLabel(t *testing.T) {
 func TestBackup_canBeVerifiedAfterKeyRotation(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	backup := mustWriteBackup(t, newBackupView(t, testIdentity, 10), ring)
-	if _, err := VerifyBackupForCluster(bytes.NewReader(backup), ring.Rotate(), testIdentity); err != nil {
+	if _, err := VerifyBackupForCluster(bytes.NewReader(backup), ring.WithNewActiveKey(), testIdentity); err != nil {
 		t.Error(err)
 	}
 }
@@ -289,7 +289,7 @@ func TestBackup_canContainSingleOrganization(t *testing.T) {
 	}
 	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Organization: id, Secret: secret})
 	s.SetBootstrappedAt(s.Timestamp())
-	view, ring := s.Publish(), old.Rotate()
+	view, ring := s.Publish(), old.WithNewActiveKey()
 	o, _ := view.Organization(id)
 	file := mustWriteBackup(t, view.ExtractOrganization(o), ring)
 	if keys, err := ReadBackupKeyIDs(bytes.NewReader(file)); err != nil ||

@@ -23,7 +23,7 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	path := filepath.Join(dir, nodeFile)
 	raw, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return checkNewDirectory(dir)
+		return checkDirectoryIsNew(dir)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot read the node file: %w", err)
@@ -32,7 +32,7 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	if err != nil {
 		return fmt.Errorf("read %s: %w", path, err)
 	}
-	if err := record.check(id); err != nil {
+	if err := record.checkIdentity(id); err != nil {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
 	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{checkCanDecryptSnapshot, checkCanDecryptLog} {
@@ -60,7 +60,7 @@ func checkCanDecryptSnapshot(dir string, keyring *seal.Keyring, id seal.Identity
 	if err != nil {
 		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
 	}
-	if err := found.check(id); err != nil {
+	if err := found.checkIdentity(id); err != nil {
 		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
 	}
 	if _, err := newSnapshotBox(keyring, id).NewReader(file, line); err != nil {

@@ -51,8 +51,8 @@ func (l label) encode(kind string) []byte {
 	return fmt.Appendf(nil, "domicile %s %d %s\n", kind, labelFormat, raw)
 }
 
-// check returns an error if the file belongs to another region or cluster.
-func (l label) check(id seal.Identity) error {
+// checkIdentity returns an error if the file belongs to another region or cluster.
+func (l label) checkIdentity(id seal.Identity) error {
 	if id.IsSameCluster(seal.Identity{Region: l.Region, Cluster: l.Cluster}) {
 		return nil
 	}

@@ -215,7 +215,7 @@ func TestSealedLog_usesNewKeyAfterRotation(t *testing.T) {
 	closeStorage(t, s)
 
 	oldRing := bench.ring
-	bench.ring = oldRing.Rotate()
+	bench.ring = oldRing.WithNewActiveKey()
 	s = bench.open(t)
 	storeEntries(t, s.Logs, newLogEntries(4, 6, 1))
 	for index, ring := range map[uint64]*seal.Keyring{1: oldRing, 3: oldRing, 4: bench.ring, 6: bench.ring} {

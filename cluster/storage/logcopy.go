@@ -62,7 +62,7 @@ func (j *writeJournal) end() {
 	j.pending = nil
 }
 
-func (j *writeJournal) recordStore(logs []*raft.Log, err error) {
+func (j *writeJournal) recordStoreLogs(logs []*raft.Log, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if c := j.pending; c != nil {
@@ -73,7 +73,7 @@ func (j *writeJournal) recordStore(logs []*raft.Log, err error) {
 	}
 }
 
-func (j *writeJournal) recordDelete(first, last uint64, err error) {
+func (j *writeJournal) recordDeleteRange(first, last uint64, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if c := j.pending; c != nil {

@@ -96,7 +96,7 @@ func (f *logFile) StoreLogs(logs []*raft.Log) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	err := f.store.StoreLogs(logs)
-	f.journal.recordStore(logs, err)
+	f.journal.recordStoreLogs(logs, err)
 	return err
 }
 
@@ -105,7 +105,7 @@ func (f *logFile) DeleteRange(first, last uint64) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	err := f.store.DeleteRange(first, last)
-	f.journal.recordDelete(first, last, err)
+	f.journal.recordDeleteRange(first, last, err)
 	return err
 }
 

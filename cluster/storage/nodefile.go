@@ -51,7 +51,7 @@ func LoadNodeFile(dir string, id seal.Identity) (incarnation string, created boo
 	if err != nil {
 		return "", false, fmt.Errorf("read %s: %w", path, err)
 	}
-	if err := record.check(id); err != nil {
+	if err := record.checkIdentity(id); err != nil {
 		return "", false, fmt.Errorf("%s: %w", dir, err)
 	}
 	return record.Incarnation, false, nil
@@ -72,8 +72,8 @@ func parseNodeFile(raw []byte) (NodeFile, error) {
 	return record, nil
 }
 
-// check returns an error if the data directory does not belong to the node with the given identity.
-func (f NodeFile) check(id seal.Identity) error {
+// checkIdentity returns an error if the data directory does not belong to the node with the given identity.
+func (f NodeFile) checkIdentity(id seal.Identity) error {
 	const advice = "configure the node with its own data directory and certificate"
 	switch {
 	case f.Region != id.Region:
@@ -107,7 +107,7 @@ func ReadNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 		return NodeFile{}, fmt.Errorf("read %s: %w", filepath.Join(dir, nodeFile), err)
 	}
 	id.Node = record.Node
-	if err := record.check(id); err != nil {
+	if err := record.checkIdentity(id); err != nil {
 		return NodeFile{}, fmt.Errorf("%s: %w", dir, err)
 	}
 	return record, nil
@@ -125,7 +125,7 @@ func DisableNodeFile(dir string) error {
 
 func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	record := NewNodeFile(id)
-	if err := checkNewDirectory(dir); err != nil {
+	if err := checkDirectoryIsNew(dir); err != nil {
 		return record, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -134,9 +134,9 @@ func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	return record, record.Write(dir)
 }
 
-// checkNewDirectory checks that a directory without node.json is really new. It returns an error if the directory
+// checkDirectoryIsNew checks that a directory without node.json is really new. It returns an error if the directory
 // contains a log or an interrupted restore.
-func checkNewDirectory(dir string) error {
+func checkDirectoryIsNew(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
 		return errors.New("a restore was interrupted, and this directory may hold the only copy of the region's data. Run 'domicile restore --from-data' to repeat the restore")
 	}

@@ -25,7 +25,7 @@ func TestReseal_reencryptsAllData(t *testing.T) {
 	takeSnapshot(t, s.Snapshots, 5, 1, []byte("older"))
 	takeSnapshot(t, s.Snapshots, 9, 1, []byte(marker))
 	closeStorage(t, s)
-	bench.ring, bench.reseal = bench.ring.Rotate(), true
+	bench.ring, bench.reseal = bench.ring.WithNewActiveKey(), true
 	closeStorage(t, bench.open(t))
 
 	var err error
@@ -62,9 +62,9 @@ func waitUntil(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// filesSealedWith returns the files in dir that contain data sealed with the given key. It scans the raw bytes for
+// findFilesSealedWith returns the files in dir that contain data sealed with the given key. It scans the raw bytes for
 // encryption headers, so it also finds data in bbolt's free pages.
-func filesSealedWith(t *testing.T, dir, key string) (paths []string) {
+func findFilesSealedWith(t *testing.T, dir, key string) (paths []string) {
 	t.Helper()
 	id, _ := hex.DecodeString(key)
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -111,7 +111,7 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 	last := uint64(2 * copyEntries)
 	requireNoError(t, s.Logs.StoreLogs(newLogEntries(1, last, 1)), model.StoreLogs(newLogEntries(1, last, 1)))
 	takeSnapshot(t, s.Snapshots, 9, 1, []byte(marker))
-	if got := filesSealedWith(t, bench.dir, old); len(got) != 2 {
+	if got := findFilesSealedWith(t, bench.dir, old); len(got) != 2 {
 		t.Fatalf("before the rotation, the key is in %v, want the log and the snapshot", got)
 	}
 
@@ -133,12 +133,12 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 		}
 	})
 	for range 3 {
-		bench.ring.Replace(bench.ring.Rotate())
+		bench.ring.Replace(bench.ring.WithNewActiveKey())
 		waitUntil(t, "the disk is resealed", s.IsResealed)
 	}
 	stop.Store(true)
 	writer.Wait()
-	if got := filesSealedWith(t, bench.dir, old); got != nil {
+	if got := findFilesSealedWith(t, bench.dir, old); got != nil {
 		t.Errorf("the old key is still in %v", got)
 	}
 	closeStorage(t, s)
@@ -205,14 +205,14 @@ func TestReseal_waitsForPendingSnapshot(t *testing.T) {
 	_, transport := raft.NewInmemTransport("")
 	sink, err := s.Snapshots.Create(raft.SnapshotVersionMax, 9, 1, raft.Configuration{}, 1, transport)
 	requireNoError(t, err)
-	bench.ring.Replace(bench.ring.Rotate())
+	bench.ring.Replace(bench.ring.WithNewActiveKey())
 	waitUntil(t, "the resealer is waiting or done", func() bool {
 		return s.IsResealed() || strings.Contains(bench.log.String(), "waiting for a snapshot")
 	})
 	_, err = sink.Write([]byte(marker))
 	requireNoError(t, err, sink.Close())
 	waitUntil(t, "the disk is resealed", s.IsResealed)
-	if got := filesSealedWith(t, bench.dir, old); got != nil {
+	if got := findFilesSealedWith(t, bench.dir, old); got != nil {
 		t.Errorf("the old key is still in %v", got)
 	}
 	if _, content := readNewestSnapshot(t, s); string(content) != marker {
@@ -222,13 +222,13 @@ func TestReseal_waitsForPendingSnapshot(t *testing.T) {
 
 // The node stops in the middle of a reseal, with data on disk under both the old and the new key. It then restarts with
 // the old key active.
-func TestReseal_resumesAfterLowSpaceAndRestart(t *testing.T) {
+func TestReseal_resumesAfterInterruption(t *testing.T) {
 	bench := newResealFixture(t)
 	var free atomic.Uint64
 	free.Store(bench.settings.minFree + 1) // enough for writes, but not for a copy
 	bench.settings.DiskSpace = func(string) (uint64, uint64, error) { return free.Load(), 1 << 41, nil }
 	s, first := bench.open(t), bench.ring.ActiveID()
-	bench.ring.Replace(bench.ring.Rotate())
+	bench.ring.Replace(bench.ring.WithNewActiveKey())
 	second := bench.ring.ActiveID()
 	waitUntil(t, "the resealer reports low disk space", func() bool {
 		return strings.Contains(bench.log.String(), "Free up space")
@@ -237,16 +237,16 @@ func TestReseal_resumesAfterLowSpaceAndRestart(t *testing.T) {
 	closeStorage(t, s)
 
 	var err error
-	bench.ring, err = bench.ring.Activate(first)
+	bench.ring, err = bench.ring.WithActiveKey(first)
 	requireNoError(t, err)
 	s = bench.open(t)
 	defer closeStorage(t, s)
-	if s.IsResealed() || filesSealedWith(t, bench.dir, second) == nil {
-		t.Fatalf("Resealed is %t, and the second key is in %v", s.IsResealed(), filesSealedWith(t, bench.dir, second))
+	if s.IsResealed() || findFilesSealedWith(t, bench.dir, second) == nil {
+		t.Fatalf("Resealed is %t, and the second key is in %v", s.IsResealed(), findFilesSealedWith(t, bench.dir, second))
 	}
 	free.Store(1 << 40)
 	waitUntil(t, "the disk is resealed", s.IsResealed)
-	if got := filesSealedWith(t, bench.dir, second); got != nil {
+	if got := findFilesSealedWith(t, bench.dir, second); got != nil {
 		t.Errorf("the second key is still in %v", got)
 	}
 }

@@ -157,7 +157,7 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 	if err != nil {
 		return nil, 0, err
 	}
-	if err := found.check(s.id); err != nil {
+	if err := found.checkIdentity(s.id); err != nil {
 		return nil, 0, err
 	}
 	if !bytes.Equal(line, s.labelLine(meta.Index, meta.Term)) {

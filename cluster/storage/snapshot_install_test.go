@@ -213,7 +213,7 @@ func readNewestSnapshot(t *testing.T, s *Storage) (*raft.SnapshotMeta, []byte) {
 
 // If a follower's uncommitted entries conflict with the leader's snapshot, the follower reinstalls that snapshot
 // forever. Repairing the log at startup must break this loop.
-func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
+func TestRepair_preventsRepeatedSnapshotInstalls(t *testing.T) {
 	leader := startLeader(t, newFixture(t))
 	bench := newFixture(t)
 	s := bench.open(t)

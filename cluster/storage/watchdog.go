@@ -114,7 +114,7 @@ func (w *watchdog) run() {
 		}
 		now := time.Now()
 		if pause := now.Sub(lastTick) - w.tick; pause > w.slow {
-			w.subtractPause(pause)
+			w.subtractProcessPause(pause)
 		}
 		lastTick = now
 		op, d := w.checkCalls(now)
@@ -128,9 +128,9 @@ func (w *watchdog) run() {
 	}
 }
 
-// subtractPause deducts the time that the whole process was paused from each running call, so that the pause is not
+// subtractProcessPause deducts the time that the whole process was paused from each running call, so that the pause is not
 // mistaken for a slow disk.
-func (w *watchdog) subtractPause(pause time.Duration) {
+func (w *watchdog) subtractProcessPause(pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, call := range w.calls {

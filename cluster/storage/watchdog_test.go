@@ -156,7 +156,7 @@ func TestWatchdog_ignoresProcessPause(t *testing.T) {
 	}
 	id := w.begin(OpStoreLogs)
 	resumed := time.Now().Add(12 * time.Second)
-	w.subtractPause(12*time.Second - time.Millisecond)
+	w.subtractProcessPause(12*time.Second - time.Millisecond)
 	if op, d := w.checkCalls(resumed); op != OpStoreLogs || d > w.slow {
 		t.Errorf("%s has been running for %s", op, d)
 	}

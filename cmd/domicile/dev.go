@@ -22,7 +22,7 @@ func newDevCommand() *cobra.Command {
 		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.Validate(); err != nil {
-				return cli.Usagef("%w", err)
+				return cli.UsageErrorf("%w", err)
 			}
 			executable, err := os.Executable()
 			if err != nil {

@@ -98,7 +98,7 @@ func initRegion(dir, region string) error {
 // issueNodeCertificate issues a node certificate signed by the CA in dir, and writes NODE.pem and NODE.key to dir.
 func issueNodeCertificate(dir, node string, hosts []string, write func(string, []byte) error) error {
 	if node == "ca" {
-		return cli.Usagef("the node name 'ca' is reserved for the CA's files (ca.pem and ca.key); choose another name")
+		return cli.UsageErrorf("the node name 'ca' is reserved for the CA's files (ca.pem and ca.key); choose another name")
 	}
 	caCert, err := textfile.Read(filepath.Join(dir, "ca.pem"))
 	if err != nil {

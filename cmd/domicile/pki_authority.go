@@ -29,7 +29,7 @@ func newPKIRotateCACommand() *cobra.Command {
 	nodes := cli.NewIssuerCheck(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if nodes.IsRequested() && !*finish {
-			return cli.Usagef("running nodes can be checked only with --finish")
+			return cli.UsageErrorf("running nodes can be checked only with --finish")
 		}
 		file := filepath.Join(*dir, "ca.pem")
 		authorities, err := seal.LoadAuthorities(file)

@@ -9,7 +9,7 @@ import (
 )
 
 // A note requires level 3 only if its Ignored field is set.
-func TestSyncNote_ignoredFieldRequiresLevelThree(t *testing.T) {
+func TestSyncNote_ignoredFieldRequiresLevel3(t *testing.T) {
 	c := sampleCommand(&command.DeleteUser{ID: "user-1"})
 	_, without := c.EncodeWithLevel()
 	c.Note = &directory.SyncNote{Method: directory.SyncPost, Ignored: []string{"shoeSize", `members[value eq "7"]`}}

@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/command"
 )
 
-func TestProtectOwners_requiresLevelTen(t *testing.T) {
+func TestProtectOwners_requiresLevel10(t *testing.T) {
 	for _, p := range allSamples() {
 		c := sampleCommand(p)
 		c.ProtectOwners = true

@@ -123,8 +123,8 @@ func (c *Connection) UsesCertificate() bool {
 // secretReminders lists when owners are reminded that a client secret will expire, in days before the expiry.
 var secretReminders = [...]Time{30, 14, 7, 1}
 
-// DueReminderCount returns how many reminders about the expiring client secret should have been sent by the given time.
-func (c *Connection) DueReminderCount(now Time) uint8 {
+// CountDueReminders returns how many reminders about the expiring client secret should have been sent by the given time.
+func (c *Connection) CountDueReminders(now Time) uint8 {
 	if c.SecretExpires == 0 {
 		return 0
 	}

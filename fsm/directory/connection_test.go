@@ -147,18 +147,18 @@ func TestConnection_UsesCertificate(t *testing.T) {
 	}
 }
 
-func TestConnection_DueReminderCount(t *testing.T) {
+func TestConnection_CountDueReminders(t *testing.T) {
 	const end = 100 * oneDay
 	c := directory.Connection{SecretExpires: end}
 	for now, want := range map[directory.Time]uint8{
 		0: 0, end - 30*oneDay - 1: 0, end - 30*oneDay: 1, end - 14*oneDay - 1: 1, end - 14*oneDay: 2, end - 7*oneDay: 3,
 		end - oneDay - 1: 3, end - oneDay: 4, 2 * end: 4,
 	} {
-		if got := c.DueReminderCount(now); got != want {
+		if got := c.CountDueReminders(now); got != want {
 			t.Errorf("%d days before expiry: %d reminders are due, want %d", (end-now)/oneDay, got, want)
 		}
 	}
-	if got := new(directory.Connection).DueReminderCount(end); got != 0 {
+	if got := new(directory.Connection).CountDueReminders(end); got != 0 {
 		t.Errorf("%d reminders are due without an expiry date", got)
 	}
 }

@@ -92,9 +92,9 @@ func hashToBucket(text string) byte { return text[1] ^ text[3]<<1 ^ text[4]<<2 ^
 
 func isFragmentCode(c byte) bool { return c <= lastControl || c >= firstHigh }
 
-// indexFragmentCode treats word as eight little-endian bytes and returns the index of the first byte that is a fragment
+// findFirstFragmentCode treats word as eight little-endian bytes and returns the index of the first byte that is a fragment
 // code. It returns 8 if there is none.
-func indexFragmentCode(word uint64) int {
+func findFirstFragmentCode(word uint64) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	control := (word - ones*(lastControl+1)) &^ word
 	high := (^word - ones*(0x100-firstHigh)) & word
@@ -103,7 +103,7 @@ func indexFragmentCode(word uint64) int {
 
 // canPack reports whether text can be packed. It cannot be packed if it contains any byte that is reserved for codes.
 func canPack(text string) bool {
-	for len(text) >= 8 && indexFragmentCode(binary.LittleEndian.Uint64([]byte(text[:8]))) == 8 {
+	for len(text) >= 8 && findFirstFragmentCode(binary.LittleEndian.Uint64([]byte(text[:8]))) == 8 {
 		text = text[8:]
 	}
 	return !slices.ContainsFunc([]byte(text[:min(len(text), 8)]), isFragmentCode)
@@ -222,7 +222,7 @@ func (d Document) Append(out []byte) []byte {
 		if i+8 <= len(packed) { // copy eight bytes at once, then keep only those before the first code
 			word := binary.LittleEndian.Uint64([]byte(packed[i : i+8]))
 			binary.LittleEndian.PutUint64(out[pos:], word)
-			plain := indexFragmentCode(word)
+			plain := findFirstFragmentCode(word)
 			if pos, i = pos+plain, i+plain; plain == 8 {
 				continue
 			}

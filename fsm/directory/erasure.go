@@ -100,8 +100,8 @@ func appendSearchKeys(keys []string, text string) []string {
 
 func isEmailDelimiter(c rune) bool { return c <= ' ' || strings.ContainsRune(",;:<>()[]=/?", c) }
 
-// DropRequest removes the copies of the request and the resource from the row.
-func (r *SyncRow) DropRequest() {
+// DropRequestData removes the copies of the request and the resource from the row.
+func (r *SyncRow) DropRequestData() {
 	r.Document = ""
 	r.Operations = ""
 	r.Ignored = nil
@@ -111,7 +111,7 @@ func (r *SyncRow) DropRequest() {
 // key of the value to remove. The Detail field is kept unless it quotes that value, because owners still need to know
 // why a request failed.
 func (r *SyncRow) RedactMention(key string) {
-	r.DropRequest()
+	r.DropRequestData()
 	switch {
 	case !slices.Contains(appendSearchKeys(nil, r.Detail), key):
 	case r.IsFailedDeactivation():
@@ -123,7 +123,7 @@ func (r *SyncRow) RedactMention(key string) {
 
 // Anonymize removes an erased person's data from a row about that person. Only the ID is kept.
 func (r *SyncRow) Anonymize() {
-	r.DropRequest()
+	r.DropRequestData()
 	if r.Detail != "" {
 		r.Detail = Erased
 	}

@@ -18,8 +18,8 @@ type Phone struct {
 // and the user's own number.
 const maxConfirmedPhones = 2
 
-// WithConfirmed returns a copy of p in which number is confirmed.
-func (p Phone) WithConfirmed(number string) *Phone {
+// WithConfirmedNumber returns a copy of p in which number is confirmed.
+func (p Phone) WithConfirmedNumber(number string) *Phone {
 	confirmed := slices.DeleteFunc(slices.Clone(p.Confirmed), func(known string) bool { return known == number })
 	confirmed = append(confirmed, number)
 	p.Confirmed = confirmed[max(0, len(confirmed)-maxConfirmedPhones):]

@@ -128,10 +128,10 @@ func TestPhoneNumberOf(t *testing.T) {
 	}
 }
 
-func TestPhone_WithConfirmed(t *testing.T) {
+func TestPhone_WithConfirmedNumber(t *testing.T) {
 	phone := new(Phone)
 	for _, number := range []string{"a", "b", "a", "c"} {
-		phone = phone.WithConfirmed(number)
+		phone = phone.WithConfirmedNumber(number)
 	}
 	if !slices.Equal(phone.Confirmed, []string{"a", "c"}) {
 		t.Errorf("%q are confirmed", phone.Confirmed)

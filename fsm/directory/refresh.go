@@ -30,9 +30,9 @@ func (c RefreshChain) Rotate(now Time) RefreshChain {
 	return c
 }
 
-// FindUseInGracePeriod returns when the token with the given index was used, and reports whether the token is still within its
+// FindRecentTokenUse returns when the token with the given index was used, and reports whether the token is still within its
 // grace period (see RefreshGrace).
-func (c RefreshChain) FindUseInGracePeriod(index uint64, now Time) (Time, bool) {
+func (c RefreshChain) FindRecentTokenUse(index uint64, now Time) (Time, bool) {
 	if index >= c.TokenIndex || c.TokenIndex-index > uint64(len(c.Used)) {
 		return 0, false
 	}

@@ -13,8 +13,8 @@ func (id ConnectionID) SecretRow() SecretRow { return SecretRow{string(id), "cli
 // SecretRow returns the location of a webhook's secret.
 func (id WebhookID) SecretRow() SecretRow { return SecretRow{string(id), "webhook_secret"} }
 
-// SigningKeyRow returns the location of one of the region's signing keys.
-func SigningKeyRow(id string) SecretRow { return SecretRow{id, "signing_key"} }
+// SigningKeySecretRow returns the location of one of the region's signing keys.
+func SigningKeySecretRow(id string) SecretRow { return SecretRow{id, "signing_key"} }
 
 // SealContext returns the encryption context of the secret. The secret cannot be decrypted in any other context.
 func (r SecretRow) SealContext(region, cluster string, organization OrganizationID) seal.Scope {
@@ -42,7 +42,7 @@ func (cr *ConnectionRequest) Secrets() []Secret {
 	return cr.Connection.SecretRow().toSecrets(&cr.ClientSecret)
 }
 func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().toSecrets(&w.Secret, &w.Previous) }
-func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).toSecrets(&k.Private) }
+func (k *SigningKey) Secrets() []Secret { return SigningKeySecretRow(k.ID).toSecrets(&k.Private) }
 
 // ResealedSecret holds the old and new ciphertext of a secret that was re-encrypted, either with another key or for another
 // cluster.

@@ -55,7 +55,7 @@ func (u KeyUse) Algorithm() string {
 type SigningKey struct {
 	ID      string // key ID (kid)
 	Use     KeyUse
-	Private seal.Sealed // private key in PKCS #8 PEM format, sealed with a region-wide context (see SigningKeyRow)
+	Private seal.Sealed // private key in PKCS #8 PEM format, sealed with a region-wide context (see SigningKeySecretRow)
 	Public  string      // JWK as canonical JSON; includes x5c and x5t#S256 if the key has a certificate
 	Created Time
 }
@@ -111,11 +111,11 @@ func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return certified
 }
 
-// CertificateKeysFor is like CertificateKeys, but puts the connection's most likely key first. This is a guess, because
+// CertificateKeysForConnection is like CertificateKeys, but puts the connection's most likely key first. This is a guess, because
 // the region does not know which certificate was uploaded to the identity provider. It assumes the certificate that was
 // current when the connection was created. If the owner entered an expiry date long after that certificate expires, it
 // assumes the newer one instead.
-func CertificateKeysFor(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
+func CertificateKeysForConnection(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
 	certified := CertificateKeys(keys, now)
 	if len(certified) < 2 {
 		return certified

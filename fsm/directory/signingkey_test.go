@@ -73,9 +73,9 @@ func TestSigningKeys_arePublishedBeforeAndAfterUse(t *testing.T) {
 	}
 }
 
-// CertificateKeysFor guesses which certificate was uploaded. The guess is based on the connection's creation time and
+// CertificateKeysForConnection guesses which certificate was uploaded. The guess is based on the connection's creation time and
 // the expiry date that the owner entered.
-func TestCertificateKeysFor(t *testing.T) {
+func TestCertificateKeysForConnection(t *testing.T) {
 	const older, newest = 100 * oneDay, 100*oneDay + 550*oneDay
 	keys := []*directory.SigningKey{{ID: "1", Created: older}, {ID: "2", Created: newest}}
 	for name, c := range map[string]struct {
@@ -90,14 +90,14 @@ func TestCertificateKeysFor(t *testing.T) {
 	} {
 		connection := &directory.Connection{Created: c.created, SecretExpires: c.expires}
 		got := ""
-		for _, key := range directory.CertificateKeysFor(connection, keys, c.now) {
+		for _, key := range directory.CertificateKeysForConnection(connection, keys, c.now) {
 			got += key.ID
 		}
 		if got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
-	if directory.CertificateKeysFor(new(directory.Connection), nil, 0) != nil {
+	if directory.CertificateKeysForConnection(new(directory.Connection), nil, 0) != nil {
 		t.Error("got a key from an empty list")
 	}
 }

@@ -76,7 +76,7 @@ const maxArrivalSize = 10_000
 func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 	e := emitter{organization: o}
 	if o.Size() <= maxArrivalSize {
-		e.changes = changesFromEmpty(o)
+		e.changes = buildChangesFromScratch(o)
 		e.emitAllEvents()
 	} else {
 		o.MarkEventsDropped(directory.EventPosition{Seq: cause.Seq, At: cause.At})
@@ -93,7 +93,7 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 
 // SnapshotEvents returns the events that would be emitted if everything in the organization were created at the given time.
 func SnapshotEvents(o *state.Organization, at directory.Time) []*directory.EventRow {
-	e := emitter{organization: o, changes: changesFromEmpty(o)}
+	e := emitter{organization: o, changes: buildChangesFromScratch(o)}
 	e.emitAllEvents()
 	for _, row := range e.rows {
 		row.At = at
@@ -101,8 +101,8 @@ func SnapshotEvents(o *state.Organization, at directory.Time) []*directory.Event
 	return e.rows
 }
 
-// changesFromEmpty returns the changes needed to build the organization's current state from scratch.
-func changesFromEmpty(o *state.Organization) *state.Changes {
+// buildChangesFromScratch returns the changes needed to build the organization's current state from scratch.
+func buildChangesFromScratch(o *state.Organization) *state.Changes {
 	all := &state.Changes{
 		RecordChanged: true,
 		People:        make(map[directory.Number]*state.Person),

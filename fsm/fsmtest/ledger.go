@@ -154,7 +154,7 @@ func (l *Ledger) View(ctx context.Context, f state.Freshness) (*state.View, erro
 	if cut {
 		return nil, newUnavailableError(errUnavailable)
 	}
-	if err := l.FSM.WaitSeq(ctx, f.Seq()); err != nil {
+	if err := l.FSM.WaitForSeq(ctx, f.Seq()); err != nil {
 		return nil, newUnavailableError(err)
 	}
 	return l.FSM.View(), nil

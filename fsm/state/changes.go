@@ -150,13 +150,13 @@ func (o *Organization) CurrentTeam(id directory.TeamID) TeamInfo {
 // savePersonForFeed saves a user's current state for the feed. It must be called before the user's record or access changes.
 func (o *Organization) savePersonForFeed(n directory.Number) {
 	if o.changes != nil {
-		storeIfAbsent(&o.changes.People, n, func() *Person { return o.changes.previousPerson(o, n) })
+		storeIfAbsent(&o.changes.People, n, func() *Person { return o.changes.personBeforeCommand(o, n) })
 	}
 }
 
-// previousPerson returns a user's state before the current command. The command must not have changed the user yet,
+// personBeforeCommand returns a user's state before the current command. The command must not have changed the user yet,
 // except by adding the user to a group.
-func (c *Changes) previousPerson(o *Organization, n directory.Number) *Person {
+func (c *Changes) personBeforeCommand(o *Organization, n directory.Number) *Person {
 	person := c.CurrentPerson(o, n)
 	if group, ok := o.GroupByNumber(c.Joined.Group); ok && c.Joined.Has(group.Number, n) {
 		person.Teams = slices.DeleteFunc(person.Teams, func(t TeamRole) bool { return t.Team == group.Team })
@@ -257,7 +257,7 @@ func (c *Changes) ResolveJoinedMembers(o *Organization) (membership TeamRole, us
 	if membership.Team == "" {
 		return membership, nil
 	}
-	return membership, slices.DeleteFunc(o.FilterProvisioned(c.Joined.Members), func(member directory.Number) bool {
+	return membership, slices.DeleteFunc(o.FilterProvisionedUsers(c.Joined.Members), func(member directory.Number) bool {
 		_, touched := c.People[member]
 		return touched
 	})

@@ -318,7 +318,7 @@ func TestRestore_preservesConnectionData(t *testing.T) {
 }
 
 // When signing keys or audit rows exceed their limit, the oldest are dropped.
-func TestSigningKeysAndAuditLog_dropOldestAtLimit(t *testing.T) {
+func TestLimits_evictOldestSigningKeysAndAuditRows(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range directory.MaxSigningKeys + 2 {
 		s.PutSigningKey(&directory.SigningKey{ID: fmt.Sprint(i), Use: directory.KeyIDToken, Created: directory.Time(1000 + i)})

@@ -66,7 +66,7 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 		e.addName(personName{value: former.Name, isLogin: !former.External}, successor)
 	}
 	// Former names are recorded only from level 10 on, so older names must be recovered from the logs.
-	for _, name := range slices.Concat(o.audit.namesOf(user.ID), o.sync.namesOf(user.ID)) {
+	for _, name := range slices.Concat(o.audit.findUserNames(user.ID), o.sync.findUserNames(user.ID)) {
 		e.addName(personName{value: name, isLogin: true}, successor)
 		e.addName(personName{value: directory.LowerASCII(name), isLogin: true}, successor)
 	}

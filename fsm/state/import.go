@@ -94,10 +94,10 @@ func (o *Organization) SCIMPath() string {
 	return ""
 }
 
-// UserAwaitingSCIM returns an imported user whom the identity provider has not yet taken over through SCIM. It matches
+// FindUserAwaitingSCIM returns an imported user whom the identity provider has not yet taken over through SCIM. It matches
 // by case-folded user name or primary email address. It skips users whose email address is outside the organization's
 // domains, because the identity provider is trusted only for those domains.
-func (o *Organization) UserAwaitingSCIM(name string, addresses []string) (*directory.User, bool) {
+func (o *Organization) FindUserAwaitingSCIM(name string, addresses []string) (*directory.User, bool) {
 	if Imports.Count(o) == 0 {
 		return nil, false
 	}

@@ -23,9 +23,9 @@ func (o *Organization) Invitation(user directory.ResourceID) (*directory.Invitat
 	return Invitations.get(o, &directory.Invitation{User: user})
 }
 
-// InvitedUsers iterates over the users who have a pending invitation and whose user name is one of the given email
+// UsersWithPendingInvitation iterates over the users who have a pending invitation and whose user name is one of the given email
 // addresses. The addresses must be case-folded.
-func (o *Organization) InvitedUsers(addresses ...string) iter.Seq[*directory.User] {
+func (o *Organization) UsersWithPendingInvitation(addresses ...string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for _, address := range addresses {
 			user, ok := o.UserByName(address)

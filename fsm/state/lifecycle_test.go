@@ -58,7 +58,7 @@ func TestLifecycleQueries_returnStoredRecords(t *testing.T) {
 			fmt.Sprint(o.IsIDInUse("gone-0"), o.IsIDInUse("user-0"), o.IsIDInUse("group-0"), o.IsIDInUse("new")),
 			"true true true false",
 		},
-		"numbers":  {fmt.Sprint(o.FilterExisting([]directory.Number{1, 6, 9, 900})), "[1 6]"},
+		"numbers":  {fmt.Sprint(o.FilterExistingNumbers([]directory.Number{1, 6, 9, 900})), "[1 6]"},
 		"sync log": {fmt.Sprint(rows, row.Request, missing), "[1 0]requestfalse"},
 		"sync counts": {
 			fmt.Sprint(o.SyncCounts()),

@@ -89,17 +89,17 @@ func (l *lossFrame) addTo(o *Organization) {
 	}
 }
 
-// guardFrame holds an organization's restored memberships and recent losses.
-type guardFrame struct {
+// lossTrackingFrame holds an organization's restored memberships and recent losses.
+type lossTrackingFrame struct {
 	restored []restoredMembership
 	recent   []recentLoss
 }
 
-func newGuardFrame(o *Organization) *guardFrame {
-	return &guardFrame{slices.Collect(o.losses.restored.All()), slices.Collect(o.losses.recent.All())}
+func newLossTrackingFrame(o *Organization) *lossTrackingFrame {
+	return &lossTrackingFrame{slices.Collect(o.losses.restored.All()), slices.Collect(o.losses.recent.All())}
 }
 
-func guardFields(f wire.Fields, g *guardFrame) {
+func lossTrackingFields(f wire.Fields, g *lossTrackingFrame) {
 	wire.List(f, &g.restored, func(f wire.Fields, r *restoredMembership) {
 		wire.Uint(f, &r.user)
 		wire.Uint(f, &r.group)

@@ -111,7 +111,7 @@ func (s *State) RemoveMovedOrganization(o *Organization, move *directory.Move) {
 // deleteFromRegionTables removes an organization's records from the region's tables.
 func (s *State) deleteFromRegionTables(id directory.OrganizationID) {
 	for t := range tablesIn(regionParts) {
-		t.deleteOrganization(s, id)
+		t.deleteOrganizationRecords(s, id)
 	}
 	Moves.Delete(s, &directory.Move{Organization: id})
 }

@@ -211,9 +211,9 @@ func (o *Organization) ResolveIDsToNumbers(
 	ids []directory.ResourceID,
 ) (numbers []directory.Number, unknown []directory.ResourceID) {
 	for len(ids) > 0 {
-		found := tree.LookupNearbyIDs(&o.users, ids)
+		found := tree.ResolveSequentialIDs(&o.users, ids)
 		if len(found) == 0 {
-			found = tree.LookupNearbyIDs(&o.groups, ids[:1])
+			found = tree.ResolveSequentialIDs(&o.groups, ids[:1])
 		}
 		if len(found) == 0 {
 			unknown = append(unknown, ids[0])
@@ -223,24 +223,24 @@ func (o *Organization) ResolveIDsToNumbers(
 	return numbers, unknown
 }
 
-// FilterExisting returns the numbers that belong to existing users and groups. The input must be sorted in ascending
+// FilterExistingNumbers returns the numbers that belong to existing users and groups. The input must be sorted in ascending
 // order.
-func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Number {
+func (o *Organization) FilterExistingNumbers(numbers []directory.Number) []directory.Number {
 	var existing []directory.Number
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
-		existing = slices.Concat(existing, tree.FilterNumbers(&o.users, source, numbers, false),
-			tree.FilterNumbers(&o.groups, source, numbers, false))
+		existing = slices.Concat(existing, tree.FilterNumbersBySource(&o.users, source, numbers, false),
+			tree.FilterNumbersBySource(&o.groups, source, numbers, false))
 	}
 	slices.Sort(existing)
 	return existing
 }
 
-// FilterProvisioned returns the numbers that belong to active users who get their access from the identity provider's
+// FilterProvisionedUsers returns the numbers that belong to active users who get their access from the identity provider's
 // groups. The input must be sorted in ascending order.
-func (o *Organization) FilterProvisioned(numbers []directory.Number) (provisioned []directory.Number) {
+func (o *Organization) FilterProvisionedUsers(numbers []directory.Number) (provisioned []directory.Number) {
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
 		if o.access.rules.GroupsApplyTo(&directory.User{Source: source}) {
-			provisioned = append(provisioned, tree.FilterNumbers(&o.users, source, numbers, true)...)
+			provisioned = append(provisioned, tree.FilterNumbersBySource(&o.users, source, numbers, true)...)
 		}
 	}
 	slices.Sort(provisioned)

@@ -67,13 +67,13 @@ func (o *Organization) HasRestoredMembers(group directory.Number) bool {
 	return false
 }
 
-// TargetGroupForRestore returns the group in which a lost membership can be restored. It returns false in these cases:
+// FindGroupForRestore returns the group in which a lost membership can be restored. It returns false in these cases:
 //
 //   - The user has rejoined the group.
 //   - The membership has already been restored.
 //   - The group is no longer known.
 //   - A different group has taken its place in the group mappings.
-func (o *Organization) TargetGroupForRestore(fact directory.LossFact) (directory.Number, bool) {
+func (o *Organization) FindGroupForRestore(fact directory.LossFact) (directory.Number, bool) {
 	group, known := o.ResolveGroup(fact.Group)
 	if !fact.IsMembership() || !known || o.IsMember(group.Number, fact.User) {
 		return 0, false

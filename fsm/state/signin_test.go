@@ -15,7 +15,7 @@ func newSignIn(seq uint64, user directory.ResourceID, reason string) *directory.
 	return &directory.SignIn{Seq: seq, At: directory.Time(seq), Method: directory.SignInProvider, Reason: reason, User: user}
 }
 
-func signInSeqs(rows []*directory.SignIn) (list []uint64) {
+func extractSignInSeqs(rows []*directory.SignIn) (list []uint64) {
 	for _, row := range rows {
 		list = append(list, row.Seq)
 	}
@@ -25,8 +25,8 @@ func signInSeqs(rows []*directory.SignIn) (list []uint64) {
 // formatSignInLogs formats three lists of seqs: successful sign-ins, refusals, and both combined. Each list is sorted
 // newest first.
 func formatSignInLogs(o *Organization) string {
-	return fmt.Sprint(signInSeqs(slices.Collect(o.SignIns())), signInSeqs(slices.Collect(o.Refusals())),
-		signInSeqs(slices.Collect(o.SignInsAndRefusals())))
+	return fmt.Sprint(extractSignInSeqs(slices.Collect(o.SignIns())), extractSignInSeqs(slices.Collect(o.Refusals())),
+		extractSignInSeqs(slices.Collect(o.SignInsAndRefusals())))
 }
 
 // newStateWithoutSignIns is like newSampleState but has an empty sign-in log.

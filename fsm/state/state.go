@@ -33,7 +33,7 @@ func (s *State) Publish() *View {
 	s.recycleChanges()
 	view := &View{s.tables}
 	view.results = s.results.Freeze()
-	tree.RecordPublish()
+	tree.IncrementPublishCount()
 	return view
 }
 

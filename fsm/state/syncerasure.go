@@ -49,8 +49,8 @@ func (l *syncLog) removeFromIndex(row *syncRow) {
 	}
 }
 
-// rowsMentioning brings the index up to date and returns the rows that mention a value, oldest first.
-func (l *syncLog) rowsMentioning(value string) (rows []*syncRow) {
+// findRowsMentioning brings the index up to date and returns the rows that mention a value, oldest first.
+func (l *syncLog) findRowsMentioning(value string) (rows []*syncRow) {
 	s := &l.index
 	var added []syncMention
 	for row := range tree.From(l.rows, &syncRow{seq: s.seq, ordinal: s.ordinal}) {
@@ -80,9 +80,9 @@ func (r *syncRow) changedUserID() directory.ResourceID {
 	return directory.ResourceID(r.packed[:r.id])
 }
 
-// namesOf returns the user names that appear in the logged changes to the given user.
-func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
-	for _, row := range l.rowsMentioning(string(user)) {
+// findUserNames returns the user names that appear in the logged changes to the given user.
+func (l *syncLog) findUserNames(user directory.ResourceID) (names []string) {
+	for _, row := range l.findRowsMentioning(string(user)) {
 		if row.changedUserID() == user {
 			names = append(names, row.packed[row.id:][:row.name])
 		}
@@ -100,7 +100,7 @@ func eraseFromSyncLog(e *erasure) {
 	ids := []personName{{value: id, sharedSince: notShared}, {value: e.organization.SCIMID(e.user.ID), sharedSince: notShared}}
 	for _, name := range slices.Concat(slices.Compact(ids), e.names) {
 		key := directory.SearchKey(name.value)
-		for _, stored := range l.rowsMentioning(name.value) {
+		for _, stored := range l.findRowsMentioning(name.value) {
 			row := l.expandRow(stored)
 			switch subject := e.syncRowUserID(row); {
 			case subject == e.user.ID:
@@ -172,7 +172,7 @@ func (t *tables) RedactErasedUsers(o *Organization, row *directory.SyncRow) {
 		switch {
 		case isErased(directory.ResourceID(key)):
 			// The ID itself is harmless, but the request may also contain the person's name.
-			row.DropRequest()
+			row.DropRequestData()
 		case row.Changed || !t.IsNameErasedSince(o, key, row.At):
 		case row.Resource == "Group" || o.IsIDInUse(row.ID) && directory.SearchKey(row.Name) != key:
 			row.RedactMention(key)

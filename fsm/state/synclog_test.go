@@ -111,7 +111,7 @@ func TestSyncLog_keepsEarlierDaysDuringLargeSync(t *testing.T) {
 }
 
 // A node that was restored from a snapshot drops the same rows as the other nodes.
-func TestSyncLog_evictsSameRowsAfterRestore(t *testing.T) {
+func TestSyncLog_evictionIsDeterministicAcrossRestore(t *testing.T) {
 	p := newSyncLogFixture(t)
 	for day := range 40 {
 		p.appendRows(directory.BaseSyncChangeLimit/10+day, "change", changedRow)
@@ -150,7 +150,7 @@ func BenchmarkSyncLog_heap(b *testing.B) {
 
 // FindSyncRowForChange must find the same row as a full scan of the log, even if many changes occur within one second
 // and the log also contains failures.
-func TestFindSyncChange(t *testing.T) {
+func TestFindSyncRowForChange(t *testing.T) {
 	p := newSyncLogFixture(t)
 	patched := directory.SyncNote{Method: directory.SyncPatch}
 	for day := range int64(3) {

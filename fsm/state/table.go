@@ -238,8 +238,8 @@ func (t *table[P]) clearOrganization(o *Organization) {
 	}
 }
 
-// deleteOrganization removes an organization's records from a region table, unless they must outlive the organization.
-func (t *table[P]) deleteOrganization(s *State, id directory.OrganizationID) {
+// deleteOrganizationRecords removes an organization's records from a region table, unless they must outlive the organization.
+func (t *table[P]) deleteOrganizationRecords(s *State, id directory.OrganizationID) {
 	if !t.outlivesOrganization {
 		t.deleteAll(s, t.organizationRecords(s, id))
 	}
@@ -327,7 +327,7 @@ func sweepExpired[P any](s *State, t *table[P], expire func(o *Organization, rec
 type anyTable interface {
 	snapshotPart
 	clearOrganization(o *Organization)
-	deleteOrganization(s *State, id directory.OrganizationID)
+	deleteOrganizationRecords(s *State, id directory.OrganizationID)
 	writeArchive(f frameWriter, st store, id directory.OrganizationID)
 	hasConflict(s *State, st store, id directory.OrganizationID) bool
 	addArrivingRecords(s *State, from store, id directory.OrganizationID)

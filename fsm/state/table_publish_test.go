@@ -14,7 +14,7 @@ func TestPut_survivesConcurrentPublish(t *testing.T) {
 	roles := declareTable(table[*directory.Role]{
 		frame: frameRole, indexes: []*index[*directory.Role]{byName},
 		order: func(a, b *directory.Role) bool {
-			tree.RecordPublish()
+			tree.IncrementPublishCount()
 			return a.ID < b.ID
 		},
 	})

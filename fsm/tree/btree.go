@@ -87,7 +87,7 @@ func (t *bTree[T]) BackwardsFrom(pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) { t.items.Descend(pivot, yield) }
 }
 
-func (t *bTree[T]) firstBatch(pivot T) (items [batchSize]T, n int) {
+func (t *bTree[T]) readBatchFrom(pivot T) (items [batchSize]T, n int) {
 	t.items.Ascend(pivot, func(item T) bool {
 		items[n] = item
 		n++

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestContains_matchesStringsContains(t *testing.T) {
+func TestContains_agreesWithStandardLibrary(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	randomString := func(maxLen int) string {
 		text := make([]byte, r.IntN(maxLen))

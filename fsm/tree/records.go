@@ -24,7 +24,7 @@ type RecordKeys struct {
 	ID     directory.ResourceID
 	Number directory.Number
 	Source directory.Source
-	Active bool // stored in the index so that FilterNumbers can use it
+	Active bool // stored in the index so that FilterNumbersBySource can use it
 }
 
 // idRow is an entry in the ID index. It stores a hash of the ID next to the record pointer, so that a lookup rarely has
@@ -117,13 +117,13 @@ func (r *Records[T]) Len() int { return r.ids.Len() }
 func (r *Records[T]) ByID(id directory.ResourceID) (*T, bool) {
 	row, ok := r.ids.Get(idRow[T]{hash: hashID(id)})
 	if ok && r.keysOf(row.record).ID != id {
-		return r.findCollidingID(id)
+		return r.findAmongHashCollisions(id)
 	}
 	return row.record, ok
 }
 
-// findCollidingID looks up an ID that has the same hash as another ID.
-func (r *Records[T]) findCollidingID(id directory.ResourceID) (*T, bool) {
+// findAmongHashCollisions looks up an ID that has the same hash as another ID.
+func (r *Records[T]) findAmongHashCollisions(id directory.ResourceID) (*T, bool) {
 	hash := hashID(id)
 	for row := range From(r.ids, idRow[T]{hash: hash - 1}) {
 		if row.hash != hash {
@@ -136,10 +136,10 @@ func (r *Records[T]) findCollidingID(id directory.ResourceID) (*T, bool) {
 	return nil, false
 }
 
-// LookupNearbyIDs converts the leading IDs in a list to record numbers. It stops at the first ID whose record is out of
+// ResolveSequentialIDs converts the leading IDs in a list to record numbers. It stops at the first ID whose record is out of
 // creation order or too far from the previous record. Stepping to the next record is much faster than a lookup, and the
 // members of a large group are usually listed in creation order.
-func LookupNearbyIDs[T any](r *Records[T], ids []directory.ResourceID) (numbers []directory.Number) {
+func ResolveSequentialIDs[T any](r *Records[T], ids []directory.ResourceID) (numbers []directory.Number) {
 	const maxGap = 3
 	first, ok := r.ByID(ids[0])
 	if !ok {
@@ -170,10 +170,10 @@ func (r *Records[T]) ByNumber(n directory.Number) (*T, bool) {
 	return nil, false
 }
 
-// FilterNumbers keeps only the numbers of records from the given source. If activeOnly is true, it also omits inactive
-// records. The input must be sorted in ascending order. FilterNumbers reads only the index and does not dereference any
+// FilterNumbersBySource keeps only the numbers of records from the given source. If activeOnly is true, it also omits inactive
+// records. The input must be sorted in ascending order. FilterNumbersBySource reads only the index and does not dereference any
 // record.
-func FilterNumbers[T any](
+func FilterNumbersBySource[T any](
 	r *Records[T], source directory.Source, numbers []directory.Number, activeOnly bool,
 ) []directory.Number {
 	if r.counts[source] == 0 || len(numbers) == 0 {

@@ -34,7 +34,7 @@ func TestCheckRecords_detectsInconsistentIndexes(t *testing.T) {
 	}
 }
 
-// This test covers both strategies of FilterNumbers: scanning all rows between the first and the last number, and
+// This test covers both strategies of FilterNumbersBySource: scanning all rows between the first and the last number, and
 // looking up each number separately.
 func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
@@ -54,8 +54,8 @@ func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 		"past the last record": {[]directory.Number{3000, 3001}, "[]", "[]"},
 		"another source":       {[]directory.Number{4}, "[]", "[]"},
 	} {
-		all := fmt.Sprint(FilterNumbers(&users, directory.SourceSCIM, c.numbers, false))
-		active := fmt.Sprint(FilterNumbers(&users, directory.SourceSCIM, c.numbers, true))
+		all := fmt.Sprint(FilterNumbersBySource(&users, directory.SourceSCIM, c.numbers, false))
+		active := fmt.Sprint(FilterNumbersBySource(&users, directory.SourceSCIM, c.numbers, true))
 		if all != c.all || active != c.active {
 			t.Errorf("%s: %s, active %s", name, all, active)
 		}
@@ -76,7 +76,7 @@ func TestRecords_ByID_handlesHashCollisions(t *testing.T) {
 	}
 }
 
-func TestLookupNearbyIDs(t *testing.T) {
+func TestResolveSequentialIDs(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i, id := range "abcdefghij" {
 		users.Set(&directory.User{
@@ -91,7 +91,7 @@ func TestLookupNearbyIDs(t *testing.T) {
 		for _, id := range ids {
 			list = append(list, directory.ResourceID(id))
 		}
-		if got := fmt.Sprint(LookupNearbyIDs(&users, list)); got != want {
+		if got := fmt.Sprint(ResolveSequentialIDs(&users, list)); got != want {
 			t.Errorf("%s: %s, want %s", ids, got, want)
 		}
 	}

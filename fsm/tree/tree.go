@@ -33,16 +33,16 @@ type Of[T any] interface {
 	delete(key T) (T, bool)
 	load(item T) // like set, but faster for items that arrive in order
 	less(a, b T) bool
-	firstBatch(pivot T) (items [batchSize]T, n int) // the first few items at or after pivot
-	cursorAfter(item T) func() (T, bool)            // a cursor that starts after the given item, which must be in the tree
+	readBatchFrom(pivot T) (items [batchSize]T, n int) // the first few items at or after pivot
+	cursorAfter(item T) func() (T, bool)               // a cursor that starts after the given item, which must be in the tree
 }
 
 // publications counts the published views of all ledgers in this process. If the count has increased since a tree was
 // last written, a view may share that tree.
 var publications atomic.Uint64
 
-// RecordPublish records that a view was published.
-func RecordPublish() { publications.Add(1) }
+// IncrementPublishCount records that a view was published.
+func IncrementPublishCount() { publications.Add(1) }
 
 // PublishCount returns the number of views published so far. If the number has increased since some data was written, a
 // view may share that data.
@@ -74,7 +74,7 @@ const batchSize = 8
 // interface method, which would cost several allocations.
 func From[T any](t Of[T], pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) {
-		items, n := t.firstBatch(pivot)
+		items, n := t.readBatchFrom(pivot)
 		for i := range n {
 			if !yield(items[i]) {
 				return

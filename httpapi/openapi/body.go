@@ -37,9 +37,9 @@ func ReadBody(c *gin.Context, s *Schema, v any) error {
 // send it with every POST.
 var schemaEmptyObject = &Schema{Type: Types{"object"}}
 
-// RejectBody wraps a handler that reads no request body. It rejects any body other than {}, because the client's input
+// RequireEmptyBody wraps a handler that reads no request body. It rejects any body other than {}, because the client's input
 // would otherwise be silently ignored.
-func RejectBody(run Handler) Handler {
+func RequireEmptyBody(run Handler) Handler {
 	return func(c *gin.Context) error {
 		text, err := io.ReadAll(c.Request.Body)
 		if err != nil {

@@ -50,7 +50,7 @@ func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) 
 			"description": "Manage a hosting region and its organizations. For each organization, you can manage users, SCIM tokens, OAuth 2.0 clients, OpenID Connect connections, extension schemas and sync logs. For the region, you can manage settings, nodes and backups. Errors are returned as problem details (RFC 9457).",
 		},
 		"servers": []object{{"url": region.URL, "description": region.Name}},
-		"tags":    tagObjects(slices.Sorted(maps.Keys(tags))),
+		"tags":    buildTagObjects(slices.Sorted(maps.Keys(tags))),
 		"paths":   paths,
 		"components": object{
 			"schemas": definitions,
@@ -71,8 +71,8 @@ func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) 
 	})
 }
 
-// tagObjects returns an OpenAPI tag object for each name.
-func tagObjects(names []string) []object {
+// buildTagObjects returns an OpenAPI tag object for each name.
+func buildTagObjects(names []string) []object {
 	objects := make([]object, len(names))
 	for i, name := range names {
 		objects[i] = object{"name": name}

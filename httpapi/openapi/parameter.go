@@ -71,7 +71,7 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 			case !known[name]:
 				errs = append(errs,
 					directory.Errorf(directory.KindInvalid, truncateInput(name), "unknown query parameter %q%s",
-						truncateInput(name), r.suggestRoute(all, name)))
+						truncateInput(name), r.buildRouteHint(all, name)))
 			case len(slices.Compact(query[name])) > 1:
 				errs = append(errs, directory.Errorf(directory.KindInvalid, name, "%s is specified more than once", name))
 			}
@@ -83,10 +83,10 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 	}
 }
 
-// suggestRoute returns a hint for a client that put a path parameter in the query string. For example, for
+// buildRouteHint returns a hint for a client that put a path parameter in the query string. For example, for
 // /sessions?user=ID it suggests /users/{user}/sessions. It looks for a route with the same method and last path segment
 // as r, and returns "" if there is none.
-func (r *Route) suggestRoute(all []*Route, name string) string {
+func (r *Route) buildRouteHint(all []*Route, name string) string {
 	end := r.Path[strings.LastIndexByte(r.Path, '/'):]
 	for _, other := range all {
 		if other.Method == r.Method && strings.HasSuffix(other.Path, "/:"+name+end) {

@@ -37,20 +37,20 @@ func showApplications(req *Request) (any, error) {
 	return applicationList{Applications: all}, err
 }
 
-// applicationSecret is the data for the page that shows an application's new secret. The secret is shown only once.
-type applicationSecret struct {
+// applicationSecretData is the data for the page that shows an application's new secret. The secret is shown only once.
+type applicationSecretData struct {
 	api.Application
 	Secret string // empty for a public application
 }
 
 func showApplicationSecret(created api.CreatedApplication, err error) (Result, error) {
 	return Result{
-		Data: applicationSecret{created.Application, string(created.Secret)}, File: "application-secret", Created: true,
+		Data: applicationSecretData{created.Application, string(created.Secret)}, File: "application-secret", Created: true,
 	}, err
 }
 
 func createApplication(req *Request) (Result, error) {
-	return showApplicationSecret(runForm(req, api.Do.CreateApplication, req.Form))
+	return showApplicationSecret(runOpWithForm(req, api.Do.CreateApplication, req.Form))
 }
 
 func showApplication(req *Request) (any, error) {

@@ -12,9 +12,9 @@ var attributePages = []Page{
 	{
 		Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", Requires: api.Do.ListAttributes,
 		Show: showAttributes, Actions: map[string]Action{
-			"withhold": newWithholdingAction(true, "This attribute is now withheld.",
+			"withhold": newWithholdAttributeAction(true, "This attribute is now withheld.",
 				"All custom attributes are now withheld."),
-			"release": newWithholdingAction(false, "This attribute is no longer withheld.",
+			"release": newWithholdAttributeAction(false, "This attribute is no longer withheld.",
 				"Custom attributes are no longer withheld by default. You can still withhold them individually."),
 		},
 	},
@@ -46,9 +46,9 @@ func showAttributes(req *Request) (any, error) {
 	return page, err
 }
 
-// newWithholdingAction returns an action that starts or stops withholding one of the organization's attributes.
+// newWithholdAttributeAction returns an action that starts or stops withholding one of the organization's attributes.
 // Other attributes are not affected.
-func newWithholdingAction(add bool, attributeMessage, customMessage string) Action {
+func newWithholdAttributeAction(add bool, attributeMessage, customMessage string) Action {
 	return func(req *Request) (Result, error) {
 		all, err := runOp(req, api.Do.ListAttributes, api.None{})
 		if err != nil {

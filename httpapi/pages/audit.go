@@ -31,7 +31,7 @@ func showAuditLog(req *Request) (any, error) {
 	if req.Organization.ID == "" {
 		list = api.Do.ListRegionAudit
 	}
-	log, err := runForm(req, list, req.Query)
+	log, err := runOpWithForm(req, list, req.Query)
 	rows := make([]auditRow, len(log.Rows))
 	for i := range log.Rows {
 		rows[i] = req.newAuditRow(&log.Rows[i])

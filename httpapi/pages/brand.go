@@ -24,12 +24,12 @@ func saveBrand(req *Request) (Result, error) {
 	if req.Form.Get("logo") == "" {
 		req.Form.Del("logo")
 	}
-	_, err := runForm(req, api.Do.UpdateBrand, req.Form)
+	_, err := runOpWithForm(req, api.Do.UpdateBrand, req.Form)
 	return Result{Text: "Saved."}, err
 }
 
 func removeLogo(req *Request) (Result, error) {
-	_, err := runForm(req, api.Do.UpdateBrand, url.Values{"logo": {""}})
+	_, err := runOpWithForm(req, api.Do.UpdateBrand, url.Values{"logo": {""}})
 	return Result{Text: "The logo was removed."}, err
 }
 

@@ -97,7 +97,7 @@ type createdCredentials struct {
 type Value struct{ Name, Text string }
 
 func createSCIMToken(req *Request) (Result, error) {
-	token, err := runForm(req, api.Do.CreateScimToken, req.Form)
+	token, err := runOpWithForm(req, api.Do.CreateScimToken, req.Form)
 	if err != nil {
 		return Result{}, err
 	}
@@ -117,7 +117,7 @@ var revokeTokenPrompt = confirmPrompt{
 }
 
 func createSCIMClient(req *Request) (Result, error) {
-	client, err := runForm(req, api.Do.CreateScimClient, req.Form)
+	client, err := runOpWithForm(req, api.Do.CreateScimClient, req.Form)
 	if err != nil {
 		return Result{}, err
 	}
@@ -150,11 +150,11 @@ func approveSCIMClient(req *Request) (Result, error) {
 }
 
 func pauseSync(req *Request) (Result, error) {
-	_, err := runForm(req, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"true"}})
+	_, err := runOpWithForm(req, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"true"}})
 	return Result{Text: "Directory sync is paused. Your identity provider will try again later."}, err
 }
 
 func resumeSync(req *Request) (Result, error) {
-	_, err := runForm(req, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"false"}})
+	_, err := runOpWithForm(req, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"false"}})
 	return Result{Text: "Directory sync has been resumed."}, err
 }

@@ -12,7 +12,7 @@
 //     values with the initial ones. If the user did not edit a field, Request.Form holds the field's current value. If
 //     both the user and someone else changed a field, the form is rejected and both values are shown. Actions do not
 //     have to detect such conflicts.
-//   - Request.Untouched lists the fields that the user did not edit. runForm omits them if the operation takes a patch.
+//   - Request.Untouched lists the fields that the user did not edit. runOpWithForm omits them if the operation takes a patch.
 //     If the operation takes a whole resource, start from the current values and apply Request.filterEditedFields(v.Form) to
 //     them. This preserves values that the form does not show, or cannot show exactly.
 //   - A rejected form is shown again with the values that the user entered. Secrets are preserved too: they are

@@ -13,7 +13,7 @@ var domainPages = []Page{
 	{
 		Path: "/domains", Title: "Domains", File: "domains", Group: groupProvider, Requires: api.Do.ListDomains,
 		CallsExternalHost: true, Show: showDomains, Actions: map[string]Action{
-			"claim": claimDomain, "verify": verifyDomain, "remove": confirmRemoveDomain, "remove-now": removeDomain,
+			"claim": claimDomain, "verify": verifyDomain, "remove": confirmDomainRemoval, "remove-now": removeDomain,
 		},
 	},
 }
@@ -39,7 +39,7 @@ func showDomains(req *Request) (any, error) {
 }
 
 func claimDomain(req *Request) (Result, error) {
-	domain, err := runForm(req, api.Do.ClaimDomain, req.Form)
+	domain, err := runOpWithForm(req, api.Do.ClaimDomain, req.Form)
 	return Result{Text: "%s was added. Now create the DNS record to verify it.", Args: []any{domain.Name}}, err
 }
 
@@ -106,7 +106,7 @@ func previewSignInChange(req *Request, change api.SignInTrial) (*api.SignInPrevi
 	return &preview, err
 }
 
-func confirmRemoveDomain(req *Request) (Result, error) {
+func confirmDomainRemoval(req *Request) (Result, error) {
 	name := req.Form.Get("domain")
 	preview, err := previewSignInChange(req, api.SignInTrial{Domain: name})
 	return Result{File: "question", Data: confirmPrompt{

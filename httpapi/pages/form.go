@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// encodeForm converts an API value to form fields that runForm can read. A list of strings becomes a single field with
+// encodeForm converts an API value to form fields that runOpWithForm can read. A list of strings becomes a single field with
 // one line for each item.
 func encodeForm(value any) url.Values {
 	data, err := json.Marshal(value)

@@ -17,7 +17,7 @@ type groupList struct {
 }
 
 func showGroups(req *Request) (any, error) {
-	found, err := runForm(req, api.Do.ListGroups, req.Query)
+	found, err := runOpWithForm(req, api.Do.ListGroups, req.Query)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ var keyPages = []Page{
 		Path: "/keys", Title: "API keys", File: "keys", Group: "Settings", Requires: api.Do.ListOrganizationKeys,
 		Show: showOrganizationKeys, Actions: map[string]Action{
 			"create":      createOrganizationKey,
-			"revoke":      newConfirmRevokeAction(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
+			"revoke":      newRevokeKeyConfirmation(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
 			"revoke-only": newRevokeKeyAction(api.Do.RevokeOrganizationKey, false),
 			"revoke-all":  newRevokeKeyAction(api.Do.RevokeOrganizationKey, true),
 			"link":        createSetupLink,
@@ -26,7 +26,7 @@ var regionKeyPages = []Page{
 		Path: "/keys", Title: "API keys", File: "keys", Requires: api.Do.ListKeys, Show: showRegionKeys,
 		Actions: map[string]Action{
 			"create":      createRegionKey,
-			"revoke":      newConfirmRevokeAction(api.Do.ListKeyDescendants, api.Do.RevokeKey),
+			"revoke":      newRevokeKeyConfirmation(api.Do.ListKeyDescendants, api.Do.RevokeKey),
 			"revoke-only": newRevokeKeyAction(api.Do.RevokeKey, false),
 			"revoke-all":  newRevokeKeyAction(api.Do.RevokeKey, true),
 		},
@@ -37,16 +37,16 @@ var revokeKeyPrompt = confirmPrompt{
 	Title: "Revoke the key “%s”?", Text: "Any client that uses this key will lose access immediately.", Button: "Revoke",
 }
 
-// keyToRevoke is the data for the revoke-key template.
-type keyToRevoke struct {
+// revokeKeyData is the data for the revoke-key template.
+type revokeKeyData struct {
 	api.KeyDescendants
 	ID, Name   string
 	RegionWide bool // true for a region-wide API key, which may have been used to create keys in any organization
 }
 
-// newConfirmRevokeAction returns an action that revokes an API key after confirmation. If the key was used to create other
+// newRevokeKeyConfirmation returns an action that revokes an API key after confirmation. If the key was used to create other
 // keys or links, the action lists them and asks whether to revoke them too.
-func newConfirmRevokeAction(
+func newRevokeKeyConfirmation(
 	list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None],
 ) Action {
 	return func(req *Request) (Result, error) {
@@ -57,7 +57,7 @@ func newConfirmRevokeAction(
 			return Result{}, err
 		case len(created.Descendants) > 0:
 			return Result{
-				File: "revoke-key", Data: keyToRevoke{created, id, req.Form.Get("name"), req.Organization.ID == ""},
+				File: "revoke-key", Data: revokeKeyData{created, id, req.Form.Get("name"), req.Organization.ID == ""},
 			}, nil
 		}
 		return withConfirmation(revokeKeyPrompt, newRevokeKeyAction(revoke, false))(req)
@@ -112,28 +112,28 @@ func showRegionKeys(req *Request) (any, error) {
 	return keyList{keys, permissionSubjects, nil}, err
 }
 
-// keySecret is the data for the page that shows a new API key or setup link. The secret is shown only once.
-type keySecret struct {
+// keySecretData is the data for the page that shows a new API key or setup link. The secret is shown only once.
+type keySecretData struct {
 	Name, Secret string
 	IsSetupLink  bool // true if Secret is a setup link rather than an API key
 }
 
 func showKeySecret(created api.CreatedKey, err error) (Result, error) {
-	return Result{Data: keySecret{created.Name, string(created.Secret), false}, File: "key", Created: true}, err
+	return Result{Data: keySecretData{created.Name, string(created.Secret), false}, File: "key", Created: true}, err
 }
 
 func createOrganizationKey(req *Request) (Result, error) {
-	return showKeySecret(runForm(req, api.Do.CreateOrganizationKey, req.Form))
+	return showKeySecret(runOpWithForm(req, api.Do.CreateOrganizationKey, req.Form))
 }
 
 func createRegionKey(req *Request) (Result, error) {
-	return showKeySecret(runForm(req, api.Do.CreateKey, req.Form))
+	return showKeySecret(runOpWithForm(req, api.Do.CreateKey, req.Form))
 }
 
 func createSetupLink(req *Request) (Result, error) {
 	if !slices.ContainsFunc(req.Form["steps"], func(step string) bool { return step != "" }) {
 		return Result{}, directory.Errorf(directory.KindInvalid, "steps", "choose at least one step")
 	}
-	link, err := runForm(req, api.Do.CreateSetupLink, req.Form)
-	return Result{Data: keySecret{link.Name, string(link.URL), true}, File: "key", Created: true}, err
+	link, err := runOpWithForm(req, api.Do.CreateSetupLink, req.Form)
+	return Result{Data: keySecretData{link.Name, string(link.URL), true}, File: "key", Created: true}, err
 }

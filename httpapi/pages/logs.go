@@ -64,7 +64,7 @@ var regionLogPages = []Page{
 
 // newLogDownloader returns a function that downloads all log entries that match the page's filters.
 func newLogDownloader[In any](o api.Operation[In, api.Download]) func(*Request) (api.Download, error) {
-	return func(req *Request) (api.Download, error) { return runForm(req, o, req.Query) }
+	return func(req *Request) (api.Download, error) { return runOpWithForm(req, o, req.Query) }
 }
 
 // logPage is the data for one page of a log.
@@ -120,7 +120,7 @@ func (req *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) a
 }
 
 func showSyncLog(req *Request) (any, error) {
-	log, err := runForm(req, api.Do.ListSyncLog, req.Query)
+	log, err := runOpWithForm(req, api.Do.ListSyncLog, req.Query)
 	rows := make([]syncLogRow, len(log.Rows))
 	cache := make(map[string]actorView)
 	for i := range log.Rows {
@@ -217,7 +217,7 @@ type signInRow struct {
 }
 
 func showSignIns(req *Request) (any, error) {
-	log, err := runForm(req, api.Do.ListSignIns, req.Query)
+	log, err := runOpWithForm(req, api.Do.ListSignIns, req.Query)
 	rows := make([]signInRow, len(log.Rows))
 	for i, row := range log.Rows {
 		rows[i] = signInRow{SignInRow: row}

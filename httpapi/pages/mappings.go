@@ -39,8 +39,8 @@ type mappingForm struct {
 	IsOwner          bool              // whether the caller may map groups to the owner role and set the default role
 	TeamMappings     mappingTable      // group-to-team mappings, which apply only in manual mode
 	RoleMappings     []mappingTable    // one table for auto mode and one for manual mode
-	Groups           choices           // groups to choose from, truncated to fit the page
-	Teams            choices           // teams to choose from, truncated to fit the page
+	Groups           selectOptionList  // groups to choose from, truncated to fit the page
+	Teams            selectOptionList  // teams to choose from, truncated to fit the page
 	Names            map[string]string // group and team names by ID; deleted groups and teams use their ID as the name
 	Matching         groupNameSample   // groups that match the filter; only the first maxChoices groups are tested
 	NonMatching      groupNameSample   // groups that do not match the filter
@@ -81,8 +81,8 @@ func (f mappingForm) HasTooManyRows() bool {
 	return len(f.Auto.Roles)+len(f.Manual.Roles)+len(f.Manual.Teams) > maxRows
 }
 
-// choice is a group or team that can be selected from a list. Value is its name, or its ID if the name is not unique.
-type choice struct{ Value, Name string }
+// selectOption is a group or team that can be selected from a list. Value is its name, or its ID if the name is not unique.
+type selectOption struct{ Value, Name string }
 
 // These constants limit how many groups and teams are loaded, and how many bytes each list of names adds to the page.
 // Users can still type a name that is not listed.
@@ -92,17 +92,17 @@ const (
 	markupBytes  = 40 // size of the HTML around each name
 )
 
-// choices is a list that may be truncated. It holds the first entries and the total count.
-type choices struct {
-	Shown []choice
+// selectOptionList is a list that may be truncated. It holds the first entries and the total count.
+type selectOptionList struct {
+	Shown []selectOption
 	Total int
 }
 
 // HasMore reports whether the list is truncated.
-func (c choices) HasMore() bool { return c.Total > len(c.Shown) }
+func (c selectOptionList) HasMore() bool { return c.Total > len(c.Shown) }
 
 // truncate shortens the list so that its HTML fits in maxListBytes.
-func (c *choices) truncate() {
+func (c *selectOptionList) truncate() {
 	size := 0
 	for i, entry := range c.Shown {
 		if size += len(entry.Value) + len(entry.Name) + markupBytes; size > maxListBytes {
@@ -185,7 +185,7 @@ func (f *mappingForm) loadChoices(req *Request) error {
 			return err
 		}
 		for _, group := range found.Groups {
-			f.Groups.Shown, f.Names[group.ID] = append(f.Groups.Shown, choice{group.ID, group.DisplayName}), group.DisplayName
+			f.Groups.Shown, f.Names[group.ID] = append(f.Groups.Shown, selectOption{group.ID, group.DisplayName}), group.DisplayName
 		}
 		f.Groups.Total = found.Total
 		page.PageToken = found.NextPageToken
@@ -199,7 +199,7 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		}
 		for _, team := range found.Teams {
 			if f.Names[team.ID] = team.Name; team.Source == "hand" {
-				f.Teams.Shown = append(f.Teams.Shown, choice{team.ID, team.Name})
+				f.Teams.Shown = append(f.Teams.Shown, selectOption{team.ID, team.Name})
 			}
 		}
 		teams = found.Total
@@ -210,14 +210,14 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		// from groups.
 		f.Teams.Total = teams
 	}
-	useUniqueNamesAsValues(f.Groups.Shown)
-	useUniqueNamesAsValues(f.Teams.Shown)
+	setValuesToNamesIfUnique(f.Groups.Shown)
+	setValuesToNamesIfUnique(f.Teams.Shown)
 	return nil
 }
 
-// useUniqueNamesAsValues sets each choice's Value to its name. If several choices have the same name, they keep their IDs as
+// setValuesToNamesIfUnique sets each choice's Value to its name. If several choices have the same name, they keep their IDs as
 // values. The list must be sorted by name.
-func useUniqueNamesAsValues(list []choice) {
+func setValuesToNamesIfUnique(list []selectOption) {
 	for i, entry := range list {
 		hasSameName := func(j int) bool {
 			return j >= 0 && j < len(list) && directory.Fold(list[j].Name) == directory.Fold(entry.Name)

@@ -24,12 +24,12 @@ type organizationList struct {
 }
 
 func showOrganizations(req *Request) (any, error) {
-	page, err := runForm(req, api.Do.ListOrganizations, req.Query)
+	page, err := runOpWithForm(req, api.Do.ListOrganizations, req.Query)
 	return organizationList{page, req.Query.Get("search"), req.nextPageURL("/organizations", page.NextPage)}, err
 }
 
 func createOrganization(req *Request) (Result, error) {
-	created, err := runForm(req, api.Do.CreateOrganization, req.Form)
+	created, err := runOpWithForm(req, api.Do.CreateOrganization, req.Form)
 	return Result{Text: "%s was created.", Args: []any{created.Name}, Redirect: "/organizations"}, err
 }
 
@@ -58,6 +58,6 @@ func resumeOrganization(req *Request) (Result, error) {
 }
 
 func setSuspended(req *Request, value, message string) (Result, error) {
-	updated, err := runForm(scopeToFormOrganization(req), api.Do.UpdateOrganization, url.Values{"suspended": {value}})
+	updated, err := runOpWithForm(scopeToFormOrganization(req), api.Do.UpdateOrganization, url.Values{"suspended": {value}})
 	return Result{Text: message, Args: []any{updated.Name}}, err
 }

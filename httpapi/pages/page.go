@@ -129,9 +129,9 @@ func runOp[In, Out any](req *Request, o api.Operation[In, Out], in In, ids ...st
 	return api.Run(req, req.Console, o, req.NewCall(ids...), in)
 }
 
-// runForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If it
+// runOpWithForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If it
 // is called with req.Form and the operation takes a patch, it sends only the fields that the user edited.
-func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
+func runOpWithForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
 	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
 	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(req.Form).Pointer() {
 		values = req.filterEditedFields(values)
@@ -155,7 +155,7 @@ func newButtonAction[Out any](o api.Operation[api.None, Out], result Result, fie
 // newFormAction is like newButtonAction, but passes the form as the operation's input.
 func newFormAction[In, Out any](o api.Operation[In, Out], result Result, fields ...string) Action {
 	return func(req *Request) (Result, error) {
-		_, err := runForm(req, o, req.Form, req.collectResourceIDs(fields)...)
+		_, err := runOpWithForm(req, o, req.Form, req.collectResourceIDs(fields)...)
 		return result, err
 	}
 }

@@ -44,7 +44,7 @@ type peopleList struct {
 	api.Users
 	Query       url.Values // search filters
 	Roles       []string
-	Teams       choices
+	Teams       selectOptionList
 	UnknownTeam bool // whether the search filter refers to a team that does not exist
 	Count       int  // total across all pages; negative if there are too many to count
 	Next        string
@@ -77,7 +77,7 @@ func showPeople(req *Request) (any, error) {
 	}
 	data.Teams.Total = teams.Total
 	for _, team := range teams.Teams {
-		option := choice{team.Name, team.Name}
+		option := selectOption{team.Name, team.Name}
 		if team.DuplicateName {
 			option.Value = team.ID
 		}
@@ -86,7 +86,7 @@ func showPeople(req *Request) (any, error) {
 	data.Teams.truncate()
 	query := maps.Clone(req.Query)
 	query.Set("order", "name")
-	data.Users, err = runForm(req, api.Do.ListUsers, query)
+	data.Users, err = runOpWithForm(req, api.Do.ListUsers, query)
 	if fieldErr, ok := errors.AsType[*directory.Error](err); ok && fieldErr.Field == "team" {
 		data.UnknownTeam, err = true, nil
 	}
@@ -100,7 +100,7 @@ func showPeople(req *Request) (any, error) {
 }
 
 func inviteUser(req *Request) (Result, error) {
-	user, err := runForm(req, api.Do.InviteUser, req.Form)
+	user, err := runOpWithForm(req, api.Do.InviteUser, req.Form)
 	if directory.KindOf(err) == directory.KindConflict {
 		matches, _ := runOp(req, api.Do.ListUsers, api.UserQuery{Named: strings.TrimSpace(req.Form.Get("email"))})
 		for _, existing := range matches.Users {
@@ -149,9 +149,9 @@ func newConvertUsersAction(to string) Action {
 	}
 }
 
-// renamePreview is the data for the page that previews a bulk change of user names. The page lists some of the affected
+// userRenamePreview is the data for the page that previews a bulk change of user names. The page lists some of the affected
 // names.
-type renamePreview struct {
+type userRenamePreview struct {
 	api.UserRenamingResult
 	Collisions []userNameCollision
 }
@@ -162,12 +162,12 @@ type userNameCollision struct {
 	Name, OtherName string
 }
 
-// maxRenamePreviewRows limits the length of each list in a renamePreview.
+// maxRenamePreviewRows limits the length of each list in a userRenamePreview.
 const maxRenamePreviewRows = 50
 
 func showRenamePreview(req *Request) (any, error) {
 	plan, err := runOp(req, api.Do.RenameUsers, api.UserRenaming{DryRun: true})
-	data, names := renamePreview{UserRenamingResult: plan}, make(map[string]actorView)
+	data, names := userRenamePreview{UserRenamingResult: plan}, make(map[string]actorView)
 	data.Renames = plan.Renames[:min(len(plan.Renames), maxRenamePreviewRows)]
 	for _, c := range plan.Collisions[:min(len(plan.Collisions), maxRenamePreviewRows)] {
 		data.Collisions = append(data.Collisions, userNameCollision{
@@ -236,7 +236,7 @@ func assignRole(req *Request) (Result, error) {
 	if req.Form.Get("role") == "" {
 		return Result{}, directory.Errorf(directory.KindInvalid, "role", "choose a role")
 	}
-	_, err := runForm(req, api.Do.GiveRole, req.Form, req.ID, req.Form.Get("role"))
+	_, err := runOpWithForm(req, api.Do.GiveRole, req.Form, req.ID, req.Form.Get("role"))
 	return Result{Text: "The role was assigned."}, err
 }
 

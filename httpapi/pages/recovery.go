@@ -80,7 +80,7 @@ func restoreOrganization(req *Request) (Result, error) {
 	if !req.Form.Has("parts") { // the API would treat an empty list as all parts
 		return Result{}, directory.Errorf(directory.KindInvalid, "parts", "select what to restore")
 	}
-	result, err := runForm(req, api.Do.RecoverOrganization, req.Form)
+	result, err := runOpWithForm(req, api.Do.RecoverOrganization, req.Form)
 	done := Result{Text: "%d changes were made.", Args: []any{result.Applied}}
 	if result.Remaining > 0 {
 		done = Result{

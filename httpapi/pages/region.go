@@ -156,7 +156,7 @@ type reviewList struct {
 }
 
 func showPendingReviews(req *Request) (any, error) {
-	pending, err := runForm(req, api.Do.ReviewRequests, req.Query)
+	pending, err := runOpWithForm(req, api.Do.ReviewRequests, req.Query)
 	return reviewList{pending, req.nextPageURL("/reviews", pending.NextPage)}, err
 }
 

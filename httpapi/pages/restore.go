@@ -19,13 +19,13 @@ var restorePages = []Page{
 		Path: "/restore/:id", Title: "Lost access", File: "loss", Group: noMenu, Requires: api.Do.GetLoss, Show: showLoss,
 		Actions: map[string]Action{
 			"restore": requireSelection("users", restoreLoss), "restore-step": restoreLossStep,
-			"restore-all": withConfirmation(confirmRestoreAll, restoreAllUsers), "end": removeRestoredAccess,
+			"restore-all": withConfirmation(confirmRestoreAll, restoreLossForAllUsers), "end": removeRestoredAccess,
 		},
 	},
 }
 
-// restoreData is the template data for the restore page, which lists deleted users and losses of access.
-type restoreData struct {
+// restorePageData is the template data for the restore page, which lists deleted users and losses of access.
+type restorePageData struct {
 	People     []deletedUserRow
 	NextPeople string
 	Losses     []api.Loss // empty if the caller may not list losses
@@ -42,11 +42,11 @@ type deletedUserRow struct {
 // showRestorePage lists deleted users and losses of access. The two lists are paginated separately. The "losses" query
 // parameter holds the page token for the second list.
 func showRestorePage(req *Request) (any, error) {
-	deleted, err := runForm(req, api.Do.ListDeletedUsers, req.Query)
+	deleted, err := runOpWithForm(req, api.Do.ListDeletedUsers, req.Query)
 	if err != nil {
 		return nil, err
 	}
-	data := restoreData{
+	data := restorePageData{
 		NextPeople: req.nextPageURL("/restore", deleted.NextPage), CanErase: api.Do.EraseUser.Allows(req.Caller),
 	}
 	names := make(map[string]actorView)
@@ -86,7 +86,7 @@ type lossStep struct {
 }
 
 func showLoss(req *Request) (any, error) {
-	found, err := runForm(req, api.Do.GetLoss, req.Query, req.ID)
+	found, err := runOpWithForm(req, api.Do.GetLoss, req.Query, req.ID)
 	data, actors := lossData{
 		LossWithPeople: found, Next: req.nextPageURL("/restore/"+req.ID, found.NextPage),
 	}, make(map[string]actorView)
@@ -103,7 +103,7 @@ var confirmRestoreAll = confirmPrompt{
 	Text: "This restores all lost group memberships, teams and roles, including those that were removed intentionally. You can undo this action.",
 }
 
-func restoreAllUsers(req *Request) (Result, error) {
+func restoreLossForAllUsers(req *Request) (Result, error) {
 	req.Form.Del("users") // ignore any selected users
 	return restoreLoss(req)
 }
@@ -126,7 +126,7 @@ func restoreLossStep(req *Request) (Result, error) {
 }
 
 func restoreLoss(req *Request) (Result, error) {
-	restored, err := runForm(req, api.Do.RestoreLoss, req.Form, req.ID)
+	restored, err := runOpWithForm(req, api.Do.RestoreLoss, req.Form, req.ID)
 	return newRestoreLossResult(&restored), err
 }
 

@@ -17,10 +17,10 @@ type mappingReviewData struct {
 	Draft             string // draft mappings, encoded as JSON
 	RaisedDefaultRole string // the new default role; set only if it is higher than the current one
 	Changes           []userAccessChange
-	TotalTeams        int             // total number of teams that change; the Teams list may be truncated
-	Previous          *previousCounts // counts from the previous review; set only if they are out of date
-	URL               string          // URL of the review page
-	FormURL           string          // URL of the mappings form
+	TotalTeams        int                   // total number of teams that change; the Teams list may be truncated
+	Previous          *previousReviewCounts // counts from the previous review; set only if they are out of date
+	URL               string                // URL of the review page
+	FormURL           string                // URL of the mappings form
 }
 
 const maxTeamsShown = 100
@@ -28,8 +28,8 @@ const maxTeamsShown = 100
 // OmittedTeams returns the number of changed teams that are not shown.
 func (r mappingReviewData) OmittedTeams() int { return r.TotalTeams - len(r.Teams) }
 
-// previousCounts holds the results of an earlier review: how many users would gain access and how many would lose it.
-type previousCounts struct{ Gain, Lose string }
+// previousReviewCounts holds the results of an earlier review: how many users would gain access and how many would lose it.
+type previousReviewCounts struct{ Gain, Lose string }
 
 // userAccessChange lists the roles that a user gains and loses.
 type userAccessChange struct {
@@ -51,7 +51,7 @@ func showMappingReview(req *Request) (any, error) {
 	}
 	preview, err := runOp(req, api.Do.PreviewAccess, api.AccessTrial{
 		AccessFields: in.AccessFields,
-		Conversion:   conversionFromForm(req),
+		Conversion:   parseUserConversionForm(req),
 		Paging:       api.Paging{PageSize: 20, PageToken: req.Query.Get("page_token")},
 	})
 	if err != nil {
@@ -70,7 +70,7 @@ func showMappingReview(req *Request) (any, error) {
 		data.RaisedDefaultRole = next
 	}
 	if digest := req.Form.Get("preview"); digest != "" && digest != preview.Digest {
-		data.Previous = &previousCounts{req.Form.Get("gain"), req.Form.Get("lose")}
+		data.Previous = &previousReviewCounts{req.Form.Get("gain"), req.Form.Get("lose")}
 	}
 	for i := range preview.Page {
 		p := &preview.Page[i]
@@ -83,9 +83,9 @@ func showMappingReview(req *Request) (any, error) {
 	return data, nil
 }
 
-// conversionFromForm returns the invited users who are selected in the form. When the change is applied, the identity
+// parseUserConversionForm returns the invited users who are selected in the form. When the change is applied, the identity
 // provider starts managing these users.
-func conversionFromForm(req *Request) api.Conversion {
+func parseUserConversionForm(req *Request) api.Conversion {
 	return api.Conversion{Convert: req.Form["convert"]}
 }
 
@@ -150,7 +150,7 @@ func applyMappings(req *Request) (Result, error) {
 	after, err := runOp(req, api.Do.PutAccess, api.AccessChange{
 		AccessFields: in.AccessFields,
 		Confirm:      req.Form.Get("confirm"),
-		Conversion:   conversionFromForm(req),
+		Conversion:   parseUserConversionForm(req),
 		Version:      in.Version,
 		Preview:      req.Form.Get("preview"),
 	})

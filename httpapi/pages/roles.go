@@ -15,6 +15,6 @@ var rolePages = []Page{
 func showRoles(req *Request) (any, error) { return runOp(req, api.Do.ListRoles, api.None{}) }
 
 func createRole(req *Request) (Result, error) {
-	role, err := runForm(req, api.Do.CreateRole, req.Form)
+	role, err := runOpWithForm(req, api.Do.CreateRole, req.Form)
 	return Result{Text: "The role %s was created.", Args: []any{role.Name}}, err
 }

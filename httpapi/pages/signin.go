@@ -39,7 +39,7 @@ var signInPages = []Page{
 	{
 		Path: "/requests/:id", Title: "Connection request", File: "request", Group: noMenu,
 		Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showConnectionRequest, Actions: map[string]Action{
-			"edit": editConnectionRequest, "check": checkConnectionRequest, "test": testConnectionRequest,
+			"edit": editConnectionRequest, "check": refetchDiscoveryDocument, "test": testConnectionRequest,
 			"delete": newButtonAction(api.Do.DeleteConnectionRequest, Result{
 				Text: "The request was deleted.", Redirect: "/sign-in",
 			}),
@@ -265,7 +265,7 @@ func testConnection(req *Request) (Result, error) {
 }
 
 func replaceClientSecret(req *Request) (Result, error) {
-	changed, err := runForm(req, api.Do.RotateSecret, req.Form, req.Form.Get("connection"))
+	changed, err := runOpWithForm(req, api.Do.RotateSecret, req.Form, req.Form.Get("connection"))
 	if changed.Refused {
 		return Result{
 			Text: "Your identity provider rejected the new secret, but the old secret still works. Enter a different secret, or wait for the new secret to become active.",
@@ -297,7 +297,7 @@ func showConnectPage(req *Request) (any, error) {
 		data.Provider = providerForIssuer(connection.Issuer)
 		data.ConnectionSetup = connection.ConnectionSetup
 		data.ExistingName = connection.Name
-		data.InitialValues = initialConnectionForm(connection, organization)
+		data.InitialValues = buildInitialConnectionForm(connection, organization)
 		data.InitialValues.Set("connection", id)
 		return data, nil
 	}
@@ -308,7 +308,7 @@ func showConnectPage(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data.InitialValues = initialConnectionForm(nil, organization)
+	data.InitialValues = buildInitialConnectionForm(nil, organization)
 	data.InitialValues.Set("auth_method", data.SignIn.AuthMethod)
 	data.InitialValues.Set("domains", strings.Join(free, "\n"))
 	if data.SignIn.Same {
@@ -338,9 +338,9 @@ func loadUnassignedDomains(req *Request) (names []string, err error) {
 	return names, err
 }
 
-// initialConnectionForm returns the initial values of a connection form, including the organization-wide settings on
+// buildInitialConnectionForm returns the initial values of a connection form, including the organization-wide settings on
 // that form. For a new connection, the first argument is nil.
-func initialConnectionForm(existing any, organization api.Organization) url.Values {
+func buildInitialConnectionForm(existing any, organization api.Organization) url.Values {
 	values := encodeForm(map[string]any{"break_glass": organization.BreakGlass, "phone": organization.Phone})
 	maps.Copy(values, encodeForm(existing))
 	return values
@@ -364,7 +364,7 @@ func createConnectionRequest(req *Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	request, err := runForm(req, api.Do.CreateConnectionRequest, mergeConnectionForm(req, data.(connectPageData).InitialValues))
+	request, err := runOpWithForm(req, api.Do.CreateConnectionRequest, mergeConnectionForm(req, data.(connectPageData).InitialValues))
 	if directory.KindOf(err) == directory.KindConflict {
 		requests, _ := loadPendingRequests(req)
 		for _, other := range requests {
@@ -418,12 +418,12 @@ func editConnectionRequest(req *Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	_, err = runForm(req, api.Do.EditConnectionRequest,
+	_, err = runOpWithForm(req, api.Do.EditConnectionRequest,
 		mergeConnectionForm(req, data.(connectionRequestData).InitialValues), req.ID)
 	return Result{Text: "Saved. The request is now a draft again."}, err
 }
 
-func checkConnectionRequest(req *Request) (Result, error) {
+func refetchDiscoveryDocument(req *Request) (Result, error) {
 	discovery, err := runOp(req, api.Do.CheckConnectionRequest, api.None{}, req.ID)
 	if err != nil {
 		return Result{}, err
@@ -449,7 +449,7 @@ func testConnectionRequest(req *Request) (Result, error) {
 // activateConnectionRequest activates a connection request and reports anything that still prevents the connection from being
 // used.
 func activateConnectionRequest(req *Request) (Result, error) {
-	request, err := runForm(req, api.Do.ActivateConnectionRequest, req.Form, req.ID)
+	request, err := runOpWithForm(req, api.Do.ActivateConnectionRequest, req.Form, req.ID)
 	if err != nil {
 		return Result{}, err
 	}

@@ -32,12 +32,12 @@ type teamList struct {
 }
 
 func showTeams(req *Request) (any, error) {
-	found, err := runForm(req, api.Do.ListTeams, req.Query)
+	found, err := runOpWithForm(req, api.Do.ListTeams, req.Query)
 	return teamList{Teams: found, Search: req.Query.Get("search"), Next: req.nextPageURL("/teams", found.NextPage)}, err
 }
 
 func createTeam(req *Request) (Result, error) {
-	team, err := runForm(req, api.Do.CreateTeam, req.Form)
+	team, err := runOpWithForm(req, api.Do.CreateTeam, req.Form)
 	return Result{Text: "%s was created.", Args: []any{team.Name}, Redirect: "/teams/" + team.ID}, err
 }
 
@@ -62,7 +62,7 @@ func showTeam(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	members, err := runForm(req, api.Do.ListTeamMembers, req.Query, req.ID)
+	members, err := runOpWithForm(req, api.Do.ListTeamMembers, req.Query, req.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -126,8 +126,8 @@ func newWebhookLoader(get api.Operation[api.None, api.Webhook]) func(*Request) (
 // newWebhookSecretAction returns an action that creates a webhook or rotates its secret, and then shows the secret once.
 func newWebhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Action {
 	return func(req *Request) (Result, error) {
-		created, err := runForm(req, op, req.Form, req.ID)
-		return Result{Data: keySecret{Name: created.Name, Secret: string(created.Secret)}, File: "key", Created: true}, err
+		created, err := runOpWithForm(req, op, req.Form, req.ID)
+		return Result{Data: keySecretData{Name: created.Name, Secret: string(created.Secret)}, File: "key", Created: true}, err
 	}
 }
 

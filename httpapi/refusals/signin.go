@@ -86,17 +86,17 @@ func suspendedPage() Page {
 	}}
 }
 
-// MayWorkWithAnotherAccount reports whether the sign-in might succeed with a different account at the identity
+// CanRetryWithAnotherAccount reports whether the sign-in might succeed with a different account at the identity
 // provider.
-func MayWorkWithAnotherAccount(refusal *oidc.Refusal) bool {
+func CanRetryWithAnotherAccount(refusal *oidc.Refusal) bool {
 	return refusal.Reason.Class() == oidc.ClassNotProvisioned && refusal.Reason != oidc.ReasonPlan &&
 		refusal.Reason != oidc.ReasonSuspended ||
 		refusal.Reason == oidc.ReasonProviderAccount || refusal.Provider == "access_denied"
 }
 
-// MayBeRepeatedCallback reports whether the refused callback may be a repeat of an earlier one, for example because the
+// IsPossibleDuplicateCallback reports whether the refused callback may be a repeat of an earlier one, for example because the
 // user pressed Back or reloaded the page.
-func MayBeRepeatedCallback(refusal *oidc.Refusal) bool {
+func IsPossibleDuplicateCallback(refusal *oidc.Refusal) bool {
 	return refusal.Retry != nil || slices.Contains([]oidc.Reason{
 		oidc.ReasonReplayed, oidc.ReasonTransactionMissing, oidc.ReasonTransactionExpired,
 	}, refusal.Reason)

@@ -114,7 +114,7 @@ func (c *Client) Dial(ctx context.Context, network, address string) (net.Conn, e
 }
 
 func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return c.dialer.DialContext(WithCounting(ctx, c.cfg.Kind, address), network, address)
+	return c.dialer.DialContext(WithConnectionCounting(ctx, c.cfg.Kind, address), network, address)
 }
 
 // ValidateURL checks that a URL resolves to an allowed IP address, without sending a request. The address is checked
@@ -254,7 +254,7 @@ func (g guardedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		cancel()
 		return nil, wrapError(err)
 	}
-	body := &cappedBody{body: resp.Body, left: g.c.cfg.MaxBody, release: cancel}
+	body := &sizeLimitedBody{body: resp.Body, left: g.c.cfg.MaxBody, release: cancel}
 	if resp.ContentLength > g.c.cfg.MaxBody {
 		_ = body.Close()
 		return nil, &Error{Reason: ErrTooLarge, Cause: fmt.Errorf("content length %d", resp.ContentLength)}
@@ -273,8 +273,8 @@ func (c *Client) checkURL(u *url.URL) error {
 	return nil
 }
 
-// cappedBody is a response body that returns ErrTooLarge instead of reading past its limit.
-type cappedBody struct {
+// sizeLimitedBody is a response body that returns ErrTooLarge instead of reading past its limit.
+type sizeLimitedBody struct {
 	body    io.ReadCloser
 	left    int64
 	release context.CancelFunc
@@ -282,7 +282,7 @@ type cappedBody struct {
 
 // Read implements io.Reader and never returns more data than the limit allows. It requests one extra byte from the
 // underlying body to detect a body that is too large.
-func (b *cappedBody) Read(p []byte) (int, error) {
+func (b *sizeLimitedBody) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}
@@ -303,7 +303,7 @@ func (b *cappedBody) Read(p []byte) (int, error) {
 }
 
 // Close closes the body and cancels the request's context.
-func (b *cappedBody) Close() error {
+func (b *sizeLimitedBody) Close() error {
 	err := b.body.Close()
 	b.release()
 	return err

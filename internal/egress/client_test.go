@@ -252,7 +252,7 @@ func TestAttack58_rejectsUntrustedCertificates(t *testing.T) {
 	}
 }
 
-func TestClient_ignoresProxyFromEnvironment(t *testing.T) {
+func TestClient_ignoresProxyEnvironmentVariables(t *testing.T) {
 	t.Setenv("HTTP_PROXY", "http://127.0.0.1:1")
 	t.Setenv("HTTPS_PROXY", "http://127.0.0.1:1")
 	url := startServer(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{}`) })
@@ -264,7 +264,7 @@ func TestClient_ignoresProxyFromEnvironment(t *testing.T) {
 
 // Many organizations can use the same host, so the client must be able to send sixty concurrent requests to one host.
 // With HTTP/2, the requests share one connection.
-func TestClient_sendsConcurrentRequestsToOneHost(t *testing.T) {
+func TestClient_allowsManyConcurrentRequestsPerHost(t *testing.T) {
 	const numRequests = 60
 	for name, http2 := range map[string]bool{"HTTP/1.1": false, "HTTP/2.0": true} {
 		t.Run(name, func(t *testing.T) {

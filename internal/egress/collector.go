@@ -12,7 +12,7 @@ import (
 
 // Collector is a telemetry collector configured by the operator. The OpenTelemetry exporters use their own HTTP client,
 // which supports the certificates set in the OTEL_EXPORTER_OTLP_* variables. To restrict and count that client's
-// connections, set Collector.Proxy as the exporter's proxy function, and export with a context from WithCounting.
+// connections, set Collector.Proxy as the exporter's proxy function, and export with a context from WithConnectionCounting.
 type Collector struct {
 	url   *url.URL
 	proxy func(*url.URL) (*url.URL, error)
@@ -24,9 +24,9 @@ func NewCollector(address string) (Collector, error) {
 	return Collector{u, httpproxy.FromEnvironment().ProxyFunc()}, err
 }
 
-// WithCounting returns a context in which connections are counted for the residency report.
-func (c Collector) WithCounting(ctx context.Context) context.Context {
-	return WithCounting(ctx, ToTelemetry, c.url.Host)
+// WithConnectionCounting returns a context in which connections are counted for the residency report.
+func (c Collector) WithConnectionCounting(ctx context.Context) context.Context {
+	return WithConnectionCounting(ctx, ToTelemetry, c.url.Host)
 }
 
 // Proxy is a function for http.Transport.Proxy, which is called before each request. It rejects redirects to other

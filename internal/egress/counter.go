@@ -31,9 +31,9 @@ const (
 // DefaultCounter counts the outbound connections of this process. It is global, like net.DefaultResolver.
 var DefaultCounter = NewCounter()
 
-// WithCounting returns a context that enables connection counting. DefaultCounter counts every connection attempt made
+// WithConnectionCounting returns a context that enables connection counting. DefaultCounter counts every connection attempt made
 // with this context, whether or not it succeeds.
-func WithCounting(ctx context.Context, kind Kind, host string) context.Context {
+func WithConnectionCounting(ctx context.Context, kind Kind, host string) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, address string, err error) {
 		if !errors.Is(err, ErrRefusedAddress) { // do not count blocked IP addresses, because nothing was sent to them
 			DefaultCounter.record(kind, host, address)
@@ -44,7 +44,7 @@ func WithCounting(ctx context.Context, kind Kind, host string) context.Context {
 // Dial opens a connection and counts it. It does not restrict the destination, so use it only for hosts that the
 // operator configured.
 func Dial(ctx context.Context, kind Kind, network, address string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(WithCounting(ctx, kind, address), network, address)
+	return new(net.Dialer).DialContext(WithConnectionCounting(ctx, kind, address), network, address)
 }
 
 // These constants limit the number of rows in a Counter, because organizations can choose any host and a host's IP

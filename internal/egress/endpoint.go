@@ -22,7 +22,7 @@ func NewEndpointClient(kind Kind, endpoint *url.URL) *http.Client {
 	return &http.Client{
 		Timeout:       endpointTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: pinnedTransport{endpoint.Scheme, endpoint.Host, &http.Transport{
+		Transport: singleOriginTransport{endpoint.Scheme, endpoint.Host, &http.Transport{
 			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 				return Dial(ctx, kind, network, address)
 			},
@@ -34,13 +34,13 @@ func NewEndpointClient(kind Kind, endpoint *url.URL) *http.Client {
 	}
 }
 
-// pinnedTransport is a transport that allows requests to only one origin.
-type pinnedTransport struct {
+// singleOriginTransport is a transport that allows requests to only one origin.
+type singleOriginTransport struct {
 	scheme, host string
 	next         http.RoundTripper
 }
 
-func (p pinnedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+func (p singleOriginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.URL.Scheme != p.scheme || req.URL.Host != p.host {
 		if req.Body != nil {
 			_ = req.Body.Close()
@@ -53,6 +53,6 @@ func (p pinnedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, wrapError(err)
 	}
-	resp.Body = &cappedBody{body: resp.Body, left: endpointMaxBody, release: func() {}}
+	resp.Body = &sizeLimitedBody{body: resp.Body, left: endpointMaxBody, release: func() {}}
 	return resp, nil
 }

@@ -10,7 +10,7 @@ import (
 
 // The version in the source matches the first heading of CHANGELOG.md. If that heading is "Next", the version must be
 // new and end in -dev.
-func TestNumber_matchesChangelog(t *testing.T) {
+func TestVersionNumber_matchesChangelog(t *testing.T) {
 	text, err := os.ReadFile("../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)

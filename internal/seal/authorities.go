@@ -137,7 +137,7 @@ func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identit
 	if err != nil {
 		return Identity{}, err
 	}
-	node, err := a.claimedIdentity(leaf)
+	node, err := a.parseUnverifiedIdentity(leaf)
 	if err != nil || a.isRevoked(leaf) {
 		return node, err
 	}
@@ -159,9 +159,9 @@ func (a *Authorities) isRevoked(leaf *x509.Certificate) bool {
 	})
 }
 
-// claimedIdentity returns the unverified node identity in a certificate. It returns an error if the identity belongs to
+// parseUnverifiedIdentity returns the unverified node identity in a certificate. It returns an error if the identity belongs to
 // another cluster.
-func (a *Authorities) claimedIdentity(leaf *x509.Certificate) (Identity, error) {
+func (a *Authorities) parseUnverifiedIdentity(leaf *x509.Certificate) (Identity, error) {
 	node, err := CertificateIdentity(leaf)
 	if err == nil && !node.IsSameCluster(a.Identity) {
 		return Identity{}, newWrongClusterError(node, a.Identity)
@@ -179,7 +179,7 @@ func (a *Authorities) CheckTrusted(leaf *x509.Certificate) error {
 // error such as "region eu, want us" is more useful to an operator than "unknown authority". It then verifies the
 // chain, which proves that the identity is authentic.
 func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at time.Time) (Identity, error) {
-	node, err := a.claimedIdentity(leaf)
+	node, err := a.parseUnverifiedIdentity(leaf)
 	if err != nil {
 		return Identity{}, err
 	}

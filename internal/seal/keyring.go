@@ -80,10 +80,10 @@ func (k *Keyring) Equal(other *Keyring) bool {
 	return a.active == b.active && maps.Equal(a.keys, b.keys)
 }
 
-// Rotate returns a keyring with all the keys in k and a new active key. A node that lacks the new key cannot decrypt
+// WithNewActiveKey returns a keyring with all the keys in k and a new active key. A node that lacks the new key cannot decrypt
 // data that was sealed with it. To rotate safely, first distribute the new keyring with the old key still active (see
 // Activate). Then activate the new key.
-func (k *Keyring) Rotate() *Keyring { return addActiveKey(maps.Clone(k.roots.Load().keys)) }
+func (k *Keyring) WithNewActiveKey() *Keyring { return addActiveKey(maps.Clone(k.roots.Load().keys)) }
 
 // addActiveKey adds a random key to keys and returns a keyring in which that key is active.
 func addActiveKey(keys map[keyID][keySize]byte) *Keyring {
@@ -99,8 +99,8 @@ func addActiveKey(keys map[keyID][keySize]byte) *Keyring {
 	}
 }
 
-// Activate returns a copy of the keyring in which the key with the given ID is active.
-func (k *Keyring) Activate(id string) (*Keyring, error) {
+// WithActiveKey returns a copy of the keyring in which the key with the given ID is active.
+func (k *Keyring) WithActiveKey(id string) (*Keyring, error) {
 	keys := k.roots.Load().keys
 	for known := range keys {
 		if known.String() == id {

@@ -11,7 +11,7 @@ import (
 func TestKeyring_opensOldSecretsAfterRotation(t *testing.T) {
 	first := GenerateKeyring()
 	old := mustSeal(t, first, "old")
-	second := first.Rotate()
+	second := first.WithNewActiveKey()
 	fresh := mustSeal(t, second, "new")
 
 	if second.ActiveID() == first.ActiveID() || old.KeyID() != first.ActiveID() || fresh.KeyID() != second.ActiveID() {
@@ -27,7 +27,7 @@ func TestKeyring_opensOldSecretsAfterRotation(t *testing.T) {
 		t.Errorf("the old ring opened the new secret: %v", err)
 	}
 
-	staged, err := second.Activate(first.ActiveID())
+	staged, err := second.WithActiveKey(first.ActiveID())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,13 +37,13 @@ func TestKeyring_opensOldSecretsAfterRotation(t *testing.T) {
 	if _, err := staged.Open(testScope, fresh); err != nil {
 		t.Errorf("the staged ring does not open with the new key: %v", err)
 	}
-	if _, err := second.Activate("00000000"); err == nil {
+	if _, err := second.WithActiveKey("00000000"); err == nil {
 		t.Error("activated a key that does not exist")
 	}
 }
 
 func TestKeyring_roundTrip(t *testing.T) {
-	ring := GenerateKeyring().Rotate().Rotate()
+	ring := GenerateKeyring().WithNewActiveKey().WithNewActiveKey()
 	path := filepath.Join(t.TempDir(), "keys")
 	writeFile(t, path, string(ring.Encode()), 0o600)
 	loaded, err := LoadKeyring(path)
@@ -103,7 +103,7 @@ func TestParseKeyring_rejectsInvalidInput(t *testing.T) {
 
 func FuzzParseKeyring(f *testing.F) {
 	f.Add(GenerateKeyring().Encode())
-	f.Add(GenerateKeyring().Rotate().Encode())
+	f.Add(GenerateKeyring().WithNewActiveKey().Encode())
 	f.Add([]byte(`{"active":"","keys":{"":""}}`))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		ring, err := ParseKeyring(raw)

@@ -17,7 +17,7 @@ import (
 func newPeer(t testing.TB, dir string, r testRegion, node string) *PeerCredentials {
 	t.Helper()
 	cert, key := r.issueCertificate(t, node, time.Now(), time.Hour)
-	writePeer(t, dir, cert, key, r.cert)
+	writePeerFiles(t, dir, cert, key, r.cert)
 	peer, err := loadPeer(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +25,7 @@ func newPeer(t testing.TB, dir string, r testRegion, node string) *PeerCredentia
 	return peer
 }
 
-func writePeer(t testing.TB, dir string, cert []byte, key Secret, ca []byte) {
+func writePeerFiles(t testing.TB, dir string, cert []byte, key Secret, ca []byte) {
 	t.Helper()
 	for name, content := range map[string][]byte{"cert": cert, "key": []byte(key.Reveal()), "ca": ca} {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
@@ -229,14 +229,14 @@ func TestLoadPeerCredentials_rejectsInvalidFiles(t *testing.T) {
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			writePeer(t, dir, tt.cert, tt.key, tt.ca)
+			writePeerFiles(t, dir, tt.cert, tt.key, tt.ca)
 			_, err := loadPeer(dir)
 			assertErrorContains(t, err, tt.want)
 		})
 	}
 	t.Run("world-readable key", func(t *testing.T) {
 		dir := t.TempDir()
-		writePeer(t, dir, cert, key, us.cert)
+		writePeerFiles(t, dir, cert, key, us.cert)
 		writeFile(t, filepath.Join(dir, "key"), key.Reveal(), 0o644)
 		_, err := loadPeer(dir)
 		assertErrorContains(t, err, "accessible to all users", dir)
@@ -261,7 +261,7 @@ func TestPeerCredentials_reloadsChangedFiles(t *testing.T) {
 	first := state.PeerCertificates[0].Raw
 
 	cert, key := us.issueCertificate(t, "n1", time.Now(), 2*time.Hour)
-	writePeer(t, dir, cert, key, us.cert)
+	writePeerFiles(t, dir, cert, key, us.cert)
 	_, state, serverErr, clientErr = runHandshake(t, config, client.ClientConfig("n1"))
 	if serverErr != nil || clientErr != nil {
 		t.Fatal(serverErr, clientErr)
@@ -278,14 +278,14 @@ func TestPeerCredentials_reloadsChangedFiles(t *testing.T) {
 		"is for":      {string(other), otherKey.Reveal()},
 		"PEM":         {"", key.Reveal()},
 	} {
-		writePeer(t, dir, []byte(content[0]), NewSecret(content[1]), us.cert)
+		writePeerFiles(t, dir, []byte(content[0]), NewSecret(content[1]), us.cert)
 		if _, _, serverErr, clientErr = runHandshake(t, config, client.ClientConfig("n1")); serverErr != nil ||
 			clientErr != nil {
 			t.Error(serverErr, clientErr)
 		}
 		assertErrorContains(t, server.Refresh(), want)
 	}
-	writePeer(t, dir, cert, key, us.cert)
+	writePeerFiles(t, dir, cert, key, us.cert)
 	if err := server.Refresh(); err != nil {
 		t.Error(err)
 	}
@@ -314,7 +314,7 @@ func TestPeerCredentials_connectsDuringCARotation(t *testing.T) {
 	server, client := a.ServerConfig(), b.ClientConfig("n1")
 	for i, step := range steps {
 		cert, key := step.signer.issueCertificate(t, step.node, time.Now(), time.Hour)
-		writePeer(t, step.dir, cert, key, step.ca)
+		writePeerFiles(t, step.dir, cert, key, step.ca)
 		if _, _, serverErr, clientErr := runHandshake(t, server, client); serverErr != nil || clientErr != nil {
 			t.Fatalf("step %d: %v, %v", i, serverErr, clientErr)
 		}

@@ -17,7 +17,7 @@ func TestKeyring_Replace_updatesAllDerivedKeys(t *testing.T) {
 	scope := Scope{Region: "eu", Cluster: "c", Row: "r", Field: "f"}
 	old, public := box.Seal(nil, []byte("old"), nil), ring.PublicKey(id)
 
-	next := ring.Rotate()
+	next := ring.WithNewActiveKey()
 	ring.Replace(next)
 	var stream bytes.Buffer
 	if _, err := box.NewWriter(&stream, nil); err != nil {
@@ -78,7 +78,7 @@ func TestKeyring_Replace_isSafeWhileSealing(t *testing.T) {
 		})
 	}
 	for range 50 {
-		ring.Replace(ring.Rotate())
+		ring.Replace(ring.WithNewActiveKey())
 		_, _ = w.Write(make([]byte, chunkSize/8))
 	}
 	wg.Wait()

@@ -38,9 +38,9 @@ var statementAlgorithms = map[x509.PublicKeyAlgorithm]struct {
 	x509.Ed25519: {x509.PureEd25519, 0},
 }
 
-// Sign signs text with the node's key and returns the text followed by a signature line. The text must end with a
+// SignStatement signs text with the node's key and returns the text followed by a signature line. The text must end with a
 // newline.
-func (p *PeerCredentials) Sign(text []byte, now time.Time) ([]byte, error) {
+func (p *PeerCredentials) SignStatement(text []byte, now time.Time) ([]byte, error) {
 	pair := p.loadLatestFiles().pair
 	s := signature{At: now.UTC().Truncate(time.Second), Certificate: pair.Leaf.Raw}
 	var err error
@@ -60,9 +60,9 @@ type Statement struct {
 	At   time.Time
 }
 
-// Verify checks that a statement was signed by a node of the cluster. The node's certificate must have been valid at
+// VerifyStatement checks that a statement was signed by a node of the cluster. The node's certificate must have been valid at
 // the time of signing, and must not be revoked.
-func (a *Authorities) Verify(signed []byte) (Statement, error) {
+func (a *Authorities) VerifyStatement(signed []byte) (Statement, error) {
 	text, last := splitStatement(signed)
 	var s signature
 	jsonErr := json.Unmarshal(last, &s)

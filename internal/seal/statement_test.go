@@ -10,7 +10,7 @@ const statementText = "All data is in\nIreland.\n"
 
 func mustSign(t testing.TB, node *PeerCredentials, at time.Time) []byte {
 	t.Helper()
-	signed, err := node.Sign([]byte(statementText), at)
+	signed, err := node.SignStatement([]byte(statementText), at)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
 	for _, saved := range [][]byte{
 		signed, bytes.TrimSpace(signed), append(bytes.ReplaceAll(signed, []byte("\n"), []byte("\r\n")), "\r\n"...),
 	} {
-		if s, err := node.Authorities().Verify(saved); err != nil || string(s.Text) != statementText || s.By.Node != "eu-1" {
+		if s, err := node.Authorities().VerifyStatement(saved); err != nil || string(s.Text) != statementText || s.By.Node != "eu-1" {
 			t.Errorf("%q: %+v, %v", saved, s, err)
 		}
 	}
@@ -34,7 +34,7 @@ func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
 		"not trusted":   mustSign(t, newPeer(t, t.TempDir(), newTestRegion(t, "eu"), "eu-1"), time.Now()),
 		"expired":       mustSign(t, node, time.Now().AddDate(5, 0, 0)),
 	} {
-		_, err := node.Authorities().Verify(forged)
+		_, err := node.Authorities().VerifyStatement(forged)
 		assertErrorContains(t, err, wantErr)
 	}
 }
@@ -43,7 +43,7 @@ func FuzzVerifyStatement(f *testing.F) {
 	node := newPeer(f, f.TempDir(), newTestRegion(f, "eu"), "eu-1")
 	f.Add(mustSign(f, node, time.Now()))
 	f.Fuzz(func(t *testing.T, signed []byte) {
-		if s, err := node.Authorities().Verify(signed); err == nil && string(s.Text) != statementText {
+		if s, err := node.Authorities().VerifyStatement(signed); err == nil && string(s.Text) != statementText {
 			t.Errorf("verified text that the node never signed: %q", s.Text)
 		}
 	})

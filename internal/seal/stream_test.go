@@ -122,7 +122,7 @@ func TestStream_rejectsWrongKeyOrAAD(t *testing.T) {
 	if _, err := openStream(GenerateKeyring().Box("snapshot", "us"), bytes.NewReader(sealed)); !errors.Is(err, ErrUnknownKey) {
 		t.Errorf("another ring: %v", err)
 	}
-	if _, err := openStream(ring.Rotate().Box("snapshot", "us"), bytes.NewReader(sealed)); err != nil {
+	if _, err := openStream(ring.WithNewActiveKey().Box("snapshot", "us"), bytes.NewReader(sealed)); err != nil {
 		t.Errorf("rotated ring: %v", err)
 	}
 	if _, err := box.Open(nil, sealed, []byte("aad")); !errors.Is(err, ErrNotAuthentic) {

@@ -49,7 +49,7 @@ func TestEvent(t *testing.T) {
 	}
 }
 
-func TestEvent_acceptsNilReceiver(t *testing.T) {
+func TestEvent_isNilSafe(t *testing.T) {
 	e := EventFrom(context.Background())
 	if e != nil {
 		t.Fatal("got an event from an empty context")
@@ -123,7 +123,7 @@ func TestEventLog_samplesEvents(t *testing.T) {
 }
 
 // With equal sample rates, logs and traces select the same requests.
-func TestEventLog_samplesSameRequestsAsTracing(t *testing.T) {
+func TestEventLog_matchesTraceSampling(t *testing.T) {
 	tracing, err := NewTracing(t.Context(), TraceConfig{File: t.TempDir() + "/spans", Sample: 0.2})
 	if err != nil {
 		t.Fatal(err)

@@ -27,7 +27,7 @@ func (s *scrubbingExporter) ExportSpans(ctx context.Context, spans []sdktrace.Re
 	for i, span := range spans {
 		clean[i] = scrubbedSpan{span}
 	}
-	s.failures.record(s.next.ExportSpans(s.collector.WithCounting(ctx), clean), len(spans))
+	s.failures.recordExportResult(s.next.ExportSpans(s.collector.WithConnectionCounting(ctx), clean), len(spans))
 	return nil
 }
 

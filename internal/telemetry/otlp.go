@@ -33,7 +33,7 @@ type failureLog struct {
 	lost int // items lost in the current outage; 0 while exports succeed
 }
 
-func (f *failureLog) record(err error, count int) {
+func (f *failureLog) recordExportResult(err error, count int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
@@ -86,7 +86,7 @@ type metricExporter struct {
 
 // Export implements metric.Exporter.
 func (e *metricExporter) Export(ctx context.Context, metrics *metricdata.ResourceMetrics) error {
-	e.failures.record(e.Exporter.Export(e.collector.WithCounting(ctx), metrics), 1)
+	e.failures.recordExportResult(e.Exporter.Export(e.collector.WithConnectionCounting(ctx), metrics), 1)
 	return nil
 }
 
@@ -121,7 +121,7 @@ type logExporter struct {
 
 // Export implements sdklog.Exporter.
 func (e *logExporter) Export(ctx context.Context, records []sdklog.Record) error {
-	e.failures.record(e.Exporter.Export(e.collector.WithCounting(ctx), records), len(records))
+	e.failures.recordExportResult(e.Exporter.Export(e.collector.WithConnectionCounting(ctx), records), len(records))
 	return nil
 }
 

@@ -45,7 +45,7 @@ func (c *fakeCollector) setDown(down bool) {
 
 // If a URL has no path, the default path for traces, metrics or logs is added, as with OTEL_EXPORTER_OTLP_ENDPOINT. A
 // URL that has a path is unchanged.
-func TestExport_addsDefaultSignalPath(t *testing.T) {
+func TestExport_addsDefaultURLPath(t *testing.T) {
 	for given, want := range map[string]string{
 		"http://host:4318": "http://host:4318/v1/traces", "http://host:4318/": "http://host:4318/v1/traces",
 		"https://host/v1/traces": "https://host/v1/traces", "https://host/in?key=1": "https://host/in?key=1",

@@ -163,8 +163,8 @@ func (f *Form) Matches(submitted url.Values) bool {
 // for merging and restoring the submitted input.
 func (f *Form) hasDynamicRows() bool { return f.parts[0].hasAttr("data-rows") }
 
-// encodeDigests returns a digest of each field's values, encoded as a query string.
-func (f *Form) encodeDigests() string {
+// encodeFieldDigests returns a digest of each field's values, encoded as a query string.
+func (f *Form) encodeFieldDigests() string {
 	digests := url.Values{}
 	for _, name := range f.Fields() {
 		digests.Set(name, hashValues(f.Values(name)))

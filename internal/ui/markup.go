@@ -25,7 +25,7 @@ func splitAtTags(page []byte, tags ...string) []htmlPart {
 	var parts []htmlPart
 	var tagMarkup []byte
 	for len(page) > 0 {
-		begin, end, tag := nextTag(page, tags)
+		begin, end, tag := findNextTag(page, tags)
 		if begin > 0 {
 			parts = append(parts, htmlPart{raw: page[:begin], kind: html.TextToken})
 		}
@@ -48,9 +48,9 @@ func splitAtTags(page []byte, tags ...string) []htmlPart {
 	return parts
 }
 
-// nextTag finds the first start or end tag whose name is in the given list, and returns its offsets and name. If there
+// findNextTag finds the first start or end tag whose name is in the given list, and returns its offsets and name. If there
 // is no such tag, both offsets are len(page).
-func nextTag(page []byte, tags []string) (begin, end int, tag string) {
+func findNextTag(page []byte, tags []string) (begin, end int, tag string) {
 	for {
 		open, length := bytes.IndexByte(page[end:], '<'), -1
 		if begin = end + open; open >= 0 {

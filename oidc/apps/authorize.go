@@ -67,23 +67,23 @@ func (s *Service) processAuthorization(ctx context.Context, session string, valu
 		return AuthorizeResult{}, s.withErrorRedirect(r, authErr)
 	}
 	if r.expectedUser, err = s.parseExpectedUser(ctx, values); err != nil {
-		return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
+		return AuthorizeResult{}, s.redirectErrorIfPromptNone(r, err)
 	}
 	if r.requirements() != (AuthRequirements{}) {
 		// Record the ledger's current sequence number, so that sessions opened after this request can be recognized.
 		// Use a confirmed (up-to-date) view, because the local view may be missing the latest sessions.
 		confirmed, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
-			return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
+			return AuthorizeResult{}, s.redirectErrorIfPromptNone(r, err)
 		}
 		r.Seq = confirmed.Seq()
 	}
 	return s.evaluateRequest(ctx, r, session)
 }
 
-// redirectErrorIfSilent converts err to a temporarily_unavailable response if the request has prompt=none. Otherwise it
+// redirectErrorIfPromptNone converts err to a temporarily_unavailable response if the request has prompt=none. Otherwise it
 // returns err unchanged, and the caller shows the error to the user.
-func (s *Service) redirectErrorIfSilent(r *request, err error) error {
+func (s *Service) redirectErrorIfPromptNone(r *request, err error) error {
 	if r.Silent {
 		return s.withErrorRedirect(r,
 			authserver.NewError(authserver.CodeUnavailable,
@@ -192,12 +192,12 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	principal, err := s.Resolve(ctx, session)
 	signedOut := directory.KindOf(err) == directory.KindUnauthenticated
 	if err != nil && !signedOut {
-		return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
+		return AuthorizeResult{}, s.redirectErrorIfPromptNone(r, err)
 	}
 	view, err := s.Viewer.View(ctx, state.Local())
 	switch {
 	case err != nil:
-		return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
+		return AuthorizeResult{}, s.redirectErrorIfPromptNone(r, err)
 	case signedOut && r.resumed: // show a page, because a redirect would loop if the browser drops its session cookie
 		return s.requireSignIn(r, SignInTarget{Hint: r.Hint, UnknownOrganization: r.UnknownOrganization})
 	case signedOut:

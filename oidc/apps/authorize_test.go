@@ -13,9 +13,9 @@ import (
 	"domicile/oidc/apps"
 )
 
-// wantOAuthError checks that err is an OAuth error with the given code. It also checks whether the error is redirected
+// assertOAuthError checks that err is an OAuth error with the given code. It also checks whether the error is redirected
 // to the application.
-func wantOAuthError(t *testing.T, err error, code authserver.Code, redirected bool) *authserver.Error {
+func assertOAuthError(t *testing.T, err error, code authserver.Code, redirected bool) *authserver.Error {
 	t.Helper()
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok || authErr.Code != code || (authErr.Redirect != "") != redirected || authErr.Detail == "" {
@@ -66,15 +66,15 @@ func TestAuthorize_rejectsUnregisteredRedirectURIs(t *testing.T) {
 		"https://billing.example\\@evil.example/callback?tenant=1",
 	} {
 		_, err := h.Authorize(t.Context(), cookie, authorizeParams("redirect_uri", uri))
-		wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
+		assertOAuthError(t, err, authserver.CodeInvalidRequest, false)
 	}
 	_, err := h.Authorize(t.Context(), cookie, authorizeParams("client_id", "nobody"))
-	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
+	assertOAuthError(t, err, authserver.CodeInvalidClient, false)
 	for _, name := range []string{"redirect_uri", "client_id", "state", "nonce", "whatever"} {
 		values := authorizeParams()
 		values[name] = append(values[name], "again", "again")
 		_, err := h.Authorize(t.Context(), cookie, values)
-		wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
+		assertOAuthError(t, err, authserver.CodeInvalidRequest, false)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestAuthorize_redirectsErrorsToApplication(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Authorize(t.Context(), cookie, authorizeParams(test.pairs...))
-			authErr := wantOAuthError(t, err, test.code, true)
+			authErr := assertOAuthError(t, err, test.code, true)
 			if state := parseQuery(t, authErr.Redirect).Get("state"); state != "a state & more" && name != "state too long" {
 				t.Errorf("state %q", state)
 			}
@@ -170,7 +170,7 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 		},
 	})
 	_, err = h.ResumeAuthorization(t.Context(), cookie, next.Request) // the redirect URI is no longer registered
-	wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
+	assertOAuthError(t, err, authserver.CodeInvalidRequest, false)
 }
 
 func sealRequestWithOtherKey(t *testing.T) string {
@@ -187,20 +187,20 @@ func TestAuthorize_rejectsOversizedRequest(t *testing.T) {
 	long := "https://billing.example/" + strings.Repeat("p", 1900)
 	h.registerApplication(billing, directory.Hash{1}, long)
 	_, err := h.Authorize(t.Context(), "", authorizeParams("redirect_uri", long, "state", strings.Repeat("s", 2000)))
-	wantOAuthError(t, err, authserver.CodeInvalidRequest, true)
+	assertOAuthError(t, err, authserver.CodeInvalidRequest, true)
 }
 
 // With prompt=none, the result is always a code, login_required or temporarily_unavailable.
 func TestAuthorize_promptNoneNeverShowsPage(t *testing.T) {
 	h := newHarness(t)
 	_, err := h.Authorize(t.Context(), "", authorizeParams("prompt", "none"))
-	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
+	assertOAuthError(t, err, authserver.CodeLoginRequired, true)
 	cookie := h.signIn(rosa, h.Now().Add(-time.Hour))
 	h.mustAuthorize(cookie, "prompt", "none")
 	h.mustAuthorize(cookie, "prompt", "none", "max_age", "3700")
 	h.mustAuthorize(cookie, "prompt", "none", "id_token_hint", h.obtainTokens(cookie).ID.Reveal())
 	_, err = h.Authorize(t.Context(), cookie, authorizeParams("prompt", "none", "max_age", "3500"))
-	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
+	assertOAuthError(t, err, authserver.CodeLoginRequired, true)
 }
 
 // Both prompt=login and max_age require a recent authentication, and the sign-in is started with that requirement. A
@@ -235,10 +235,10 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 				t.Errorf("with the old session: %+v, %v", resumed, err)
 			}
 			_, err = h.ResumeAuthorization(t.Context(), h.signIn(rosa, h.Now().Add(-time.Hour)), next.Request)
-			wantOAuthError(t, err, authserver.CodeLoginRequired, true)
+			assertOAuthError(t, err, authserver.CodeLoginRequired, true)
 			if test.want.ForceLogin {
 				_, err = h.ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
-				wantOAuthError(t, err, authserver.CodeLoginRequired, true)
+				assertOAuthError(t, err, authserver.CodeLoginRequired, true)
 			}
 			skewed := h.Now().Add(-30 * time.Second) // the IdP's clock is slightly behind
 			done, err := h.ResumeAuthorization(t.Context(), h.signIn(rosa, skewed), next.Request)
@@ -251,7 +251,7 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 
 // If the IdP omits auth_time, it is asked once to reauthenticate the user. If the authentication time is still unknown,
 // the request fails.
-func TestAuthorize_reauthenticatesWithoutAuthTime(t *testing.T) {
+func TestAuthorize_reauthenticatesIfAuthTimeIsMissing(t *testing.T) {
 	h := newHarness(t)
 	next, err := h.Authorize(t.Context(), "", authorizeParams("max_age", "600"))
 	if err != nil || h.authRequirements(next.Request) != (apps.AuthRequirements{MaxAge: 600}) {
@@ -265,13 +265,13 @@ func TestAuthorize_reauthenticatesWithoutAuthTime(t *testing.T) {
 		}
 	}
 	_, err = h.ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
-	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
+	assertOAuthError(t, err, authserver.CodeLoginRequired, true)
 	done, err := h.ResumeAuthorization(t.Context(), h.signIn(rosa, h.Now()), next.Request)
 	if err != nil || parseQuery(t, done.Location).Get("code") == "" {
 		t.Errorf("%+v, %v", done, err)
 	}
 	_, err = h.Authorize(t.Context(), noAuthTime, authorizeParams("max_age", "600", "prompt", "none"))
-	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
+	assertOAuthError(t, err, authserver.CodeLoginRequired, true)
 	root := h.signInLocally("root@acme.example") // a local sign-in has a known authentication time
 	h.mustAuthorize(root, "max_age", "600")
 }
@@ -302,7 +302,7 @@ func TestCancelAuthorization(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantOAuthError(t, h.CancelAuthorization(t.Context(), next.Request), authserver.CodeAccessDenied, true)
+	assertOAuthError(t, h.CancelAuthorization(t.Context(), next.Request), authserver.CodeAccessDenied, true)
 	if err := h.CancelAuthorization(t.Context(), "garbage"); !errors.Is(err, apps.ErrRequest) {
 		t.Errorf("garbage: %v", err)
 	}
@@ -310,7 +310,7 @@ func TestCancelAuthorization(t *testing.T) {
 		t.Errorf("an invalid request has requirements %+v", got)
 	}
 	h.Advance(12 * time.Hour) // the sign-in page was open overnight
-	wantOAuthError(t, h.CancelAuthorization(t.Context(), next.Request), authserver.CodeAccessDenied, true)
+	assertOAuthError(t, h.CancelAuthorization(t.Context(), next.Request), authserver.CodeAccessDenied, true)
 }
 
 // authRequirements returns the sign-in requirements of a sealed request.
@@ -323,7 +323,7 @@ func (h *harness) authRequirements(sealed string) apps.AuthRequirements {
 func TestAuthorize_deniesBreakGlassSession(t *testing.T) {
 	h := newHarness(t)
 	_, err := h.Authorize(t.Context(), h.signInLocally("fire@acme.example"), authorizeParams())
-	wantOAuthError(t, err, authserver.CodeAccessDenied, true)
+	assertOAuthError(t, err, authserver.CodeAccessDenied, true)
 	h.mustAuthorize(h.signInLocally("root@acme.example"))
 }
 

@@ -31,12 +31,12 @@ type signerCache struct {
 
 // keyScope returns the seal.Scope that binds an encrypted private key to its ledger row. See directory.SigningKey.
 func (s *Service) keyScope(id string) seal.Scope {
-	return directory.SigningKeyRow(id).SealContext(s.Identity.Region, s.Identity.Cluster, "")
+	return directory.SigningKeySecretRow(id).SealContext(s.Identity.Region, s.Identity.Cluster, "")
 }
 
-// signingKey returns the active signing key and its key ID. A new region has no key until a background job on the
+// loadActiveSigningKey returns the active signing key and its key ID. A new region has no key until a background job on the
 // leader generates one, shortly after startup.
-func (s *Service) signingKey(view *state.View, use directory.KeyUse) (crypto.Signer, string, error) {
+func (s *Service) loadActiveSigningKey(view *state.View, use directory.KeyUse) (crypto.Signer, string, error) {
 	key, ok := directory.ActiveSigningKey(view.SigningKeys(use), s.now())
 	if !ok {
 		return nil, "", directory.Unavailable(time.Second, nil, "the region has no signing key yet")
@@ -72,7 +72,7 @@ func (s *Service) loadSigner(key *directory.SigningKey) (crypto.Signer, error) {
 // sign encodes the claims as a JWT and signs it for the application. The typ header prevents one type of token from
 // being mistaken for another (RFC 8725 §3.11).
 func (s *Service) sign(view *state.View, a *directory.Application, typ string, claims any) (string, error) {
-	key, kid, err := s.signingKey(view, a.SigningKeyUse())
+	key, kid, err := s.loadActiveSigningKey(view, a.SigningKeyUse())
 	if err != nil {
 		return "", err
 	}

@@ -27,7 +27,7 @@ func (l laggingViewer) View(ctx context.Context, f state.Freshness) (*state.View
 
 // A session that was opened before the authorization request does not count as new, even if a lagging node learns about
 // the session only later.
-func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
+func TestAuthorize_requiresNewSessionOnLaggingNode(t *testing.T) {
 	h := newHarness(t)
 	lagging := laggingViewer{h, h.FSM.View()}
 	cookie := h.signIn(rosa, h.Now())

@@ -94,7 +94,7 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	if !verified || err == nil && !res.NeedsConfirmation {
 		return res, nil
 	}
-	other, err := s.findLiveSession(ctx, hint.Session)
+	other, err := s.findActiveSession(ctx, hint.Session)
 	if err != nil || other == nil {
 		return res, err
 	}
@@ -123,7 +123,7 @@ func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.
 			"the sign-out form is invalid; try signing out again")
 	}
 	res.OtherSession = target.OtherSession
-	other, err := s.findLiveSession(ctx, target.Session)
+	other, err := s.findActiveSession(ctx, target.Session)
 	if err != nil || other == nil {
 		return res, err
 	}
@@ -136,8 +136,8 @@ func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.
 	return res, result.Err()
 }
 
-// findLiveSession returns the session with the given ID, or nil if it has ended. It may fail with KindUnavailable.
-func (s *Service) findLiveSession(ctx context.Context, id directory.SessionID) (*directory.Session, error) {
+// findActiveSession returns the session with the given ID, or nil if it has ended. It may fail with KindUnavailable.
+func (s *Service) findActiveSession(ctx context.Context, id directory.SessionID) (*directory.Session, error) {
 	view, found, err := s.findMatchingView(ctx, func(view *state.View) bool {
 		session, ok := view.SessionByID(id)
 		return ok && !session.Expired(s.now())

@@ -97,7 +97,7 @@ func TestLogout(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Logout(t.Context(), cookie, values)
-			wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
+			assertOAuthError(t, err, authserver.CodeInvalidRequest, false)
 		})
 	}
 	h.SetUnavailable(true)

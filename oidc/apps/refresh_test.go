@@ -60,10 +60,10 @@ func (h *harness) mustRefresh(id directory.ApplicationID, token seal.Secret, pai
 	return tokens
 }
 
-func (h *harness) wantRefreshRejected(t *testing.T, id directory.ApplicationID, token seal.Secret) {
+func (h *harness) assertRefreshRejected(t *testing.T, id directory.ApplicationID, token seal.Secret) {
 	t.Helper()
 	_, err := h.IssueTokens(t.Context(), newRefreshRequest(id, token))
-	wantOAuthError(t, err, authserver.CodeInvalidGrant, false)
+	assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
 }
 
 func tokenStrings(t apps.Tokens) [3]string {
@@ -129,9 +129,9 @@ func TestRefresh_rotatesPublicClientToken(t *testing.T) {
 	fourth := h.mustRefresh(spa, third.Refresh)
 
 	h.Advance(time.Second)
-	h.wantRefreshRejected(t, spa, first)
+	h.assertRefreshRejected(t, spa, first)
 	seq := h.FSM.View().Seq()
-	if h.wantRefreshRejected(t, spa, fourth.Refresh); h.FSM.View().Seq() != seq {
+	if h.assertRefreshRejected(t, spa, fourth.Refresh); h.FSM.View().Seq() != seq {
 		t.Error("a revoked refresh token caused a ledger write")
 	}
 	h.mustRefresh(spa, otherTab)
@@ -216,9 +216,9 @@ func TestRefresh_failsAfterSessionEnds(t *testing.T) {
 			used := h.obtainRefreshToken(spa, cookie)
 			next := h.mustRefresh(spa, used).Refresh
 			end(h, cookie)
-			h.wantRefreshRejected(t, billing, confidential)
-			h.wantRefreshRejected(t, spa, used) // rejected even within the one-minute grace period
-			h.wantRefreshRejected(t, spa, next)
+			h.assertRefreshRejected(t, billing, confidential)
+			h.assertRefreshRejected(t, spa, used) // rejected even within the one-minute grace period
+			h.assertRefreshRejected(t, spa, next)
 		})
 	}
 }
@@ -239,7 +239,7 @@ func TestRefresh_resetsIdleTimeout(t *testing.T) {
 			token = h.mustRefresh(id, token).Refresh
 		}
 		h.Advance(30 * time.Minute)
-		h.wantRefreshRejected(t, id, token)
+		h.assertRefreshRejected(t, id, token)
 	}
 }
 
@@ -270,16 +270,16 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.IssueTokens(t.Context(), c.request)
-			wantOAuthError(t, err, c.want, false)
+			assertOAuthError(t, err, c.want, false)
 		})
 	}
 	_, err := h.UserInfo(t.Context(), confidential.Refresh.Reveal())
-	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
+	assertOAuthError(t, err, authserver.CodeInvalidToken, false)
 	h.Advance(time.Hour)
 	h.mustRefresh(spa, public)
 	h.MustApply("", &command.DeleteApplication{ID: billing})
 	_, err = h.IssueTokens(t.Context(), newRefreshRequest(billing, confidential.Refresh))
-	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
+	assertOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
 // A refresh token is issued only if the application's settings allow it, and the scopes in the response reflect this. A
@@ -317,7 +317,7 @@ func TestRefresh_evictsLeastRecentlyUsedChain(t *testing.T) {
 		used = h.mustRefresh(spa, used).Refresh
 		h.obtainRefreshToken(spa, cookie)
 	}
-	h.wantRefreshRejected(t, spa, evicted)
+	h.assertRefreshRejected(t, spa, evicted)
 	if chains := h.sessionForCookie(cookie).Chains; len(chains) != directory.MaxRefreshChains || len(chains[1].Used) != 16 {
 		t.Errorf("the session has refresh chains %+v", chains)
 	}

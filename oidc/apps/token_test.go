@@ -195,7 +195,7 @@ func TestToken_rejectsReplayedCode(t *testing.T) {
 		code, code + "\n", code[:10] + "\r\n" + code[10:], code + "=", " " + code, code[:len(code)-1] + "_",
 	} {
 		_, err := h.IssueTokens(t.Context(), codeGrantRequest(variant))
-		wantOAuthError(t, err, authserver.CodeInvalidGrant, false)
+		assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
 	}
 }
 
@@ -258,13 +258,13 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 			request := codeGrantRequest(code, test.pairs...)
 			request.Authorization = test.authorization
 			_, err := h.IssueTokens(t.Context(), request)
-			wantOAuthError(t, err, test.code, false)
+			assertOAuthError(t, err, test.code, false)
 		})
 	}
 	twice := codeGrantRequest(code)
 	twice.Form["code"] = []string{code, code}
 	_, err := h.IssueTokens(t.Context(), twice)
-	wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
+	assertOAuthError(t, err, authserver.CodeInvalidRequest, false)
 
 	valid := codeGrantRequest(code, noForm...)
 	valid.Authorization = basic(string(billing), "s3cret%2Fwith%2Bodd+characters") // form-encoded (RFC 6749 §2.3.1)
@@ -334,14 +334,14 @@ func TestToken_rejectsStaleCode(t *testing.T) {
 			code := h.mustAuthorize(cookie)
 			end(h, cookie)
 			_, err := h.IssueTokens(t.Context(), codeGrantRequest(code))
-			wantOAuthError(t, err, authserver.CodeInvalidGrant, false)
+			assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
 		})
 	}
 	h := newHarness(t)
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
 	h.MustApply("", &command.DeleteApplication{ID: billing})
 	_, err := h.IssueTokens(t.Context(), codeGrantRequest(code))
-	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
+	assertOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
 // Tokens expire no later than their session.
@@ -388,7 +388,7 @@ func TestUserInfo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.UserInfo(t.Context(), token)
-			wantOAuthError(t, err, authserver.CodeInvalidToken, false)
+			assertOAuthError(t, err, authserver.CodeInvalidToken, false)
 		})
 	}
 	h.SetUnavailable(true)
@@ -398,7 +398,7 @@ func TestUserInfo(t *testing.T) {
 	h.SetUnavailable(false)
 	h.deactivateUser(rosa)
 	_, err = h.UserInfo(t.Context(), access)
-	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
+	assertOAuthError(t, err, authserver.CodeInvalidToken, false)
 }
 
 // An access token becomes invalid after two minutes, or when its application is deleted.
@@ -411,12 +411,12 @@ func TestUserInfo_rejectsExpiredToken(t *testing.T) {
 	}
 	h.Advance(time.Second)
 	_, err := h.UserInfo(t.Context(), access)
-	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
+	assertOAuthError(t, err, authserver.CodeInvalidToken, false)
 
 	access = h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()
 	h.MustApply("", &command.DeleteApplication{ID: billing})
 	_, err = h.UserInfo(t.Context(), access)
-	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
+	assertOAuthError(t, err, authserver.CodeInvalidToken, false)
 }
 
 // A new key is published an hour before it is first used, and the old key stays published for a day after it was last

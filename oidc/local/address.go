@@ -31,16 +31,16 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 	}
 	email := normalizeEmail(input)
 	if email == "" || !directory.IsASCII(email) {
-		return Cookie{}, refuse(ReasonForm, nil)
+		return Cookie{}, newRefusal(ReasonForm, nil)
 	}
 	creds, ok := root.organization.Credentials(root.account.email)
 	switch {
 	case !root.organization.IsEmailAvailableForRoot(email), root.organization.IsEmailInUse(email):
-		return Cookie{}, refuse(ReasonAddressTaken, nil)
+		return Cookie{}, newRefusal(ReasonAddressTaken, nil)
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0:
-		return Cookie{}, refuse(ReasonNoCredentials, nil)
+		return Cookie{}, newRefusal(ReasonNoCredentials, nil)
 	case len(root.account.organization.RevertibleRootEmailChanges(s.now())) >= directory.MaxRootEmailChanges:
-		return Cookie{}, refuse(ReasonTooManyChanges, nil)
+		return Cookie{}, newRefusal(ReasonTooManyChanges, nil)
 	case !s.canSendEmail():
 		return Cookie{}, s.reportEmailUnavailable(ctx)
 	}
@@ -50,7 +50,7 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 		return Cookie{}, refusal
 	}
 	if !allowed {
-		return Cookie{}, refuse(ReasonTooManyEmails, nil)
+		return Cookie{}, newRefusal(ReasonTooManyEmails, nil)
 	}
 	c := s.newChallenge()
 	c.Organization, c.Email, c.Code = root.account.organization.ID, email, newEmailCode()
@@ -71,7 +71,7 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 func (s *Service) requireRecentRootSignIn(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	owner, refusal := s.requireRecentSignIn(ctx, p)
 	if refusal == nil && owner.account.kind != directory.AccountRoot {
-		refusal = refuse(ReasonNotLocal, nil)
+		refusal = newRefusal(ReasonNotLocal, nil)
 	}
 	return owner, refusal
 }
@@ -103,24 +103,24 @@ func (s *Service) confirmEmailChange(
 	code := normalizeEmailCode(input)
 	switch {
 	case c.Organization != root.account.organization.ID:
-		return EmailChange{}, refuse(ReasonChallengeInvalid, nil)
+		return EmailChange{}, newRefusal(ReasonChallengeInvalid, nil)
 	case code == "":
-		return EmailChange{}, refuse(ReasonForm, nil)
+		return EmailChange{}, newRefusal(ReasonForm, nil)
 	}
 	allowed, refusal := s.allowAttempt(ctx, c)
 	switch {
 	case refusal != nil:
 		return EmailChange{}, refusal
 	case !allowed:
-		return EmailChange{}, refuse(ReasonTooManyAttempts, nil)
+		return EmailChange{}, newRefusal(ReasonTooManyAttempts, nil)
 	case subtle.ConstantTimeCompare([]byte(code), []byte(c.Code)) != 1:
-		return EmailChange{}, refuse(ReasonCodeWrong, nil)
+		return EmailChange{}, newRefusal(ReasonCodeWrong, nil)
 	}
 	_, err := s.propose(ctx, c.Organization, root.account.actor(p.Session.ID), &command.MoveRoot{
 		From: root.account.email, To: c.Email, Challenge: c.hash(), ChallengeExpiry: c.retentionDeadline(),
 	})
 	if err != nil {
-		return EmailChange{}, refuse(emailChangeRefusalReason(err), err)
+		return EmailChange{}, newRefusal(emailChangeRefusalReason(err), err)
 	}
 	return EmailChange{Email: c.Email, ClearCookie: s.cookieName(purposeAddress)}, nil
 }
@@ -228,16 +228,16 @@ func (s *Service) undoEmailChange(ctx context.Context, token string) (UndoableEm
 	case 0:
 		return change, nil
 	case directory.KindStale, directory.KindNotFound:
-		return UndoableEmailChange{}, refuse(ReasonUndoLink, err)
+		return UndoableEmailChange{}, newRefusal(ReasonUndoLink, err)
 	default:
-		return UndoableEmailChange{}, refuse(reasonForLedgerError(err), err)
+		return UndoableEmailChange{}, newRefusal(reasonForLedgerError(err), err)
 	}
 }
 
 func (s *Service) openUndoLink(ctx context.Context, token string) (undoLink, UndoableEmailChange, *Refusal) {
 	var l undoLink
 	if err := s.box.OpenJSON(token, maxLinkBytes, []byte(undoLinkLabel), &l); err != nil || l.Format != undoLinkFormat {
-		return l, UndoableEmailChange{}, refuse(ReasonUndoLink, err)
+		return l, UndoableEmailChange{}, newRefusal(ReasonUndoLink, err)
 	}
 	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
@@ -245,12 +245,12 @@ func (s *Service) openUndoLink(ctx context.Context, token string) (undoLink, Und
 	}
 	o, ok := view.Organization(l.Organization)
 	if !ok {
-		return l, UndoableEmailChange{}, refuse(ReasonUndoLink, nil)
+		return l, UndoableEmailChange{}, newRefusal(ReasonUndoLink, nil)
 	}
 	org := o.Record()
 	move, ok := s.findEmailChange(org, l.Seq)
 	if !ok {
-		return l, UndoableEmailChange{}, refuse(ReasonUndoLink, nil)
+		return l, UndoableEmailChange{}, newRefusal(ReasonUndoLink, nil)
 	}
 	return l, UndoableEmailChange{Organization: org.Name, Previous: move.From, Current: org.RootEmail}, nil
 }

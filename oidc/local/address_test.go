@@ -80,7 +80,7 @@ func TestEmailChange_requiresConfirmationCode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.ConfirmEmailChange(t.Context(), root, c.browser, c.input)
-			h.wantRefusal(err, c.want)
+			h.assertRefusal(err, c.want)
 		})
 	}
 	if _, err := h.SignInWithCode(t.Context(), newBrowser(Cookie{Name: h.cookieName(purposeCode), Value: cookie.Value}),
@@ -96,7 +96,7 @@ func TestEmailChange_requiresConfirmationCode(t *testing.T) {
 		t.Errorf("signed in as %+v", renamed.User)
 	}
 	_, err = h.ConfirmEmailChange(t.Context(), renamed, newBrowser(cookie), code)
-	h.wantRefusal(err, ReasonReplayed)
+	h.assertRefusal(err, ReasonReplayed)
 }
 
 func TestEmailChange_rejectsInvalidRequests(t *testing.T) {
@@ -112,9 +112,9 @@ func TestEmailChange_rejectsInvalidRequests(t *testing.T) {
 	}
 	h.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: guestAddress, Role: directory.RoleOwner}}})
 	_, err = h.RequestEmailChange(t.Context(), h.callerForSignIn(&result), sharedAddress)
-	h.wantRefusal(err, ReasonNotLocal)
+	h.assertRefusal(err, ReasonNotLocal)
 	_, err = h.ConfirmEmailChange(t.Context(), h.callerForSignIn(&result), Browser{}, "12345678")
-	h.wantRefusal(err, ReasonNotLocal)
+	h.assertRefusal(err, ReasonNotLocal)
 
 	for input, want := range map[string]Reason{
 		"": ReasonForm, "acme.example": ReasonForm, strings.Repeat("x", 400) + "@acme.example": ReasonForm,
@@ -122,16 +122,16 @@ func TestEmailChange_rejectsInvalidRequests(t *testing.T) {
 		rootAddress:            ReasonAddressTaken, breakGlassAddress: ReasonAddressTaken, staffAddress: ReasonAddressTaken,
 	} {
 		_, err := h.RequestEmailChange(t.Context(), root, input)
-		h.wantRefusal(err, want)
+		h.assertRefusal(err, want)
 	}
 	if emails := h.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
 	h.Advance(maxSignInAge)
 	_, err = h.RequestEmailChange(t.Context(), root, sharedAddress)
-	h.wantRefusal(err, ReasonNotFresh)
+	h.assertRefusal(err, ReasonNotFresh)
 	_, err = h.ConfirmEmailChange(t.Context(), root, Browser{}, "12345678")
-	h.wantRefusal(err, ReasonNotFresh)
+	h.assertRefusal(err, ReasonNotFresh)
 }
 
 func TestEmailChange_limitsEmailsAndAttempts(t *testing.T) {
@@ -145,7 +145,7 @@ func TestEmailChange_limitsEmailsAndAttempts(t *testing.T) {
 		}
 	}
 	_, err = h.RequestEmailChange(t.Context(), root, sharedAddress)
-	h.wantRefusal(err, ReasonTooManyEmails)
+	h.assertRefusal(err, ReasonTooManyEmails)
 	emails := h.takeEmails()
 	if len(emails) != maxEmailsPerNetwork {
 		t.Fatalf("got %d emails", len(emails))
@@ -153,13 +153,13 @@ func TestEmailChange_limitsEmailsAndAttempts(t *testing.T) {
 	code := emailCodePattern.FindStringSubmatch(emails[len(emails)-1].String())[1]
 	for i := range maxAttempts {
 		_, err = h.ConfirmEmailChange(t.Context(), root, newBrowser(cookie), wrongCode(code, i))
-		h.wantRefusal(err, ReasonCodeWrong)
+		h.assertRefusal(err, ReasonCodeWrong)
 	}
 	_, err = h.ConfirmEmailChange(t.Context(), root, newBrowser(cookie), code)
-	h.wantRefusal(err, ReasonTooManyAttempts)
+	h.assertRefusal(err, ReasonTooManyAttempts)
 	h.Advance(challengeLifetime)
 	_, err = h.ConfirmEmailChange(t.Context(), root, newBrowser(cookie), code)
-	h.wantRefusal(err, ReasonChallengeExpired)
+	h.assertRefusal(err, ReasonChallengeExpired)
 }
 
 // Only one of several concurrent confirmations succeeds.
@@ -214,11 +214,11 @@ func TestUndoEmailChange(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.UndoEmailChange(t.Context(), bad)
-			h.wantRefusal(err, ReasonUndoLink)
+			h.assertRefusal(err, ReasonUndoLink)
 		})
 	}
 	_, err := h.newService("us", "https://us.example.com/login").UndoEmailChange(t.Context(), token)
-	h.wantRefusal(err, ReasonUndoLink)
+	h.assertRefusal(err, ReasonUndoLink)
 
 	if change, err := h.PreviewEmailChangeUndo(t.Context(), token); err != nil || change.Previous != rootAddress ||
 		change.Current != sharedAddress {
@@ -229,10 +229,10 @@ func TestUndoEmailChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = h.UndoEmailChange(t.Context(), token)
-	h.wantRefusal(err, ReasonUndoLink)
+	h.assertRefusal(err, ReasonUndoLink)
 	browser, response := h.signChallenge(key)
 	_, err = h.SignInWithPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonPasskeyUnknown)
+	h.assertRefusal(err, ReasonPasskeyUnknown)
 	if err := h.SendEmailChangeNotice(t.Context(), acme, seq); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("notice for an undone change: got %v, want a not-found error", err)
 	}
@@ -243,5 +243,5 @@ func TestUndoEmailChange(t *testing.T) {
 	token = link()
 	h.Advance(7 * 24 * time.Hour)
 	_, err = h.PreviewEmailChangeUndo(t.Context(), token)
-	h.wantRefusal(err, ReasonUndoLink)
+	h.assertRefusal(err, ReasonUndoLink)
 }

@@ -86,7 +86,7 @@ func (s *Service) newChallenge() challenge {
 func (s *Service) sealChallenge(p challengePurpose, c *challenge) (Cookie, *Refusal) {
 	plain, err := json.Marshal(c)
 	if err != nil {
-		return Cookie{}, refuse(ReasonInternal, err)
+		return Cookie{}, newRefusal(ReasonInternal, err)
 	}
 	if over := len(plain) % challengeBlockSize; over > 0 {
 		plain = append(plain, bytes.Repeat([]byte{' '}, challengeBlockSize-over)...)
@@ -101,14 +101,14 @@ func (s *Service) openChallenge(p challengePurpose, browser *Browser) (*challeng
 	name := s.cookieName(p)
 	value, ok := browser.cookie(name)
 	if !ok {
-		return nil, refuse(ReasonChallengeMissing, nil)
+		return nil, newRefusal(ReasonChallengeMissing, nil)
 	}
 	var c challenge
 	if err := s.box.OpenJSON(value, maxCookieBytes, []byte(name), &c); err != nil || c.Format != challengeFormat {
-		return nil, refuse(ReasonChallengeInvalid, err)
+		return nil, newRefusal(ReasonChallengeInvalid, err)
 	}
 	if s.deps.Now().Unix() >= c.Expires {
-		return nil, refuse(ReasonChallengeExpired, nil)
+		return nil, newRefusal(ReasonChallengeExpired, nil)
 	}
 	return &c, nil
 }

@@ -30,7 +30,7 @@ func (s *Service) checkRecoveryCode(ctx context.Context, req RecoveryRequest) (C
 	email := normalizeEmail(req.Email)
 	code := normalizeRecoveryCode(req.Code)
 	if email == "" || code == "" {
-		return Cookie{}, refuse(ReasonForm, nil)
+		return Cookie{}, newRefusal(ReasonForm, nil)
 	}
 	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
@@ -82,7 +82,7 @@ func (s *Service) RequestEmailCode(ctx context.Context, req EmailCodeRequest) (C
 func (s *Service) requestEmailCode(ctx context.Context, req EmailCodeRequest) (Cookie, *Refusal) {
 	email, slug := normalizeEmail(req.Email), req.Organization
 	if email == "" || slug != "" && directory.ValidateSlug(slug) != nil {
-		return Cookie{}, refuse(ReasonForm, nil)
+		return Cookie{}, newRefusal(ReasonForm, nil)
 	}
 	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
@@ -132,7 +132,7 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 			rank = 5
 		case o.IsLockedOut(user, now):
 			rank = 1
-		case o.HasLocalSignInSinceLastChange(user):
+		case o.HasSignedInLocallySinceLastChange(user):
 			rank = 4
 		case acct.invitation == nil:
 			// Rank this organization below those where the user has signed in, because the user may have been added
@@ -208,16 +208,16 @@ func (s *Service) issueDecoyCode(
 }
 
 // SignInWithCode verifies an emailed code and opens the session. Any error is a *Refusal.
-func (s *Service) SignInWithCode(ctx context.Context, browser Browser, input string) (SignedIn, error) {
+func (s *Service) SignInWithCode(ctx context.Context, browser Browser, input string) (SignInResult, error) {
 	result, refusal := s.signInWithCode(ctx, &browser, input)
 	if err := s.recordStep(ctx, "code", outcomeOK, refusal); err != nil {
-		return SignedIn{}, err
+		return SignInResult{}, err
 	}
 	result.ClearCookie = s.cookieName(purposeCode)
 	return *result, nil
 }
 
-func (s *Service) signInWithCode(ctx context.Context, browser *Browser, input string) (*SignedIn, *Refusal) {
+func (s *Service) signInWithCode(ctx context.Context, browser *Browser, input string) (*SignInResult, *Refusal) {
 	c, refusal := s.openChallenge(purposeCode, browser)
 	if refusal != nil {
 		return nil, refusal
@@ -230,10 +230,10 @@ func (s *Service) signInWithCode(ctx context.Context, browser *Browser, input st
 }
 
 // redeemCode checks the entered code against the challenge and opens the session if it matches.
-func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser, input string) (*SignedIn, *Refusal) {
+func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser, input string) (*SignInResult, *Refusal) {
 	code := normalizeEmailCode(input)
 	if code == "" {
-		return nil, refuse(ReasonForm, nil)
+		return nil, newRefusal(ReasonForm, nil)
 	}
 	allowed, refusal := s.allowAttempt(ctx, c)
 	if refusal != nil {
@@ -246,9 +246,9 @@ func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser
 	}
 	switch {
 	case !allowed:
-		return nil, refuse(ReasonTooManyAttempts, nil)
+		return nil, newRefusal(ReasonTooManyAttempts, nil)
 	case !matches || c.Decoy:
-		return nil, refuse(ReasonCodeWrong, nil)
+		return nil, newRefusal(ReasonCodeWrong, nil)
 	}
 	return s.openSessionWithCode(ctx, view, c, browser)
 }
@@ -257,14 +257,14 @@ func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser
 // depends on the kind of account, which may have changed since the challenge was created.
 func (s *Service) openSessionWithCode(
 	ctx context.Context, view *state.View, c *challenge, browser *Browser,
-) (*SignedIn, *Refusal) {
+) (*SignInResult, *Refusal) {
 	o, ok := view.Organization(c.Organization)
 	if !ok {
-		return nil, refuse(ReasonNotAllowed, nil)
+		return nil, newRefusal(ReasonNotAllowed, nil)
 	}
 	acct, ok := findLocalAccount(o, c.Email)
 	if !ok {
-		return nil, refuse(ReasonNotAllowed, nil)
+		return nil, newRefusal(ReasonNotAllowed, nil)
 	}
 	proof := authProof{methods: methodsCode}
 	switch {
@@ -272,20 +272,20 @@ func (s *Service) openSessionWithCode(
 		proof.recovery = directory.Hash(c.FirstFactor.Recovery)
 		proof.methods = methodsRecovery
 	case len(c.FirstFactor.Passkey) > 0:
-		if proof.passkey, ok = firstFactorPasskey(o, c); !ok {
-			return nil, refuse(ReasonPasskeyUnknown, nil)
+		if proof.passkey, ok = findFirstFactorPasskeyID(o, c); !ok {
+			return nil, newRefusal(ReasonPasskeyUnknown, nil)
 		}
 		proof.signCount = c.FirstFactor.SignCount
 		proof.methods = methodsPasskeyAndCode
 	case acct.kind != directory.AccountInvited:
-		return nil, refuse(ReasonNotAllowed, nil) // an emailed code alone is not enough
+		return nil, newRefusal(ReasonNotAllowed, nil) // an emailed code alone is not enough
 	}
 	return s.openSession(ctx, &acct, c, browser, proof)
 }
 
-// firstFactorPasskey returns the ID of the passkey that was used in the challenge's first step, if that passkey still
+// findFirstFactorPasskeyID returns the ID of the passkey that was used in the challenge's first step, if that passkey still
 // exists.
-func firstFactorPasskey(o *state.Organization, c *challenge) (id string, ok bool) {
+func findFirstFactorPasskeyID(o *state.Organization, c *challenge) (id string, ok bool) {
 	credentials, ok := o.Credentials(c.Email)
 	if !ok {
 		return "", false

@@ -38,7 +38,7 @@ func TestRecoveryCode_signsInRootUser(t *testing.T) {
 		t.Errorf("unexpected emails: %v", emails)
 	}
 	_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), code)
-	h.wantRefusal(err, ReasonCodeWrong)
+	h.assertRefusal(err, ReasonCodeWrong)
 	o, _ := h.FSM.View().Organization(acme)
 	if creds, _ := o.Credentials(rootAddress); len(creds.Recovery) != directory.MaxRecoveryCodes-1 {
 		t.Errorf("%d codes are left", len(creds.Recovery))
@@ -82,12 +82,12 @@ func TestRecoveryCode_concurrentUseSucceedsOnce(t *testing.T) {
 		emailed[i] = h.takeCode(rootAddress)
 	}
 	_, err := h.SignInWithCode(t.Context(), newBrowser(cookies[0]), emailed[1])
-	h.wantRefusal(err, ReasonCodeWrong) // the code was issued to another browser
+	h.assertRefusal(err, ReasonCodeWrong) // the code was issued to another browser
 	if _, err := h.SignInWithCode(t.Context(), newBrowser(cookies[1]), emailed[1]); err != nil {
 		t.Fatal(err)
 	}
 	_, err = h.SignInWithCode(t.Context(), newBrowser(cookies[0]), emailed[0])
-	h.wantRefusal(err, ReasonNotAllowed)
+	h.assertRefusal(err, ReasonNotAllowed)
 }
 
 // Whatever the cause of a failed first step, the response is the same as on success. No email is sent.
@@ -146,7 +146,7 @@ func TestFirstSignInStep_doesNotRevealFailure(t *testing.T) {
 			t.Fatalf("%s: challenge %+v, %v", name, c, refusal)
 		}
 		_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), c.Code)
-		h.wantRefusal(err, ReasonCodeWrong)
+		h.assertRefusal(err, ReasonCodeWrong)
 	}
 }
 
@@ -185,7 +185,7 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 		t.Errorf("unexpected emails: %v", emails)
 	}
 	_, err = h.SignInWithCode(t.Context(), newBrowser(before), code)
-	h.wantRefusal(err, ReasonNotAllowed)
+	h.assertRefusal(err, ReasonNotAllowed)
 }
 
 // If no organization owns the email domain, the user signs in to the organization that invited them most recently. The
@@ -193,7 +193,7 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 func TestEmailCode_prefersLatestInvitation(t *testing.T) {
 	h := newHarness(t)
 	h.Advance(time.Minute)
-	h.invite(globex, guestAddress)
+	h.inviteUser(globex, guestAddress)
 	for organization, want := range map[string]directory.OrganizationID{"": globex, "acme": acme} {
 		cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: organization})
 		if err != nil {
@@ -224,8 +224,8 @@ func (h *harness) signInByEmail(email string) directory.OrganizationID {
 func TestEmailCode_prefersDomainOwner(t *testing.T) {
 	h := newHarness(t)
 	h.Advance(time.Minute)
-	h.invite(globex, "zoe@acme.example")
-	h.invite(globex, staffAddress)
+	h.inviteUser(globex, "zoe@acme.example")
+	h.inviteUser(globex, staffAddress)
 	if got := h.signInByEmail("zoe@acme.example"); got != globex {
 		t.Errorf("the guest is in %s", got)
 	}
@@ -248,7 +248,7 @@ func TestEmailCode_prefersAcceptedInvitation(t *testing.T) {
 	h := newHarness(t)
 	h.signInByEmail(guestAddress) // accepts the invitation
 	h.Advance(time.Minute)
-	h.invite(globex, guestAddress)
+	h.inviteUser(globex, guestAddress)
 	if got := h.signInByEmail(guestAddress); got != acme {
 		t.Errorf("the session is in %s", got)
 	}
@@ -271,7 +271,7 @@ func TestEmailCode_ignoresAccountCreatedWithoutConsent(t *testing.T) {
 			})
 		},
 		"change of address": func(h *harness) {
-			h.invite(globex, "helper@elsewhere.example")
+			h.inviteUser(globex, "helper@elsewhere.example")
 			h.signInByEmail("helper@elsewhere.example")
 			h.MustApply(globex, &command.MoveUser{ID: "helper@elsewhere.example", UserFields: fields})
 		},
@@ -299,7 +299,7 @@ func TestEmailCode_isRejectedAfterPromotionToRoot(t *testing.T) {
 	code := h.takeCode(guestAddress)
 	h.updateAcme(func(f *command.OrganizationFields) { f.RootEmail = guestAddress })
 	_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), code)
-	h.wantRefusal(err, ReasonNotAllowed)
+	h.assertRefusal(err, ReasonNotAllowed)
 }
 
 // A challenge allows five attempts. The response to a wrong code does not reveal whether the limit was reached, or
@@ -314,10 +314,10 @@ func TestEmailCode_limitsAttempts(t *testing.T) {
 		c, _ := h.openChallenge(purposeCode, new(newBrowser(cookie)))
 		for i := range maxAttempts {
 			_, err := h.SignInWithCode(t.Context(), newBrowser(cookie), wrongCode(c.Code, i))
-			h.wantRefusal(err, ReasonCodeWrong)
+			h.assertRefusal(err, ReasonCodeWrong)
 		}
 		_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), c.Code) // the limit has been reached
-		h.wantRefusal(err, want)
+		h.assertRefusal(err, want)
 	}
 	if ReasonTooManyAttempts.Class() != ReasonCodeWrong.Class() {
 		t.Error("the page reveals whether the user exists")
@@ -328,7 +328,7 @@ func TestEmailCode_limitsAttempts(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), input)
-		h.wantRefusal(err, ReasonForm)
+		h.assertRefusal(err, ReasonForm)
 	}
 }
 
@@ -351,7 +351,7 @@ func (h *harness) mustRequestCode(email, organization, network string) {
 
 // The number of emails per recipient is limited, whether or not the request names the organization. The response does
 // not reveal that the limit was reached.
-func TestEmails_areLimitedPerRecipient(t *testing.T) {
+func TestEmails_areRateLimitedPerRecipient(t *testing.T) {
 	h := newHarness(t)
 	for i := range 2 * maxEmailsPerNetwork {
 		h.mustRequestCode(staffAddress, []string{"", "acme"}[i%2], "")
@@ -366,7 +366,7 @@ func TestEmails_areLimitedPerRecipient(t *testing.T) {
 	}
 	c, _ := h.openChallenge(purposeCode, new(newBrowser(cookie)))
 	_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), c.Code)
-	h.wantRefusal(err, ReasonCodeWrong) // the code was never sent
+	h.assertRefusal(err, ReasonCodeWrong) // the code was never sent
 	h.Advance(emailWindow + time.Second)
 	h.mustRequestCode(staffAddress, "", "")
 	h.takeCode(staffAddress)
@@ -374,7 +374,7 @@ func TestEmails_areLimitedPerRecipient(t *testing.T) {
 
 // An attacker on one network cannot exhaust the email limit of a user on another network. There is also a total limit
 // across all networks.
-func TestEmails_areLimitedPerNetwork(t *testing.T) {
+func TestEmails_areRateLimitedPerNetwork(t *testing.T) {
 	h := newHarness(t)
 	sent := 0
 	for _, tc := range []struct {
@@ -408,7 +408,7 @@ func TestCodeRequest_storesNothingForUnknownUsers(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), "12345678")
-		h.wantRefusal(err, ReasonCodeWrong)
+		h.assertRefusal(err, ReasonCodeWrong)
 		guess := strings.Repeat("A", 18) + string(rune('A'+i%26)) + string(rune('A'+i/26))
 		if _, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: rootAddress, Code: guess}); err != nil {
 			t.Fatal(err)
@@ -450,19 +450,19 @@ func TestForms_rejectMalformedInput(t *testing.T) {
 		strings.Repeat("a", 250) + "@acme.example",
 	} {
 		_, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: email, Code: strings.Repeat("A", 20)})
-		h.wantRefusal(err, ReasonForm)
+		h.assertRefusal(err, ReasonForm)
 		_, err = h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: email})
-		h.wantRefusal(err, ReasonForm)
+		h.assertRefusal(err, ReasonForm)
 	}
 	for _, code := range []string{"", "AAAAA", strings.Repeat("A", 21), strings.Repeat("9", 20)} {
 		_, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: rootAddress, Code: code})
-		h.wantRefusal(err, ReasonForm)
+		h.assertRefusal(err, ReasonForm)
 	}
 	_, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "No Slug"})
-	h.wantRefusal(err, ReasonForm)
+	h.assertRefusal(err, ReasonForm)
 	h.SetUnavailable(true)
 	_, err = h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress})
-	h.wantRefusal(err, ReasonUnavailable)
+	h.assertRefusal(err, ReasonUnavailable)
 }
 
 func TestRecoveryCodes(t *testing.T) {

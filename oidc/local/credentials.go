@@ -75,7 +75,7 @@ func (s *Service) addPasskey(ctx context.Context, p Caller, browser *Browser, re
 		return EnrollResult{}, refusal
 	}
 	if _, err := s.propose(ctx, owner.account.organization.ID, owner.account.actor(p.Session.ID), put); err != nil {
-		return EnrollResult{}, refuse(reasonForLedgerError(err), err)
+		return EnrollResult{}, newRefusal(reasonForLedgerError(err), err)
 	}
 	return EnrollResult{Email: owner.account.email, Passkey: put.Name, ClearCookie: s.cookieName(purposeRegister)}, nil
 }
@@ -94,7 +94,7 @@ func (s *Service) removePasskey(ctx context.Context, p Caller, id string) *Refus
 	_, err := s.propose(ctx, owner.account.organization.ID, owner.account.actor(p.Session.ID),
 		&command.DeletePasskey{Email: owner.account.email, ID: id})
 	if err != nil && directory.KindOf(err) != directory.KindNotFound {
-		return refuse(reasonForLedgerError(err), err)
+		return newRefusal(reasonForLedgerError(err), err)
 	}
 	return nil
 }
@@ -112,14 +112,14 @@ func (s *Service) regenerateRecoveryCodes(ctx context.Context, p Caller) (Enroll
 		return EnrollResult{}, refusal
 	}
 	if !owner.account.usesRecoveryCodes() {
-		return EnrollResult{}, refuse(ReasonNotLocal, nil)
+		return EnrollResult{}, newRefusal(ReasonNotLocal, nil)
 	}
 	result, err := s.replaceRecoveryCodes(ctx, owner.account.actor(p.Session.ID), owner.account.organization.ID,
 		&command.PutRecovery{
 			Email: owner.account.email, Handle: findOrCreateUserHandle(owner.organization, owner.account.email),
 		})
 	if err != nil {
-		return EnrollResult{}, refuse(reasonForLedgerError(err), err)
+		return EnrollResult{}, newRefusal(reasonForLedgerError(err), err)
 	}
 	return result, nil
 }
@@ -134,7 +134,7 @@ type credentialOwner struct {
 func (s *Service) findCallerAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	email := localSignInEmail(p)
 	if email == "" {
-		return credentialOwner{}, refuse(ReasonNotLocal, nil)
+		return credentialOwner{}, newRefusal(ReasonNotLocal, nil)
 	}
 	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
@@ -142,18 +142,18 @@ func (s *Service) findCallerAccount(ctx context.Context, p Caller) (credentialOw
 	}
 	o, ok := view.Organization(p.Organization.ID)
 	if !ok {
-		return credentialOwner{}, refuse(ReasonNotLocal, nil)
+		return credentialOwner{}, newRefusal(ReasonNotLocal, nil)
 	}
 	acct, ok := findLocalAccount(o, email)
 	if !ok || acct.user != p.User.ID || acct.kind == directory.AccountBreakGlass {
-		return credentialOwner{}, refuse(ReasonNotLocal, nil) // the email address now belongs to another user
+		return credentialOwner{}, newRefusal(ReasonNotLocal, nil) // the email address now belongs to another user
 	}
 	return credentialOwner{o, acct}, nil
 }
 
 func (s *Service) requireRecentSignIn(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	if !s.isRecentSignIn(p.Session) {
-		return credentialOwner{}, refuse(ReasonNotFresh, nil)
+		return credentialOwner{}, newRefusal(ReasonNotFresh, nil)
 	}
 	return s.findCallerAccount(ctx, p)
 }

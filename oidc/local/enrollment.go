@@ -130,7 +130,7 @@ func (s *Service) openEnrollmentLink(ctx context.Context, token string) (*enroll
 	var l link
 	if err := s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l); err != nil ||
 		l.Format != enrollmentLinkFormat {
-		return nil, refuse(ReasonLink, err)
+		return nil, newRefusal(ReasonLink, err)
 	}
 	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
@@ -138,18 +138,18 @@ func (s *Service) openEnrollmentLink(ctx context.Context, token string) (*enroll
 	}
 	o, ok := view.Organization(l.Organization)
 	if !ok {
-		return nil, refuse(ReasonLink, nil)
+		return nil, newRefusal(ReasonLink, nil)
 	}
 	creds, ok := o.Credentials(l.Email)
 	if !ok {
-		return nil, refuse(ReasonLink, nil)
+		return nil, newRefusal(ReasonLink, nil)
 	}
 	if _, valid := creds.FindEnrollmentLink(l.hash(), s.now()); !valid {
-		return nil, refuse(ReasonLink, nil)
+		return nil, newRefusal(ReasonLink, nil)
 	}
 	acct, ok := findLocalAccount(o, l.Email)
 	if !ok {
-		return nil, refuse(ReasonLink, nil)
+		return nil, newRefusal(ReasonLink, nil)
 	}
 	return &enrollment{l, o, acct}, nil
 }
@@ -221,7 +221,7 @@ func (s *Service) enrollPasskey(
 	}
 	put.Setup = e.rotateLink()
 	if _, err := s.propose(ctx, e.Organization, directory.ActorSetupLink, put); err != nil {
-		return EnrollResult{}, refuse(linkRefusalReason(err), err)
+		return EnrollResult{}, newRefusal(linkRefusalReason(err), err)
 	}
 	result := EnrollResult{Email: e.account.email, Passkey: put.Name, ClearCookie: s.cookieName(purposeRegister)}
 	if creds, ok := e.organization.Credentials(e.account.email); e.account.usesRecoveryCodes() &&
@@ -230,7 +230,7 @@ func (s *Service) enrollPasskey(
 			Setup: e.rotateLink(), Email: put.Email, Handle: put.Handle,
 		})
 		if err != nil {
-			return EnrollResult{}, refuse(linkRefusalReason(err), err)
+			return EnrollResult{}, newRefusal(linkRefusalReason(err), err)
 		}
 		result.Recovery = codes.Recovery
 		result.RecoveryURL = codes.RecoveryURL
@@ -250,13 +250,13 @@ func (s *Service) enrollRecoveryCodes(ctx context.Context, token string) (Enroll
 		return EnrollResult{}, refusal
 	}
 	if !e.account.usesRecoveryCodes() {
-		return EnrollResult{}, refuse(ReasonNotAllowed, nil)
+		return EnrollResult{}, newRefusal(ReasonNotAllowed, nil)
 	}
 	result, err := s.replaceRecoveryCodes(ctx, directory.ActorSetupLink, e.Organization, &command.PutRecovery{
 		Setup: e.rotateLink(), Email: e.account.email, Handle: findOrCreateUserHandle(e.organization, e.account.email),
 	})
 	if err != nil {
-		return EnrollResult{}, refuse(linkRefusalReason(err), err)
+		return EnrollResult{}, newRefusal(linkRefusalReason(err), err)
 	}
 	return s.addNextLinkToken(e, result)
 }
@@ -274,7 +274,7 @@ func (s *Service) skipEnrollment(ctx context.Context, token, network string, bro
 	case refusal != nil:
 		return Cookie{}, refusal
 	case e.account.kind != directory.AccountInvited:
-		return Cookie{}, refuse(ReasonNotAllowed, nil)
+		return Cookie{}, newRefusal(ReasonNotAllowed, nil)
 	}
 	c := s.newChallenge()
 	return s.issueCode(ctx, &c, &e.account, browser, network)
@@ -285,7 +285,7 @@ func (s *Service) skipEnrollment(ctx context.Context, token, network string, bro
 func (s *Service) addNextLinkToken(e *enrollment, result EnrollResult) (EnrollResult, *Refusal) {
 	token, err := s.box.SealJSON(&e.link, []byte(enrollmentLinkLabel))
 	if err != nil {
-		return EnrollResult{}, refuse(ReasonInternal, err)
+		return EnrollResult{}, newRefusal(ReasonInternal, err)
 	}
 	result.NextToken = token
 	return result, nil

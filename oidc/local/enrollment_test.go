@@ -26,9 +26,9 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = h.EnrollRecoveryCodes(t.Context(), token)
-	h.wantRefusal(err, ReasonLink)
+	h.assertRefusal(err, ReasonLink)
 	_, err = h.BeginEnrollment(t.Context(), token)
-	h.wantRefusal(err, ReasonLink)
+	h.assertRefusal(err, ReasonLink)
 
 	// Add a passkey with the new enrollment token. The recovery codes must not change.
 	page, err = h.BeginEnrollment(t.Context(), result.NextToken)
@@ -46,7 +46,7 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 	}
 	h.Advance(enrollmentLifetime)
 	_, err = h.BeginEnrollment(t.Context(), next.NextToken)
-	h.wantRefusal(err, ReasonLink)
+	h.assertRefusal(err, ReasonLink)
 }
 
 // An invalid link never becomes valid again, even if the credentials enrolled with it are deleted or another user takes
@@ -56,9 +56,9 @@ func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 	wantInvalid := func(token string) {
 		t.Helper()
 		_, err := h.BeginEnrollment(t.Context(), token)
-		h.wantRefusal(err, ReasonLink)
+		h.assertRefusal(err, ReasonLink)
 		_, err = h.EnrollRecoveryCodes(t.Context(), token)
-		h.wantRefusal(err, ReasonLink)
+		h.assertRefusal(err, ReasonLink)
 	}
 	oldest := h.requestEnrollmentToken(rootAddress)
 	first := h.requestEnrollmentToken(rootAddress)
@@ -114,7 +114,7 @@ func TestEnrollment_concurrentRequestsSucceedOnce(t *testing.T) {
 			if err := <-errs; err == nil {
 				succeeded++
 			} else {
-				h.wantRefusal(err, ReasonLink)
+				h.assertRefusal(err, ReasonLink)
 			}
 		}
 		o, _ := h.FSM.View().Organization(acme)
@@ -135,10 +135,10 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 		"", "x", token[:len(token)-1], token + "A", strings.Repeat("A", maxLinkBytes+1), page.Prompt.Cookie.Value,
 	} {
 		_, err := h.BeginEnrollment(t.Context(), bad)
-		h.wantRefusal(err, ReasonLink)
+		h.assertRefusal(err, ReasonLink)
 	}
 	_, err = h.newService("us", origin+"/login").BeginEnrollment(t.Context(), token)
-	h.wantRefusal(err, ReasonLink)
+	h.assertRefusal(err, ReasonLink)
 
 	add := func(v Browser, key interface{ Create([]byte) ([]byte, error) }, want Reason) {
 		t.Helper()
@@ -147,7 +147,7 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = h.EnrollPasskey(t.Context(), token, v, Registration{Response: response})
-		h.wantRefusal(err, want)
+		h.assertRefusal(err, want)
 	}
 	add(newBrowser(), newAuthenticator(), ReasonChallengeMissing)
 	guest, err := h.BeginEnrollment(t.Context(), h.requestEnrollmentToken(guestAddress))
@@ -168,10 +168,10 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 	// Enrollment cannot continue once the email address is removed from the break-glass list.
 	h.updateAcme(func(f *command.OrganizationFields) { f.BreakGlass = nil })
 	_, err = h.BeginEnrollment(t.Context(), token)
-	h.wantRefusal(err, ReasonLink)
+	h.assertRefusal(err, ReasonLink)
 	// An invited user cannot have recovery codes.
 	_, err = h.EnrollRecoveryCodes(t.Context(), h.requestEnrollmentToken(guestAddress))
-	h.wantRefusal(err, ReasonNotAllowed)
+	h.assertRefusal(err, ReasonNotAllowed)
 }
 
 func TestMailSetup(t *testing.T) {
@@ -219,7 +219,7 @@ func TestMailSetup(t *testing.T) {
 }
 
 // callerForSignIn returns the Caller for the session that a sign-in opened.
-func (h *harness) callerForSignIn(result *SignedIn) Caller {
+func (h *harness) callerForSignIn(result *SignInResult) Caller {
 	h.Helper()
 	session := h.sessionForSignIn(result)
 	o, _ := h.FSM.View().Organization(session.Organization)
@@ -256,7 +256,7 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 	}
 	browser, response = h.signChallenge(key)
 	_, err = h.SignInWithPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonPasskeyUnknown)
+	h.assertRefusal(err, ReasonPasskeyUnknown)
 	browser, response = h.signChallenge(second)
 	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
 		t.Errorf("the second passkey: %v", err)
@@ -271,10 +271,10 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 		t.Errorf("%+v, %v", keys, err)
 	}
 	_, err = h.AddPasskey(t.Context(), root, Browser{}, Registration{})
-	h.wantRefusal(err, ReasonNotFresh)
-	h.wantRefusal(h.RemovePasskey(t.Context(), root, "x"), ReasonNotFresh)
+	h.assertRefusal(err, ReasonNotFresh)
+	h.assertRefusal(h.RemovePasskey(t.Context(), root, "x"), ReasonNotFresh)
 	_, err = h.RegenerateRecoveryCodes(t.Context(), root)
-	h.wantRefusal(err, ReasonNotFresh)
+	h.assertRefusal(err, ReasonNotFresh)
 }
 
 // Users can manage only their own credentials. Access is refused for break-glass sessions, sessions from an identity
@@ -295,9 +295,9 @@ func TestCredentials_rejectUnauthorizedCallers(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = h.ListCredentials(t.Context(), h.callerForSignIn(&result))
-	h.wantRefusal(err, ReasonNotLocal)
+	h.assertRefusal(err, ReasonNotLocal)
 	_, err = h.RegenerateRecoveryCodes(t.Context(), h.callerForSignIn(&result))
-	h.wantRefusal(err, ReasonNotLocal)
+	h.assertRefusal(err, ReasonNotLocal)
 
 	browser, response = h.signChallenge(key)
 	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil {
@@ -309,10 +309,10 @@ func TestCredentials_rejectUnauthorizedCallers(t *testing.T) {
 	session.Kind = directory.SessionSSO
 	sso.Session = &session
 	_, err = h.ListCredentials(t.Context(), sso)
-	h.wantRefusal(err, ReasonNotLocal)
+	h.assertRefusal(err, ReasonNotLocal)
 	h.updateAcme(func(f *command.OrganizationFields) { f.RootEmail = "new@acme.example" })
 	_, err = h.ListCredentials(t.Context(), root)
-	h.wantRefusal(err, ReasonNotLocal)
+	h.assertRefusal(err, ReasonNotLocal)
 
 	// An invited user can have passkeys, but has no recovery codes to regenerate.
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
@@ -328,9 +328,9 @@ func TestCredentials_rejectUnauthorizedCallers(t *testing.T) {
 		t.Errorf("%+v, %v", keys, err)
 	}
 	_, err = h.RegenerateRecoveryCodes(t.Context(), guest)
-	h.wantRefusal(err, ReasonNotLocal)
+	h.assertRefusal(err, ReasonNotLocal)
 	h.Advance(time.Minute)
 	h.MustApply(acme, &command.DeleteUser{ID: guest.User.ID})
 	_, err = h.ListCredentials(t.Context(), guest)
-	h.wantRefusal(err, ReasonNotLocal)
+	h.assertRefusal(err, ReasonNotLocal)
 }

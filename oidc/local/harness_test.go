@@ -57,8 +57,8 @@ func newHarness(t *testing.T) *harness {
 		Slug: "globex", Name: "Globex", Domains: []string{"globex.example"}, RootEmail: "root@globex.example",
 		Profile: directory.ProfileInterop,
 	}})
-	h.invite(acme, guestAddress)
-	h.invite(acme, staffAddress)
+	h.inviteUser(acme, guestAddress)
+	h.inviteUser(acme, staffAddress)
 	h.Service = h.newService("eu", "https://EU.example.com/login")
 	return h
 }
@@ -111,7 +111,7 @@ func (h *harness) takeCode(to string) string {
 	return found[1]
 }
 
-func (h *harness) invite(org directory.OrganizationID, email string) {
+func (h *harness) inviteUser(org directory.OrganizationID, email string) {
 	h.Helper()
 	h.MustApply(org, &command.CreateUser{
 		ID: directory.ResourceID(email), Source: directory.SourceInvited,
@@ -220,7 +220,7 @@ func newBrowser(cookies ...Cookie) Browser {
 }
 
 // sessionForSignIn returns the session that a sign-in opened.
-func (h *harness) sessionForSignIn(result *SignedIn) *directory.Session {
+func (h *harness) sessionForSignIn(result *SignInResult) *directory.Session {
 	h.Helper()
 	session, ok := h.FSM.View().Session(seal.HashToken(result.Token.Reveal()))
 	if !ok {
@@ -229,8 +229,8 @@ func (h *harness) sessionForSignIn(result *SignedIn) *directory.Session {
 	return session
 }
 
-// wantRefusal checks that err is a *Refusal with the given reason and a reference code.
-func (h *harness) wantRefusal(err error, want Reason) {
+// assertRefusal checks that err is a *Refusal with the given reason and a reference code.
+func (h *harness) assertRefusal(err error, want Reason) {
 	h.Helper()
 	refusal, ok := err.(*Refusal)
 	if !ok || refusal.Reason != want {

@@ -74,6 +74,6 @@ func (s *Service) countAttempt(ctx context.Context, decoy bool, until time.Time,
 	case directory.KindTooLarge:
 		return false, nil
 	default:
-		return false, refuse(reasonForLedgerError(err), err)
+		return false, newRefusal(reasonForLedgerError(err), err)
 	}
 }

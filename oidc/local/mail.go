@@ -99,7 +99,7 @@ func (s *Service) buildEnrollmentEmail(acct *account, link string) mail.Message 
 		msg.TextAfterButton = append(msg.TextAfterButton,
 			l.Text("Save this link so that you can sign in during an emergency: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.invitation != nil:
-		acct.addInvitation(&msg)
+		acct.addInvitationText(&msg)
 		msg.Button.Title = l.Text("Accept the invitation")
 		msg.TextAfterButton = append(msg.TextAfterButton,
 			l.Text("To sign in later, go to %s", s.origin+InvitedPath+acct.brandQuery()))
@@ -127,12 +127,12 @@ func (s *Service) buildSSOInvitationEmail(acct *account) mail.Message {
 			Title: l.Text("Sign in with your work account"), URL: s.deps.Region.LoginURL + "/" + acct.organization.Slug,
 		},
 	}
-	acct.addInvitation(&msg)
+	acct.addInvitationText(&msg)
 	return msg
 }
 
-// addInvitation fills in the subject and body of msg with the account's invitation.
-func (a *account) addInvitation(msg *mail.Message) {
+// addInvitationText fills in the subject and body of msg with the account's invitation.
+func (a *account) addInvitationText(msg *mail.Message) {
 	l, name := msg.Language, a.organization.Name
 	msg.Subject, msg.Text = l.Text("You are invited to %s", name), []string{l.Text("You are invited to join %s.", name)}
 	if inviter, ok := a.orgState.UserByActor(a.invitation.Actor); ok {

@@ -18,7 +18,7 @@ func TestEnrollmentEmail_linksToSSOWhenRequired(t *testing.T) {
 	h := newHarness(t)
 	h.addConnection()
 	h.updateAcme(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
-	h.invite(acme, "ina@acme.example")
+	h.inviteUser(acme, "ina@acme.example")
 	if err := h.sendEnrollmentEmail(t.Context(), acme, "ina@acme.example", "operator"); err != nil {
 		t.Fatal(err)
 	}

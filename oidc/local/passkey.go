@@ -63,7 +63,7 @@ func (s *Service) beginPasskeySignIn() (PasskeyPrompt, *Refusal) {
 	}
 	request, session, err := s.relyingParty.BeginDiscoverableLogin()
 	if err != nil {
-		return PasskeyPrompt{}, refuse(ReasonInternal, err)
+		return PasskeyPrompt{}, newRefusal(ReasonInternal, err)
 	}
 	c := s.newChallenge()
 	c.WebAuthnChallenge = session.Challenge
@@ -73,7 +73,7 @@ func (s *Service) beginPasskeySignIn() (PasskeyPrompt, *Refusal) {
 func (s *Service) newPasskeyPrompt(p challengePurpose, c *challenge, request any) (PasskeyPrompt, *Refusal) {
 	options, err := json.Marshal(request)
 	if err != nil {
-		return PasskeyPrompt{}, refuse(ReasonInternal, err)
+		return PasskeyPrompt{}, newRefusal(ReasonInternal, err)
 	}
 	cookie, refusal := s.sealChallenge(p, c)
 	if refusal != nil {
@@ -85,9 +85,9 @@ func (s *Service) newPasskeyPrompt(p challengePurpose, c *challenge, request any
 // FirstStepResult is the result of the first step of a sign-in. Either the user is now signed in, or the user must enter an
 // emailed code.
 type FirstStepResult struct {
-	SignedIn    *SignedIn // nil if a code is required
-	Code        Cookie    // challenge cookie for SignInWithCode
-	ClearCookie string    // name of a cookie to delete
+	SignedIn    *SignInResult // nil if a code is required
+	Code        Cookie        // challenge cookie for SignInWithCode
+	ClearCookie string        // name of a cookie to delete
 }
 
 // SignInWithPasskey verifies the browser's response to the prompt from BeginPasskeySignIn. The response is the output of
@@ -115,7 +115,7 @@ func (s *Service) signInWithPasskey(ctx context.Context, browser *Browser, respo
 		return FirstStepResult{}, refusal
 	}
 	if view.IsTransactionUsed(c.hash()) {
-		return FirstStepResult{}, refuse(ReasonReplayed, nil)
+		return FirstStepResult{}, newRefusal(ReasonReplayed, nil)
 	}
 	credentials, used, refusal := s.verifyAssertion(view, c, response)
 	var step FirstStepResult
@@ -136,11 +136,11 @@ func (s *Service) completePasskeyStep(
 ) (FirstStepResult, *Refusal) {
 	o, ok := view.Organization(credentials.Organization)
 	if !ok {
-		return FirstStepResult{}, refuse(ReasonNotAllowed, nil)
+		return FirstStepResult{}, newRefusal(ReasonNotAllowed, nil)
 	}
 	acct, ok := findLocalAccount(o, credentials.Email)
 	if !ok {
-		return FirstStepResult{}, refuse(ReasonNotAllowed, nil)
+		return FirstStepResult{}, newRefusal(ReasonNotAllowed, nil)
 	}
 	if acct.kind == directory.AccountBreakGlass {
 		id := seal.HashToken(string(used.ID))
@@ -160,24 +160,24 @@ func (s *Service) verifyAssertion(
 	view *state.View, c *challenge, response []byte,
 ) (*directory.Credentials, *webauthn.Credential, *Refusal) {
 	if s.relyingParty == nil || len(response) > maxResponse {
-		return nil, nil, refuse(ReasonPasskey, nil)
+		return nil, nil, newRefusal(ReasonPasskey, nil)
 	}
 	parsed, err := protocol.ParseCredentialRequestResponseBytes(response)
 	if err != nil {
-		return nil, nil, refuse(ReasonPasskey, err)
+		return nil, nil, newRefusal(ReasonPasskey, err)
 	}
 	credentials, ok := view.CredentialsByPasskey(string(parsed.RawID))
 	session := webauthn.SessionData{Challenge: c.WebAuthnChallenge, UserVerification: protocol.VerificationRequired}
 	_, used, err := s.relyingParty.ValidatePasskeyLogin(newDiscoverableUserHandler(view), session, parsed)
 	switch {
 	case errors.Is(err, errUnknownPasskey):
-		return credentials, nil, refuse(ReasonPasskeyUnknown, err)
+		return credentials, nil, newRefusal(ReasonPasskeyUnknown, err)
 	case err != nil:
-		return credentials, nil, refuse(ReasonPasskey, err)
+		return credentials, nil, newRefusal(ReasonPasskey, err)
 	case used.Authenticator.CloneWarning:
-		return credentials, nil, refuse(ReasonPasskeyCloned, nil)
+		return credentials, nil, newRefusal(ReasonPasskeyCloned, nil)
 	case !ok:
-		return nil, nil, refuse(ReasonPasskeyUnknown, nil)
+		return nil, nil, newRefusal(ReasonPasskeyUnknown, nil)
 	}
 	return credentials, used, nil
 }
@@ -239,7 +239,7 @@ func (s *Service) beginRegistration(o *state.Organization, acct *account) (Passk
 	creation, session, err := s.relyingParty.BeginRegistration(user, webauthn.WithExclusions(exclude),
 		webauthn.WithCredentialParameters(credentialParameters()))
 	if err != nil {
-		return PasskeyPrompt{}, refuse(ReasonInternal, err)
+		return PasskeyPrompt{}, newRefusal(ReasonInternal, err)
 	}
 	c := s.newChallenge()
 	c.WebAuthnChallenge = session.Challenge
@@ -259,17 +259,17 @@ func (s *Service) finishRegistration(
 		return nil, refusal
 	}
 	if c.Organization != acct.organization.ID || c.Email != acct.email {
-		return nil, refuse(ReasonChallengeInvalid, nil)
+		return nil, newRefusal(ReasonChallengeInvalid, nil)
 	}
 	if creds, ok := o.Credentials(acct.email); ok && creds.Handle != c.UserHandle {
-		return nil, refuse(ReasonChallengeExpired, nil) // the credentials were recreated after the challenge was issued
+		return nil, newRefusal(ReasonChallengeExpired, nil) // the credentials were recreated after the challenge was issued
 	}
 	if s.relyingParty == nil || len(reg.Response) > maxResponse {
-		return nil, refuse(ReasonPasskey, nil)
+		return nil, newRefusal(ReasonPasskey, nil)
 	}
 	parsed, err := protocol.ParseCredentialCreationResponseBytes(reg.Response)
 	if err != nil {
-		return nil, refuse(ReasonPasskey, err)
+		return nil, newRefusal(ReasonPasskey, err)
 	}
 	credential, err := s.relyingParty.CreateCredential(webauthnUser{handle: c.UserHandle}, webauthn.SessionData{
 		Challenge:        c.WebAuthnChallenge,
@@ -278,7 +278,7 @@ func (s *Service) finishRegistration(
 		CredParams:       credentialParameters(),
 	}, parsed)
 	if err != nil {
-		return nil, refuse(ReasonPasskey, err)
+		return nil, newRefusal(ReasonPasskey, err)
 	}
 	return &command.PutPasskey{Email: acct.email, Handle: c.UserHandle, Passkey: directory.Passkey{
 		ID:        string(credential.ID),

@@ -95,10 +95,10 @@ func TestPasskey_breakGlassRequiresEmailedCode(t *testing.T) {
 	if _, err := h.SignInWithCode(t.Context(), newBrowser(step.Code), code); err == nil {
 		t.Error("the code worked twice")
 	} else {
-		h.wantRefusal(err, ReasonReplayed)
+		h.assertRefusal(err, ReasonReplayed)
 	}
 	_, err = h.SignInWithPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonReplayed)
+	h.assertRefusal(err, ReasonReplayed)
 }
 
 func TestPasskey_refusesInvalidAssertions(t *testing.T) {
@@ -107,7 +107,7 @@ func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 	check := func(v Browser, response []byte, want Reason) {
 		t.Helper()
 		_, err := h.SignInWithPasskey(t.Context(), v, response)
-		h.wantRefusal(err, want)
+		h.assertRefusal(err, want)
 	}
 	browser, response := h.signChallenge(key)
 	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
@@ -120,11 +120,11 @@ func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 	renamed := other
 	renamed.Cookies[0].Name = "__Host-domicile_code"
 	_, err := h.SignInWithCode(t.Context(), renamed, "12345678")
-	h.wantRefusal(err, ReasonChallengeInvalid)
+	h.assertRefusal(err, ReasonChallengeInvalid)
 
 	otherRegion := h.newService("us", origin+"/login")
 	_, err = otherRegion.SignInWithPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonChallengeInvalid)
+	h.assertRefusal(err, ReasonChallengeInvalid)
 
 	browser, response = h.signChallenge(key)
 	h.Advance(challengeLifetime)
@@ -170,7 +170,7 @@ func TestPasskey_detectsClonedAuthenticator(t *testing.T) {
 	}
 	browser, response = h.signChallenge(key)
 	_, err := h.SignInWithPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonPasskeyCloned)
+	h.assertRefusal(err, ReasonPasskeyCloned)
 }
 
 // The required steps depend on what kind of account it is at sign-in, not when the passkey was registered.
@@ -187,24 +187,24 @@ func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	h.updateAcme(func(f *command.OrganizationFields) { f.SignIn.RequireSSO, f.BreakGlass = true, nil })
 	browser, response := h.signChallenge(staff)
 	_, err := h.SignInWithPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonNotAllowed) // the user must now sign in through the identity provider
+	h.assertRefusal(err, ReasonNotAllowed) // the user must now sign in through the identity provider
 	browser, response = h.signChallenge(guest)
 	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
 		t.Errorf("user outside the organization's domains: %v", err)
 	}
 	browser, response = h.signChallenge(breakGlass)
 	_, err = h.SignInWithPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonPasskeyUnknown)
+	h.assertRefusal(err, ReasonPasskeyUnknown)
 	h.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(guestAddress)})
 	browser, response = h.signChallenge(guest)
 	_, err = h.SignInWithPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonPasskeyUnknown)
+	h.assertRefusal(err, ReasonPasskeyUnknown)
 	h.MustApply(acme, &command.CreateUser{ID: "successor", Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress},
 	}})
 	browser, response = h.signChallenge(guest)
 	_, err = h.SignInWithPasskey(t.Context(), browser, response)
-	h.wantRefusal(err, ReasonPasskeyUnknown) // the passkey belonged to the deleted user
+	h.assertRefusal(err, ReasonPasskeyUnknown) // the passkey belonged to the deleted user
 }
 
 // Passkeys are disabled if the sign-in page's host is an IP address, but the service still works.

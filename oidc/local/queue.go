@@ -66,7 +66,7 @@ func (s *Service) reportEmailUnavailable(ctx context.Context) *Refusal {
 	s.deps.Metrics.emails.WithLabelValues(emailDropped).Inc()
 	s.deps.Logger.WarnContext(ctx, "cannot send sign-in email because no mail server is configured or the queue is full",
 		slog.Int("waiting", len(s.queue.slots)))
-	return refuse(ReasonEmailUnavailable, nil)
+	return newRefusal(ReasonEmailUnavailable, nil)
 }
 
 // sendInBackground sends a code by email without blocking, so that the response time does not reveal whether an email

@@ -133,7 +133,7 @@ func TestCodeRequest_failsWhenQueueIsFull(t *testing.T) {
 	wantAllRefused := func(when string) {
 		t.Helper()
 		for _, address := range []string{guestAddress, staffAddress, "nobody@acme.example"} {
-			if _, err := h.requestAcmeEmailCode(address); classOf(err) != ClassEmail {
+			if _, err := h.requestAcmeEmailCode(address); refusalClassOf(err) != ClassEmail {
 				t.Errorf("%s: %s gets %v", when, address, err)
 			}
 		}
@@ -181,7 +181,7 @@ func TestMailSetup_deliveryContinuesAfterTimeout(t *testing.T) {
 
 func discardLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
-func classOf(err error) Class {
+func refusalClassOf(err error) Class {
 	if refusal, ok := errors.AsType[*Refusal](err); ok {
 		return refusal.Reason.Class()
 	}

@@ -121,8 +121,8 @@ func (r *Refusal) Error() string {
 // Unwrap returns the cause.
 func (r *Refusal) Unwrap() error { return r.Err }
 
-// refuse returns a Refusal with a new reference code.
-func refuse(reason Reason, cause error) *Refusal {
+// newRefusal returns a Refusal with a new reference code.
+func newRefusal(reason Reason, cause error) *Refusal {
 	return &Refusal{Reason: reason, Reference: strings.ToUpper(seal.NewID()[:8]), Err: cause}
 }
 

@@ -102,7 +102,7 @@ func (s *Service) now() directory.Time { return directory.Time(s.deps.Now().Unix
 func (s *Service) confirmedView(ctx context.Context) (*state.View, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
-		return nil, refuse(ReasonUnavailable, err)
+		return nil, newRefusal(ReasonUnavailable, err)
 	}
 	return view, nil
 }

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// SignedIn is the result of a successful sign-in.
-type SignedIn struct {
+// SignInResult is the result of a successful sign-in.
+type SignInResult struct {
 	Token        seal.Secret   // value of the session cookie
 	MaxAge       time.Duration // lifetime of the session cookie
 	Organization directory.OrganizationID
@@ -40,7 +40,7 @@ var (
 // recovery code or passkey.
 func (s *Service) openSession(
 	ctx context.Context, acct *account, c *challenge, browser *Browser, proof authProof,
-) (*SignedIn, *Refusal) {
+) (*SignInResult, *Refusal) {
 	policy := acct.organization.SignIn
 	lifetime, idle := policy.Lifetime(), policy.SessionIdle
 	if acct.kind == directory.AccountBreakGlass {
@@ -68,12 +68,12 @@ func (s *Service) openSession(
 		},
 	})
 	if err != nil {
-		return nil, refuse(reasonForLedgerError(err), err)
+		return nil, newRefusal(reasonForLedgerError(err), err)
 	}
 	s.deps.Logger.InfoContext(ctx, "user signed in without an identity provider",
 		slog.String("organization", string(acct.organization.ID)),
 		slog.String("session", string(session)), slog.Bool("break_glass", acct.kind == directory.AccountBreakGlass))
-	return &SignedIn{
+	return &SignInResult{
 		Token: token, MaxAge: time.Duration(lifetime) * time.Microsecond,
 		Organization: acct.organization.ID, BreakGlass: acct.kind == directory.AccountBreakGlass,
 	}, nil

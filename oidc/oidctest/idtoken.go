@@ -148,7 +148,7 @@ func (p *Provider) sign(typ string, c claims) (string, error) {
 	case p.shouldInject(JSONSerialized):
 		return signed.FullSerialize(), nil
 	case p.shouldInject(SigBad):
-		return p.breakSignature(signed)
+		return p.corruptSignature(signed)
 	case p.shouldInject(PayloadSwapped):
 		return p.tamperWithPayload(signed, c)
 	}
@@ -214,7 +214,7 @@ func (p *Provider) signWithPublicKey(payload []byte) (string, error) {
 	return signed.CompactSerialize()
 }
 
-func (p *Provider) breakSignature(signed *jose.JSONWebSignature) (string, error) {
+func (p *Provider) corruptSignature(signed *jose.JSONWebSignature) (string, error) {
 	token, err := signed.CompactSerialize()
 	if err != nil {
 		return "", err

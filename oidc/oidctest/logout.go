@@ -131,7 +131,7 @@ func (p *Provider) LogoutToken(clientID, sub, sid string) (string, error) {
 		return "", err
 	}
 	if p.shouldInject(LogoutSigBad) {
-		return p.breakSignature(signed)
+		return p.corruptSignature(signed)
 	}
 	return signed.CompactSerialize()
 }

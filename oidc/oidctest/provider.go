@@ -203,14 +203,14 @@ func (p *Provider) startServer(config *tls.Config) {
 	if config != nil {
 		listener = tls.NewListener(listener, config)
 	}
-	p.server = &http.Server{Handler: p.routes(), ReadHeaderTimeout: 5 * time.Second}
+	p.server = &http.Server{Handler: p.newRouter(), ReadHeaderTimeout: 5 * time.Second}
 	go func() {
 		defer close(p.served)
 		_ = p.server.Serve(listener) // returns ErrServerClosed after Close
 	}()
 }
 
-func (p *Provider) routes() http.Handler {
+func (p *Provider) newRouter() http.Handler {
 	prefix := ""
 	if u, err := url.Parse(p.base); err == nil {
 		prefix = u.Path

@@ -40,8 +40,8 @@ func (s *fakeSource) newCache() *document[int] {
 	})
 }
 
-// checkGet calls the given function and checks its result and the number of fetches. If want is 0, it expects an error.
-func (s *fakeSource) checkGet(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
+// assertGetResult calls the given function and checks its result and the number of fetches. If want is 0, it expects an error.
+func (s *fakeSource) assertGetResult(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
 	t.Helper()
 	before := s.fetches.Load()
 	got, err := get(t.Context())
@@ -53,32 +53,32 @@ func (s *fakeSource) checkGet(t *testing.T, name string, get func(context.Contex
 func TestDocument_isCachedAndRenewed(t *testing.T) {
 	s := &fakeSource{now: time.Unix(1e9, 0), value: 1, down: true}
 	d := s.newCache()
-	s.checkGet(t, "down from the start", d.get, 0, 1)
-	s.checkGet(t, "get returns the cached failure", d.get, 0, 0)
-	s.checkGet(t, "getNewer returns the cached failure", d.tryFetchNewerCopy, 0, 0)
+	s.assertGetResult(t, "down from the start", d.get, 0, 1)
+	s.assertGetResult(t, "get returns the cached failure", d.get, 0, 0)
+	s.assertGetResult(t, "getNewer returns the cached failure", d.tryFetchNewerCopy, 0, 0)
 	s.now = s.now.Add(failureTTL - time.Second)
-	s.checkGet(t, "just before the cached failure expires", d.get, 0, 0)
+	s.assertGetResult(t, "just before the cached failure expires", d.get, 0, 0)
 	s.now = s.now.Add(time.Second)
-	s.checkGet(t, "after the cached failure expires", d.get, 0, 1)
+	s.assertGetResult(t, "after the cached failure expires", d.get, 0, 1)
 	s.down = false
 	s.now = s.now.Add(failureTTL)
-	s.checkGet(t, "provider has recovered", d.get, 1, 1)
+	s.assertGetResult(t, "provider has recovered", d.get, 1, 1)
 	s.value = 2
-	s.checkGet(t, "fresh", d.get, 1, 0)
-	s.checkGet(t, "forced fetch", d.tryFetchNewerCopy, 2, 1)
+	s.assertGetResult(t, "fresh", d.get, 1, 0)
+	s.assertGetResult(t, "forced fetch", d.tryFetchNewerCopy, 2, 1)
 	s.value = 3
-	s.checkGet(t, "forced fetch within the retry interval", d.tryFetchNewerCopy, 2, 0)
+	s.assertGetResult(t, "forced fetch within the retry interval", d.tryFetchNewerCopy, 2, 0)
 	s.now = s.now.Add(31 * time.Second)
-	s.checkGet(t, "forced fetch after the retry interval", d.tryFetchNewerCopy, 3, 1)
+	s.assertGetResult(t, "forced fetch after the retry interval", d.tryFetchNewerCopy, 3, 1)
 	s.now, s.value = s.now.Add(2*time.Hour), 4
-	s.checkGet(t, "no longer fresh", d.get, 4, 1)
+	s.assertGetResult(t, "no longer fresh", d.get, 4, 1)
 	s.now, s.down = s.now.Add(2*time.Hour), true
-	s.checkGet(t, "stale while down", d.get, 4, 1)
-	s.checkGet(t, "no retry within the retry interval", d.get, 4, 0)
+	s.assertGetResult(t, "stale while down", d.get, 4, 1)
+	s.assertGetResult(t, "no retry within the retry interval", d.get, 4, 0)
 	s.now = s.now.Add(time.Minute)
-	s.checkGet(t, "retry after the retry interval", d.get, 4, 1)
+	s.assertGetResult(t, "retry after the retry interval", d.get, 4, 1)
 	s.now = s.now.Add(9 * time.Hour)
-	s.checkGet(t, "too old", d.get, 0, 1)
+	s.assertGetResult(t, "too old", d.get, 0, 1)
 }
 
 // A fetch completes for all callers, even if the caller that started it cancels its context.
@@ -100,32 +100,32 @@ func TestDocument_fetchSurvivesCancellation(t *testing.T) {
 			return get(ctx)
 		}
 	}
-	s.checkGet(t, "get is canceled during the fetch", canceling(d.get), 1, 1)
-	s.checkGet(t, "the next get uses the fetched copy", canceling(d.get), 1, 0)
+	s.assertGetResult(t, "get is canceled during the fetch", canceling(d.get), 1, 1)
+	s.assertGetResult(t, "the next get uses the fetched copy", canceling(d.get), 1, 0)
 	s.value = 2
-	s.checkGet(t, "getNewer is canceled during the fetch", canceling(d.tryFetchNewerCopy), 2, 1)
-	s.checkGet(t, "the next get uses the newer copy", canceling(d.get), 2, 0)
+	s.assertGetResult(t, "getNewer is canceled during the fetch", canceling(d.tryFetchNewerCopy), 2, 1)
+	s.assertGetResult(t, "the next get uses the newer copy", canceling(d.get), 2, 0)
 }
 
 // A copy stays fresh for the cache lifetime that the identity provider specifies.
 func TestDocument_honorsCacheLifetime(t *testing.T) {
 	s := &fakeSource{now: time.Unix(1e9, 0), value: 1, ttl: 5 * time.Minute}
 	d := s.newCache()
-	s.checkGet(t, "first", d.get, 1, 1)
+	s.assertGetResult(t, "first", d.get, 1, 1)
 	s.now = s.now.Add(5 * time.Minute)
-	s.checkGet(t, "at the end of the lifetime", d.get, 1, 0)
+	s.assertGetResult(t, "at the end of the lifetime", d.get, 1, 0)
 	s.now = s.now.Add(time.Second)
 	s.ttl = 5 * time.Hour
 	s.value = 2
-	s.checkGet(t, "after the lifetime", d.get, 2, 1)
+	s.assertGetResult(t, "after the lifetime", d.get, 2, 1)
 	s.now = s.now.Add(4 * time.Hour)
-	s.checkGet(t, "lifetime longer than the default", d.get, 2, 0)
+	s.assertGetResult(t, "lifetime longer than the default", d.get, 2, 0)
 	refresh := func(ctx context.Context) (int, error) { return 2, d.refresh(ctx, time.Minute, 59*time.Minute) }
-	s.checkGet(t, "refresh honors the lifetime", refresh, 2, 0)
+	s.assertGetResult(t, "refresh honors the lifetime", refresh, 2, 0)
 	s.now, s.ttl = s.now.Add(time.Minute), 0
-	s.checkGet(t, "copy would expire before the next refresh", refresh, 2, 1)
+	s.assertGetResult(t, "copy would expire before the next refresh", refresh, 2, 1)
 	s.now = s.now.Add(time.Minute)
-	s.checkGet(t, "provider no longer specifies a lifetime", refresh, 2, 1)
+	s.assertGetResult(t, "provider no longer specifies a lifetime", refresh, 2, 1)
 }
 
 // A fresh copy that another node stored in the ledger is used without a fetch. A stale copy is used only after a failed
@@ -150,13 +150,13 @@ func TestDocument_usesLedgerCopy(t *testing.T) {
 		{"no copy", rawDocument{}, true, 0, 1},
 	} {
 		s := &fakeSource{now: now, value: 1, down: test.down, stored: test.stored}
-		s.checkGet(t, test.name, s.newCache().get, test.want, test.fetches)
+		s.assertGetResult(t, test.name, s.newCache().get, test.want, test.fetches)
 	}
 	s := &fakeSource{now: now, value: 1, stored: copyAged("9", 20*time.Hour, 0)}
 	d := s.newCache()
-	s.checkGet(t, "no usable copy in the ledger", d.get, 1, 1)
+	s.assertGetResult(t, "no usable copy in the ledger", d.get, 1, 1)
 	s.now, s.down, s.stored = now.Add(time.Minute), true, rawDocument{"3", now.Add(30 * time.Second), 0}
-	s.checkGet(t, "another node has a newer copy", d.tryFetchNewerCopy, 3, 1)
+	s.assertGetResult(t, "another node has a newer copy", d.tryFetchNewerCopy, 3, 1)
 	if err := d.refresh(t.Context(), time.Second, 0); err == nil {
 		t.Error("a failed refresh returned no error")
 	}
@@ -168,7 +168,7 @@ func TestDocument_usesLedgerCopy(t *testing.T) {
 	if err := d.refresh(t.Context(), 65*time.Second, 0); err != nil || s.saved[len(s.saved)-1] != ">1" {
 		t.Errorf("refresh fetched although the ledger has a recent copy: %v, %v", err, s.saved)
 	}
-	s.checkGet(t, "the other node's copy is served", d.get, 5, 0)
+	s.assertGetResult(t, "the other node's copy is served", d.get, 5, 0)
 	if err := d.refresh(t.Context(), time.Second, 0); err != nil || s.saved[len(s.saved)-1] != "5>4" {
 		t.Errorf("%v, %v", err, s.saved)
 	}
@@ -178,7 +178,7 @@ func TestDocument_usesLedgerCopy(t *testing.T) {
 func TestDocument_syncsFromLedger(t *testing.T) {
 	s := &fakeSource{now: time.Unix(1e9, 0), value: 1}
 	d := s.newCache()
-	s.checkGet(t, "first", d.get, 1, 1)
+	s.assertGetResult(t, "first", d.get, 1, 1)
 	syncFromLedger := func(ctx context.Context) (int, error) {
 		if value, ok := d.syncFromLedger(ctx); ok {
 			return value, nil
@@ -186,11 +186,11 @@ func TestDocument_syncsFromLedger(t *testing.T) {
 		return 0, errors.New("nothing newer")
 	}
 	s.stored = rawDocument{"2", s.now, 0}
-	s.checkGet(t, "same age", syncFromLedger, 0, 0)
+	s.assertGetResult(t, "same age", syncFromLedger, 0, 0)
 	s.stored.fetched = s.now.Add(time.Second)
-	s.checkGet(t, "newer", syncFromLedger, 2, 0)
-	s.checkGet(t, "again", syncFromLedger, 0, 0)
-	s.checkGet(t, "get returns the ledger's copy", d.get, 2, 0)
+	s.assertGetResult(t, "newer", syncFromLedger, 2, 0)
+	s.assertGetResult(t, "again", syncFromLedger, 0, 0)
+	s.assertGetResult(t, "get returns the ledger's copy", d.get, 2, 0)
 }
 
 func TestDocument_concurrentCallersShareOneFetch(t *testing.T) {

@@ -109,7 +109,7 @@ func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*response, e
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	start := time.Now()
 	resp, err := client.Do(req)
-	f.metrics.observe(e, time.Since(start))
+	f.metrics.observeLatency(e, time.Since(start))
 	switch {
 	case errors.Is(err, egress.ErrTooLarge): // the Content-Length is too large
 		return nil, &Error{Kind: InvalidResponse, Cause: err}

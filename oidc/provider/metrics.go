@@ -40,7 +40,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-func (m *Metrics) observe(e endpoint, elapsed time.Duration) {
+func (m *Metrics) observeLatency(e endpoint, elapsed time.Duration) {
 	m.latency.WithLabelValues(string(e)).Observe(elapsed.Seconds())
 }
 

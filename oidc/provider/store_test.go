@@ -30,9 +30,9 @@ func newClient(ledger *fsmtest.Ledger) *Client {
 	})
 }
 
-// TestLedgerStore_limitsQueue checks that a document is queued only once, and is dropped if it is too large or the
+// TestLedgerStore_limitsQueueSize checks that a document is queued only once, and is dropped if it is too large or the
 // queue is full.
-func TestLedgerStore_limitsQueue(t *testing.T) {
+func TestLedgerStore_limitsQueueSize(t *testing.T) {
 	ledger := newLedger(t)
 	store := newClient(ledger).store
 	doc := rawDocument{"text", ledger.Now(), 0}

@@ -64,7 +64,7 @@ func TestMatch_supportsExtensionAttributes(t *testing.T) {
 			`urn:xx:hr pr`: schema.InvalidFilter, `urn:xx:hr:3.0:grade eq 1`: schema.InvalidFilter,
 			`grade eq 1`: schema.InvalidFilter, `urn:xx:hr:grade eq "one"`: schema.InvalidFilter,
 		} {
-			if _, _, err := Parse(rt, text, schema.Interop()); scimType(err) != want {
+			if _, _, err := Parse(rt, text, schema.Interop()); scimErrorType(err) != want {
 				t.Errorf("%s: got %v, want %s", text, err, want)
 			}
 		}
@@ -73,7 +73,7 @@ func TestMatch_supportsExtensionAttributes(t *testing.T) {
 			t.Errorf("sort: %v", err)
 		}
 		for _, secret := range []string{"urn:xx:hr:pin", "urn:xx:hr:secret.value", "urn:xx:hr"} {
-			if _, err := ParseSort(rt, secret, ""); scimType(err) != schema.InvalidPath {
+			if _, err := ParseSort(rt, secret, ""); scimErrorType(err) != schema.InvalidPath {
 				t.Errorf("sort by %s: %v", secret, err)
 			}
 		}

@@ -61,11 +61,11 @@ func FuzzFilter(f *testing.F) {
 	})
 }
 
-// isTooDeep reports whether err is the error for too many levels of nesting.
-func isTooDeep(err error) bool { return strings.Contains(err.Error(), "levels") }
+// isNestingDepthError reports whether err is the error for too many levels of nesting.
+func isNestingDepthError(err error) bool { return strings.Contains(err.Error(), "levels") }
 
 func isNilOrFilterError(err error) bool {
-	return err == nil || scimType(err) == schema.InvalidFilter || scimType(err) == schema.Sensitive
+	return err == nil || scimErrorType(err) == schema.InvalidFilter || scimErrorType(err) == schema.Sensitive
 }
 
 // checkRoundTrip formats a filter, parses it again, and compares the results. It bypasses the length and depth limits.
@@ -76,7 +76,7 @@ func checkRoundTrip(t *testing.T, rt *schema.ResourceType, n Node, objects []sch
 	lax := parser{types: []*schema.ResourceType{rt}, Lenience: schema.Lenience{Dialect: schema.Strict()}, depth: -1 << 20,
 		lexer: lexer{text: text, scimType: schema.InvalidFilter, label: "filter"}}
 	reparsed, err := lax.parseOr()
-	if err != nil || !lax.atEnd() {
+	if err != nil || !lax.isAtEnd() {
 		t.Fatalf("cannot parse the canonical form %s: %v", text, err)
 	}
 	if reparsed.String() != text {
@@ -102,14 +102,14 @@ func FuzzPath(f *testing.F) {
 		defer scimtest.StartCPUTimeCheck(t, text)()
 		p, _, err := ParsePath(user, text, schema.Interop())
 		if err != nil {
-			if scimType(err) != schema.InvalidPath && scimType(err) != schema.InvalidFilter {
+			if scimErrorType(err) != schema.InvalidPath && scimErrorType(err) != schema.InvalidFilter {
 				t.Fatalf("%q: %v", text, err)
 			}
 			return
 		}
 		canonical := p.String()
 		reparsed, _, err := ParsePath(user, canonical, schema.Strict())
-		if err != nil && len(canonical) <= MaxLength && len(text) < MaxLength/2 && !isTooDeep(err) {
+		if err != nil && len(canonical) <= MaxLength && len(text) < MaxLength/2 && !isNestingDepthError(err) {
 			t.Fatalf("%q gives %s, which fails: %v", text, canonical, err)
 		}
 		if err == nil &&

@@ -53,7 +53,7 @@ func (l *lexer) skipSpace() {
 	}
 }
 
-func (l *lexer) atEnd() bool { return l.pos == len(l.text) }
+func (l *lexer) isAtEnd() bool { return l.pos == len(l.text) }
 
 // accept consumes the next byte if it is c, and reports whether it did.
 func (l *lexer) accept(c byte) bool {

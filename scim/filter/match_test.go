@@ -135,7 +135,7 @@ func TestMatch_supportsCustomAttributeTypes(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{`number co 1`, `number eq "one"`, `number eq true`, `key_id lt "a"`, `tags[x eq "1"]`} {
-		if _, _, err := Parse(rt, urn+":"+bad, schema.Interop()); scimType(err) != schema.InvalidFilter {
+		if _, _, err := Parse(rt, urn+":"+bad, schema.Interop()); scimErrorType(err) != schema.InvalidFilter {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}
@@ -178,11 +178,11 @@ func TestSort(t *testing.T) {
 		}
 	}
 	for _, by := range []string{"nope", "password", "name", enterprise} {
-		if _, err := ParseSort(rt, by, ""); scimType(err) != schema.InvalidPath {
+		if _, err := ParseSort(rt, by, ""); scimErrorType(err) != schema.InvalidPath {
 			t.Errorf("%s: %v", by, err)
 		}
 	}
-	if _, err := ParseSort(rt, "userName", "sideways"); scimType(err) != schema.InvalidValue {
+	if _, err := ParseSort(rt, "userName", "sideways"); scimErrorType(err) != schema.InvalidValue {
 		t.Errorf("sideways: %v", err)
 	}
 	s, _ := ParseSort(rt, "meta.created", "descending")

@@ -50,7 +50,7 @@ func (p *parser) parseFilter() (Node, error) {
 		return nil, err
 	}
 	p.skipSpace()
-	if p.atEnd() {
+	if p.isAtEnd() {
 		return nil, schema.NewError(schema.InvalidFilter, "",
 			`the filter is empty; use an expression such as userName eq "jo@example.com"`)
 	}
@@ -59,7 +59,7 @@ func (p *parser) parseFilter() (Node, error) {
 		return nil, err
 	}
 	p.skipSpace()
-	if !p.atEnd() {
+	if !p.isAtEnd() {
 		return nil, p.errorf("expected \"and\", \"or\" or the end of the filter, but found %s", schema.Quote(p.text[p.pos:]))
 	}
 	return n, nil
@@ -139,7 +139,7 @@ func (p *parser) parseGroup(closing byte, inner func() (Node, error)) (Node, err
 	if p.accept(closing) {
 		return n, nil
 	}
-	if p.atEnd() {
+	if p.isAtEnd() {
 		return nil, p.errorfAt(opened, "%q is not closed", p.text[opened:opened+1])
 	}
 	return nil, p.errorf("expected %q or a logical operator (and, or), but found %s", string(closing),
@@ -236,7 +236,7 @@ func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 		if sub = p.lookupSubAttribute(ref.Attr, name); sub == nil {
 			return nil, p.errorfAt(after+1, "%s has no sub-attribute %s", ref, schema.Quote(name))
 		}
-	case sub == nil || !p.atOperator():
+	case sub == nil || !p.isAtOperator():
 		return ValuePath{Ref: ref, Filter: n}, nil
 	}
 	if !p.Tolerate(schema.SubAttributeAfterFilter, ref.String()) {
@@ -249,8 +249,8 @@ func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 	return ValuePath{Ref: ref, Filter: And{n, condition}}, nil
 }
 
-// atOperator reports whether the next word is an operator, without consuming it.
-func (p *parser) atOperator() bool {
+// isAtOperator reports whether the next word is an operator, without consuming it.
+func (p *parser) isAtOperator() bool {
 	start := p.pos
 	defer func() { p.pos = start }()
 	return slices.ContainsFunc(append(opNames[:], "pr"), p.acceptKeyword)
@@ -300,7 +300,7 @@ func (p *parser) fullName(ref schema.Ref) string {
 // unquoted word is returned as a string value.
 func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	start := p.pos
-	if p.atEnd() {
+	if p.isAtEnd() {
 		return nil, "", p.errorf("expected a value, but reached the end of the input")
 	}
 	if p.text[p.pos] == '"' {

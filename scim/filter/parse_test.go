@@ -11,7 +11,7 @@ import (
 
 const enterprise = schema.EnterpriseURN
 
-func scimType(err error) string {
+func scimErrorType(err error) string {
 	var e *schema.Error
 	if errors.As(err, &e) {
 		return e.ScimType
@@ -122,7 +122,7 @@ func TestParse_rejectsInvalidFilters(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, _, err := Parse(schema.User(), test.text, schema.Interop())
-			if scimType(err) != schema.InvalidFilter {
+			if scimErrorType(err) != schema.InvalidFilter {
 				t.Fatalf("got %v", err)
 			}
 			if !strings.Contains(err.Error(), test.mention) {
@@ -130,16 +130,16 @@ func TestParse_rejectsInvalidFilters(t *testing.T) {
 			}
 		})
 	}
-	if _, _, err := Parse(schema.User(), `password eq "x"`, schema.Interop()); scimType(err) != schema.Sensitive {
+	if _, _, err := Parse(schema.User(), `password eq "x"`, schema.Interop()); scimErrorType(err) != schema.Sensitive {
 		t.Errorf("password: %v", err)
 	}
 	for _, text := range []string{`userName eq J`, `userName eq 7`, `emails[type eq work]`} {
-		if _, _, err := Parse(schema.User(), text, schema.Strict()); scimType(err) != schema.InvalidFilter {
+		if _, _, err := Parse(schema.User(), text, schema.Strict()); scimErrorType(err) != schema.InvalidFilter {
 			t.Errorf("strict accepts %s: %v", text, err)
 		}
 	}
 	if _, _, err := Parse(schema.User(), `emails[type eq "work"].value eq "x"`,
-		schema.Dialect{}); scimType(err) != schema.InvalidFilter {
+		schema.Dialect{}); scimErrorType(err) != schema.InvalidFilter {
 		t.Errorf("the zero dialect accepts a sub-attribute after brackets: %v", err)
 	}
 }
@@ -158,7 +158,7 @@ func TestParseRoot(t *testing.T) {
 	if nodes, _, err = ParseRoot(types, `userName ne "x"`, schema.Interop()); err != nil || !Match(nodes[1], group) {
 		t.Errorf("an attribute of another type must be treated as missing: %v", err)
 	}
-	if _, _, err = ParseRoot(types, `nope eq "x"`, schema.Interop()); scimType(err) != schema.InvalidFilter {
+	if _, _, err = ParseRoot(types, `nope eq "x"`, schema.Interop()); scimErrorType(err) != schema.InvalidFilter {
 		t.Errorf("attribute that no type has: %v", err)
 	}
 	if len(types) != 2 || types[0].Name != "User" || types[1].Name != "Group" {
@@ -203,7 +203,7 @@ func TestParsePath(t *testing.T) {
 	rt := schema.User()
 	for _, test := range tests {
 		path, _, err := ParsePath(rt, test.text, schema.Interop())
-		if scimType(err) != test.scimType {
+		if scimErrorType(err) != test.scimType {
 			t.Errorf("%q: got %v, want %q", test.text, err, test.scimType)
 			continue
 		}

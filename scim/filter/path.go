@@ -59,7 +59,7 @@ func (p *parser) parsePath(rt *schema.ResourceType) (Path, error) {
 			return Path{}, err
 		}
 	}
-	if !p.atEnd() {
+	if !p.isAtEnd() {
 		return Path{}, p.errorf("expected the end of the path, but found %s", schema.Quote(p.text[p.pos:]))
 	}
 	return path, nil

@@ -96,7 +96,7 @@ func formValues(pairs ...string) url.Values {
 	return values
 }
 
-// clientRequest returns a request with the given form values and the client's credentials.
-func clientRequest(client directory.SCIMClientID, pairs ...string) authserver.Request {
+// newClientRequest returns a request with the given form values and the client's credentials.
+func newClientRequest(client directory.SCIMClientID, pairs ...string) authserver.Request {
 	return authserver.Request{Form: formValues(append(pairs, "client_id", string(client), "client_secret", secret)...)}
 }

@@ -37,15 +37,15 @@ func authorizeParams(pairs ...string) url.Values {
 	return values
 }
 
-// clientCall returns an api.Call for one of an organization's OAuth clients.
-func clientCall(org directory.OrganizationID, id directory.SCIMClientID) api.Call {
+// newClientCall returns an api.Call for one of an organization's OAuth clients.
+func newClientCall(org directory.OrganizationID, id directory.SCIMClientID) api.Call {
 	return api.Call{Organization: string(org), ID: string(id)}
 }
 
 // createApprovalCode creates an approval code for the okta client and returns it.
 func (h *harness) createApprovalCode() string {
 	h.t.Helper()
-	approval, err := h.IssueApprovalCode(h.t.Context(), clientCall(acme, okta), api.None{})
+	approval, err := h.IssueApprovalCode(h.t.Context(), newClientCall(acme, okta), api.None{})
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func (h *harness) obtainCode(approval string, pairs ...string) string {
 
 func (h *harness) exchangeCode(code string, pairs ...string) (oauth.Tokens, error) {
 	return h.IssueTokens(h.t.Context(),
-		clientRequest(okta, append(pairs, "grant_type", "authorization_code", "code", code, "redirect_uri", callback)...))
+		newClientRequest(okta, append(pairs, "grant_type", "authorization_code", "code", code, "redirect_uri", callback)...))
 }
 
 func mustParseURL(t testing.TB, rawURL string) *url.URL {
@@ -91,7 +91,7 @@ func requireOAuthError(t testing.TB, err error, code authserver.Code) *authserve
 
 func TestClientCredentials(t *testing.T) {
 	h := newHarness(t)
-	tokens, err := h.IssueTokens(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
+	tokens, err := h.IssueTokens(t.Context(), newClientRequest(daemon, "grant_type", "client_credentials"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func TestClientAuthentication(t *testing.T) {
 		request authserver.Request
 		want    authserver.Code
 	}{
-		"post": {clientRequest(daemon, grant...), ""},
+		"post": {newClientRequest(daemon, grant...), ""},
 		"basic": {
 			authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(grant...)}, "",
 		},
@@ -143,7 +143,7 @@ func TestClientAuthentication(t *testing.T) {
 			}, authserver.CodeInvalidRequest,
 		},
 		"basic and post together": {
-			authserver.Request{Authorization: basic("daemon:" + secret), Form: clientRequest(daemon, grant...).Form},
+			authserver.Request{Authorization: basic("daemon:" + secret), Form: newClientRequest(daemon, grant...).Form},
 			authserver.CodeInvalidRequest,
 		},
 		"nobody": {authserver.Request{Form: formValues(grant...)}, authserver.CodeInvalidClient},
@@ -154,7 +154,7 @@ func TestClientAuthentication(t *testing.T) {
 			authserver.Request{Authorization: basic("daemon:" + secret + "x"), Form: formValues(grant...)},
 			authserver.CodeInvalidClient,
 		},
-		"unknown": {clientRequest("nobody", grant...), authserver.CodeInvalidClient},
+		"unknown": {newClientRequest("nobody", grant...), authserver.CodeInvalidClient},
 		"no colon": {
 			authserver.Request{Authorization: basic("daemon"), Form: formValues(grant...)}, authserver.CodeInvalidClient,
 		},
@@ -168,10 +168,10 @@ func TestClientAuthentication(t *testing.T) {
 			authserver.Request{Authorization: "Bearer abc", Form: formValues(grant...)}, authserver.CodeInvalidClient,
 		},
 		"twice": {
-			clientRequest(daemon, append(grant, "scope", "a", "scope", "b")...), authserver.CodeInvalidRequest,
+			newClientRequest(daemon, append(grant, "scope", "a", "scope", "b")...), authserver.CodeInvalidRequest,
 		},
-		"no grant":      {clientRequest(daemon), authserver.CodeUnsupportedGrant},
-		"unknown grant": {clientRequest(daemon, "grant_type", "password"), authserver.CodeUnsupportedGrant},
+		"no grant":      {newClientRequest(daemon), authserver.CodeUnsupportedGrant},
+		"unknown grant": {newClientRequest(daemon, "grant_type", "password"), authserver.CodeUnsupportedGrant},
 		"client is authenticated before the grant type is checked": {
 			authserver.Request{
 				Form: formValues("grant_type", "password", "client_id", "daemon", "client_secret", "no"),
@@ -219,9 +219,9 @@ func TestService_requiresSCIMToBeEnabled(t *testing.T) {
 				h.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{Plans: c.plans}})
 			}
 			h.putOrganization(acme, c.change, false)
-			_, tokenErr := h.IssueTokens(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
+			_, tokenErr := h.IssueTokens(t.Context(), newClientRequest(daemon, "grant_type", "client_credentials"))
 			_, pageErr := h.Authorize(t.Context(), authorizeParams())
-			_, approvalErr := h.IssueApprovalCode(t.Context(), clientCall(acme, okta), api.None{})
+			_, approvalErr := h.IssueApprovalCode(t.Context(), newClientCall(acme, okta), api.None{})
 			if c.want == "" {
 				if err := errors.Join(tokenErr, pageErr, approvalErr); err != nil {
 					t.Error(err)
@@ -271,7 +271,7 @@ func TestAuthorizationCode(t *testing.T) {
 		t.Error("SCIM must accept the access token and reject the refresh token")
 	}
 	h.Advance(30 * 24 * time.Hour)
-	refresh := clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal())
+	refresh := newClientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal())
 	for range 2 {
 		refreshed, err := h.IssueTokens(t.Context(), refresh)
 		if err != nil {
@@ -282,10 +282,10 @@ func TestAuthorizationCode(t *testing.T) {
 		}
 	}
 	_, err = h.IssueTokens(t.Context(),
-		clientRequest(daemon, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+		newClientRequest(daemon, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 	_, err = h.IssueTokens(t.Context(),
-		clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Access.Reveal()))
+		newClientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Access.Reveal()))
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 }
 
@@ -294,7 +294,7 @@ func TestAuthorizationCode(t *testing.T) {
 func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 	h := newHarness(t)
 	grant := func(client directory.SCIMClientID, code string, pairs ...string) authserver.Request {
-		return clientRequest(client, append(pairs, "grant_type", "authorization_code", "code", code)...)
+		return newClientRequest(client, append(pairs, "grant_type", "authorization_code", "code", code)...)
 	}
 	challenge := []string{"code_challenge", pkce, "code_challenge_method", "S256"}
 	plain := h.obtainCode(h.createApprovalCode())
@@ -345,7 +345,7 @@ func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 		t.Error("the access token is still valid after the replay")
 	}
 	_, err = h.IssueTokens(t.Context(),
-		clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+		newClientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 	_, err = h.exchangeCode(code) // the code is still rejected after its refresh token has been revoked
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
@@ -378,14 +378,14 @@ func TestAuthorizationCode_concurrentUseSucceedsOnce(t *testing.T) {
 
 func TestApproval_rejectsInvalidCodesAndClients(t *testing.T) {
 	h := newHarness(t)
-	foreign, err := h.IssueApprovalCode(t.Context(), clientCall(globex, outsider), api.None{})
+	foreign, err := h.IssueApprovalCode(t.Context(), newClientCall(globex, outsider), api.None{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	old := h.createApprovalCode()
 	h.Advance(oauth.ApprovalTTL)
 	otherNode := h.newNode(seal.GenerateKeyring())
-	other, err := otherNode.IssueApprovalCode(t.Context(), clientCall(acme, okta), api.None{})
+	other, err := otherNode.IssueApprovalCode(t.Context(), newClientCall(acme, okta), api.None{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -407,7 +407,7 @@ func TestApproval_rejectsInvalidCodesAndClients(t *testing.T) {
 		"unknown":                  {acme, "nobody", directory.KindNotFound},
 		"client needs no approval": {acme, daemon, directory.KindConflict},
 	} {
-		if _, err := h.IssueApprovalCode(t.Context(), clientCall(c.org, c.client),
+		if _, err := h.IssueApprovalCode(t.Context(), newClientCall(c.org, c.client),
 			api.None{}); directory.KindOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -480,26 +480,26 @@ func TestRevoke(t *testing.T) {
 		t.Fatal(err)
 	}
 	refreshed, err := h.IssueTokens(t.Context(),
-		clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+		newClientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	bearer, hash := seal.MintToken("dom_eu_")
 	h.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{{ID: "bearer", Hash: hash, Name: "by hand"}}})
 
-	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(okta)), authserver.CodeInvalidRequest)
+	requireOAuthError(t, h.Revoke(t.Context(), newClientRequest(okta)), authserver.CodeInvalidRequest)
 	requireOAuthError(t, h.Revoke(t.Context(), authserver.Request{Form: formValues("token", tokens.Access.Reveal())}),
 		authserver.CodeInvalidClient)
-	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(okta, "token", bearer.Reveal())), authserver.CodeUnsupportedToken)
-	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(daemon, "token", tokens.Access.Reveal())),
+	requireOAuthError(t, h.Revoke(t.Context(), newClientRequest(okta, "token", bearer.Reveal())), authserver.CodeUnsupportedToken)
+	requireOAuthError(t, h.Revoke(t.Context(), newClientRequest(daemon, "token", tokens.Access.Reveal())),
 		authserver.CodeInvalidGrant)
-	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(outsider, "token", tokens.Refresh.Reveal())),
+	requireOAuthError(t, h.Revoke(t.Context(), newClientRequest(outsider, "token", tokens.Refresh.Reveal())),
 		authserver.CodeInvalidGrant)
 	if !h.isValidSCIMToken(tokens.Access) || !h.isValidSCIMToken(bearer) {
 		t.Error("a rejected request revoked a token")
 	}
 	for range 2 {
-		if err := h.Revoke(t.Context(), clientRequest(okta, "token", tokens.Access.Reveal())); err != nil {
+		if err := h.Revoke(t.Context(), newClientRequest(okta, "token", tokens.Access.Reveal())); err != nil {
 			t.Error(err)
 		}
 	}
@@ -507,14 +507,14 @@ func TestRevoke(t *testing.T) {
 		t.Error("revoking an access token must revoke only that token")
 	}
 	if err := h.Revoke(t.Context(),
-		clientRequest(okta, "token", tokens.Refresh.Reveal(), "token_type_hint", "access_token")); err != nil {
+		newClientRequest(okta, "token", tokens.Refresh.Reveal(), "token_type_hint", "access_token")); err != nil {
 		t.Error(err)
 	}
 	if h.isValidSCIMToken(refreshed.Access) {
 		t.Error("revoking a refresh token must also revoke its access tokens")
 	}
 	_, err = h.IssueTokens(t.Context(),
-		clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+		newClientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 	if !h.isValidSCIMToken(bearer) {
 		t.Error("an unrelated bearer token was revoked")
@@ -525,11 +525,11 @@ func TestRevoke(t *testing.T) {
 func TestService_isUnavailableWhenPartitioned(t *testing.T) {
 	h := newHarness(t)
 	h.SetUnavailable(true)
-	_, token := h.IssueTokens(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
+	_, token := h.IssueTokens(t.Context(), newClientRequest(daemon, "grant_type", "client_credentials"))
 	_, page := h.Authorize(t.Context(), authorizeParams())
 	_, decision := h.CompleteAuthorization(t.Context(), authorizeParams())
-	_, approval := h.IssueApprovalCode(t.Context(), clientCall(acme, okta), api.None{})
-	revocation := h.Revoke(t.Context(), clientRequest(daemon, "token", "x"))
+	_, approval := h.IssueApprovalCode(t.Context(), newClientCall(acme, okta), api.None{})
+	revocation := h.Revoke(t.Context(), newClientRequest(daemon, "token", "x"))
 	for _, err := range []error{token, page, decision, approval, revocation} {
 		if directory.KindOf(err) != directory.KindUnavailable {
 			t.Error(err)
@@ -540,7 +540,7 @@ func TestService_isUnavailableWhenPartitioned(t *testing.T) {
 // An error description contains only the characters that RFC 6749 allows.
 func TestErrorDescription_usesOnlyAllowedCharacters(t *testing.T) {
 	h := newHarness(t)
-	_, err := h.IssueTokens(t.Context(), clientRequest(daemon, "ü\"\\\n", "1", "ü\"\\\n", "2"))
+	_, err := h.IssueTokens(t.Context(), newClientRequest(daemon, "ü\"\\\n", "1", "ü\"\\\n", "2"))
 	if oauthErr := requireOAuthError(t, err, authserver.CodeInvalidRequest); strings.ContainsFunc(oauthErr.Detail,
 		func(r rune) bool {
 			return r < ' ' || r > '~' || r == '"' || r == '\\'

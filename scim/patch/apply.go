@@ -31,7 +31,7 @@ func (doc *Document) Quirks() []schema.QuirkUse { return doc.quirks }
 // Apply performs the operations, in order, on a copy of the current resource. The resource must be in the form that
 // schema.Decode returns. The original is never modified, even if an operation fails.
 func (doc *Document) Apply(current schema.Object) (*Change, error) {
-	e := editor{
+	e := resourceEditor{
 		Lenience: schema.Lenience{Dialect: doc.dialect, Quirks: slices.Clone(doc.quirks)},
 		o:        schema.Clone(current),
 		rt:       doc.rt,
@@ -57,14 +57,14 @@ func (doc *Document) Apply(current schema.Object) (*Change, error) {
 	return &Change{Attributes: e.o, Members: members.build(), Quirks: e.Quirks}, nil
 }
 
-// editor applies steps to a resource, modifying it in place.
-type editor struct {
+// resourceEditor applies steps to a resource, modifying it in place.
+type resourceEditor struct {
 	schema.Lenience
 	rt *schema.ResourceType
 	o  schema.Object
 }
 
-func (e *editor) apply(s step) error {
+func (e *resourceEditor) apply(s step) error {
 	switch {
 	case s.path.Attr == nil:
 		delete(e.o, s.path.URN)
@@ -90,7 +90,7 @@ func (e *editor) apply(s step) error {
 
 // pruneEmpty removes list elements and extensions that the steps left empty. It runs only after the last step, because
 // one step may clear an email address and the next step may set it again.
-func (e *editor) pruneEmpty(steps []step) {
+func (e *resourceEditor) pruneEmpty(steps []step) {
 	for _, s := range steps {
 		a := s.path.Attr
 		if a == nil || a.Linked {
@@ -112,7 +112,7 @@ func (e *editor) pruneEmpty(steps []step) {
 
 // parentObject returns the object that holds a schema's attributes. If urn is empty, it returns the resource itself.
 // Otherwise it returns the extension's object, creating it if necessary.
-func (e *editor) parentObject(urn string) schema.Object {
+func (e *resourceEditor) parentObject(urn string) schema.Object {
 	if urn == "" {
 		return e.o
 	}
@@ -124,7 +124,7 @@ func (e *editor) parentObject(urn string) schema.Object {
 	return ext
 }
 
-func (e *editor) removeExtensionsExcept(urns []string) {
+func (e *resourceEditor) removeExtensionsExcept(urns []string) {
 	for _, ext := range e.rt.Extensions {
 		keep := false
 		for _, urn := range urns {
@@ -146,7 +146,7 @@ func applySingleValued(parent schema.Object, s step) {
 		delete(parent, name)
 	case isComplex:
 		merged, _ := parent[name].(schema.Object)
-		if merged = merge(merged, update); len(merged) == 0 {
+		if merged = mergeComplexValue(merged, update); len(merged) == 0 {
 			delete(parent, name)
 		} else {
 			parent[name] = merged
@@ -180,7 +180,7 @@ func (s *step) applyToComplexValue(old schema.Object) schema.Object {
 	case s.verb == remove:
 		value = nil
 	}
-	return merge(old, schema.Object{name: value})
+	return mergeComplexValue(old, schema.Object{name: value})
 }
 
 // applyToList adds the step's values to a multi-valued sub-attribute, or removes them from it. It returns the new list,
@@ -198,12 +198,12 @@ func (s *step) applyToList(list []any) any {
 	return list
 }
 
-// merge returns a copy of a complex value with the updated sub-attributes applied. A nil entry in the update clears the
+// mergeComplexValue returns a copy of a complex value with the updated sub-attributes applied. A nil entry in the update clears the
 // sub-attribute.
 //
 // merge keeps "value" and "$ref" consistent. Setting a new "value" drops the old "$ref". Pointing "$ref" to a different
 // resource drops the old "value".
-func merge(old, update schema.Object) schema.Object {
+func mergeComplexValue(old, update schema.Object) schema.Object {
 	merged := make(schema.Object, len(old)+len(update))
 	for k, v := range old {
 		merged[k] = v

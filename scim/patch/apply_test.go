@@ -462,14 +462,14 @@ func TestCompile_enforcesStrictDialect(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := Compile(rt, []byte(test.body), mustParseResource(t, rt, ann), schema.Strict())
-			if got := scimType(err); got != test.want {
+			if got := scimErrorType(err); got != test.want {
 				t.Errorf("got %q (%v), want %q", got, err, test.want)
 			}
 		})
 	}
 }
 
-func scimType(err error) string {
+func scimErrorType(err error) string {
 	var e *schema.Error
 	if errors.As(err, &e) {
 		return e.ScimType
@@ -502,7 +502,7 @@ func TestParseDocument_validatesEnvelope(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			doc, err := ParseDocument(schema.User(), []byte(test.body), schema.Interop())
-			if got := scimType(err); got != test.want {
+			if got := scimErrorType(err); got != test.want {
 				t.Fatalf("got %v, want %q", err, test.want)
 			}
 			if err != nil {
@@ -554,7 +554,7 @@ func TestApply_protectsImmutableAttribute(t *testing.T) {
 		strings.Replace(same, "7", "8", 1), `{"op":"remove","path":"urn:example:badge:number"}`,
 	} {
 		if _, err := Compile(rt, patchBody(operation), change.Attributes,
-			schema.Interop()); scimType(err) != schema.Mutability {
+			schema.Interop()); scimErrorType(err) != schema.Mutability {
 			t.Errorf("%s: got %v, want mutability", operation, err)
 		}
 	}

@@ -116,7 +116,7 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	if v == add && value == "" && !path.Attr.Linked {
 		v = remove // some IdPs clear an attribute by adding an empty string; this never applies to group members
 	}
-	s := step{verb: v, path: path, hasValue: hasOperationValue(v, path, value), bare: isList(path) && isSingleScalar(value)}
+	s := step{verb: v, path: path, hasValue: hasOperationValue(v, path, value), bare: targetsEntireList(path) && isSingleScalar(value)}
 	if v == remove && s.hasValue {
 		s.hasValue = c.tolerate(schema.RemoveByValue, path.String())
 	}
@@ -150,15 +150,15 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	return nil
 }
 
-// isList reports whether the path targets an entire multi-valued attribute or sub-attribute.
-func isList(path filter.Path) bool {
+// targetsEntireList reports whether the path targets an entire multi-valued attribute or sub-attribute.
+func targetsEntireList(path filter.Path) bool {
 	return path.Target().MultiValued && (path.Sub != nil || path.Filter == nil)
 }
 
 // hasOperationValue reports whether the operation has a value. Null and "" do not count as values. When elements are removed
 // from a list, an empty list counts as a value that matches no elements.
 func hasOperationValue(v verb, path filter.Path, value any) bool {
-	return !schema.IsUnassigned(value) || v == remove && isList(path) && value != nil && value != ""
+	return !schema.IsUnassigned(value) || v == remove && targetsEntireList(path) && value != nil && value != ""
 }
 
 // isSingleScalar reports whether value is a string or a number, either alone or as the only element of a list.

@@ -29,7 +29,7 @@ func FuzzApplyMatchesReference(f *testing.F) {
 func compareWithReference(t *testing.T, seed uint64) {
 	t.Helper()
 	rt := schema.User()
-	gen := generator{rand.New(rand.NewPCG(seed, 1))}
+	gen := operationGenerator{rand.New(rand.NewPCG(seed, 1))}
 	model := referenceUser{"userName": "u"}
 	o := mustParseResource(t, rt, `{"userName":"u"}`)
 	for range 12 {
@@ -45,7 +45,7 @@ func compareWithReference(t *testing.T, seed uint64) {
 		}
 		model.removeLabelOnlyElements()
 		change, err := Compile(rt, patchBody(strings.Join(operations, ",")), o, schema.Strict())
-		if (err != nil) != (want != nil) || want != nil && len(operations) == 1 && scimType(err) != want.Error() {
+		if (err != nil) != (want != nil) || want != nil && len(operations) == 1 && scimErrorType(err) != want.Error() {
 			t.Fatalf("seed %d: %v on %v: got %v, want %v", seed, operations, before, err, want)
 		}
 		if err != nil {
@@ -111,14 +111,14 @@ func encodeOperation(t *testing.T, verb string, to target, value any, given bool
 	return string(text)
 }
 
-// generator generates random PATCH operations.
-type generator struct{ *rand.Rand }
+// operationGenerator generates random PATCH operations.
+type operationGenerator struct{ *rand.Rand }
 
-func pick[T any](g generator, from ...T) T { return from[g.IntN(len(from))] }
+func pick[T any](g operationGenerator, from ...T) T { return from[g.IntN(len(from))] }
 
-func (g generator) randomString() any { return pick[any](g, "x", "X", "y", "yz", "", nil) }
+func (g operationGenerator) randomString() any { return pick[any](g, "x", "X", "y", "yz", "", nil) }
 
-func (g generator) randomOperation() (verb string, t target, value any, given bool) {
+func (g operationGenerator) randomOperation() (verb string, t target, value any, given bool) {
 	verb, given = pick(g, "add", "replace", "remove"), true
 	switch g.IntN(6) {
 	case 0:
@@ -147,7 +147,7 @@ func (g generator) randomOperation() (verb string, t target, value any, given bo
 }
 
 // randomMultiValuedOperation returns a random target and value for an operation on a multi-valued attribute.
-func (g generator) randomMultiValuedOperation(verb string) (t target, value any) {
+func (g operationGenerator) randomMultiValuedOperation(verb string) (t target, value any) {
 	t.attr = pick(g, multiValuedAttributes...)
 	main := map[string]string{"emails": "value", "addresses": "locality"}[t.attr]
 	element := func() map[string]any {

@@ -159,7 +159,7 @@ func TestApply_rejectsInvalidExtensionOperations(t *testing.T) {
 		`{"op":"remove","path":"urn:xx:hr:doors[pin eq \"1\"]"}`:                                                        schema.InvalidFilter,
 		`{"op":"replace","path":"urn:xx:hr:doors","value":[{"value":"a","primary":true},{"value":"b","primary":true}]}`: schema.InvalidValue,
 	} {
-		if _, err := Compile(rt, patchBody(operation), current, schema.Interop()); scimType(err) != want {
+		if _, err := Compile(rt, patchBody(operation), current, schema.Interop()); scimErrorType(err) != want {
 			t.Errorf("%s: got %v, want %s", operation, err, want)
 		}
 	}

@@ -60,7 +60,7 @@ func FuzzReadResource(f *testing.F) {
 			o, _, err := ReadResource(user, v, d)
 			if err == nil {
 				checkValidResource(t, user, o, string(schema.Encode(user, o)))
-			} else if scimType(err) == "" {
+			} else if scimErrorType(err) == "" {
 				t.Fatalf("an error without scimType: %v", err)
 			}
 		}
@@ -77,7 +77,7 @@ func checkCompile(t *testing.T, rt *schema.ResourceType, body []byte, current sc
 	}
 	if err != nil {
 		var limit *LimitError
-		if scimType(err) == "" && !errors.As(err, &limit) {
+		if scimErrorType(err) == "" && !errors.As(err, &limit) {
 			t.Fatalf("an error without scimType: %v", err)
 		}
 		return
@@ -130,7 +130,7 @@ func TestCompile_rejectsMaliciousInput(t *testing.T) {
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
 		for _, in := range scimtest.HostileJSON() {
 			done := scimtest.StartCPUTimeCheck(t, in.Name)
-			if _, err := Compile(rt, []byte(in.Text), mustParseResource(t, rt, ann), d); scimType(err) == "" {
+			if _, err := Compile(rt, []byte(in.Text), mustParseResource(t, rt, ann), d); scimErrorType(err) == "" {
 				t.Errorf("body, %s: %v", in.Name, err)
 			}
 			done()
@@ -138,7 +138,7 @@ func TestCompile_rejectsMaliciousInput(t *testing.T) {
 		for _, in := range scimtest.HostilePaths() {
 			for _, verb := range verbNames {
 				body := patchBody(`{"op":"` + verb + `","path":` + string(schema.AppendString(nil, in.Text)) + `,"value":"x"}`)
-				if _, err := Compile(rt, body, mustParseResource(t, rt, ann), d); scimType(err) == "" {
+				if _, err := Compile(rt, body, mustParseResource(t, rt, ann), d); scimErrorType(err) == "" {
 					t.Errorf("%s of %s: %v", verb, in.Name, err)
 				}
 			}

@@ -122,7 +122,7 @@ func TestCompile_supportsMemberOperations(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			var got string
 			if change, err := Compile(rt, patchBody(test.operations), current, schema.Interop()); err != nil {
-				got = "error " + scimType(err)
+				got = "error " + scimErrorType(err)
 			} else {
 				got = formatMembersChange(change.Members)
 			}

@@ -143,7 +143,7 @@ func (m *model) applyRandomOperation(rng *rand.Rand) string {
 		m.emails = slices.DeleteFunc(m.emails, func(e email) bool { return e.label == label })
 		return fmt.Sprintf(`{"op":"remove","path":"emails[type eq \"%s\"]"}`, label)
 	case 6:
-		m.setValue(label, newEmail.value)
+		m.setEmailValue(label, newEmail.value)
 		return fmt.Sprintf(`{"op":"Replace","path":"emails[type eq \"%s\"].value","value":%q}`, label, newEmail.value)
 	default:
 		m.emails = slices.DeleteFunc(m.emails, func(e email) bool { return e.value == newEmail.value && e.label == label })
@@ -164,9 +164,9 @@ func (m *model) addEmail(newEmail email) {
 	}
 }
 
-// setValue models a replace operation on emails[type eq label].value. It updates every matching email, or adds one if
+// setEmailValue models a replace operation on emails[type eq label].value. It updates every matching email, or adds one if
 // none matches.
-func (m *model) setValue(label, value string) {
+func (m *model) setEmailValue(label, value string) {
 	found := false
 	for i := range m.emails {
 		if m.emails[i].label == label {

@@ -28,7 +28,7 @@ func (v *valueList) set(i int, element any) {
 }
 
 // applyMultiValued applies a step to a multi-valued attribute.
-func (e *editor) applyMultiValued(parent schema.Object, s step) error {
+func (e *resourceEditor) applyMultiValued(parent schema.Object, s step) error {
 	a := s.path.Attr
 	list, _ := parent[a.Name].([]any)
 	v := valueList{list: slices.Clone(list)}
@@ -106,11 +106,11 @@ func addValues(v *valueList, a *schema.Attribute, value any) {
 func mergeDuplicate(existing, o schema.Object) schema.Object {
 	update := maps.Clone(o)
 	update["value"], update["type"] = existing["value"], existing["type"]
-	return merge(existing, update)
+	return mergeComplexValue(existing, update)
 }
 
 // applyToMatches applies a step to the elements that match its path.
-func (e *editor) applyToMatches(v *valueList, s step) error {
+func (e *resourceEditor) applyToMatches(v *valueList, s step) error {
 	var matches []int
 	for i, element := range v.list {
 		if s.path.Filter == nil || filter.MatchElement(s.path.Filter, element) {
@@ -124,7 +124,7 @@ func (e *editor) applyToMatches(v *valueList, s step) error {
 			isRequested := newElementMatcher(s.path.Attr, s.value)
 			matches = slices.DeleteFunc(matches, func(i int) bool { return !isRequested(v.list[i]) })
 		}
-		v.list = omitIndexes(v.list, matches)
+		v.list = omitElementsAt(v.list, matches)
 	case s.verb != remove && len(matches) == 0:
 		return e.upsert(v, s)
 	case !whole:
@@ -141,7 +141,7 @@ func (e *editor) applyToMatches(v *valueList, s step) error {
 	return nil
 }
 
-func omitIndexes(list []any, indexes []int) []any {
+func omitElementsAt(list []any, indexes []int) []any {
 	kept := make([]any, 0, len(list))
 	for i, element := range list {
 		if _, omit := slices.BinarySearch(indexes, i); !omit {
@@ -166,7 +166,7 @@ func replaceElement(v *valueList, i int, s step) {
 	if s.verb == replace {
 		base, _ = elementFromFilter(s.path.Filter)
 	}
-	v.set(i, merge(base, o))
+	v.set(i, mergeComplexValue(base, o))
 }
 
 // upsertQuirks holds, for each verb, the quirk that allows creating an element if the filter matches none.
@@ -174,7 +174,7 @@ var upsertQuirks = [...]schema.Quirk{add: schema.UpsertOnAdd, replace: schema.Up
 
 // upsert creates an element that matches the step's filter. If that is not possible or not allowed, it returns a
 // noTarget error (RFC 7644 §3.5.2.3).
-func (e *editor) upsert(v *valueList, s step) error {
+func (e *resourceEditor) upsert(v *valueList, s step) error {
 	element := schema.Object{}
 	if s.path.Filter != nil {
 		implied, ok := elementFromFilter(s.path.Filter)
@@ -189,9 +189,9 @@ func (e *editor) upsert(v *valueList, s step) error {
 	o, isObject := s.value.(schema.Object)
 	switch {
 	case s.path.Sub != nil:
-		v.append(merge(element, schema.Object{s.path.Sub.Name: s.value}))
+		v.append(mergeComplexValue(element, schema.Object{s.path.Sub.Name: s.value}))
 	case isObject:
-		v.append(merge(element, o))
+		v.append(mergeComplexValue(element, o))
 	default:
 		v.append(s.value)
 	}
@@ -239,7 +239,7 @@ func enforceSinglePrimary(v *valueList, path filter.Path) error {
 	}
 	for i, element := range v.list {
 		if i != winner && schema.IsPrimary(element) {
-			v.list[i] = merge(element.(schema.Object), schema.Object{"primary": false})
+			v.list[i] = mergeComplexValue(element.(schema.Object), schema.Object{"primary": false})
 		}
 	}
 	return nil

@@ -69,7 +69,7 @@ func (u referenceUser) apply(verb string, t target, value any, given bool) error
 			u[t.urn] = map[string]any{}
 		}
 		parent = u[t.urn].(map[string]any)
-		defer u.dropEmpty(t.urn)
+		defer u.deleteIfEmpty(t.urn)
 	}
 	if slices.Contains(multiValuedAttributes, t.attr) {
 		return applyToMultiValuedAttribute(parent, verb, t, value, given)
@@ -87,14 +87,14 @@ func (u referenceUser) apply(verb string, t target, value any, given bool) error
 	case isObject:
 		old, _ := parent[t.attr].(map[string]any)
 		parent[t.attr] = mergeFields(old, object)
-		referenceUser(parent).dropEmpty(t.attr)
+		referenceUser(parent).deleteIfEmpty(t.attr)
 	default:
 		parent[t.attr] = value
 	}
 	return nil
 }
 
-func (u referenceUser) dropEmpty(name string) {
+func (u referenceUser) deleteIfEmpty(name string) {
 	if o, ok := u[name].(map[string]any); ok && len(o) == 0 {
 		delete(u, name)
 	}

@@ -39,12 +39,12 @@ var mutableNames = [...]string{"readWrite", "readOnly", "immutable", "writeOnly"
 // String returns the name used in schema documents.
 func (m MutabilityMode) String() string { return mutableNames[m] }
 
-// Returned specifies when an attribute is included in a response (RFC 7643 §7). The zero value is "default".
-type Returned uint8
+// ReturnPolicy specifies when an attribute is included in a response (RFC 7643 §7). The zero value is "default".
+type ReturnPolicy uint8
 
 // Values of the "returned" characteristic, defined in RFC 7643 §7.
 const (
-	ReturnedDefault Returned = iota
+	ReturnedDefault ReturnPolicy = iota
 	ReturnedAlways
 	ReturnedNever
 	ReturnedRequest
@@ -53,7 +53,7 @@ const (
 var returnedNames = [...]string{"default", "always", "never", "request"}
 
 // String returns the name used in schema documents.
-func (r Returned) String() string { return returnedNames[r] }
+func (r ReturnPolicy) String() string { return returnedNames[r] }
 
 // UniquenessScope is the scope in which an attribute's value must be unique (RFC 7643 §7). The zero value is "none".
 type UniquenessScope uint8
@@ -80,7 +80,7 @@ type Attribute struct {
 	Required        bool
 	CaseExact       bool
 	Mutability      MutabilityMode
-	Returned        Returned
+	Returned        ReturnPolicy
 	Uniqueness      UniquenessScope
 	CanonicalValues []string
 	ReferenceTypes  []string

@@ -35,7 +35,7 @@ func (a *Attribute) isCanonical(v any) bool {
 
 // trySetCanonical is the fast path for setting a single-valued attribute. It succeeds only if the name and value are
 // already canonical and the attribute has not been set under another spelling. It reports whether it set the attribute.
-func (p *parser) trySetCanonical(o Object, in *Schema, key string, v any) bool {
+func (p *resourceParser) trySetCanonical(o Object, in *Schema, key string, v any) bool {
 	in = cmp.Or(in, p.rt.Core)
 	a := findByExactName(in.Attributes, key)
 	if a == nil || a.MultiValued || !a.IsStored() || !p.canUseAsIs(a, v) {

@@ -13,7 +13,7 @@ import (
 // The stored form omits id, meta, groups and members, because they are stored elsewhere. The password is never stored.
 // To build a response without decoding the stored form, insert "id" and "meta" after the opening brace.
 func Encode(rt *ResourceType, o Object) []byte {
-	w := writer{storedOnly: true}
+	w := resourceWriter{storedOnly: true}
 	return w.writeResource(rt, o)
 }
 
@@ -21,7 +21,7 @@ func Encode(rt *ResourceType, o Object) []byte {
 // the resource type defines, except those that are never returned. The "schemas" attribute is taken from o, or computed
 // if o has none.
 func Marshal(rt *ResourceType, o Object) []byte {
-	var w writer
+	var w resourceWriter
 	return w.writeResource(rt, o)
 }
 
@@ -45,12 +45,12 @@ func Decode(rt *ResourceType, stored []byte) (Object, error) {
 	return o, nil
 }
 
-type writer struct {
+type resourceWriter struct {
 	storedOnly bool
 	out        []byte
 }
 
-func (w *writer) writeResource(rt *ResourceType, o Object) []byte {
+func (w *resourceWriter) writeResource(rt *ResourceType, o Object) []byte {
 	w.out = make([]byte, 0, 1280) // large enough for a typical User resource
 	urns, ok := o["schemas"].([]any)
 	if !ok || w.storedOnly {
@@ -74,7 +74,7 @@ func (w *writer) writeResource(rt *ResourceType, o Object) []byte {
 	return w.out
 }
 
-func (w *writer) writeExtension(s *Schema, o Object) {
+func (w *resourceWriter) writeExtension(s *Schema, o Object) {
 	ext, ok := o[s.ID].(Object)
 	if !ok || len(ext) == 0 {
 		return
@@ -87,7 +87,7 @@ func (w *writer) writeExtension(s *Schema, o Object) {
 
 // writeAttribute writes an attribute of the object, if the attribute is present. The caller must already have written
 // the object's opening brace.
-func (w *writer) writeAttribute(a *Attribute, o Object) {
+func (w *resourceWriter) writeAttribute(a *Attribute, o Object) {
 	v, ok := o[a.Name]
 	if !ok || v == nil || a.Returned == ReturnedNever || w.storedOnly && !a.IsStored() {
 		return
@@ -98,13 +98,13 @@ func (w *writer) writeAttribute(a *Attribute, o Object) {
 	w.writeValue(a, v)
 }
 
-func (w *writer) writeComma() {
+func (w *resourceWriter) writeComma() {
 	if last := w.out[len(w.out)-1]; last != '{' && last != '[' {
 		w.out = append(w.out, ',')
 	}
 }
 
-func (w *writer) writeObject(attributes []Attribute, o Object) {
+func (w *resourceWriter) writeObject(attributes []Attribute, o Object) {
 	w.out = append(w.out, '{')
 	for i := range attributes {
 		w.writeAttribute(&attributes[i], o)
@@ -112,7 +112,7 @@ func (w *writer) writeObject(attributes []Attribute, o Object) {
 	w.out = append(w.out, '}')
 }
 
-func (w *writer) writeValue(a *Attribute, v any) {
+func (w *resourceWriter) writeValue(a *Attribute, v any) {
 	switch v := v.(type) {
 	case string:
 		w.out = AppendString(w.out, v)

@@ -130,7 +130,7 @@ func parseExtensionAttribute(location string, v any, sub bool) (Attribute, error
 		CanonicalValues: f.getStrings("canonicalValues"),
 		CaseExact:       f.getBool("caseExact"),
 		Mutability:      MutabilityMode(f.getEnum("mutability", mutableNames[:])),
-		Returned:        Returned(f.getEnum("returned", returnedNames[:])),
+		Returned:        ReturnPolicy(f.getEnum("returned", returnedNames[:])),
 		Uniqueness:      UniquenessScope(f.getEnum("uniqueness", uniqueNames[:])),
 		ReferenceTypes:  f.getStrings("referenceTypes"),
 	}

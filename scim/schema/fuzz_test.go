@@ -21,7 +21,7 @@ func FuzzDecodeJSON(f *testing.F) {
 		defer scimtest.StartCPUTimeCheck(t, string(data))()
 		v, err := DecodeJSON(data)
 		if err != nil {
-			if scimType(err) != InvalidSyntax {
+			if scimErrorType(err) != InvalidSyntax {
 				t.Fatalf("%v", err)
 			}
 			return
@@ -68,7 +68,7 @@ func runResourceFuzzer(f *testing.F, rt *ResourceType) {
 		for _, d := range []Dialect{Strict(), Interop()} {
 			o, _, err := Parse(rt, body, d)
 			if err != nil {
-				if scimType(err) != InvalidSyntax && scimType(err) != InvalidValue {
+				if scimErrorType(err) != InvalidSyntax && scimErrorType(err) != InvalidValue {
 					t.Fatal(err)
 				}
 				continue
@@ -110,7 +110,7 @@ func TestParse_rejectsMaliciousInput(t *testing.T) {
 		for _, d := range []Dialect{Interop(), Strict()} {
 			for _, in := range scimtest.HostileJSON() {
 				done := scimtest.StartCPUTimeCheck(t, in.Name)
-				if _, _, err := Parse(rt, []byte(in.Text), d); scimType(err) != InvalidSyntax && scimType(err) != InvalidValue {
+				if _, _, err := Parse(rt, []byte(in.Text), d); scimErrorType(err) != InvalidSyntax && scimErrorType(err) != InvalidValue {
 					t.Errorf("%s, %s: %v", rt.Name, in.Name, err)
 				}
 				done()
@@ -144,7 +144,7 @@ func TestParse_enforcesLimits(t *testing.T) {
 			User(), `{"userName":"u","x":` + strings.Repeat("[", MaxDepth) + strings.Repeat("]", MaxDepth) + `}`, InvalidSyntax,
 		},
 	} {
-		if _, _, err := Parse(c.rt, []byte(c.body), Interop()); scimType(err) != c.want {
+		if _, _, err := Parse(c.rt, []byte(c.body), Interop()); scimErrorType(err) != c.want {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}

@@ -25,8 +25,8 @@ func findImmutableAttributes(s *Schema) []Ref {
 // immutable attribute has changed (RFC 7643 §2.2). Setting the attribute for the first time is allowed.
 func CheckImmutable(rt *ResourceType, before, after Object) error {
 	for _, ref := range rt.immutable {
-		old := ref.value(before)
-		if old != nil && !reflect.DeepEqual(old, ref.value(after)) {
+		old := ref.getValue(before)
+		if old != nil && !reflect.DeepEqual(old, ref.getValue(after)) {
 			return NewError(Mutability, ref.String(), "%s is immutable and already has a value", ref)
 		}
 	}
@@ -38,8 +38,8 @@ func CheckImmutable(rt *ResourceType, before, after Object) error {
 // resource is modified in place, including its "schemas" attribute.
 func PreserveImmutable(rt *ResourceType, before, after Object) {
 	for _, ref := range rt.immutable {
-		if old := ref.value(before); old != nil && ref.value(after) == nil {
-			ref.set(after, old)
+		if old := ref.getValue(before); old != nil && ref.getValue(after) == nil {
+			ref.setValue(after, old)
 		}
 	}
 	if rt.immutable != nil {
@@ -47,8 +47,8 @@ func PreserveImmutable(rt *ResourceType, before, after Object) {
 	}
 }
 
-// value returns the value of the referenced attribute or sub-attribute in the resource o.
-func (r Ref) value(o Object) any {
+// getValue returns the value of the referenced attribute or sub-attribute in the resource o.
+func (r Ref) getValue(o Object) any {
 	if r.URN != "" {
 		o, _ = o[r.URN].(Object)
 	}
@@ -60,7 +60,7 @@ func (r Ref) value(o Object) any {
 	return inner[r.Sub.Name]
 }
 
-func (r Ref) set(o Object, v any) {
+func (r Ref) setValue(o Object, v any) {
 	if r.URN != "" {
 		o = ensureObject(o, r.URN)
 	}

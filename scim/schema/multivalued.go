@@ -47,7 +47,7 @@ func ValueKey(a *Attribute, element any) string {
 	}
 	value := a.SubAttribute("value")
 	if a.compareAll || value == nil || o["value"] == nil {
-		var w writer
+		var w resourceWriter
 		w.writeObject(a.SubAttributes, o)
 		return string(w.out)
 	}
@@ -159,8 +159,8 @@ func (r Ref) KeepLabels(before, after Object) {
 	if r.Attr == nil || r.Sub != nil {
 		return
 	}
-	old, _ := r.value(before).([]any)
-	if bare, ok := r.value(after).([]any); ok {
-		r.set(after, KeepLabels(r.Attr, old, bare))
+	old, _ := r.getValue(before).([]any)
+	if bare, ok := r.getValue(after).([]any); ok {
+		r.setValue(after, KeepLabels(r.Attr, old, bare))
 	}
 }

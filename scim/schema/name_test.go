@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// userWithTwoBadges returns the User resource type with two extensions that define attributes of the same name.
-func userWithTwoBadges() *ResourceType {
+// userTypeWithTwoExtensions returns the User resource type with two extensions that define attributes of the same name.
+func userTypeWithTwoExtensions() *ResourceType {
 	badge := func(urn string) Extension {
 		return Extension{Schema: &Schema{ID: urn, Attributes: []Attribute{{Name: "number"}, {Name: "department"}}}}
 	}
@@ -16,7 +16,7 @@ func userWithTwoBadges() *ResourceType {
 }
 
 func TestFind(t *testing.T) {
-	rt := userWithTwoBadges()
+	rt := userTypeWithTwoExtensions()
 	for name, want := range map[string]string{
 		"userName": "userName", " USERNAME ": "userName", "name.GivenName": "name.givenName", "externalid": "externalId",
 		UserURN + ":title": "title", strings.ToUpper(UserURN) + ":name.familyName": "name.familyName",
@@ -66,8 +66,8 @@ func TestFind(t *testing.T) {
 // If several extensions define the same name, that name is rejected rather than ignored.
 func TestParse_rejectsAmbiguousName(t *testing.T) {
 	for _, name := range []string{"number", UserURN + ":number", UserURN + "Number", "number[type eq 7]"} {
-		_, _, err := Read(userWithTwoBadges(), Object{"userName": "u", name: "7"}, Interop())
-		if scimType(err) != InvalidValue || !strings.Contains(err.Error(), "urn:x:badge:1.0:User:Old:number") {
+		_, _, err := Read(userTypeWithTwoExtensions(), Object{"userName": "u", name: "7"}, Interop())
+		if scimErrorType(err) != InvalidValue || !strings.Contains(err.Error(), "urn:x:badge:1.0:User:Old:number") {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
@@ -82,7 +82,7 @@ func FuzzFind(f *testing.F) {
 	} {
 		f.Add(name)
 	}
-	rt := userWithTwoBadges()
+	rt := userTypeWithTwoExtensions()
 	f.Fuzz(func(t *testing.T, name string) {
 		ref, ok := rt.Find(name)
 		if !ok {

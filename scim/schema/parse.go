@@ -25,7 +25,7 @@ func Read(rt *ResourceType, v any, d Dialect) (Object, []QuirkUse, error) {
 	if !ok {
 		return nil, nil, NewError(InvalidSyntax, "", "the body must be a JSON object, not %s", describeValue(v))
 	}
-	p := parser{rt: rt, Reader: Reader{Lenience: Lenience{Dialect: d}}}
+	p := resourceParser{rt: rt, Reader: Reader{Lenience: Lenience{Dialect: d}}}
 	if err := p.checkSchemas(body); err != nil {
 		return nil, p.Quirks, err
 	}
@@ -33,7 +33,7 @@ func Read(rt *ResourceType, v any, d Dialect) (Object, []QuirkUse, error) {
 	return o, p.Quirks, err
 }
 
-type parser struct {
+type resourceParser struct {
 	Reader
 	rt *ResourceType
 }
@@ -46,7 +46,7 @@ func sortedKeys(o Object) []string {
 
 // checkSchemas validates the "schemas" attribute, which RFC 7644 §3.1 requires in every body. The client's list is not
 // stored, because the server computes its own list from the attributes that are present.
-func (p *parser) checkSchemas(body Object) error {
+func (p *resourceParser) checkSchemas(body Object) error {
 	v, _ := lookupIgnoreCase(body, "schemas")
 	if v == nil {
 		if !p.Tolerate(MissingSchemas, "schemas") {
@@ -84,7 +84,7 @@ func (p *parser) checkSchemas(body Object) error {
 	return nil
 }
 
-func (p *parser) readResource(body Object) (Object, error) {
+func (p *resourceParser) readResource(body Object) (Object, error) {
 	o := make(Object, len(body)+1)
 	if err := p.readAttributes(o, nil, body); err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (p *parser) readResource(body Object) (Object, error) {
 
 // readAttributes reads the attributes of a body into o. The schema argument is nil unless the body is nested under that
 // schema's URN. Keys that are paths, such as name.givenName, are handled by patch.ReadResource instead.
-func (p *parser) readAttributes(o Object, within *Schema, body Object) error {
+func (p *resourceParser) readAttributes(o Object, within *Schema, body Object) error {
 	for _, key := range sortedKeys(body) {
 		if p.trySetCanonical(o, within, key, body[key]) {
 			continue
@@ -138,7 +138,7 @@ func ensureObject(o Object, key string) Object {
 
 // setAttribute sets an attribute. A client may send the same attribute under several spellings, provided that the values are
 // equal.
-func (p *parser) setAttribute(o Object, ref Ref, v any) error {
+func (p *resourceParser) setAttribute(o Object, ref Ref, v any) error {
 	value, err := p.ReadValue(ref.Attr, ref.String(), v)
 	if err == nil && ref.Attr.Linked {
 		err = CheckRawMembers(ref.String(), v)

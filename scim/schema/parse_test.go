@@ -9,7 +9,7 @@ import (
 
 const userHead = `"schemas":["` + UserURN + `"]`
 
-func scimType(err error) string {
+func scimErrorType(err error) string {
 	var e *Error
 	if errors.As(err, &e) {
 		return e.ScimType
@@ -200,7 +200,7 @@ func TestParse_rejectsInvalidResources(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, _, err := Parse(User(), []byte(test.body), Interop())
-			if scimType(err) != test.want {
+			if scimErrorType(err) != test.want {
 				t.Fatalf("got %v, want %s", err, test.want)
 			}
 			if err != nil && !strings.Contains(err.Error(), test.mention) {
@@ -211,7 +211,7 @@ func TestParse_rejectsInvalidResources(t *testing.T) {
 }
 
 func TestParse_enforcesStrictDialect(t *testing.T) {
-	if _, _, err := Parse(User(), []byte(`{"userName":"u"}`), Strict()); scimType(err) != InvalidSyntax {
+	if _, _, err := Parse(User(), []byte(`{"userName":"u"}`), Strict()); scimErrorType(err) != InvalidSyntax {
 		t.Errorf("missing schemas: %v", err)
 	}
 	bodies := []string{
@@ -262,7 +262,7 @@ func TestParse_readsMembers(t *testing.T) {
 		`[{"id":"a"}]`, `[{"value":"a"},{"id":"b"}]`, `"[1]"`,
 	} {
 		if _, _, err := Parse(Group(), []byte(`{"displayName":"G","members":`+members+`}`),
-			Interop()); members != `"[1]"` && scimType(err) != InvalidValue {
+			Interop()); members != `"[1]"` && scimErrorType(err) != InvalidValue {
 			t.Errorf("%s: %v", members, err)
 		}
 	}
@@ -291,11 +291,11 @@ func TestParse_readsCustomAttributes(t *testing.T) {
 	for _, bad := range []string{
 		`{}`, `{"number":1.5}`, `{"number":1,"weight":1e999}`, `{"number":1,"since":"yesterday"}`, `{"number":"x"}`,
 	} {
-		if _, _, err := Parse(rt, []byte(`{"userName":"u","`+urn+`":`+bad+`}`), Interop()); scimType(err) != InvalidValue {
+		if _, _, err := Parse(rt, []byte(`{"userName":"u","`+urn+`":`+bad+`}`), Interop()); scimErrorType(err) != InvalidValue {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}
-	if _, _, err := Parse(rt, []byte(`{"userName":"u"}`), Interop()); scimType(err) != InvalidValue {
+	if _, _, err := Parse(rt, []byte(`{"userName":"u"}`), Interop()); scimErrorType(err) != InvalidValue {
 		t.Errorf("missing required extension: got %v, want invalidValue", err)
 	}
 	if o, err = Decode(User(), []byte(want)); err != nil || o[urn] != nil {

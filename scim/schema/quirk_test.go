@@ -54,10 +54,10 @@ func quirksUsedBy(c scimtest.Conversation) map[schema.Quirk]bool {
 	seeds := scimtest.ReadSeeds([]scimtest.Conversation{c})
 	var inputs []clientInput
 	for _, body := range seeds.Users {
-		inputs = append(inputs, clientInput{postUser, body})
+		inputs = append(inputs, clientInput{parseUserBody, body})
 	}
 	for _, body := range seeds.Groups {
-		inputs = append(inputs, clientInput{postGroup, body})
+		inputs = append(inputs, clientInput{parseGroupBody, body})
 	}
 	for _, text := range seeds.Filters {
 		inputs = append(inputs, clientInput{parseFilter, text})
@@ -82,15 +82,15 @@ type clientInput struct {
 	text  string
 }
 
-func postUser(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
-	return postResource(schema.User(), body, d)
+func parseUserBody(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
+	return parseResourceBody(schema.User(), body, d)
 }
 
-func postGroup(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
-	return postResource(schema.Group(), body, d)
+func parseGroupBody(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
+	return parseResourceBody(schema.Group(), body, d)
 }
 
-func postResource(rt *schema.ResourceType, body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
+func parseResourceBody(rt *schema.ResourceType, body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
 	v, err := schema.DecodeJSON([]byte(body))
 	if err != nil {
 		return "", nil, err
@@ -141,23 +141,23 @@ func TestQuirks_affectParsing(t *testing.T) {
 	)
 	examples := map[schema.Quirk][]clientInput{
 		schema.MissingSchemas: {
-			{postUser, `{"userName":"u"}`},
+			{parseUserBody, `{"userName":"u"}`},
 			{patchUser, `{"Operations":[{"op":"remove","path":"title"}]}`},
 			{patchUser, `{"schemas":["x"],"Operations":[{"op":"remove","path":"title"}]}`},
 		},
-		schema.ForeignSchemas: {{postUser, `{"schemas":["urn:scim:schemas:core:2.0"],"userName":"u"}`}},
-		schema.TextForBoolean: {{postUser, userHead + `,"active":"False"}`}, {parseFilter, `active eq "True"`}},
-		schema.NumberForText:  {{postUser, userHead + `,"title":7}`}},
+		schema.ForeignSchemas: {{parseUserBody, `{"schemas":["urn:scim:schemas:core:2.0"],"userName":"u"}`}},
+		schema.TextForBoolean: {{parseUserBody, userHead + `,"active":"False"}`}, {parseFilter, `active eq "True"`}},
+		schema.NumberForText:  {{parseUserBody, userHead + `,"title":7}`}},
 		schema.SingleForList: {
-			{postUser, userHead + `,"emails":{"value":"x"}}`},
+			{parseUserBody, userHead + `,"emails":{"value":"x"}}`},
 			{patchUser, `{"schemas":["` + patch.URN + `"],"Operations":{"op":"remove","path":"title"}}`},
 		},
-		schema.ListForSingle: {{postUser, userHead + `,"title":["x"]}`}},
-		schema.ObjectForText: {{postUser, userHead + `,"title":{"value":"x"}}`}},
-		schema.TextForObject: {{postUser, userHead + `,"emails":["x"]}`}},
-		schema.JSONText:      {{postUser, userHead + `,"name":"{\"givenName\":\"x\"}"}`}},
+		schema.ListForSingle: {{parseUserBody, userHead + `,"title":["x"]}`}},
+		schema.ObjectForText: {{parseUserBody, userHead + `,"title":{"value":"x"}}`}},
+		schema.TextForObject: {{parseUserBody, userHead + `,"emails":["x"]}`}},
+		schema.JSONText:      {{parseUserBody, userHead + `,"name":"{\"givenName\":\"x\"}"}`}},
 		schema.RootExtensionName: {
-			{postUser, userHead + `,"department":"x"}`}, {patchUser, patchHead + `{"op":"add","value":{"department":"x"}}]}`},
+			{parseUserBody, userHead + `,"department":"x"}`}, {patchUser, patchHead + `{"op":"add","value":{"department":"x"}}]}`},
 		},
 		schema.UnquotedLiteral: {
 			{parseFilter, `userName eq J`},
@@ -173,7 +173,7 @@ func TestQuirks_affectParsing(t *testing.T) {
 			{patchUser, `{"schemas":["` + patch.URN + `"],"id":"x","Operations":[{"op":"remove","path":"title"}]}`},
 		},
 		schema.QualifiedKey: {{patchUser, patchHead + `{"op":"replace","value":{"name.givenName":"x"}}]}`},
-			{postUser, userHead + `,"name.givenName":"x"}`}, {postUser, userHead + `,"` + schema.UserURN + `":{"title":"x"}}`}},
+			{parseUserBody, userHead + `,"name.givenName":"x"}`}, {parseUserBody, userHead + `,"` + schema.UserURN + `":{"title":"x"}}`}},
 		schema.UpsertOnAdd:     {{patchUser, patchHead + `{"op":"add","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
 		schema.UpsertOnReplace: {{patchUser, patchHead + `{"op":"replace","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
 		schema.RemoveByValue: {
@@ -181,8 +181,8 @@ func TestQuirks_affectParsing(t *testing.T) {
 			{patchGroup, patchHead + `{"op":"remove","path":"members","value":[{"value":"a"}]}]}`},
 		},
 		schema.UnknownAttribute: {
-			{postUser, userHead + `,"colour":"red"}`},
-			{postUser, userHead + `,"emails":[{"value":"x","colour":"red"}]}`},
+			{parseUserBody, userHead + `,"colour":"red"}`},
+			{parseUserBody, userHead + `,"emails":[{"value":"x","colour":"red"}]}`},
 			{patchUser, patchHead + `{"op":"add","value":{"colour":"red"}}]}`},
 		},
 		schema.LooseURN: {
@@ -193,13 +193,13 @@ func TestQuirks_affectParsing(t *testing.T) {
 			{parseFilter, `userName eq “J”`}, {parseFilter, `userName eq ‘J’`}, {parseFilter, `userName eq « J »`},
 		},
 		schema.LabelsOnly: {
-			{postUser, userHead + `,"emails":[{"type":"work"}]}`},
+			{parseUserBody, userHead + `,"emails":[{"type":"work"}]}`},
 			{patchUser, patchHead + `{"op":"replace","path":"emails","value":[{"type":"work"}]}]}`},
 		},
 		schema.LooseTime: {
 			{patchBadge, patchHead + `{"op":"add","path":"urn:example:scim:Badge:since","value":"2026-01-31"}]}`},
 		},
-		schema.DuplicateValue: {{postUser, userHead + `,"emails":[{"value":"x"},{"value":"X"}]}`}},
+		schema.DuplicateValue: {{parseUserBody, userHead + `,"emails":[{"value":"x"},{"value":"X"}]}`}},
 	}
 	for i, row := range schema.QuirkTable() {
 		quirk := schema.Quirk(i)

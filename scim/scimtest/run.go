@@ -56,7 +56,7 @@ func (r *Runner) Run(ctx context.Context, c Conversation) Result {
 			return result
 		}
 	}
-	p := player{ctx: ctx, tenants: map[string]Tenant{}, checkUnchanged: r.CheckUnchanged}
+	p := conversationPlayer{ctx: ctx, tenants: map[string]Tenant{}, checkUnchanged: r.CheckUnchanged}
 	p.vars.values = map[string]any{"run": randomHex(4)}
 	for i := 1; i <= 9; i++ {
 		p.vars.values[fmt.Sprintf("uuid%d", i)] = randomUUID()
@@ -85,7 +85,7 @@ func (r *Runner) Run(ctx context.Context, c Conversation) Result {
 
 // createTenants creates the tenants that the conversation needs. Tenant "a" is always created, and tenant "b" only if a
 // step uses it.
-func (r *Runner) createTenants(p *player, c Conversation) error {
+func (r *Runner) createTenants(p *conversationPlayer, c Conversation) error {
 	profile := c.Profile
 	if r.Profile != "" {
 		profile = r.Profile
@@ -139,8 +139,8 @@ func randomUUID() string {
 	return h[:8] + "-" + h[8:12] + "-4" + h[13:16] + "-a" + h[17:20] + "-" + h[20:]
 }
 
-// player replays one conversation and holds its state.
-type player struct {
+// conversationPlayer replays one conversation and holds its state.
+type conversationPlayer struct {
 	ctx     context.Context // context of the Run call that created the player
 	client  http.Client
 	vars    variables
@@ -156,7 +156,7 @@ type stepOutcome struct {
 }
 
 // runStep runs a step, or runs its parallel substeps concurrently if it has any.
-func (p *player) runStep(s Step) []stepOutcome {
+func (p *conversationPlayer) runStep(s Step) []stepOutcome {
 	if len(s.Parallel) == 0 {
 		return []stepOutcome{p.runSingleStep(s)}
 	}
@@ -173,7 +173,7 @@ func (p *player) runStep(s Step) []stepOutcome {
 }
 
 // sendAndCheck sends a step's request and checks the response.
-func (p *player) sendAndCheck(s Step) stepOutcome {
+func (p *conversationPlayer) sendAndCheck(s Step) stepOutcome {
 	failure := func(text string) stepOutcome { return stepOutcome{name: s.Name, failures: []string{text}} }
 	if err := pause.For(p.ctx, time.Duration(s.SleepMs)*time.Millisecond); err != nil && s.SleepMs > 0 {
 		return failure(err.Error())
@@ -196,7 +196,7 @@ func (p *player) sendAndCheck(s Step) stepOutcome {
 	}
 }
 
-func (p *player) buildRequest(s Step) (*http.Request, error) {
+func (p *conversationPlayer) buildRequest(s Step) (*http.Request, error) {
 	t := p.tenants[cmp.Or(s.Tenant, "a")]
 	address, err := p.buildURL(t, s)
 	if err != nil {
@@ -235,7 +235,7 @@ func (p *player) buildRequest(s Step) (*http.Request, error) {
 	return request, nil
 }
 
-func (p *player) buildURL(t Tenant, s Step) (string, error) {
+func (p *conversationPlayer) buildURL(t Tenant, s Step) (string, error) {
 	path, err := p.vars.expandString(s.Path)
 	if err != nil {
 		return "", err
@@ -263,7 +263,7 @@ func escapeQuery(text, encoding string) string {
 	return strings.ReplaceAll(escaped, "+", "%20")
 }
 
-func (p *player) buildBody(s Step) (body []byte, has bool, err error) {
+func (p *conversationPlayer) buildBody(s Step) (body []byte, has bool, err error) {
 	switch {
 	case s.RawBody != nil:
 		text, err := p.vars.expandString(*s.RawBody)
@@ -293,7 +293,7 @@ func (p *player) buildBody(s Step) (body []byte, has bool, err error) {
 
 // checkResponse compares a response with the step's expectations, captures variables from it, and returns the failure
 // messages.
-func (p *player) checkResponse(s Step, response *http.Response, body []byte) []string {
+func (p *conversationPlayer) checkResponse(s Step, response *http.Response, body []byte) []string {
 	status := response.StatusCode
 	if !slices.Contains(s.Expect.Status, status) {
 		return []string{
@@ -337,7 +337,7 @@ func (p *player) checkResponse(s Step, response *http.Response, body []byte) []s
 	return append(failures, p.captureVariables(s, response, document)...)
 }
 
-func (p *player) selectNodes(document any, path string) (list []any, expanded string, err error) {
+func (p *conversationPlayer) selectNodes(document any, path string) (list []any, expanded string, err error) {
 	if expanded, err = p.vars.expandString(path); err != nil {
 		return nil, path, err
 	}
@@ -345,7 +345,7 @@ func (p *player) selectNodes(document any, path string) (list []any, expanded st
 	return list, expanded, err
 }
 
-func (p *player) evalAssertion(path string, list []any, operator string, want any) string {
+func (p *conversationPlayer) evalAssertion(path string, list []any, operator string, want any) string {
 	want, err := p.vars.expandJSON(want)
 	if err != nil {
 		return err.Error()
@@ -353,7 +353,7 @@ func (p *player) evalAssertion(path string, list []any, operator string, want an
 	return checkAssertion(path, list, operator, want)
 }
 
-func (p *player) captureVariables(s Step, response *http.Response, document any) (failures []string) {
+func (p *conversationPlayer) captureVariables(s Step, response *http.Response, document any) (failures []string) {
 	for name, source := range s.Capture {
 		if header, ok := strings.CutPrefix(source, "header:"); ok {
 			value := response.Header.Get(header)

@@ -27,11 +27,11 @@ func summarizeResponse(status int, body []byte) Response {
 
 // runSingleStep runs a step that has no parallel substeps. If checkUnchanged is set, it also verifies that a rejected
 // request did not change the tenant's data.
-func (p *player) runSingleStep(s Step) stepOutcome {
+func (p *conversationPlayer) runSingleStep(s Step) stepOutcome {
 	if !p.checkUnchanged || s.Method == http.MethodGet {
 		return p.sendAndCheck(s)
 	}
-	before, err := p.readState(s.Tenant)
+	before, err := p.readUsersAndGroups(s.Tenant)
 	if err != nil {
 		return stepOutcome{name: s.Name, failures: []string{err.Error()}}
 	}
@@ -39,7 +39,7 @@ func (p *player) runSingleStep(s Step) stepOutcome {
 	if out.response.Status < 400 {
 		return out
 	}
-	after, err := p.readState(s.Tenant)
+	after, err := p.readUsersAndGroups(s.Tenant)
 	if err != nil {
 		out.failures = append(out.failures, err.Error())
 	} else if after != before {
@@ -50,8 +50,8 @@ func (p *player) runSingleStep(s Step) stepOutcome {
 	return out
 }
 
-// readState returns the concatenated responses of the tenant's /Users and /Groups endpoints.
-func (p *player) readState(tenant string) (string, error) {
+// readUsersAndGroups returns the concatenated responses of the tenant's /Users and /Groups endpoints.
+func (p *conversationPlayer) readUsersAndGroups(tenant string) (string, error) {
 	t := p.tenants[cmp.Or(tenant, "a")]
 	state := ""
 	for _, endpoint := range []string{"/Users", "/Groups"} {

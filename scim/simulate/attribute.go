@@ -50,8 +50,8 @@ func (a *attribute) path() string {
 	return path
 }
 
-// isActive reports whether this is the "active" attribute, which is the only boolean attribute in any mapping.
-func (a *attribute) isActive() bool { return a.name == "active" }
+// isActiveFlag reports whether this is the "active" attribute, which is the only boolean attribute in any mapping.
+func (a *attribute) isActiveFlag() bool { return a.name == "active" }
 
 // set sets the attribute's value in the given resource.
 func (a *attribute) set(r resource, value any) {

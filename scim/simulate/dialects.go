@@ -93,10 +93,10 @@ func entraDialect() Dialect {
 			decorate:     decorateEntraUser,
 			read:         readsByID,
 			update:       patchEntraUser,
-			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
+			find:         lookupStrategy{attr: "userName", operator: "eq", beforeCreate: true},
 		},
 		groups: &groupBehavior{
-			find: lookup{
+			find: lookupStrategy{
 				attr: "displayName", operator: "eq", beforeCreate: true, query: []parameter{{"excludedAttributes", "members"}},
 			},
 			readsFirst: true, readQuery: []parameter{{"excludedAttributes", "members"}},
@@ -144,7 +144,7 @@ func oktaDialect() Dialect {
 			encodeActive: asJSONBoolean,
 			decorate:     decorateOktaUser,
 			update:       updateOktaUser,
-			find: lookup{
+			find: lookupStrategy{
 				attr: "userName", operator: "eq", beforeCreate: true, query: pageParams(1, 100), pageSize: 100,
 			},
 			neverDeletes: true,
@@ -152,8 +152,8 @@ func oktaDialect() Dialect {
 			listsAll:     true,
 		},
 		groups: &groupBehavior{
-			find:   lookup{attr: "displayName", operator: "eq", beforeCreate: true, query: pageParams(1, 100), pageSize: 100},
-			create: newEmptyGroupRequest, update: updateOktaGroup, batchSize: 100, listsAll: true,
+			find:   lookupStrategy{attr: "displayName", operator: "eq", beforeCreate: true, query: pageParams(1, 100), pageSize: 100},
+			create: newGroupRequestWithEmptyMembers, update: updateOktaGroup, batchSize: 100, listsAll: true,
 		},
 	}
 }
@@ -193,10 +193,10 @@ func oneLoginDialect() Dialect {
 			read:         readsByID,
 			update:       replaceUserFromTemplate,
 			clears:       true,
-			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true, pageSize: 100},
+			find:         lookupStrategy{attr: "userName", operator: "eq", beforeCreate: true, pageSize: 100},
 		},
 		groups: &groupBehavior{
-			find:      lookup{attr: "displayName", pageSize: 100},
+			find:      lookupStrategy{attr: "displayName", pageSize: 100},
 			create:    newGroupRequestWithName,
 			update:    updateOneLoginGroup,
 			batchSize: 100,
@@ -220,12 +220,12 @@ func jumpCloudDialect() Dialect {
 			externalID:   prefixedExternalID("jc-"),
 			encodeActive: asJSONBoolean,
 			decorate:     newSchemasSetter(userSchema, enterpriseSchema),
-			update:       patchByPath,
-			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
+			update:       patchUserByPath,
+			find:         lookupStrategy{attr: "userName", operator: "eq", beforeCreate: true},
 		},
 		groups: &groupBehavior{
-			find:   lookup{attr: "displayName", operator: "eq", beforeCreate: true},
-			create: newEmptyGroupRequest, update: updateJumpCloudGroup, batchSize: 100,
+			find:   lookupStrategy{attr: "displayName", operator: "eq", beforeCreate: true},
+			create: newGroupRequestWithEmptyMembers, update: updateJumpCloudGroup, batchSize: 100,
 		},
 	}
 }
@@ -240,8 +240,8 @@ func googleDialect() Dialect {
 			externalID:   prefixedExternalID("1"),
 			encodeActive: asJSONBoolean,
 			decorate:     newSchemasSetter(userSchema),
-			update:       patchByPath,
-			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
+			update:       patchUserByPath,
+			find:         lookupStrategy{attr: "userName", operator: "eq", beforeCreate: true},
 		},
 	}
 }
@@ -261,10 +261,10 @@ func keycloakDialect() Dialect {
 			encodeActive: asJSONBoolean,
 			decorate:     newSchemasSetter(userSchema),
 			update:       updateKeycloakUser,
-			find:         lookup{attr: "userName", pageSize: 100},
+			find:         lookupStrategy{attr: "userName", pageSize: 100},
 		},
 		groups: &groupBehavior{
-			find:               lookup{attr: "displayName", pageSize: 100},
+			find:               lookupStrategy{attr: "displayName", pageSize: 100},
 			create:             newGroupRequestWithMemberRefs,
 			createsWithMembers: true,
 			update:             updateKeycloakGroup,
@@ -286,10 +286,10 @@ func authentikDialect() Dialect {
 			encodeActive: asJSONBoolean,
 			decorate:     newSchemasSetter(userSchema),
 			update:       replaceUser,
-			find:         lookup{attr: "userName", operator: "eq"},
+			find:         lookupStrategy{attr: "userName", operator: "eq"},
 		},
 		groups: &groupBehavior{
-			find:       lookup{attr: "displayName", operator: "eq"},
+			find:       lookupStrategy{attr: "displayName", operator: "eq"},
 			readsFirst: true,
 			create:     newGroupRequestWithExternalID,
 			update:     updateAuthentikGroup,
@@ -320,7 +320,7 @@ func auth0Dialect() Dialect {
 			read:         readsByLookup,
 			update:       replaceUser,
 			clears:       true,
-			find:         lookup{attr: "externalId", operator: "eq"},
+			find:         lookupStrategy{attr: "externalId", operator: "eq"},
 		},
 	}
 }
@@ -337,11 +337,11 @@ func pingDialect() Dialect {
 			decorate:     newSchemasSetter(userSchema, enterpriseSchema),
 			update:       replaceUser,
 			clears:       true,
-			find:         lookup{attr: "userName", operator: "Eq", beforeCreate: true},
+			find:         lookupStrategy{attr: "userName", operator: "Eq", beforeCreate: true},
 		},
 		groups: &groupBehavior{
-			find:      lookup{attr: "displayName", beforeCreate: true, pageSize: 100},
-			create:    newEmptyGroupRequest,
+			find:      lookupStrategy{attr: "displayName", beforeCreate: true, pageSize: 100},
+			create:    newGroupRequestWithEmptyMembers,
 			update:    replaceGroup,
 			batchSize: 100,
 		},
@@ -359,11 +359,11 @@ func pocketIDDialect() Dialect {
 			encodeActive: asJSONBoolean,
 			decorate:     newSchemasSetter(userSchema),
 			update:       replaceUser,
-			find:         lookup{attr: "externalId", pageSize: 1000},
+			find:         lookupStrategy{attr: "externalId", pageSize: 1000},
 			listsAll:     true,
 		},
 		groups: &groupBehavior{
-			find:               lookup{attr: "externalId", pageSize: 1000},
+			find:               lookupStrategy{attr: "externalId", pageSize: 1000},
 			create:             newGroupRequestWithMembers,
 			createsWithMembers: true,
 			update:             replaceGroup,

@@ -7,7 +7,7 @@ import (
 
 // groupBehavior describes how an IdP provisions groups.
 type groupBehavior struct {
-	find               lookup
+	find               lookupStrategy
 	create             func(groupState) request
 	createsWithMembers bool // the create request includes the members
 	readsFirst         bool // the group is read before each update
@@ -77,7 +77,7 @@ func newEntraGroupRequest(g groupState) request {
 	})
 }
 
-func newEmptyGroupRequest(g groupState) request {
+func newGroupRequestWithEmptyMembers(g groupState) request {
 	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "members": []member{}}))
 }
 

@@ -13,14 +13,14 @@ type probeStep struct {
 	saveIDAs   string // key under which the ID in the response is saved
 }
 
-// expectOK returns a step that sends r and expects status 200.
-func expectOK(r request) probeStep {
+// stepExpectingOK returns a step that sends r and expects status 200.
+func stepExpectingOK(r request) probeStep {
 	return probeStep{request: func(map[string]string) request { return r }, wantStatus: []int{http.StatusOK}}
 }
 
-// expectEmptyList returns a step that sends the query r and expects no results.
-func expectEmptyList(r request) probeStep {
-	t := expectOK(r)
+// stepExpectingEmptyList returns a step that sends the query r and expects no results.
+func stepExpectingEmptyList(r request) probeStep {
+	t := stepExpectingOK(r)
 	t.wantEmpty = true
 	return t
 }
@@ -31,26 +31,26 @@ func unusedUserName(domain string) string { return "nobody-has-this-name@probe."
 func entraProbeSteps(domain string) []probeStep {
 	guid := guidExternalID(1, len(domain))
 	return []probeStep{
-		expectEmptyList(newGet(usersPath, eqFilter("userName", "AzureAD_Test-"+guid))),
-		expectEmptyList(newGet(groupsPath, parameter{"excludedAttributes", "members"},
+		stepExpectingEmptyList(newGet(usersPath, eqFilter("userName", "AzureAD_Test-"+guid))),
+		stepExpectingEmptyList(newGet(groupsPath, parameter{"excludedAttributes", "members"},
 			eqFilter("displayName", "AzureAD_Test-"+guid))),
-		expectOK(newGet("/Schemas")),
+		stepExpectingOK(newGet("/Schemas")),
 	}
 }
 
 func oktaProbeSteps(domain string) []probeStep {
 	return []probeStep{
-		expectEmptyList(newGet(usersPath,
+		stepExpectingEmptyList(newGet(usersPath,
 			append([]parameter{eqFilter("userName", unusedUserName(domain))}, pageParams(1, 100)...)...)),
-		expectOK(newGet(usersPath, pageParams(1, 100)...)),
-		expectOK(newGet(groupsPath, pageParams(1, 100)...)),
+		stepExpectingOK(newGet(usersPath, pageParams(1, 100)...)),
+		stepExpectingOK(newGet(groupsPath, pageParams(1, 100)...)),
 	}
 }
 
 func oneLoginProbeSteps(domain string) []probeStep {
 	r := newGet(usersPath, eqFilter("userName", unusedUserName(domain)))
 	r.suffix = "&"
-	return []probeStep{expectEmptyList(r), expectOK(newGet(groupsPath))}
+	return []probeStep{stepExpectingEmptyList(r), stepExpectingOK(newGet(groupsPath))}
 }
 
 // connectionTestGroupName returns the name of the group that a connection test creates.
@@ -73,9 +73,9 @@ func jumpCloudProbeSteps(domain string) []probeStep {
 	}
 	deleteStatuses := []int{http.StatusOK, http.StatusNoContent}
 	return []probeStep{
-		expectOK(newGet(usersPath)),
-		expectOK(newGet(groupsPath)),
-		expectEmptyList(newGet(usersPath, eqFilter("userName", name))),
+		stepExpectingOK(newGet(usersPath)),
+		stepExpectingOK(newGet(groupsPath)),
+		stepExpectingEmptyList(newGet(usersPath, eqFilter("userName", name))),
 		{saveIDAs: "user", wantStatus: []int{http.StatusCreated}, request: func(map[string]string) request {
 			return newPost(usersPath, user("Test", true))
 		}},
@@ -100,24 +100,24 @@ func jumpCloudProbeSteps(domain string) []probeStep {
 }
 
 func auth0ProbeSteps(domain string) []probeStep {
-	return []probeStep{expectEmptyList(newGet(usersPath, eqFilter("externalId", "auth0|"+unusedUserName(domain))))}
+	return []probeStep{stepExpectingEmptyList(newGet(usersPath, eqFilter("externalId", "auth0|"+unusedUserName(domain))))}
 }
 
 func googleProbeSteps(string) []probeStep {
-	return []probeStep{expectOK(newGet(usersPath, parameter{"count", "1"}))}
+	return []probeStep{stepExpectingOK(newGet(usersPath, parameter{"count", "1"}))}
 }
 
 func serviceProviderConfigProbeSteps(string) []probeStep {
-	return []probeStep{expectOK(newGet("/ServiceProviderConfig"))}
+	return []probeStep{stepExpectingOK(newGet("/ServiceProviderConfig"))}
 }
 
 func pingProbeSteps(domain string) []probeStep {
 	r := newGet(usersPath, parameter{"filter", "userName Eq " + quote(unusedUserName(domain))})
-	return []probeStep{expectEmptyList(r)}
+	return []probeStep{stepExpectingEmptyList(r)}
 }
 
 func pocketIDProbeSteps(string) []probeStep {
 	return []probeStep{
-		expectOK(newGet(usersPath, pageParams(1, 1000)...)), expectOK(newGet(groupsPath, pageParams(1, 1000)...)),
+		stepExpectingOK(newGet(usersPath, pageParams(1, 1000)...)), stepExpectingOK(newGet(groupsPath, pageParams(1, 1000)...)),
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// newFullPerson returns a person with all attributes set, including special characters that must be preserved.
-func newFullPerson() *Person {
+// newPersonWithAllAttributes returns a person with all attributes set, including special characters that must be preserved.
+func newPersonWithAllAttributes() *Person {
 	return &Person{
 		Key: 1, Given: "Žofie", Family: `O'Brien "Zoe"`, UserName: "zofie+o'brien1@x.example", ExternalID: "ext-1",
 		Title:      "R&D",
@@ -19,7 +19,7 @@ func newFullPerson() *Person {
 // Every mapping must survive a JSON round trip, and a complete user resource must list its schemas.
 func TestMapping_survivesJSONRoundTrip(t *testing.T) {
 	for _, d := range Dialects() {
-		for _, p := range []*Person{newFullPerson(), {Given: "A", Family: "B", UserName: "a@x.example", ExternalID: "e"}} {
+		for _, p := range []*Person{newPersonWithAllAttributes(), {Given: "A", Family: "B", UserName: "a@x.example", ExternalID: "e"}} {
 			want := personValues(d.users.mapping, p)
 			raw, err := json.Marshal(d.users.buildUserBody(want))
 			if err != nil {
@@ -220,7 +220,7 @@ func TestDialects_areComplete(t *testing.T) {
 			m.contentType == "" {
 			t.Errorf("%s: HTTP behavior %+v is incomplete", d.Name, m)
 		}
-		lookups := []lookup{d.users.find}
+		lookups := []lookupStrategy{d.users.find}
 		if d.SupportsGroups() {
 			lookups = append(lookups, d.groups.find)
 		}

@@ -154,10 +154,10 @@ func resourceName(r resource) string {
 	return stringAttr(r, "displayName")
 }
 
-// createSpec describes a user or group to find or create.
-type createSpec struct {
+// resourceSpec describes a user or group to find or create.
+type resourceSpec struct {
 	path         string
-	find         *lookup
+	find         *lookupStrategy
 	key          string // the value to look up
 	request      request
 	listsAll     bool
@@ -166,7 +166,7 @@ type createSpec struct {
 
 // findOrCreate creates a resource, or finds the existing one the way the IdP would. Some IdPs look up the resource
 // before they retry a failed create request. Others look it up only after a 409 response.
-func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, created bool, err error) {
+func (s *session) findOrCreate(ctx context.Context, c *resourceSpec) (r resource, created bool, err error) {
 	conflict := false
 	for range s.client.maxAttempts + 2 { // a 409 response and the subsequent lookup do not count as attempts
 		if c.find.beforeCreate || conflict || *c.maybeCreated && c.listsAll {
@@ -207,13 +207,13 @@ func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, 
 
 // findResource looks up a resource as the IdP does, either with a filter or by listing all resources. It returns nil if
 // there is no match.
-func (s *session) findResource(ctx context.Context, c *createSpec) (resource, error) {
+func (s *session) findResource(ctx context.Context, c *resourceSpec) (resource, error) {
 	var entries []resource
 	var err error
 	if c.find.operator == "" {
 		entries, err = s.listAll(ctx, c.path, c.find.pageSize, c.find.query...)
 	} else {
-		entries, _, err = s.listPage(ctx, c.find.filterRequest(c.path, c.key))
+		entries, _, err = s.listPage(ctx, c.find.newFilterRequest(c.path, c.key))
 	}
 	if err != nil {
 		return nil, err
@@ -266,7 +266,7 @@ func (s *session) buildListingTasks() []task {
 	return tasks
 }
 
-func (s *session) listIDs(ctx context.Context, path string, find lookup) (map[string]bool, error) {
+func (s *session) listIDs(ctx context.Context, path string, find lookupStrategy) (map[string]bool, error) {
 	ids := make(map[string]bool)
 	entries, err := s.listAll(ctx, path, max(find.pageSize, 100))
 	for _, e := range entries {

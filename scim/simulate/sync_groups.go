@@ -49,7 +49,7 @@ func (s *session) createGroup(ctx context.Context, key int) error {
 	if h.find.attr == "externalId" {
 		lookupValue = t.ExternalID
 	}
-	r, created, err := s.findOrCreate(ctx, &createSpec{
+	r, created, err := s.findOrCreate(ctx, &resourceSpec{
 		path:         groupsPath,
 		find:         &h.find,
 		key:          lookupValue,

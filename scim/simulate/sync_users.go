@@ -85,7 +85,7 @@ func (s *session) lookupKey(p *Person) string {
 func (s *session) createUser(ctx context.Context, key int) error {
 	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	want := s.desiredValues(key, false)
-	r, created, err := s.findOrCreate(ctx, &createSpec{
+	r, created, err := s.findOrCreate(ctx, &resourceSpec{
 		path:         usersPath,
 		find:         &ub.find,
 		key:          s.lookupKey(p),
@@ -125,7 +125,7 @@ func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err e
 	var r resource
 	if ub.read == readsByLookup {
 		// The user name may be about to change, but the external ID never does.
-		r, err = s.findResource(ctx, &createSpec{path: usersPath, find: &ub.find, key: s.lookupKey(p)})
+		r, err = s.findResource(ctx, &resourceSpec{path: usersPath, find: &ub.find, key: s.lookupKey(p)})
 		missing = err == nil && r == nil
 	} else {
 		r, missing, err = s.getIfExists(ctx, newGet(userPath(k.id)))
@@ -176,7 +176,7 @@ func (s *session) buildDeletionTasks() []task {
 func (s *session) deleteUser(ctx context.Context, key int) error {
 	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	if ub.read == readsByLookup {
-		r, err := s.findResource(ctx, &createSpec{path: usersPath, find: &ub.find, key: s.lookupKey(p)})
+		r, err := s.findResource(ctx, &resourceSpec{path: usersPath, find: &ub.find, key: s.lookupKey(p)})
 		if err != nil {
 			return err
 		}

@@ -7,7 +7,7 @@ type userBehavior struct {
 	encodeActive func(bool) any // encodes the active flag for POST and PUT
 	sendsEmpty   bool           // attributes without a value are sent as ""
 	decorate     func(resource) // adds unmapped fields, such as "schemas", to POST and PUT bodies
-	find         lookup
+	find         lookupStrategy
 	read         readMode
 	update       func(userChange) []request
 	neverDeletes bool // users are never deleted
@@ -15,8 +15,8 @@ type userBehavior struct {
 	listsAll     bool // each cycle starts by listing all users
 }
 
-// lookup describes how an IdP checks whether a resource already exists.
-type lookup struct {
+// lookupStrategy describes how an IdP checks whether a resource already exists.
+type lookupStrategy struct {
 	attr         string      // the attribute to compare
 	operator     string      // filter operator; if empty, the whole list is read instead
 	query        []parameter // additional query parameters
@@ -24,8 +24,8 @@ type lookup struct {
 	pageSize     int         // page size for list requests
 }
 
-// filterRequest returns a request that looks up a value using a filter. l.operator must be set.
-func (l *lookup) filterRequest(path, value string) request {
+// newFilterRequest returns a request that looks up a value using a filter. l.operator must be set.
+func (l *lookupStrategy) newFilterRequest(path, value string) request {
 	r := newGet(path, l.query...)
 	filter := parameter{"filter", l.attr + " " + l.operator + " " + quote(value)}
 	r.query = append([]parameter{filter}, r.query...)
@@ -55,7 +55,7 @@ func (ub *userBehavior) buildUserBody(v attrValues) resource {
 		a := &ub.mapping[i]
 		value := v[a.path()]
 		switch {
-		case a.isActive():
+		case a.isActiveFlag():
 			a.set(r, ub.encodeActive(value == "true"))
 		case value != "" || ub.sendsEmpty:
 			a.set(r, value)
@@ -96,12 +96,12 @@ func replaceUserFromTemplate(u userChange) []request {
 	return []request{r}
 }
 
-// patchByPath sends one PATCH operation for each changed attribute. It encodes booleans as JSON booleans.
-func patchByPath(u userChange) []request {
+// patchUserByPath sends one PATCH operation for each changed attribute. It encodes booleans as JSON booleans.
+func patchUserByPath(u userChange) []request {
 	var ops []operation
 	for _, a := range u.changedAttrs() {
 		switch value := u.newValue(&a); {
-		case a.isActive():
+		case a.isActiveFlag():
 			ops = append(ops, operation{"replace", a.path(), value == "true"})
 		case value == "":
 			ops = append(ops, operation{Op: "remove", Path: a.path()})
@@ -119,9 +119,9 @@ func patchEntraUser(u userChange) []request {
 	for _, a := range u.changedAttrs() {
 		path, value := entraPath(&a), u.newValue(&a)
 		switch old := u.before[a.path()]; {
-		case a.isActive() && value == "true":
+		case a.isActiveFlag() && value == "true":
 			ops = append(ops, operation{"Replace", path, "True"})
-		case a.isActive():
+		case a.isActiveFlag():
 			ops = append(ops, operation{"Replace", path, "False"})
 		case value == "":
 			ops = append(ops, operation{Op: "Remove", Path: path})
@@ -143,7 +143,7 @@ func patchEntraCompliantUser(u userChange) []request {
 	for _, a := range u.changedAttrs() {
 		path, value := entraPath(&a), u.newValue(&a)
 		switch old := u.before[a.path()]; {
-		case a.isActive():
+		case a.isActiveFlag():
 			ops = append(ops, operation{"replace", path, value == "true"})
 		case value == "":
 			ops = append(ops, operation{Op: "remove", Path: path})
@@ -176,7 +176,7 @@ func updateOktaUser(u userChange) []request {
 	var requests []request
 	profileChanged := false
 	for _, a := range u.changedAttrs() {
-		if !a.isActive() {
+		if !a.isActiveFlag() {
 			profileChanged = true
 			continue
 		}
@@ -192,7 +192,7 @@ func updateOktaUser(u userChange) []request {
 // updateKeycloakUser replaces the user with PUT. If only the status changed, it uses PATCH instead and encodes the
 // status as a string.
 func updateKeycloakUser(u userChange) []request {
-	if attrs := u.changedAttrs(); len(attrs) == 1 && attrs[0].isActive() {
+	if attrs := u.changedAttrs(); len(attrs) == 1 && attrs[0].isActiveFlag() {
 		return []request{
 			newPatch(userPath(u.id), operation{"replace", "active", asStringBoolean(u.newValue(&attrs[0]) == "true")}),
 		}

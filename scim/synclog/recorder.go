@@ -278,7 +278,7 @@ func (r *Recorder) enqueueDueCommands(endOfCycle bool) {
 func (r *Recorder) enqueueRows() {
 	second := r.now().Unix()
 	for org, f := range r.failures {
-		r.noteSuppressedRows(f, second)
+		r.addSuppressedCountToLastRow(f, second)
 		for rows := f.rows; len(rows) > 0; {
 			n := countRowsThatFit(rows)
 			r.enqueue(org, &command.AppendSyncLog{Rows: rows[:n:n]})
@@ -291,10 +291,10 @@ func (r *Recorder) enqueueRows() {
 	}
 }
 
-// noteSuppressedRows appends the number of rows that exceeded the limit to the detail text of the last buffered row.
+// addSuppressedCountToLastRow appends the number of rows that exceeded the limit to the detail text of the last buffered row.
 // If the buffer is empty, the most recently suppressed row is buffered to carry the count, but only once a new
 // one-second window has begun.
-func (r *Recorder) noteSuppressedRows(f *rowBuffer, second int64) {
+func (r *Recorder) addSuppressedCountToLastRow(f *rowBuffer, second int64) {
 	if f.suppressed == 0 {
 		return
 	}

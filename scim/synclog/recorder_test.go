@@ -188,7 +188,7 @@ func TestRecorder_limitsBufferAndCommandSize(t *testing.T) {
 }
 
 // If an identity provider sends the same unknown attributes for every user, only one row is logged per cycle.
-func TestRecorder_logsIgnoredNamesOncePerCycle(t *testing.T) {
+func TestRecorder_logsIgnoredAttributesOncePerCycle(t *testing.T) {
 	r := newManualRecorder(t, "acme", "globex")
 	addIgnored := func(org directory.OrganizationID, names ...string) {
 		r.Add(org, directory.SyncRow{SyncNote: directory.SyncNote{Method: directory.SyncPut, Ignored: names}})

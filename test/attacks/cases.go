@@ -22,38 +22,38 @@ const (
 	oidc       = "oidc"
 )
 
-// maliciousResponseTests returns a reference to the sign-in subtests in which the identity provider sends a malicious response.
+// maliciousResponseTestRef returns a reference to the sign-in subtests in which the identity provider sends a malicious response.
 // The names of these subtests start with the attack number.
-func maliciousResponseTests(number, minCount int) testRef {
+func maliciousResponseTestRef(number, minCount int) testRef {
 	return testRef{httpapi, fmt.Sprintf("TestAttacks_maliciousProviderResponsesAreRejected/%02d_", number), minCount}
 }
 
-// maliciousDiscoveryTests is like maliciousResponseTests, but for the identity provider's discovery document.
-func maliciousDiscoveryTests(number, minCount int) testRef {
+// maliciousDiscoveryTestRef is like maliciousResponseTestRef, but for the identity provider's discovery document.
+func maliciousDiscoveryTestRef(number, minCount int) testRef {
 	return testRef{httpapi, fmt.Sprintf("TestAttacks_invalidDiscoveryDocumentIsRejected/%02d_", number), minCount}
 }
 
 // cases lists the attacks by number. Test names contain these numbers, so do not renumber them.
 var cases = [...]attack{
-	1: {"unsigned token, or signed with the public key as a shared secret", []testRef{maliciousResponseTests(1, 3)}},
-	2: {"token signed with the key of another tenant's provider under the same kid", []testRef{maliciousResponseTests(2, 4)}},
-	3: {"keys that are weak, meant for encryption, or for another algorithm", []testRef{maliciousResponseTests(3, 3)}},
+	1: {"unsigned token, or signed with the public key as a shared secret", []testRef{maliciousResponseTestRef(1, 3)}},
+	2: {"token signed with the key of another tenant's provider under the same kid", []testRef{maliciousResponseTestRef(2, 4)}},
+	3: {"keys that are weak, meant for encryption, or for another algorithm", []testRef{maliciousResponseTestRef(3, 3)}},
 	4: {
 		"issuer that differs by slash, letter case or tenant",
-		[]testRef{maliciousResponseTests(4, 3), maliciousDiscoveryTests(4, 2)},
+		[]testRef{maliciousResponseTestRef(4, 3), maliciousDiscoveryTestRef(4, 2)},
 	},
-	5: {"audience or authorized party is another client", []testRef{maliciousResponseTests(5, 4)}},
+	5: {"audience or authorized party is another client", []testRef{maliciousResponseTestRef(5, 4)}},
 	6: {
 		"nonce that is missing, wrong, or from another browser",
-		[]testRef{maliciousResponseTests(6, 2), {httpapi, "TestAttack06_nonceFromAnotherBrowserIsRejected", 1}},
+		[]testRef{maliciousResponseTestRef(6, 2), {httpapi, "TestAttack06_nonceFromAnotherBrowserIsRejected", 1}},
 	},
-	7:  {"token from the future, from long ago, or without timestamps", []testRef{maliciousResponseTests(7, 6)}},
-	8:  {"subject missing, empty, too long or a number", []testRef{maliciousResponseTests(8, 4)}},
-	9:  {"duplicate claims, or claim names with look-alike characters", []testRef{maliciousResponseTests(9, 2)}},
-	10: {"access token hash or code hash does not match", []testRef{maliciousResponseTests(10, 2)}},
-	11: {"userinfo that describes another user or overrides the token", []testRef{maliciousResponseTests(11, 4)}},
+	7:  {"token from the future, from long ago, or without timestamps", []testRef{maliciousResponseTestRef(7, 6)}},
+	8:  {"subject missing, empty, too long or a number", []testRef{maliciousResponseTestRef(8, 4)}},
+	9:  {"duplicate claims, or claim names with look-alike characters", []testRef{maliciousResponseTestRef(9, 2)}},
+	10: {"access token hash or code hash does not match", []testRef{maliciousResponseTestRef(10, 2)}},
+	11: {"userinfo that describes another user or overrides the token", []testRef{maliciousResponseTestRef(11, 4)}},
 	12: {"logout or access token used as an ID token, and vice versa", []testRef{
-		maliciousResponseTests(12, 6), {httpapi, "TestAttack12_tokensOfWrongTypeAreRejected", 12},
+		maliciousResponseTestRef(12, 6), {httpapi, "TestAttack12_tokensOfWrongTypeAreRejected", 12},
 	}},
 	13: {
 		"callback from another browser, or without a transaction",
@@ -64,7 +64,7 @@ var cases = [...]attack{
 		[]testRef{{httpapi, "TestAttack14_callbackForAnotherConnectionIsRefused", 1}},
 	},
 	15: {"mix-up at a shared redirect URI; the honest provider sends its issuer", []testRef{
-		maliciousResponseTests(15, 1), {httpapi, "TestAttack15_preventsMixUpWithSharedRedirectURI", 3},
+		maliciousResponseTestRef(15, 1), {httpapi, "TestAttack15_preventsMixUpWithSharedRedirectURI", 3},
 	}},
 	16: {"mix-up where the provider does not send its issuer", []testRef{
 		{httpapi, "TestAttack16_preventsMixUpWithoutIssuerParameter", 1},
@@ -73,12 +73,12 @@ var cases = [...]attack{
 	}},
 	17: {
 		"discovery names another provider's authorization endpoint",
-		[]testRef{{httpapi, "TestAttack17_separateRedirectURIsPreventMixUp", 1}},
+		[]testRef{{httpapi, "TestAttack17_preventsMixUpViaDiscoveryDocument", 1}},
 	},
-	18: {"response has no issuer although the provider advertises it", []testRef{maliciousResponseTests(18, 1)}},
+	18: {"response has no issuer although the provider advertises it", []testRef{maliciousResponseTestRef(18, 1)}},
 	19: {
 		"duplicate callback parameters",
-		[]testRef{maliciousResponseTests(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}},
+		[]testRef{maliciousResponseTestRef(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}},
 	},
 	20: {"replayed callback, including on two nodes at once", []testRef{
 		{httpapi, "TestAttack20_replayedCallbackIsRefused", 1}, {httpapi, "TestAttack20_refusesReplayOnTwoNodesAtOnce", 1},
@@ -92,7 +92,7 @@ var cases = [...]attack{
 		"transaction cookie that is modified, expired, renamed or cross-region",
 		[]testRef{{httpapi, "TestAttack22_invalidTransactionCookieIsRefused", 7}},
 	},
-	23: {"provider that ignores the PKCE challenge", []testRef{{httpapi, "TestAttack23_rejectsStolenCodeWithoutPKCE", 4}}},
+	23: {"provider that ignores the PKCE challenge", []testRef{{httpapi, "TestAttack23_rejectsStolenCodeEvenWithoutPKCE", 4}}},
 	24: {
 		"one tenant's provider asserts another tenant's email address",
 		[]testRef{{httpapi, "TestAttack24_preventsCrossTenantSignIn", 1}},
@@ -110,7 +110,7 @@ var cases = [...]attack{
 		"new subject with the email address of a linked user",
 		[]testRef{{httpapi, "TestAttack28_reusedEmailCannotTakeOverAccount", 1}},
 	},
-	29: {"victim's email address, unverified", []testRef{maliciousResponseTests(29, 1)}},
+	29: {"victim's email address, unverified", []testRef{maliciousResponseTestRef(29, 1)}},
 	30: {
 		"account preregistered with the victim's email address",
 		[]testRef{{httpapi, "TestAttack30_preventsAccountPreHijacking", 4}},
@@ -140,8 +140,8 @@ var cases = [...]attack{
 		{httpapi, "TestAttack38_blocksInternalURLsInDiscoveryDocument", 4},
 	}},
 	39: {"discovery or token endpoint that redirects", []testRef{
-		maliciousResponseTests(39, 1),
-		maliciousDiscoveryTests(39, 1),
+		maliciousResponseTestRef(39, 1),
+		maliciousDiscoveryTestRef(39, 1),
 		{egress, "TestAttack39_redirectIsNotFollowed", 1},
 		{connection, "TestAttack39_discoveryDoesNotFollowRedirects", 1},
 		{httpapi, "TestAttack39_blocksRedirectToInternalHost", 4},
@@ -152,15 +152,15 @@ var cases = [...]attack{
 		{httpapi, "TestAttack40_blocksDNSRebindingDuringSignIn", 4},
 	}},
 	41: {"endless, slow or deeply nested documents", []testRef{
-		maliciousResponseTests(41, 1),
-		maliciousDiscoveryTests(41, 4),
+		maliciousResponseTestRef(41, 1),
+		maliciousDiscoveryTestRef(41, 4),
 		{egress, "TestAttack41_enforcesPerRequestSizeLimit", 1},
 		{egress, "TestAttack41_slowResponsesTimeOut", 3},
 		{httpapi, "TestAttack41_endlessResponsesAreCutOff", 4},
 		{httpapi, "TestAttack41_isolatesSlowIdentityProvider", 2},
 	}},
 	42: {"ten thousand tokens with unknown kids", []testRef{
-		{httpapi, "TestAttack42_unknownKeyIDsCannotForceKeyFetches", 1},
+		{httpapi, "TestAttack42_limitsKeyFetchesUnderLoad", 1},
 		{httpapi, "TestAttack42_limitsFetchesForUnknownKeyIDs", 1},
 	}},
 	43: {"key set unavailable during rotation or at a cold start", []testRef{
@@ -185,7 +185,7 @@ var cases = [...]attack{
 	}},
 	47: {"cookies from a sibling host", []testRef{{httpapi, "TestAttack47_siblingHostCookiesAreIgnored", 1}}},
 	48: {"markup in errors, names and claims", []testRef{
-		maliciousResponseTests(48, 2),
+		maliciousResponseTestRef(48, 2),
 		{httpapi, "TestAttack48_markupIsEscaped", 1},
 		{httpapi, "TestAttack48_claimsAreEscapedOnPages", 1},
 	}},
@@ -205,7 +205,7 @@ var cases = [...]attack{
 	54: {"probing whether a user exists", []testRef{
 		{httpapi, "TestAttack54_usersCannotBeEnumerated", 10},
 		{httpapi, "TestAttack54_refusalsAreIndistinguishable", 1},
-		{httpapi, "TestAttack54_localResponsesAreIdentical", 1},
+		{httpapi, "TestAttack54_localSignInPreventsUserEnumeration", 1},
 	}},
 	55: {"break-glass: guessing, reuse, outsiders, subdomains", []testRef{
 		{httpapi, "TestAttack55_breakGlassRequiresEmailCode", 1},
@@ -219,7 +219,7 @@ var cases = [...]attack{
 		{httpapi, "TestAttack56_ssoSessionCannotChangeLocalCredentials", 1},
 	}},
 	57: {"secrets in logs, traces, metrics, the Raft log or snapshots", []testRef{
-		{httpapi, "TestAttack57_applicationFlowsLogNoSensitiveData", 1},
+		{httpapi, "TestAttack57_keepsSensitiveDataOutOfLogs", 1},
 		{e2e, "TestAttack57_nodesLeakNoSecretsOrPersonalData", 1},
 	}},
 	58: {"provider with a self-signed or wrong certificate", []testRef{
@@ -238,11 +238,11 @@ var cases = [...]attack{
 }
 
 // attackRows returns one report row for each attack.
-func attackRows() []row {
-	var rows []row
+func attackRows() []reportRow {
+	var rows []reportRow
 	for n, a := range cases {
 		if n > 0 {
-			rows = append(rows, row{strconv.Itoa(n), a.title, a.tests})
+			rows = append(rows, reportRow{strconv.Itoa(n), a.title, a.tests})
 		}
 	}
 	return rows

@@ -23,8 +23,8 @@ func (ref testRef) matches(name string) bool {
 	return name == fullName || strings.HasPrefix(name, fullName+"/")
 }
 
-// row is one attack or module in the report.
-type row struct {
+// reportRow is one attack or module in the report.
+type reportRow struct {
 	name, title string
 	tests       []testRef
 }
@@ -35,13 +35,13 @@ type rowResult struct {
 	missing        []string
 }
 
-func (r rowResult) ok() bool { return r.passed > 0 && r.failed == 0 && len(r.missing) == 0 }
+func (r rowResult) isPassing() bool { return r.passed > 0 && r.failed == 0 && len(r.missing) == 0 }
 
 func (r rowResult) String() string {
 	switch {
 	case r.failed > 0:
 		return fmt.Sprintf("FAIL  %d of %d", r.failed, r.passed+r.failed)
-	case !r.ok():
+	case !r.isPassing():
 		return fmt.Sprintf("LESS  %d, see below", r.passed)
 	}
 	return fmt.Sprintf("ok    %d", r.passed)
@@ -49,7 +49,7 @@ func (r rowResult) String() string {
 
 // evaluate counts a row's passed and failed tests. A parent test is counted only if it failed although none of its
 // subtests failed.
-func (tr *testResults) evaluate(r row) rowResult {
+func (tr *testResults) evaluate(r reportRow) rowResult {
 	var result rowResult
 	for _, ref := range r.tests {
 		passed, failed, parentFailed := 0, 0, 0

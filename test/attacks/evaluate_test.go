@@ -25,7 +25,7 @@ func parseResults(t *testing.T, lines ...string) *testResults {
 }
 
 func TestEvaluate_countsLeafTests(t *testing.T) {
-	replay := row{
+	replay := reportRow{
 		"20", "replay",
 		[]testRef{
 			{httpapi, "TestAttack20_replayedCallbackIsRefused", 1},
@@ -73,7 +73,7 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			v := parseResults(t, test.lines...).evaluate(replay)
-			if v.String() != test.want || v.ok() != strings.HasPrefix(test.want, "ok") || len(v.missing) != test.missing {
+			if v.String() != test.want || v.isPassing() != strings.HasPrefix(test.want, "ok") || len(v.missing) != test.missing {
 				t.Errorf("%s, missing %q; want %s", v, v.missing, test.want)
 			}
 		})

@@ -42,12 +42,12 @@ func run(ctx context.Context) error {
 func printReport(out io.Writer, results *testResults) error {
 	var missing []string
 	certified, modules := 0, 0
-	printTable := func(title string, rows []row) int {
+	printTable := func(title string, rows []reportRow) int {
 		passed := 0
 		fmt.Fprintf(out, "%s\n", title)
 		for _, r := range rows {
 			v := results.evaluate(r)
-			if v.ok() {
+			if v.isPassing() {
 				passed++
 			}
 			missing = append(missing, v.missing...)

@@ -80,10 +80,10 @@ var plans = []conformancePlan{
 }
 
 // rows returns one report row for each module of the plan.
-func (p conformancePlan) rows() []row {
-	rows := make([]row, len(p.modules))
+func (p conformancePlan) rows() []reportRow {
+	rows := make([]reportRow, len(p.modules))
 	for i, module := range p.modules {
-		rows[i] = row{"", module, []testRef{{httpapi, p.test + "/" + module, 1}}}
+		rows[i] = reportRow{"", module, []testRef{{httpapi, p.test + "/" + module, 1}}}
 	}
 	return rows
 }

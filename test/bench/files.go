@@ -15,7 +15,7 @@ import (
 // measureDiskUsage prints the size of a data directory and of a backup, and how long the backup takes.
 func measureDiskUsage(ctx context.Context, w io.Writer, p *benchmarkTarget) error {
 	node, backup, began := p.Nodes[0], filepath.Join(p.Dir, "backup"), time.Now()
-	if err := region.Run(ctx, p.Binary, "backup", "create", "--out", backup, "--url", node.URL, "--token-file",
+	if err := region.RunBinary(ctx, p.Binary, "backup", "create", "--out", backup, "--url", node.URL, "--token-file",
 		p.OperatorTokenFile()); err != nil {
 		return err
 	}

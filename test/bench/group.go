@@ -48,7 +48,7 @@ func measureGroups(ctx context.Context, w io.Writer, all benchmarkTargets, round
 // latency, so the request always goes to a follower. Using a fixed node would be unfair, because that node could be the
 // leader in one region and a follower in the other.
 func (r *groupMeasurements) measure(ctx context.Context, p *benchmarkTarget) error {
-	leader, err := p.Leader(ctx)
+	leader, err := p.AwaitLeader(ctx)
 	if err != nil {
 		return err
 	}

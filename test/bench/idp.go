@@ -17,10 +17,10 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// idp is an OpenID provider. It is minimal so that the benchmark measures Domicile rather than the provider. It does
+// fakeIdentityProvider is an OpenID provider. It is minimal so that the benchmark measures Domicile rather than the provider. It does
 // not authenticate users, and each authorization code simply contains the token's claims. The provider records the
 // total time spent in its token endpoint.
-type idp struct {
+type fakeIdentityProvider struct {
 	issuer string
 	keys   []byte
 	signer jose.Signer
@@ -28,7 +28,7 @@ type idp struct {
 	spent  atomic.Int64 // nanoseconds in the token endpoint
 }
 
-func startIdentityProvider() (*idp, error) {
+func startIdentityProvider() (*fakeIdentityProvider, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func startIdentityProvider() (*idp, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &idp{issuer: "http://" + listener.Addr().String(), keys: keys, signer: signer}
+	p := &fakeIdentityProvider{issuer: "http://" + listener.Addr().String(), keys: keys, signer: signer}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /.well-known/openid-configuration", p.handleDiscovery)
 	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(p.keys) })
@@ -57,7 +57,7 @@ func startIdentityProvider() (*idp, error) {
 	return p, nil
 }
 
-func (p *idp) handleDiscovery(w http.ResponseWriter, _ *http.Request) {
+func (p *fakeIdentityProvider) handleDiscovery(w http.ResponseWriter, _ *http.Request) {
 	_ = json.NewEncoder(w).Encode(map[string]any{
 		"issuer": p.issuer, "authorization_endpoint": p.issuer + "/authorize", "token_endpoint": p.issuer + "/token",
 		"jwks_uri": p.issuer + "/keys", "id_token_signing_alg_values_supported": []string{"ES256"},
@@ -67,11 +67,11 @@ func (p *idp) handleDiscovery(w http.ResponseWriter, _ *http.Request) {
 }
 
 // issueCode returns the authorization code that the authorization endpoint would have issued to a browser.
-func (p *idp) issueCode(email, nonce string) string {
+func (p *fakeIdentityProvider) issueCode(email, nonce string) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(email + " " + nonce))
 }
 
-func (p *idp) handleToken(w http.ResponseWriter, r *http.Request) {
+func (p *fakeIdentityProvider) handleToken(w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	defer func() { p.spent.Add(int64(time.Since(began))) }()
 	raw, _ := base64.RawURLEncoding.DecodeString(r.FormValue("code"))

@@ -15,8 +15,8 @@ import (
 	"text/tabwriter"
 )
 
-// largeBenchmark is the benchmark for one operation on a large directory.
-type largeBenchmark struct {
+// largeDirectoryBenchmark is the benchmark for one operation on a large directory.
+type largeDirectoryBenchmark struct {
 	name      string
 	clients   int
 	maxMedian float64 // goal for the median latency in milliseconds, or 0 for no goal
@@ -28,7 +28,7 @@ type largeBenchmark struct {
 const largeClients = 16
 
 // largeRows lists the requests that identity providers and owners send to large directories.
-var largeRows = []largeBenchmark{
+var largeRows = []largeDirectoryBenchmark{
 	{"create", largeClients, 0, (*benchmarkTarget).newCreateUserClients},
 	{"PUT", largeClients, 0, (*benchmarkTarget).newPutClients},
 	{"PATCH active", largeClients, 0, (*benchmarkTarget).newPatchClients},
@@ -86,7 +86,7 @@ func newListWorkload(query func(users int) string) workload {
 
 // runLargeBenchmarks runs the selected largeRows against the populated regions and prints the results.
 func runLargeBenchmarks(ctx context.Context, w io.Writer, all benchmarkTargets, s settings) error {
-	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeBenchmark) bool {
+	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeDirectoryBenchmark) bool {
 		return !s.isSelected(largePrefix + row.name)
 	})
 	if len(rows) == 0 {
@@ -110,10 +110,10 @@ func runLargeBenchmarks(ctx context.Context, w io.Writer, all benchmarkTargets, 
 	for _, row := range rows {
 		for _, p := range all {
 			got := p.results[resultKey{row.name, row.clients}]
-			medianMillis := median(got, sampleP50) / 1e6
+			medianMillis := medianOfSamples(got, sampleP50) / 1e6
 			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients,
-				median(got, sampleRate), medianMillis, median(got, sampleP99)/1e6,
-				median(got, sampleCPU)/1e3, median(got, func(s sample) float64 { return s.allocations }),
+				medianOfSamples(got, sampleRate), medianMillis, medianOfSamples(got, sampleP99)/1e6,
+				medianOfSamples(got, sampleCPU)/1e3, medianOfSamples(got, func(s sample) float64 { return s.allocations }),
 				goal{max: row.maxMedian}.evaluate(medianMillis))
 		}
 	}
@@ -121,7 +121,7 @@ func runLargeBenchmarks(ctx context.Context, w io.Writer, all benchmarkTargets, 
 }
 
 // measure runs one round of the benchmark.
-func (row largeBenchmark) measure(ctx context.Context, p *benchmarkTarget) error {
+func (row largeDirectoryBenchmark) measure(ctx context.Context, p *benchmarkTarget) error {
 	before, err := totalMallocs(ctx, p)
 	if err != nil {
 		return err
@@ -173,7 +173,7 @@ func (p *benchmarkTarget) newBulkClients(count int) []client {
 	for i := range clients {
 		c, ids := &conn{address: p.nodeAddress(i)}, make([]string, 1000)
 		clients[i] = func() error {
-			return p.bulkCreate(c, ids, func(int) []byte {
+			return p.bulkCreateUsers(c, ids, func(int) []byte {
 				return fmt.Appendf(nil,
 					`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"bulk%d@bench.example"}`,
 					p.unique.Add(1))

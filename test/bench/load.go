@@ -70,8 +70,8 @@ func runPacedClients(clients []client, d, pause time.Duration, cpu func() time.D
 
 func zeroCPUTime() time.Duration { return 0 }
 
-// median returns the median of one statistic over the samples.
-func median(samples []sample, stat func(sample) float64) float64 {
+// medianOfSamples returns the median of one statistic over the samples.
+func medianOfSamples(samples []sample, stat func(sample) float64) float64 {
 	values := make([]float64, len(samples))
 	for i, s := range samples {
 		values[i] = stat(s)

@@ -192,7 +192,7 @@ func (p *benchmarkTarget) newBenchCases(ctx context.Context) ([]benchCase, error
 		}})
 	}
 	return append(cases, benchCase{
-		singleCreate, p, func(_ int, d time.Duration) sample { return p.measureSingleClientCreates(ctx, d) },
+		singleCreate, p, func(_ int, d time.Duration) sample { return p.measureSequentialUserCreation(ctx, d) },
 	}), err
 }
 
@@ -232,9 +232,9 @@ func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop fu
 	}, stop, nil
 }
 
-// measureSingleClientCreates measures a single client that creates users directly on the leader.
-func (p *benchmarkTarget) measureSingleClientCreates(ctx context.Context, d time.Duration) sample {
-	leader, err := p.Leader(ctx)
+// measureSequentialUserCreation measures a single client that creates users directly on the leader.
+func (p *benchmarkTarget) measureSequentialUserCreation(ctx context.Context, d time.Duration) sample {
+	leader, err := p.AwaitLeader(ctx)
 	if err != nil {
 		return sample{err: err}
 	}

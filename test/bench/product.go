@@ -108,7 +108,7 @@ func (p *benchmarkTarget) createUsers(count int) ([]string, error) {
 				if len(part) == 0 {
 					return
 				}
-				if errs[i] = p.bulkCreate(c, part, func(n int) []byte {
+				if errs[i] = p.bulkCreateUsers(c, part, func(n int) []byte {
 					return userDocument(fmt.Sprintf("u%07d", first+end-populateBatchSize+n))
 				}); errs[i] != nil {
 					return
@@ -127,8 +127,8 @@ func (p *benchmarkTarget) createUsers(count int) ([]string, error) {
 // second apart. They are safe because no part of the failed request was applied.
 const maxBulkRetries = 20
 
-// bulkCreate creates len(ids) users with a single Bulk request and fills ids with their IDs.
-func (p *benchmarkTarget) bulkCreate(c *conn, ids []string, document func(n int) []byte) error {
+// bulkCreateUsers creates len(ids) users with a single Bulk request and fills ids with their IDs.
+func (p *benchmarkTarget) bulkCreateUsers(c *conn, ids []string, document func(n int) []byte) error {
 	body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],"Operations":[`)
 	for n := range ids {
 		if n > 0 {
@@ -161,12 +161,12 @@ func (p *benchmarkTarget) bulkCreate(c *conn, ids []string, document func(n int)
 }
 
 func (p *benchmarkTarget) createUser(c *conn, name string) (string, error) {
-	return p.post(c, "/Users", userDocument(name))
+	return p.createResource(c, "/Users", userDocument(name))
 }
 
-// post creates a resource and returns its ID. It avoids decoding the JSON response in order to leave CPU time for the
+// createResource creates a resource and returns its ID. It avoids decoding the JSON response in order to leave CPU time for the
 // nodes.
-func (p *benchmarkTarget) post(c *conn, endpoint string, resource []byte) (string, error) {
+func (p *benchmarkTarget) createResource(c *conn, endpoint string, resource []byte) (string, error) {
 	status, body, err := c.do(formatRequest(http.MethodPost, c.address, p.scimPath(endpoint), p.org.Token, resource))
 	if err != nil {
 		return "", err
@@ -188,7 +188,7 @@ func (p *benchmarkTarget) createGroup(address, name string, members []string) (s
 	for _, id := range members {
 		body = append(append(append(body, `{"value":"`...), id...), `"},`...)
 	}
-	return p.post(&conn{address: address}, "/Groups", append(bytes.TrimSuffix(body, []byte(",")), "]}"...))
+	return p.createResource(&conn{address: address}, "/Groups", append(bytes.TrimSuffix(body, []byte(",")), "]}"...))
 }
 
 // A workload creates the clients for a benchmark. Client i sends its requests to node i mod 3.

@@ -111,11 +111,11 @@ func printReport(w io.Writer, s settings, p *benchmarkTarget) {
 				}
 			}
 			cost := "–"
-			if c := median(samples, sampleCPU); c > 0 {
+			if c := medianOfSamples(samples, sampleCPU); c > 0 {
 				cost = fmt.Sprintf("%.1f", c/1e3)
 			}
-			fmt.Fprintf(t, "%s\t%d\t%.0f\t%.2f\t%.2f\t%s\t%d\t\n", name, n, median(samples, sampleRate),
-				median(samples, sampleP50)/1e6, median(samples, sampleP99)/1e6, cost, len(samples))
+			fmt.Fprintf(t, "%s\t%d\t%.0f\t%.2f\t%.2f\t%s\t%d\t\n", name, n, medianOfSamples(samples, sampleRate),
+				medianOfSamples(samples, sampleP50)/1e6, medianOfSamples(samples, sampleP99)/1e6, cost, len(samples))
 		}
 	}
 	_ = t.Flush()

@@ -206,7 +206,7 @@ func measureSingleNodeStartup(ctx context.Context, node *region.Node) (time.Dura
 		return 0, err
 	}
 	for {
-		_, err := node.Status(ctx)
+		_, err := node.FetchStatus(ctx)
 		if err == nil {
 			return time.Since(began), node.Kill()
 		}

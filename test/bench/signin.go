@@ -26,7 +26,7 @@ const (
 // signInBench measures sign-ins to the benchmark organization.
 type signInBench struct {
 	*benchmarkTarget
-	idp        *idp
+	idp        *fakeIdentityProvider
 	connection string
 }
 

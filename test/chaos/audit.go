@@ -31,23 +31,23 @@ func (tc *testCluster) audit(ctx context.Context) {
 		for _, tn := range tc.nodes {
 			found, err := tc.readInventory(ctx, org, tn)
 			if err != nil {
-				tc.recorder.violationf("audit of %s: %v", tn.node.Name, err)
+				tc.recorder.recordViolationf("audit of %s: %v", tn.node.Name, err)
 				continue
 			}
-			for _, violation := range found.compare(org) {
-				tc.recorder.violationf("audit of %s: %s", tn.node.Name, violation)
+			for _, violation := range found.compareWithModel(org) {
+				tc.recorder.recordViolationf("audit of %s: %s", tn.node.Name, violation)
 			}
 			if tc.mirror != nil {
-				tc.mirror.compare(org, found, tn)
+				tc.mirror.compareWithInventory(org, found, tn)
 			}
 		}
 	}
 	if err := errors.Join(tc.compareDigests(ctx), tc.checkLogsForAlarms()); err != nil {
-		tc.recorder.violationf("%v", err)
+		tc.recorder.recordViolationf("%v", err)
 	}
 	for _, org := range tc.orgs {
 		if _, err := tc.region.CheckDerivedAccess(ctx, region.Organization{ID: org.id, Token: org.token}); err != nil {
-			tc.recorder.violationf("%v", err)
+			tc.recorder.recordViolationf("%v", err)
 		}
 	}
 }
@@ -106,8 +106,8 @@ func (i *inventory) add(users []user, total int) {
 	}
 }
 
-// compare returns a message for each difference between the inventory and the model. The clients must be paused.
-func (i *inventory) compare(org *orgModel) []string {
+// compareWithModel returns a message for each difference between the inventory and the model. The clients must be paused.
+func (i *inventory) compareWithModel(org *orgModel) []string {
 	var violations []string
 	addViolation := func(format string, args ...any) { violations = append(violations, fmt.Sprintf(format, args...)) }
 	known := map[string]bool{}

@@ -98,7 +98,7 @@ func (t *trial) awaitBackup(ctx context.Context) error {
 			return errors.New("the region did not create a new backup")
 		}
 		t.stopMeasuring()
-		return region.Run(ctx, t.cluster.region.Binary, "backup", "verify", files[0], "--keyring",
+		return region.RunBinary(ctx, t.cluster.region.Binary, "backup", "verify", files[0], "--keyring",
 			t.cluster.region.PKIFile("keyring.json"))
 	})
 }

@@ -72,7 +72,7 @@ func (s *buggyServer) handler(node int) http.Handler {
 	})
 	for pattern, handle := range map[string]func(*http.Request) (int, any){
 		"GET /scim/v2/o/Users":         s.listUsers,
-		"GET /scim/v2/o/Users/{id}":    s.getUserHandler(node),
+		"GET /scim/v2/o/Users/{id}":    s.newGetUserHandler(node),
 		"GET /scim/v2/o/Groups/{id}":   s.getGroup,
 		"GET /scim/v2/o/Groups":        s.listGroups,
 		"POST /scim/v2/o/Users":        s.withWriteBugs(s.createUser),
@@ -81,7 +81,7 @@ func (s *buggyServer) handler(node int) http.Handler {
 		"DELETE /scim/v2/o/Users/{id}": s.withWriteBugs(s.deleteUser),
 		"PATCH /scim/v2/o/Groups/{id}": s.withWriteBugs(s.toggleMembership),
 
-		"GET /api/v1/organizations/o/teams":             s.listTeamsHandler(node),
+		"GET /api/v1/organizations/o/teams":             s.newListTeamsHandler(node),
 		"GET /api/v1/organizations/o/users/{id}/access": s.getAccess,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -194,8 +194,8 @@ func decodePatchOperation(r *http.Request) map[string]any {
 	return body.Operations[0]
 }
 
-// getUserHandler returns the handler that reads a user. With the "stale reads" bug, one node serves outdated users.
-func (s *buggyServer) getUserHandler(node int) func(*http.Request) (int, any) {
+// newGetUserHandler returns the handler that reads a user. With the "stale reads" bug, one node serves outdated users.
+func (s *buggyServer) newGetUserHandler(node int) func(*http.Request) (int, any) {
 	return func(r *http.Request) (int, any) {
 		users := s.users
 		if s.bug == "stale reads" && node == 2 {
@@ -238,7 +238,7 @@ func (s *buggyServer) listGroups(r *http.Request) (int, any) {
 	return 200, map[string]any{"totalResults": 1, "Resources": []any{group}}
 }
 
-func (s *buggyServer) listTeamsHandler(node int) func(*http.Request) (int, any) {
+func (s *buggyServer) newListTeamsHandler(node int) func(*http.Request) (int, any) {
 	return func(*http.Request) (int, any) {
 		members := len(s.members)
 		if s.bug == "derives another team" && node == 2 {

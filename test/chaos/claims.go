@@ -20,11 +20,11 @@ import (
 // claims holds the user claims that are common to all releases with application support. Claims that were added later
 // are ignored.
 type claims struct {
-	Role  string `json:"organization_role"`
-	Teams []team `json:"teams"`
+	Role  string      `json:"organization_role"`
+	Teams []teamClaim `json:"teams"`
 }
 
-type team struct {
+type teamClaim struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 }

@@ -52,9 +52,9 @@ func startCluster(ctx context.Context, n *network, s settings, id, name string) 
 			c.Applications.AllowPrivate = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
 			c.IdP.AllowPrivate = c.Applications.AllowPrivate
 			c.Backup.To = backupDir
-			c.Peer.Advertise = n.withHostName(c.Peer.Advertise)
+			c.Peer.Advertise = n.replaceIPWithHostName(c.Peer.Advertise)
 			for i, seed := range c.Peer.Seeds {
-				c.Peer.Seeds[i] = n.withHostName(seed)
+				c.Peer.Seeds[i] = n.replaceIPWithHostName(seed)
 			}
 		},
 	}
@@ -138,7 +138,7 @@ func (tc *testCluster) startConsumers(ctx context.Context, seed uint64) error {
 	if err := tc.hook.subscribe(ctx, tc, tc.orgs[0].id); err != nil {
 		return err
 	}
-	tc.mirror = newMirror(tc, seed, tc.hook.checker.expect)
+	tc.mirror = newMirror(tc, seed, tc.hook.checker.addExpectedEvent)
 	tc.running.Go(func() { tc.mirror.run(ctx) })
 	return nil
 }
@@ -185,7 +185,7 @@ func (tc *testCluster) findHealthProblem(ctx context.Context) string {
 	var states []region.Status
 	var newest uint64
 	for _, tn := range tc.nodes {
-		state, err := tn.node.Status(ctx)
+		state, err := tn.node.FetchStatus(ctx)
 		if err != nil {
 			return err.Error()
 		}
@@ -215,7 +215,7 @@ func (tc *testCluster) findHealthProblem(ctx context.Context) string {
 
 // findLeader returns the node that is currently the leader.
 func (tc *testCluster) findLeader(ctx context.Context) (*testNode, error) {
-	node, err := tc.region.Leader(ctx)
+	node, err := tc.region.AwaitLeader(ctx)
 	if err != nil {
 		return nil, err
 	}

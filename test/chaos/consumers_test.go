@@ -129,7 +129,7 @@ func TestDeliveryChecker_detectsViolations(t *testing.T) {
 			checker.start.Seq = 4
 			bodies := make(map[string]string)
 			for i := range feed {
-				checker.expect(&feed[i])
+				checker.addExpectedEvent(&feed[i])
 				text, _ := json.Marshal(feed[i])
 				bodies[feed[i].ID] = string(text)
 			}
@@ -172,7 +172,7 @@ func TestDeliveryChecker_allowsSnapshotOnlyIfFeedIsFull(t *testing.T) {
 			for seq := range minRetainedEvents + 1 {
 				event := userEvent(fmt.Sprint(seq+1, ".0.0"), "created", "ada", "")
 				event.Time = tc.written
-				checker.expect(&event)
+				checker.addExpectedEvent(&event)
 			}
 			err := checker.check(delivery{"1.0.0", `{"type":"snapshot.needed"}`, now})
 			if (err != nil) != tc.wantErr || len(checker.pending) != minRetainedEvents {

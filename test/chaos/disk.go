@@ -33,7 +33,7 @@ func moveAllNodesToTmpfs(ctx context.Context, h *harness) error {
 			continue
 		}
 		t := &trial{cluster: h.target}
-		if err := errors.Join(t.stop(tn), moveToTmpfs(diskPath(tn)), tn.start()); err != nil {
+		if err := errors.Join(t.stopNode(tn), moveToTmpfs(diskPath(tn)), tn.start()); err != nil {
 			return err
 		}
 		if err := h.target.awaitHealthy(ctx); err != nil {

@@ -44,8 +44,8 @@ func (n *network) registerName(name, host string) error {
 	return nil
 }
 
-// withHostName replaces the IP address in a node's host:port with its DNS name.
-func (n *network) withHostName(peer string) string {
+// replaceIPWithHostName replaces the IP address in a node's host:port with its DNS name.
+func (n *network) replaceIPWithHostName(peer string) string {
 	host, port, err := net.SplitHostPort(peer)
 	if err != nil || n.hosts[host] == "" {
 		return peer

@@ -71,7 +71,7 @@ func failoverFaultInjectors(kills int) []faultInjector {
 			limit:  defaultGapLimit,
 			trials: 3,
 			short:  2,
-			inject: transferToFrozenFollower,
+			inject: transferLeadershipToFrozenFollower,
 		},
 		{
 			name:   "leader SIGSTOP 10 s",
@@ -133,14 +133,14 @@ func recoveryFaultInjectors() []faultInjector {
 			limit:  defaultGapLimit,
 			trials: 3,
 			short:  1,
-			inject: killDatabaseLeaderAndMirror,
+			inject: killDatabaseThenLeaderThenMirror,
 		},
 		{
 			name:   "a revoked node returns, its disk empty",
 			limit:  defaultGapLimit,
 			trials: 2,
 			short:  1,
-			inject: revokeAndRestartFollower,
+			inject: revokeCertificateAndRestartFollower,
 		},
 		{name: "backup target hangs", limit: defaultGapLimit, trials: 1, short: 1, inject: makeBackupLocationHang},
 		{name: "backup target full", limit: defaultGapLimit, trials: 1, short: 1, inject: fillBackupDisk},
@@ -160,7 +160,7 @@ func recoveryFaultInjectors() []faultInjector {
 			allNodes: true,
 			trials:   3,
 			short:    1,
-			inject:   changeAllAddresses,
+			inject:   changeAllPeerAddresses,
 		},
 		{
 			name:    "leader disk low",
@@ -223,7 +223,7 @@ func (t *trial) awaitNewLeader(ctx context.Context, old *testNode, frozen ...*te
 			if slices.Contains(frozen, tn) {
 				continue
 			}
-			if state, err := tn.node.Status(ctx); err == nil && state.Leader != "" && state.Leader != old.node.Name {
+			if state, err := tn.node.FetchStatus(ctx); err == nil && state.Leader != "" && state.Leader != old.node.Name {
 				switched++
 			}
 		}
@@ -262,9 +262,9 @@ func killLeaderDuringDNSOutage(ctx context.Context, t *trial) error {
 	return killLeader(ctx, t)
 }
 
-// transferToFrozenFollower freezes a follower and requests two leadership transfers. The first transfer targets the frozen
+// transferLeadershipToFrozenFollower freezes a follower and requests two leadership transfers. The first transfer targets the frozen
 // follower and must fail. The second may target any node. Clients of the other nodes must not be affected.
-func transferToFrozenFollower(ctx context.Context, t *trial) error {
+func transferLeadershipToFrozenFollower(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
@@ -330,12 +330,12 @@ func stopLeader(ctx context.Context, t *trial) error {
 	if err != nil {
 		return err
 	}
-	return t.stop(leader)
+	return t.stopNode(leader)
 }
 
-// stop shuts a node down gracefully. Measuring stops when the node exits, because the restart would take CPU time away
+// stopNode shuts a node down gracefully. Measuring stops when the node exits, because the restart would take CPU time away
 // from the other nodes.
-func (t *trial) stop(tn *testNode) error {
+func (t *trial) stopNode(tn *testNode) error {
 	t.beginFault(tn, faultShutdown)
 	defer t.stopMeasuring()
 	if err := tn.node.Stop(); err != nil {
@@ -347,7 +347,7 @@ func (t *trial) stop(tn *testNode) error {
 func restartEachNode(ctx context.Context, t *trial) error {
 	for _, i := range t.rng.Perm(len(t.cluster.nodes)) {
 		tn := t.cluster.nodes[i]
-		if err := errors.Join(t.stop(tn), tn.start()); err != nil {
+		if err := errors.Join(t.stopNode(tn), tn.start()); err != nil {
 			return err
 		}
 		if err := t.cluster.awaitHealthy(ctx); err != nil {
@@ -375,7 +375,7 @@ func killAllNodes(_ context.Context, t *trial) error {
 	return nil
 }
 
-// changeAllAddresses kills all nodes and assigns them new peer addresses, which they use when they restart.
-func changeAllAddresses(ctx context.Context, t *trial) error {
+// changeAllPeerAddresses kills all nodes and assigns them new peer addresses, which they use when they restart.
+func changeAllPeerAddresses(ctx context.Context, t *trial) error {
 	return errors.Join(killAllNodes(ctx, t), t.cluster.region.ChangePeerPorts())
 }

@@ -190,7 +190,7 @@ func (h *harness) auditConsumers(ctx context.Context) []reportRow {
 	tc := h.target
 	tc.gate.Lock()
 	defer tc.gate.Unlock()
-	err := tc.hook.finish(ctx, tc.mirror)
+	err := tc.hook.awaitAllDeliveries(ctx, tc.mirror)
 	webhookStats := tc.recorder.takeStats()
 	webhookStats.reads = len(tc.hook.checker.lags)
 	compared := tc.tables.audit(ctx)

@@ -65,15 +65,15 @@ func (m *mirror) run(ctx context.Context) {
 	defer m.client.close()
 	for ctx.Err() == nil {
 		m.cluster.gate.RLock()
-		pause := m.step(ctx)
+		pause := m.processNextPage(ctx)
 		m.cluster.gate.RUnlock()
 		_ = sleep(ctx, pause)
 	}
 }
 
-// step reads and applies one page of events. It may also randomly hang, read a snapshot, or simulate a crash before the
+// processNextPage reads and applies one page of events. It may also randomly hang, read a snapshot, or simulate a crash before the
 // page is saved.
-func (m *mirror) step(ctx context.Context) (pause time.Duration) {
+func (m *mirror) processNextPage(ctx context.Context) (pause time.Duration) {
 	page, ok := m.readPage(1)
 	if !ok {
 		return 50 * time.Millisecond
@@ -118,7 +118,7 @@ func (m *mirror) readPage(wait int) (page api.Events, ok bool) {
 		return page, false
 	}
 	if err := json.Unmarshal(resp.body, &page); err != nil {
-		m.violationf("cannot decode events: %v", err)
+		m.recordViolationf("cannot decode events: %v", err)
 		return page, false
 	}
 	return page, true
@@ -145,7 +145,7 @@ func (m *mirror) readSnapshot() {
 		}
 		switch {
 		case err != nil:
-			m.violationf("read snapshot: %v", err)
+			m.recordViolationf("read snapshot: %v", err)
 			return
 		case m.pending != nil:
 			return
@@ -161,7 +161,7 @@ func (m *mirror) applyPage(page *api.Events) {
 		event := &page.Events[i]
 		m.advanceCursor(event.ID)
 		if err := m.state.apply(event); err != nil {
-			m.violationf("%v", err)
+			m.recordViolationf("%v", err)
 		}
 		if removesOrganization(event) {
 			m.discrepancies = slices.DeleteFunc(m.discrepancies, func(d discrepancy) bool {
@@ -175,7 +175,7 @@ func (m *mirror) applyPage(page *api.Events) {
 		}
 	}
 	if page.Next != m.cursor {
-		m.violationf("ORDER: the page ends at %s, but its next cursor is %s", m.cursor, page.Next)
+		m.recordViolationf("ORDER: the page ends at %s, but its next cursor is %s", m.cursor, page.Next)
 	}
 }
 
@@ -198,10 +198,10 @@ func (m *mirror) advanceCursor(next string) {
 	from, err := events.ParseCursor(m.cursor)
 	to, err2 := events.ParseCursor(next)
 	if err := errors.Join(err, err2); err != nil {
-		m.violationf("%v", err)
+		m.recordViolationf("%v", err)
 	}
 	if !from.Before(to) {
-		m.violationf("ORDER: %s was followed by %s", m.cursor, next)
+		m.recordViolationf("ORDER: %s was followed by %s", m.cursor, next)
 	}
 	if m.pending != nil && m.pending.position.Before(to) {
 		m.addDiscrepancy("", "a snapshot ends at %s, but the feed has no event at that position",
@@ -225,8 +225,8 @@ func (m *mirror) checkPendingSnapshot() {
 	m.state, m.pending = m.pending.regionFacts, nil
 }
 
-func (m *mirror) violationf(format string, args ...any) {
-	m.cluster.recorder.violationf("MIRROR: "+format, args...)
+func (m *mirror) recordViolationf(format string, args ...any) {
+	m.cluster.recorder.recordViolationf("MIRROR: "+format, args...)
 }
 
 func (m *mirror) addDiscrepancy(organization, format string, args ...any) {
@@ -237,7 +237,7 @@ func (m *mirror) addDiscrepancy(organization, format string, args ...any) {
 // have read the entire feed.
 func (m *mirror) reportDiscrepancies() {
 	for _, d := range m.discrepancies {
-		m.violationf("%s", d.text)
+		m.recordViolationf("%s", d.text)
 	}
 	m.discrepancies = nil
 }
@@ -247,7 +247,7 @@ func (m *mirror) catchUp(ctx context.Context) {
 	for lastRead := time.Now(); ctx.Err() == nil; {
 		page, ok := m.readPage(0)
 		if !ok && time.Since(lastRead) > settleTimeout {
-			m.violationf("no events could be read for %s", settleTimeout)
+			m.recordViolationf("no events could be read for %s", settleTimeout)
 			return
 		}
 		if !ok {
@@ -263,10 +263,10 @@ func (m *mirror) catchUp(ctx context.Context) {
 	}
 }
 
-// compare compares the mirror's state with a node's inventory. The writers must be paused.
-func (m *mirror) compare(org *orgModel, found *inventory, tn *testNode) {
+// compareWithInventory compares the mirror's state with a node's inventory. The writers must be paused.
+func (m *mirror) compareWithInventory(org *orgModel, found *inventory, tn *testNode) {
 	for _, difference := range m.state[org.id].describeDifferences(found.toFacts(org)) {
-		m.violationf("%s %s", tn.node.Name, difference)
+		m.recordViolationf("%s %s", tn.node.Name, difference)
 	}
 }
 

@@ -40,7 +40,7 @@ func moveOrganization(ctx context.Context, t *trial) (err error) {
 		created, err = provisionDuringMove(groupCtx, o, from, to)
 		return err
 	})
-	g.Go(func() error { return killLeadersDuringFreeze(groupCtx, t, o, second) })
+	g.Go(func() error { return killLeadersDuringLastMoveStep(groupCtx, t, o, second) })
 	g.Go(func() error {
 		return retry(groupCtx, func(try int) error { return from.MoveOrganization(groupCtx, o, to, try%len(to.Nodes)) })
 	})
@@ -61,8 +61,8 @@ func moveOrganization(ctx context.Context, t *trial) (err error) {
 	return err
 }
 
-// killLeadersDuringFreeze kills the leaders of both clusters in the last step of a move.
-func killLeadersDuringFreeze(ctx context.Context, t *trial, o region.Organization, second *testCluster) error {
+// killLeadersDuringLastMoveStep kills the leaders of both clusters in the last step of a move.
+func killLeadersDuringLastMoveStep(ctx context.Context, t *trial, o region.Organization, second *testCluster) error {
 	old, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
@@ -92,7 +92,7 @@ func provisionDuringMove(ctx context.Context, o region.Organization, from, to *r
 		}
 		err = retry(ctx, func(try int) error {
 			node := nodes[try%len(nodes)]
-			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIMBaseURL(node)+"/Users", o.Token,
+			status, _, err := region.SendJSONRequest(ctx, from.Client, http.MethodPost, o.SCIMBaseURL(node)+"/Users", o.Token,
 				"application/scim+json", user)
 			if status != http.StatusCreated && status != http.StatusConflict {
 				// 409 Conflict counts as success, because it is the normal result of a retry after a lost response.

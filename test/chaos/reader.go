@@ -35,7 +35,7 @@ func (r *reader) run(ctx context.Context) {
 	defer r.client.close()
 	for ctx.Err() == nil {
 		r.cluster.gate.RLock()
-		r.step(ctx)
+		r.performRandomRead(ctx)
 		r.cluster.gate.RUnlock()
 		if sleep(ctx, r.think) != nil {
 			return
@@ -43,8 +43,8 @@ func (r *reader) run(ctx context.Context) {
 	}
 }
 
-// step performs one randomly chosen read.
-func (r *reader) step(ctx context.Context) {
+// performRandomRead performs one randomly chosen read.
+func (r *reader) performRandomRead(ctx context.Context) {
 	switch roll := r.rng.IntN(100); {
 	case roll < 50:
 		r.readCounter(ctx, r.org.counters[r.rng.IntN(len(r.org.counters))])
@@ -67,7 +67,7 @@ func (r *reader) readCounter(ctx context.Context, c *counterUser) {
 	}
 	var u user
 	if resp.status == http.StatusOK && json.Unmarshal(resp.body, &u) != nil {
-		r.cluster.recorder.violationf("%s read %s: cannot decode the response: %.300s", r.name, c.userName, resp.body)
+		r.cluster.recorder.recordViolationf("%s read %s: cannot decode the response: %.300s", r.name, c.userName, resp.body)
 		return
 	}
 	r.reportIfStale("displayName of "+c.userName, u.DisplayName, c.validateRead(floor, c.versionMatcher(u.DisplayName)))
@@ -84,7 +84,7 @@ func (r *reader) readGroup(ctx context.Context) {
 	}
 	members, err := decodeMembers(resp.body)
 	if err != nil {
-		r.cluster.recorder.violationf("%s read group %s: %v", r.name, r.org.group, err)
+		r.cluster.recorder.recordViolationf("%s read group %s: %v", r.name, r.org.group, err)
 		return
 	}
 	for i, m := range r.org.memberships {
@@ -103,7 +103,7 @@ func (r *reader) findUserByName(ctx context.Context, l *userLifecycle) {
 	}
 	users, _, err := decodeList(resp.body)
 	if err != nil || len(users) > 1 {
-		r.cluster.recorder.violationf("%s looked for %s and found %d: %v", r.name, l.userName, len(users), err)
+		r.cluster.recorder.recordViolationf("%s looked for %s and found %d: %v", r.name, l.userName, len(users), err)
 		return
 	}
 	r.reportIfStale("existence by name of "+l.userName, len(users), l.validateRead(floor, l.versionMatcher(len(users) == 1)))
@@ -127,7 +127,7 @@ func (r *reader) readUserByID(ctx context.Context, l *userLifecycle) {
 
 func (r *reader) reportIfStale(subject string, seen any, err error) {
 	if err != nil {
-		r.cluster.recorder.violationf("STALE: %s saw %v as the %s, which %v", r.name, seen, subject, err)
+		r.cluster.recorder.recordViolationf("STALE: %s saw %v as the %s, which %v", r.name, seen, subject, err)
 	}
 }
 

@@ -136,13 +136,13 @@ func (r *receiver) audit(ctx context.Context, m *mirror) {
 	m.catchUp(ctx)
 	for _, d := range arrived {
 		if err := r.checker.check(d); err != nil {
-			r.cluster.recorder.violationf("WEBHOOK: %v", err)
+			r.cluster.recorder.recordViolationf("WEBHOOK: %v", err)
 		}
 	}
 }
 
-// finish stops simulating failures and waits until all events have been delivered.
-func (r *receiver) finish(ctx context.Context, m *mirror) error {
+// awaitAllDeliveries stops simulating failures and waits until all events have been delivered.
+func (r *receiver) awaitAllDeliveries(ctx context.Context, m *mirror) error {
 	r.mu.Lock()
 	r.stopFailing = true
 	r.mu.Unlock()
@@ -180,8 +180,8 @@ type expectedEvent struct {
 	urgent bool // the event may be delivered early; if so, it is delivered again later, in order
 }
 
-// expect adds an event from the feed to the expected deliveries.
-func (c *deliveryChecker) expect(e *api.Event) {
+// addExpectedEvent adds an event from the feed to the expected deliveries.
+func (c *deliveryChecker) addExpectedEvent(e *api.Event) {
 	if position, err := events.ParseCursor(e.ID); err != nil || e.Organization != c.organization || !c.start.Before(position) {
 		return
 	}

@@ -82,8 +82,8 @@ func (r *recorder) takeStats() *stats {
 	return old
 }
 
-// violationf records that a guarantee was violated.
-func (r *recorder) violationf(format string, args ...any) {
+// recordViolationf records that a guarantee was violated.
+func (r *recorder) recordViolationf(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.addViolationLocked(format, args...)

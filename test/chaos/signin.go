@@ -298,13 +298,13 @@ func (f *signInFixture) changeGroups(ctx context.Context) error {
 // expectedClaims returns the claims that v0.2 and v0.3 issue for a user. Each group is a team, and only the root user
 // is an owner.
 func (f *signInFixture) expectedClaims(u *testUser) claims {
-	c := claims{Role: u.role, Teams: []team{}}
+	c := claims{Role: u.role, Teams: []teamClaim{}}
 	for _, g := range f.groups {
 		if slices.Contains(g.members, u) {
 			id := directory.AutomaticTeamID(directory.OrganizationID(f.organization.ID), directory.ResourceID(g.id))
-			c.Teams = append(c.Teams, team{string(id), g.name})
+			c.Teams = append(c.Teams, teamClaim{string(id), g.name})
 		}
 	}
-	slices.SortFunc(c.Teams, func(a, b team) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(c.Teams, func(a, b teamClaim) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 	return c
 }

@@ -95,9 +95,9 @@ func (m *postgresMirror) close() error {
 	return errors.Join(err, m.database.Close())
 }
 
-// killDatabaseLeaderAndMirror kills the mirror's database, then the leader (while the database is down), and then the
+// killDatabaseThenLeaderThenMirror kills the mirror's database, then the leader (while the database is down), and then the
 // mirror. Finally, it kills the database again to verify that the new mirror process can reconnect on its own.
-func killDatabaseLeaderAndMirror(ctx context.Context, t *trial) error {
+func killDatabaseThenLeaderThenMirror(ctx context.Context, t *trial) error {
 	m := t.cluster.tables
 	pause := func() error { return sleep(ctx, time.Duration(500+t.rng.IntN(1000))*time.Millisecond) }
 	if err := errors.Join(m.database.Kill(), killLeader(ctx, t), m.database.Start(ctx), pause()); err != nil {
@@ -111,13 +111,13 @@ func killDatabaseLeaderAndMirror(ctx context.Context, t *trial) error {
 func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 	found, err := m.readFacts(ctx)
 	if err != nil {
-		m.cluster.recorder.violationf("TABLES: %v; see %s", err, m.log)
+		m.cluster.recorder.recordViolationf("TABLES: %v; see %s", err, m.log)
 		return 0
 	}
 	region := m.cluster.mirror.state
 	for id := range found {
 		if region[id] == nil {
-			m.cluster.recorder.violationf("TABLES: found rows for organization %s, which does not exist", id)
+			m.cluster.recorder.recordViolationf("TABLES: found rows for organization %s, which does not exist", id)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(region)) {
@@ -126,7 +126,7 @@ func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 			return strings.HasPrefix(key, "group ") || strings.HasPrefix(key, "connection ")
 		})
 		for _, difference := range found[id].describeDifferences(want) {
-			m.cluster.recorder.violationf("TABLES: the region %s", difference)
+			m.cluster.recorder.recordViolationf("TABLES: the region %s", difference)
 		}
 		rows += len(want)
 	}

@@ -68,8 +68,8 @@ func buildRelease(ctx context.Context, from release, dir string) (string, error)
 	return binary, nil
 }
 
-// step is one step of the upgrade test.
-type step struct {
+// upgradeStep is one step of the upgrade test.
+type upgradeStep struct {
 	name      string
 	do        func(context.Context) error
 	condition stepCondition
@@ -137,7 +137,7 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	if err != nil {
 		return err
 	}
-	before, err := leader.node.Status(ctx)
+	before, err := leader.node.FetchStatus(ctx)
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func gomaxprocsCommandPrefix(node int) []string {
 }
 
 // upgradeSteps returns the steps of the upgrade test in order. The leader is upgraded last.
-func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, old, current string, level uint64) []step {
+func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, old, current string, level uint64) []upgradeStep {
 	r, followers := clients.region, clients.nodesExcept(leader)
 	restartWith := func(tn *testNode, binary string) func(context.Context) error {
 		return func(ctx context.Context) error {
@@ -188,7 +188,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 	if level < command.Level6 {
 		earlyStatus = http.StatusServiceUnavailable
 	}
-	return []step{
+	return []upgradeStep{
 		{"clients are running", func(ctx context.Context) error { return sleep(ctx, 2*time.Second) }, always},
 		{"the first follower is upgraded", restartWith(followers[0], current), always},
 		{"features of a newer level wait for that level", func(ctx context.Context) error {
@@ -232,7 +232,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 // endQuietMode sends the request that ends quiet mode, and checks the response status. The test uses this request
 // because it was the first feature added in level 6.
 func endQuietMode(ctx context.Context, r *region.Region, node *region.Node, want int) error {
-	status, raw, err := region.Call(ctx, r.Client, http.MethodPost, node.URL+"/api/v1/quiet/end", r.Operator,
+	status, raw, err := region.SendJSONRequest(ctx, r.Client, http.MethodPost, node.URL+"/api/v1/quiet/end", r.Operator,
 		"application/json", map[string]any{})
 	if err != nil {
 		return err

@@ -116,7 +116,7 @@ func (w *writer) run(ctx context.Context) {
 	defer w.client.close()
 	for ctx.Err() == nil {
 		w.cluster.gate.RLock()
-		w.step(ctx)
+		w.performRandomWrite(ctx)
 		w.cluster.gate.RUnlock()
 		if sleep(ctx, w.think) != nil {
 			return
@@ -124,15 +124,15 @@ func (w *writer) run(ctx context.Context) {
 	}
 }
 
-// step performs one random write. Half of the writes increment a counter, a quarter toggle a membership, and a quarter
+// performRandomWrite performs one random write. Half of the writes increment a counter, a quarter toggle a membership, and a quarter
 // create or delete a user.
 //
 // A write that revokes access waits for unresponsive nodes, and that delay must not be mistaken for an outage. Half of
 // the writers therefore only increment counters, which never revokes access.
-func (w *writer) step(ctx context.Context) {
+func (w *writer) performRandomWrite(ctx context.Context) {
 	switch roll := w.rng.IntN(100); {
 	case roll < 50 || w.countersOnly:
-		w.increment(ctx, w.counters[w.rng.IntN(len(w.counters))])
+		w.incrementCounter(ctx, w.counters[w.rng.IntN(len(w.counters))])
 	case roll < 75:
 		w.toggleMembership(ctx, w.memberships[w.rng.IntN(len(w.memberships))])
 	case len(w.lifecycles) < usersPerWriter || roll < 80:
@@ -142,7 +142,7 @@ func (w *writer) step(ctx context.Context) {
 	}
 }
 
-func (w *writer) increment(ctx context.Context, c *counterUser) {
+func (w *writer) incrementCounter(ctx context.Context, c *counterUser) {
 	version := c.beginWrite()
 	w.sendAndAck(ctx, writeRequest{
 		kind: "count", key: c.userName, version: version, register: &c.register,
@@ -188,7 +188,7 @@ func (w *writer) createUser(ctx context.Context) {
 		return
 	}
 	if err != nil {
-		w.cluster.recorder.violationf("%s created %s but cannot find it: %v", w.name, l.userName, err)
+		w.cluster.recorder.recordViolationf("%s created %s but cannot find it: %v", w.name, l.userName, err)
 		return
 	}
 	l.ackCreate(id)
@@ -274,7 +274,7 @@ func (w *writer) sendWithRetry(ctx context.Context, wr writeRequest) (response, 
 			}
 		}
 		if time.Since(start) > writeTimeout {
-			w.cluster.recorder.violationf("%s %s of %s was not acknowledged within %s", w.name, wr.kind, wr.key, writeTimeout)
+			w.cluster.recorder.recordViolationf("%s %s of %s was not acknowledged within %s", w.name, wr.kind, wr.key, writeTimeout)
 			return resp, false
 		}
 	}

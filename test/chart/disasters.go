@@ -31,9 +31,9 @@ const (
 		helm ` + upgrade + `restore.file=/mnt/backups/missing --wait --wait-for-jobs`
 )
 
-// createBackupClaim creates the shared volume claim that values/backups.yaml refers to. It uses the same labels as the
+// createBackupVolumeClaim creates the shared volume claim that values/backups.yaml refers to. It uses the same labels as the
 // nodes' claims, so that the test fails if a command in the manual deletes the backup claim by mistake.
-func (s *scenario) createBackupClaim(ctx context.Context) error {
+func (s *scenario) createBackupVolumeClaim(ctx context.Context) error {
 	var node volumeClaim
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
 		return err
@@ -69,7 +69,7 @@ func (s *scenario) checkOpsResponse(ctx context.Context, pod, path, text string)
 	if err := s.kube.get(ctx, core+"/pods/"+pod, &found); err != nil || found.Status.PodIP == "" {
 		return errors.Join(fmt.Errorf("%s has no address", pod), err)
 	}
-	_, body, err := region.Call(ctx, s.client, http.MethodGet, "http://"+found.Status.PodIP+":9080"+path, "", "", nil)
+	_, body, err := region.SendJSONRequest(ctx, s.client, http.MethodGet, "http://"+found.Status.PodIP+":9080"+path, "", "", nil)
 	if err == nil && !strings.Contains(string(body), text) {
 		return fmt.Errorf("%s on %s does not contain %q", path, pod, text)
 	}

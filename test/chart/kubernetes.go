@@ -39,12 +39,12 @@ current-context: test
 `
 )
 
-// kubernetes is an API server client with administrator credentials.
-type kubernetes struct{ region.API }
+// kubernetesClient is an API server client with administrator credentials.
+type kubernetesClient struct{ region.API }
 
 // startKubernetes starts a control plane and creates a namespace that enforces the restricted Pod Security Standard.
-func startKubernetes(ctx context.Context, dir string) (kubernetes, error) {
-	k := kubernetes{region.API{Base: "https://" + apiServer, Token: rand.Text()}}
+func startKubernetes(ctx context.Context, dir string) (kubernetesClient, error) {
+	k := kubernetesClient{region.API{Base: "https://" + apiServer, Token: rand.Text()}}
 	key, err := seal.NewSigningKey("RS256")
 	err = errors.Join(err,
 		os.WriteFile(filepath.Join(dir, "accounts.key"), []byte(key.Reveal()), 0o600),
@@ -101,18 +101,18 @@ func newTLSClient(caFile, serverName string) (*http.Client, error) {
 	return client, err
 }
 
-func (k kubernetes) get(ctx context.Context, path string, result any) error {
+func (k kubernetesClient) get(ctx context.Context, path string, result any) error {
 	return k.Do(ctx, http.MethodGet, path, nil, result)
 }
 
-func (k kubernetes) post(ctx context.Context, path string, body object) error {
+func (k kubernetesClient) post(ctx context.Context, path string, body object) error {
 	return k.Do(ctx, http.MethodPost, path, body, nil)
 }
 
 // patchOrDelete either applies a merge patch to an object or deletes the object, depending on the HTTP method. It is
 // not an error if the object no longer exists.
-func (k kubernetes) patchOrDelete(ctx context.Context, method, path string, patch any) error {
-	status, body, err := region.Call(ctx, k.Client, method, k.Base+path, k.Token, "application/merge-patch+json", patch)
+func (k kubernetesClient) patchOrDelete(ctx context.Context, method, path string, patch any) error {
+	status, body, err := region.SendJSONRequest(ctx, k.Client, method, k.Base+path, k.Token, "application/merge-patch+json", patch)
 	if err == nil && status >= http.StatusMultipleChoices && status != http.StatusNotFound {
 		return fmt.Errorf("%s %s: status %d: %s", method, path, status, body)
 	}
@@ -121,7 +121,7 @@ func (k kubernetes) patchOrDelete(ctx context.Context, method, path string, patc
 
 // listUIDs returns the UIDs of all objects of the given kind, keyed by object name. An object that was replaced has a new
 // UID.
-func (k kubernetes) listUIDs(ctx context.Context, kind string) (map[string]string, error) {
+func (k kubernetesClient) listUIDs(ctx context.Context, kind string) (map[string]string, error) {
 	var list struct{ Items []struct{ Metadata metadata } }
 	err := k.get(ctx, core+"/"+kind, &list)
 	uids := make(map[string]string)

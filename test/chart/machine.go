@@ -16,7 +16,7 @@ const machineName = "machine"
 
 // machine simulates the only Kubernetes node in the cluster, which runs every pod.
 type machine struct {
-	kube     kubernetes
+	kube     kubernetesClient
 	services *serviceSimulator
 	dir      string
 	fail     func(error) // aborts the test
@@ -24,7 +24,7 @@ type machine struct {
 	provisioning sync.Mutex
 }
 
-func newMachine(ctx context.Context, kube kubernetes, binary, dir string, fail func(error)) (*machine, error) {
+func newMachine(ctx context.Context, kube kubernetesClient, binary, dir string, fail func(error)) (*machine, error) {
 	m := &machine{kube: kube, services: &serviceSimulator{kube: kube, forwarded: make(map[string]bool)}, dir: dir, fail: fail}
 	return m, errors.Join(buildImage(ctx, binary, filepath.Join(dir, "image")),
 		kube.post(ctx, "/api/v1/nodes", object{"metadata": object{"name": machineName}}))

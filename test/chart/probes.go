@@ -50,7 +50,7 @@ func (p *podProcess) pollProbe(ctx context.Context, probe *probe) iter.Seq[bool]
 	return func(yield func(bool) bool) {
 		for failures := 0; pause.For(ctx, seconds(probe.PeriodSeconds)) == nil; {
 			failures++
-			if status, _, _ := region.Call(ctx, client, http.MethodGet, url, "", "", nil); status == http.StatusOK {
+			if status, _, _ := region.SendJSONRequest(ctx, client, http.MethodGet, url, "", "", nil); status == http.StatusOK {
 				failures = 0
 			}
 			if (failures == 0 || failures >= probe.FailureThreshold) && !yield(failures == 0) {

@@ -66,7 +66,7 @@ var steps = []step{
 	{name: "install again, without TLS", helm: install + " --set replicas=5", nodes: 5},
 	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, underLoad: true},
 	{
-		name: "change the configuration", before: (*scenario).createBackupClaim,
+		name: "change the configuration", before: (*scenario).createBackupVolumeClaim,
 		helm: upgrade + "check=files -f test/chart/values/backups.yaml", nodes: 3, underLoad: true, replacedPods: allPods,
 	},
 	{
@@ -119,7 +119,7 @@ var startAfterRollback = step{name: "start after the rollback", manual: "After a
 
 // A scenario runs the steps against a region, as an operator would.
 type scenario struct {
-	kube        kubernetes
+	kube        kubernetesClient
 	services    *serviceSimulator
 	binary, dir string
 

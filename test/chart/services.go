@@ -12,7 +12,7 @@ import (
 // serviceSimulator simulates DNS and kube-proxy. Like the real components, it relies on the endpoints that Kubernetes
 // publishes.
 type serviceSimulator struct {
-	kube      kubernetes
+	kube      kubernetesClient
 	forwarded map[string]bool // set of IP:port addresses that are already being forwarded
 
 	mu      sync.Mutex

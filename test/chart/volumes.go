@@ -99,7 +99,7 @@ func (p *podProcess) readProjectedFiles(ctx context.Context, s projectedSource) 
 }
 
 func readSelectedKeys[T string | []byte](
-	ctx context.Context, kube kubernetes, kind string, s *keySelection,
+	ctx context.Context, kube kubernetesClient, kind string, s *keySelection,
 ) (map[string][]byte, error) {
 	var from struct{ Data map[string]T }
 	if err := kube.get(ctx, core+kind+s.Name, &from); err != nil {

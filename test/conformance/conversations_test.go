@@ -28,7 +28,7 @@ func TestMain(m *testing.M) { os.Exit(region.BuildAndRunTests(m, &binary)) }
 func TestConversations(t *testing.T) {
 	conversations := loadConversations(t)
 	r := region.New(t, region.Options{Binary: binary})
-	followers, err := r.Followers(t.Context())
+	followers, err := r.FindFollowers(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -249,8 +249,8 @@ func demoUser(t *testing.T, email string) dev.LoginManifest {
 	return dev.LoginManifest{}
 }
 
-// setActive finds a user by userName and activates or deactivates the user with a SCIM PATCH, as an IdP would.
-func setActive(t *testing.T, o dev.OrganizationManifest, userName string, active bool) {
+// setUserActive finds a user by userName and activates or deactivates the user with a SCIM PATCH, as an IdP would.
+func setUserActive(t *testing.T, o dev.OrganizationManifest, userName string, active bool) {
 	t.Helper()
 	var found struct {
 		Resources []struct {

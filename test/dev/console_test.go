@@ -81,7 +81,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	submitForm(t, operator, "create", "#name", "Hopper", "#slug", slug, `input[name="root.email"]`, rootEmail)
 	awaitText(t, operator, home+"/region/organizations", "Hopper was created.")
 	t.Cleanup(func() { // deleting the organization releases the domain
-		if err := region.Run(context.WithoutCancel(t.Context()), devEnv.binary, "org", "delete", slug, "--yes", "--dev",
+		if err := region.RunBinary(context.WithoutCancel(t.Context()), devEnv.binary, "org", "delete", slug, "--yes", "--dev",
 			devEnv.dir, "--region", eu.ID); err != nil {
 			t.Error(err)
 		}
@@ -99,7 +99,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	}
 	awaitText(t, owner, console, "Verify a domain")
 	takeScreenshots(t, owner, "console-overview")
-	connectProvider(t, operator, owner, home, slug)
+	connectIdentityProvider(t, operator, owner, home, slug)
 	organization := provisionGroup(t, owner, console, withJavaScript)
 
 	runStep(t, owner, "open the group mappings", chromedp.Navigate(console+"/rules"))
@@ -113,7 +113,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	person, grace := newBrowser(t), "grace@"+spare.Domain
 	signInWithSSO(t, person, eu, demoUser(t, grace))
 	awaitText(t, person, home+"/", "Grace Brewster")
-	setActive(t, organization, grace, false)
+	setUserActive(t, organization, grace, false)
 	runStep(t, person, "open the console", chromedp.Navigate(home+"/console"))
 	awaitText(t, person, eu.LoginURL, "Sign in")
 	return owner, console, email
@@ -128,9 +128,9 @@ func disableJavaScript(t *testing.T, browser context.Context) {
 	}))
 }
 
-// connectProvider sets up single sign-on. The owner verifies the demo's unclaimed domain, and then connects and tests
+// connectIdentityProvider sets up single sign-on. The owner verifies the demo's unclaimed domain, and then connects and tests
 // the demo identity provider. The operator approves the connection, and the owner activates it.
-func connectProvider(t *testing.T, operator, owner context.Context, home, slug string) {
+func connectIdentityProvider(t *testing.T, operator, owner context.Context, home, slug string) {
 	t.Helper()
 	spare, console := devEnv.IdP.Spare, home+"/console/"+slug
 	runStep(t, owner, "open the domains page", chromedp.Navigate(console+"/domains"))

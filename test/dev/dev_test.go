@@ -128,7 +128,7 @@ func TestRestart_keepsData(t *testing.T) {
 }
 
 func TestSecondInstance_cannotUseSameDirectory(t *testing.T) {
-	err := region.Run(t.Context(), devEnv.binary, "dev", "--data", devEnv.dir, "--base-port", "34000")
+	err := region.RunBinary(t.Context(), devEnv.binary, "dev", "--data", devEnv.dir, "--base-port", "34000")
 	if err == nil || !strings.Contains(err.Error(), "another dev command is already running") {
 		t.Errorf("error is %v", err)
 	}

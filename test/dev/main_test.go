@@ -21,7 +21,7 @@ import (
 )
 
 // devEnv is the `domicile dev` instance that all tests in this package share.
-var devEnv *installation
+var devEnv *devInstance
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
@@ -34,7 +34,7 @@ func run(m *testing.M) int {
 	defer os.RemoveAll(dir)
 	binary, err := region.Build(context.Background(), dir)
 	if err == nil {
-		devEnv = &installation{binary: binary, dir: filepath.Join(dir, "data")}
+		devEnv = &devInstance{binary: binary, dir: filepath.Join(dir, "data")}
 		err = devEnv.start()
 	}
 	if err != nil {
@@ -50,8 +50,8 @@ func run(m *testing.M) int {
 	return code
 }
 
-// installation is a `domicile dev` process and its directory.
-type installation struct {
+// devInstance is a `domicile dev` process and its directory.
+type devInstance struct {
 	binary, dir string
 	base        int
 	cmd         *exec.Cmd
@@ -60,7 +60,7 @@ type installation struct {
 }
 
 // start runs `domicile dev` and waits until it has printed its summary.
-func (i *installation) start(args ...string) error {
+func (i *devInstance) start(args ...string) error {
 	if i.base == 0 {
 		var err error
 		if i.base, err = port.FindDevPortRange(20_000); err != nil {
@@ -86,13 +86,13 @@ func (i *installation) start(args ...string) error {
 }
 
 // loadManifest reads dev.json.
-func (i *installation) loadManifest() (err error) {
+func (i *devInstance) loadManifest() (err error) {
 	i.Manifest, err = dev.ReadManifest(i.dir)
 	return err
 }
 
 // stop interrupts the process, as Ctrl-C does, and waits for it to exit.
-func (i *installation) stop() error {
+func (i *devInstance) stop() error {
 	if err := i.cmd.Process.Signal(os.Interrupt); err != nil {
 		return err
 	}
@@ -102,8 +102,8 @@ func (i *installation) stop() error {
 	return nil
 }
 
-func (i *installation) controlNode(action, node string) error {
-	return region.Run(context.Background(), i.binary, "dev", action, node, "--data", i.dir)
+func (i *devInstance) controlNode(action, node string) error {
+	return region.RunBinary(context.Background(), i.binary, "dev", action, node, "--data", i.dir)
 }
 
 // client is the HTTP client for API requests. Like a browser, it resolves subdomains of localhost to the loopback
@@ -114,7 +114,7 @@ var client = region.NewClient()
 func createUser(t *testing.T, base, token, userName string) (int, string) {
 	t.Helper()
 	body := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": userName}
-	status, raw, err := region.Call(t.Context(), client, http.MethodPost, base+"/Users", token, "application/scim+json", body)
+	status, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodPost, base+"/Users", token, "application/scim+json", body)
 	if err != nil {
 		t.Fatal(err)
 	}

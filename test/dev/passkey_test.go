@@ -53,7 +53,7 @@ func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for time.Now().Before(deadline) {
-		_, raw, err := region.Call(t.Context(), client, http.MethodGet, devEnv.Mail.Inbox+"/messages", "", "", nil)
+		_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, devEnv.Mail.Inbox+"/messages", "", "", nil)
 		var emails []mailtest.Message
 		if err == nil {
 			err = json.Unmarshal(raw, &emails)

@@ -43,7 +43,7 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 		State  string                       `json:"state"`
 	}
 	runCLI(t, &proof, "domain", "get", "acme", spare.Domain)
-	err := region.Run(t.Context(), devEnv.binary, "domain", "verify", "acme", spare.Domain, "--dev", devEnv.dir,
+	err := region.RunBinary(t.Context(), devEnv.binary, "domain", "verify", "acme", spare.Domain, "--dev", devEnv.dir,
 		"--region", "us")
 	if err == nil || !strings.Contains(err.Error(), "but found: no record") {
 		t.Fatalf("verifying before the record is published: got error %v", err)
@@ -87,7 +87,7 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 func publishTXTRecord(t *testing.T, name, value string) {
 	t.Helper()
 	set := func(ctx context.Context, value string) {
-		if err := region.Run(ctx, devEnv.binary, "dev", "dns", name, value, "--data", devEnv.dir); err != nil {
+		if err := region.RunBinary(ctx, devEnv.binary, "dev", "dns", name, value, "--data", devEnv.dir); err != nil {
 			t.Fatal(err)
 		}
 	}

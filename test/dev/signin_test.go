@@ -18,7 +18,7 @@ import (
 )
 
 // A user enters an email address, switches to the other region, and signs in there without entering the address again.
-func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
+func TestBrowser_keepsEmailWhenSwitchingRegions(t *testing.T) {
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
 	runStep(t, browser, "open the sign-in page", chromedp.Navigate(eu.LoginURL))
@@ -76,13 +76,13 @@ func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 	us := devEnv.Regions[0]
 	o := us.Organizations[0]
 	browser := newSignedInBrowser(t, us, "alan@acme.example", "Alan Mathison")
-	setActive(t, o, "alan@acme.example", false)
+	setUserActive(t, o, "alan@acme.example", false)
 	runStep(t, browser, "reload", chromedp.Reload())
 	awaitText(t, browser, us.LoginURL, "Sign in")
 	submitEmail(t, browser, "alan@acme.example")
 	awaitText(t, browser, homeURL(us)+"/signin-oidc/", "You don’t have access")
 	takeScreenshots(t, browser, "deactivated")
-	setActive(t, o, "alan@acme.example", true)
+	setUserActive(t, o, "alan@acme.example", true)
 	runStep(t, browser, "open the sign-in page", chromedp.Navigate(us.LoginURL))
 	submitEmail(t, browser, "alan@acme.example")
 	awaitText(t, browser, homeURL(us)+"/", "Alan Mathison")
@@ -124,7 +124,7 @@ func TestBrowser_signInWorksAcrossNodes(t *testing.T) {
 // readCounter returns the value of a series from a node's metrics, or 0 if the series does not exist yet.
 func readCounter(t *testing.T, n dev.NodeManifest, series string) float64 {
 	t.Helper()
-	_, raw, err := region.Call(t.Context(), client, http.MethodGet, n.Ops+"/metrics", "", "", nil)
+	_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, n.Ops+"/metrics", "", "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +161,7 @@ func TestBrowser_signInSurvivesLeaderFailure(t *testing.T) {
 func findLeader(t *testing.T, r dev.RegionManifest) dev.NodeManifest {
 	t.Helper()
 	for _, n := range r.Nodes {
-		_, raw, err := region.Call(t.Context(), client, http.MethodGet, n.Ops+"/status", "", "", nil)
+		_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, n.Ops+"/status", "", "", nil)
 		if err == nil && strings.Contains(string(raw), `"role": "leader"`) {
 			return n
 		}

@@ -150,7 +150,7 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 	if rejected.Load() != 0 {
 		t.Errorf("%d requests were rejected before the deactivation", rejected.Load())
 	}
-	f.setActive(t, r.Nodes[1], id, false)
+	f.setUserActive(t, r.Nodes[1], id, false)
 	acknowledged.Store(time.Now().UnixNano())
 	eventually(t, "the maximum delay has passed and requests are rejected", func() bool {
 		return time.Since(time.Unix(0, acknowledged.Load())) > 2*maxDelay && rejected.Load() > 1000
@@ -180,11 +180,11 @@ func TestAttack37_resumedNodeRejectsRevokedSession(t *testing.T) {
 			}
 		}
 	}
-	leader, err := r.Leader(t.Context())
+	leader, err := r.AwaitLeader(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	followers, err := r.Followers(t.Context())
+	followers, err := r.FindFollowers(t.Context())
 	if err != nil || len(followers) != 2 {
 		t.Fatalf("followers %v, %v", followers, err)
 	}
@@ -195,7 +195,7 @@ func TestAttack37_resumedNodeRejectsRevokedSession(t *testing.T) {
 		}
 	}
 	signal(syscall.SIGSTOP, paused)
-	f.setActive(t, leader, id, false)
+	f.setUserActive(t, leader, id, false)
 	signal(syscall.SIGSTOP, others...)
 	signal(syscall.SIGCONT, paused)
 	resumed := time.Now()

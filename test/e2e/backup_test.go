@@ -20,7 +20,7 @@ import (
 // runCLI runs a client command against a node with the operator token.
 func runCLI(t *testing.T, r *region.Region, node *region.Node, args ...string) error {
 	t.Helper()
-	return region.Run(t.Context(), binary, append(args, "--url", node.URL, "--token-file", r.OperatorTokenFile())...)
+	return region.RunBinary(t.Context(), binary, append(args, "--url", node.URL, "--token-file", r.OperatorTokenFile())...)
 }
 
 // awaitDigest waits until all nodes agree on a seq and a digest, and returns them.
@@ -95,7 +95,7 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 		return found
 	}
 	eventually(t, "the first backup exists", func() bool { return len(backups()) == 1 })
-	if err := region.Run(t.Context(), binary, "backup", "verify", backups()[0], "--keyring",
+	if err := region.RunBinary(t.Context(), binary, "backup", "verify", backups()[0], "--keyring",
 		r.PKIFile("keyring.json")); err != nil {
 		t.Error(err)
 	}
@@ -103,7 +103,7 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 		return regexp.MustCompile(`(?m)^domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09$`).MatchString(
 			fetchBody(t.Context(), t, r, node.Ops+"/metrics"))
 	}
-	leader, err := r.Leader(t.Context())
+	leader, err := r.AwaitLeader(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "the new leader has verified the backup", func() bool {
-		next, err := r.Leader(t.Context())
+		next, err := r.AwaitLeader(t.Context())
 		return err == nil && next != leader && hasVerified(next)
 	})
 	if found := backups(); len(found) != 1 {
@@ -152,7 +152,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	restore := []string{"restore", "--config", filepath.Join(r.Nodes[0].Dir(), "domicile.yaml"), "--backup", file}
 	wantRestoreError := func(want string) {
 		t.Helper()
-		if err := region.Run(t.Context(), binary, restore...); err == nil || !strings.Contains(err.Error(), want) {
+		if err := region.RunBinary(t.Context(), binary, restore...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("restore returned %v, want %q", err, want)
 		}
 	}
@@ -177,7 +177,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := region.Run(t.Context(), binary, restore...); err != nil {
+	if err := region.RunBinary(t.Context(), binary, restore...); err != nil {
 		t.Fatal(err)
 	}
 	wantRestoreError("is not empty")
@@ -204,7 +204,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.provisionUser(t, r.Nodes[1], newIdPUser("after", "After"))
-	f.setActive(t, r.Nodes[2], ids[len(ids)-1], false)
+	f.setUserActive(t, r.Nodes[2], ids[len(ids)-1], false)
 	if status, _ := f.getSession(t, browser, r.Nodes[1]); status != http.StatusUnauthorized {
 		t.Errorf("got status %d for the session of a deactivated user", status)
 	}
@@ -216,7 +216,7 @@ func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	for _, node := range r.Nodes {
-		before, err := r.Leader(t.Context())
+		before, err := r.AwaitLeader(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -224,7 +224,7 @@ func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		eventually(t, "another node is the leader", func() bool {
-			leader, err := r.Leader(t.Context())
+			leader, err := r.AwaitLeader(t.Context())
 			return err == nil && leader != before
 		})
 		f.provisionUser(t, node, newIdPUser("while-"+node.Name, "W"))
@@ -291,7 +291,7 @@ func TestBackup_canBeVerifiedOffline(t *testing.T) {
 		if err := os.WriteFile(file, content, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return region.Run(t.Context(), binary, "backup", "verify", file, "--keyring", r.PKIFile("keyring.json"))
+		return region.RunBinary(t.Context(), binary, "backup", "verify", file, "--keyring", r.PKIFile("keyring.json"))
 	}
 	if err := verify(raw); err != nil {
 		t.Error(err)

@@ -18,20 +18,20 @@ import (
 	"domicile/test/region"
 )
 
-// bucketRegion is a region that backs up to a bucket.
-type bucketRegion struct {
+// regionWithBucket is a region that backs up to a bucket.
+type regionWithBucket struct {
 	*region.Region
 	t      *testing.T
 	bucket *backuptest.Server
 }
 
-func startBucketRegion(t *testing.T, change func(n int, c *config.Config)) bucketRegion {
+func startRegionWithBucket(t *testing.T, change func(n int, c *config.Config)) regionWithBucket {
 	bucket := backuptest.New(t, backuptest.Options{ObjectLock: true})
 	secret := filepath.Join(t.TempDir(), "secret")
 	if _, err := region.LoadOrCreateSecret(secret); err != nil {
 		t.Fatal(err)
 	}
-	r := bucketRegion{t: t, bucket: bucket}
+	r := regionWithBucket{t: t, bucket: bucket}
 	r.Region = startRegion(t, func(o *region.Options) {
 		o.Configure = func(n int, c *config.Config) {
 			c.Backup = config.Backup{
@@ -44,14 +44,14 @@ func startBucketRegion(t *testing.T, change func(n int, c *config.Config)) bucke
 	return r
 }
 
-func (r bucketRegion) requireNoError(err error) {
+func (r regionWithBucket) requireNoError(err error) {
 	r.t.Helper()
 	if err != nil {
 		r.t.Fatal(err)
 	}
 }
 
-func (r bucketRegion) requireError(err error, want string) {
+func (r regionWithBucket) requireError(err error, want string) {
 	r.t.Helper()
 	if err == nil || !strings.Contains(err.Error(), want) {
 		r.t.Fatalf("got %v, want %q", err, want)
@@ -59,13 +59,13 @@ func (r bucketRegion) requireError(err error, want string) {
 }
 
 // listBackups returns the object keys of the backups, oldest first.
-func (r bucketRegion) listBackups() []string {
+func (r regionWithBucket) listBackups() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.bucket.Objects())), func(key string) bool {
 		return path.Ext(key) != ".backup"
 	})
 }
 
-func (r bucketRegion) checkObjectsUnchanged(before map[string][]byte) {
+func (r regionWithBucket) checkObjectsUnchanged(before map[string][]byte) {
 	r.t.Helper()
 	after := r.bucket.Objects()
 	for key, content := range before {
@@ -76,18 +76,18 @@ func (r bucketRegion) checkObjectsUnchanged(before map[string][]byte) {
 }
 
 // awaitMetric waits until a line of the leader's metrics matches the given regular expression.
-func (r bucketRegion) awaitMetric(sample string) {
+func (r regionWithBucket) awaitMetric(sample string) {
 	r.t.Helper()
 	pattern := regexp.MustCompile(`(?m)^` + sample + `$`)
 	eventually(r.t, sample, func() bool {
-		leader, err := r.Leader(r.t.Context())
+		leader, err := r.AwaitLeader(r.t.Context())
 		return err == nil && pattern.MatchString(fetchBody(r.t.Context(), r.t, r.Region, leader.Ops+"/metrics"))
 	})
 }
 
 // restart restarts all nodes, so that a new leader checks the bucket immediately. The last node starts with an empty
 // disk.
-func (r bucketRegion) restart() {
+func (r regionWithBucket) restart() {
 	r.t.Helper()
 	r.requireNoError(errors.Join(r.Close(), os.RemoveAll(r.Nodes[2].DataDir())))
 	r.requireNoError(r.StartNodes(r.t.Context(), r.Nodes...))
@@ -99,7 +99,7 @@ const backupVerifiedMetric = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+
 // cannot see the backups. On its own, that node would bootstrap a new region.
 func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	t.Parallel()
-	r := startBucketRegion(t, func(n int, c *config.Config) {
+	r := startRegionWithBucket(t, func(n int, c *config.Config) {
 		if n == 2 {
 			c.Backup.S3.AccessKey = "wrong"
 		}
@@ -122,7 +122,7 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 		})
 	}
 	file := filepath.Join(t.TempDir(), "us.backup")
-	r.requireNoError(region.Run(t.Context(), binary, "backup", "get", "latest", "--config", r.Nodes[1].ConfigFile(),
+	r.requireNoError(region.RunBinary(t.Context(), binary, "backup", "get", "latest", "--config", r.Nodes[1].ConfigFile(),
 		"--out", file))
 	if got, err := os.ReadFile(file); err != nil || !bytes.Equal(got, before[newest]) {
 		t.Errorf("the file differs from %s: %v", newest, err)
@@ -140,7 +140,7 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 
 func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	t.Parallel()
-	r := startBucketRegion(t, func(int, *config.Config) {})
+	r := startRegionWithBucket(t, func(int, *config.Config) {})
 	r.awaitMetric(backupVerifiedMetric)
 	const old = "us-20200101T000000Z.backup" // so old that any retention policy would delete it
 	r.bucket.Denied.Store(true)
@@ -156,7 +156,7 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	for _, node := range r.Nodes {
 		r.requireError(runCLI(t, r.Region, node, "backup", "now"), old)
 		eventually(t, "every node shows the leader's warning", func() bool {
-			_, last, err := region.Call(t.Context(), r.Client, http.MethodGet, node.URL+"/api/v1/backup/last",
+			_, last, err := region.SendJSONRequest(t.Context(), r.Client, http.MethodGet, node.URL+"/api/v1/backup/last",
 				r.Operator, "", nil)
 			return err == nil && strings.Contains(string(last), `"code":"earlier_backups"`)
 		})
@@ -168,8 +168,8 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	r.requireNoError(r.SimulateDiskLoss())
 	r.requireNoError(r.AwaitNotReady(t.Context(), old))
 	startOver := []string{"backup", "start-over", "--config", r.Nodes[1].ConfigFile()}
-	r.requireError(region.Run(t.Context(), binary, startOver...), "--yes")
-	r.requireNoError(region.Run(t.Context(), binary, append(startOver, "--yes")...))
+	r.requireError(region.RunBinary(t.Context(), binary, startOver...), "--yes")
+	r.requireNoError(region.RunBinary(t.Context(), binary, append(startOver, "--yes")...))
 	r.requireNoError(r.AwaitReady(t.Context()))
 	r.awaitMetric(backupVerifiedMetric)
 

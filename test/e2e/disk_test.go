@@ -22,7 +22,7 @@ import (
 func TestDisk_failedSyncStopsNode(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
-	leader, err := r.Leader(t.Context())
+	leader, err := r.AwaitLeader(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 					"userName": fmt.Sprintf("disk-%d-%d@acme.example", i, n),
 				}
 				node := r.Nodes[(i+n)%3]
-				status, raw, err := region.Call(t.Context(), client, http.MethodPost, f.org.SCIMBaseURL(node)+"/Users",
+				status, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodPost, f.org.SCIMBaseURL(node)+"/Users",
 					f.org.Token, "application/scim+json", body)
 				if err != nil || status != http.StatusCreated {
 					continue // clients of the failing node may lose their connection
@@ -110,7 +110,7 @@ func TestRestore_recoversRegionFromSurvivingDisk(t *testing.T) {
 	}
 	wantRestoreError := func(want string, args ...string) {
 		t.Helper()
-		if err := region.Run(t.Context(), binary, append(restore, args...)...); err == nil ||
+		if err := region.RunBinary(t.Context(), binary, append(restore, args...)...); err == nil ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("restore returned %v, want %q", err, want)
 		}
@@ -132,7 +132,7 @@ func TestRestore_recoversRegionFromSurvivingDisk(t *testing.T) {
 	}
 	wantRestoreError("add --yes")
 	wantRestoreError(fmt.Sprintf("up to change %d at ", seq))
-	if err := region.Run(t.Context(), binary, append(restore, "--yes")...); err != nil {
+	if err := region.RunBinary(t.Context(), binary, append(restore, "--yes")...); err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(survivor.Start(), survivor.AwaitReady(t.Context())); err != nil {

@@ -72,7 +72,7 @@ func copyPKIFile(t *testing.T, r *region.Region, file string, nodes ...*region.N
 }
 
 func runPKI(t *testing.T, r *region.Region, args ...string) error {
-	return region.Run(t.Context(), binary, slices.Concat([]string{"pki"}, args, []string{"--dir", r.PKIFile("")})...)
+	return region.RunBinary(t.Context(), binary, slices.Concat([]string{"pki"}, args, []string{"--dir", r.PKIFile("")})...)
 }
 
 func countInLog(node *region.Node, text string) int {
@@ -129,7 +129,7 @@ func TestRotateAuthority_checksRunningNodes(t *testing.T) {
 	mustSucceed(t, f.Close())
 	mustSucceed(t, os.RemoveAll(f.Nodes[0].DataDir()))
 	mustSucceed(t,
-		region.Run(t.Context(), binary, "restore", "--config", filepath.Join(f.Nodes[0].Dir(), "domicile.yaml"),
+		region.RunBinary(t.Context(), binary, "restore", "--config", filepath.Join(f.Nodes[0].Dir(), "domicile.yaml"),
 			"--backup", backup))
 }
 
@@ -205,7 +205,7 @@ func TestRotateKeyring_worksWithoutRestart(t *testing.T) {
 	mustSucceed(t, err)
 	old := ring.ActiveID()
 	next := slices.DeleteFunc(ring.IDs(), func(id string) bool { return id == old })[0]
-	activated, err := ring.Activate(next)
+	activated, err := ring.WithActiveKey(next)
 	mustSucceed(t, err)
 	retired, err := activated.WithoutKey(old)
 	mustSucceed(t, err)
@@ -284,7 +284,7 @@ func TestAuditFiles_canBeVerifiedOffline(t *testing.T) {
 	mustSucceed(t, runPKI(t, f.Region, "rotate-ca", "--finish"))
 	for file, command := range files {
 		verify := func(ca string, args ...string) error {
-			return region.Run(t.Context(), binary, append([]string{command, "verify", file, "--ca", ca}, args...)...)
+			return region.RunBinary(t.Context(), binary, append([]string{command, "verify", file, "--ca", ca}, args...)...)
 		}
 		mustSucceed(t, verify(earlierCA))
 		mustFail(t, verify(f.PKIFile("ca.pem")), "If the CA has since been replaced, pass the old ca.pem with --ca")

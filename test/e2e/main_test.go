@@ -78,7 +78,7 @@ func newFixture(t *testing.T, r *region.Region, users ...oidctest.User) *fixture
 // callSCIM sends a SCIM request to a node and returns the status and the decoded body.
 func (f *fixture) callSCIM(t *testing.T, node *region.Node, method, path string, body any) (int, map[string]any) {
 	t.Helper()
-	status, raw, err := region.Call(t.Context(), f.Client, method, f.org.SCIMBaseURL(node)+path, f.org.Token,
+	status, raw, err := region.SendJSONRequest(t.Context(), f.Client, method, f.org.SCIMBaseURL(node)+path, f.org.Token,
 		"application/scim+json", body)
 	if err != nil {
 		t.Fatalf("%s %s at %s: %v", method, path, node.Name, err)
@@ -106,7 +106,7 @@ func (f *fixture) provisionUser(t *testing.T, node *region.Node, p oidctest.User
 	return resp["id"].(string)
 }
 
-func (f *fixture) setActive(t *testing.T, node *region.Node, id string, active bool) {
+func (f *fixture) setUserActive(t *testing.T, node *region.Node, id string, active bool) {
 	t.Helper()
 	status, resp := f.callSCIM(t, node, http.MethodPatch, "/Users/"+id, map[string]any{
 		"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},

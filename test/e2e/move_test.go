@@ -59,6 +59,6 @@ func TestMove_keepsCredentialsAndWebhook(t *testing.T) {
 	if rows := f.listSignIns(t, two.Nodes[0], "user="+id); len(rows) != 2 || rows[0]["linked"] == true {
 		t.Errorf("the log or the link did not move: %v", rows)
 	}
-	f.setActive(t, two.Nodes[0], id, false)
+	f.setUserActive(t, two.Nodes[0], id, false)
 	wantEvent("user.deactivated")
 }

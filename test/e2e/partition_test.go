@@ -32,11 +32,11 @@ func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
 	}
 	activeCookies := f.signInThroughNode(t, r.Nodes[0], activeUser)
 	for i, role := range []string{"follower", "leader"} {
-		leader, err := r.Leader(t.Context())
+		leader, err := r.AwaitLeader(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		followers, err := r.Followers(t.Context())
+		followers, err := r.FindFollowers(t.Context())
 		if err != nil || len(followers) != 2 {
 			t.Fatalf("followers %v, %v", followers, err)
 		}
@@ -76,7 +76,7 @@ func (p *partitionScenario) run(t *testing.T, leaverID string, newcomer oidctest
 	}
 	p.Isolate(p.isolated)
 	since := time.Now()
-	p.setActive(t, p.others[0], leaverID, false)
+	p.setUserActive(t, p.others[0], leaverID, false)
 	fresh := p.signInThroughNode(t, p.others[1], newcomer)
 	var created struct{ Token string }
 	err := p.CallAdmin(t.Context(), p.others[0], http.MethodPost, "/organizations/"+p.org.ID+"/scim-tokens",
@@ -97,7 +97,7 @@ func (p *partitionScenario) run(t *testing.T, leaverID string, newcomer oidctest
 		p.awaitSessionStatus(t, node, fresh, http.StatusOK)
 		p.awaitSessionStatus(t, node, p.endedSession, http.StatusUnauthorized)
 		eventually(t, node.Name+" accepts the new token", func() bool {
-			status, _, err := region.Call(t.Context(), p.Client, http.MethodGet, p.org.SCIMBaseURL(node)+"/Users/"+leaverID,
+			status, _, err := region.SendJSONRequest(t.Context(), p.Client, http.MethodGet, p.org.SCIMBaseURL(node)+"/Users/"+leaverID,
 				created.Token, "", nil)
 			return err == nil && status == http.StatusOK
 		})

@@ -65,7 +65,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	go func() { _ = server.Serve(listener) }()
 	defer server.Close()
 
-	if err := region.Run(t.Context(), binary, "restore", "--config", filepath.Join(node.Dir(), "domicile.yaml"),
+	if err := region.RunBinary(t.Context(), binary, "restore", "--config", filepath.Join(node.Dir(), "domicile.yaml"),
 		"--backup", file); err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 
 // A node is removed under load. The test keeps sending requests to that node for a while, as a load balancer would
 // until it notices that the node is not ready.
-func TestMembers_removalUnderLoadCausesNoErrors(t *testing.T) {
+func TestNodeRemoval_causesNoErrorsUnderLoad(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	leaving := r.Nodes[2]
@@ -116,7 +116,7 @@ func TestMembers_removalUnderLoadCausesNoErrors(t *testing.T) {
 				}
 				start := time.Now()
 				id := f.provisionUser(t, node, newIdPUser(fmt.Sprintf("shrink-%d-%d", i, n), "S"))
-				f.setActive(t, node, id, false)
+				f.setUserActive(t, node, id, false)
 				if took := time.Since(start); took > 4*time.Second {
 					t.Errorf("%s took %s", node.Name, took)
 				}

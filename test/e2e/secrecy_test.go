@@ -88,7 +88,7 @@ func (c *secretCollector) checkNoLeaks(t *testing.T) {
 	if err := os.RemoveAll(first.DataDir()); err != nil {
 		t.Fatal(err)
 	}
-	if err := region.Run(t.Context(), binary, "restore", "--config", filepath.Join(first.Dir(), "domicile.yaml"),
+	if err := region.RunBinary(t.Context(), binary, "restore", "--config", filepath.Join(first.Dir(), "domicile.yaml"),
 		"--backup", backup); err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func sendInvalidRequests(t *testing.T, f *fixture, id string) {
 				map[string]any{"sub_id": map[string]any{"email": "zelda-canary@acme.example"}},
 			},
 		} {
-			if _, _, err := region.Call(t.Context(), f.Client, request.method, request.url, request.token,
+			if _, _, err := region.SendJSONRequest(t.Context(), f.Client, request.method, request.url, request.token,
 				"application/json", request.body); err != nil {
 				t.Fatal(err)
 			}

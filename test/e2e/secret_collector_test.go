@@ -223,7 +223,7 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 	c.record("access token", tokens.Access)
 	c.record("ID token", tokens.ID)
 	c.record("ID token's claims", strings.Split(tokens.ID, ".")[1])
-	if status, raw, err := region.Call(t.Context(), c.Client, http.MethodGet, c.Nodes[1].URL+"/oidc/userinfo",
+	if status, raw, err := region.SendJSONRequest(t.Context(), c.Client, http.MethodGet, c.Nodes[1].URL+"/oidc/userinfo",
 		tokens.Access, "", nil); err != nil || status != http.StatusOK {
 		t.Errorf("userinfo: %d %s, %v", status, raw, err)
 	}

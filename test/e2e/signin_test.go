@@ -36,7 +36,7 @@ func TestSignIn_worksAcrossNodes(t *testing.T) {
 		}
 	}
 
-	f.setActive(t, r.Nodes[2], id, false)
+	f.setUserActive(t, r.Nodes[2], id, false)
 	for _, node := range r.Nodes {
 		eventually(t, "the session is rejected at "+node.Name, func() bool {
 			status, _ := f.getSession(t, browser, node)
@@ -46,7 +46,7 @@ func TestSignIn_worksAcrossNodes(t *testing.T) {
 	if _, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], ada); resp.StatusCode == http.StatusOK {
 		t.Error("a deactivated user signed in")
 	}
-	f.setActive(t, r.Nodes[0], id, true)
+	f.setUserActive(t, r.Nodes[0], id, true)
 	if status, _ := f.getSession(t, browser, r.Nodes[0]); status != http.StatusUnauthorized {
 		t.Errorf("reactivation brought an ended session back: status %d", status)
 	}
@@ -126,7 +126,7 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 	})
 }
 
-func TestSignIn_userDeletionEndsSessions(t *testing.T) {
+func TestUserDeletion_endsSessions(t *testing.T) {
 	r := startRegion(t, nil)
 	grace := newIdPUser("grace", "Grace")
 	f := newFixture(t, r, grace)

@@ -33,7 +33,7 @@ type Application struct {
 func BuildGoApplication(t *testing.T) Application {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "app")
-	requireNoError(t, region.Run(t.Context(), "go", "build", "-C", filepath.Join(Dir, "app"), "-o", binary))
+	requireNoError(t, region.RunBinary(t.Context(), "go", "build", "-C", filepath.Join(Dir, "app"), "-o", binary))
 	return Application{"app", "/callback", []string{binary}}
 }
 

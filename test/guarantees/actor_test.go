@@ -43,7 +43,7 @@ func (o *organization) addCredential(c *credential) *credential {
 // credential if necessary, and returns nil if that fails.
 func (sc *stepContext) findOrCreateCredential(name string, create func(*stepContext) *credential) *actor {
 	for i := len(sc.credentials) - 1; i >= 0; i-- {
-		if c := sc.credentials[i]; c.name == name && sc.now.find(c.kind, c.id) != nil {
+		if c := sc.credentials[i]; c.name == name && sc.now.findResource(c.kind, c.id) != nil {
 			return &c.actor
 		}
 	}
@@ -98,7 +98,7 @@ func (sc *stepContext) chooseActor(row api.Spec) *actor {
 
 // findSignedInActor returns an actor for a signed-in user with the given role, or nil if no such user can sign in.
 func (sc *stepContext) findSignedInActor(role string) *actor {
-	user := pick(sc, sc.now.filter("user", fieldIs("role", role), fieldIsNot("source", "root"))...)
+	user := pick(sc, sc.now.filterResources("user", fieldIs("role", role), fieldIsNot("source", "root"))...)
 	if user == nil || sc.deleted {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (sc *stepContext) findSignedInActor(role string) *actor {
 			return nil
 		}
 	}
-	role = sc.now.find("user", id).getString("role")
+	role = sc.now.findResource("user", id).getString("role")
 	isOwner := role == "owner"
 	return &actor{
 		name: role + " " + sc.names[id], browser: sc.browsers[id], organization: sc.organization,

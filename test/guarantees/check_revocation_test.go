@@ -14,7 +14,7 @@ func (t *transition) checkRevocations() {
 	for _, choice := range t.chosen {
 		delete(t.revoked, choice)
 		id, field, _ := strings.Cut(choice, ":")
-		returns := field == "" && t.before.find("connection", id) == nil && t.before.find("webhook", id) == nil
+		returns := field == "" && t.before.findResource("connection", id) == nil && t.before.findResource("webhook", id) == nil
 		if t.action.operation == do.RecoverOrganization.ID &&
 			(strings.HasSuffix(field, "secret") || returns || t.deletedWithoutCopy) {
 			t.forgetSecrets(id) // The caller chose to restore the secret from the backup.
@@ -22,7 +22,7 @@ func (t *transition) checkRevocations() {
 	}
 	for _, kind := range credentialKinds {
 		for _, old := range t.before.resources[kind] {
-			if t.after.find(kind, old.id()) == nil && !t.deletedWithoutCopy {
+			if t.after.findResource(kind, old.id()) == nil && !t.deletedWithoutCopy {
 				t.revoked[old.id()] = true
 			}
 		}
@@ -40,7 +40,7 @@ func (t *transition) checkRevocations() {
 				t.forgetSecrets(connection.id())
 			}
 			t.revoked[connection.id()] = t.revoked[connection.id()] ||
-				t.before.find("connection", connection.id()).getBool("enabled")
+				t.before.findResource("connection", connection.id()).getBool("enabled")
 		} else if t.revoked[connection.id()] {
 			t.fail(revocations, "a disabled connection is enabled again", "%s", connection.id())
 		}
@@ -66,8 +66,8 @@ func (t *transition) checkSettingsNotRelaxed() {
 	if before.getBool("suspended") && !after.getBool("suspended") && !t.wasExplicitlyRequested("suspended") {
 		t.fail(revocations, "a suspension has ended", "%s", t.slug)
 	}
-	old := t.before.find("schema", schemaURN)
-	current := t.after.find("schema", schemaURN)
+	old := t.before.findResource("schema", schemaURN)
+	current := t.after.findResource("schema", schemaURN)
 	if current != nil && len(current.getObjects("attributes")) < len(old.getObjects("attributes")) && !t.deletedWithoutCopy {
 		t.fail(revocations, "a schema has lost an attribute", "%s", mustEncodeJSON(current))
 	}

@@ -120,37 +120,37 @@ func (t *transition) checkOrganizationUnchanged() {
 
 // checkRemovedUsers checks that users have no access after the identity provider deactivates or deletes them.
 func (t *transition) checkRemovedUsers() {
-	if user := t.before.find("user", t.removed); user != nil {
+	if user := t.before.findResource("user", t.removed); user != nil {
 		t.removedEmails[user.id()] = primaryEmail(user)
-		if slices.ContainsFunc(t.before.filter("user", fieldIs("active", true), fieldIsNot("id", user.id())),
+		if slices.ContainsFunc(t.before.filterResources("user", fieldIs("active", true), fieldIsNot("id", user.id())),
 			emailIs(primaryEmail(user))) {
 			t.removedEmails[user.id()] = "" // Another active user has the same email address and keeps access.
 		}
 	}
 	for id, email := range t.removedEmails {
 		if t.wasExplicitlyRequested(id) ||
-			t.action.operation == "SCIM POST Users" && t.wasExplicitlyRequested(primaryEmail(t.after.find("user", id))) {
+			t.action.operation == "SCIM POST Users" && t.wasExplicitlyRequested(primaryEmail(t.after.findResource("user", id))) {
 			// A SCIM POST can re-create a deleted user.
 			delete(t.removedEmails, id)
 			continue
 		}
 		if slices.ContainsFunc(t.chosen, func(chosen string) bool {
-			return chosen == email || primaryEmail(t.after.find("user", chosen)) == email
+			return chosen == email || primaryEmail(t.after.findResource("user", chosen)) == email
 		}) {
 			t.removedEmails[id], email = "", ""
 		}
-		if user := t.after.find("user", id); user.getBool("active") || hasMoreAccess(user, nil) ||
-			len(t.after.filter("session", fieldIs("user", id))) > 0 {
+		if user := t.after.findResource("user", id); user.getBool("active") || hasMoreAccess(user, nil) ||
+			len(t.after.filterResources("session", fieldIs("user", id))) > 0 {
 			t.fail(leavers, "a user whom the identity provider removed has access", "%s", mustEncodeJSON(user))
 		}
 		if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) != "" {
 			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
 		}
-		if successors := t.after.filter("user", fieldIs("active", true), emailIs(email)); len(successors) > 0 {
+		if successors := t.after.filterResources("user", fieldIs("active", true), emailIs(email)); len(successors) > 0 {
 			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s",
 				mustEncodeJSON(successors))
 		}
-		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
+		if t.deletedWithoutCopy && t.after.findResource("user", id) == nil && t.after.findResource("deleted user", id) == nil {
 			// The region has no record of this user, who was created and removed after the backup was taken. The
 			// organization was then deleted without saving a copy.
 			delete(t.removedEmails, id)
@@ -176,12 +176,12 @@ func (t *transition) checkOwnerChanges() {
 		id := c.id
 		switch {
 		case c.kind == "link" && c.after == "":
-			id = t.before.find("link", c.id).getString("user")
+			id = t.before.findResource("link", c.id).getString("user")
 		case c.kind != "user" && c.kind != "deleted user" || !slices.Contains(ownerFields, c.field):
 			continue
 		}
-		wasOwner, isOwner := t.before.find("user", id)["role"] == "owner" ||
-			t.inactiveOwners[id], t.after.find("user", id)["role"] == "owner"
+		wasOwner, isOwner := t.before.findResource("user", id)["role"] == "owner" ||
+			t.inactiveOwners[id], t.after.findResource("user", id)["role"] == "owner"
 		if wasOwner && !t.actor.mayChangeOwners {
 			t.fail(owners, "an owner was changed without permission", "%s: %v", t.actor.name, c)
 		}
@@ -195,7 +195,7 @@ func (t *transition) checkOwnerChanges() {
 	for _, user := range t.after.allUsers() {
 		if user.getBool("active") && user["deleted"] == nil {
 			delete(t.inactiveOwners, user.id())
-		} else if t.before.find("user", user.id())["role"] == "owner" &&
+		} else if t.before.findResource("user", user.id())["role"] == "owner" &&
 			slices.Contains(rolePreservingOperations, t.action.operation) {
 			t.inactiveOwners[user.id()] = true
 		}

@@ -74,15 +74,15 @@ type violation struct {
 
 func (v *violation) summary() string { return v.guarantee + ", " + v.operation + ": " + v.rule }
 
-// result is the outcome of a run.
-type result struct {
+// runResult is the outcome of a run.
+type runResult struct {
 	violation *violation // nil if all guarantees held
 	steps     int        // number of steps started
 	trace     []string
 	succeeded map[string]int // number of successful requests for each operation
 }
 
-func runSequence(t *testing.T, level uint64, steps []step) (r result) {
+func runSequence(t *testing.T, level uint64, steps []step) (r runResult) {
 	w := newWorld(t, level)
 	defer w.close()
 	defer func() {
@@ -105,7 +105,7 @@ func runSequence(t *testing.T, level uint64, steps []step) (r result) {
 }
 
 // minimizeSteps shortens a failing sequence by removing steps for as long as the same violation still occurs.
-func minimizeSteps(t *testing.T, steps []step, failed result) result {
+func minimizeSteps(t *testing.T, steps []step, failed runResult) runResult {
 	steps = steps[:failed.steps]
 	for size := len(steps) / 2; size > 0; size /= 2 {
 		for i := 0; i+size <= len(steps); {
@@ -131,7 +131,7 @@ type resultTotals struct {
 }
 
 // add records a result and reports whether it contains a new violation.
-func (totals *resultTotals) add(r result) bool {
+func (totals *resultTotals) add(r runResult) bool {
 	totals.mu.Lock()
 	defer totals.mu.Unlock()
 	totals.runs++

@@ -17,7 +17,7 @@ type mirror struct {
 
 // connect creates a new API key for the mirror. The mirror keeps its cursor.
 func (m *mirror) connect(w *world, r *region) {
-	key := w.doAsOperator(r, do.CreateKey.Spec, object{
+	key := w.runAsOperator(r, do.CreateKey.Spec, object{
 		"name": "Mirror", "rights": []string{"events:read", "people:read"}, "attributes": listedAttributes,
 	}).decodeJSON()
 	m.keyID, m.key = key.id(), actor{token: key.getString("key")}

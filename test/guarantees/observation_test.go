@@ -65,7 +65,7 @@ func (w *world) observe(o *organization) *observation {
 	}
 	seen := &observation{resources: map[string][]object{}, facts: map[fact]string{}, access: map[string][]byte{}}
 	for _, list := range observedKinds {
-		body := w.doAsOperator(o.region, list.row, nil, o.id).decodeJSON()
+		body := w.runAsOperator(o.region, list.row, nil, o.id).decodeJSON()
 		if list.field == "" {
 			body["id"] = cmp.Or(body.id(), list.kind)
 			seen.resources[list.kind] = []object{body}
@@ -81,12 +81,12 @@ func (w *world) observe(o *organization) *observation {
 	}
 	for _, user := range seen.resources["user"] {
 		teams, attributes := map[string]any{}, map[string]any{}
-		access := w.doAsOperator(o.region, do.GetUserAccess.Spec, nil, o.id, user.id())
+		access := w.runAsOperator(o.region, do.GetUserAccess.Spec, nil, o.id, user.id())
 		seen.access[user.id()] = access.body
 		for _, team := range access.decodeJSON().getObjects("teams") {
 			teams[team.id()] = team["role"]
 		}
-		for _, attribute := range w.doAsOperator(o.region, do.ListUserAttributes.Spec, nil, o.id,
+		for _, attribute := range w.runAsOperator(o.region, do.ListUserAttributes.Spec, nil, o.id,
 			user.id()).decodeJSON().getObjects("attributes") {
 			attributes[attribute.getString("name")] = attribute["value"]
 		}
@@ -128,7 +128,7 @@ func toSortedJSONArray(set []string) (array []any) {
 
 func (o *observation) organizationRecord() object { return o.resources["organization"][0] }
 
-func (o *observation) filter(kind string, conditions ...func(object) bool) (found []object) {
+func (o *observation) filterResources(kind string, conditions ...func(object) bool) (found []object) {
 	for _, resource := range o.resources[kind] {
 		if !slices.ContainsFunc(conditions, func(holds func(object) bool) bool { return !holds(resource) }) {
 			found = append(found, resource)
@@ -137,8 +137,8 @@ func (o *observation) filter(kind string, conditions ...func(object) bool) (foun
 	return found
 }
 
-// find returns the resource with the given kind and ID, or nil if it does not exist.
-func (o *observation) find(kind, id string) object {
+// findResource returns the resource with the given kind and ID, or nil if it does not exist.
+func (o *observation) findResource(kind, id string) object {
 	for _, resource := range o.resources[kind] {
 		if resource.id() == id {
 			return resource
@@ -177,26 +177,26 @@ func primaryEmail(user object) string {
 	return append(user.getStrings("emails"), "")[0]
 }
 
-// change is a fact that differs between two observations. A value is "" if the fact is absent.
-type change struct {
+// factChange is a fact that differs between two observations. A value is "" if the fact is absent.
+type factChange struct {
 	fact
 	before, after string
 }
 
-func (c change) String() string {
+func (c factChange) String() string {
 	return fmt.Sprintf("%s %s: %s was %s, is %s", c.kind, c.id, c.field, cmp.Or(c.before, "absent"), cmp.Or(c.after, "absent"))
 }
 
 // diffFacts returns the differences between two sets of facts, sorted by kind and field.
-func diffFacts(before, after map[fact]string) (all []change) {
+func diffFacts(before, after map[fact]string) (all []factChange) {
 	keys := maps.Clone(before)
 	maps.Copy(keys, after)
 	for key := range keys {
 		if before[key] != after[key] {
-			all = append(all, change{key, before[key], after[key]})
+			all = append(all, factChange{key, before[key], after[key]})
 		}
 	}
-	slices.SortFunc(all, func(a, b change) int {
+	slices.SortFunc(all, func(a, b factChange) int {
 		return cmp.Or(strings.Compare(a.kind, b.kind), strings.Compare(a.field, b.field), strings.Compare(a.id, b.id))
 	})
 	return all
@@ -220,5 +220,5 @@ func hasMoreAccess(user, other object) bool {
 
 // countUsersWithMoreAccess returns the number of users who have more access in this observation than in the other one.
 func (o *observation) countUsersWithMoreAccess(other *observation) int {
-	return len(o.filter("user", func(user object) bool { return hasMoreAccess(user, other.find("user", user.id())) }))
+	return len(o.filterResources("user", func(user object) bool { return hasMoreAccess(user, other.findResource("user", user.id())) }))
 }

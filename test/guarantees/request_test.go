@@ -48,8 +48,8 @@ func readResponse(received *http.Response, err error) response {
 	return response{received.StatusCode, must(io.ReadAll(received.Body))}
 }
 
-// doAsOperator runs an operation as the operator without checking the guarantees. The operation must succeed.
-func (w *world) doAsOperator(r *region, row api.Spec, body any, ids ...string) response {
+// runAsOperator runs an operation as the operator without checking the guarantees. The operation must succeed.
+func (w *world) runAsOperator(r *region, row api.Spec, body any, ids ...string) response {
 	if row.Method != http.MethodGet {
 		w.succeeded[row.ID]++
 	}
@@ -115,7 +115,7 @@ func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool
 	if sc.randomBool(3) {
 		from = pick(sc, sc.organizations...)
 	}
-	return pick(sc, from.now.filter(kind, conditions...)...)
+	return pick(sc, from.now.filterResources(kind, conditions...)...)
 }
 
 // randomExpiry randomly returns either nil or a time 36 hours in the future.
@@ -136,14 +136,14 @@ func (sc *stepContext) withExplicitChoices(chosen ...string) *stepContext {
 	return sc
 }
 
-// do runs an operation and checks the guarantees. It fills in the organization ID if the path needs one, and uses the
+// runOperation runs an operation and checks the guarantees. It fills in the organization ID if the path needs one, and uses the
 // given IDs for the remaining path parameters. An empty ID means that the organization has no such resource, so no
 // request is sent.
-func (sc *stepContext) do(row api.Spec, body any, ids ...string) response {
-	return sc.doWithQuery(row, "", body, ids...)
+func (sc *stepContext) runOperation(row api.Spec, body any, ids ...string) response {
+	return sc.runOperationWithQuery(row, "", body, ids...)
 }
 
-func (sc *stepContext) doWithQuery(row api.Spec, query string, body any, ids ...string) response {
+func (sc *stepContext) runOperationWithQuery(row api.Spec, query string, body any, ids ...string) response {
 	for _, id := range ids {
 		if id == "" {
 			sc.next = action{}

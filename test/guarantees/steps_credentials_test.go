@@ -9,7 +9,7 @@ import (
 )
 
 func (sc *stepContext) createToken() *credential {
-	created := sc.do(do.CreateScimToken.Spec, object{"name": "IdP"})
+	created := sc.runOperation(do.CreateScimToken.Spec, object{"name": "IdP"})
 	if !created.isSuccess() {
 		return nil
 	}
@@ -22,7 +22,7 @@ func (sc *stepContext) createToken() *credential {
 // createKey creates an API key for the organization with the given space-separated permissions.
 func (sc *stepContext) createKey(permissions string) *credential {
 	name := "key " + permissions
-	created := sc.do(do.CreateOrganizationKey.Spec, object{"name": name, "rights": strings.Fields(permissions)})
+	created := sc.runOperation(do.CreateOrganizationKey.Spec, object{"name": name, "rights": strings.Fields(permissions)})
 	if !created.isSuccess() {
 		return nil
 	}
@@ -34,7 +34,7 @@ func (sc *stepContext) createKey(permissions string) *credential {
 
 // createSetupLink creates a setup link, and opens it in a browser.
 func (sc *stepContext) createSetupLink() *credential {
-	created := sc.do(do.CreateSetupLink.Spec, object{
+	created := sc.runOperation(do.CreateSetupLink.Spec, object{
 		"name": "setup link", "steps": []string{"sign-in", "domains", "directory-sync"},
 	})
 	if !created.isSuccess() {
@@ -48,63 +48,63 @@ func (sc *stepContext) createSetupLink() *credential {
 // credentialSteps lists the steps that create, replace and revoke secrets.
 var credentialSteps = []stepKind{
 	{1, func(sc *stepContext) { sc.createToken() }},
-	{2, func(sc *stepContext) { sc.do(do.RevokeScimToken.Spec, nil, sc.pickResource("token").id()) }},
+	{2, func(sc *stepContext) { sc.runOperation(do.RevokeScimToken.Spec, nil, sc.pickResource("token").id()) }},
 	{2, func(sc *stepContext) {
 		sc.createKey(pick(sc, "people:write", "teams:write", "organizations:write", "keys:write"))
 	}},
 	{2, func(sc *stepContext) {
-		sc.doWithQuery(do.RevokeOrganizationKey.Spec, pick(sc, "", "?cascade=true"), nil, sc.pickResource("key").id())
+		sc.runOperationWithQuery(do.RevokeOrganizationKey.Spec, pick(sc, "", "?cascade=true"), nil, sc.pickResource("key").id())
 	}},
 	{1, func(sc *stepContext) {
 		if link := sc.createSetupLink(); link != nil && sc.randomBool(60) {
-			sc.do(do.RevokeSetupLink.Spec, nil, link.id)
+			sc.runOperation(do.RevokeSetupLink.Spec, nil, link.id)
 		}
 	}},
 	{2, func(sc *stepContext) {
-		id := sc.do(do.CreateScimClient.Spec,
+		id := sc.runOperation(do.CreateScimClient.Spec,
 			object{"name": "Okta", "redirect_uris": []string{sc.receiver.URL}}).decodeJSON().id()
-		sc.do(do.ApproveScimClient.Spec, nil, id)
+		sc.runOperation(do.ApproveScimClient.Spec, nil, id)
 		if sc.randomBool(60) {
-			sc.do(do.DeleteScimClient.Spec, nil, id)
+			sc.runOperation(do.DeleteScimClient.Spec, nil, id)
 		}
 	}},
 	{3, func(sc *stepContext) {
 		connection := sc.pickResource("connection")
 		sc.unique++
 		secret := fmt.Sprint("secret-", sc.unique)
-		if sc.do(do.RotateSecret.Spec, object{"client_secret": secret}, connection.id()).isSuccess() {
+		if sc.runOperation(do.RotateSecret.Spec, object{"client_secret": secret}, connection.id()).isSuccess() {
 			sc.registerClient(connection, secret)
 			sc.recordNewSecret(connection.id(), secret)
-			if sc.randomBool(80) && sc.do(do.DropPreviousSecret.Spec, nil, connection.id()).isSuccess() {
+			if sc.randomBool(80) && sc.runOperation(do.DropPreviousSecret.Spec, nil, connection.id()).isSuccess() {
 				sc.retireOldSecrets(connection.id())
 			}
 		}
 	}},
 	{1, func(sc *stepContext) {
-		if created := sc.do(do.CreateWebhook.Spec, object{"name": "Hook", "url": sc.receiver.URL}); created.isSuccess() {
+		if created := sc.runOperation(do.CreateWebhook.Spec, object{"name": "Hook", "url": sc.receiver.URL}); created.isSuccess() {
 			sc.recordNewSecret(created.decodeJSON().id(), created.decodeJSON().getString("secret"))
 		}
 	}},
 	{1, func(sc *stepContext) {
 		id := sc.pickResource("webhook").id()
-		sc.do(do.UpdateWebhook.Spec, object{
+		sc.runOperation(do.UpdateWebhook.Spec, object{
 			"attributes": pick(sc, listedAttributes, []string{}), "paused": sc.randomBool(30),
 		}, id)
-		sc.doWithQuery(do.ReplayWebhook.Spec, "?after=latest", nil, id)
-		sc.do(do.TestWebhook.Spec, nil, id)
+		sc.runOperationWithQuery(do.ReplayWebhook.Spec, "?after=latest", nil, id)
+		sc.runOperation(do.TestWebhook.Spec, nil, id)
 	}},
 	{3, func(sc *stepContext) {
 		id := sc.pickResource("webhook").id()
-		if rotated := sc.do(do.RotateWebhookSecret.Spec, nil, id); rotated.isSuccess() {
+		if rotated := sc.runOperation(do.RotateWebhookSecret.Spec, nil, id); rotated.isSuccess() {
 			sc.recordNewSecret(id, rotated.decodeJSON().getString("secret"))
-			if sc.randomBool(80) && sc.do(do.FinishWebhookRotation.Spec, nil, id).isSuccess() {
+			if sc.randomBool(80) && sc.runOperation(do.FinishWebhookRotation.Spec, nil, id).isSuccess() {
 				sc.retireOldSecrets(id)
 			}
 		}
 	}},
-	{1, func(sc *stepContext) { sc.do(do.DeleteWebhook.Spec, nil, sc.pickResource("webhook").id()) }},
+	{1, func(sc *stepContext) { sc.runOperation(do.DeleteWebhook.Spec, nil, sc.pickResource("webhook").id()) }},
 	{2, func(sc *stepContext) { // The mirror gets a new API key the next time it reads the feed.
-		if m := &sc.region.mirror; sc.do(do.RevokeKey.Spec, nil, m.keyID).isSuccess() {
+		if m := &sc.region.mirror; sc.runOperation(do.RevokeKey.Spec, nil, m.keyID).isSuccess() {
 			m.keyID = ""
 		}
 	}},

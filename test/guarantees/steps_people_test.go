@@ -40,92 +40,92 @@ var peopleSteps = []stepKind{
 		invitation := object{
 			"email": email, "role": pick(sc, roles...), "confirm": sc.randomBool(30), "expires_at": sc.randomExpiry(),
 		}
-		if invited := sc.withExplicitChoices(email).do(do.InviteUser.Spec, invitation); invited.isSuccess() &&
+		if invited := sc.withExplicitChoices(email).runOperation(do.InviteUser.Spec, invitation); invited.isSuccess() &&
 			sc.randomBool(30) {
 			sc.advanceClock(time.Minute) // An invitation can be sent at most once a minute.
-			sc.newSubstep().do(do.SendInvitation.Spec, object{}, invited.decodeJSON().id())
+			sc.newSubstep().runOperation(do.SendInvitation.Spec, object{}, invited.decodeJSON().id())
 		}
 	}},
 	{3, func(sc *stepContext) {
 		user := sc.pickUnmanagedUser()
 		email := pick(sc, sc.personOf(user).otherEmail(), sc.pickPerson().email())
-		sc.withExplicitChoices(email).do(do.UpdateUser.Spec, object{"email": email}, user.id())
+		sc.withExplicitChoices(email).runOperation(do.UpdateUser.Spec, object{"email": email}, user.id())
 	}},
 	{1, func(sc *stepContext) {
 		user := sc.pickUnmanagedUser()
-		sc.do(do.UpdateUser.Spec, object{"display_name": "Renamed " + sc.personOf(user).marker()}, user.id())
+		sc.runOperation(do.UpdateUser.Spec, object{"display_name": "Renamed " + sc.personOf(user).marker()}, user.id())
 	}},
 	{2, func(sc *stepContext) {
 		user := sc.pickUser()
-		sc.withExplicitChoices(user.id()).do(do.UpdateUser.Spec, object{"active": !user.getBool("active")}, user.id())
+		sc.withExplicitChoices(user.id()).runOperation(do.UpdateUser.Spec, object{"active": !user.getBool("active")}, user.id())
 	}},
 	{4, func(sc *stepContext) {
-		sc.doWithQuery(do.DeleteUser.Spec, pick(sc, "", "", "?erase=true"), nil, sc.pickUnmanagedUser().id())
+		sc.runOperationWithQuery(do.DeleteUser.Spec, pick(sc, "", "", "?erase=true"), nil, sc.pickUnmanagedUser().id())
 	}},
 	{4, func(sc *stepContext) {
 		id := sc.pickResource("deleted user").id()
-		sc.withExplicitChoices(id).do(do.RestoreUser.Spec, nil, id)
+		sc.withExplicitChoices(id).runOperation(do.RestoreUser.Spec, nil, id)
 	}},
-	{5, func(sc *stepContext) { sc.do(do.EraseUser.Spec, nil, sc.pickResource("deleted user").id()) }},
+	{5, func(sc *stepContext) { sc.runOperation(do.EraseUser.Spec, nil, sc.pickResource("deleted user").id()) }},
 	{3, func(sc *stepContext) {
 		id := sc.pickUser().id()
-		if sc.do(do.ConvertUsers.Spec, object{"ids": []string{id}, "to": pick(sc, "scim", "invited")}).isSuccess() {
+		if sc.runOperation(do.ConvertUsers.Spec, object{"ids": []string{id}, "to": pick(sc, "scim", "invited")}).isSuccess() {
 			sc.converted[id] = true
 		}
 	}},
 	{1, func(sc *stepContext) {
 		user := sc.pickUser()
-		sc.do(do.PutReferenceIds.Spec, object{
+		sc.runOperation(do.PutReferenceIds.Spec, object{
 			"users": []object{{"id": user.id(), "reference_id": sc.personOf(user).referenceID()}},
 		})
 	}},
 	{5, func(sc *stepContext) {
-		sc.do(do.GiveRole.Spec, object{"expires_at": sc.randomExpiry()}, sc.pickUser().id(), pick(sc, roles...))
+		sc.runOperation(do.GiveRole.Spec, object{"expires_at": sc.randomExpiry()}, sc.pickUser().id(), pick(sc, roles...))
 	}},
 	{3, func(sc *stepContext) {
 		user := sc.pickUser()
-		sc.do(do.TakeRole.Spec, nil, user.id(), pick(sc, append(user.getStrings("roles"), user.getString("role"))...))
+		sc.runOperation(do.TakeRole.Spec, nil, user.id(), pick(sc, append(user.getStrings("roles"), user.getString("role"))...))
 	}},
-	{2, func(sc *stepContext) { sc.do(do.CreateTeam.Spec, object{"name": pick(sc, teamNames...)}) }},
+	{2, func(sc *stepContext) { sc.runOperation(do.CreateTeam.Spec, object{"name": pick(sc, teamNames...)}) }},
 	{1, func(sc *stepContext) {
-		sc.do(do.UpdateTeam.Spec, object{"name": pick(sc, teamNames...)}, sc.pickManualTeam().id())
+		sc.runOperation(do.UpdateTeam.Spec, object{"name": pick(sc, teamNames...)}, sc.pickManualTeam().id())
 	}},
-	{1, func(sc *stepContext) { sc.do(do.DeleteTeam.Spec, nil, sc.pickManualTeam().id()) }},
+	{1, func(sc *stepContext) { sc.runOperation(do.DeleteTeam.Spec, nil, sc.pickManualTeam().id()) }},
 	{4, func(sc *stepContext) {
 		team, user := sc.pickResource("team").id(), sc.pickUser().id()
-		sc.do(do.PutTeamMember.Spec, object{"role": pick(sc, "member", "administrator"), "expires_at": sc.randomExpiry()},
+		sc.runOperation(do.PutTeamMember.Spec, object{"role": pick(sc, "member", "administrator"), "expires_at": sc.randomExpiry()},
 			team, user)
 		if sc.randomBool(30) {
-			sc.newSubstep().do(do.RemoveTeamMember.Spec, nil, team, user)
+			sc.newSubstep().runOperation(do.RemoveTeamMember.Spec, nil, team, user)
 		}
 	}},
 	{3, func(sc *stepContext) {
 		loss := sc.pickFromList(operationPath(do.ListLosses.Spec, sc.id), "losses").id()
-		if sc.do(do.RestoreLoss.Spec, object{}, loss).isSuccess() && sc.randomBool(50) {
-			sc.do(do.EndLossRestoration.Spec, nil, loss)
+		if sc.runOperation(do.RestoreLoss.Spec, object{}, loss).isSuccess() && sc.randomBool(50) {
+			sc.runOperation(do.EndLossRestoration.Spec, nil, loss)
 		}
 	}},
 	{2, func(sc *stepContext) {
 		link := sc.pickResource("link")
 		if sc.randomBool(50) {
-			sc.do(do.DeleteLink.Spec, nil, link.getString("user"), link.id())
+			sc.runOperation(do.DeleteLink.Spec, nil, link.getString("user"), link.id())
 		} else {
-			sc.do(do.DeleteLinks.Spec, nil, link.getString("user"))
+			sc.runOperation(do.DeleteLinks.Spec, nil, link.getString("user"))
 		}
 	}},
 	{1, func(sc *stepContext) {
-		sc.do(do.EndSession.Spec, nil, sc.pickResource("session").id())
-		sc.do(do.EndUserSessions.Spec, nil, sc.pickUser().id())
-		sc.do(do.EndAllSessions.Spec, nil)
+		sc.runOperation(do.EndSession.Spec, nil, sc.pickResource("session").id())
+		sc.runOperation(do.EndUserSessions.Spec, nil, sc.pickUser().id())
+		sc.runOperation(do.EndAllSessions.Spec, nil)
 	}},
 	{1, func(sc *stepContext) {
 		if sc.actAsUser() {
-			sc.do(do.PutOwnPhone.Spec, object{"number": "+15550100199"})
-			sc.do(do.DeleteOwnPhone.Spec, nil)
-			sc.do(do.EndOtherSessions.Spec, nil)
+			sc.runOperation(do.PutOwnPhone.Spec, object{"number": "+15550100199"})
+			sc.runOperation(do.DeleteOwnPhone.Spec, nil)
+			sc.runOperation(do.EndOtherSessions.Spec, nil)
 			own := sc.send(sc.region, sc.actor, http.MethodGet, do.ListOwnSessions.Path,
 				nil).decodeJSON().getObjects("sessions")
-			sc.do(do.EndOwnSession.Spec, nil, pick(sc, own...).id())
+			sc.runOperation(do.EndOwnSession.Spec, nil, pick(sc, own...).id())
 		}
 	}},
 }

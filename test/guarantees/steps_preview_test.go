@@ -14,7 +14,7 @@ func (sc *stepContext) runPreview(row api.Spec, body any, ids ...string) respons
 		sc.actor = sc.chooseActor(row)
 	}
 	before, deleted := sc.now, sc.deleted
-	predicted := sc.do(row, body, ids...)
+	predicted := sc.runOperation(row, body, ids...)
 	if changed := diffFacts(before.facts, sc.now.facts); len(changed) > 0 || deleted != sc.deleted {
 		sc.fail(previews, "a preview changed something", "%v", changed)
 	}
@@ -46,7 +46,7 @@ func (sc *stepContext) changeGroupMappings() {
 	if settings["confirm"] = "owner"; predicted.isSuccess() {
 		settings["preview"] = predicted.decodeJSON()["preview"]
 	}
-	actual := sc.do(do.PutAccess.Spec, settings)
+	actual := sc.runOperation(do.PutAccess.Spec, settings)
 	if actual.isSuccess() != predicted.isSuccess() && (actual.isSuccess() || actual.status == http.StatusForbidden) &&
 		sc.actor.browser != nil {
 		sc.fail(previews, "the preview and the change have different permissions", "%s, then %s", predicted.body, actual.body)
@@ -59,7 +59,7 @@ func (sc *stepContext) changeGroupMappings() {
 func (sc *stepContext) renameUsers() {
 	predicted := sc.runPreview(do.RenameUsers.Spec, object{"dry_run": true})
 	before := sc.now
-	actual := sc.do(do.RenameUsers.Spec, object{"dry_run": false})
+	actual := sc.runOperation(do.RenameUsers.Spec, object{"dry_run": false})
 	if !predicted.isSuccess() {
 		return
 	}
@@ -86,13 +86,13 @@ func (sc *stepContext) renameUsers() {
 func (sc *stepContext) disableConnection() {
 	id := sc.pickResource("connection", fieldIs("enabled", true)).id()
 	canSignIn := func(user object) bool { return sc.newSubstep().signIn(primaryEmail(user)) == user.id() }
-	admitted := sc.now.filter("user", fieldIs("source", "scim"), fieldIs("active", true), canSignIn)
+	admitted := sc.now.filterResources("user", fieldIs("source", "scim"), fieldIs("active", true), canSignIn)
 	predicted := sc.withActor(operator).runPreview(do.PreviewSignIn.Spec, object{"disable_connection": id})
-	if !predicted.isSuccess() || !sc.do(do.DisableConnection.Spec, nil, id).isSuccess() {
+	if !predicted.isSuccess() || !sc.runOperation(do.DisableConnection.Spec, nil, id).isSuccess() {
 		return
 	}
 	for _, user := range admitted {
-		if len(sc.now.filter("link", fieldIs("user", user.id()))) > 1 {
+		if len(sc.now.filterResources("link", fieldIs("user", user.id()))) > 1 {
 			continue // The user can also sign in through another connection's direct link, which canSignIn does not try.
 		}
 		listed := slices.ContainsFunc(predicted.decodeJSON().getObjects("people"), func(p object) bool {
@@ -104,14 +104,14 @@ func (sc *stepContext) disableConnection() {
 		}
 	}
 	if sc.randomBool(70) {
-		sc.withExplicitChoices(id).do(do.EnableConnection.Spec, nil, id)
+		sc.withExplicitChoices(id).runOperation(do.EnableConnection.Spec, nil, id)
 	}
 }
 
 // previewSteps lists the steps that preview an operation, run it, and compare the results.
 var previewSteps = []stepKind{
 	{4, (*stepContext).changeGroupMappings},
-	{1, func(sc *stepContext) { sc.do(do.TakeOverGroups.Spec, object{}) }},
+	{1, func(sc *stepContext) { sc.runOperation(do.TakeOverGroups.Spec, object{}) }},
 	{2, (*stepContext).renameUsers},
 	{1, (*stepContext).disableConnection},
 }

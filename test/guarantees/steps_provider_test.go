@@ -105,7 +105,7 @@ var providerSteps = []stepKind{
 			p.scimResource(sc.rng.IntN(4)))
 	}},
 	{5, func(sc *stepContext) {
-		user := pick(sc, sc.now.filter("user", fieldIs("source", "scim"))...)
+		user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
 		sc.next.removed = user.id()
 		sc.callSCIM(http.MethodPatch, "Users", user.id(),
 			newPatch(replaceOp("active", false), replaceOp("title", "title."+sc.personOf(user).marker()+"left")))
@@ -115,7 +115,7 @@ var providerSteps = []stepKind{
 		sc.withExplicitChoices(id).callSCIM(http.MethodPatch, "Users", id, newPatch(replaceOp("active", true)))
 	}},
 	{1, func(sc *stepContext) { // The request fails, and the sync log keeps its body.
-		user := pick(sc, sc.now.filter("user", fieldIs("source", "scim"))...)
+		user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
 		sc.callSCIM(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", "maybe "+sc.personOf(user).marker())))
 	}},
 	{5, func(sc *stepContext) {
@@ -126,7 +126,7 @@ var providerSteps = []stepKind{
 		sc.callSCIM(http.MethodPost, "Groups", "", newGroup(pick(sc, groupNames...), []object{}))
 	}},
 	{4, func(sc *stepContext) {
-		user := pick(sc, sc.now.filter("user", fieldIs("source", "scim"))...)
+		user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
 		members := []object{{"value": user.id(), "display": user.getString("display_name")}}
 		sc.callSCIM(http.MethodPatch, "Groups", sc.pickResource("group").id(), newPatch(object{
 			"op": pick(sc, "add", "add", "remove"), "path": "members", "value": members,

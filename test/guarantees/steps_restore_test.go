@@ -39,7 +39,7 @@ func (sc *stepContext) previewAndRestore(request object, also []string) object {
 	sc.withActor(operator)
 	predicted := sc.runPreview(do.PreviewRecovery.Spec, request)
 	before, wasDeleted := sc.now, sc.deleted
-	actual := sc.withExplicitChoices(also...).do(do.RecoverOrganization.Spec, request)
+	actual := sc.withExplicitChoices(also...).runOperation(do.RecoverOrganization.Spec, request)
 	if predicted.status != actual.status {
 		sc.fail(previews, "the preview and the restore have different statuses", "%s, then %s", predicted.body, actual.body)
 	}
@@ -55,13 +55,13 @@ func (sc *stepContext) previewAndRestore(request object, also []string) object {
 	if !wasDeleted {
 		sc.checkPredictedCounts(predicted.decodeJSON(), before)
 		sc.checkPreviewListsAllChanges(predicted.decodeJSON(), before)
-		sc.checkNewValues(predicted.decodeJSON())
+		sc.checkPredictedValues(predicted.decodeJSON())
 	}
 	return actual.decodeJSON()
 }
 
 // isDerivedChange reports whether a change can be a side effect of a change to another resource.
-func isDerivedChange(c change) bool {
+func isDerivedChange(c factChange) bool {
 	return slices.Contains([]string{"session", "link", "group", "team", "deleted user"}, c.kind) ||
 		c.kind == "user" && slices.Contains([]string{"role", "roles", "teams"}, c.field) ||
 		// Group mappings contain the names of groups and teams, so they change when those are renamed.
@@ -86,9 +86,9 @@ func (sc *stepContext) checkPreviewListsAllChanges(predicted object, before *obs
 	}
 }
 
-// checkNewValues compares the new values in a preview with the observed values. Only fields that have the same name in
+// checkPredictedValues compares the new values in a preview with the observed values. Only fields that have the same name in
 // both are compared.
-func (sc *stepContext) checkNewValues(predicted object) {
+func (sc *stepContext) checkPredictedValues(predicted object) {
 	announced := map[fact]string{}
 	for _, step := range predicted.getObjects("steps") {
 		for _, field := range step.getObjects("fields") {
@@ -101,7 +101,7 @@ func (sc *stepContext) checkNewValues(predicted object) {
 	}
 	for f, want := range announced {
 		for _, kind := range []string{"user", "connection"} {
-			if resource := sc.now.find(kind, f.id); resource != nil && fmt.Sprint(resource[f.field]) != want {
+			if resource := sc.now.findResource(kind, f.id); resource != nil && fmt.Sprint(resource[f.field]) != want {
 				sc.fail(previews, "the preview predicted a different "+f.field, "%s has %v, predicted: %q", f.id,
 					resource[f.field], want)
 			}
@@ -143,7 +143,7 @@ func (sc *stepContext) findTemporaryAccessIDs(before *observation) map[string]bo
 		restored := bytes.Contains(before.access[user.id()], []byte(`"loss_id"`))
 		ids[user.id()] = restored
 		for team := range user.getObject("teams") {
-			if restored || sc.converted[user.id()] && sc.now.find("team", team) == nil {
+			if restored || sc.converted[user.id()] && sc.now.findResource("team", team) == nil {
 				ids[user.id()], ids[team] = true, true
 			}
 		}
@@ -152,21 +152,21 @@ func (sc *stepContext) findTemporaryAccessIDs(before *observation) map[string]bo
 }
 
 // mayRemainAfterUndo reports whether a change may remain after an undo. These cases are listed in docs/backup.md.
-func mayRemainAfterUndo(c change, before, after *observation, temporary map[string]bool) bool {
+func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[string]bool) bool {
 	affectsAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) ||
 		c.kind == "team" && c.after == ""
 	if affectsAccess && temporary[c.id] && after.countUsersWithMoreAccess(before) == 0 {
 		// Temporary access is never restored once it has ended.
 		return true
 	}
-	user := before.find(c.kind, c.id)
-	shared := len(before.filter("user", emailIs(primaryEmail(user)), fieldIsNot("id", c.id))) > 0
+	user := before.findResource(c.kind, c.id)
+	shared := len(before.filterResources("user", emailIs(primaryEmail(user)), fieldIsNot("id", c.id))) > 0
 	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
 		return true // An email address cannot be restored if another user has it.
 	}
 	if c.field == "invitation" && c.before != "" && c.after != "" { // Changing the email address resends the invitation.
-		return before.find(c.kind,
-			c.id).getObject("invitation")["expires_at"] == after.find(c.kind, c.id).getObject("invitation")["expires_at"]
+		return before.findResource(c.kind,
+			c.id).getObject("invitation")["expires_at"] == after.findResource(c.kind, c.id).getObject("invitation")["expires_at"]
 	}
 	switch c.kind {
 	case "session", "link": // Sessions and links end when their user or connection is removed, and are never restored.
@@ -193,7 +193,7 @@ func (sc *stepContext) deleteOrganization() {
 		sc.trace = append(sc.trace, "the backup location is full during the next request")
 	}
 	sc.region.location.setFull(full)
-	deleted := sc.do(do.DeleteOrganization.Spec, nil)
+	deleted := sc.runOperation(do.DeleteOrganization.Spec, nil)
 	sc.region.location.setFull(false)
 	if sc.actor == operator {
 		sc.requireSuccess(deleted)
@@ -220,7 +220,7 @@ func (sc *stepContext) restoreDeletedOrganization() {
 		}
 	}
 	for _, user := range before.resources["user"] {
-		if sc.now.find("user", user.id()) == nil && !lossy &&
+		if sc.now.findResource("user", user.id()) == nil && !lossy &&
 			!before.newExpiryPredicate(sc.clock.Now())(user.getObject("invitation")) {
 			sc.fail(previews, "undoing a deletion lost a user", "%s", mustEncodeJSON(user))
 		}
@@ -229,17 +229,17 @@ func (sc *stepContext) restoreDeletedOrganization() {
 
 // isCausedByExpiry reports whether a change can be explained by something that expired after the given observation was
 // made.
-func (sc *stepContext) isCausedByExpiry(c change, before *observation) bool {
+func (sc *stepContext) isCausedByExpiry(c factChange, before *observation) bool {
 	expired := before.newExpiryPredicate(sc.clock.Now())
 	switch c.kind {
 	case "team":
-		return slices.ContainsFunc(before.filter("user", expired), func(user object) bool {
+		return slices.ContainsFunc(before.filterResources("user", expired), func(user object) bool {
 			return user.getObject("teams")[c.id] != nil
 		})
 	case "link":
-		return expired(before.find("user", before.find("link", c.id).getString("user")))
+		return expired(before.findResource("user", before.findResource("link", c.id).getString("user")))
 	}
-	return expired(before.find(c.kind, c.id))
+	return expired(before.findResource(c.kind, c.id))
 }
 
 func (sc *stepContext) takeBackup() {

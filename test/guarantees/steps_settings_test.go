@@ -30,7 +30,7 @@ func (w *world) registerClient(connection object, secret string) {
 // unusedDomain returns a domain that has no connection. If every domain has one, it returns the first domain.
 func (sc *stepContext) unusedDomain() string {
 	for _, domain := range sc.domains() {
-		if len(sc.now.filter("connection", func(c object) bool {
+		if len(sc.now.filterResources("connection", func(c object) bool {
 			return mustEncodeJSON(c["domains"]) == mustEncodeJSON([]string{domain})
 		})) == 0 {
 			return domain
@@ -40,13 +40,13 @@ func (sc *stepContext) unusedDomain() string {
 }
 
 func (sc *stepContext) updateOrganization(field string, change object) {
-	sc.withExplicitChoices(field).do(do.UpdateOrganization.Spec, change)
+	sc.withExplicitChoices(field).runOperation(do.UpdateOrganization.Spec, change)
 }
 
-// requestConnection requests a change to a connection, and then completes the review of that request.
-func (sc *stepContext) requestConnection() {
+// requestAndReviewConnectionChange requests a change to a connection, and then completes the review of that request.
+func (sc *stepContext) requestAndReviewConnectionChange() {
 	connection := pick(sc, sc.now.resources["connection"]...)
-	created := sc.newSubstep().do(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
+	created := sc.newSubstep().runOperation(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
 	id := created.decodeJSON().id()
 	version := created.decodeJSON()["version"]
 	advance := func(row api.Spec, body object) bool {
@@ -55,7 +55,7 @@ func (sc *stepContext) requestConnection() {
 		if row.ID == do.ActivateConnectionRequest.ID || row.ID == do.EnableConnectionRequest.ID {
 			s.withExplicitChoices(connection.id())
 		}
-		done := s.do(row, body, id)
+		done := s.runOperation(row, body, id)
 		version = done.decodeJSON()["version"]
 		return done.isSuccess()
 	}
@@ -65,7 +65,7 @@ func (sc *stepContext) requestConnection() {
 	}
 	if sc.randomBool(50) {
 		advance(pick(sc, do.WithdrawConnectionRequest.Spec, do.ReturnConnectionRequest.Spec), object{"note": "Not yet."})
-		sc.newSubstep().do(do.DeleteConnectionRequest.Spec, nil, id)
+		sc.newSubstep().runOperation(do.DeleteConnectionRequest.Spec, nil, id)
 		return
 	}
 	_ = advance(do.ApproveConnectionRequest.Spec, object{}) && advance(do.ActivateConnectionRequest.Spec, object{}) &&
@@ -76,17 +76,17 @@ func (sc *stepContext) requestConnection() {
 // sync again, and completes the review of that request.
 func (sc *stepContext) restartDirectorySync() {
 	sc.withActor(operator).updateOrganization("scim", object{"scim": "off"})
-	sc.newSubstep().do(do.DeleteGroup.Spec, nil, sc.pickResource("group").id())
-	sc.newSubstep().do(do.DeleteUser.Spec, nil, sc.pickProvisionedUser().id())
-	sc.do(do.RequestDirectorySync.Spec, nil)
+	sc.newSubstep().runOperation(do.DeleteGroup.Spec, nil, sc.pickResource("group").id())
+	sc.newSubstep().runOperation(do.DeleteUser.Spec, nil, sc.pickProvisionedUser().id())
+	sc.runOperation(do.RequestDirectorySync.Spec, nil)
 	if sc.randomBool(50) {
-		sc.do(do.WithdrawDirectorySync.Spec, nil)
+		sc.runOperation(do.WithdrawDirectorySync.Spec, nil)
 	} else {
-		sc.do(do.ReturnDirectorySync.Spec, object{"note": "Not yet."})
+		sc.runOperation(do.ReturnDirectorySync.Spec, object{"note": "Not yet."})
 	}
-	sc.do(do.RequestDirectorySync.Spec, nil)
-	sc.do(do.ApproveDirectorySync.Spec, object{})
-	if !sc.do(do.ActivateDirectorySync.Spec, nil).isSuccess() {
+	sc.runOperation(do.RequestDirectorySync.Spec, nil)
+	sc.runOperation(do.ApproveDirectorySync.Spec, object{})
+	if !sc.runOperation(do.ActivateDirectorySync.Spec, nil).isSuccess() {
 		sc.updateOrganization("scim", object{"scim": "active"})
 	}
 }
@@ -97,7 +97,7 @@ func (sc *stepContext) changeRegionWideResources() {
 	sc.operation = "changing the region"
 	sc.trace = append(sc.trace, "the operator changes the applications, roles and settings of "+sc.region.ID)
 	admin := func(row api.Spec, body any, ids ...string) object {
-		return sc.doAsOperator(sc.region, row, body, ids...).decodeJSON()
+		return sc.runAsOperator(sc.region, row, body, ids...).decodeJSON()
 	}
 	application := admin(do.CreateApplication.Spec, object{"name": "Wiki", "redirect_uris": []string{sc.receiver.URL}}).id()
 	admin(do.UpdateApplication.Spec, object{"attributes": listedAttributes}, application)
@@ -121,55 +121,63 @@ var settingSteps = []stepKind{
 	{2, func(sc *stepContext) {
 		sc.updateOrganization("sign_in.require_sso", object{"sign_in": object{"require_sso": sc.randomBool(70)}})
 	}},
-	{1, func(sc *stepContext) { sc.withExplicitChoices("sign_in.require_sso").do(do.StopRequiringSSO.Spec, nil) }},
+	{1, func(sc *stepContext) {
+		sc.withExplicitChoices("sign_in.require_sso").runOperation(do.StopRequiringSSO.Spec, nil)
+	}},
 	{1, func(sc *stepContext) { sc.updateOrganization("suspended", object{"suspended": sc.randomBool(40)}) }},
 	{1, func(sc *stepContext) {
 		sc.updateOrganization("name", object{
 			"name": pick(sc, "acme", "globex", "initech"), "delete_policy": pick(sc, "delete", "deactivate"),
 		})
 	}},
-	{2, func(sc *stepContext) { sc.do(do.PutSchema.Spec, newExtensionSchema(1+sc.rng.IntN(3)), schemaURN) }},
+	{2, func(sc *stepContext) {
+		sc.runOperation(do.PutSchema.Spec, newExtensionSchema(1+sc.rng.IntN(3)), schemaURN)
+	}},
 	{1, func(sc *stepContext) {
 		unused := newExtensionSchema(1)
 		unused["id"] = "urn:example:unused"
-		if sc.do(do.PutSchema.Spec, unused, unused.id()).isSuccess() && sc.randomBool(70) {
-			sc.do(do.DeleteSchema.Spec, nil, unused.id())
+		if sc.runOperation(do.PutSchema.Spec, unused, unused.id()).isSuccess() && sc.randomBool(70) {
+			sc.runOperation(do.DeleteSchema.Spec, nil, unused.id())
 		}
 	}},
 	{1, func(sc *stepContext) {
-		if sc.do(do.UpdateBrand.Spec, object{"name": pick(sc, "Harbor", "Summit")}).isSuccess() && sc.randomBool(50) {
-			sc.do(do.DeleteBrand.Spec, nil)
+		if sc.runOperation(do.UpdateBrand.Spec, object{"name": pick(sc, "Harbor", "Summit")}).isSuccess() && sc.randomBool(50) {
+			sc.runOperation(do.DeleteBrand.Spec, nil)
 		}
 	}},
 	{1, func(sc *stepContext) {
 		domain := sc.slug + "-new.example"
-		sc.do(do.ClaimDomain.Spec, object{"name": domain})
-		sc.do(do.VerifyDomain.Spec, nil, domain)
+		sc.runOperation(do.ClaimDomain.Spec, object{"name": domain})
+		sc.runOperation(do.VerifyDomain.Spec, nil, domain)
 		if sc.randomBool(50) {
-			sc.do(do.DeleteDomain.Spec, nil, domain)
+			sc.runOperation(do.DeleteDomain.Spec, nil, domain)
 		}
 	}},
 	{2, func(sc *stepContext) {
 		request := sc.newConnectionBody(sc.unusedDomain(), sc.randomBool(50))
-		if created := sc.do(do.CreateConnection.Spec, request); created.isSuccess() {
+		if created := sc.runOperation(do.CreateConnection.Spec, request); created.isSuccess() {
 			sc.registerClient(created.decodeJSON(), request.getString("client_secret"))
 			sc.recordNewSecret(created.decodeJSON().id(), request.getString("client_secret"))
 		}
 	}},
 	{2, func(sc *stepContext) {
 		connection := sc.pickResource("connection")
-		sc.do(do.ReplaceConnection.Spec, object{
+		sc.runOperation(do.ReplaceConnection.Spec, object{
 			"issuer": connection["issuer"], "client_id": connection["client_id"], "auth_method": connection["auth_method"],
 			"domains": connection["domains"], "enabled": connection["enabled"], "just_in_time": sc.randomBool(70),
 		}, connection.id())
 	}},
-	{2, func(sc *stepContext) { sc.do(do.DisableConnection.Spec, nil, sc.pickResource("connection").id()) }},
+	{2, func(sc *stepContext) {
+		sc.runOperation(do.DisableConnection.Spec, nil, sc.pickResource("connection").id())
+	}},
 	{2, func(sc *stepContext) {
 		id := sc.pickResource("connection", fieldIs("enabled", false)).id()
-		sc.withExplicitChoices(id).do(do.EnableConnection.Spec, nil, id)
+		sc.withExplicitChoices(id).runOperation(do.EnableConnection.Spec, nil, id)
 	}},
-	{1, func(sc *stepContext) { sc.do(do.DeleteConnection.Spec, nil, sc.pickResource("connection").id()) }},
-	{2, (*stepContext).requestConnection},
+	{1, func(sc *stepContext) {
+		sc.runOperation(do.DeleteConnection.Spec, nil, sc.pickResource("connection").id())
+	}},
+	{2, (*stepContext).requestAndReviewConnectionChange},
 	{1, (*stepContext).restartDirectorySync},
 	{1, (*stepContext).changeRegionWideResources},
 	{1, func(sc *stepContext) {

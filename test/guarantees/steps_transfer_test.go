@@ -10,7 +10,7 @@ import (
 func (sc *stepContext) uploadArchive(archive response, to *region) object {
 	envelopes := sc.requireSuccess(archive).decodeJSONLines()
 	for _, part := range envelopes[:len(envelopes)-1] {
-		sc.doAsOperator(to, do.AddArchivePart.Spec, part)
+		sc.runAsOperator(to, do.AddArchivePart.Spec, part)
 	}
 	return envelopes[len(envelopes)-1]
 }
@@ -18,30 +18,30 @@ func (sc *stepContext) uploadArchive(archive response, to *region) object {
 // moveOrganization moves the organization to the other region, or cancels the move partway through.
 func (sc *stepContext) moveOrganization() {
 	from, to := sc.region, sc.otherRegion(sc.region)
-	sc.requireSuccess(sc.withActor(operator).do(do.RequestMove.Spec,
-		sc.doAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()))
+	sc.requireSuccess(sc.withActor(operator).runOperation(do.RequestMove.Spec,
+		sc.runAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()))
 	consent := object{"region": to.ID}
-	if !sc.newSubstep().do(do.ConsentToMove.Spec, consent).isSuccess() {
+	if !sc.newSubstep().runOperation(do.ConsentToMove.Spec, consent).isSuccess() {
 		if owner := sc.findSignedInActor("owner"); owner == nil ||
-			!sc.newSubstep().withActor(owner).do(do.ConsentToMove.Spec, consent).isSuccess() {
-			sc.requireSuccess(sc.do(do.CancelMove.Spec, nil))
+			!sc.newSubstep().withActor(owner).runOperation(do.ConsentToMove.Spec, consent).isSuccess() {
+			sc.requireSuccess(sc.runOperation(do.CancelMove.Spec, nil))
 			return
 		}
 	}
-	sc.requireSuccess(sc.do(do.FreezeMove.Spec, nil))
+	sc.requireSuccess(sc.runOperation(do.FreezeMove.Spec, nil))
 	before := sc.now
 	if sc.randomBool(20) {
-		sc.uploadArchive(sc.doAsOperator(from, do.CreateArchive.Spec, object{}, sc.id), to)
-		sc.doAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)
-		sc.requireSuccess(sc.do(do.UnfreezeMove.Spec, nil))
-		sc.requireSuccess(sc.do(do.CancelMove.Spec, nil))
+		sc.uploadArchive(sc.runAsOperator(from, do.CreateArchive.Spec, object{}, sc.id), to)
+		sc.runAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)
+		sc.requireSuccess(sc.runOperation(do.UnfreezeMove.Spec, nil))
+		sc.requireSuccess(sc.runOperation(do.CancelMove.Spec, nil))
 		return
 	}
 	sc.sendAndCheck("move", "move to "+to.ID, nil, func() response {
-		index := sc.uploadArchive(sc.doAsOperator(from, do.CreateArchive.Spec, object{}, sc.id), to)
-		arrival := sc.doAsOperator(to, do.ImportArchive.Spec, object{"index": index}).decodeJSON()
+		index := sc.uploadArchive(sc.runAsOperator(from, do.CreateArchive.Spec, object{}, sc.id), to)
+		arrival := sc.runAsOperator(to, do.ImportArchive.Spec, object{"index": index}).decodeJSON()
 		sc.region, sc.backups = to, nil
-		return sc.doAsOperator(from, do.FinishMove.Spec, arrival["receipt"], sc.id)
+		return sc.runAsOperator(from, do.FinishMove.Spec, arrival["receipt"], sc.id)
 	})
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		if slices.Contains([]string{"user", "deleted user", "group", "team", "rules", "schema", "link"}, c.kind) {
@@ -53,14 +53,14 @@ func (sc *stepContext) moveOrganization() {
 // exerciseTestCopy copies the organization to the other region, erases a user in the copy, and deletes the copy.
 func (sc *stepContext) exerciseTestCopy() {
 	to, before := sc.otherRegion(sc.region), sc.now
-	victim := pick(sc, sc.now.filter("user", fieldIsNot("source", "root"))...)
+	victim := pick(sc, sc.now.filterResources("user", fieldIsNot("source", "root"))...)
 	sc.withActor(operator).sendAndCheck("test copy", fmt.Sprintf("copy to %s, erase %s in the copy", to.ID, victim.id()), nil,
 		func() response {
-			order := object{"copy_for": sc.doAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()}
-			index := sc.uploadArchive(sc.doAsOperator(sc.region, do.CreateArchive.Spec, order, sc.id), to)
+			order := object{"copy_for": sc.runAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()}
+			index := sc.uploadArchive(sc.runAsOperator(sc.region, do.CreateArchive.Spec, order, sc.id), to)
 			arrival := sc.send(to, operator, http.MethodPost, do.ImportArchive.Path, object{"index": index})
 			if !arrival.isSuccess() {
-				sc.doAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)
+				sc.runAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)
 				return arrival
 			}
 			id := arrival.decodeJSON().id()
@@ -73,7 +73,7 @@ func (sc *stepContext) exerciseTestCopy() {
 					sc.succeeded["erasure in a copy"]++
 				}
 			}
-			return sc.doAsOperator(to, do.DeleteOrganization.Spec, nil, id)
+			return sc.runAsOperator(to, do.DeleteOrganization.Spec, nil, id)
 		})
 	if changed := diffFacts(before.facts, sc.now.facts); len(changed) > 0 {
 		sc.fail(isolation, "a test copy changed its original", "%v", changed)
@@ -102,7 +102,7 @@ func (sc *stepContext) importPerson() {
 		return object{"dry_run": dryRun, "organization": object{"known_as": sc.slug}, "people": []object{row}}
 	}
 	predicted := sc.runPreview(do.ImportPart.Spec, part(true))
-	actual := sc.do(do.ImportPart.Spec, part(false))
+	actual := sc.runOperation(do.ImportPart.Spec, part(false))
 	if !actual.isSuccess() {
 		return
 	}
@@ -111,7 +111,7 @@ func (sc *stepContext) importPerson() {
 		sc.fail(previews, "the import differs from its dry run", "%s, then %s", mustEncodeJSON(want), mustEncodeJSON(got))
 	}
 	// Do not record invited users, because they can be imported again once their invitation expires.
-	if got["outcome"] != "refused" && sc.now.find("user", got.id())["invitation"] == nil {
+	if got["outcome"] != "refused" && sc.now.findResource("user", got.id())["invitation"] == nil {
 		sc.imported = append(sc.imported, row)
 	}
 }
@@ -131,10 +131,10 @@ func (sc *stepContext) importUnverifiedEmail() {
 		},
 	}}
 	before := sc.now
-	sc.withActor(operator).do(do.ImportPart.Spec, object{"organization": object{"known_as": sc.slug}, "people": []object{row}})
+	sc.withActor(operator).runOperation(do.ImportPart.Spec, object{"organization": object{"known_as": sc.slug}, "people": []object{row}})
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
-		if before.find("user", c.id) != nil ||
-			c.kind == "link" && before.find("user", sc.now.find("link", c.id).getString("user")) != nil {
+		if before.findResource("user", c.id) != nil ||
+			c.kind == "link" && before.findResource("user", sc.now.findResource("link", c.id).getString("user")) != nil {
 			sc.fail(owners, "an unverified address matched an existing user", "%v", c)
 		}
 	}

@@ -41,7 +41,7 @@ func (w *world) takeDeliveries() []delivery {
 func (sc *stepContext) checkWebhookSecrets() {
 	for _, hook := range sc.now.resources["webhook"] {
 		sc.takeDeliveries()
-		sc.doAsOperator(sc.region, do.TestWebhook.Spec, nil, sc.id, hook.id())
+		sc.runAsOperator(sc.region, do.TestWebhook.Spec, nil, sc.id, hook.id())
 		received := sc.takeDeliveries()
 		if len(received) == 0 {
 			sc.fail(availability, "a test event did not arrive", "%s", hook.id())
@@ -85,7 +85,7 @@ func (sc *stepContext) deliverWebhooks() {
 }
 
 func (w *world) hasUndeliveredEvents(o *organization) bool {
-	for _, hook := range w.doAsOperator(o.region, do.ListWebhooks.Spec, nil, o.id).decodeJSON().getObjects("webhooks") {
+	for _, hook := range w.runAsOperator(o.region, do.ListWebhooks.Spec, nil, o.id).decodeJSON().getObjects("webhooks") {
 		rest := w.send(o.region, operator, http.MethodGet,
 			operationPath(do.ListEvents.Spec, o.id)+"?page_size=1&after="+hook.getString("cursor"), nil)
 		if !hook.getBool("paused") && (!rest.isSuccess() || len(rest.decodeJSON().getObjects("events")) > 0) {

@@ -158,11 +158,11 @@ func (w *world) otherRegion(r *region) *region {
 func (w *world) populate() {
 	w.operation = "setup"
 	for _, r := range w.regions {
-		r.application = w.doAsOperator(r, do.CreateApplication.Spec, object{
+		r.application = w.runAsOperator(r, do.CreateApplication.Spec, object{
 			"name": "Shop", "public": true, "redirect_uris": []string{w.receiver.URL + "/callback"},
 			"attributes": listedAttributes,
 		}).decodeJSON().id()
-		w.doAsOperator(r, do.CreateRole.Spec, object{"id": "billing", "name": "Billing"})
+		w.runAsOperator(r, do.CreateRole.Spec, object{"id": "billing", "name": "Billing"})
 		r.mirror.connect(w, r)
 	}
 	for _, slug := range []string{"acme", "globex"} {
@@ -180,13 +180,13 @@ func (w *world) newOrganization(slug string) *organization {
 	for i, name := range []string{"ann", "bob", "cat", "dan", "eve", "fay"} {
 		o.people = append(o.people, &person{organization: o, name: name, domain: o.domains()[i/5]})
 	}
-	o.id = w.doAsOperator(o.region, do.CreateOrganization.Spec, object{
+	o.id = w.runAsOperator(o.region, do.CreateOrganization.Spec, object{
 		"slug": slug, "name": slug, "domains": o.domains(), "root": object{"email": "root@" + o.domains()[0]}, "scim": "active",
 		"phone": object{"may_change": true},
 	}).decodeJSON().id()
 	admin := func(row api.Spec, body any, ids ...string) object {
 		w.advanceClock(time.Second) // Give each resource a distinct creation time, because observations sort by it.
-		return w.doAsOperator(o.region, row, body, append([]string{o.id}, ids...)...).decodeJSON()
+		return w.runAsOperator(o.region, row, body, append([]string{o.id}, ids...)...).decodeJSON()
 	}
 	for _, domain := range o.domains() {
 		request := w.newConnectionBody(domain, false)
@@ -220,7 +220,7 @@ func (w *world) newOrganization(slug string) *organization {
 // backUp takes a backup of a region.
 func (w *world) backUp(r *region) {
 	w.advanceClock(time.Second) // Backup names have a resolution of one second.
-	progress := w.doAsOperator(r, do.CreateBackup.Spec, nil).decodeJSONLines()
+	progress := w.runAsOperator(r, do.CreateBackup.Spec, nil).decodeJSONLines()
 	name := progress[len(progress)-1].getObject("backup").getString("name")
 	for _, o := range w.organizations {
 		if o.region == r && !o.deleted {

@@ -109,7 +109,7 @@ func TestBackup_writesToBucket(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(found) == 1 {
-			if err := region.Run(t.Context(), os.Getenv("DOMICILE_BINARY"), "backup", "verify", found[0], "--keyring",
+			if err := region.RunBinary(t.Context(), os.Getenv("DOMICILE_BINARY"), "backup", "verify", found[0], "--keyring",
 				us.PKIFile("keyring.json")); err != nil {
 				t.Error(err)
 			}
@@ -139,7 +139,7 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 	if err != nil || !strings.Contains(string(out), "lifecycle rule") {
 		t.Errorf("the probe does not warn about old versions: %v: %s", err, out)
 	}
-	if err := region.Run(t.Context(), r.Binary, "backup", "now", "--url", r.Nodes[2].URL, "--token-file",
+	if err := region.RunBinary(t.Context(), r.Binary, "backup", "now", "--url", r.Nodes[2].URL, "--token-file",
 		r.OperatorTokenFile()); err != nil {
 		t.Fatal(err)
 	}

@@ -61,7 +61,7 @@ func (a application) signIn(t *testing.T, u *browserUser, parameters map[string]
 
 // An off-the-shelf client signs a user in through the region's OpenID provider, using discovery, PKCE, the key set and
 // userinfo.
-func TestThirdPartyClient_signsIn(t *testing.T) {
+func TestThirdPartyClient_signsUserIn(t *testing.T) {
 	idp, err := oidctest.New(oidctest.Config{
 		Users: []oidctest.User{
 			{Subject: "sub-ada", Email: "ada@acme.example", EmailVerified: true, Name: "ada", Password: "verysecure"},

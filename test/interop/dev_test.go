@@ -58,7 +58,7 @@ func (d *devInstance) stop() {
 // runCLI runs a domicile command against the "us" region.
 func (d *devInstance) runCLI(t *testing.T, args ...string) {
 	t.Helper()
-	requireNoError(t, region.Run(t.Context(), os.Getenv("DOMICILE_BINARY"), append(args, "--dev", d.dir)...))
+	requireNoError(t, region.RunBinary(t.Context(), os.Getenv("DOMICILE_BINARY"), append(args, "--dev", d.dir)...))
 }
 
 // operatorClient returns a client for the operator API of region n. Region 0 is "us", and region 1 is "eu".
@@ -84,9 +84,9 @@ func (d *devInstance) userID(t *testing.T, login string) string {
 	return found.Resources[0].ID
 }
 
-// newUser returns a browserUser with the demo password. It dials only the loopback address, so us.localhost resolves as
+// newDemoBrowserUser returns a browserUser with the demo password. It dials only the loopback address, so us.localhost resolves as
 // it does in a browser.
-func (d *devInstance) newUser(login string) *browserUser {
+func (d *devInstance) newDemoBrowserUser(login string) *browserUser {
 	u := newBrowserUser(login)
 	u.fields["password"] = d.IdP.Users[0].Password
 	u.browser = oidctest.NewBrowser(&http.Transport{

@@ -47,7 +47,7 @@ func (c *certifiedProvider) restart(t *testing.T) {
 
 // The test cases cover every token endpoint authentication method, every signing algorithm and both response modes.
 // They also cover claims that are in the ID token, and claims that are available only from userinfo.
-func TestCertifiedProvider_signsInAndOut(t *testing.T) {
+func TestCertifiedProvider_supportsSignInAndSignOut(t *testing.T) {
 	tests := []struct {
 		name, auth, algorithm, mode string
 		userinfoOnly                bool

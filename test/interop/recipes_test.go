@@ -70,7 +70,7 @@ func TestRecipes(t *testing.T) {
 	}
 	// signInToAll returns a user who is signed in to all applications.
 	signInToAll := func(t *testing.T, login, row string) *browserUser {
-		u := d.newUser(login)
+		u := d.newDemoBrowserUser(login)
 		for _, r := range recipes {
 			u.openAndClick(t, r.us, "Sign in").requireText(t, row)
 		}
@@ -80,18 +80,18 @@ func TestRecipes(t *testing.T) {
 	// The rows in the users table are not linked to anyone yet, so this is when an impostor could claim them.
 	createLookalikeOrganization(t, d)
 	each("a user of the other region cannot claim a row", func(t *testing.T, r recipe) {
-		d.newUser("ada").openAndClick(t, r.eu, "Sign in").requireText(t, "User 100: ada@acme.example",
+		d.newDemoBrowserUser("ada").openAndClick(t, r.eu, "Sign in").requireText(t, "User 100: ada@acme.example",
 			"Organization: Impostors")
-		d.newUser("eve").openAndClick(t, r.eu, "Sign in").requireText(t, "User 101: eve@acme.example",
+		d.newDemoBrowserUser("eve").openAndClick(t, r.eu, "Sign in").requireText(t, "User 101: eve@acme.example",
 			"Organization: Impostors")
 	})
 	provisionUser(t, d.scimClient(), "mallory", "bob@elsewhere.example")
 	each("an unverified address cannot claim a row", func(t *testing.T, r recipe) {
-		d.newUser("mallory").openAndClick(t, r.us, "Sign in").requireText(t, "User 102: bob@elsewhere.example",
+		d.newDemoBrowserUser("mallory").openAndClick(t, r.us, "Sign in").requireText(t, "User 102: bob@elsewhere.example",
 			"Organization: Acme")
 	})
 
-	ada, alan := d.newUser("ada"), d.newUser("alan")
+	ada, alan := d.newDemoBrowserUser("ada"), d.newDemoBrowserUser("alan")
 	each("a different address without a reference ID gets a new row", func(t *testing.T, r recipe) {
 		alan.openAndClick(t, r.us, "Sign in").requireText(t, "User 103: alan@acme.example")
 	})
@@ -120,7 +120,7 @@ func TestRecipes(t *testing.T) {
 	})
 
 	each("going back without signing in", func(t *testing.T, r recipe) {
-		u := d.newUser("ada")
+		u := d.newDemoBrowserUser("ada")
 		u.fields = nil
 		end := u.click(t, u.openAndClick(t, r.us, "Sign in"), "Back to the application")
 		end.requireSignedOut(t)
@@ -164,7 +164,7 @@ func TestRecipes(t *testing.T) {
 	})
 
 	each("signing out without a session", func(t *testing.T, r recipe) {
-		u := d.newUser("ada")
+		u := d.newDemoBrowserUser("ada")
 		stale := u.openAndClick(t, r.us, "Sign in")
 		u.click(t, stale, "Sign out").requireSignedOut(t)
 		u.click(t, stale, "Sign out").requireSignedOut(t)
@@ -189,7 +189,7 @@ func TestRecipes(t *testing.T) {
 	requireNoError(t, d.scimClient().Do(t.Context(), http.MethodDelete, "/Users/"+d.userID(t, "alan"), nil, nil))
 	setReferenceID(t, d.operatorClient(0), acme, provisionUser(t, d.scimClient(), "alan", "alan@acme.example"), "2")
 	each("deleted and created again, with the reference ID", func(t *testing.T, r recipe) {
-		d.newUser("alan").openAndClick(t, r.us, "Sign in").requireText(t, "User 2: alan@acme.example")
+		d.newDemoBrowserUser("alan").openAndClick(t, r.us, "Sign in").requireText(t, "User 2: alan@acme.example")
 	})
 
 	d.stop()

@@ -35,7 +35,7 @@ func TestKeyring_loadsFromVault(t *testing.T) {
 	requireNoError(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
-		if err := region.Run(t.Context(), "vault", "kv", "put", "secret/domicile/us",
+		if err := region.RunBinary(t.Context(), "vault", "kv", "put", "secret/domicile/us",
 			"ring=@"+r.PKIFile("keyring.json")); err == nil || time.Now().After(deadline) {
 			requireNoError(t, err)
 			break

@@ -16,7 +16,7 @@ import (
 
 // This identity provider is written in Go. Its issuer ends with a slash, and its ID tokens have the claims at_hash,
 // c_hash and azp. It does not support RFC 9207.
-func TestZitadelProvider_signsIn(t *testing.T) {
+func TestZitadelProvider_supportsSignIn(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +52,7 @@ func TestZitadelProvider_signsIn(t *testing.T) {
 		"issuer": issuer[:len(issuer)-1], "client_id": "domicile", "client_secret": secret,
 	})
 	serve(conn.RedirectURI)
-	status, raw, err := region.Call(t.Context(), us.Client, http.MethodPost, o.SCIMBaseURL(us.Nodes[2])+"/Users", o.Token,
+	status, raw, err := region.SendJSONRequest(t.Context(), us.Client, http.MethodPost, o.SCIMBaseURL(us.Nodes[2])+"/Users", o.Token,
 		"application/scim+json", map[string]any{
 			"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 			"userName": person.Email, "active": true, "emails": []map[string]any{{"value": person.Email, "primary": true}},

@@ -83,7 +83,7 @@ func (r *Region) forEachResource(
 ) error {
 	for read := 0; ; {
 		query := url.Values{"startIndex": {fmt.Sprint(read + 1)}, "count": {"500"}, "attributes": {"id," + attribute}}
-		status, raw, err := Call(ctx, r.Client, http.MethodGet, o.SCIMBaseURL(r.Nodes[0])+path+"?"+query.Encode(),
+		status, raw, err := SendJSONRequest(ctx, r.Client, http.MethodGet, o.SCIMBaseURL(r.Nodes[0])+path+"?"+query.Encode(),
 			o.Token, "", nil)
 		var list struct {
 			Total     int `json:"totalResults"`

@@ -92,7 +92,7 @@ func (a API) ApplyDevSettings(ctx context.Context) error {
 // Do sends a JSON request and, unless out is nil, decodes the response into out. It returns an error if the status is
 // 300 or higher.
 func (a API) Do(ctx context.Context, method, path string, body, out any) error {
-	status, raw, err := Call(ctx, a.Client, method, a.Base+path, a.Token, "application/json", body)
+	status, raw, err := SendJSONRequest(ctx, a.Client, method, a.Base+path, a.Token, "application/json", body)
 	if err != nil {
 		return err
 	}
@@ -105,8 +105,8 @@ func (a API) Do(ctx context.Context, method, path string, body, out any) error {
 	return json.Unmarshal(raw, out)
 }
 
-// Call sends a JSON request with a bearer token, and returns the status and body of the response.
-func Call(ctx context.Context, client *http.Client, method, url, token, contentType string, body any) (int, []byte, error) {
+// SendJSONRequest sends a JSON request with a bearer token, and returns the status and body of the response.
+func SendJSONRequest(ctx context.Context, client *http.Client, method, url, token, contentType string, body any) (int, []byte, error) {
 	var payload io.Reader
 	if body != nil {
 		raw, err := json.Marshal(body)

@@ -63,7 +63,7 @@ func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	}
 	for line := range strings.Lines(section) {
 		if args, ok := strings.CutPrefix(strings.TrimSpace(line), "domicile "); ok {
-			if err := Run(ctx, r.Binary,
+			if err := RunBinary(ctx, r.Binary,
 				strings.Fields(strings.ReplaceAll(args, "/etc/domicile/domicile.yaml", node.ConfigFile()))...); err != nil {
 				return err
 			}
@@ -72,5 +72,5 @@ func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	if err := r.StartNodes(ctx, node); err != nil {
 		return err
 	}
-	return Run(ctx, r.Binary, "quiet", "end", "--yes", "--url", node.URL, "--token-file", r.OperatorTokenFile())
+	return RunBinary(ctx, r.Binary, "quiet", "end", "--yes", "--url", node.URL, "--token-file", r.OperatorTokenFile())
 }

@@ -28,6 +28,6 @@ func (r *Region) PrepareMove(ctx context.Context, o Organization, to *Region) er
 
 // MoveOrganization runs `domicile org move` once, using node n in each of the two clusters.
 func (r *Region) MoveOrganization(ctx context.Context, o Organization, to *Region, n int) error {
-	return Run(ctx, r.Binary, "org", "move", o.ID, "--url", r.Nodes[n].URL, "--token-file", r.OperatorTokenFile(),
+	return RunBinary(ctx, r.Binary, "org", "move", o.ID, "--url", r.Nodes[n].URL, "--token-file", r.OperatorTokenFile(),
 		"--to-url", to.Nodes[n].URL, "--to-token-file", to.OperatorTokenFile())
 }

@@ -209,8 +209,8 @@ func (n *Node) readLogTail() string {
 	return string(raw[max(0, len(raw)-4000):])
 }
 
-// Status fetches the node's /status endpoint.
-func (n *Node) Status(ctx context.Context) (Status, error) {
+// FetchStatus fetches the node's /status endpoint.
+func (n *Node) FetchStatus(ctx context.Context) (Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	var s Status

@@ -22,7 +22,7 @@ const (
 // createKeyAsOwner signs in as an owner of the organization and creates an API key. It creates a temporary owner and
 // connection for this purpose, and removes them before returning.
 func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permission string) (key string, err error) {
-	provider, transport, err := r.startProvider()
+	provider, transport, err := r.startIdentityProvider()
 	if err != nil {
 		return "", err
 	}
@@ -78,9 +78,9 @@ func createKey(ctx context.Context, browser *oidctest.Browser, address, permissi
 	return string(key.Secret), err
 }
 
-// startProvider starts an identity provider that the nodes can reach. It also returns the transport that test browsers
+// startIdentityProvider starts an identity provider that the nodes can reach. It also returns the transport that test browsers
 // must use.
-func (r *Region) startProvider() (*oidctest.Provider, http.RoundTripper, error) {
+func (r *Region) startIdentityProvider() (*oidctest.Provider, http.RoundTripper, error) {
 	cfg := oidctest.Config{
 		Users: []oidctest.User{{
 			Subject:       "owner",
@@ -106,15 +106,15 @@ func (r *Region) startProvider() (*oidctest.Provider, http.RoundTripper, error) 
 		return nil, nil, err
 	}
 	provider, err := oidctest.New(cfg)
-	return provider, exposedTransport{cfg.Issuer, cfg.Addr}, err
+	return provider, issuerRoutingTransport{cfg.Issuer, cfg.Addr}, err
 }
 
-// exposedTransport routes requests for an identity provider's public URL (see Options.Expose) to its loopback address.
+// issuerRoutingTransport routes requests for an identity provider's public URL (see Options.Expose) to its loopback address.
 // It also removes the Secure attribute from cookies, because browsers drop secure cookies that nodes send over plain
 // HTTP.
-type exposedTransport struct{ issuer, address string }
+type issuerRoutingTransport struct{ issuer, address string }
 
-func (t exposedTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+func (t issuerRoutingTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if strings.HasPrefix(request.URL.String(), t.issuer) {
 		request = request.Clone(request.Context())
 		request.URL.Scheme, request.URL.Host = "http", t.address

@@ -154,7 +154,7 @@ func LoadOrCreateSecret(path string) (seal.Secret, error) {
 // writeKeys creates any missing keys and certificates, using the same commands as an operator.
 func (r *Region) writeKeys(ctx context.Context) error {
 	if !exists(r.PKIFile("ca.pem")) {
-		if err := Run(ctx, r.Binary, "pki", "init", "--region", r.ID, "--dir", r.PKIFile("")); err != nil {
+		if err := RunBinary(ctx, r.Binary, "pki", "init", "--region", r.ID, "--dir", r.PKIFile("")); err != nil {
 			return err
 		}
 	}
@@ -166,7 +166,7 @@ func (r *Region) writeKeys(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := Run(ctx, r.Binary, "pki", "node", "--dir", r.PKIFile(""), "--node", node.Name, "--host", host); err != nil {
+		if err := RunBinary(ctx, r.Binary, "pki", "node", "--dir", r.PKIFile(""), "--node", node.Name, "--host", host); err != nil {
 			return err
 		}
 	}
@@ -241,7 +241,7 @@ func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 	for {
 		var mismatch error
 		for _, node := range r.Nodes {
-			s, err := node.Status(ctx)
+			s, err := node.FetchStatus(ctx)
 			if err != nil {
 				return err
 			}
@@ -261,7 +261,7 @@ func (r *Region) AwaitMatchingState(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for _, node := range r.Nodes {
-		for status, err := node.Status(ctx); err != nil || status.Compared.IsZero(); status, err = node.Status(ctx) {
+		for status, err := node.FetchStatus(ctx); err != nil || status.Compared.IsZero(); status, err = node.FetchStatus(ctx) {
 			if pause.For(ctx, 100*time.Millisecond) != nil {
 				return errors.Join(fmt.Errorf("%s has not confirmed that all nodes have the same state; its divergence status is %q", node.Name, status.Divergence), err)
 			}
@@ -270,13 +270,13 @@ func (r *Region) AwaitMatchingState(ctx context.Context) error {
 	return nil
 }
 
-// Leader returns the current leader, waiting for an election if necessary.
-func (r *Region) Leader(ctx context.Context) (*Node, error) {
+// AwaitLeader returns the current leader, waiting for an election if necessary.
+func (r *Region) AwaitLeader(ctx context.Context) (*Node, error) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
 	for {
 		for _, node := range r.Nodes {
-			if status, err := node.Status(ctx); err == nil && status.Role == "leader" {
+			if status, err := node.FetchStatus(ctx); err == nil && status.Role == "leader" {
 				return node, nil
 			}
 		}
@@ -286,9 +286,9 @@ func (r *Region) Leader(ctx context.Context) (*Node, error) {
 	}
 }
 
-// Followers returns the running nodes other than the leader.
-func (r *Region) Followers(ctx context.Context) ([]*Node, error) {
-	leader, err := r.Leader(ctx)
+// FindFollowers returns the running nodes other than the leader.
+func (r *Region) FindFollowers(ctx context.Context) ([]*Node, error) {
+	leader, err := r.AwaitLeader(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -358,8 +358,8 @@ func (r *Region) Close() error {
 	return err
 }
 
-// Run runs a binary. If it fails, the returned error includes its output.
-func Run(ctx context.Context, binary string, args ...string) error {
+// RunBinary runs a binary. If it fails, the returned error includes its output.
+func RunBinary(ctx context.Context, binary string, args ...string) error {
 	out, err := exec.CommandContext(ctx, binary, args...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%s %s: %w: %s", filepath.Base(binary), strings.Join(args, " "), err, out)

@@ -32,7 +32,7 @@ func (s *screenshotter) capture(browser context.Context, name string) error {
 			break
 		}
 		if _, err := chromedp.Run(browser,
-			chromedp.Steps(mode.viewport, setPreferences(mode.scheme, mode.language), chromedp.Reload())); err != nil {
+			chromedp.Steps(mode.viewport, setBrowserPreferences(mode.scheme, mode.language), chromedp.Reload())); err != nil {
 			return err
 		}
 		png, err := chromedp.Run(browser, chromedp.FullScreenshot(100))
@@ -48,7 +48,7 @@ func (s *screenshotter) capture(browser context.Context, name string) error {
 		}
 	}
 	_, err := chromedp.Run(browser,
-		chromedp.Steps(displayModes[0].viewport, setPreferences(displayModes[0].scheme, displayModes[0].language)))
+		chromedp.Steps(displayModes[0].viewport, setBrowserPreferences(displayModes[0].scheme, displayModes[0].language)))
 	return err
 }
 
@@ -71,9 +71,9 @@ func (s *screenshotter) checkAccessibility(browser context.Context, name string)
 	return err
 }
 
-// setPreferences sets the preferred color scheme and language. It also requests reduced motion, because screenshots do
+// setBrowserPreferences sets the preferred color scheme and language. It also requests reduced motion, because screenshots do
 // not wait for animations.
-func setPreferences(scheme, language string) chromedp.Action[chromedp.Void] {
+func setBrowserPreferences(scheme, language string) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 			Features: []*emulation.MediaFeature{

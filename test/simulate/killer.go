@@ -11,8 +11,8 @@ import (
 	"domicile/test/region"
 )
 
-// A leaderKill records the result of killing the leader once.
-type leaderKill struct {
+// A leaderKillResult records the result of killing the leader once.
+type leaderKillResult struct {
 	node, phase string
 	gap         time.Duration // time until a new leader was elected
 }
@@ -24,7 +24,7 @@ type leaderKiller struct {
 	wg      sync.WaitGroup
 
 	mu    sync.Mutex
-	kills []leaderKill // guarded by mu, as are the fields below
+	kills []leaderKillResult // guarded by mu, as are the fields below
 	busy  bool
 	err   error
 }
@@ -65,27 +65,27 @@ func (k *leaderKiller) killAndRecord(ctx context.Context, phase string) {
 	k.kills = append(k.kills, done)
 }
 
-func (k *leaderKiller) killLeader(ctx context.Context, phase string) (leaderKill, error) {
-	leader, err := k.region.Leader(ctx)
+func (k *leaderKiller) killLeader(ctx context.Context, phase string) (leaderKillResult, error) {
+	leader, err := k.region.AwaitLeader(ctx)
 	if err != nil {
-		return leaderKill{}, err
+		return leaderKillResult{}, err
 	}
 	start := time.Now()
 	if err := leader.Kill(); err != nil {
-		return leaderKill{}, err
+		return leaderKillResult{}, err
 	}
-	if _, err := k.region.Leader(ctx); err != nil {
-		return leaderKill{}, err
+	if _, err := k.region.AwaitLeader(ctx); err != nil {
+		return leaderKillResult{}, err
 	}
 	gap := time.Since(start)
 	if err := leader.Start(); err != nil {
-		return leaderKill{}, err
+		return leaderKillResult{}, err
 	}
-	return leaderKill{leader.Name, phase, gap}, leader.AwaitReady(ctx)
+	return leaderKillResult{leader.Name, phase, gap}, leader.AwaitReady(ctx)
 }
 
 // wait waits for any kill in progress and returns all kills.
-func (k *leaderKiller) wait() ([]leaderKill, error) {
+func (k *leaderKiller) wait() ([]leaderKillResult, error) {
 	k.wg.Wait()
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -120,7 +120,7 @@ func (s *settings) selectedDialects() ([]simulate.Dialect, error) {
 // A row is one line of the result table.
 type resultRow struct {
 	report *simulate.Report
-	kills  []leaderKill
+	kills  []leaderKillResult
 	teams  int // number of teams that every node derives
 }
 
@@ -138,7 +138,7 @@ func (o *resultRow) formatVerdict(kills int) string {
 
 // runDialect simulates one dialect against a node that is initially a follower.
 func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.Dialect) (resultRow, error) {
-	followers, err := r.Followers(ctx)
+	followers, err := r.FindFollowers(ctx)
 	if err != nil {
 		return resultRow{}, err
 	}

@@ -31,7 +31,7 @@ type fixture struct {
 
 func newFixture(t *testing.T, r *region.Region, slug string) fixture {
 	t.Helper()
-	followers, err := r.Followers(t.Context())
+	followers, err := r.FindFollowers(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestSimulate_survivesLeaderFailure(t *testing.T) {
 func countResources(t *testing.T, r *region.Region, f fixture, path string) int {
 	t.Helper()
 	url := f.organization.SCIMBaseURL(f.node) + path + "?count=0"
-	status, raw, err := region.Call(t.Context(), r.Client, http.MethodGet, url, f.organization.Token, "", nil)
+	status, raw, err := region.SendJSONRequest(t.Context(), r.Client, http.MethodGet, url, f.organization.Token, "", nil)
 	if err != nil || status != http.StatusOK {
 		t.Fatal(status, string(raw), err)
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // An exchange is one request that passes through the fault-injecting proxy.
-type exchange struct {
+type proxiedRequest struct {
 	request *http.Request
 	body    []byte
 	forward func(method, path string) reply // sends a request to the server, or the original request if method is ""
@@ -31,7 +31,7 @@ type reply struct {
 }
 
 // An interceptor produces the proxy's reply to a request.
-type interceptor func(x *exchange) reply
+type interceptor func(x *proxiedRequest) reply
 
 // startProxy starts a proxy in front of the organization's SCIM endpoint, and returns the SCIM base URL at the proxy.
 func startProxy(t *testing.T, r *region.Region, f fixture, intercept interceptor) string {
@@ -41,7 +41,7 @@ func startProxy(t *testing.T, r *region.Region, f fixture, intercept interceptor
 		if err != nil {
 			panic(http.ErrAbortHandler)
 		}
-		x := &exchange{request: req, body: body}
+		x := &proxiedRequest{request: req, body: body}
 		x.forward = func(method, path string) reply {
 			if method == "" {
 				return send(r.Client, f.node.URL+req.URL.RequestURI(), req, req.Method, body)
@@ -91,7 +91,7 @@ func send(client *http.Client, address string, original *http.Request, method st
 func simulateUnreliableNetwork() interceptor {
 	const reliableRequests = 12 // let the connection test pass; otherwise the identity provider would not start
 	var n atomic.Int64
-	return func(x *exchange) reply {
+	return func(x *proxiedRequest) reply {
 		switch i := n.Add(1); {
 		case i <= reliableRequests:
 		case i%5 == 0:
@@ -174,21 +174,21 @@ func serverDefects() []defect {
 	}
 }
 
-func matchRequest(method, path string) func(*exchange) bool {
+func matchRequest(method, path string) func(*proxiedRequest) bool {
 	return matchRequestWithBody(method, path, "")
 }
 
-func matchRequestWithBody(method, path, text string) func(*exchange) bool {
-	return func(x *exchange) bool {
+func matchRequestWithBody(method, path, text string) func(*proxiedRequest) bool {
+	return func(x *proxiedRequest) bool {
 		return x.request.Method == method && strings.Contains(x.request.URL.Path, path) &&
 			strings.Contains(string(x.body), text)
 	}
 }
 
 // interceptOnce calls handle for the first matching request and forwards all other requests.
-func interceptOnce(match func(*exchange) bool, handle func(*exchange) reply) interceptor {
+func interceptOnce(match func(*proxiedRequest) bool, handle func(*proxiedRequest) reply) interceptor {
 	var first sync.Once
-	return func(x *exchange) (resp reply) {
+	return func(x *proxiedRequest) (resp reply) {
 		handled := false
 		if match(x) {
 			first.Do(func() { resp, handled = handle(x), true })
@@ -201,8 +201,8 @@ func interceptOnce(match func(*exchange) bool, handle func(*exchange) reply) int
 }
 
 // ackWithoutForwarding acknowledges matching requests without forwarding them.
-func ackWithoutForwarding(match func(*exchange) bool) interceptor {
-	return func(x *exchange) reply {
+func ackWithoutForwarding(match func(*proxiedRequest) bool) interceptor {
+	return func(x *proxiedRequest) reply {
 		if match(x) {
 			return reply{status: http.StatusNoContent}
 		}
@@ -211,8 +211,8 @@ func ackWithoutForwarding(match func(*exchange) bool) interceptor {
 }
 
 // deleteAfterCreate forwards the first matching request, and then secretly deletes the resource that it created.
-func deleteAfterCreate(match func(*exchange) bool) interceptor {
-	return interceptOnce(match, func(x *exchange) reply {
+func deleteAfterCreate(match func(*proxiedRequest) bool) interceptor {
+	return interceptOnce(match, func(x *proxiedRequest) reply {
 		resp := x.forward("", "")
 		var created struct{ ID string }
 		if json.Unmarshal(resp.body, &created) == nil && resp.status == http.StatusCreated {
@@ -222,14 +222,14 @@ func deleteAfterCreate(match func(*exchange) bool) interceptor {
 	})
 }
 
-func rejectOnce(match func(*exchange) bool) interceptor {
-	return interceptOnce(match, func(*exchange) reply {
+func rejectOnce(match func(*proxiedRequest) bool) interceptor {
+	return interceptOnce(match, func(*proxiedRequest) reply {
 		return reply{status: http.StatusBadRequest, body: []byte(`{"detail":"no"}`)}
 	})
 }
 
-func failMatchingRequests(match func(*exchange) bool) interceptor {
-	return func(x *exchange) reply {
+func failMatchingRequests(match func(*proxiedRequest) bool) interceptor {
+	return func(x *proxiedRequest) reply {
 		if match(x) {
 			return reply{status: http.StatusInternalServerError}
 		}
@@ -239,7 +239,7 @@ func failMatchingRequests(match func(*exchange) bool) interceptor {
 
 // alterUserLists modifies pages of the user list. It affects only unfiltered pages with more than one entry.
 func alterUserLists(alter func([]any) []any) interceptor {
-	return func(x *exchange) reply {
+	return func(x *proxiedRequest) reply {
 		resp := x.forward("", "")
 		var page map[string]any
 		if !matchRequest(http.MethodGet, "/Users")(x) || json.Unmarshal(resp.body, &page) != nil ||
@@ -255,7 +255,7 @@ func alterUserLists(alter func([]any) []any) interceptor {
 }
 
 func rewriteBodies(alter func(string) string) interceptor {
-	return func(x *exchange) reply {
+	return func(x *proxiedRequest) reply {
 		resp := x.forward("", "")
 		resp.body = []byte(alter(string(resp.body)))
 		return resp
@@ -264,7 +264,7 @@ func rewriteBodies(alter func(string) string) interceptor {
 
 // ignoreFilters responds to a filtered user query with the whole list, like a server that does not support filters.
 func ignoreFilters() interceptor {
-	return func(x *exchange) reply {
+	return func(x *proxiedRequest) reply {
 		q := x.request.URL.Query()
 		if strings.HasSuffix(x.request.URL.Path, "/Users") && q.Has("filter") &&
 			!strings.Contains(q.Get("filter"), "AzureAD_Test") {

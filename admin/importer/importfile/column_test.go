@@ -215,7 +215,7 @@ func TestRead_rejectsNonSCIMJSON(t *testing.T) {
 	}
 }
 
-func TestTable_suggestedFieldPreservesColumnMeaning(t *testing.T) {
+func TestTable_suggestsFieldThatMatchesColumnMeaning(t *testing.T) {
 	for column, field := range map[string]string{
 		"is_banned": "disabled", "account_non_locked": "active", "canLogin": "active", "is_verified": "email_verified",
 	} {

@@ -354,7 +354,7 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 				errors.New("the user has neither an email address nor an account at an imported identity provider"))
 			continue
 		}
-		ids.In = append(ids.In, r.teamMemberships(source, user, member.org)...)
+		ids.In = append(ids.In, r.collectTeamMemberships(source, user, member.org)...)
 		if _, err := member.org.addPerson(prof.toPerson(source, ids)); err != nil {
 			r.addRejection(source, err)
 			continue
@@ -398,7 +398,7 @@ func (r *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *
 	person.ProviderPending = person.ProviderOnly && brokered && len(person.Accounts) == 0
 }
 
-func (r *realmImport) teamMemberships(source Source, user *realmUser, o *Organization) (memberships []api.ImportPlace) {
+func (r *realmImport) collectTeamMemberships(source Source, user *realmUser, o *Organization) (memberships []api.ImportPlace) {
 	for _, path := range user.Groups {
 		switch group, known := r.groups[normalizeGroupPath(path)]; {
 		case !known:

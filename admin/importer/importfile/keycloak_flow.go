@@ -24,9 +24,9 @@ const createUserStep = "idp-create-user-if-unique"
 // passiveSteps are the authenticators that never reject a new user.
 var passiveSteps = []string{"idp-review-profile", "conditional-user-configured", "idp-add-organization-member"}
 
-// describeNewUserRestriction explains why Keycloak may have rejected some of an identity provider's new users. It returns ""
+// explainWhyNewUsersMayBeRejected explains why Keycloak may have rejected some of an identity provider's new users. It returns ""
 // if the export shows that Keycloak admitted all new users.
-func (r *realm) describeNewUserRestriction(p *realmProvider) string {
+func (r *realm) explainWhyNewUsersMayBeRejected(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
 	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {
 	case strings.EqualFold(p.setting("filteredByClaim"), "true"):

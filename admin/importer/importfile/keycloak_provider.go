@@ -135,7 +135,7 @@ var socialProviders = strings.Fields("apple bitbucket facebook github gitlab goo
 // allowsJustInTimeProvisioning reports whether Keycloak added every new user of the identity provider to the
 // organization. If not, it adds a finding with the reason.
 func (r *realmImport) allowsJustInTimeProvisioning(p *realmProvider, owner providerOwner, domains []string) bool {
-	condition := r.describeNewUserRestriction(p)
+	condition := r.explainWhyNewUsersMayBeRejected(p)
 	switch {
 	case condition != "":
 	case owner.org.requiresManualMembership(p):

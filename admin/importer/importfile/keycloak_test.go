@@ -140,7 +140,7 @@ func TestKeycloak_mergePreservesProviderOnlyFlag(t *testing.T) {
 	}
 }
 
-func TestKeycloak_disabledStateOverridesCSV(t *testing.T) {
+func TestKeycloak_disabledUserStaysInactiveIfListedInCSV(t *testing.T) {
 	p := mustRead(t, acme, "id,email,role\n1,ann@acme.example,owner\n",
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
 	if people := p.Organizations[0].People; len(people) != 1 ||

@@ -62,7 +62,7 @@ func callForOrganization[In, Out any](
 // openArchive starts downloading the archive of an organization.
 func (c *client) openArchive(ctx context.Context, id string, order api.ArchiveOrder) (io.ReadCloser, error) {
 	_, path, _ := strings.Cut(api.Do.CreateArchive.Endpoint(id, ""), " ")
-	return c.download(ctx, http.MethodPost, path, order)
+	return c.openStreamWithRequest(ctx, http.MethodPost, path, order)
 }
 
 // uploadArchive uploads an archive, skipping the parts that the cluster already has. It returns the archive's index.

@@ -70,7 +70,7 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 			"domicile backup create --out - | ssh store 'cat >us.backup'",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" {
-				return Usagef("--out FILE is required")
+				return UsageErrorf("--out FILE is required")
 			}
 			var ring *seal.Keyring
 			if keyring != "" {
@@ -156,7 +156,7 @@ func newBackupVerifyCommand(t *target) *cobra.Command {
 			"domicile backup verify latest --config /etc/domicile/domicile.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if (keyring == "") == (file == "") {
-				return Usagef("specify either --keyring FILE to verify a file, or --config FILE to verify a backup in the backup location")
+				return UsageErrorf("specify either --keyring FILE to verify a file, or --config FILE to verify a backup in the backup location")
 			}
 			if file != "" {
 				return verifyBackupInLocation(cmd, t, file, args[0])

@@ -31,7 +31,7 @@ const configUsage = "node configuration `file` that specifies the backup locatio
 
 func openBackupLocation(ctx context.Context, file string) (backupLocation, error) {
 	if file == "" {
-		return backupLocation{}, Usagef("--config FILE is required to find the backup location")
+		return backupLocation{}, UsageErrorf("--config FILE is required to find the backup location")
 	}
 	cfg, err := config.Load(file)
 	if err != nil {
@@ -171,7 +171,7 @@ func newBackupGetCommand(t *target) *cobra.Command {
 		Example: "domicile backup get latest --config /etc/domicile/domicile.yaml --out us.backup",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
-				return Usagef("--out FILE is required")
+				return UsageErrorf("--out FILE is required")
 			}
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -293,7 +293,7 @@ func confirmStartOver(cmd *cobra.Command, l backupLocation, backups []backup.Bac
 	case yes:
 		return nil
 	case !isInteractive(cmd):
-		return Usagef("nothing was changed; add --yes to continue without confirmation")
+		return UsageErrorf("nothing was changed; add --yes to continue without confirmation")
 	}
 	return promptYesNo(cmd, "Start over with an empty region?")
 }

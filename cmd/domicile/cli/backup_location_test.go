@@ -144,7 +144,7 @@ func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*serv
 	}
 }
 
-func TestOrgRestore_failsFastIfBackupLocationFails(t *testing.T) {
+func TestOrgRestore_failsFastIfBackupLocationIsMissing(t *testing.T) {
 	s := newShell(t, withBackups(filepath.Join(t.TempDir(), "missing"), nil))
 	s.run("org", "create", "acme")
 	// The timeout is shorter than the retry delay, so the test fails if a command retries.
@@ -203,7 +203,7 @@ func TestClient_printsReasonWhileRetrying(t *testing.T) {
 
 // The backup fails after the command has printed progress. At that point the response has already started, but the
 // error must still be reported.
-func TestBackupNow_reportsErrorAfterProgress(t *testing.T) {
+func TestBackupNow_reportsErrorAfterPrintingProgress(t *testing.T) {
 	progressSeen, markSeen := context.WithTimeout(t.Context(), time.Minute)
 	defer markSeen()
 	dir := t.TempDir()

@@ -24,7 +24,7 @@ func newBackupNowCommand(t *target) *cobra.Command {
 			}
 			c.enableRetriesDuringBackup()
 			stop := showWaitingMessage(t.progress, "the region to start the backup")
-			body, err := c.download(cmd.Context(), o.Method, o.Path, nil)
+			body, err := c.openStreamWithRequest(cmd.Context(), o.Method, o.Path, nil)
 			stop()
 			if err != nil {
 				return err

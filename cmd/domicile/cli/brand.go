@@ -54,7 +54,7 @@ func newBrandSetCommand(res resource[api.Brand]) *cobra.Command {
 		case err != nil:
 			return err
 		case len(body) == 0:
-			return Usagef("nothing to update; specify at least one flag (see '%s --help')", cmd.CommandPath())
+			return UsageErrorf("nothing to update; specify at least one flag (see '%s --help')", cmd.CommandPath())
 		}
 		return res.runAndPrint(cmd, o, args, body)
 	}
@@ -68,7 +68,7 @@ func readLogo(path string, stdin io.Reader) (string, error) {
 	case path == "":
 		return "", nil
 	case strings.Contains(path, "://"):
-		return "", Usagef("--logo must be a file, not a URL; download the image first")
+		return "", UsageErrorf("--logo must be a file, not a URL; download the image first")
 	}
 	file, err := openFileOrStdin(path, stdin)
 	if err != nil {

@@ -66,22 +66,22 @@ func (t *target) client() (*client, error) {
 func (t *target) buildClient() (*client, error) {
 	if t.dev != "" {
 		if t.url != "" || t.tokenFile != "" {
-			return nil, Usagef("--dev cannot be combined with --url or --token-file")
+			return nil, UsageErrorf("--dev cannot be combined with --url or --token-file")
 		}
 		return t.newDevClient()
 	}
 	if t.region != "" {
-		return nil, Usagef("--region requires --dev")
+		return nil, UsageErrorf("--region requires --dev")
 	}
 	address := cmp.Or(t.url, os.Getenv("DOMICILE_URL"))
 	file := cmp.Or(t.tokenFile, os.Getenv("DOMICILE_TOKEN_FILE"))
 	if address == "" || file == "" {
-		return nil, Usagef("specify a region with --url and --token-file (or DOMICILE_URL and DOMICILE_TOKEN_FILE), or with --dev DIR")
+		return nil, UsageErrorf("specify a region with --url and --token-file (or DOMICILE_URL and DOMICILE_TOKEN_FILE), or with --dev DIR")
 	}
 	address, err := text.ParseURL(address)
 	if base, parseErr := url.Parse(address); err != nil || parseErr != nil || base.Host == "" ||
 		base.Scheme != "https" && base.Scheme != "http" {
-		return nil, Usagef("--url must be a URL such as https://us.example.com")
+		return nil, UsageErrorf("--url must be a URL such as https://us.example.com")
 	}
 	token, err := seal.ReadTokenFile(file)
 	if err != nil {
@@ -116,7 +116,7 @@ func (t *target) newDevClient() (*client, error) {
 		}
 		known = append(known, region.ID)
 	}
-	return nil, Usagef("the development environment has no region %q; available regions: %s", t.region,
+	return nil, UsageErrorf("the development environment has no region %q; available regions: %s", t.region,
 		strings.Join(known, ", "))
 }
 
@@ -292,19 +292,19 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 // openStream sends a GET request and returns the response body, which may be of any size. The usual timeout applies only
 // until the response headers arrive.
 func (c *client) openStream(ctx context.Context, path string) (io.ReadCloser, error) {
-	return c.download(ctx, http.MethodGet, path, nil)
+	return c.openStreamWithRequest(ctx, http.MethodGet, path, nil)
 }
 
-// download is like openStream, but accepts any HTTP method and a request body.
-func (c *client) download(ctx context.Context, method, path string, in any) (body io.ReadCloser, err error) {
+// openStreamWithRequest is like openStream, but accepts any HTTP method and a request body.
+func (c *client) openStreamWithRequest(ctx context.Context, method, path string, in any) (body io.ReadCloser, err error) {
 	err = c.withRetry(ctx, func() error {
-		body, err = c.downloadOnce(ctx, method, path, in)
+		body, err = c.openStreamOnce(ctx, method, path, in)
 		return err
 	})
 	return body, err
 }
 
-func (c *client) downloadOnce(ctx context.Context, method, path string, in any) (io.ReadCloser, error) {
+func (c *client) openStreamOnce(ctx context.Context, method, path string, in any) (io.ReadCloser, error) {
 	req, err := c.newRequest(ctx, method, path, in)
 	if err != nil {
 		return nil, err
@@ -416,9 +416,9 @@ func (c *client) resolveOrganization(ctx context.Context, name string) (string, 
 	name, err := text.ParseSlug(name)
 	switch {
 	case err != nil:
-		return "", Usagef("invalid organization slug or ID: %v", err)
+		return "", UsageErrorf("invalid organization slug or ID: %v", err)
 	case name == "":
-		return "", Usagef("the organization slug or ID must not be empty")
+		return "", UsageErrorf("the organization slug or ID must not be empty")
 	}
 	var found api.Organizations
 	err = c.call(ctx, http.MethodGet, api.OrganizationsPath+"?slug="+url.QueryEscape(name), nil, &found)

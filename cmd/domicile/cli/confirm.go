@@ -28,10 +28,10 @@ var confirmationOptional = []string{
 	"user delete", "user erase",
 }
 
-// addConfirmation adds a confirmation prompt and the --yes flag to every destructive command in the tree rooted at cmd.
-func addConfirmation(cmd *cobra.Command) {
+// addConfirmationPrompts adds a confirmation prompt and the --yes flag to every destructive command in the tree rooted at cmd.
+func addConfirmationPrompts(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
-		addConfirmation(child)
+		addConfirmationPrompts(child)
 	}
 	if cmd.HasSubCommands() || !slices.Contains(destructiveVerbs, cmd.Name()) {
 		return
@@ -42,7 +42,7 @@ func addConfirmation(cmd *cobra.Command) {
 		dryRun := cmd.Flags().Lookup("dry-run")
 		switch isDryRun := dryRun != nil && dryRun.Value.String() == "true"; {
 		case isDryRun && *yes:
-			return Usagef("--dry-run and --yes cannot be used together")
+			return UsageErrorf("--dry-run and --yes cannot be used together")
 		case !isDryRun && !*yes:
 			if err := confirm(cmd, args); err != nil {
 				return err
@@ -70,7 +70,7 @@ func confirm(cmd *cobra.Command, args []string) error {
 		if cmd.Flags().Lookup("dry-run") != nil {
 			hint = "preview with --dry-run, then "
 		}
-		return Usagef("'%s' would %s; %sadd --yes to confirm", strings.Join(commandLine, " "), lowerFirst(cmd.Short), hint)
+		return UsageErrorf("'%s' would %s; %sadd --yes to confirm", strings.Join(commandLine, " "), lowerFirst(cmd.Short), hint)
 	}
 	return promptYesNo(cmd, strings.Join(commandLine, " ")+": "+lowerFirst(cmd.Short)+"?")
 }

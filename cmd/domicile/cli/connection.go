@@ -119,7 +119,7 @@ func newConnectionAlgorithmCommand(res resource[api.Connection]) *cobra.Command 
 		"accept any algorithm at the next sign-in, and require that algorithm from then on")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *anyAlgorithm == (*accept != "") {
-			return Usagef("specify exactly one of --accept and --any")
+			return UsageErrorf("specify exactly one of --accept and --any")
 		}
 		return res.runAndPrint(cmd, api.Do.PinAlgorithm.Spec, args, api.AlgorithmChoice{Algorithm: *accept})
 	}

@@ -18,7 +18,7 @@ func newConnectionRequestCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.ConnectionRequest]{
 		target: t, columns: "ORGANIZATION organization.slug, STATE state, ISSUER issuer, CLIENT ID client_id, UPDATED updated_at, ID id",
-		emptyText: "No requests.", extraRows: requestChangeRows,
+		emptyText: "No requests.", extraRows: connectionRequestDiffRows,
 		firstRows: "id, name, organization, connection, state, version, note, author, reviewer, issuer, client id, auth method, secret expires, scopes",
 	}
 	check := resource[api.Discovery]{target: t}
@@ -55,7 +55,7 @@ func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cob
 		"ID of the connection to change; unspecified fields keep their values (default: request a new connection)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *connection == "" && fields.checkRequired(cmd) != nil {
-			return Usagef("specify either --connection or both --issuer and --client-id")
+			return UsageErrorf("specify either --connection or both --issuer and --client-id")
 		}
 		body, err := fields.buildBody(cmd)
 		if err != nil {
@@ -138,7 +138,7 @@ func newConnectionRequestListCommand(res resource[api.ConnectionRequest]) *cobra
 	listAllRequests := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 {
-			return res.list(cmd, api.Do.ListConnectionRequests.Spec, args, nil, 0)
+			return res.printList(cmd, api.Do.ListConnectionRequests.Spec, args, nil, 0)
 		}
 		return listAllRequests(cmd, args)
 	}
@@ -167,16 +167,16 @@ func newConnectionRequestReviewCommand[In any](
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmd.Flag("version").Value.String() == "0" {
-			return Usagef("--version is required; run 'domicile request get' to see the version you are reviewing")
+			return UsageErrorf("--version is required; run 'domicile request get' to see the version you are reviewing")
 		}
 		return run(cmd, args)
 	}
 	return cmd
 }
 
-// requestChangeRows returns table rows that show what activating the request would change, and how the identity
+// connectionRequestDiffRows returns table rows that show what activating the request would change, and how the identity
 // provider responded.
-func requestChangeRows(r *api.ConnectionRequest) [][]string {
+func connectionRequestDiffRows(r *api.ConnectionRequest) [][]string {
 	rows := [][]string{scopesRow(&r.Registration)}
 	for _, c := range r.Changes {
 		rows = append(rows, []string{"change of " + c.Field, formatJSONValue(c.From) + " -> " + formatJSONValue(c.To)})

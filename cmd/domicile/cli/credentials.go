@@ -41,7 +41,7 @@ func newCredentialsDeleteCommand(t *target) *cobra.Command {
 				func(cred api.Credentials) bool { return strings.EqualFold(cred.Email, id) }); i >= 0 {
 				id = all[i].ID
 			}
-			return t.sendAndReport(cmd, api.Do.DeleteCredentials.Spec, []string{args[0], id}, nil,
+			return t.runOperationAndReport(cmd, api.Do.DeleteCredentials.Spec, []string{args[0], id}, nil,
 				"Deleted the passkeys and recovery codes.")
 		},
 	}
@@ -52,7 +52,7 @@ func newCredentialsMailCommand(t *target) *cobra.Command {
 		Use: "mail ORGANIZATION EMAIL", Short: "Email an enrollment link for setting up passkeys and recovery codes",
 		Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return t.sendAndReport(cmd, api.Do.MailSetup.Spec, args[:1], api.SetupMail{Email: args[1]},
+			return t.runOperationAndReport(cmd, api.Do.MailSetup.Spec, args[:1], api.SetupMail{Email: args[1]},
 				"Sending an enrollment link to %s. The link can be used once and expires in 24 hours.", args[1])
 		},
 	}

@@ -15,7 +15,7 @@ import (
 // explainTeamOrRole prints why a user does or does not have a specific team or role.
 func (t *target) explainTeamOrRole(cmd *cobra.Command, args []string) error {
 	if name, _ := text.ParseName(args[2]); name == "" {
-		return Usagef("ROLE must not be empty")
+		return UsageErrorf("ROLE must not be empty")
 	}
 	found, err := callOperation(t, cmd, api.Do.ExplainUserAccess, args[:2], url.Values{"of": {args[2]}})
 	if err != nil {

@@ -79,7 +79,7 @@ func newOrgExportCommand(t *target) *cobra.Command {
 	cmd.Flags().StringVar(&dir, "out", "", "output directory (mode 0700; files are created with mode 0600)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if dir == "" {
-			return Usagef("--out DIR is required")
+			return UsageErrorf("--out DIR is required")
 		}
 		e := exporter{progress: cmd.ErrOrStderr(), lastProgress: time.Now(), index: exportIndex{Organization: args[0]}}
 		err := writeOutputDir(dir, func(out *outputDir) error {
@@ -263,7 +263,7 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 		needsDetails = true
 	case api.Do.ListUsers.ID:
 		var err error
-		if row, err = row.merge(e.users[id]); err != nil {
+		if row, err = row.mergedWith(e.users[id]); err != nil {
 			return nil, err
 		}
 		role := row.getString("role")
@@ -277,14 +277,14 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 	if err != nil {
 		return nil, err
 	}
-	return row.merge(details)
+	return row.mergedWith(details)
 }
 
 // fetchDetails returns the details of a row, or an empty object if the resource was deleted after it was listed. The
 // last field of the details is a list, which may be paginated.
 func (e *exporter) fetchDetails(ctx context.Context, list api.Spec, id, page string) (rest orderedObject, err error) {
 	if list.ID == api.Do.ListGroups.ID {
-		return rest.merge(e.membersPage(id, page))
+		return rest.mergedWith(e.membersPage(id, page))
 	}
 	query := url.Values{"page_size": {"200"}, "page_token": {page}}
 	err = e.call(ctx, http.MethodGet, operationPath(e.path, detailOperations[list.ID], id)+"?"+query.Encode(), nil, &rest)

@@ -29,7 +29,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 	cmd.Flags().StringVar(&file, "out", "", "file to create (mode 0600, must not already exist), or - for standard output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if file == "" {
-			return Usagef("--out FILE is required")
+			return UsageErrorf("--out FILE is required")
 		}
 		if info, err := os.Stat(file); err == nil && (info.Mode().IsRegular() || info.IsDir()) &&
 			!isSameFile(file, cmd.OutOrStdout()) {

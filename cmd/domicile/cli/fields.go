@@ -73,7 +73,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 		return func(*cobra.Command) (any, error) {
 			value, err := strconv.ParseBool(*raw)
 			if err != nil {
-				return nil, Usagef("--%s must be true or false", name)
+				return nil, UsageErrorf("--%s must be true or false", name)
 			}
 			return value, nil
 		}
@@ -88,7 +88,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 		flags.Var(until, name, usage)
 		return func(*cobra.Command) (any, error) {
 			if !until.After(time.Now()) {
-				return nil, Usagef("--%s must be in the future, for example 365d or 2030-01-31", name)
+				return nil, UsageErrorf("--%s must be in the future, for example 365d or 2030-01-31", name)
 			}
 			return until.Time, nil
 		}
@@ -106,7 +106,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 			for _, value := range *values {
 				number, err := strconv.Atoi(value)
 				if err != nil {
-					return nil, Usagef("--%s must be a number, not %q", name, value)
+					return nil, UsageErrorf("--%s must be a number, not %q", name, value)
 				}
 				numbers = append(numbers, number)
 			}
@@ -134,7 +134,7 @@ func (ff fieldFlags) buildRequest(cmd *cobra.Command, o api.Spec) (any, error) {
 	case isPatch:
 		body, err := ff.buildBody(cmd)
 		if err == nil && len(body) == 0 {
-			err = Usagef("nothing to update; specify at least one flag (see '%s --help')", cmd.CommandPath())
+			err = UsageErrorf("nothing to update; specify at least one flag (see '%s --help')", cmd.CommandPath())
 		}
 		return body, err
 	}
@@ -197,10 +197,10 @@ func (ff fieldFlags) checkRequired(cmd *cobra.Command) error {
 		}
 	}
 	if missing && len(names) == 1 {
-		return Usagef("%s is required", names[0])
+		return UsageErrorf("%s is required", names[0])
 	}
 	if missing {
-		return Usagef("%s are required", strings.Join(names, " and "))
+		return UsageErrorf("%s are required", strings.Join(names, " and "))
 	}
 	return nil
 }

@@ -81,21 +81,21 @@ func newImportCommand() *cobra.Command {
 func (f *importFlags) parse(files int) (err error) {
 	for _, column := range f.columns {
 		if name, header, ok := strings.Cut(column, "="); !ok || f.SetColumn(name, header) != nil {
-			return Usagef("--column must be FIELD=HEADER, where FIELD is one of %s",
+			return UsageErrorf("--column must be FIELD=HEADER, where FIELD is one of %s",
 				strings.Join(importfile.FieldNames(), ", "))
 		}
 	}
 	if f.SCIM.Path, err = importfile.ParseSCIMPath(f.SCIM.Path); err != nil {
-		return Usagef("--scim-path: %v", err)
+		return UsageErrorf("--scim-path: %v", err)
 	}
 	if f.SCIM.TokenSHA256, err = importfile.ParseTokenHash(f.SCIM.TokenSHA256); err != nil {
-		return Usagef("--scim-token-sha256: %v", err)
+		return UsageErrorf("--scim-token-sha256: %v", err)
 	}
 	switch {
 	case f.tokenFile != "" && f.SCIM.TokenSHA256 != "":
-		return Usagef("specify either --scim-token-file or --scim-token-sha256, not both")
+		return UsageErrorf("specify either --scim-token-file or --scim-token-sha256, not both")
 	case files == 0 && f.tokenFile+f.SCIM.TokenSHA256+f.SCIM.Path == "":
-		return Usagef("specify at least one file to import")
+		return UsageErrorf("specify at least one file to import")
 	case f.tokenFile == "":
 		return nil
 	}

@@ -92,7 +92,7 @@ func (s *shell) getUser(slug, name string) (user api.User) {
 	return user
 }
 
-func TestImport_unverifiedEmailMatchesNoUser(t *testing.T) {
+func TestImport_doesNotMatchByUnverifiedEmail(t *testing.T) {
 	r := newRealmFixture(t)
 	r.run("user", "invite", "acme", "ann@acme.example", "--role", "owner")
 	r.runImport(1, r.writeRealmExport("s3cret", stranger)...).assertFinding(t, "realm.json:#1", "--trust-emails")
@@ -174,7 +174,7 @@ func TestImport_doesNotMatchByUserName(t *testing.T) {
 		assertFinding(t, "realm.json:#1", "may be a different person")
 }
 
-func TestImport_ignoresOrganizationNamesWhenMatchingAlias(t *testing.T) {
+func TestImport_matchesAliasOnlyBySlug(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.run("org", "create", "acme")
@@ -206,7 +206,7 @@ func TestImport_rejectsMismatchedOrganizationIdentifiers(t *testing.T) {
 	s.runImport(0, sameName, "--create-organizations").assertCounts(t, "organizations", map[string]int{"unchanged": 2})
 }
 
-func TestImport_newSCIMIDPreservesOtherFields(t *testing.T) {
+func TestImport_preservesFieldsWhenAssigningSCIMID(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "id,email,name,active,department\n1,ann@acme.example,Ann,false,Sales\n"),
@@ -226,7 +226,7 @@ func TestImport_newSCIMIDPreservesOtherFields(t *testing.T) {
 	}
 }
 
-func TestImport_missingConnectionKeepsEmailSignInDisabled(t *testing.T) {
+func TestImport_doesNotFallBackToEmailSignIn(t *testing.T) {
 	r := newRealmFixture(t)
 	const ann = `{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":true,"enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
 	r.runImport(1, r.writeRealmExport("**********", ann)...)
@@ -290,7 +290,7 @@ func TestMove_rejectsUserImportedIntoBothClusters(t *testing.T) {
 	}
 }
 
-func TestImport_newSCIMIDDoesNotReactivateUser(t *testing.T) {
+func TestImport_assigningSCIMIDDoesNotReactivateUser(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var token api.CreatedScimToken

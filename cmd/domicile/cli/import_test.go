@@ -470,7 +470,7 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s.runImport(0, append(args, "beta")...)
 }
 
-func TestImport_onlyAddsDataToExistingUsers(t *testing.T) {
+func TestImport_neverReducesExistingAccess(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	table := func(code int, content string) importResult {

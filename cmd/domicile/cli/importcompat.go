@@ -41,7 +41,7 @@ func (r *importRun) postWithoutUnsupportedFields(part api.ImportPart) (api.Impor
 			part.People = append(part.People, person)
 		}
 	}
-	out, err := r.post(part)
+	out, err := r.postPart(part)
 	if err != nil || len(out.People) != len(part.People) {
 		return out, err
 	}
@@ -68,7 +68,7 @@ func upgradeRequiredReason(person api.ImportPerson) string {
 // the import would match it to an existing organization only by name, or if the caller lacks the permission to check
 // this.
 func (r *importRun) checkNameOnlyMatch(org api.ImportOrganization) (reason string, err error) {
-	out, err := r.post(api.ImportPart{DryRun: true, Organization: org})
+	out, err := r.postPart(api.ImportPart{DryRun: true, Organization: org})
 	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {
 		return "", err
 	}

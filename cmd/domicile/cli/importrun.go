@@ -60,11 +60,11 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	return errors.Join(r.printReport(t), cmp.Or(runErr, r.rejectionError()))
 }
 
-// send sends one part of the import. If the API rejects a single-row part (one without teams or users) as invalid, send
+// sendPart sends one part of the import. If the API rejects a single-row part (one without teams or users) as invalid, send
 // reports the row as rejected instead of returning an error.
-func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error) {
+func (r *importRun) sendPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
-	if out, err = r.post(part); isUnsupportedFieldError(err) {
+	if out, err = r.postPart(part); isUnsupportedFieldError(err) {
 		out, err = r.postWithoutUnsupportedFields(part)
 	}
 	if errorStatus(err) == http.StatusBadRequest && len(part.Teams)+len(part.People) == 0 {
@@ -73,7 +73,7 @@ func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error
 	return out, err
 }
 
-func (r *importRun) post(part api.ImportPart) (out api.ImportOutcomes, err error) {
+func (r *importRun) postPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out)
 	return out, err
 }
@@ -86,7 +86,7 @@ func rejectedOutcome(reason string) api.ImportOutcome {
 // provider never sees a partial import.
 func (r *importRun) importOrganization(o *importfile.Organization) error {
 	orgPart := api.ImportPart{Organization: o.ImportOrganization}
-	out, err := r.send(orgPart)
+	out, err := r.sendPart(orgPart)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 		for _, person := range o.People {
 			r.recordOutcome("people", &person.Source, outcome)
 		}
-		r.addProgress(len(o.People))
+		r.reportProgress(len(o.People))
 		return nil
 	}
 	if match := out.Organization.Match; match != nil &&
@@ -118,7 +118,7 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 		return nil
 	}
 	orgPart.SCIM = &o.SCIM
-	if out, err = r.send(orgPart); err == nil {
+	if out, err = r.sendPart(orgPart); err == nil {
 		r.recordOutcome("SCIM endpoints", &importfile.Source{
 			Location: o.Location, Description: "SCIM endpoint of " + o.Description,
 		},
@@ -130,7 +130,7 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 // importConnection sends a connection in a separate request, because creating a connection makes the region contact the
 // identity provider. If the connection is rejected, its linked accounts are not imported either.
 func (r *importRun) importConnection(o *importfile.Organization, c *importfile.Connection) error {
-	out, err := r.send(api.ImportPart{Organization: o.ImportOrganization, Connections: []api.NewConnection{c.NewConnection}})
+	out, err := r.sendPart(api.ImportPart{Organization: o.ImportOrganization, Connections: []api.NewConnection{c.NewConnection}})
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 }
 
 func (r *importRun) importRows(part *importfile.Part) error {
-	out, err := r.send(part.ImportPart)
+	out, err := r.sendPart(part.ImportPart)
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (r *importRun) importRows(part *importfile.Part) error {
 	for i, person := range part.SourcePeople {
 		r.recordOutcome("people", &person.Source, out.People[i])
 	}
-	r.addProgress(len(part.People))
+	r.reportProgress(len(part.People))
 	return nil
 }
 
@@ -193,7 +193,7 @@ func (r *importRun) addFinding(f importfile.Finding) {
 	}
 }
 
-func (r *importRun) addProgress(people int) {
+func (r *importRun) reportProgress(people int) {
 	if r.doneUsers += people; time.Since(r.lastProgress) >= 2*time.Second {
 		r.cmd.PrintErrf("%d of %d users\n", min(r.doneUsers, r.totalUsers), r.totalUsers)
 		r.lastProgress = time.Now()

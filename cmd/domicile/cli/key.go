@@ -37,7 +37,7 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 			// List the keys and links that this API key created. A failure must not block the revocation, because older
 			// releases do not support this operation.
 			created, listErr := callOperation(res.target, cmd, api.Do.ListKeyDescendants, args, nil)
-			if err := res.target.send(cmd, o, args, in, nil); err != nil {
+			if err := res.target.runOperation(cmd, o, args, in, nil); err != nil {
 				return err
 			}
 			if listErr != nil {

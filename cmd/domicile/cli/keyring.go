@@ -47,11 +47,11 @@ func NewKeyringCommand() *cobra.Command {
 			ring, err = t.removeUnusedKey(cmd, ring, *remove)
 		case *activate != "":
 			result = "key " + *activate + " is active"
-			ring, err = ring.Activate(*activate)
+			ring, err = ring.WithActiveKey(*activate)
 		default:
-			next := ring.Rotate()
+			next := ring.WithNewActiveKey()
 			result = fmt.Sprintf("added key %s; %s stays active", next.ActiveID(), ring.ActiveID())
-			ring, err = next.Activate(ring.ActiveID())
+			ring, err = next.WithActiveKey(ring.ActiveID())
 		}
 		if err == nil {
 			err = WriteBytes(cmd.Context(), *file, ring.Encode())

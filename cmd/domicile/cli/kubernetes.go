@@ -35,7 +35,7 @@ func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error)
 	host := os.Getenv("KUBERNETES_SERVICE_HOST")
 	port := os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
-		return nil, Usagef("%s", notInPod)
+		return nil, UsageErrorf("%s", notInPod)
 	}
 	files := make(map[string]string)
 	for _, file := range []string{"token", "ca.crt", "namespace"} {

@@ -20,11 +20,11 @@ func newLogListCommand[In, Out, T any](res resource[T], o api.Operation[In, Out]
 		query := in.(url.Values)
 		switch {
 		case *limit < 0:
-			return Usagef("--limit must be a positive number, or 0 for all")
+			return UsageErrorf("--limit must be a positive number, or 0 for all")
 		case !*csv:
-			return res.list(cmd, o.Spec, args, query, *limit)
+			return res.printList(cmd, o.Spec, args, query, *limit)
 		case cmd.Flags().Changed("limit") || res.target.IsJSON():
-			return Usagef("--csv always writes all rows as CSV and cannot be combined with --limit or --output")
+			return UsageErrorf("--csv always writes all rows as CSV and cannot be combined with --limit or --output")
 		}
 		return res.target.writeCSV(cmd, o.Spec, args, query)
 	})

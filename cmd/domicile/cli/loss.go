@@ -117,7 +117,7 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (*time.Time, error) {
 	normalized, err := normalize(value)
 	if err != nil {
-		return nil, Usagef("--%s: %s", flag, err)
+		return nil, UsageErrorf("--%s: %s", flag, err)
 	}
 	at, err := time.Parse(time.RFC3339, normalized)
 	if err != nil { // the flag is empty

@@ -282,7 +282,7 @@ func confirmMappings(cmd *cobra.Command, preview *api.AccessPreview) error {
 		return err
 	}
 	if !isInteractive(cmd) {
-		return Usagef("nothing was changed; add --yes to apply these group mappings")
+		return UsageErrorf("nothing was changed; add --yes to apply these group mappings")
 	}
 	return promptYesNo(cmd, "Apply these group mappings?")
 }

@@ -120,7 +120,7 @@ func TestMapping_promptsAgainAfterStalePreview(t *testing.T) {
 }
 
 // With --yes there is no prompt, so a stale preview makes the command fail and print the current preview.
-func TestMapping_failsOnStalePreviewWithoutPrompt(t *testing.T) {
+func TestMapping_failsOnStalePreviewWithYesFlag(t *testing.T) {
 	s := newShellWithGroups(t, "Sales")
 	region, err := url.Parse(s.url)
 	if err != nil {

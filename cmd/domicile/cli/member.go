@@ -84,12 +84,12 @@ func newMemberTransferCommand(t *target) *cobra.Command {
 			query, next := make(url.Values), "Another node"
 			if cmd.Flags().Changed("to") {
 				if to == "" {
-					return Usagef("the node name or ID must not be empty")
+					return UsageErrorf("the node name or ID must not be empty")
 				}
 				query.Set("to", to)
 				next = "Node " + to
 			}
-			return t.sendAndReport(cmd, api.Do.TransferLeader.Spec, args, query, "%s is now the leader.", next)
+			return t.runOperationAndReport(cmd, api.Do.TransferLeader.Spec, args, query, "%s is now the leader.", next)
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "name or ID of the new leader (default: any reachable voter)")

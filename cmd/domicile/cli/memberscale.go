@@ -35,7 +35,7 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			replicas, err := strconv.Atoi(args[1])
 			if err != nil || replicas != 0 && (replicas < minReplicas || replicas > maxReplicas) {
-				return Usagef("REPLICAS must be 0, or between %d and %d", minReplicas, maxReplicas)
+				return UsageErrorf("REPLICAS must be 0, or between %d and %d", minReplicas, maxReplicas)
 			}
 			s := scaler{to: replicas, log: cmd.ErrOrStderr()}
 			if s.region, err = t.client(); err != nil {
@@ -50,7 +50,7 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
-			if err := s.run(ctx); err != nil {
+			if err := s.runWithRetry(ctx); err != nil {
 				return err
 			}
 			return t.PrintResult(cmd.OutOrStdout(), "StatefulSet %s can now be scaled to %d replicas.", args[0], replicas)
@@ -72,9 +72,9 @@ type scaler struct {
 
 var errResizeWhileStopped = errors.New("cannot resize a stopped region")
 
-// run retries until scaling succeeds or ctx is done. Retries are needed because elections, permission changes and
+// runWithRetry retries until scaling succeeds or ctx is done. Retries are needed because elections, permission changes and
 // volume deletions all take time.
-func (s *scaler) run(ctx context.Context) error {
+func (s *scaler) runWithRetry(ctx context.Context) error {
 	var lastErr error
 	for {
 		err := s.runOnce(ctx)

@@ -28,10 +28,10 @@ type mirrorFlags struct{ file, name string }
 
 func (s *mirrorFlags) openDatabase() (*mirror.Database, error) {
 	if strings.Contains(s.file, "://") {
-		return nil, Usagef("--to-file must name a file that contains the URL. Do not pass the URL directly, because other users can see command-line arguments")
+		return nil, UsageErrorf("--to-file must name a file that contains the URL. Do not pass the URL directly, because other users can see command-line arguments")
 	}
 	if !mirror.SchemaName.MatchString(s.name) {
-		return nil, Usagef("--schema must contain only lowercase letters, digits and underscores, and be at most 63 characters long (for example, domicile_eu)")
+		return nil, UsageErrorf("--schema must contain only lowercase letters, digits and underscores, and be at most 63 characters long (for example, domicile_eu)")
 	}
 	address, err := seal.ReadTokenFile(s.file)
 	if err != nil {

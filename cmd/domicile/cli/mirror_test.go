@@ -24,9 +24,9 @@ func TestMirror(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = server.Close() })
 	for name, subtest := range map[string]func(*mirrorFixture){
-		"changes": testMirrorChanges, "attributes": testMirrorAttributes, "foreign_keys": testMirrorForeignKeys,
+		"changes": testMirrorAppliesChanges, "attributes": testMirrorAttributes, "foreign_keys": testMirrorForeignKeys,
 		"whole_states": testMirrorAtomicUpdates,
-		"outages":      testMirrorOutages, "one_organization": testMirrorOneOrganization, "moves": testMirrorMoves,
+		"outages":      testMirrorSurvivesOutages, "one_organization": testMirrorOneOrganization, "moves": testMirrorHandlesOrganizationMove,
 		"refusals":   testMirrorErrors,
 		"unverified": testMirrorUnverifiedEmails, "texts": testMirrorUnusualStrings, "status": testMirrorStatus,
 		"manual": testMirrorDocs, "withheld_without_a_key": testMirrorDropsWithheldAttributes,
@@ -49,7 +49,7 @@ func (f *mirrorFixture) setReferenceID(user, reference string) {
 	})
 }
 
-func testMirrorChanges(f *mirrorFixture) {
+func testMirrorAppliesChanges(f *mirrorFixture) {
 	f.createUsers("ada", "alan")
 	f.setReferenceID("ada", "42")
 	f.run("role", "create", "--id", "billing", "--name", "Billing")
@@ -231,7 +231,7 @@ func testMirrorAtomicUpdates(f *mirrorFixture) {
 }
 
 // Two mirrors share a schema and must survive both region and database outages.
-func testMirrorOutages(f *mirrorFixture) {
+func testMirrorSurvivesOutages(f *mirrorFixture) {
 	var down atomic.Bool
 	var rejected atomic.Int32
 	region := f.startProxy(func(w http.ResponseWriter, _ *http.Request) bool {
@@ -303,7 +303,7 @@ func testMirrorOneOrganization(f *mirrorFixture) {
 	f.assertMirrorError("was deleted", "--of", "acme")
 }
 
-func testMirrorMoves(f *mirrorFixture) {
+func testMirrorHandlesOrganizationMove(f *mirrorFixture) {
 	f.run("user", "invite", "acme", "ada@acme.example")
 	eu := newOtherCluster(f.t, 1)
 	f.runMirrorOnce()

@@ -46,7 +46,7 @@ func newMoveStepCommand[In any](
 	file := cmd.Flags().String(flag, "", usage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *file == "" {
-			return Usagef("--%s FILE is required", flag)
+			return UsageErrorf("--%s FILE is required", flag)
 		}
 		in, err := readMoveFile[In](cmd, *file)
 		if err != nil {
@@ -126,7 +126,7 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var order api.ArchiveOrder
 		if *out == "" {
-			return Usagef("--out FILE is required")
+			return UsageErrorf("--out FILE is required")
 		}
 		if *since != "" {
 			order.Have, err = listArchiveParts(cmd, *since)

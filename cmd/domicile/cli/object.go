@@ -63,9 +63,9 @@ func (o orderedObject) without(names ...string) orderedObject {
 	return slices.DeleteFunc(slices.Clone(o), func(m objectMember) bool { return slices.Contains(names, m.name) })
 }
 
-// merge returns a copy of the object that also contains the JSON members of the given value. These replace any existing
+// mergedWith returns a copy of the object that also contains the JSON members of the given value. These replace any existing
 // members with the same name.
-func (o orderedObject) merge(value any) (orderedObject, error) {
+func (o orderedObject) mergedWith(value any) (orderedObject, error) {
 	data, err := json.Marshal(value)
 	if err != nil {
 		return nil, err

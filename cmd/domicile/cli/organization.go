@@ -71,7 +71,7 @@ func newOrgUpdateCommand(res resource[api.Organization]) *cobra.Command {
 			return err
 		}
 		if len(body) == 0 {
-			return Usagef("nothing to update; specify a flag such as --name, --domain or --scim (see 'domicile org update --help')")
+			return UsageErrorf("nothing to update; specify a flag such as --name, --domain or --scim (see 'domicile org update --help')")
 		}
 		if body["suspended"] == true && isInteractive(cmd) {
 			if err := confirmSuspension(cmd, res, args[0]); err != nil {

@@ -24,7 +24,7 @@ type usageError struct{ error }
 // Unwrap returns the cause.
 func (e usageError) Unwrap() error { return e.error }
 
-func Usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
+func UsageErrorf(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
 // ExitCode returns the exit status for a command's error: 0 for nil, 2 for an invalid command line, and 1 otherwise.
 func ExitCode(err error) int {
@@ -58,7 +58,7 @@ func NewParentCommand(use, short string, children ...*cobra.Command) *cobra.Comm
 		Use: use, Short: short,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return Usagef("'%s' has no subcommand %q; run '%s --help' for usage", cmd.CommandPath(), args[0],
+				return UsageErrorf("'%s' has no subcommand %q; run '%s --help' for usage", cmd.CommandPath(), args[0],
 					cmd.CommandPath())
 			}
 			return nil

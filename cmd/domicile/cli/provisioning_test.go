@@ -47,7 +47,7 @@ func TestSettingsCommand(t *testing.T) {
 	}
 }
 
-func TestOrg_configuresSCIMProvisioning(t *testing.T) {
+func TestOrgCommand_configuresSCIMProvisioning(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme", "--scim", "off", "--scim-principal", "Okta", "--scim-token-mode", "single",

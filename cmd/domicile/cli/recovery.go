@@ -127,7 +127,7 @@ func confirmRestorePlan(cmd *cobra.Command, t *target, plan *api.Recovered, yes 
 	case yes:
 		return nil
 	case !isInteractive(cmd):
-		return Usagef("confirmation required: preview with --dry-run, then add --yes to apply the changes")
+		return UsageErrorf("confirmation required: preview with --dry-run, then add --yes to apply the changes")
 	}
 	if err := t.printRestoreSteps(cmd, plan, "possible"); err != nil {
 		return err

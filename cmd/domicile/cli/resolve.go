@@ -65,14 +65,14 @@ func (c *client) resolveID(ctx context.Context, o api.Spec, organization, listPa
 	case kind == "team":
 		return resolveTeam(ctx, c, listPath, name)
 	case name == "":
-		return "", Usagef("%s must not be empty", argPlaceholder(kind))
+		return "", UsageErrorf("%s must not be empty", argPlaceholder(kind))
 	}
 	return name, nil
 }
 
-// send runs an operation. The input is either a request body or a query of type url.Values. The response is decoded
+// runOperation runs an operation. The input is either a request body or a query of type url.Values. The response is decoded
 // into out, unless out is nil.
-func (t *target) send(cmd *cobra.Command, o api.Spec, args []string, in, out any) error {
+func (t *target) runOperation(cmd *cobra.Command, o api.Spec, args []string, in, out any) error {
 	c, path, err := t.resolvePath(cmd, o, args)
 	if err != nil {
 		return err
@@ -87,13 +87,13 @@ func (t *target) send(cmd *cobra.Command, o api.Spec, args []string, in, out any
 func callOperation[In, Out any](
 	t *target, cmd *cobra.Command, o api.Operation[In, Out], args []string, in any,
 ) (out Out, err error) {
-	err = t.send(cmd, o.Spec, args, in, &out)
+	err = t.runOperation(cmd, o.Spec, args, in, &out)
 	return out, err
 }
 
-// sendAndReport runs an operation, and prints the formatted message if it succeeds.
-func (t *target) sendAndReport(cmd *cobra.Command, o api.Spec, args []string, in any, format string, values ...any) error {
-	if err := t.send(cmd, o, args, in, nil); err != nil {
+// runOperationAndReport runs an operation, and prints the formatted message if it succeeds.
+func (t *target) runOperationAndReport(cmd *cobra.Command, o api.Spec, args []string, in any, format string, values ...any) error {
+	if err := t.runOperation(cmd, o, args, in, nil); err != nil {
 		return err
 	}
 	return t.PrintResult(cmd.OutOrStdout(), format, values...)

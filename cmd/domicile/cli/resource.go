@@ -74,7 +74,7 @@ func newShowCommand[In, Out, T any](
 func newListCommand[In, Out, T any](res resource[T], verb string, o api.Operation[In, Out], short string) *cobra.Command {
 	return newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
 		query, _ := in.(url.Values)
-		return res.list(cmd, o.Spec, args, query, 0)
+		return res.printList(cmd, o.Spec, args, query, 0)
 	})
 }
 
@@ -82,7 +82,7 @@ func newListCommand[In, Out, T any](res resource[T], verb string, o api.Operatio
 // replaced with the command's last argument.
 func newActionCommand[In, Out any](t *target, verb string, o api.Operation[In, Out], short, message string) *cobra.Command {
 	return newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
-		return t.sendAndReport(cmd, o.Spec, args, in, "%s",
+		return t.runOperationAndReport(cmd, o.Spec, args, in, "%s",
 			strings.Replace(message, "%s", strings.Join(args[max(0, len(args)-1):], ""), 1))
 	})
 }
@@ -90,7 +90,7 @@ func newActionCommand[In, Out any](t *target, verb string, o api.Operation[In, O
 // runAndPrint runs an operation that returns one resource, and prints it.
 func (res *resource[T]) runAndPrint(cmd *cobra.Command, o api.Spec, args []string, in any) error {
 	item := new(T)
-	if err := res.target.send(cmd, o, args, in, item); err != nil {
+	if err := res.target.runOperation(cmd, o, args, in, item); err != nil {
 		return err
 	}
 	return res.print(cmd, item)
@@ -105,12 +105,12 @@ func (res *resource[T]) print(cmd *cobra.Command, item *T) error {
 	if res.extraRows != nil {
 		t.rows = append(t.rows, res.extraRows(item)...)
 	}
-	t.moveToTop(strings.Split(res.firstRows, ", "))
+	t.moveRowsToTop(strings.Split(res.firstRows, ", "))
 	return res.target.print(cmd.OutOrStdout(), item, t)
 }
 
-// list prints the resources that match a query. A positive limit caps the number of resources.
-func (res *resource[T]) list(cmd *cobra.Command, o api.Spec, args []string, query url.Values, limit int) error {
+// printList prints the resources that match a query. A positive limit caps the number of resources.
+func (res *resource[T]) printList(cmd *cobra.Command, o api.Spec, args []string, query url.Values, limit int) error {
 	c, path, err := res.target.resolvePath(cmd, o, args)
 	if err != nil {
 		return err

@@ -28,7 +28,7 @@ func newRestoreCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			sources := slices.DeleteFunc([]string{from, backup, data}, func(s string) bool { return s == "" })
 			if file == "" || len(sources) != 1 {
-				return Usagef("specify --config FILE and exactly one of --from NAME, --backup FILE or --from-data DIR")
+				return UsageErrorf("specify --config FILE and exactly one of --from NAME, --backup FILE or --from-data DIR")
 			}
 			cfg, err := config.Load(file)
 			if err != nil {
@@ -128,7 +128,7 @@ func restoreFromDataDir(cmd *cobra.Command, cfg config.Config, dir string, yes b
 			return nil
 		}
 		if !isInteractive(cmd) {
-			return Usagef("nothing was changed; add --yes to continue without confirmation")
+			return UsageErrorf("nothing was changed; add --yes to continue without confirmation")
 		}
 		return promptYesNo(cmd, "Restore the region from this data?")
 	}

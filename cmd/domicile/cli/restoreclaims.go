@@ -36,7 +36,7 @@ func (g *volumeClaimGuard) check(ctx context.Context) error {
 	}
 	for _, name := range g.claims {
 		if name == "" || url.PathEscape(name) != name {
-			return Usagef("%q is not a valid volume claim name", name)
+			return UsageErrorf("%q is not a valid volume claim name", name)
 		}
 	}
 	k, err := newKubernetesClient(g.account, "--unless-claims works only in a Kubernetes pod")

@@ -33,7 +33,7 @@ func newAssignRoleCommand(t *target) *cobra.Command {
 func newRevokeRoleCommand(t *target) *cobra.Command {
 	return newOperationCommand("take-role", api.Do.TakeRole.Spec, "Remove a manually assigned role from a user",
 		func(cmd *cobra.Command, args []string, _ any) error {
-			return t.sendAndReport(cmd, api.Do.TakeRole.Spec, args, nil,
+			return t.runOperationAndReport(cmd, api.Do.TakeRole.Spec, args, nil,
 				"%s no longer has the manually assigned role %s.", args[1], args[2])
 		})
 }

@@ -42,7 +42,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newSimulateCommand(),
 	)
 	root.AddCommand(others...)
-	addConfirmation(root)
+	addConfirmationPrompts(root)
 	root.Long = root.Short + ".\n\n" +
 		"Exit status: 0 on success, 2 for an invalid command line, and 1 for any other failure. A command line is invalid if,\n" +
 		"for example, it has an unknown flag, lacks a required flag or has too many arguments; nothing is attempted then.\nA node that cannot safely continue exits with 75 (its disk hangs or fails) or 78 (its log contains entries that\n" +

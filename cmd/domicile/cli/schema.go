@@ -41,7 +41,7 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 			if urn == "" {
 				return fmt.Errorf("%s has no id field", args[1])
 			}
-			return t.sendAndReport(cmd, api.Do.PutSchema.Spec, []string{args[0], urn}, document, "Saved schema %s.", urn)
+			return t.runOperationAndReport(cmd, api.Do.PutSchema.Spec, []string{args[0], urn}, document, "Saved schema %s.", urn)
 		},
 	}
 	cmd.Flags().StringVar(&resource, "resource", "",
@@ -71,7 +71,7 @@ func newSchemaGetCommand(t *target) *cobra.Command {
 	return newOperationCommand("get", api.Do.GetSchema.Spec, "Show an extension schema as JSON",
 		func(cmd *cobra.Command, args []string, _ any) error {
 			var document json.RawMessage
-			if err := t.send(cmd, api.Do.GetSchema.Spec, args, nil, &document); err != nil {
+			if err := t.runOperation(cmd, api.Do.GetSchema.Spec, args, nil, &document); err != nil {
 				return err
 			}
 			return printJSON(cmd.OutOrStdout(), document)

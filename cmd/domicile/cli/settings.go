@@ -28,7 +28,7 @@ func parsePlan(text string) (api.Plan, error) {
 		}
 	}
 	if !ok || name == "" {
-		return api.Plan{}, Usagef("--plan must have the form NAME=FEATURES, where FEATURES is sign-in, scim, sign-in+scim or empty")
+		return api.Plan{}, UsageErrorf("--plan must have the form NAME=FEATURES, where FEATURES is sign-in, scim, sign-in+scim or empty")
 	}
 	return p, nil
 }

@@ -41,7 +41,7 @@ func newSessionListCommand(res resource[api.PersonSession]) *cobra.Command {
 			}
 			query.Set("user", ids[0])
 		}
-		return res.list(cmd, api.Do.ListSessions.Spec, args, query, 0)
+		return res.printList(cmd, api.Do.ListSessions.Spec, args, query, 0)
 	}
 	return cmd
 }
@@ -59,12 +59,12 @@ func newSessionEndCommand(t *target) *cobra.Command {
 			case hasSession && user == "" && !all:
 				return t.endSession(cmd, args[0], args[1])
 			case user != "" && !hasSession && !all:
-				return t.sendAndReport(cmd, api.Do.EndUserSessions.Spec, []string{args[0], user}, nil,
+				return t.runOperationAndReport(cmd, api.Do.EndUserSessions.Spec, []string{args[0], user}, nil,
 					"Ended all sessions for user %s.", user)
 			case all && !hasSession && user == "":
-				return t.sendAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil, "Signed out all users of %s.", args[0])
+				return t.runOperationAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil, "Signed out all users of %s.", args[0])
 			default:
-				return Usagef("specify exactly one of the following: a session, --user ID or --all")
+				return UsageErrorf("specify exactly one of the following: a session, --user ID or --all")
 			}
 		},
 	}
@@ -140,7 +140,7 @@ func newLinkListCommand(res resource[api.Link]) *cobra.Command {
 		if *user == "" {
 			return listAllLinks(cmd, args)
 		}
-		return res.list(cmd, api.Do.ListUserLinks.Spec, append(args, *user), nil, 0)
+		return res.printList(cmd, api.Do.ListUserLinks.Spec, append(args, *user), nil, 0)
 	}
 	return cmd
 }
@@ -152,10 +152,10 @@ func newLinkDeleteCommand(t *target) *cobra.Command {
 		Args:  ValidateArgs(cobra.RangeArgs(2, 3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
-				return t.sendAndReport(cmd, api.Do.DeleteLinks.Spec, args, nil,
+				return t.runOperationAndReport(cmd, api.Do.DeleteLinks.Spec, args, nil,
 					"User %s no longer has any linked identities. The user's next sign-in will be treated as a first sign-in.", args[1])
 			}
-			return t.sendAndReport(cmd, api.Do.DeleteLink.Spec, args, nil, "Deleted link %s.", args[2])
+			return t.runOperationAndReport(cmd, api.Do.DeleteLink.Spec, args, nil, "Deleted link %s.", args[2])
 		},
 	}
 }

@@ -112,23 +112,23 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 // buildConfig validates the flags and arguments before any request is sent, and returns the simulator's configuration.
 func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Config, error) {
 	if len(args) == 0 {
-		return simulate.Config{}, Usagef("specify a dialect; run 'domicile simulate --list' to see the available dialects")
+		return simulate.Config{}, UsageErrorf("specify a dialect; run 'domicile simulate --list' to see the available dialects")
 	}
 	dialect, ok := simulate.FindDialect(args[0])
 	if !ok {
-		return simulate.Config{}, Usagef("unknown dialect %q; run 'domicile simulate --list' to see the available dialects", args[0])
+		return simulate.Config{}, UsageErrorf("unknown dialect %q; run 'domicile simulate --list' to see the available dialects", args[0])
 	}
 	if f.base == "" || f.token == "" && f.tokenFile == "" {
-		return simulate.Config{}, Usagef("specify --base and either --token-file or --token")
+		return simulate.Config{}, UsageErrorf("specify --base and either --token-file or --token")
 	}
 	if u, err := url.Parse(f.base); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return simulate.Config{}, Usagef("--base must be a URL such as https://us.example.com/scim/v2/ORG")
+		return simulate.Config{}, UsageErrorf("--base must be a URL such as https://us.example.com/scim/v2/ORG")
 	}
 	if f.users < 1 || f.groups < 0 || f.cycles < 0 || f.concurrency < 0 || f.rate < 0 {
-		return simulate.Config{}, Usagef("--users must be at least 1, and --groups, --cycles, --concurrency and --rate must not be negative")
+		return simulate.Config{}, UsageErrorf("--users must be at least 1, and --groups, --cycles, --concurrency and --rate must not be negative")
 	}
 	if f.keep && f.cleanUp || f.token != "" && f.tokenFile != "" {
-		return simulate.Config{}, Usagef("--keep cannot be combined with --clean-up, and --token cannot be combined with --token-file")
+		return simulate.Config{}, UsageErrorf("--keep cannot be combined with --clean-up, and --token cannot be combined with --token-file")
 	}
 	token := seal.NewSecret(f.token)
 	if f.tokenFile != "" {

@@ -16,7 +16,7 @@ type statefulSet struct {
 
 func openStatefulSet(name, account string) (*statefulSet, error) {
 	if name == "" || url.PathEscape(name) != name {
-		return nil, Usagef("%q is not a valid StatefulSet name", name)
+		return nil, UsageErrorf("%q is not a valid StatefulSet name", name)
 	}
 	k, err := newKubernetesClient(account,
 		"this command must run in a Kubernetes pod; outside Kubernetes, use 'domicile member remove' and 'domicile member allow'")

@@ -55,7 +55,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 					return err
 				}
 				if earlierStatement.At.After(s.At) {
-					return Usagef("the file passed to --after must be the older of the two exports")
+					return UsageErrorf("the file passed to --after must be the older of the two exports")
 				}
 				if err := log.VerifyContinuity(earlier, s.At); err != nil {
 					return fmt.Errorf("%s: %w", file, err)
@@ -128,7 +128,7 @@ func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Stateme
 		data, err = textfile.Decode(data)
 	}
 	if err == nil {
-		s, err = authorities.Verify(data)
+		s, err = authorities.VerifyStatement(data)
 	}
 	switch {
 	case err == nil:

@@ -76,8 +76,8 @@ func newDetailTable(v any) table {
 	return t
 }
 
-// moveToTop moves the rows with the given labels to the top of the table, in the given order.
-func (t *table) moveToTop(labels []string) {
+// moveRowsToTop moves the rows with the given labels to the top of the table, in the given order.
+func (t *table) moveRowsToTop(labels []string) {
 	rank := func(row []string) int {
 		if i := slices.Index(labels, row[0]); i >= 0 {
 			return i

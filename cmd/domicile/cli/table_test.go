@@ -61,8 +61,8 @@ func TestNewListTable_formatsLists(t *testing.T) {
 	}
 }
 
-func TestRequestChangeRows_showsOldAndNewValues(t *testing.T) {
-	got := requestChangeRows(&api.ConnectionRequest{
+func TestConnectionRequestDiffRows_showsOldAndNewValues(t *testing.T) {
+	got := connectionRequestDiffRows(&api.ConnectionRequest{
 		Changes: []api.Change{{Field: "max_age", To: 31536000.0}, {Field: "domains", From: []any{"a", "b"}, To: []any{"a"}}},
 	})
 	if want := [][]string{

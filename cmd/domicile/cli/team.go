@@ -69,7 +69,7 @@ func newTeamRemoveCommand(t *target) *cobra.Command {
 	o := api.Do.RemoveTeamMember.Spec
 	return newOperationCommand("remove", o, "Remove a user's manual membership from a team",
 		func(cmd *cobra.Command, args []string, _ any) error {
-			return t.sendAndReport(cmd, o, args, nil, "Removed %s's manual membership in team %s.",
+			return t.runOperationAndReport(cmd, o, args, nil, "Removed %s's manual membership in team %s.",
 				args[2], args[1])
 		})
 }

@@ -107,7 +107,7 @@ func TestArguments_normalizePastedText(t *testing.T) {
 
 // If an API key is not allowed to look up organizations by slug, the error names the missing permission. Using the
 // organization ID still works.
-func TestKey_slugLookupRequiresReadPermission(t *testing.T) {
+func TestAPIKey_needsReadPermissionForSlugLookup(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme")

@@ -53,7 +53,7 @@ func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error
 			dst.dev = t.dev
 		}
 		if dst.dev == "" && (dst.url == "" || dst.tokenFile == "") {
-			return Usagef("specify the destination with --to-url and --to-token-file, or with --to-region if you use --dev")
+			return UsageErrorf("specify the destination with --to-url and --to-token-file, or with --to-region if you use --dev")
 		}
 		if o.to, err = dst.client(); err != nil {
 			return fmt.Errorf("destination cluster: %w", err)

@@ -66,7 +66,7 @@ func newUserInviteCommand(res resource[api.UserWithGroups]) *cobra.Command {
 			return err
 		}
 		if cmd.Flags().Changed("team-role") && len(*teams) == 0 {
-			return Usagef("--team-role requires --team")
+			return UsageErrorf("--team-role requires --team")
 		}
 		body["email"] = args[1]
 		invited := make([]api.InvitedTeam, len(*teams))
@@ -89,7 +89,7 @@ func newUserConvertCommand(t *target) *cobra.Command {
 		Args:  ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if to != "scim" && to != "invited" {
-				return Usagef("--to must be scim or invited")
+				return UsageErrorf("--to must be scim or invited")
 			}
 			ids, err := t.resolveUsers(cmd, args[0], args[1:]...)
 			if err != nil {

@@ -28,7 +28,7 @@ const (
 func (c *client) resolveUser(ctx context.Context, path, name string, scope userScope) (string, error) {
 	name, _ = text.ParseName(name)
 	if name == "" {
-		return "", Usagef("the user must not be empty; specify an ID, user name or email address")
+		return "", UsageErrorf("the user must not be empty; specify an ID, user name or email address")
 	}
 	err := c.call(ctx, http.MethodGet, path+"/users/"+url.PathEscape(name), nil, nil)
 	if errorStatus(err) != http.StatusNotFound {

@@ -98,7 +98,7 @@ func (in *installation) controlHandler() http.Handler {
 	mux.HandleFunc("PUT /dns/{name}", in.handlePutDNS)
 	mux.HandleFunc("POST /{action}/{node}", func(w http.ResponseWriter, r *http.Request) {
 		action, ok := actions[r.PathValue("action")]
-		node := in.node(r.PathValue("node"))
+		node := in.findNode(r.PathValue("node"))
 		if !ok || node == nil {
 			http.Error(w, "unknown action or node", http.StatusNotFound)
 			return

@@ -251,8 +251,8 @@ func (in *installation) adminClient(i int) region.API {
 	return region.API{Client: in.regions[i].Client, Base: in.layouts[i].url() + "/api/v1", Token: in.regions[i].Operator}
 }
 
-// node returns the node with the given name, or nil if it does not exist.
-func (in *installation) node(name string) *region.Node {
+// findNode returns the node with the given name, or nil if it does not exist.
+func (in *installation) findNode(name string) *region.Node {
 	for _, r := range in.regions {
 		for _, node := range r.Nodes {
 			if node.Name == name {
@@ -282,7 +282,7 @@ func (in *installation) saveManifest() error {
 	for i := range in.manifest.Regions {
 		for j := range in.manifest.Regions[i].Nodes {
 			node := &in.manifest.Regions[i].Nodes[j]
-			node.PID = in.node(node.ID).PID()
+			node.PID = in.findNode(node.ID).PID()
 		}
 	}
 	return in.manifest.write(in.Dir)

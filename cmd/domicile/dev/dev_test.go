@@ -58,7 +58,7 @@ func TestRun_validatesOptionsFirst(t *testing.T) {
 }
 
 // The owner's link only starts a sign-in. It contains no credential that would grant access by itself.
-func TestOwnerConsoleURL_containsNoCredential(t *testing.T) {
+func TestOwnerConsoleURL_containsNoCredentials(t *testing.T) {
 	rl := regionLayouts(7100)[0]
 	want := rl.loginURL() + "/initiate/c1?login_hint=ada%40acme.example&target_link_uri=%2Fconsole"
 	if got := ownerConsoleURL(rl, ConnectionManifest{ID: "c1"}); got != want {

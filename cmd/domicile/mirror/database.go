@@ -78,7 +78,7 @@ func (d *Database) update(ctx context.Context, from *State, do func(*transaction
 		// The idle timeout keeps a hung mirror from holding the lock. The statement timeout is disabled, because a
 		// limit that suits the application's queries would abort every snapshot. Constraints are checked immediately,
 		// because a deferred foreign key violation would be reported too late to handle.
-		err := t.run(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL statement_timeout = 0;
+		err := t.execStatement(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL statement_timeout = 0;
 			SET CONSTRAINTS ALL IMMEDIATE; SELECT pg_advisory_xact_lock(%d)`, d.lockID()))
 		if err != nil {
 			return err
@@ -152,7 +152,7 @@ func (t *transaction) substituteSchema(statement string) string {
 	return strings.ReplaceAll(statement, "domicile.", `"`+t.schema+`".`)
 }
 
-func (t *transaction) run(ctx context.Context, statement string, args ...any) error {
+func (t *transaction) execStatement(ctx context.Context, statement string, args ...any) error {
 	_, err := t.Exec(ctx, t.substituteSchema(statement), args...)
 	return err
 }

@@ -162,11 +162,11 @@ func (m *Mirror) syncOnce(ctx context.Context) (caughtUp bool, err error) {
 		return false, m.loadSnapshot(ctx, ErrMissed.Error())
 	}
 	m.syncedAttributes = sanitizeAll(m.source.Attributes)
-	return m.poll(ctx)
+	return m.applyNextEvents(ctx)
 }
 
-// poll fetches and applies the next events.
-func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
+// applyNextEvents fetches and applies the next events.
+func (m *Mirror) applyNextEvents(ctx context.Context) (caughtUp bool, err error) {
 	wait := pollWait
 	if m.Once || !m.following {
 		wait = 0

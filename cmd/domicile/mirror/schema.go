@@ -140,17 +140,17 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 		steps = append([]string{"CREATE SCHEMA " + pgx.Identifier{t.schema}.Sanitize()}, steps...)
 	}
 	for _, step := range steps {
-		if err := t.run(ctx, step); err != nil {
+		if err := t.execStatement(ctx, step); err != nil {
 			return err
 		}
 	}
-	return t.run(ctx, `UPDATE domicile.mirror_version SET version = $1`, len(migrations))
+	return t.execStatement(ctx, `UPDATE domicile.mirror_version SET version = $1`, len(migrations))
 }
 
 // saveSource stores the source and the feed position. It also records that the tables were up to date when the
 // transaction started.
 func (t *transaction) saveSource(ctx context.Context, source *api.EventSource, position string) error {
-	return t.run(ctx, `INSERT INTO domicile.mirror VALUES (true, $1, $2, $3, $4, $5, now()) ON CONFLICT (one)
+	return t.execStatement(ctx, `INSERT INTO domicile.mirror VALUES (true, $1, $2, $3, $4, $5, now()) ON CONFLICT (one)
 		DO UPDATE SET attributes = excluded.attributes, position = excluded.position, as_of = excluded.as_of`,
 		source.Region, source.Cluster, source.Organization, sanitizeAll(source.Attributes), position)
 }
@@ -158,5 +158,5 @@ func (t *transaction) saveSource(ctx context.Context, source *api.EventSource, p
 // savePosition stores the feed position, and records that the tables were up to date as of the given time. If asOf is nil,
 // the current time is used.
 func (t *transaction) savePosition(ctx context.Context, position string, asOf *time.Time) error {
-	return t.run(ctx, `UPDATE domicile.mirror SET position = $1, as_of = greatest(as_of, least($2, now()))`, position, asOf)
+	return t.execStatement(ctx, `UPDATE domicile.mirror SET position = $1, as_of = greatest(as_of, least($2, now()))`, position, asOf)
 }

@@ -86,7 +86,7 @@ func (s *stagingArea) replaceTables(
 	}
 	s.pending, s.rowCounts = make(map[*table][][]any), make(map[*table]int)
 	for _, t := range tables {
-		err := s.run(ctx, fmt.Sprintf("CREATE TEMPORARY TABLE %s ON COMMIT DROP AS SELECT %s FROM domicile.%s WITH NO DATA",
+		err := s.execStatement(ctx, fmt.Sprintf("CREATE TEMPORARY TABLE %s ON COMMIT DROP AS SELECT %s FROM domicile.%s WITH NO DATA",
 			stagingTableName(t), joinColumns(t.columns(), "?", ", "), t.name))
 		if err != nil {
 			return err
@@ -118,7 +118,7 @@ func (s *stagingArea) replaceTables(
 				stagingTableName(t), t.name)))
 	}
 	for _, statement := range merge {
-		if err := s.run(ctx, statement); err != nil {
+		if err := s.execStatement(ctx, statement); err != nil {
 			return err
 		}
 	}

@@ -19,9 +19,9 @@ import (
 	"domicile/internal/egress"
 )
 
-// providerPorts returns the ports that the region's settings allow for identity providers, or nil if the node cannot
+// allowedProviderPorts returns the ports that the region's settings allow for identity providers, or nil if the node cannot
 // read the settings yet.
-func providerPorts(node state.Viewer) []uint16 {
+func allowedProviderPorts(node state.Viewer) []uint16 {
 	view, err := node.View(context.Background(), state.Local())
 	if err != nil {
 		return nil
@@ -56,7 +56,7 @@ func newServices(
 			AllowLoopback: cfg.Dev,
 			AllowHTTP:     cfg.Dev,
 			UserAgent:     agent,
-			Ports:         func() []uint16 { return providerPorts(node) },
+			Ports:         func() []uint16 { return allowedProviderPorts(node) },
 		}),
 		Applications:         blockRequestsInQuietMode(node, egress.New(applicationEgressConfig(cfg, agent)).HTTPClient()),
 		DNS:                  resolver,

@@ -38,11 +38,11 @@ func waitForLog(t *testing.T, log *logBuffer, text string) {
 	}
 }
 
-func TestKeyringReload_preventsNodeLockout(t *testing.T) {
+func TestKeyringReload_rejectsUnsafeKeyring(t *testing.T) {
 	tn := newTestNode(t)
 	n, log, hangUp := tn.serveWithReload()
 	original := n.keys.keyring.Clone()
-	rotated := original.Rotate()
+	rotated := original.WithNewActiveKey()
 	for want, content := range map[string][]byte{
 		"parse keyring": rotated.Encode()[:60],
 		"the new keyring is missing key " + original.ActiveID(): seal.GenerateKeyring().Encode(),

@@ -136,7 +136,7 @@ func (n *node) open(ctx context.Context) error {
 		Live:  []telemetry.Check{{Name: "node", Probe: n.cluster.CheckLive}},
 		Ready: []telemetry.Check{{Name: "node", Probe: n.checkReady}},
 		Warnings: []telemetry.Check{
-			{Name: "certificate", Probe: n.keys.live.checkCertificate}, {Name: "disk", Probe: n.cluster.DiskWarning},
+			{Name: "certificate", Probe: n.keys.live.checkCertificate}, {Name: "disk", Probe: n.cluster.CheckDiskSpace},
 		},
 		Status: func() any { return n.status() },
 		Digest: func() any { return currentDigest(n.cluster) },

@@ -284,7 +284,7 @@ func TestCheck_warnsAboutTooFewSeeds(t *testing.T) {
 	}
 }
 
-func TestCheck_leavesNothingBehind(t *testing.T) {
+func TestCheck_leavesNoFilesBehind(t *testing.T) {
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "log:", "traces: {file: "+tn.path("spans")+"}\nlog:")
 	before, _ := filepath.Glob(tn.path("*"))
@@ -482,7 +482,7 @@ func TestReload_appliesReloadableSettings(t *testing.T) {
 }
 
 // An expired public certificate is reported by Check, /readyz, the metrics and the log, but the node stays ready.
-func TestExpiredCertificate_warnsWithoutAffectingReadiness(t *testing.T) {
+func TestExpiredCertificate_doesNotAffectReadiness(t *testing.T) {
 	tn := newTestNode(t)
 	tn.writeCertificate("public", time.Now().Add(-time.Hour))
 	result, err := Check(t.Context(), tn.configPath())

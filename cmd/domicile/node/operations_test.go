@@ -37,7 +37,7 @@ func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 }
 
 // The node serves a renewed certificate and updates the expiry metric, without needing a reload.
-func TestCertificate_picksUpRenewalAutomatically(t *testing.T) {
+func TestCertificate_isReloadedAfterRenewal(t *testing.T) {
 	tn := newTestNode(t)
 	n, _ := tn.serve()
 	end := time.Now().Add(40 * 24 * time.Hour)

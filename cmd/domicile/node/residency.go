@@ -77,7 +77,7 @@ func (n *node) allowedDestinations() []api.Allowed {
 		row(egress.ToBackup, "all data, encrypted", cfg.Backup.To, hostOf(cfg.Backup.S3.Endpoint)),
 		row(egress.ToCredentials, "the node's identity token, if it has one", roleCredentialsHost(cfg.Backup.S3)),
 		row(egress.ToProvider, "sign-in codes, client credentials",
-			describeRange(providerPorts(n.cluster), cfg.IdP.AllowPrivate)),
+			describeRange(allowedProviderPorts(n.cluster), cfg.IdP.AllowPrivate)),
 		row(egress.ToApplication, "events about people, logs, logouts",
 			describeRange(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
 		row(egress.ToMail, "mails, with names and addresses", cfg.Mail.SMTP, hostOf(cfg.Mail.OAuth.TokenURL)),
