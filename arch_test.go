@@ -74,7 +74,7 @@ var importTable = map[string][]string{
 	"scim/patch":    {"scim/schema", "scim/filter"},
 	"scim/simulate": {"internal/pause", "internal/seal"},
 	"oidc":          append([]string{"oidc/..."}, serviceImports...),
-	// admin uses scim/schema to build the SCIM resources of users that the IdP starts to manage.
+	// admin uses scim/schema to build a user's SCIM resource when the IdP takes over that user.
 	"admin": append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...),
 
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
@@ -159,8 +159,8 @@ var deterministic = map[string][]string{
 	"internal/message": {},
 }
 
-// impure lists the standard library packages that deterministic code must not import, including their subpackages. The
-// exceptions are in purePackages, which only parse data.
+// impure lists the standard library packages, including their subpackages, that deterministic code must not import.
+// purePackages lists the exceptions, which only parse data.
 var (
 	impure       = []string{"os", "net", "syscall", "log", "math/rand", "crypto/rand", "runtime", "plugin", "database"}
 	purePackages = []string{"net/url", "net/netip"}
@@ -416,8 +416,8 @@ func (c codebase) checkDeterministicImport(spec *ast.ImportSpec, pkg, name strin
 	}
 }
 
-// checkMapIteration reports map iteration in deterministic packages. It type-checks the packages without their external
-// dependencies. That is enough to resolve every type declared in this module.
+// checkMapIteration reports code that ranges over a map in a deterministic package. External dependencies are not
+// loaded, because the types declared in this module can be resolved without them.
 func (c codebase) checkMapIteration() {
 	checker := lenientImporter{
 		codebase: c, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)},

@@ -102,7 +102,7 @@ func (s *Service) queryAuditLog(
 	}), nil
 }
 
-// newUserFilter returns a predicate that matches a row if its actor or subject is the user being searched for.
+// newUserFilter returns a predicate that matches the rows whose actor or subject is the user identified by query.
 func (l *auditLog) newUserFilter(query string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
 	if l.o == nil { // the region's log has no users to look up, so match the names stored in the rows
 		return func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }

@@ -70,8 +70,8 @@ func (s *Service) recordKeyUse(key *directory.Key, ip string) {
 	}
 }
 
-// newKeyCaller returns the caller that a key represents: an API client, a browser that opened a console link, or a
-// guest with a setup link. Guests also get permission to read the organization's name.
+// newKeyCaller returns the caller that a key represents: an API client, or a browser that opened a console link or a
+// setup link. A setup link also grants permission to read the organization's name.
 func newKeyCaller(key *directory.Key) api.Caller {
 	caller := api.Caller{
 		Actor:         directory.ActorKeyPrefix + string(key.ID),

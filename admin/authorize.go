@@ -16,8 +16,8 @@ func (s *Service) Authorize(operation api.Spec, call api.Call) (api.Handler, err
 	return s.operations[operation.ID], nil
 }
 
-// CheckPermission returns an error if the caller lacks the required authority or permission. Every operation is checked
-// automatically, but handlers may call CheckPermission earlier, before they read a large request body.
+// CheckPermission returns an error if the caller lacks the required access level or permission. The check runs
+// automatically for every operation, but a handler may call it early to avoid reading a large request body.
 func CheckPermission(call api.Call, need api.Permission) error {
 	region := call.Organization == ""
 	// An API key that is limited to specific organizations may still list organizations. The list contains only those

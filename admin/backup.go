@@ -55,7 +55,7 @@ func (s *Service) downloadBackup(ctx context.Context, call api.Call, _ api.None)
 	}}, nil
 }
 
-// WriteBackup writes a backup that the region itself initiates, such as a scheduled backup.
+// WriteBackup writes a backup on behalf of the system instead of an API caller. Scheduled backups use it.
 func (s *Service) WriteBackup(ctx context.Context, to io.WriteCloser) error {
 	download, err := s.downloadBackup(ctx, api.Call{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
 	if err != nil {
@@ -115,8 +115,8 @@ func (s *Service) collectBackupWarnings(ctx context.Context) []api.BackupWarning
 			continue
 		}
 		calls.Go(func() {
-			// Pass a very large offset to skip the report's paginated list of outbound destinations, which is not
-			// needed here.
+			// The report includes a paginated list of outbound destinations that is not needed here. Skip it by passing
+			// a very large offset.
 			if data, err := s.deps.Operator.Describe(ctx, member, math.MaxInt32/2); err == nil {
 				_ = json.Unmarshal(data, &reports[i])
 			}

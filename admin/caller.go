@@ -10,9 +10,9 @@ import (
 	"domicile/internal/api"
 )
 
-// ResolveSessionCaller returns the caller for a user who is signed in to the console. For a break-glass or root session, it
-// also checks that the account's email address is still configured. Such a session can remain active briefly after the
-// email address is removed.
+// ResolveSessionCaller returns the caller for a user who is signed in to the console. A break-glass or root session can
+// remain active briefly after its email address is removed from the organization, so the method also checks that the
+// email address is still configured.
 func (s *Service) ResolveSessionCaller(
 	ctx context.Context, user *directory.User, session *directory.Session,
 ) (api.Caller, error) {
@@ -58,7 +58,7 @@ func (s *Service) findSessionOrganization(ctx context.Context, session *director
 	return nil, ledger.OrganizationNotFoundError(session.Organization)
 }
 
-// deriveUserAuthority returns a user's level of authority in the console, or 0 if the user has no access.
+// deriveUserAuthority returns a user's access level in the console, or 0 if the user has no access.
 func deriveUserAuthority(o *state.Organization, user *directory.User, now directory.Time) api.Authority {
 	if user.Source == directory.SourceRoot && o.Record().AccountKind(user.Email()) != directory.AccountRoot ||
 		o.IsLockedOut(user, now) {
@@ -67,7 +67,7 @@ func deriveUserAuthority(o *state.Organization, user *directory.User, now direct
 	return authorities[o.DeriveAccess(user, now).Role]
 }
 
-// authorities maps each organization role to its level of authority in the console.
+// authorities maps each organization role to its access level in the console.
 var authorities = map[directory.RoleID]api.Authority{
 	directory.RoleMember: api.Person, directory.RoleAdministrator: api.Administrator, directory.RoleOwner: api.Owner,
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // PrepareTestSignIn returns the temporary ledger for a test sign-in; see connection.Service.PrepareTestSignIn. The
-// caller needs permission to edit the request.
+// caller needs permission to edit the connection request.
 func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*connection.Sandbox, error) {
 	if err := CheckPermission(call, api.Do.EditConnectionRequest.Permission); err != nil {
 		return nil, err

@@ -33,8 +33,8 @@ func (s *Service) listCredentials(ctx context.Context, call api.Call, in api.Pag
 	}, nil
 }
 
-// toAPICredentials converts local credentials to their API form. The result includes the kind of account that currently
-// has their email address.
+// toAPICredentials converts local credentials to their API form. The result also reports which kind of account
+// currently uses the credentials' email address.
 func toAPICredentials(c *directory.Credentials, kind directory.AccountKind) api.Credentials {
 	return api.Credentials{
 		ID:          c.Handle,

@@ -15,8 +15,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// syncStep is a state transition of a directory sync (SCIM) request. api.DirectorySyncOperations defines who may
-// perform each transition.
+// syncStep is a state transition in an organization's request to enable directory sync (SCIM).
+// api.DirectorySyncOperations defines who may perform each transition.
 type syncStep struct {
 	verb string
 	from []directory.ProvisioningState
@@ -34,8 +34,8 @@ var (
 )
 
 // newSyncStepHandler returns the API method that performs a step of a directory sync request. The method fails with
-// KindForbidden if the plan does not include SCIM. It fails with KindConflict if the step is not allowed in the current
-// state, or if single sign-on is not set up yet.
+// KindForbidden if the organization's plan does not include SCIM. It fails with KindConflict if the step is not allowed
+// in the current state, or if single sign-on is not set up yet.
 func (s *Service) newSyncStepHandler(step syncStep) api.Method[api.None, api.Organization] {
 	return func(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
 		return s.applySyncStep(ctx, call, step, "")

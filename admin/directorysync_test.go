@@ -10,8 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// An owner requests directory sync separately from any connection request. The operator reviews the request, and the
-// owner then activates directory sync. The plan must include SCIM, and single sign-on must already be set up.
+// Directory sync can be requested separately from a connection: an owner requests it, the operator approves it, and the
+// owner activates it. The plan must include SCIM, and single sign-on must already be set up.
 func TestDirectorySync(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic, business}, DefaultPlan: "business"})

@@ -13,7 +13,7 @@ import (
 )
 
 // Every configurable field must survive a round trip through the API, the ledger and a snapshot. The test fails if a
-// field is dropped along the way, or if the samples below have no value for it.
+// field is dropped along the way or is missing from the sample values below.
 func TestConfigurableFields_surviveRoundTrip(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{business}})

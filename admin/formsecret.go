@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// formSecretLifetime is how long a secret from a rejected form can be reused when the form is resubmitted.
+// formSecretLifetime is how long a user has to resubmit a rejected form without retyping its secrets.
 const formSecretLifetime = time.Hour
 
 // SealFormSecret encrypts a secret that a user entered in a form, so that the page can hold it until the form is

@@ -157,7 +157,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 	}
 	domains := dropPublicEmailDomains(in.Domains, row)
 	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime {
-		// Without domains, the connection would admit users from any domain.
+		// Turn off just-in-time provisioning, because a connection without domains would admit users from any domain.
 		in.JustInTime = false
 		row.Notes = append(row.Notes, "just_in_time is off because none of the connection's domains were imported")
 	}
@@ -172,9 +172,9 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 // never is a time in the distant future, used for records that do not expire.
 const never directory.Time = 1 << 62
 
-// importSCIMEndpoint imports a SCIM endpoint. Because the IdP is already using the endpoint, it is activated even if single
-// sign-on is not set up yet. The token is imported last, because the endpoint accepts requests as soon as it has a
-// token.
+// importSCIMEndpoint imports a SCIM endpoint. The endpoint is activated even if single sign-on is not set up yet,
+// because the IdP is already using it. The token is imported last, because the endpoint starts accepting requests as
+// soon as it has a token.
 func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api.ImportSCIM, row *api.ImportOutcome) error {
 	o, err := s.findOrganizationWithSCIM(ctx, call)
 	if err != nil {

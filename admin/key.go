@@ -22,8 +22,8 @@ const (
 	// consoleLinkLifetime is how long an unused console link stays valid.
 	consoleLinkLifetime = 10 * time.Minute
 
-	// maxCreators limits the length of a key's creator list, the chain of keys that led to its creation. The limit
-	// exceeds the number of keys in a chain that can exist at the same time.
+	// maxCreators limits the length of a key's creator list: the key that created it, that key's creator, and so on.
+	// The limit is large enough that a full list always includes a revoked key that can be dropped.
 	maxCreators = 2*directory.MaxKeys + 2
 )
 
@@ -126,9 +126,8 @@ func (s *Service) mintKey(
 	return view, plaintext, err
 }
 
-// buildCreatorChain returns the creator list that a new key inherits from its creator, which may be nil. When the list
-// reaches maxCreators, the oldest revoked key is dropped, so that repeated key rotation cannot grow the list without
-// limit.
+// buildCreatorChain returns the creator list for a new key, or nil if creator is nil. When the list reaches
+// maxCreators, the oldest revoked key is dropped, so that repeated key rotation cannot grow the list without limit.
 func buildCreatorChain(view *state.View, creator *directory.Key) []string {
 	if creator == nil {
 		return nil

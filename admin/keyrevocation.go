@@ -19,10 +19,10 @@ import (
 const maxCascadeRounds = 10
 
 // revokeKey revokes an API key or a link. Once a node has applied the command, it rejects both the key and any browser
-// sessions opened with it.
+// sessions opened with the key.
 //
-// If the key does not exist, the error is KindNotFound. With Cascade, a missing key is not an error as long as keys
-// that it created still exist. This allows a partly failed revocation to be retried.
+// The error is KindNotFound if the key does not exist. If in.Cascade is set, a missing key is not an error as long as
+// it still has descendants, so a partly failed revocation can be retried.
 func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevocation) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteKey{ID: directory.KeyID(call.ID)})
 	if in.Cascade && directory.KindOf(err) == directory.KindNotFound {
@@ -34,9 +34,9 @@ func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevoca
 	return api.None{}, s.revokeDescendants(ctx, call)
 }
 
-// revokeDescendants revokes all keys that the requested key created, directly or indirectly. Each key is revoked before
-// its creator. If one key cannot be revoked, for example because its organization is frozen, the remaining keys are
-// still revoked.
+// revokeDescendants revokes all keys that were created, directly or indirectly, by the key named in the call. Each key
+// is revoked before its creator. If one key cannot be revoked, for example because its organization is frozen, the
+// remaining keys are still revoked.
 func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 	ancestors := map[string]bool{directory.ActorKeyPrefix + call.ID: true}
 	for range maxCascadeRounds {
@@ -101,8 +101,8 @@ func (s *Service) listKeyDescendants(ctx context.Context, call api.Call, _ api.N
 	})}, nil
 }
 
-// keyExistsAnywhere reports whether a key exists in the region or in any organization. Callers use it to tell whether a
-// missing key was revoked or was just looked up in the wrong scope.
+// keyExistsAnywhere reports whether a key exists in the region or in any organization. It distinguishes a revoked key
+// from a key that was looked up in the wrong scope.
 func keyExistsAnywhere(view *state.View, id string) bool {
 	for key := range view.AllKeys() {
 		if string(key.ID) == id {

@@ -38,8 +38,8 @@ func (s *Service) convertUsers(ctx context.Context, call api.Call, in api.UserCo
 // maxRenamesListed limits how many users are listed in the result of renameUsers. The totals still count every user.
 const maxRenamesListed = 1000
 
-// renameUsers atomically sets each user's userName to their primary email address, except for the root user. It returns
-// the list of renames, which it computes just before the change.
+// renameUsers atomically changes the userName of every user except the root user to that user's primary email address.
+// It returns the list of renames, computed just before the change is applied.
 //
 // The error is KindConflict if names collide, and KindForbidden if the caller may not rename an affected owner. A dry
 // run writes nothing and lists the collisions instead of failing.

@@ -117,7 +117,8 @@ func linkIDParts(l *directory.Link) []string {
 	return []string{string(l.Connection), l.Issuer, l.Subject}
 }
 
-// linkID returns the ID of a link for use in URLs. It is a hash, because the subject can be an arbitrary string.
+// linkID returns the ID of a linked account for use in URLs. The ID is a hash, because the account's subject identifier
+// can contain any characters.
 func linkID(l *directory.Link) string {
 	sum := sha256.Sum256([]byte(strings.Join(linkIDParts(l), "\x00")))
 	return hex.EncodeToString(sum[:16])

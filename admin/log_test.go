@@ -22,8 +22,8 @@ func (h *harness) auditEvents(t *testing.T, org string, q api.AuditQuery) (event
 	return events
 }
 
-// Logs can be searched by date, by event, and by any of a user's names. This also works for users who were deleted or
-// were never allowed to sign in.
+// Logs can be searched by date, by event, or by any of a user's names. Searching by name also finds users who were
+// deleted or were never allowed to sign in.
 func TestLogs_areSearchable(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
@@ -83,8 +83,8 @@ func TestLogs_areSearchable(t *testing.T) {
 	}
 }
 
-// The CSV export contains all matching rows. Spreadsheets treat every string in it as plain text, and programs can
-// recover the original string.
+// The CSV export contains all matching rows. Strings are escaped so that spreadsheets treat them as plain text and
+// programs can still recover the original values.
 func TestDownloadSyncLogCSV_isSafeForSpreadsheets(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-// operationsByAuthority groups the operations by the minimum authority that they require. It deliberately duplicates
+// operationsByAuthority groups the operations by the minimum access level that they require. It deliberately duplicates
 // the operation table, so that a mistake in that table cannot widen access unnoticed.
 var operationsByAuthority = map[api.Authority]string{
 	api.Operator: `lookUpDomain listRegionEvents createRegionWebhook listRegionWebhooks getRegionWebhook updateRegionWebhook deleteRegionWebhook
@@ -42,7 +42,7 @@ var operationsByAuthority = map[api.Authority]string{
 		listDomains getDomain deleteDomain verifyDomain`,
 }
 
-// Every operation rejects callers with insufficient authority and callers from another organization.
+// Every operation rejects callers whose access level is too low and callers from another organization.
 func TestOperations_rejectUnauthorizedCallers(t *testing.T) {
 	h := newHarness(t)
 	const mine, theirs = "mine", "theirs" // these organizations need not exist, because authorization comes before any lookup

@@ -277,8 +277,8 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	return nil
 }
 
-// endSessionsForRemovedEmails ends root and break-glass sessions whose email address is no longer configured. The
-// ledger stores both kinds under the root user.
+// endSessionsForRemovedEmails ends root and break-glass sessions whose email address is no longer configured. In the
+// ledger, both kinds of session belong to the root user.
 func (s *Service) endSessionsForRemovedEmails(
 	ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization,
 ) error {

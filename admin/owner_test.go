@@ -57,8 +57,8 @@ func newOwnersFixture(t *testing.T, level uint64) *ownersFixture {
 	f.mustApply(&command.ReplaceUser{
 		ID: "inactive-id", UserFields: command.UserFields{UserName: "inactive", UserNameKey: "inactive", Attributes: "{}"},
 	})
-	// Convert the user to an invited user, so that the group mapping no longer makes them an owner. Converting back to
-	// SCIM would restore the role.
+	// Convert "dormant-id" to an invited user, so that the group mapping no longer grants the owner role. Converting
+	// the user back to SCIM would restore the role.
 	f.mustApply(&command.ConvertUsers{IDs: []directory.ResourceID{"dormant-id"}, To: directory.SourceInvited})
 	f.mustApply(&command.ChangeGrants{Drop: []command.Grant{{User: "dormant-id", Role: directory.RoleOwner}}})
 	for _, id := range []directory.ResourceID{"gone-id", "deleted-id", "deleted-mapped-id"} {

@@ -27,7 +27,7 @@ func grantablePermissions(t *testing.T) []string {
 // operation.
 func TestPermissions_matchOperations(t *testing.T) {
 	grantable := grantablePermissions(t)
-	// no operation requires owners:write; it lets a key apply its other permissions to owners
+	// No operation requires owners:write. That permission only allows a key's other permissions to affect owners.
 	used := map[string]bool{"owners:write": true}
 	for _, o := range protectedOperations() {
 		subject, action, _ := strings.Cut(o.Scope, ":")

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// getQuietMode returns the region's quiet mode status, including what the region has held back from sending. It reads
-// this node's local view.
+// getQuietMode returns the region's quiet mode status, including what is waiting to be sent. It reads this node's local
+// view.
 func (s *Service) getQuietMode(ctx context.Context, _ api.Call, _ api.None) (api.Quiet, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -30,7 +30,8 @@ func toAPISchema(s *directory.Schema) api.ExtensionSchema {
 }
 
 // putSchema creates or replaces an organization's extension schema. The schema's ID must match the ID in the URL.
-// Changes to an existing schema must be backward compatible, because values may already be stored for it.
+// Changes to an existing schema must be backward compatible, because users or groups may already have values for its
+// attributes.
 //
 // If the document is invalid, the error is KindInvalid and includes the path of the invalid field. The error is
 // KindConflict if the change could invalidate stored values, or if the schema conflicts with another schema.
@@ -115,7 +116,8 @@ func (s *Service) listSchemas(_ context.Context, _ api.Call, o *state.Organizati
 	return api.ExtensionSchemas{Schemas: collections.Map(slices.Collect(o.Schemas()), toAPISchema)}, nil
 }
 
-// deleteSchema deletes an extension schema. The error is KindConflict if a user or group still has values for it.
+// deleteSchema deletes an extension schema. The error is KindConflict if a user or group still has a value for one of
+// the schema's attributes.
 func (s *Service) deleteSchema(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteSchema{URN: call.ID})
 	return api.None{}, err

@@ -84,8 +84,8 @@ func TestSchema(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.DeleteSchema, apitest.AsOperator(org, badge), directory.KindNotFound, "")
 }
 
-// A concurrent request may store a schema between putSchema's read and write. The write must then be backward
-// compatible with that schema, even if the read found none.
+// If another request stores a schema between putSchema's read and write, the write must be backward compatible with
+// that schema, even if no schema existed at the time of the read.
 func TestPutSchema_preservesConcurrentChanges(t *testing.T) {
 	with := func(names ...string) api.ExtensionSchema {
 		attributes := numberAttribute

@@ -44,8 +44,8 @@ func findUserIncludingDeleted(o *state.Organization, id directory.ResourceID) *d
 	return nil
 }
 
-// matchesExactly reports whether the query equals the user's ID, name or email address, or one of the names passed in
-// from the log row.
+// matchesExactly reports whether the query equals the user's ID, name or email address, or any of the given names,
+// which come from the log row.
 func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
 	if id != "" && string(id) == m.query {
 		return true
@@ -117,8 +117,8 @@ func newPeriodFilter(p api.Period) (func(directory.Time) bool, error) {
 	return func(at directory.Time) bool { return at >= since && (until == 0 || at < until) }, nil
 }
 
-// parsePeriodTime parses a timestamp or a date. A date means the start of that day in UTC or, when parsing the end of a
-// period, the end of that day.
+// parsePeriodTime parses a timestamp or a date. A date is interpreted as the start of that day in UTC, or as the end of
+// that day if end is true.
 func parsePeriodTime(field, value string, end bool) (directory.Time, error) {
 	normalize := text.ParsePeriodStart
 	if end {

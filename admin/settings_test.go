@@ -112,7 +112,7 @@ func TestUpdateSettings_changesOnlyPatchedFields(t *testing.T) {
 		got.DefaultPlan != "business" {
 		t.Fatalf("%+v", got)
 	}
-	// Removing the default plan would lock out the organizations that use it.
+	// The default plan cannot be removed, because that would lock out the organizations that use it.
 	one := parseSettingsPatch(`{"plans": [{"name": "basic", "sign_in": true, "scim": false}]}`)
 	apitest.WantRejected(t, h, api.Do.PutSettings, apitest.AsOperator(), directory.KindInvalid, "default_plan", one)
 	if got := apitest.Run(t, h, api.Do.PutSettings, apitest.AsOperator(),

@@ -85,9 +85,9 @@ func (s *Service) querySyncLog(
 	}), nil
 }
 
-// toAPISyncRow converts a sync log row to its API form, without the request document. If the actor was a SCIM token or
-// client, Principal is set to the name that the organization gave its identity provider. If the row identifies a user
-// or group only by ID, the current name is filled in.
+// toAPISyncRow converts a sync log row to its API form, without the Document field. If the actor was a SCIM token or
+// client, Principal is set to the organization's name for its identity provider. If the row identifies a user or group
+// only by ID, the current name is filled in.
 func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 	out := api.SyncRow{
 		ID:         directory.FormatPair(row.Seq, row.Ordinal),
@@ -153,7 +153,8 @@ func newGroupRowFilter(o *state.Organization, query string) func(*directory.Sync
 	})
 }
 
-// getSyncRow returns a row of the sync log, including its request document.
+// getSyncRow returns a sync log row, including its Document field: the stored resource or, for a failed request, the
+// redacted request body.
 func (s *Service) getSyncRow(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.SyncRow, error) {
 	if seq, ordinal, ok := directory.ParsePair(call.ID); ok {
 		if row, ok := o.SyncRow(seq, ordinal); ok {

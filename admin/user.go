@@ -157,8 +157,9 @@ func (q *userQuery) matches(o *state.Organization, u *directory.User, now direct
 		(q.search == "" || u.MatchesSearch(q.search)) && q.Matches(o, u, now)
 }
 
-// findCandidateUsers returns the users after a cursor that might match a query. The caller must still filter them. It
-// also returns a function that formats cursors, because the sort order depends on the query.
+// findCandidateUsers returns the users that might match a query, starting after the cursor. The caller must still
+// filter them. Because the sort order depends on the query, findCandidateUsers also returns a function that formats
+// cursors.
 func (s *Service) findCandidateUsers(
 	o *state.Organization, q *userQuery, after string,
 ) (iter.Seq[*directory.User], func(*directory.User) string, error) {

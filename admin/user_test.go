@@ -67,8 +67,8 @@ func TestInviteUser(t *testing.T) {
 	}
 }
 
-// newCallWithAuthority returns a call from a user who has the given authority. The first ID is the organization ID. The
-// remaining IDs identify the resources in the path.
+// newCallWithAuthority returns a call from a user with the given access level. The first ID is the organization ID. The
+// remaining IDs identify the resources in the URL path.
 func newCallWithAuthority(authority api.Authority, ids ...string) api.Call {
 	call := apitest.AsOwner(ids...)
 	call.Authority = authority

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// maxSortedUsers limits how many matching users are collected and sorted for one page. Above this limit, it is cheaper
-// to scan all users in name order and stop when the page is full.
+// maxSortedUsers limits how many matching users are collected and sorted for one page. If more users match, it is
+// cheaper to scan all users in name order and stop when the page is full.
 const maxSortedUsers = 2000
 
 // listUsersByName returns a page of users sorted by name.

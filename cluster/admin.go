@@ -13,9 +13,9 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Remove permanently removes a node from the cluster. The id argument is a node name or a Member.ID. The ledger records
-// the given actor as the requester. The node's name stays blocked until command.AllowNode is applied. After that, a
-// node can join under the same name, but only with an empty data directory.
+// Remove permanently removes a node, identified by its name or Member.ID, from the cluster. The ledger records the
+// given actor as the requester. The node's name stays blocked until command.AllowNode is applied. After that, a node
+// can join under the same name, but only with an empty data directory.
 //
 // Remove fails with KindConflict if the remaining voters could not form a working majority, and with KindNotFound if
 // the node does not exist.

@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// backlog decides when to take a snapshot. At startup, a node must replay all entries after its latest snapshot before
-// it serves requests. backlog compares that replay time with the time it takes to write a snapshot. Both times are
-// measured, so they reflect the machine, its disk and the workload.
+// backlog decides when to take a snapshot. It weighs the time needed to write a snapshot against the time a restart
+// would spend replaying the entries since the last one. Both times are measured, so they reflect the machine, its disk
+// and the workload.
 type backlog struct {
 	applyTime   atomic.Int64 // nanoseconds spent applying entries since startup
 	coveredTime atomic.Int64 // value of applyTime when the latest snapshot was taken
@@ -23,12 +23,12 @@ type backlog struct {
 }
 
 const (
-	// snapshotCostRatio sets the thresholds for taking a snapshot, relative to the time a snapshot takes (its cost). A
-	// busy node waits until the replay time reaches cost*snapshotCostRatio, which limits the time spent on snapshots.
-	// An idle node waits only until it reaches cost/snapshotCostRatio.
+	// snapshotCostRatio determines when a snapshot is due, relative to its cost (the time needed to write it). A busy
+	// node takes a snapshot when the replay time reaches cost*snapshotCostRatio, which limits the time spent on
+	// snapshots. An idle node takes one earlier, at cost/snapshotCostRatio.
 	snapshotCostRatio = 4
-	// A node is idle if it spends less than 1/idleRatio of its time applying entries for idleIntervals intervals in a
-	// row.
+	// A node counts as idle once applying entries has taken less than 1/idleRatio of its time in each of the last
+	// idleIntervals intervals.
 	idleRatio     = 500
 	idleIntervals = 2
 	// maxSnapshotCost caps the measured cost, so that a single disk stall does not distort the estimate for the next

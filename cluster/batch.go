@@ -20,9 +20,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// maxInFlight is the maximum number of Raft entries in flight. Each entry costs disk flushes and tree copies on every
-// node, so new commands wait in the queue while an entry is in flight. Another entry is started only if there are
-// enough commands to fill it.
+// maxInFlight is the maximum number of Raft entries in flight. Each entry causes disk flushes and copies of the state's
+// trees on every node, so new commands are queued while an entry is in flight. An additional entry is started only if
+// there are enough commands to fill it.
 const maxInFlight = 4
 
 // These errors mean that this node could not commit a command. After errNotLeader or errUnknown, the node that received

@@ -10,17 +10,17 @@ import (
 	"domicile/fsm/directory"
 )
 
-// objectionKind is the kind of error that a node without data returns from callHello to prevent bootstrapping.
+// objectionKind is the error kind with which a node answers callHello when its BootstrapCheck has failed.
 const objectionKind = directory.KindConflict
 
 var errNotChecked = errors.New("the node is still checking whether it is safe to bootstrap the region")
 
-// A BootstrapCheck lets a node without data block the creation of a new cluster. The error that it returns to do so is
-// called an objection.
+// A BootstrapCheck lets a node without data block the creation of a new cluster. An error from the check is called an
+// objection.
 //
-// Raft lets nodes vote before they have a configuration, so one founder (see Config.BootstrapExpect) could bootstrap
-// the cluster by itself. Every seed therefore runs the check, and an objection from any seed stops all founders. A node
-// skips the check if it has data or finds a cluster to join.
+// Raft lets nodes vote before they have a configuration, so any one of the founding nodes (see Config.BootstrapExpect)
+// could bootstrap the cluster by itself. Every seed therefore runs the check, and an objection from any seed stops all
+// founders. A node skips the check if it has data or finds a cluster to join.
 //
 // A nil *BootstrapCheck never blocks bootstrapping.
 type BootstrapCheck struct {
@@ -36,7 +36,7 @@ type BootstrapCheck struct {
 	blocked   error     // the error that Err returns
 }
 
-// Err returns the error from a failed Check on this node or on a seed, if that failure is all that prevents
+// Err returns the error from Check if a failed check, on this node or on a seed, is the only thing that prevents
 // bootstrapping. Otherwise it returns nil.
 func (c *BootstrapCheck) Err() error {
 	if c == nil {
@@ -68,7 +68,8 @@ func (c *BootstrapCheck) run(ctx context.Context) error {
 	return objection
 }
 
-// helloResponseError returns this node's error response to callHello, or nil if the node agrees to bootstrap.
+// helloResponseError returns the error that this node sends in response to callHello, or nil if the node allows
+// bootstrapping.
 func (c *BootstrapCheck) helloResponseError() error {
 	if c == nil {
 		return nil

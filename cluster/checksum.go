@@ -16,8 +16,8 @@ import (
 // index, and compares it with the leader's whenever it confirms a read. Nodes compare by index rather than by seq,
 // because a diverged node may assign different seqs.
 
-// hasRunningChecksum reports whether the ledger keeps a running checksum. If it does, all nodes also support the checksum
-// calls.
+// hasRunningChecksum reports whether the ledger keeps a running checksum, which implies that all nodes support the
+// checksum RPCs.
 func (n *Node) hasRunningChecksum() bool { return n.fsm.View().Level() >= command.Level9 }
 
 // appendMarker appends a marker, which is an entry without commands. Unlike Raft's barrier, a marker reaches the state

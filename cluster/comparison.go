@@ -16,8 +16,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// The running checksum has two blind spots: differences that predate the checksum, and identical entries that were
-// applied differently. The leader therefore also appends markers. At each marker, every node computes a digest of its
+// The running checksum cannot detect differences that arose before it was enabled, or identical entries that were
+// applied differently. The leader therefore also appends marker entries, at which every node computes a digest of its
 // full state.
 
 const (

@@ -28,9 +28,9 @@ type Config struct {
 	// Seeds lists the peer addresses that this node contacts to bootstrap or join the cluster. The list may include
 	// Advertise.
 	Seeds []string
-	// BootstrapExpect is the number of founders, which are the nodes that bootstrap a new cluster. The founders are the
-	// first nodes in the sorted list of the Seeds and Advertise addresses. They must all have the same seeds, and they
-	// wait until every seed has confirmed that it has no data.
+	// BootstrapExpect is the number of nodes that bootstrap a new cluster. These nodes, called founders, are chosen by
+	// sorting the Seeds and Advertise addresses and taking the first BootstrapExpect of them. All founders must have
+	// the same seeds, and they wait until every seed has confirmed that it has no data.
 	//
 	// If the value is 1, a single node bootstraps the cluster. If it is 0 (the default), the node only joins an
 	// existing cluster. A node that has data ignores this field.
@@ -80,13 +80,14 @@ type Timing struct {
 	// times this duration. The default is 200 ms.
 	Heartbeat time.Duration
 	Election  time.Duration // a candidate without a majority retries after 1–2 times this duration; default 200 ms
-	// the leader steps down after this long without a majority; not used for reads; defaults to Heartbeat
+	// Lease is how long the leader may be out of contact with a majority before it steps down. It is not used for
+	// reads. The default is Heartbeat.
 	Lease     time.Duration
 	Commit    time.Duration // an idle leader sends a new commit index after 1–2 times this duration; default 1 ms
 	Cutoff    time.Duration // how long a node serves local views after its state was last confirmed; default 5 s
 	WriteWait time.Duration // maximum time a write waits for a leader and its response; default 5 s
 	ReadWait  time.Duration // maximum time a read waits for confirmation and for the state to catch up; default 5 s
-	DiskStall time.Duration // if a disk operation takes longer, the node disconnects from its peers and exits; default 10 s
+	DiskStall time.Duration // how long a disk operation may take before the node disconnects from its peers and exits; default 10 s
 	Promote   time.Duration // how long a new node must keep up with the log before it becomes a voter; default 2 s
 	Drain     time.Duration // maximum time Shutdown waits for writes in flight; default 10 s
 	Leave     time.Duration // how long a removed node keeps serving, so that load balancers can react; default 30 s

@@ -166,10 +166,9 @@ func (w *crashWatch) isProcessDown(ctx context.Context, to peer.Address) bool {
 // isConnRefused reports whether err shows that no process is listening. A timeout would not prove that.
 func isConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
-// electNewLeader starts an election if another voter confirms that the leader has crashed, and retries until there is a new
-// leader. At first, only the best candidate starts an election. This avoids a split vote, after which a candidate must
-// wait a full election timeout to retry. If the best candidate does not win within a few attempts, the other voters try
-// one at a time.
+// electNewLeader starts an election if another voter confirms that the leader has crashed, and retries until there is a
+// new leader. At first, only the best candidate starts an election, because a split vote would cost a full election
+// timeout. If that candidate does not win within a few attempts, the other voters try one at a time.
 func (w *crashWatch) electNewLeader(ctx context.Context, lost *leader) {
 	term := w.raft.CurrentTerm()
 	for attempt := range takeoverAttempts {

@@ -48,7 +48,7 @@ func awaitStalledExit(t *testing.T, c *clustertest.Cluster, node int) {
 	}
 }
 
-// A Raft leader with a hung disk stays the leader forever, because heartbeats do not touch the disk. The watchdog must
+// Raft would never replace a leader whose disk hangs, because heartbeats do not touch the disk. The watchdog must
 // disconnect the node and exit the process, so that the other nodes can elect a new leader.
 func TestDisk_leaderExitsWhenDiskHangs(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
@@ -74,8 +74,8 @@ func TestDisk_leaderExitsWhenDiskHangs(t *testing.T) {
 	c.WaitForEqualDigests()
 }
 
-// The leader's disk reports a failed write, although the entries were stored. If the node kept running, Raft would
-// overwrite only the first of those entries. The leftover entries would make the log look older in the next election,
+// If the leader's disk stores entries but reports the write as failed, the node must exit. Otherwise Raft would
+// overwrite only the first of those entries. The remaining entries would make the log look older in the next election,
 // so a node without the latest writes could win.
 func TestDisk_failedSyncLosesNoData(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
@@ -162,8 +162,8 @@ func setDiskFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, ful
 	}, nil)
 }
 
-// Only one node has free space at a time. That node must become the leader, no matter how often leadership has already
-// been transferred.
+// If only one node has free space, it must become the leader, no matter how often leadership has already been
+// transferred.
 func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	for round := range 5 {
@@ -179,7 +179,8 @@ func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 	}
 }
 
-// If no node has free space, a stable leader that rejects writes is better than constant leader changes.
+// If no node has free space, the leader must stay in place and reject writes, instead of causing constant leader
+// changes.
 func TestDisk_keepsLeaderWhenAllDisksAreFull(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	leader, followers := c.WaitForLeader(), c.Followers()
@@ -197,7 +198,7 @@ func TestDisk_keepsLeaderWhenAllDisksAreFull(t *testing.T) {
 	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
 }
 
-// Without a quorum, Propose returns an error in time instead of retrying forever.
+// Without a quorum, Propose times out instead of retrying forever.
 func TestPropose_timesOutWithoutQuorum(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.WriteWait = 500 * time.Millisecond

@@ -22,8 +22,8 @@ import (
 // disputeInterval is the time between polls of the running checksum.
 const disputeInterval = 100 * time.Millisecond
 
-// disputedKey is the key under which divergence.disputedAt is saved in Raft's stable store. Saving it keeps a restarted
-// leader from accepting writes before it has polled the voters again.
+// disputedKey is the key for divergence.disputedAt in Raft's stable store. The value is saved so that a restarted
+// leader does not accept writes before it has polled the voters again.
 var disputedKey = []byte("DomicileDisputed")
 
 var (
@@ -156,8 +156,8 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 var subjectNames = map[pollSubject]string{subjectEntries: "running checksum", subjectState: "full state"}
 
 // findDivergenceIndex returns the lowest log index at which all of the given voters are known to differ from this node.
-// It searches up to the given index, where a difference has already been found. Any node whose log extends to the
-// returned index holds one of the conflicting versions of the data.
+// The search ends at index last, where they are already known to differ. Any node whose log reaches the returned index
+// holds one of the conflicting versions of the data.
 func (n *Node) findDivergenceIndex(ctx context.Context, last uint64, differing []string) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()

@@ -7,19 +7,19 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// earlySender lets followers write new entries to disk in parallel with the leader. On its own, Raft sends entries only
-// after they are on the leader's disk, so each write needs two consecutive flushes. earlySender sends the entries as
-// soon as Raft starts to store them. When Raft later tries to send the same entries, it gets the response to the early
-// request instead.
+// earlySender lets followers write new entries to disk in parallel with the leader. By default, Raft sends entries only
+// after they are on the leader's disk, so each write waits for two consecutive flushes. earlySender sends the entries
+// as soon as Raft starts to store them. When Raft later tries to send the same entries, it gets the response to the
+// early request instead.
 //
 // Raft counts the followers' writes only after the leader's own write has finished. A follower may end up with entries
-// that the leader lost in a crash or a failed write. This is safe, just as it is for any entry sent before a crash: no
+// that the leader lost in a crash or a failed write. This is as safe as sending any other entry just before a crash: no
 // other node creates entries in that term, and a leader steps down if it fails to store its own entries.
 //
 // While reads are being served, earlySender also announces commits to followers immediately; see sendCommitIndex.
 type earlySender struct {
 	send appendEntriesFunc
-	// called with the result of each request from sendCommitIndex
+	// onAnnounce is called with the result of each request that sendCommitIndex sends.
 	onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool)
 
 	mu        sync.Mutex
@@ -148,8 +148,8 @@ func (s *earlySender) recordCommit(log *raft.Log) {
 	}
 }
 
-// recordRead records the time of the latest read, so that commits are announced for the next announceWindow. This also
-// covers most revocations, because they start with a read.
+// recordRead records the time of the latest read. For announceWindow after a read, commits are announced to followers
+// immediately. This also speeds up most revocations, because they start with a read.
 func (s *earlySender) recordRead() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -163,12 +163,11 @@ func (s *earlySender) recordRead() {
 // create operations about 10% more expensive.
 const announceWindow = 25 * time.Millisecond
 
-// sendCommitIndex sends the commit index to a follower immediately. Raft itself sends the index either on a timer or
-// along with the next entries, which the follower must first write to disk. Either delay would slow down reads and
-// revocations.
+// sendCommitIndex sends the commit index to a follower immediately. Raft sends the index only on a timer or with the
+// next entries, which the follower must first write to disk. Either way, reads and revocations would be delayed.
 //
-// The index is sent only if the commit and the follower's acknowledgment are from the same term. Otherwise a later
-// leader may have replaced the acknowledged entries. The caller must hold mu.
+// The index is sent only if the commit and the follower's acknowledgment are from the same term, because a later leader
+// may have replaced the acknowledged entries. The caller must hold mu.
 func (s *earlySender) sendCommitIndex(id raft.ServerID, f *followerLog) {
 	index := min(s.committed.index, f.next.PrevLogEntry)
 	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceWindow {

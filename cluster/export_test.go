@@ -23,7 +23,7 @@ type FaultyDisk struct {
 	Full atomic.Bool
 
 	mu   sync.Mutex
-	hang chan struct{} // open while the disk is hung; guarded by mu
+	hang chan struct{} // closed to release hung writes; guarded by mu
 	fail error         // error to return from the next write, after performing it; guarded by mu
 }
 

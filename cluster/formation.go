@@ -115,9 +115,9 @@ func (m *membership) isRemoved() bool {
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
-// isRemovedAndLeaderless reports whether this node was removed from its cluster and no longer has a leader. If the node is still in
-// the Raft configuration, isRemovedAndLeaderless returns false until Timing.Leave has passed. Load balancers may still send it
-// requests during that time, so it waits for elections to finish like any other node.
+// isRemovedAndLeaderless reports whether this node was removed from its cluster and no longer has a leader. A removed node that is
+// still in the Raft configuration does not count as detached until Timing.Leave has passed. Until then, load balancers
+// may still send it requests, and those requests must wait for an election as they would on any other node.
 func (m *membership) isRemovedAndLeaderless() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
@@ -134,8 +134,8 @@ func (m *membership) rejoinHint() string {
 // clearJoining clears joiningKey once this node is a member. The key must be cleared before the node reports that it is
 // ready. Otherwise a node that is removed right after becoming ready could rejoin.
 //
-// An entry in the node's own log does not prove membership, because the next leader may lack that entry. Being a voter
-// does, because a node is promoted only after the entry that added it is committed.
+// A configuration entry in the node's own log does not prove membership, because the next leader may lack that entry.
+// Voter status is proof, because a node is promoted only after the entry that added it is committed.
 func (m *membership) clearJoining() {
 	if !m.joining.Load() {
 		return
@@ -152,8 +152,8 @@ func (m *membership) clearJoining() {
 // bootstrapOrJoin bootstraps a cluster or joins one, and returns when this node is a member. It does nothing on a
 // removed node, which can rejoin only with an empty data directory.
 func (m *membership) bootstrapOrJoin(ctx context.Context) {
-	// Clear the blocked status on return. The status tells the operator to restore the region, which is unnecessary
-	// once this node is a member. Another node can bootstrap the cluster and make it a member at any time.
+	// On return, stop reporting the bootstrap as blocked, because that tells the operator to restore the region.
+	// Another node may have bootstrapped the cluster in the meantime, which makes a restore unnecessary.
 	defer m.config.BootstrapCheck.setBlocked(nil, m.logger)
 	level := slog.LevelInfo
 	for ctx.Err() == nil && !m.isRemoved() {
@@ -276,8 +276,8 @@ func (m *membership) sendHello(ctx context.Context, host string) (helloResponse,
 }
 
 // bootstrap bootstraps Raft once every seed has confirmed that it has no data. This keeps wiped nodes from creating a
-// second cluster when the original cluster is down or has been restored from a backup. The nodes that may bootstrap are
-// all seeds and write the same configuration, so it does not matter which goes first.
+// second cluster when the original cluster is down or has been restored from a backup. Only seeds may bootstrap, and
+// they all write the same configuration, so it does not matter which one goes first.
 func (m *membership) bootstrap(ctx context.Context, responses map[string]helloResponse) error {
 	founders := m.bootstrapAddresses()
 	if !slices.Contains(founders, m.self.Host) {

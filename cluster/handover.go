@@ -133,8 +133,8 @@ func (m *membership) findSuccessorCandidates(to string) ([]raft.Server, error) {
 	return servers[i : i+1], nil
 }
 
-// chooseSuccessor returns the first candidate that confirms it can take over. Left to itself, Raft might use stale
-// information and choose an unresponsive node, and it rejects writes while waiting for that node.
+// chooseSuccessor returns the first candidate that confirms it can take over. Raft's own choice may be based on stale
+// information. If Raft chose an unresponsive node, writes would be rejected until the transfer timed out.
 func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Server) (raft.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()

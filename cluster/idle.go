@@ -42,9 +42,8 @@ type followerAck struct {
 type requestKey struct{ term, entry, entryTerm, commit uint64 }
 
 const (
-	// maxHold limits how long a request is held back. The follower receives only heartbeats during that time, so a
-	// follower that restarts must wait for the request to learn the commit index. A failed heartbeat releases the
-	// request early.
+	// maxHold limits how long a request is held back. Heartbeats do not carry the commit index, so a restarted follower
+	// may have to wait this long to learn it. A failed heartbeat releases the request early.
 	maxHold        = 500 * time.Millisecond
 	maxResponseAge = 100 * time.Millisecond
 )
@@ -125,9 +124,9 @@ func (s *idleSuppressor) recordResponse(id raft.ServerID, args *raft.AppendEntri
 }
 
 // beginRemoval ensures that a follower learns of its own removal. If a request to the follower is in progress during
-// the removal, Raft stops replicating and never notifies the follower. Holding back requests would make that almost
-// certain. After beginRemoval, repeated requests to this follower are no longer held, and most get an immediate
-// synthetic response. Call the returned function when the removal is complete.
+// the removal, Raft stops replicating and never notifies the follower. Because held requests count as in progress, this
+// would almost always happen. After beginRemoval, repeated requests to this follower are no longer held, and most get
+// an immediate synthetic response. Call the returned function when the removal is complete.
 func (s *idleSuppressor) beginRemoval(id raft.ServerID) (done func()) {
 	setLeaving := func(leaving raft.ServerID) {
 		s.mu.Lock()

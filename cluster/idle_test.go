@@ -49,7 +49,7 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 			t.Errorf("%s: the held request was not released", name)
 		}
 	}
-	// The commit index has already changed. A request that arrives afterwards must not be held.
+	// A request that arrives after the commit index has changed must not be held.
 	s.recordResponse("b-1", newEmptyRequest(7, 6), true)
 	if !s.blockIfRedundant("b-1", newEmptyRequest(7, 6)) {
 		t.Error("a request was held although the commit index had changed")

@@ -147,8 +147,8 @@ func TestEncodeFailure_roundTrip(t *testing.T) {
 	}
 }
 
-// Which nodes may bootstrap the cluster depends only on the configuration, not on which nodes respond. Two sets of
-// nodes therefore cannot bootstrap separate clusters.
+// The set of nodes that may bootstrap the cluster depends only on the configuration, not on which nodes respond. This
+// prevents two groups of nodes from bootstrapping separate clusters.
 func TestMembership_nodesAgreeOnBootstrapAddresses(t *testing.T) {
 	seeds := []string{"c:1", "a:1", "e:1", "b:1", "d:1"}
 	want := []string{"a:1", "b:1", "c:1"}

@@ -22,7 +22,8 @@ const catchUpTimeout = 3 * time.Second
 
 // KeepDataOf selects the voter whose data is kept when nodes have diverged and no version of the data has a majority.
 // The voter is specified by node name or Member.ID. It becomes the leader and demotes other voters until its version
-// has a majority. The nodes with different data then exclude themselves, and the remaining nodes become voters again.
+// has a majority. Nodes with different data then take themselves out of service, and the other demoted nodes become
+// voters again.
 //
 // KeepDataOf fails with KindNotFound if the node does not exist. It fails with KindConflict if there is no divergence
 // to resolve or the node's data cannot be kept.
@@ -86,8 +87,8 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	if n.divergence.disagreementIndexField(s).Load() == 0 {
 		return nil // An earlier request has already resolved the divergence.
 	}
-	// Log the operator's choice first, because it can take effect even if this request fails: from now on, another
-	// voter may copy this node's log and give it a majority.
+	// Log the operator's choice first, because it can take effect even if this request fails. From now on, other voters
+	// may copy this node's log, which could give this node's data a majority.
 	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
 	for catchUpDeadline := time.Now().Add(catchUpTimeout); n.divergence.disagreementIndexField(s).Load() != 0; {
 		if err := n.runResolutionStep(ctx, s, catchUpDeadline); err != nil {

@@ -62,8 +62,8 @@ type leadership struct {
 	self    peer.Address
 	logger  *slog.Logger
 	metrics *metrics
-	// transfers detects a stuck leadership transfer by watching for rejected barriers. Watching writes alone would not
-	// be enough, because requests read before they write, and no read is confirmed without a barrier.
+	// transfers detects a stuck leadership transfer by watching for rejected barriers. Rejected writes would not reveal
+	// the problem, because requests read before they write, and reads block until the barrier is applied.
 	transfers   *raftfix.TransferWatch
 	hasChecksum func() bool
 

@@ -31,7 +31,7 @@ func newLivenessTracker() livenessTracker {
 // logChanges logs the nodes that have become unreachable or reachable again.
 func (l *livenessTracker) logChanges(m *membership) {
 	if now := time.Now(); now.Sub(l.lastCheck) > unreachableAfter/2 {
-		// The gap since the last check means that this node was paused.
+		// A long gap since the last check means that this node was paused, so restart the timer.
 		l.started, l.lastCheck = now, now
 	} else {
 		l.lastCheck = now

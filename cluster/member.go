@@ -44,8 +44,8 @@ type membership struct {
 	stable       raft.StableStore
 	leadership   *leadership
 	removals     *removalRecords
-	// returns the log index at which the voters' data differs, or 0; no node is promoted while it is nonzero, because
-	// it would side with the leader
+	// disputedAt returns the log index at which the voters' data differs, or 0 if they agree. No node is promoted while
+	// they disagree, because a new voter would always side with the leader.
 	disputedAt func() uint64
 	logger     *slog.Logger
 
@@ -105,7 +105,7 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 		existing := peer.ParseAddress(server.Address)
 		switch {
 		case existing == joiner:
-			return m.awaitCommit(ctx, term) // An earlier request may have timed out.
+			return m.awaitCommit(ctx, term) // An earlier request added the node, but may have timed out before the commit.
 		case existing.ID == joiner.ID:
 			m.logger.Info("a node has a new address", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
 			return m.addServer(ctx, server.Suffrage, joiner)
@@ -280,13 +280,13 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 		}
 	}
 	if servers[i].ID == m.self.ID {
-		// The leader transfers leadership first, and the caller retries with the new leader.
+		// The leader cannot remove itself. Transfer leadership, so that the caller retries with the new leader.
 		if err := m.handOver(ctx, ""); err != nil {
 			return fmt.Errorf("cannot transfer leadership before removing the node: %w", err)
 		}
 		return errNotLeader
 	}
-	// If the ledger does not record removals, this is the only step.
+	// If the ledger does not record removals, just remove the server from the Raft configuration.
 	step := func() error { return m.removeServer(ctx, servers[i]) }
 	if m.removals.isSupported() {
 		if err := m.removals.recordRemoval(ctx, servers[i].ID, actor); err != nil {

@@ -18,7 +18,7 @@ const (
 	// may spend waiting for a follower.
 	maxWriteRejection = transportTimeout + 2*time.Second
 	// maxBarrierRejection is how long a leadership transfer may block a new leader's barrier. It is shorter than
-	// maxWriteRejection, because reads are also blocked until the first entry of a term is applied.
+	// maxWriteRejection, because a blocked barrier stops reads as well as writes.
 	maxBarrierRejection = 3 * time.Second
 )
 
@@ -74,8 +74,8 @@ func (m *monitor) pingLoop(ctx context.Context) {
 	}
 }
 
-// watchDisk transfers leadership while this node's disk cannot accept writes. If no other node can take over, this node
-// remains the leader so that reads continue.
+// watchDisk transfers leadership to another node whenever this node's disk cannot accept writes. If no other node can
+// take over, this node remains the leader so that reads continue.
 func (m *monitor) watchDisk(ctx context.Context) {
 	warned := false
 	for pause.For(ctx, monitorInterval/4) == nil {

@@ -328,8 +328,8 @@ func (n *Node) startGoroutines() {
 }
 
 const (
-	// maxClockOffset is the clock skew above which a warning is logged. For comparison, other systems typically
-	// tolerate about one minute of skew in our tokens, and we tolerate five minutes in theirs.
+	// maxClockOffset is the clock skew above which a warning is logged. For comparison, other systems typically allow
+	// about one minute of skew when they verify our tokens, and we allow five minutes when we verify theirs.
 	maxClockOffset       = 5 * time.Second
 	clockWarningInterval = time.Minute
 )
@@ -358,7 +358,7 @@ func (n *Node) refreshLoop(ctx context.Context) {
 	for {
 		if n.reads.age() >= interval/2 && !n.signedOff.Load() && !n.divergence.isExcluded() {
 			confirmCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
-			_, _ = n.waitForConfirmedView(confirmCtx, 0) // A failure is reflected in reads.age, which keeps growing.
+			_, _ = n.waitForConfirmedView(confirmCtx, 0) // Ignore errors. While confirmations fail, reads.age keeps growing.
 			cancel()
 		}
 		select {

@@ -119,7 +119,7 @@ func (s *peerSession) handleChecksum(ctx context.Context, r *wire.Reader, w *wir
 	default:
 		return fmt.Errorf("comparison type %d is not supported by this release", requested)
 	}
-	w.Bool(known && !s.node.divergence.isExcluded()) // An excluded node counts as down.
+	w.Bool(known && !s.node.divergence.isExcluded()) // An excluded node's checksum must not count, so report it as unknown.
 	w.Fixed(sum[:])
 	return nil
 }

@@ -264,8 +264,8 @@ func (n *Node) checkWritable() error {
 }
 
 // checkApplyLag returns an error if the state lags too far behind the commit index, since more writes would only
-// increase the delay. Raft's internal entries do not advance the applied index, so all entries up to barrierIndex also
-// count as applied. That index was recorded when this leader was elected.
+// increase the delay. Raft's internal entries do not advance the applied index. All entries up to barrierIndex, which
+// was recorded when this leader was elected, therefore also count as applied.
 func checkApplyLag(commit, applied, barrierIndex uint64) error {
 	if reached := max(applied, barrierIndex); commit > reached+maxLag {
 		return newUnavailableError(nil, "the leader has a backlog of %d entries to apply; try again later", commit-reached)

@@ -110,14 +110,15 @@ type readConfirmer struct {
 	mu      sync.Mutex
 	running bool               // a round is in progress; guarded by mu
 	next    *confirmationRound // round for callers that arrive during the current one; guarded by mu
-	// when the last round that the state has caught up with began, as an offset from the started field; guarded by mu
+	// confirmedAt is the start time of the latest round whose seq this node has applied, measured from r.started. It is
+	// guarded by mu.
 	confirmedAt time.Duration
 }
 
 // confirmationRound is a single confirmation. It is shared by all callers that were waiting when it started.
 type confirmationRound struct {
 	done      chan struct{}
-	requested time.Time // when the first caller arrived; the round's timeout starts then, so callers need no timers
+	requested time.Time // when the first caller arrived; the timeout for the whole round starts then
 	started   time.Time
 	readIndex
 	err error
@@ -171,8 +172,8 @@ func (r *readConfirmer) run() {
 // node started.
 const neverConfirmed = 365 * 24 * time.Hour
 
-// age returns how long ago this node's state was last confirmed. A confirmation round counts once the state has caught
-// up with it, and the age is measured from the start of that round.
+// age returns how long ago this node's state was last confirmed. It is measured from the start of the latest
+// confirmation round whose seq this node has applied.
 func (r *readConfirmer) age() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -182,7 +183,7 @@ func (r *readConfirmer) age() time.Duration {
 	return time.Since(r.started) - r.confirmedAt
 }
 
-// markCaughtUp records that the state has caught up with a completed round.
+// markCaughtUp records that this node has applied the seq that a completed round returned.
 func (r *readConfirmer) markCaughtUp(done *confirmationRound) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -214,7 +215,7 @@ type readIndex struct {
 	seq    uint64
 	at     directory.Time
 	voters []string // server addresses
-	// checkpoint is sent only at level 9 or higher, because earlier releases reject a longer response.
+	// checkpoint is sent only at level 9 or higher, because earlier releases reject additional fields.
 	checkpoint agreement.Checkpoint
 }
 
@@ -327,9 +328,8 @@ func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readI
 // errNewerTerm means that a voter is no longer in the leader's term.
 var errNewerTerm = errors.New("a voter's term differs from the leader's")
 
-// verifyQuorum returns nil once a majority of the voters is known to be in the leader's term. Both the leader and this
-// node can count toward that majority without a further call. In a cluster of three voters, a follower therefore needs
-// no calls at all.
+// verifyQuorum returns nil once a majority of the voters is known to be in the leader's term. The terms of the leader
+// and of this node are already known, so a follower in a cluster of three voters makes no further calls.
 func (r *readConfirmer) verifyQuorum(ctx context.Context, from *leader, index readIndex) error {
 	need := len(index.voters)/2 + 1
 	var others []peer.Address

@@ -47,9 +47,9 @@ func (n *Node) trackReadiness(ctx context.Context) {
 	}
 }
 
-// awaitSupportedLevel waits until the ledger reaches the highest level that all nodes support. It returns false if the
-// wait times out, and returns immediately if a node is down. The wait is needed because writes at a lower level omit
-// data that higher levels record.
+// awaitSupportedLevel waits until the ledger reaches the highest level that all nodes support, because writes at a
+// lower level omit data that higher levels record. It returns false if the wait times out. It does not wait if a node
+// is down.
 func (n *Node) awaitSupportedLevel(ctx context.Context) bool {
 	deadline := time.Now().Add(maxLevelWait)
 	for n.fsm.View().Level() < command.MaxLevel {

@@ -44,7 +44,7 @@ func TestReady_toleratesFullDisksOnAllNodes(t *testing.T) {
 
 	setDiskFull(t, c.Node(2), disks(2), false)
 	want(0, storage.ErrLowSpace)
-	// A draining voter cannot take over the requests, even if it has free space.
+	// Node 0 becomes ready again when the only voter with free space starts draining.
 	c.Node(2).Drain()
 	want(0, nil)
 }
@@ -68,8 +68,8 @@ func TestReady_newRegionStartsAtMaxLevel(t *testing.T) {
 	}
 }
 
-// A new region becomes ready even if a node is down. The test uses full disks so that the leader cannot raise the level
-// before the node is killed.
+// A new region becomes ready even if a node is down. The disks start out full, so that the leader cannot raise the
+// level before the test kills the node.
 func TestReady_newRegionToleratesStoppedNode(t *testing.T) {
 	c := newFullDiskCluster(t)
 	clustertest.Eventually(t, "a node waits for the level", func() bool {

@@ -85,7 +85,7 @@ func (m *membership) recordNewNodes(ctx context.Context) {
 		}
 	}
 	if len(names) > 0 {
-		// After an error, the next call retries.
+		// Ignore errors, because the next call retries.
 		_, _ = m.removals.propose(ctx, command.Command{
 			Actor: "cluster", Payload: &command.NoteNodes{Names: names[:min(len(names), command.MaxNodes)]},
 		})

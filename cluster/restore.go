@@ -101,7 +101,7 @@ func (c Config) checkDataDirEmpty() error {
 	return nil
 }
 
-// checkNoSplitBrainRisk returns an error if restoring on this node could result in two clusters.
+// checkNoSplitBrainRisk returns an error if restoring the region on this node could create two separate clusters.
 func (c Config) checkNoSplitBrainRisk(ctx context.Context) error {
 	if c.Advertise == "" {
 		return errors.New("an advertise address is required")
@@ -182,8 +182,8 @@ func (c Config) openDisk(dir string) (*storage.Storage, error) {
 }
 
 // initFromLedger stores a ledger as the first snapshot of a new cluster. The only member of that cluster is this node,
-// under a new server ID. The snapshot supersedes all earlier data, and uses a term in which no node can have voted. The
-// log is left empty, so every joining node receives the snapshot.
+// under a new server ID. The snapshot supersedes all earlier data, and its term is so high that no node can have voted
+// in it. The log is left empty, so every joining node receives the snapshot.
 //
 // initFromLedger returns the contents of node.json. The caller must write that file last, so that no node can start
 // with an incomplete directory.

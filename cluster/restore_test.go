@@ -40,8 +40,8 @@ func killAll(c *clustertest.Cluster) {
 	}
 }
 
-// All nodes are lost, and one is restored from a backup. The others are configured to bootstrap a cluster, but they
-// wait for the restored node and join it instead.
+// After all nodes are lost, one is restored from a backup. The others must wait for the restored node and join it, even
+// though they are configured to bootstrap a cluster.
 func TestRestore_recoversRegion(t *testing.T) {
 	c, backup, digest := newClusterWithBackup(t, 3, clustertest.Options{})
 	killAll(c)

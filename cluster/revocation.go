@@ -32,8 +32,8 @@ func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 	wg.Wait()
 }
 
-// appliedWait is how long to wait for a node to apply a command. After that, the caller checks whether the node has
-// already lost contact with the leader.
+// appliedWait is how long to wait for a node to apply a command before checking whether the node has lost contact with
+// the leader.
 const appliedWait = 50 * time.Millisecond
 
 func (n *Node) awaitRevocationOnMember(ctx context.Context, member peer.Address, seq uint64) {
@@ -86,8 +86,8 @@ type appliedTracker struct {
 	members map[raft.ServerID]*appliedSeq
 }
 
-// appliedSeq is the highest seq that a particular node is known to have applied. If that node is the leader, every
-// command result that it returns also updates the value.
+// appliedSeq is the highest seq that a particular node is known to have applied. For the leader, the value is also
+// updated from the results of forwarded commands.
 type appliedSeq struct {
 	calling chan struct{} // semaphore that is held while a call is in flight
 	seq     atomic.Uint64
@@ -219,7 +219,7 @@ func (s *peerSession) recordConfirmation(term uint64) {
 	}
 }
 
-// invalidate records that a node has stopped serving views, so its earlier confirmations no longer matter.
+// invalidate records that a node has stopped serving views, so that revocations no longer wait for it.
 func (c *confirmationTracker) invalidate(term uint64, member raft.ServerID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -95,7 +95,7 @@ func TestPropose_limitsRevocationDelayDuringPartition(t *testing.T) {
 	if first > 2*cutoff {
 		t.Errorf("the revocation took %s, which is longer than the cutoff", first)
 	}
-	// Revoke another token first, because a new leader may not start timing the isolated node until it sees a
+	// Revoke another token first, because a new leader may not start the isolated node's cutoff timer until the first
 	// revocation.
 	timePropose(newRevokeTokenCommand(organization.Organization, 1))
 	time.Sleep(cutoff)

@@ -18,8 +18,8 @@ import (
 	"domicile/internal/release"
 )
 
-// A leader may be partitioned without noticing. It must not confirm reads based on old responses from followers that
-// have since moved to a new term.
+// A leader that has not noticed a partition must not confirm reads based on old responses, because the followers may
+// have moved to a new term since.
 func TestRead_staleLeaderDoesNotConfirmReads(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		// Use the longest possible lease, so that the old leader has not stepped down yet when the others elect a new
@@ -93,8 +93,8 @@ func TestRead_waitsUntilMinimumSeqIsApplied(t *testing.T) {
 	}
 }
 
-// A partitioned node rejects local views, but only after Timing.Cutoff, so that they stay available during an election
-// (invariant 9 in ARCHITECTURE.md).
+// A partitioned node rejects local views, but only after Timing.Cutoff. The delay keeps local views available during an
+// election (invariant 9 in ARCHITECTURE.md).
 func TestRead_partitionedNodeRejectsLocalViews(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Cutoff = time.Second
@@ -240,7 +240,7 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 			taken, last = taken+1, index
 		}
 	}
-	if taken > 2 { // Allow one snapshot for the earlier backlog, and possibly one more.
+	if taken > 2 { // Allow one snapshot for the earlier writes, and one more as a margin.
 		t.Errorf("adding five organizations to 200 caused %d snapshots", taken)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// These are the kinds of calls between nodes. Each comment has the form "request → response". Existing releases depend
+// These are the kinds of RPCs between nodes. Each comment has the form "request → response". Existing releases depend
 // on these values, so add new kinds only at the end.
 const (
 	callHello           peer.Kind = 1  // identify the node and its cluster → helloResponse
@@ -31,8 +31,8 @@ const (
 	callHandOver        peer.Kind = 9  // transfer leadership → empty
 	callConfirmationAge peer.Kind = 10 // server ID → nanoseconds since that node was last confirmed
 	callSignOff         peer.Kind = 11 // the caller has stopped serving requests → empty
-	callDescribe        peer.Kind = 12 // position → result of Config.Describe
-	// pollSubject, caller's checkpoint → whether the checksum at that index is known, checksum
+	callDescribe        peer.Kind = 12 // position of the page's first item → result of Config.Describe
+	// pollSubject, caller's checkpoint → whether the callee has a checksum for that index, callee's checksum
 	callChecksum peer.Kind = 13
 	callKeep     peer.Kind = 14 // server ID, actor → empty
 )

@@ -104,8 +104,7 @@ func TestDivergence_resolvesWithoutWaitingForSnapshot(t *testing.T) {
 	})
 }
 
-// Three of five voters are running. One of them still lacks the entry on which the others disagree, but demoting that
-// voter would leave no majority.
+// If demoting a lagging voter would leave no majority, KeepDataOf must wait for that voter to catch up.
 func TestDivergence_resolutionWaitsForRequiredVoter(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)

@@ -19,8 +19,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// forkLog performs one write through the leader, but each group of followers receives a different entry at that log
-// index. All nodes still have the same seq, as in hashicorp/raft issue 695.
+// forkLog performs one write through the leader, but gives each group of followers a different entry at that log index.
+// All nodes still have the same seq, as in hashicorp/raft issue 695.
 func (w *world) forkLog(groups ...[]*machine) {
 	w.t.Helper()
 	w.expectDivergence.Store(true)
@@ -167,8 +167,8 @@ func TestDivergence_divergedLeaderIsExcludedWithinOneSecond(t *testing.T) {
 	})
 }
 
-// At the same index, one node has a command, while the other nodes have the no-op entry that Raft writes at the start
-// of a term. Nothing is written afterward.
+// If one node has a command where the others have the no-op entry that starts a Raft term, that node must be excluded,
+// even if nothing is written afterward.
 func TestDivergence_detectsExtraCommandInIdleRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.expectDivergence.Store(true)
@@ -193,7 +193,8 @@ func TestDivergence_detectsExtraCommandInIdleRegion(t *testing.T) {
 	})
 }
 
-// The node has no entries after its snapshot, so its checksum comes from the snapshot alone.
+// A divergence must be detected even if the node restarts from a snapshot with no later entries, so that its checksum
+// comes from the snapshot alone.
 func TestDivergence_isDetectedAfterRestartFromSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, diverged, _ := w.startThreeNodes()
@@ -252,8 +253,8 @@ func TestDivergence_tieBlocksWritesUntilResolved(t *testing.T) {
 		}
 		w.retire(joiner)
 
-		// The returning voter never received the entry on which the others disagree. It must not side with whichever
-		// node happens to be the leader.
+		// The absent voter never received the entry on which the others disagree. When it returns, it must not simply
+		// side with the current leader.
 		w.faults.clear()
 		if err := leader.node().HandOver(context.Background(), diverged.name); err != nil {
 			w.t.Fatal(err)
@@ -303,8 +304,8 @@ func TestDivergence_slowVoterBreaksTie(t *testing.T) {
 	})
 }
 
-// The diverged node is down. The node chosen by the operator forms a majority with a node that never received the
-// conflicting entry.
+// A divergence can be resolved while the diverged node is down. The node that the operator chooses forms a majority
+// with a node that never received the conflicting entry.
 func TestDivergence_resolvesWhileDivergedNodeIsDown(t *testing.T) {
 	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		simulate(t, 1, func(w *world) {
@@ -404,7 +405,7 @@ func TestDivergence_operatorResolvesThreeWaySplit(t *testing.T) {
 	})
 }
 
-// Two of five voters are down. The operator keeps a version of the data that only one of the three running voters has.
+// The operator can keep a version of the data that only one voter has, even while two of the five voters are down.
 func TestDivergence_operatorCanKeepMinorityData(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)

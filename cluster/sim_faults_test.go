@@ -186,7 +186,7 @@ func (d simDisk) Call(op string, call func() error) error {
 		d.w.checkNode(d.p)
 		if d.p.killed.Load() {
 			if op == storage.OpSet {
-				runtime.Goexit() // raft panics if it cannot store its term.
+				runtime.Goexit() // Do not return an error, because Raft panics if it cannot store its term.
 			}
 			return errDropped
 		}

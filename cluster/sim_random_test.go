@@ -28,8 +28,8 @@ const (
 	recoveryLimit = 30 * time.Second
 )
 
-// Each random seed selects a cluster size and a set of fault kinds. The test injects those faults while clients write
-// and read. Afterwards, a minority of the nodes may stay down, and the remaining nodes must resume serving. In the end,
+// The test injects random faults while clients write and read. The seed determines the cluster size and the kinds of
+// fault. Once the faults stop, the region must resume serving, even if a minority of the nodes stays down. In the end,
 // all nodes must have every acknowledged write.
 func TestSimulation_randomFaults(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {

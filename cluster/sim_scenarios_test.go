@@ -39,8 +39,8 @@ func (w *world) elect(m *machine) {
 	w.waitUntil(m.name+" leads", time.Second, func() bool { return w.leader() == m })
 }
 
-// The old leader receives messages in this order: its successor's heartbeat, a forwarded write, and then everything
-// else (hashicorp/raft issue 695).
+// A deposed leader must not store a forwarded write that arrives after its successor's heartbeat but before any other
+// message (hashicorp/raft issue 695).
 func TestSimulation_deposedLeaderDoesNotStoreLateWrite(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		old, successor, _ := w.startThreeNodes()
@@ -104,7 +104,7 @@ func TestSimulation_failsOverWithSlowDisks(t *testing.T) {
 	})
 }
 
-// A candidate denies pre-votes to other candidates while its own election is in progress, but grants them afterwards.
+// A candidate denies pre-votes to other candidates while its own election is in progress, but grants them afterward.
 func TestSimulation_candidateDeniesPreVotes(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) {
@@ -139,8 +139,8 @@ func newRPCHeader(from raft.ServerAddress) raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(peer.ParseAddress(from).ID), Addr: []byte(from)}
 }
 
-// A leadership transfer to a lagging follower is interrupted, and the original leader is later elected again
-// (hashicorp/raft issue 696).
+// If a leadership transfer to a lagging follower is interrupted, the region must keep serving when the original leader
+// is elected again (hashicorp/raft issue 696).
 func TestSimulation_survivesInterruptedTransfer(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		first, lagging, third := w.startThreeNodes()
@@ -201,8 +201,8 @@ func TestSimulation_deposedLeaderSendsNoStaleRequests(t *testing.T) {
 	})
 }
 
-// A leader that has missed a follower's responses sends a snapshot that is older than the follower's state
-// (hashicorp/raft issue 721).
+// A follower must not install a snapshot that is older than its own state. A leader may send such a snapshot if it has
+// missed the follower's responses (hashicorp/raft issue 721).
 func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, follower, _ := w.startThreeNodes()
@@ -247,8 +247,8 @@ func (w *world) writeAndSnapshot(leader *machine, entries int) {
 	must(leader.node().Raft().Snapshot().Error())
 }
 
-// The leader resends the entries that follow a snapshot. The snapshot's last entry is not in the follower's log
-// (hashicorp/raft issue 248).
+// If a response is lost, the leader resends the entries that follow a snapshot. The follower must accept them, even
+// though the snapshot's last entry is not in its log (hashicorp/raft issue 248).
 func TestSimulation_toleratesLostResponseAfterSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
@@ -276,8 +276,8 @@ func TestSimulation_toleratesLostResponseAfterSnapshot(t *testing.T) {
 	})
 }
 
-// A deposed leader has uncommitted entries up to and beyond the index of its successor's snapshot (hashicorp/raft issue
-// 697).
+// If a deposed leader's uncommitted entries extend past the new leader's snapshot, it must delete them when it installs
+// the snapshot (hashicorp/raft issue 697).
 func TestSimulation_deletesEntriesThatContradictSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
@@ -339,7 +339,8 @@ func newFullDiskFault(m *machine) fault {
 	}}
 }
 
-// Without a restart, Raft would keep using a configuration that it failed to store (hashicorp/raft issue 726).
+// A leader must restart if it fails to store a new configuration. Otherwise Raft would keep using that configuration
+// (hashicorp/raft issue 726).
 func TestSimulation_leaderRestartsIfConfigurationWriteFails(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, _ := w.startThreeNodes()
@@ -354,7 +355,8 @@ func TestSimulation_leaderRestartsIfConfigurationWriteFails(t *testing.T) {
 	})
 }
 
-// One voter is down while a fourth is added. Then the leader is lost, and only the new voter has all entries.
+// A voter that was down while a new voter was added must still vote for the new one. In this test, the leader is lost
+// and only the new voter has all entries.
 func TestSimulation_grantsVoteToUnknownCandidate(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, absent := w.startThreeNodes()
@@ -377,7 +379,7 @@ func TestSimulation_grantsVoteToUnknownCandidate(t *testing.T) {
 	})
 }
 
-// The entry that adds a new node is stored only on that node and on the old leader.
+// A new node must join again if the entry that added it was never committed because the leader crashed.
 func TestSimulation_nodeRejoinsAfterUncommittedJoin(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		simulate(t, 1, func(w *world) {

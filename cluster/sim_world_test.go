@@ -54,7 +54,7 @@ type machine struct {
 	name, address, dir string
 	release            string // empty for the current release
 	credentials        *seal.PeerCredentials
-	founders           []string // seeds to use until the region is bootstrapped
+	founders           []string // seed addresses to use until the region is bootstrapped
 	process            atomic.Pointer[process]
 	exits              atomic.Int64
 	leaving            atomic.Bool // the node's removal was requested
@@ -222,8 +222,8 @@ func (w *world) start(m *machine) {
 		if p.killed.Load() {
 			return
 		}
-		// A node exits so that it can be restarted if a leadership transfer is stuck or its log is stale. Both cases
-		// are rare, so allow only two such exits.
+		// If a leadership transfer is stuck or the log is stale, a node exits in order to be restarted. Both cases are
+		// rare, so allow only two such exits.
 		if exits := m.exits.Add(1); code != cluster.ExitStalled || exits > 2 {
 			w.reportViolation("exit %d of %s has status %d", exits, m.name, code)
 		}

@@ -178,8 +178,8 @@ func addressOf(m *directory.Member) peer.Address {
 }
 
 // Digest returns this node's current seq and the hex-encoded SHA-256 hash of its entire state. Nodes that have applied
-// the same log have equal digests. Compare digests only if both the seq and Status.At are equal, because a repeated
-// request advances the ledger's time but not its seq. Digest reads the whole ledger.
+// the same log have equal digests. Compare two nodes' digests only if their seq and Status.At both match, because a
+// retried request advances the ledger's time but not its seq. Digest reads the whole ledger.
 func (n *Node) Digest() (seq uint64, digest string) {
 	view := n.fsm.View()
 	sum := view.Digest()

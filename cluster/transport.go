@@ -54,7 +54,8 @@ func (t *transport) AppendEntries(
 	id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
 	if isHeartbeat(args) {
-		// Slow down heartbeats. Raft sends up to ten per timeout period, and they are most of an idle region's load.
+		// Slow down heartbeats. Raft sends up to ten per timeout period, and they account for most of an idle region's
+		// load.
 		time.Sleep(time.Until(t.contacts.lastContact(id).Add(t.heartbeatDelay)))
 	}
 	if err := t.node.withholdEntries(id, to, args); err != nil {

@@ -6,10 +6,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// shouldWithholdEntries reports whether this leader must hold back entries from a follower whose log ends at followerIndex.
+// shouldWithholdEntries reports whether this leader must hold back entries from a follower whose log ends at
+// followerIndex.
 //
-// If the voters disagree about an entry, a voter that lacks the entry would copy the leader's version and give it a
-// majority. Which node is the leader is a matter of chance, so the operator must choose which version to keep.
+// If the voters disagree about an entry, a voter that lacks the entry would copy the leader's version and give that
+// version a majority. But the leader is not necessarily right, so the operator must choose which version to keep.
 func (n *Node) shouldWithholdEntries(followerIndex uint64) bool {
 	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
 }

@@ -86,8 +86,8 @@ func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.
 	return nil
 }
 
-// removeGrant removes the stored grants that match the given grant's key, whether manual or converted from group
-// access. It reports whether any were removed. If grant.Role is set, the role must match too.
+// removeGrant removes the stored grants that have the same key as the given grant, and reports whether there were any.
+// This includes grants that were converted from group access. If grant.Role is set, the role must match too.
 func (tx *txn) removeGrant(o *state.Organization, grant *directory.Grant) bool {
 	removed := false
 	for _, converted := range []bool{false, true} {
@@ -101,8 +101,8 @@ func (tx *txn) removeGrant(o *state.Organization, grant *directory.Grant) bool {
 	return removed
 }
 
-// addGrant stores a grant and reports whether anything changed. It replaces any grant with the same key, whether manual
-// or converted from group access.
+// addGrant stores a grant and reports whether anything changed. It replaces any grant with the same key, even one that
+// was converted from group access.
 func (tx *txn) addGrant(o *state.Organization, grant *directory.Grant) bool {
 	converted := *grant
 	converted.Converted = true
@@ -180,9 +180,8 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 // putAccess replaces the organization's access settings. It does not change memberships or team role overrides, so
 // reverting to the previous settings restores all access.
 //
-// If the new settings remove a user from a team, the user's role override in that team becomes inactive. Reverting the
-// settings reactivates it, but only if the user's memberships have not changed in the meantime. Such a change deletes
-// the override.
+// If the new settings remove a user from a team, the user's role override in that team becomes inactive until the
+// settings are reverted. If the user's memberships change in the meantime, the override is deleted.
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {
@@ -281,9 +280,9 @@ func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (gr
 	return grants
 }
 
-// migrateConvertedUsers creates the missing grants for users who were switched to manual management before level 4.
-// From that level on, the switch itself converts a user's group access into grants. The migration runs when the ledger
-// reaches level 4.
+// migrateConvertedUsers runs when the ledger reaches level 4. From that level on, switching a user to manual management
+// converts their group access into grants. This migration creates the missing grants for users who were switched
+// earlier.
 func (tx *txn) migrateConvertedUsers() {
 	for _, found := range slices.Collect(tx.state.Organizations()) {
 		o, _ := tx.state.WritableOrganization(found.Record().ID)

@@ -253,7 +253,7 @@ func checkVersion(expected, current uint64) *directory.Error {
 }
 
 // checkUpsertVersion is like checkVersion, but for a resource that may not exist yet. From level 3 on, an expected
-// version of 0 means that the resource must not exist. Below level 3, it allows an existing resource to be overwritten.
+// version of 0 means that the resource must not exist. Below level 3, 0 matches any version.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 	if expected == 0 && current != 0 && tx.state.Level() >= command.Level3 {
 		return directory.Errorf(directory.KindStale, "",

@@ -13,7 +13,8 @@ import (
 
 func stageArchivePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error) {
 	if tx.checkOrganizationAbsent() != nil {
-		// already imported; ignore this part, and let the request with the archive's index report the outcome
+		// The organization has already been imported, so ignore this part. The request that sends the archive's index
+		// will report the outcome.
 		return command.Result{}, nil
 	}
 	_, exists := tx.state.ArchivePart(tx.organizationID, p.ID)
@@ -63,7 +64,8 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
 		if webhook.Cursor == (directory.EventPosition{}) {
-			// A zero cursor means that the webhook had missed no events. Otherwise, its receiver needs a new snapshot.
+			// A zero cursor means that the webhook was up to date, so it resumes at the end of the feed. With any other
+			// cursor, the receiver needs a new snapshot.
 			webhook.Cursor = o.PositionBeforeLastEvents(0)
 		}
 	}

@@ -54,8 +54,8 @@ func splitArchiveFrames(archive []byte) (frames []string) {
 	return frames
 }
 
-// After an organization is archived, deleted and imported again, its data is byte-for-byte identical. A node that
-// restores a snapshot at any step stays in sync with the other nodes.
+// An organization that is archived, deleted and imported again must have byte-for-byte identical data. A node that
+// restores a snapshot at any step must stay in sync with the other nodes.
 func TestImportArchive_reproducesOrganization(t *testing.T) {
 	for seed := range uint64(8) {
 		f, gen := newRandomRegion(t, seed, 200)

@@ -41,7 +41,8 @@ func tooManyAttemptsError() *directory.Error {
 	return directory.Errorf(directory.KindTooLarge, "attempts", "too many attempts")
 }
 
-// validateAttempt checks the expiry time, the number of keys and each key's limit. It also rejects duplicate keys.
+// validateAttempt validates a CountAttempt command: its expiry time, the number of counters and each counter's limit.
+// It also rejects duplicate counter keys.
 func validateAttempt(tx *txn, cmd *command.CountAttempt) *directory.Error {
 	if len(cmd.Counts) < 1 || len(cmd.Counts) > directory.MaxAttemptCounts {
 		return directory.Errorf(directory.KindInvalid, "counts",

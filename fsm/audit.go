@@ -8,8 +8,8 @@ import (
 // eventCreated is written to both the organization's and the region's audit log.
 const eventCreated = "organization.created"
 
-// audit sets the command's audit row, which is written only if the command changes something. The row goes to the
-// organization's audit log, or to the region's if the command has no organization. Only administrative changes are
+// audit prepares an audit row for the command. The row is written only if the command changes something. It goes to the
+// organization's audit log, or to the region's log if the command has no organization. Only administrative changes are
 // audited; provisioning and sign-ins have their own logs.
 func (tx *txn) audit(event, subject, detail string, changes ...directory.AuditChange) {
 	if tx.state.Level() >= command.Level2 {

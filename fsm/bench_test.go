@@ -309,8 +309,8 @@ func BenchmarkSession(b *testing.B) {
 	}
 }
 
-// BenchmarkFeedHeap reports the feed's actual memory use per MiB of its size limit. The result includes the records,
-// because only the events keep them alive.
+// BenchmarkFeedHeap reports the feed's actual memory use per MiB of its size limit. The result includes the records
+// that the events refer to, because nothing else keeps those records alive.
 func BenchmarkFeedHeap(b *testing.B) {
 	for b.Loop() {
 		l := newBenchLedger(b, 500)

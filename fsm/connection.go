@@ -67,9 +67,8 @@ func findOrganizationConnection(tx *txn, id directory.ConnectionID) (*directory.
 	return old, nil
 }
 
-// checkConnectionUnique checks a connection for conflicts. Its combination of issuer and client ID must be unique in
-// the region, and its name must be unique in the organization. Its domains must not be used by another enabled
-// connection.
+// checkConnectionUnique checks a connection for conflicts. The issuer and client ID pair must be unique in the region,
+// and the name must be unique in the organization. No other enabled connection may use the same domains.
 func checkConnectionUnique(tx *txn, o *state.Organization, next *directory.Connection) *directory.Error {
 	if holder, taken := tx.state.ConnectionByClient(next.Issuer, next.ClientID); taken && holder.ID != next.ID {
 		return directory.Errorf(directory.KindConflict, "client_id",
@@ -173,9 +172,9 @@ func changedConnectionFields(old, next *directory.Connection) []string {
 	}.names()
 }
 
-// pinSignInAlgorithm pins a connection to the signing algorithm that a successful sign-in used, and records this in the
-// audit log. If a different algorithm was pinned before, the owner is notified, because no administrator requested the
-// change.
+// pinSignInAlgorithm pins a connection to the signing algorithm used in a successful sign-in, and records the change in
+// the audit log. If a different algorithm was pinned before, the owner is notified, because no administrator requested
+// the change.
 func pinSignInAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
 	if algorithm == "" || algorithm == connection.Algorithm || tx.state.Level() < command.Level2 {
 		return

@@ -144,8 +144,8 @@ func transitionConnectionRequest(
 	return tx.resultForChange(old.Created), nil
 }
 
-// activateConnectionRequest applies a request's settings to its connection. It moves the client secret to the
-// connection instead of copying it. Otherwise, reactivating the request later would bring back an outdated secret.
+// activateConnectionRequest applies a request's settings to its connection. The client secret is moved rather than
+// copied, so that reactivating the request later cannot bring back an outdated secret.
 func activateConnectionRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, refusal := findOrganizationConnection(tx, request.Connection)
 	if refusal != nil {
@@ -182,9 +182,9 @@ func activateConnectionRequest(tx *txn, o *state.Organization, request *director
 // carryOverSecret copies secrets from a connection's old record to its new one. Both records must use the same kind of
 // client authentication.
 //
-// If the new record has no secret, it inherits the old secrets. It also inherits the expiry time of the secret or
-// certificate, unless it has its own. If the new record has a different secret, the old one is kept as a fallback,
-// because the identity provider may accept either for a while.
+// If the new record has no secret, it inherits the old secrets and, unless it sets its own, the expiry time of the
+// secret or certificate. If the new record has a different secret, the old secret is kept as a fallback, because the
+// identity provider may accept either one for a while.
 func carryOverSecret(old, next *directory.Connection) {
 	switch {
 	case len(next.ClientSecret) == 0:

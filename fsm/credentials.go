@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	maxAddress = 320 // maximum length of an email address in bytes; more than RFC 3696 erratum 1690 allows
+	maxAddress = 320 // maximum length of an email address in bytes; above the limit in RFC 3696 erratum 1690
 	maxHandle  = 64  // maximum length of a WebAuthn user handle in bytes
 	maxAAGUID  = 16
 )
@@ -169,8 +169,8 @@ func deleteCredentials(tx *txn, o *state.Organization, c *command.DeleteCredenti
 	return tx.saveCredentials(o, &next, "passkeys and recovery codes deleted"), nil
 }
 
-// endLocalSessions ends sessions that were started without an identity provider. It does so for the account that now
-// has the email address creds.Email, and for the invited user that the credentials were created for.
+// endLocalSessions ends an account's local sessions, which are those started without an identity provider. It covers
+// both the account that currently uses creds.Email and the invited user that creds was created for.
 func endLocalSessions(tx *txn, o *state.Organization, creds *directory.Credentials) {
 	isLocal := func(s *directory.Session) bool { return s.Kind == directory.SessionLocal }
 	if invited, ok := o.User(creds.User); ok {

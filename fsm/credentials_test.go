@@ -91,9 +91,9 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 		})
 	}
 	inOtherOrg := l.newPutPasskeyCommand("a@acme.example", 1)
-	l.mustReject("other", inOtherOrg, directory.KindConflict) // the handle is in use
+	l.mustReject("other", inOtherOrg, directory.KindConflict) // another organization has this user handle
 	inOtherOrg.Handle, inOtherOrg.ID = "handle-other", "key-0"
-	l.mustReject("other", inOtherOrg, directory.KindConflict) // the passkey ID is in use
+	l.mustReject("other", inOtherOrg, directory.KindConflict) // another organization has this passkey ID
 	for n := 1; n < directory.MaxPasskeys; n++ {
 		l.mustApply("acme", l.newPutPasskeyCommand("a@acme.example", n))
 	}
@@ -452,7 +452,7 @@ func TestEnrollmentLinks_areSingleUseAndExpire(t *testing.T) {
 		Setup: command.Setup{Link: testHash(3), Next: testHash(4)}, Email: address, Hashes: []directory.Hash{testHash(500)},
 	})
 	l.now += 60_000_000
-	// a link issued by using another link expires when the original does
+	// A follow-up link expires at the same time as the original link.
 	l.mustReject("acme", passkeyViaLink(1, 4, 5), directory.KindStale)
 	l.mustApply("acme", link(6))
 	l.mustApply("acme", passkeyViaLink(1, 0, 7)) // a signed-in user needs no link

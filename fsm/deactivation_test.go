@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A failed deactivation request often mentions a second user, such as a manager. Erasing that second user must not hide
-// the failure.
+// Erasing a user must not hide another user's failed deactivation from the sync log, even if the failed request
+// mentions the erased user, for example as the manager.
 func TestErasure_keepsFailedDeactivationsOfOtherUsers(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	l.mustApply("acme", &command.CreateUser{

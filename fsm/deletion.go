@@ -10,8 +10,8 @@ import (
 )
 
 // freezeOrganization blocks writes to an organization before it is deleted. If the organization is already frozen, the
-// freeze is extended but keeps its original seq. That way, a copy that a concurrent deletion saved at that seq stays
-// valid.
+// freeze is extended but keeps its original seq. A concurrent deletion may have saved a copy of the organization at
+// that seq, and the copy must stay valid.
 func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganization) (command.Result, *directory.Error) {
 	next := &directory.Freeze{Organization: tx.organizationID, Seq: tx.seq, Expires: tx.now + directory.FreezeTTL}
 	if active, ok := tx.state.ActiveFreeze(tx.organizationID); ok {

@@ -268,8 +268,8 @@ func TestErasure_ignoresNewUserWithSameEmail(t *testing.T) {
 	}
 }
 
-// An identity provider may keep sending the ID of a manager who was erased long ago. The log must still show why those
-// requests failed.
+// If an identity provider keeps sending the ID of a manager who was erased long ago, the sync log must still show why
+// those requests failed.
 func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 	const (
 		reason  = `there is no attribute "nickname2"`
@@ -342,8 +342,8 @@ func TestErasure_ignoresOtherUsersWithSameName(t *testing.T) {
 	}
 }
 
-// The result of an erasure must not depend on when the sync log index was built. That time varies: a restarted node
-// rebuilds the index, and dry runs and rolled-back commands index a copy of the log.
+// The result of an erasure must not depend on when the sync log index was built. Nodes build it at different times: a
+// restart rebuilds it, and dry runs and rolled-back commands index only a copy of the log.
 func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
@@ -439,7 +439,8 @@ func TestUpgrade_doesNotRepeatErasure(t *testing.T) {
 	}
 }
 
-// Before level 10, erasing a person in a test copy also marked their ID as erased in the original organization.
+// Before level 10, erasing a person in a test copy also marked their ID as erased in the original organization. At
+// level 10, the person must no longer count as erased there.
 func TestLegacyTestCopy_erasureLeavesOriginalIntact(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.Level10} {
 		l := newLedgerAt(t, command.Level9)

@@ -158,9 +158,9 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 // snapshot is an immutable view that is waiting to be written to disk.
 type snapshot struct{ view *state.View }
 
-// Snapshot implements raft.FSM. It only copies a pointer; Persist streams the data on another goroutine. Snapshot
-// returns an error if the FSM has halted. Without that error, raft would store the snapshot under an index that was
-// never applied, and the node would skip entries on its next start.
+// Snapshot implements raft.FSM. It only copies a pointer; Persist streams the data on another goroutine. Snapshot fails
+// if the FSM has halted. Otherwise raft would store the snapshot under an index that was never applied, and the node
+// would skip entries on its next start.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if f.halted != nil {
 		return nil, f.halted

@@ -61,7 +61,8 @@ func TestRetry_returnsFirstResult(t *testing.T) {
 	}
 }
 
-// A command appears twice in one entry if the leader batches a retry together with the first attempt.
+// If the leader batches a retry together with the first attempt, the command appears twice in one entry. It must be
+// applied only once.
 func TestRetry_duplicateInSameEntryIsAppliedOnce(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	c := l.newCommand("acme", createUserCommand(0))
@@ -129,8 +130,8 @@ func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
 	}
 }
 
-// assertHalts applies the batch (good, bad, good). It checks that the FSM halts permanently at the bad entry, and that
-// the error contains the expected text.
+// assertHalts applies a batch with a bad entry between two good ones. It checks that the FSM halts permanently at the
+// bad entry, and that the error contains the expected text.
 func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 	var halts []error
 	f.halt = func(err error) { halts = append(halts, err) }

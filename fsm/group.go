@@ -211,11 +211,11 @@ func bumpGroupVersion(tx *txn, o *state.Organization, group *directory.Group) {
 // memberChange describes how a command changes the members of a group. The add field is sorted and has no duplicates.
 type memberChange struct {
 	add, remove []directory.Number
-	staged      *directory.StagedChange // member changes that were sent ahead of this command, or nil
+	staged      *directory.StagedChange // member changes staged by earlier commands, or nil
 }
 
-// resolveMemberChange looks up the members that a command lists, and merges them with any that were staged (sent ahead
-// of the command). Adding an unknown ID is an error. Staged members that have since been deleted are skipped.
+// resolveMemberChange looks up the members that a command lists, and merges them with any changes staged by earlier
+// commands. Adding an unknown ID is an error. Staged members that have since been deleted are skipped.
 func resolveMemberChange(
 	o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID,
 ) (memberChange, *directory.Error) {

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// From level 3 on, groups may share a name if their externalId values differ. Below level 3, a duplicate name is
-// rejected, because nodes that run an older release would otherwise apply the same entry differently.
+// From level 3 on, groups may share a name if their externalId values differ. Below level 3, a duplicate name must be
+// rejected, to match the behavior of nodes that run an older release.
 func TestGroups_mayShareNameIfExternalIDsDiffer(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	salesFields := func(externalID string) command.GroupFields {

@@ -59,10 +59,10 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 	return importSteps[step.Kind()](tx, step)
 }
 
-// checkImportConflicts rejects a new user who would duplicate an imported user. There are two cases:
-//   - An import uses an ID that another organization has already imported.
-//   - The identity provider creates a user who matches an imported user that it does not manage yet. The SCIM service
-//     then hands the imported user over to the identity provider instead.
+// checkImportConflicts rejects a new user who would duplicate an imported user. This can happen in two ways. An import
+// may use an ID that another organization has already imported. Or the identity provider may create a user who matches
+// an imported user that it does not manage yet. In that case, the SCIM service lets the identity provider take over the
+// imported user instead.
 func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser) *directory.Error {
 	if tx.importing && tx.state.IsImportedInAnyOrganization(c.ID) {
 		return directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", c.ID)

@@ -11,8 +11,8 @@ import (
 )
 
 // findReplacedUsers returns the existing users that a new user would replace. A provisioned user replaces invited users
-// who never signed in. An invited user can replace a provisioned user who has the same name and is deactivated, but
-// only if an owner confirms this.
+// who never signed in. An invited user can replace a deactivated provisioned user with the same name, but only with an
+// owner's confirmation.
 func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) ([]*directory.User, *directory.Error) {
 	if tx.state.Level() < command.Level4 {
 		return nil, nil
@@ -69,7 +69,7 @@ func (tx *txn) findRecentDeprovisioning(o *state.Organization, address string) s
 
 // supersedeUser replaces an existing user with a new one, who inherits the grants from any pending invitation. The
 // owner role is inherited only if the email address is in one of the organization's domains. Otherwise the identity
-// provider could create an owner by claiming an address in a domain for which it is not trusted.
+// provider could create an owner by claiming an email address in a domain that it is not trusted for.
 func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	inheritReferenceID(o, old, next)
 	invitation, invited := o.Invitation(old.ID)

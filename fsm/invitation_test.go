@@ -346,8 +346,8 @@ func TestInvitations_requireConfirmationAfterDeprovisioning(t *testing.T) {
 	}
 }
 
-// Users who were invited before the ledger reached level 4 have no invitation record. A provisioned user therefore does
-// not replace them, and their user names remain taken.
+// Users who were invited before the ledger reached level 4 have no invitation record. They are therefore never replaced
+// by provisioned users, and their user names remain taken.
 func TestInvitations_doNotExistBelowLevel4(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.mustApply("acme", createUserWithEmailCommand("ada", directory.SourceInvited, "ada@acme.example"))

@@ -79,8 +79,8 @@ func convertUsers(tx *txn, o *state.Organization, c *command.ConvertUsers) (comm
 	return tx.resultForChange(tx.now), nil
 }
 
-// validateConversion checks a request to change the source of users, which determines who manages them. It rejects
-// unknown users, the root user, and sources that users cannot be switched to.
+// validateConversion validates a request to change the users' source, which determines who manages them. It rejects
+// unknown users, the root user and unsupported target sources.
 func validateConversion(o *state.Organization, ids []directory.ResourceID, to directory.Source) *directory.Error {
 	if len(ids) > directory.MaxConvert {
 		return directory.Errorf(directory.KindTooLarge, "ids", "at most %d users can be converted in one request",
@@ -118,7 +118,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		next.Version = tx.seq
 		if tx.state.Level() >= command.Level4 && user.Source == directory.SourceSCIM {
 			tx.convertGroupAccessToGrants(o, user)
-			// drop the memberships that an owner restored, since grants now replace them too
+			// Drop any memberships that an owner restored, because they have been converted to grants too.
 			o.RemoveMembershipsRestoredFrom(0, user.Number)
 		}
 		if to == directory.SourceSCIM {

@@ -9,11 +9,12 @@ import (
 	"domicile/fsm/state"
 )
 
-// The code in this file records which access users lose through a command, so that an owner can restore it. It also
-// sends an alert if many users are affected at once. It never rejects a command.
+// The code in this file records the access that users lose as a result of a command, so that an owner can restore it.
+// It also sends an alert if many users are affected at once. It never rejects a command.
 
-// recordProviderLoss records that the identity provider removed users from a group, or deactivated or deleted them. The
-// target argument is a group number or one of the special values documented on directory.LossFact.
+// recordProviderLoss records that the identity provider deactivated or deleted users, or removed them from a group.
+// What they lost is identified by target: either a group number or one of the special values documented on
+// directory.LossFact.
 func (tx *txn) recordProviderLoss(
 	o *state.Organization, cause directory.LossStep, target directory.Number, users ...*directory.User,
 ) {
@@ -56,7 +57,7 @@ func (tx *txn) isFromProvider() bool {
 // appendToLoss adds a step to the actor's ongoing loss record, and starts a new record if there is none. A step records
 // that all of the given users lost the same access.
 func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, target directory.Number, users []*directory.User) {
-	o.SweepLosses(len(users)+64, tx.now) // limit the cleanup in proportion to the size of the command
+	o.SweepLosses(len(users)+64, tx.now) // keep the cleanup work proportional to the size of the command
 	loss := directory.Loss{Seq: tx.seq, Begun: tx.now, Actor: tx.actor}
 	if open, ok := o.OngoingLoss(tx.now, tx.actor); ok {
 		loss = *open

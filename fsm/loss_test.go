@@ -88,7 +88,7 @@ func TestMassLossAlert_isSentOncePerLoss(t *testing.T) {
 		t.Errorf("got %d emails for one loss, want 1", l.countLossAlertEmails())
 	}
 	l = newLossLedger(t, 50)
-	for i := range 20 { // at most ten removals per hour
+	for i := range 20 { // spread the removals out, to fewer than ten per hour
 		l.now += 7 * 60_000_000
 		l.removeFromStaff(i)
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 // The code in this file finds the losses that a command causes indirectly, for example by changing a group mapping or
-// renaming a group. It relies on the feed, which compares access before and after every command. A new cause therefore
-// needs only a description in directory.LossFormats.
+// renaming a group. It relies on the feed, which compares access before and after every command. To support a new cause
+// of loss, it is therefore enough to describe it in directory.LossFormats.
 
 // recordAccessLoss records the teams and roles that users lost through a command. It skips users that
 // recordProviderLoss has already recorded.

@@ -39,7 +39,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 			continue // already restored by this loop, possibly through an equivalent group
 		}
 		changed = true
-		// otherwise the restored membership would reactivate old team role overrides
+		// Drop old team role overrides, which the restored membership would otherwise reactivate.
 		tx.state.DropStaleOverrides(o, membership.User)
 		o.RestoreMembership(loss.Seq, membership.User, membership.Group, tx.membershipStartTime())
 	}

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// enqueueMessage adds a message to the outbox. It sets the message's position and time from the command. The message's
-// organization defaults to the command's. Imports send no messages.
+// enqueueMessage adds a message to the outbox, taking its position and time from the command. If the message has no
+// organization, the command's organization is used. Imports send no messages.
 func (tx *txn) enqueueMessage(m directory.Message) {
 	if tx.importing {
 		return

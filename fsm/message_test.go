@@ -83,8 +83,8 @@ func TestAckMessages(t *testing.T) {
 	}
 }
 
-// Every outbox message has a unique position. This also holds for messages that are queued while expired records are
-// cleaned up, although they share the previous command's seq.
+// Every outbox message must have a unique position. This includes messages that are queued during the cleanup of
+// expired records, which share the previous command's seq.
 func TestMessages_haveUniquePositions(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	ackAllMessages(l)

@@ -81,8 +81,8 @@ func (m *model) checkIssuerAndClientIDUnused(c *directory.Connection) {
 	}
 }
 
-// checkModelDomains rejects the command if c has invalid domains, or if c is enabled and shares a domain with another
-// enabled connection.
+// checkModelDomains rejects the command if the connection has invalid domains, or if it is enabled and shares a domain
+// with another enabled connection.
 func checkModelDomains(o *modelOrg, c *directory.Connection) {
 	rejectIf(!isValidModelDomainList(c.Domains), directory.KindInvalid)
 	for _, other := range o.connections {
@@ -117,8 +117,7 @@ func (m *model) writeConnection(id directory.OrganizationID, o *modelOrg, c dire
 	return c
 }
 
-// notifyOwner queues an email that tells the owner that a connection was changed directly, rather than through a
-// connection request.
+// notifyOwner queues an email to the owner about a connection that was changed without a connection request.
 func (m *model) notifyOwner(id directory.OrganizationID, connection directory.ConnectionID) {
 	if m.level >= 2 {
 		m.queueMessage(directory.Message{Kind: directory.MessageConnection, Organization: id, Subject: string(connection)})

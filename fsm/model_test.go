@@ -51,8 +51,8 @@ type modelIdentity struct {
 	issuer, subject string
 }
 
-// notModeled lists the administrative and throttling commands that the model omits. These commands have their own
-// tests, and modeling them would only duplicate those tests.
+// notModeled lists the administrative and throttling commands that the model omits. Modeling them would only duplicate
+// their own tests.
 var notModeled = map[command.Kind]bool{
 	command.KindPutSettings: true, command.KindPutSchema: true, command.KindDeleteSchema: true,
 	command.KindCreateSCIMClient: true, command.KindDeleteSCIMClient: true,

@@ -50,8 +50,8 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 		}
 	}
 	if next.RootEmail == old.RootEmail {
-		// Keep the history of root email addresses only if the address is unchanged. Dropping the history ensures that
-		// a change made by the operator cannot be reverted.
+		// Keep the history of root email addresses, since the address is unchanged. If the operator changes the
+		// address, the history is dropped so that the change cannot be reverted.
 		next.RootMoves = old.RootMoves
 	}
 	changed := changedOrganizationFields(old, next)
@@ -119,8 +119,8 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// emitEventsForAffectedUsers emits feed events for users whose data now looks different to applications. That happens if
-// the list of withheld attributes changes, or if an email address becomes verified or unverified.
+// emitEventsForAffectedUsers emits feed events for users whose data has changed from an application's point of view.
+// That happens if the list of withheld attributes changes, or if an email address becomes verified or unverified.
 func emitEventsForAffectedUsers(tx *txn, old, next *directory.Organization) {
 	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) &&
 		slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
@@ -198,8 +198,8 @@ func endSessionsForRemovedEmails(tx *txn, old, next *directory.Organization) {
 }
 
 // validateOrganizationFields rejects values that are unknown to this release. If the break-glass addresses have
-// changed, they must be in the organization's domains. An unchanged list is accepted even if an address is in a domain
-// that was lost or is not verified yet.
+// changed, they must be in the organization's domains. An unchanged list is always accepted, even if the organization
+// has lost one of those domains or has not verified it yet.
 func validateOrganizationFields(f *command.OrganizationFields, oldBreakGlass []string) *directory.Error {
 	if !f.SCIM.Valid() {
 		return directory.Errorf(directory.KindInvalid, "scim", "unknown SCIM state %d", f.SCIM)

@@ -49,8 +49,9 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 		(user.Source == directory.SourceRoot || before.OwnerStatus(user.ID, tx.now).Owner) {
 		return ownerProtectedError(user.ID)
 	}
-	// If the list of deleted users is full, deleting a user evicts the oldest entry. Allow that even if the evicted
-	// user was an owner. The caller did not choose that user, and rejecting the eviction would block all deletions.
+	// If the list of deleted users is full, deleting a user evicts the oldest entry. Allow this even if the evicted
+	// user was an owner, because the caller does not choose who is evicted, and rejecting the eviction would block all
+	// deletions.
 	atLimit := state.DeletedUsers.Count(after) == directory.MaxDeletedUsers
 	for _, id := range findAffectedUsers(before, after) {
 		was := before.OwnerStatus(id, tx.now)

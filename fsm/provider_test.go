@@ -144,7 +144,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l.mustApply("", first)
 	l.mustReject("", late, directory.KindStale)
 	late.Seen = (&directory.ProviderCopy{Text: "1"}).Hash()
-	l.mustApply("", late) // retry with the current hash (a real retry would also omit Moves)
+	l.mustApply("", late) // retry with the current hash; unlike a real retry, this one reports the endpoint change again
 	p, _ := l.fsm.View().Provider(anIssuer)
 	want := []directory.EndpointMove{{Endpoint: "jwks_uri", From: "a", To: "b", At: l.now - aMinute}}
 	if !reflect.DeepEqual(p.Moves, want) {

@@ -19,7 +19,7 @@ func transitionProvisioningState(
 			directory.MaxNote)
 	}
 	tx.setProvisioningState(old, p.To, p.Note)
-	if p.To != directory.SCIMOff || p.Note != "" { // no email is needed when an owner withdraws the request
+	if p.To != directory.SCIMOff || p.Note != "" { // no email is needed when an owner withdraws the request to enable SCIM
 		tx.notifyProvisioningState(p.To)
 	}
 	tx.audit("scim."+p.To.String(), "", p.Note)

@@ -49,7 +49,7 @@ func TestStepProvisioning(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 }
 
-// A connection request can include directory sync. Only the request's first activation approves directory sync.
+// If a connection request includes directory sync, activating the request approves the sync, but only the first time.
 func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
 	l := newLedger(t).raiseToLevel4().withAcme(0)
 	l.mustApply("acme", &command.PutConnectionRequest{

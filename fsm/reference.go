@@ -45,7 +45,7 @@ func validateReferenceIDs(o *state.Organization, p *command.PutReferences) *dire
 		return directory.Errorf(directory.KindTooLarge, "", "at most %d reference IDs can be set in one request",
 			directory.MaxReferencesBatch)
 	}
-	seen := make(map[directory.Reference]bool, 2*len(p.References)) // keyed both by ID and by value
+	seen := make(map[directory.Reference]bool, 2*len(p.References)) // tracks both resource IDs and reference IDs
 	for _, r := range p.References {
 		id := directory.Reference{Kind: r.Kind, ID: r.ID}
 		value := directory.Reference{Kind: r.Kind, Value: r.Value}

@@ -133,7 +133,7 @@ var replays = []replay{
 			"raise_level_8", "create_organization", "put_connection", "import", "put_scim_id", "put_scim_path", "put_link",
 		},
 	},
-	{"replay_8_tokens", true, []string{ // one refresh token is used in sequence, and another out of sequence
+	{"replay_8_tokens", true, []string{ // one refresh token is used in order, and another out of order
 		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2",
 		"put_application_4", "open_session_2",
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",

@@ -25,7 +25,7 @@ func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (comma
 	case !directory.IsASCII(r.To) || directory.Fold(r.To) != r.To || len(r.To) > maxAddress ||
 		directory.EmailDomain(r.To) == "":
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
-	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // the root user would be locked out
+	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // without credentials, the change would lock out the root user
 		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials",
 			"the root user has no passkeys or recovery codes")
 	case !o.IsEmailAvailableForRoot(r.To), tx.state.Level() >= command.Level10 && o.IsEmailInUse(r.To):
@@ -54,9 +54,9 @@ func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (comma
 	return tx.resultForChange(old.Created), nil
 }
 
-// checkRootEmailNotReused rejects giving the root user's email address to another user, who could not sign in with it.
-// A user who already has the address can still be updated, so that deactivation keeps working. The old record is nil if
-// the user is new.
+// checkRootEmailNotReused prevents another user from being given the root user's email address, because they could not
+// sign in with it. A user who already has the address can still be updated, so that deactivation keeps working. The old
+// record is nil if the user is new.
 func (tx *txn) checkRootEmailNotReused(o *state.Organization, old, next *directory.User) *directory.Error {
 	root := o.Record().RootEmail
 	if tx.state.Level() < command.Level10 || next.Source == directory.SourceRoot || !next.HasEmailAddress(root) ||
@@ -69,8 +69,8 @@ func (tx *txn) checkRootEmailNotReused(o *state.Organization, old, next *directo
 // revertRootEmail reverts the change with the given seq, restoring the root user's previous email address. It also
 // deletes the root user's credentials, because whoever made the change may have added passkeys first.
 //
-// It sends no enrollment link, because access to the mailbox alone must not unlock the account. Someone who can vouch
-// for the account holder must send one.
+// It sends no enrollment link, because access to the mailbox alone must not unlock the account. The link must come from
+// someone who can confirm the account holder's identity.
 func revertRootEmail(tx *txn, o *state.Organization, seq uint64) (command.Result, *directory.Error) {
 	old := o.Record()
 	moves := o.Record().RevertibleRootEmailChanges(tx.now)

@@ -49,8 +49,9 @@ func (l *ledger) newChangeRootEmailCommand(from, to string, n int) *command.Move
 	return &command.MoveRoot{From: from, To: to, Challenge: testHash(300 + n), ChallengeExpiry: l.now + 600_000_000}
 }
 
-// A company's founder changes the root user's email address to a shared mailbox. The root user keeps its credentials
-// but is signed out. The identity provider can then provision a regular user with the founder's personal email address.
+// If a company's founder changes the root user's email address to a shared mailbox, the root user is signed out but
+// keeps its credentials. The identity provider can then provision a regular user with the founder's personal email
+// address.
 func TestChangeRootEmail(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("acme", l.newChangeRootEmailCommand(founder, shared, 1))
@@ -138,7 +139,7 @@ func TestRevertRootEmail_locksOutNewAddress(t *testing.T) {
 		t.Errorf("messages %q", messages)
 	}
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale) // already reverted
-	// discarded when the first change was reverted
+	// Reverting the first change also discarded the second one.
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale)
 	l.checkAndReloadFromSnapshot()
 }

@@ -41,8 +41,8 @@ func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Re
 	return tx.resultForChange(old.Created), nil
 }
 
-// validateSchema checks the resource type, the document size and the URN format. deleteSchema relies on that format
-// when it searches for the URN.
+// validateSchema checks the resource type, the document size and the URN format. The format matters because
+// deleteSchema searches stored documents for the URN.
 func validateSchema(p *command.PutSchema) *directory.Error {
 	switch {
 	case !directory.IsURN(p.URN):
@@ -87,9 +87,9 @@ func deleteSchema(tx *txn, o *state.Organization, s *command.DeleteSchema) (comm
 	return tx.resultForChange(schema.Created), nil
 }
 
-// findResourceUsingSchema returns a user or group that has values for a schema. It only needs a substring search for
-// the quoted URN. A match is always a JSON object key, because quotes inside string values are escaped. No match is
-// missed, because a URN is never escaped.
+// findResourceUsingSchema returns a user or group that has values for a schema. A substring search for the quoted URN
+// is sufficient. There are no false matches, because quotes inside JSON string values are escaped, and no missed
+// matches, because a URN is never escaped.
 func findResourceUsingSchema(o *state.Organization, schema *directory.Schema) (directory.ResourceID, bool) {
 	key := `"` + schema.URN + `":{`
 	if schema.Resource == "Group" {

@@ -75,7 +75,7 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 	}
 }
 
-// A schema cannot be deleted while a resource uses it. The schema's URN does not count as a use if it appears inside a
+// A schema cannot be deleted while a resource uses it. Deletion is allowed if the schema's URN appears only inside a
 // string value or in a resource of another type.
 func TestDeleteSchema_rejectsSchemaInUse(t *testing.T) {
 	l := newLedger(t).withAcme(2)

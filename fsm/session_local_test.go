@@ -26,7 +26,7 @@ func (l *ledger) inviteUser(id directory.ResourceID, address string) {
 	}})
 }
 
-// updateAcme resets acme's fields to their defaults, as modified by the given function.
+// updateAcme builds the default fields for acme, passes them to change, and stores the result.
 func (l *ledger) updateAcme(change func(*command.OrganizationFields)) {
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,

@@ -19,8 +19,8 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// readStoredFormats returns a map from each error's format string in the source code to the format string that the
-// ledger stores for it.
+// readStoredFormats returns the error format strings that the ledger stores, keyed by the corresponding format string
+// in the source code.
 func readStoredFormats(t *testing.T) (table map[string]string) {
 	t.Helper()
 	data, err := os.ReadFile("directory/storedformats.json")

@@ -29,7 +29,7 @@ func (s syncSubject) withoutDocument() syncSubject {
 }
 
 // logSyncNote writes the sync log row for an applied command. The row's document points into the command's buffer. The
-// other strings are kept longer than the document, so they are copied to let that buffer be freed.
+// row's other strings outlive the document, so they are copied to avoid keeping the buffer alive.
 func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 	row := directory.SyncRow{
 		Actor:    tx.actor,

@@ -44,8 +44,8 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 	return tx.resultForChange(next.Created), nil
 }
 
-// checkTeamNameAvailable rejects a name that another team already uses. Duplicates are still possible, because the
-// identity provider names the teams that are derived from groups, and those names are not checked.
+// checkTeamNameAvailable rejects a name that another team already uses. Duplicates are still possible, because teams
+// derived from groups get their names from the identity provider, and those names are not checked.
 func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *directory.Error {
 	for other := range o.StoredTeamsByName(team.NameKey) {
 		if _, fromGroup := teamSourceGroup(o, other.ID); !fromGroup && other.ID != team.ID {

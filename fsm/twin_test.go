@@ -51,9 +51,8 @@ func TestFSM_isDeterministic(t *testing.T) {
 	}
 }
 
-// replay applies the history to a new FSM, in batches no larger than the given batch size. If restores > 0, it takes a
-// snapshot after that many batches on average. It then restores the snapshot into a new FSM and continues with that
-// FSM.
+// replay applies the history to a new FSM, in random batches up to the given size. If restores is positive, replay
+// switches to a new FSM restored from a snapshot, on average once in that many batches.
 func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 2))
 	f := newFSM(t)

@@ -7,9 +7,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// isEmailUnverified reports whether a user's primary email address is unverified after an update. The unverified flag
-// is tied to the address that was imported. If the user later gets that address back, for example through a restore,
-// the flag is set again.
+// isEmailUnverified reports whether a user's primary email address is unverified after an update. Only the imported
+// address can be unverified. If the user changes it and later gets it back, for example through a restore, it counts as
+// unverified again.
 func isEmailUnverified(o *state.Organization, old *directory.User, address string) bool {
 	if address == old.Email() {
 		return old.EmailUnverified
@@ -27,8 +27,8 @@ func clearUnverifiedEmail(o *state.Organization, id directory.ResourceID) {
 	}
 }
 
-// markLinksVerified marks the accounts that were linked through a user's unverified email address as belonging to that
-// user. It is called when an import reports that the address is now verified.
+// markLinksVerified marks a user's account links as verified, if they were created through an unverified email address.
+// It is called when an import reports that the address is now verified.
 func markLinksVerified(o *state.Organization, id directory.ResourceID) {
 	clearUnverifiedEmail(o, id)
 	for _, link := range slices.Collect(o.LinksOf(id)) {
@@ -55,7 +55,8 @@ func (tx *txn) dropUnverifiedLinks(o *state.Organization, user *directory.User) 
 }
 
 // verifyEmailOnLocalSignIn marks the user's email address as verified and returns the updated user. A local sign-in
-// proves ownership of the address, because setting up local sign-in requires access to the mailbox.
+// (one without an identity provider) proves ownership of the address, because setting it up requires access to the
+// mailbox.
 func (tx *txn) verifyEmailOnLocalSignIn(o *state.Organization, user *directory.User) *directory.User {
 	if !user.EmailUnverified {
 		return user

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Readers traverse published views while the writer applies entries, so run this test with -race. A view's digest must
-// not change when the writer applies more entries.
+// A view's digest must not change when the writer applies more entries. Run this test with -race, because it reads
+// published views concurrently with the writer.
 func TestView_isImmutable(t *testing.T) {
 	type published struct {
 		view   *state.View

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A break-glass session shows the holder of the break-glass address, not the root user.
+// In a break-glass session, pages show the person who actually signed in, not the root user.
 func TestBreakGlass_showsAccountHolder(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

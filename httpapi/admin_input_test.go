@@ -10,7 +10,7 @@ import (
 )
 
 // Redirect URIs are compared exactly, so normalization removes only surrounding white space and quotes. A value with
-// several URIs or a wildcard is rejected right away. If it were saved, every sign-in would fail.
+// several URIs or a wildcard is rejected, because saving it would make every sign-in fail.
 func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",

@@ -118,7 +118,7 @@ func TestGroupRename_recordsLossIfFilteredOut(t *testing.T) {
 		len(p.getUserAccess(5)["teams"].([]any)) != 0 {
 		t.Errorf("teams after a partial restore: %v", teams)
 	}
-	// the group is mapped to the team again, so the restored memberships are no longer needed
+	// Map the group to the team again, so that the restored memberships are no longer needed.
 	p.applyMappings(`{"auto":{"filter":["site-*","standort*"]}}`)
 	if loss := p.listLosses()[0].(map[string]any); loss["restored"] != 0.0 {
 		t.Errorf("%v restored memberships remain in addition to those from the group", loss["restored"])
@@ -158,8 +158,8 @@ func TestLosses_areRecordedWhenMappingsChange(t *testing.T) {
 	}
 }
 
-// The identity provider deletes a group and recreates it without an externalId. The mapping remembers the group's name,
-// so a single request can point the mapping to the new group.
+// If the identity provider deletes a group and recreates it without an externalId, a single request can point the
+// mapping to the new group. This works because the mapping stores the group's name.
 func TestMappings_canSwitchToRecreatedGroup(t *testing.T) {
 	p := newProvisionedOrg(t, 2)
 	old := p.createGroup("IT", p.users)
@@ -192,8 +192,8 @@ func TestMappings_canSwitchToRecreatedGroup(t *testing.T) {
 	}
 }
 
-// One user is deliberately removed from a group. Later, 13 more are removed by accident. A restore with a start time
-// brings back only those 13.
+// A restore with a start time skips earlier changes. The test deliberately removes one user from a group, and later
+// removes 13 more as if by accident. Only those 13 must be restored.
 func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 	p := newProvisionedOrg(t, 14)
 	group := p.createGroup("Staff", p.users)
@@ -220,7 +220,8 @@ func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 	}
 }
 
-// The console's loss page explains what happened. It can be used to restore a single step or selected users.
+// The console's loss page explains what happened. From there, access can be restored for a single change or for
+// selected users.
 func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	p := newProvisionedOrg(t, 4)
 	staff := p.createGroup("Staff", p.users)

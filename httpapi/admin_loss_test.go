@@ -6,7 +6,7 @@ import (
 )
 
 // When the identity provider removes access, the change is listed as a loss. The access can be restored, and the
-// restored access can be removed again later. SCIM keeps returning the data that the identity provider sent.
+// restore can be undone later. Throughout, SCIM returns the data that the identity provider sent.
 func TestRestoreLoss_isReversible(t *testing.T) {
 	p := newProvisionedOrg(t, 0)
 	env := p.adminEnv

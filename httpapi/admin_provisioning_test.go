@@ -348,7 +348,7 @@ func TestUsers_canBeInvitedConvertedAndRestored(t *testing.T) {
 	s.wantProblem(adminRequest{method: "DELETE", path: s.path + "/users/" + idp}, http.StatusConflict, "")
 	s.wantProblem(adminRequest{method: "DELETE", path: s.path + "/users/" + idp + "?erase=yes"}, http.StatusBadRequest, "erase")
 
-	// A user that the IdP deletes is no longer visible through SCIM, but the owner can restore the user.
+	// A user deleted by the IdP is no longer visible through SCIM, but an owner can restore them.
 	if got := s.sendSCIM("DELETE", "/Users/"+idp, ""); got.status != http.StatusNoContent {
 		t.Fatalf("%d: %s", got.status, got.body)
 	}

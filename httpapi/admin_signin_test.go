@@ -53,7 +53,7 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 	}
 }
 
-// The owner and the operator take a connection request through every step, from the draft to an active connection.
+// An owner and the operator can move a connection request through every step, from draft to active connection.
 func TestConnectionRequests_progressFromDraftToActive(t *testing.T) {
 	env := newAdminEnv(t)
 	f, issuer := env.newOrgFixture("acme"), admintest.NewIssuer(t)

@@ -10,10 +10,10 @@ import (
 	"domicile/fsm/directory"
 )
 
-// This test queries the sign-in log with each filter, and then checks which callers may read it.
+// The sign-in log supports every filter, and only authorized callers may read it.
 func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 	env := newAdminEnv(t)
-	// each organization has three sessions: the root user's, a break-glass account's and an invited user's
+	// Each organization has three sessions, one each for the root user, a break-glass account and an invited user.
 	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
 	f.propose(&command.RecordRefusals{Rows: []directory.SignIn{
 		{

@@ -67,7 +67,7 @@ func (srv *server) operationHandler(r *openapi.Route) openapi.Handler {
 				return nil, err
 			}
 			if move, moved := srv.Console.FindCompletedMove(ctx, call.Organization); moved && !r.AfterMove {
-				return nil, move.CheckWritable() // reject the request without reading its body
+				return nil, move.CheckWritable() // the organization has moved, so reject the request without reading its body
 			}
 			return operation.Run(ctx, call, read)
 		})

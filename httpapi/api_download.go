@@ -62,7 +62,7 @@ func startStream(c *gin.Context, contentType string) (streamWriter, error) {
 	return streamWriter{c.Writer, http.NewResponseController(c.Writer)}, nil
 }
 
-// clearReadDeadline lets a request run longer than the server's read timeout. Without it, the timeout would cancel the
+// clearReadDeadline lets a request run longer than the server's read timeout, which would otherwise cancel the
 // request's context.
 func clearReadDeadline(c *gin.Context) error {
 	if err := http.NewResponseController(c.Writer).SetReadDeadline(time.Time{}); err != nil {

@@ -16,8 +16,8 @@ import (
 const (
 	// streamLifetime is the maximum duration of an event stream. Clients of server-sent events reconnect automatically.
 	streamLifetime = time.Minute
-	// streamWait is the maximum idle time of a stream, in seconds. After that time, the server sends the current feed
-	// position so that proxies do not close the connection.
+	// streamWait is how many seconds a stream can be idle before the server sends the current feed position. This keeps
+	// proxies from closing the connection.
 	streamWait = 15
 )
 

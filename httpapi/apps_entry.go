@@ -17,8 +17,8 @@ import (
 const fieldUnknown = "unknown"
 
 // signInURL returns a URL that starts a sign-in for the given target and then redirects to returnTo. The URL always
-// points to this service, even if the service only forwards the user to an identity provider. This ensures that the
-// sign-in rate limits apply and that cookies are set on the right host.
+// points to this service rather than directly to an identity provider, so that the sign-in rate limits apply and
+// cookies are set on the right host.
 func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
@@ -40,7 +40,7 @@ func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 }
 
 // renderAccountChooser asks the user to choose an account. Each choice is a link that contains a sealed authorization
-// request. The link for continuing with the current account works only for the user who is signed in.
+// request. Only the signed-in user can use the link that continues with the current account.
 func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
 	returnTo := srv.resumeURL(c, next.Request)
 	principal, err := srv.currentUser(c)

@@ -61,8 +61,8 @@ func (env *appEnv) completeProviderLogout(b *oidctest.Browser, logoutURL *url.UR
 	return env.get(b, resp.Header.Get("Location"))
 }
 
-// An application-initiated logout continues at the identity provider. The browser may then return to any node. That
-// node redirects to the application with the original state parameter.
+// A logout started by an application continues at the identity provider. Whichever node the browser then returns to
+// must redirect to the application with the original state parameter.
 func TestAppLogout_continuesAtIdP(t *testing.T) {
 	env, b, hint := newAppLogoutEnv(t)
 	a := env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint))))
@@ -82,8 +82,8 @@ func TestAppLogout_continuesAtIdP(t *testing.T) {
 	}
 }
 
-// A logout that the user confirms also continues at the identity provider. Without a post-logout redirect URI, it ends
-// on our signed-out page.
+// After the user confirms a logout, the browser is redirected to the identity provider. If there is no post-logout
+// redirect URI, the browser ends up on our signed-out page.
 func TestAppLogout_continuesAtIdPAfterConfirmation(t *testing.T) {
 	env, b, _ := newAppLogoutEnv(t)
 	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}

@@ -29,8 +29,8 @@ func (env *appEnv) registerNativeApp() {
 	}})
 }
 
-// A native application can sign in a user with the unmodified go-oidc and oauth2 libraries, even if the application
-// accepts only RS256. It can refresh tokens on either node until the user is deactivated.
+// A native application that accepts only RS256 can sign users in using the unmodified go-oidc and oauth2 libraries. It
+// can refresh tokens on either node until the user is deactivated.
 func TestNativeApp_canSignInAndRefreshTokens(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -77,8 +77,8 @@ func TestNativeApp_canSignInAndRefreshTokens(t *testing.T) {
 	}
 }
 
-// Once a native application is registered, the Content Security Policy allows forms to redirect to that application.
-// The HTML templates must not replace the application's URLs with a placeholder for unsafe links.
+// Once a native application is registered, the Content Security Policy allows forms to redirect to it. The HTML
+// templates must not filter out the application's URLs as unsafe.
 func TestNativeApp_isAllowedByFormActionPolicy(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)

@@ -82,9 +82,9 @@ func (env *appEnv) checkRecentAuthTime(code string) {
 	}
 }
 
-// An application's prompt and max_age parameters are forwarded to the identity provider, which asks for the password
-// again even though the user has a session there. The ID token then has the new auth_time. One node starts the sign-in,
-// and the other handles the authorization request and the callback.
+// An application's prompt and max_age parameters are forwarded to the identity provider. The identity provider must ask
+// for the password again despite its existing session, and the ID token must have the new auth_time. One node starts
+// the sign-in, and the other handles the authorization request and the callback.
 func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 	for name, test := range map[string]struct {
 		connSettings   directory.ConnectionSettings
@@ -152,8 +152,8 @@ func TestApps_reusesSessionWithinMaxAge(t *testing.T) {
 	}
 }
 
-// If a user strips the reauthentication requirement from a URL, a form or the request to the identity provider, the
-// sign-in still creates a session. However, the application gets no authorization code.
+// A user could remove the reauthentication requirement from a URL, a form or the request to the identity provider. The
+// sign-in then still creates a session, but the application must not receive an authorization code.
 func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault oidctest.Fault
@@ -233,9 +233,9 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	})
 }
 
-// Google supports neither prompt=login nor auth_time, so it receives prompt=select_account instead. Selecting an
-// account does not count as reauthentication. The application therefore gets a login_required error, and the user is
-// not stranded on a Google page.
+// Google supports neither prompt=login nor auth_time, so we send prompt=select_account instead. Selecting an account
+// does not count as reauthentication, so the application must receive a login_required error. The user must not be left
+// on a Google page.
 func TestApps_cannotForceGoogleReauthentication(t *testing.T) {
 	for name, test := range map[string]struct {
 		connPrompt string // the connection's prompt setting

@@ -143,8 +143,8 @@ func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 	}
 }
 
-// If the organization parameter matches several organizations, an ID takes precedence over a reference ID. A reference
-// ID takes precedence over a slug or domain.
+// If the organization parameter matches several organizations, the order of precedence is ID, then reference ID, then
+// slug or domain.
 func TestDirectSignIn_resolvesOrganizationByPrecedence(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -341,12 +341,12 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 		}
 		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndFollowRedirects(b, a, "bob@sub.example")).Get("code"))
 	}
-	// with prompt=select_account, the sign-in page is shown, because the user may choose an account in any organization
+	// prompt=select_account shows the sign-in page, because the user may choose an account in any organization.
 	env.wantPageContaining(env.requestAuthorization(b, "prompt", "select_account"), "Work email")
 }
 
-// A sign-in that starts from a tile on the identity provider's dashboard can end at any registered application, but at
-// no other site.
+// A sign-in from a tile on the identity provider's dashboard can redirect to any registered application, but not to
+// other sites.
 func TestIdPInitiatedSignIn_ignoresUnregisteredTargets(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -390,8 +390,7 @@ func TestRegionSwitch_restartsSignInThroughApplication(t *testing.T) {
 	env.wantPageContaining(env.get(b, "/login/acme?return_to="+url.QueryEscape(returnTo)), `href="`+shopLoginEU+`"`)
 }
 
-// If an organization has moved, its users see a link that restarts the sign-in through the application in the new
-// region.
+// If an organization has moved, its users see a link to the application, which restarts the sign-in in the new region.
 func TestMovedOrganization_showsLinkToNewRegion(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)

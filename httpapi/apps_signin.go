@@ -23,9 +23,9 @@ const (
 	fieldConfirm = "confirm"
 	resumePath   = apps.PathAuthorize + "?" + fieldResume + "="
 
-	// requestCookie is the name prefix of the cookies in which v0.2 stores an application's authorization request. That
-	// release puts only a short cookie name in the URL. The cookies are still needed during an upgrade from v0.2, when
-	// a browser may reach both old and new nodes.
+	// requestCookie is the name prefix of the cookies in which v0.2 stores an application's authorization request. In
+	// that release, the URL contains only the cookie's short name. These cookies are still needed during an upgrade
+	// from v0.2, when a browser may reach both old and new nodes.
 	requestCookie  = "domicile_request_"
 	maxRequestName = 16
 
@@ -60,8 +60,8 @@ func (srv *server) resumeAuthorization(c *gin.Context, pending string, abandon b
 	return srv.continueAuthorization(c, next, err)
 }
 
-// continueAuthorization takes the next step of an authorization request. It redirects to the application, shows the
-// account chooser, or starts a sign-in after which the request resumes.
+// continueAuthorization performs the next step of an authorization request. It redirects to the application, shows the
+// account chooser, or starts a sign-in. The request resumes after the sign-in.
 func (srv *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResult, err error) error {
 	switch {
 	case err != nil:
@@ -118,8 +118,8 @@ func redirectToExternalURL(c *gin.Context, location string) error {
 	return nil
 }
 
-// handleAppError reports an error to the application, provided that its redirect URI has been validated. Otherwise the
-// error is shown to the user (RFC 6749 §4.1.2.1).
+// handleAppError reports an error to the application if the application's redirect URI has been validated. Otherwise it
+// shows the error to the user (RFC 6749 §4.1.2.1).
 func (srv *server) handleAppError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {

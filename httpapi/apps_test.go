@@ -36,9 +36,9 @@ func (env *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *
 	}
 }
 
-// An application can use the unmodified go-oidc and oauth2 libraries to sign in a user who has no session yet. It
-// verifies the ID token with the published keys and calls the userinfo endpoint. The requests alternate between two
-// nodes.
+// An application that uses the unmodified go-oidc and oauth2 libraries can sign in a user who has no session yet. The
+// application verifies the ID token with the published keys and calls the userinfo endpoint. The requests alternate
+// between two nodes.
 func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
@@ -115,7 +115,7 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 			t.Errorf("%s: %d %v", path, a.status, a.header)
 		}
 	}
-	// The authorization server that identity providers use for SCIM has its own issuer URL.
+	// The OAuth authorization server for SCIM clients has a separate issuer URL.
 	if other := env.sendBackendRequest(http.MethodGet, "/.well-known/oauth-authorization-server",
 		nil); strings.Contains(other.body, "/oidc") {
 		t.Errorf("the OAuth server metadata refers to the OIDC issuer: %s", other.body)

@@ -41,9 +41,8 @@ func (e *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 	return directory.ResourceID(id)
 }
 
-// An attacker tries to set up an account with the victim's email address before the victim's first sign-in. The
-// attacker must not end up controlling the victim's account. A user-chosen name must never be enough to link an
-// identity to an account.
+// An attacker who registers the victim's email address before the victim's first sign-in must not gain control of the
+// victim's account. A user-chosen name must never be enough to link an identity to an account.
 func TestAttack30_preventsAccountPreHijacking(t *testing.T) {
 	const address = "victim@acme.example"
 	attackAsOutsider := func(t *testing.T, e *testEnv) {
@@ -132,8 +131,8 @@ func TestAttack30_preventsAccountPreHijacking(t *testing.T) {
 	})
 }
 
-// If a user was deactivated or deleted through SCIM, signing in does not restore the user, even with just-in-time
-// provisioning enabled.
+// A user who was deactivated or deleted through SCIM cannot regain access by signing in, even if just-in-time
+// provisioning is enabled.
 func TestAttack33_removedUsersCannotReturnViaJIT(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -180,8 +179,8 @@ func (tn *tenant) provisionUser(token, jsonFields string) string {
 	return created.ID
 }
 
-// An externalId is an opaque string that belongs to the identity provider. It is never treated as a number or as one of
-// our IDs. Neither kind of ID gives access to another organization's data.
+// An externalId is an opaque string assigned by the identity provider. It must never be treated as a number or as a
+// resource ID. Neither an externalId nor a resource ID gives access to another organization's data.
 func TestAttack34_externalIDsAreOpaqueAndIsolated(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -245,8 +244,8 @@ func TestAttack34_externalIDsAreOpaqueAndIsolated(t *testing.T) {
 	}
 }
 
-// SCIM cannot read or change an invited user who has accepted the invitation. Giving a SCIM user someone else's email
-// address does not take over that person's account.
+// SCIM cannot read or change an invited user who has accepted the invitation. Nor can it take over an account by
+// assigning that account's email address to a SCIM user.
 func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

@@ -144,8 +144,8 @@ func (e *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
 	b.SetCookies(e.serverURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
 }
 
-// The attacker starts a sign-in and then plants its cookie, callback URL and code in the victim's browser, in various
-// combinations. The victim must end up either signed out or signed in to their own account.
+// The attacker starts a sign-in and plants the resulting cookie, callback URL and code in the victim's browser, in
+// various combinations. The victim must end up either signed out or signed in to their own account.
 func TestAttack46_plantedCookieCannotHijackSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

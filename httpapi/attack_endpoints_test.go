@@ -41,7 +41,7 @@ func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	}
 	reason := m.logs.lastEntry(message)["reason"]
 	if want == oidc.ReasonProviderDown && reason == string(oidc.ReasonProviderUnreadable) {
-		want = oidc.ReasonProviderUnreadable // either reason is acceptable, depending on the response
+		want = oidc.ReasonProviderUnreadable // an unreadable response is accepted in place of ReasonProviderDown
 	}
 	if reason != string(want) {
 		m.testEnv.t.Errorf("%s: %v, want %s", message, reason, want)
@@ -144,8 +144,8 @@ func (c idpCall) previousPath() string {
 	return path
 }
 
-// The discovery document of a valid issuer lists an endpoint on an internal host. The node must not connect to that
-// host. The test is repeated for each endpoint.
+// If a valid issuer's discovery document lists an endpoint on an internal host, the node must not connect to that host.
+// Each endpoint is tested.
 func TestAttack38_blocksInternalURLsInDiscoveryDocument(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
@@ -165,8 +165,8 @@ func TestAttack38_blocksInternalURLsInDiscoveryDocument(t *testing.T) {
 	})
 }
 
-// An endpoint of a valid issuer redirects to an internal host. The node must not follow the redirect. The test is
-// repeated for each endpoint.
+// If a valid issuer's endpoint redirects to an internal host, the node must not follow the redirect. Each endpoint is
+// tested.
 func TestAttack39_blocksRedirectToInternalHost(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
@@ -186,7 +186,7 @@ func TestAttack39_blocksRedirectToInternalHost(t *testing.T) {
 	})
 }
 
-// An owner registers a valid issuer whose discovery URL redirects to an internal host. The node must not follow the
+// If an owner registers a valid issuer whose discovery URL redirects to an internal host, the node must not follow the
 // redirect.
 func TestAttack39_blocksRedirectDuringRegistration(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
@@ -223,8 +223,8 @@ func (m *maliciousIdP) newInvalidCertificates(t *testing.T) map[string]tls.Certi
 	}
 }
 
-// An identity provider's endpoint presents an invalid certificate. The node must not send a request to that endpoint,
-// because the request could leak a code or the client secret. The test is repeated for each endpoint.
+// If an identity provider's endpoint presents an invalid certificate, the node must not send the request, which could
+// leak a code or the client secret. Each endpoint is tested.
 func TestAttack58_rejectsInvalidTLSCertificates(t *testing.T) {
 	m := newMaliciousIdP(t)
 	certs := m.newInvalidCertificates(t)

@@ -35,8 +35,8 @@ var forgedHeaderSets = map[string]map[string]string{
 	},
 }
 
-// sendWithForgedHeaders sends a request with the browser's cookies and the given headers. It does not send the request
-// through the browser, because the browser would select cookies by the forged Host header.
+// sendWithForgedHeaders sends a request with the browser's cookies and the given headers. It bypasses the browser, which
+// would select cookies based on the forged Host header.
 func (e *testEnv) sendWithForgedHeaders(
 	b *oidctest.Browser, method, target string, form url.Values, headers map[string]string,
 ) reply {

@@ -48,7 +48,7 @@ func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	}
 	checkSSOWorks()
 
-	// Neither a guessed recovery code nor the first factor alone is enough to open a session.
+	// A guessed recovery code must not open a session, and neither must the first factor alone.
 	b := env.newBrowser()
 	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"},

@@ -91,8 +91,8 @@ func (tl *trapListener) checkNoConnections(t *testing.T) {
 	}
 }
 
-// internalHosts returns host:port pairs on the internal network, which no legitimate identity provider would use. They
-// all have the listener's port.
+// internalHosts returns host:port pairs for internal hosts that no legitimate identity provider would use. Every pair
+// uses the listener's port.
 func (tl *trapListener) internalHosts() []string {
 	var hosts []string
 	for _, host := range []string{
@@ -119,7 +119,7 @@ type maliciousIdP struct {
 	conns atomic.Int32
 
 	mu            sync.Mutex
-	document      map[string]any              // mu guards this field and the ones below it
+	document      map[string]any              // this field and the following ones are guarded by mu
 	redirects     map[string]string           // redirect targets by path
 	after         map[string]func()           // hooks that run after a request, by path
 	overrides     map[string]http.HandlerFunc // replacement handlers by path

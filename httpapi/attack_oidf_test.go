@@ -227,8 +227,8 @@ func TestOIDF_passesBasicPlan(t *testing.T) {
 	})
 }
 
-// checkClaimSourcesIgnored signs in users whose tokens refer to an external source for the email claims (OpenID Connect
-// Core §5.6.2). Claims from that source must be ignored. The identity provider's own claims must still apply.
+// checkClaimSourcesIgnored checks that email claims from an external source (OpenID Connect Core §5.6.2) are ignored
+// during sign-in. The identity provider's own claims must still apply.
 func (env *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any) {
 	t.Helper()
 	claims := map[string]any{

@@ -50,7 +50,7 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 			}
 		}
 	}
-	// If a new secret is supplied, the new identity provider gets only that secret and neither of the old ones.
+	// If a new secret is supplied, the new identity provider must receive only that secret, never an old one.
 	env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: path,
 		body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"own"}`, thief.URL, before.ClientID),
@@ -60,7 +60,7 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 		slices.Equal(after.ClientSecret, before.PreviousSecret) {
 		t.Errorf("the connection kept a secret of the previous identity provider: %+v", after)
 	}
-	// A connection request cannot bypass this rule either.
+	// A connection request cannot send the stored secret to another identity provider either.
 	created := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: f.path + "/connection-requests",
 		session: f.owner, body: fmt.Sprintf(
@@ -76,8 +76,8 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 		http.StatusBadRequest, "client_secret")
 }
 
-// A sibling host can set cookies for the whole domain, but not cookies with the __Host- prefix. The server therefore
-// ignores cookies without that prefix.
+// Another host in the same domain can set cookies for the whole domain, but not cookies with the __Host- prefix. The
+// server must therefore ignore cookies without that prefix.
 func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -122,7 +122,7 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	}
 	e.wantSignedIn(attacker, true) // the logout requests ignored the planted cookie too
 
-	// Without the prefix, the cookie for the attacker's own pending sign-in is ignored too.
+	// The cookie for the attacker's own pending sign-in is also ignored if it lacks the __Host- prefix.
 	callback := e.obtainCallbackURL(attacker, "mallory@acme.example", "/")
 	tx := e.cookiesMatching(attacker, "domicile_tx_")[0]
 	bare, ok := strings.CutPrefix(tx.Name, "__Host-")

@@ -63,8 +63,8 @@ func TestAttack16_preventsMixUpWithoutIssuerParameter(t *testing.T) {
 			t.Errorf("%s: the honest identity provider returned %d to %q", name, page.status, page.header.Get("Location"))
 		}
 	}
-	// With acme's own redirect URI, the identity provider does issue a code. But the code arrives at acme's callback,
-	// which cannot complete a sign-in that was started with "evil".
+	// With acme's own redirect URI, the identity provider does issue a code. However, the code arrives at acme's
+	// callback, which cannot complete a sign-in that was started for the organization "evil".
 	page := e.get(victim, rewriteQuery(own, "state", victimQuery.Get("state")))
 	code := mustParseURL(t, page.header.Get("Location"))
 	if page.status != http.StatusSeeOther || !strings.HasPrefix(code.Path, "/signin-oidc/"+string(acme.connection)) {
@@ -145,8 +145,8 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	}
 }
 
-// An identity provider uses the shared redirect URI and advertises the iss parameter. The parameter must remain
-// required even if the identity provider later stops advertising it.
+// If an identity provider that uses the shared redirect URI has advertised the iss parameter, the parameter must remain
+// required even after it is no longer advertised.
 func TestAttack16_issuerParameterRemainsRequired(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -228,8 +228,8 @@ func entraIssuer(tenant string) string {
 	return "https://login.microsoftonline.com/" + tenant + "/v2.0"
 }
 
-// All Entra ID tenants share the same host and keys, and their administrators can give users any email address. In this
-// test, a user in tenant B has the same email address as a user in tenant A.
+// All Entra ID tenants share the same host and keys, and their administrators can give users any email address. A user
+// in tenant B must not be able to sign in as the tenant A user who has the same email address.
 func TestAttack25_otherEntraTenantCannotImpersonateUser(t *testing.T) {
 	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	victim := p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
@@ -260,7 +260,7 @@ func TestAttack25_otherEntraTenantCannotImpersonateUser(t *testing.T) {
 }
 
 // A low-privileged administrator of tenant A assigns a colleague's email address to another account. If the colleague
-// has signed in before, that other account cannot sign in as the colleague.
+// has signed in before, the account must not be able to impersonate the colleague.
 func TestAttack25_reassignedEmailCannotTakeOverAccount(t *testing.T) {
 	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	p.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
@@ -277,8 +277,8 @@ func TestAttack25_reassignedEmailCannotTakeOverAccount(t *testing.T) {
 	p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
-// A multi-tenant issuer URL is rejected on input, before any request is sent to that URL. It is also rejected if it
-// appears as the issuer in a discovery document.
+// A multi-tenant issuer URL is rejected when it is entered, before any request is sent to it. The URL is also rejected
+// if a discovery document lists it as the issuer.
 func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 	env := newAdminEnv(t)
 	f, issuer := env.newOrgFixture("acme"), admintest.NewIssuer(t)
@@ -321,8 +321,8 @@ func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 	}
 }
 
-// Anyone can have a Google account, and all accounts have the same issuer. Only the hosted domain (the hd claim) shows
-// which organization an account belongs to.
+// A Google account must be refused unless its hosted domain (the hd claim) belongs to the organization. The issuer is
+// not enough, because anyone can create a Google account and all accounts have the same issuer.
 func TestAttack27_refusesGoogleAccountOutsideHostedDomain(t *testing.T) {
 	p := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example", "acme.test")
 	p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")

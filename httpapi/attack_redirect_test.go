@@ -16,7 +16,7 @@ import (
 	"domicile/test/attacks/redirect"
 )
 
-// returnURLInput is one place where the server accepts a return URL.
+// returnURLInput describes an endpoint or parameter that accepts a return URL.
 type returnURLInput struct {
 	name string
 	// submit returns the final redirect target, or the return URL embedded in the resulting page.
@@ -92,8 +92,8 @@ func (e *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target 
 	}
 }
 
-// returnURLInputs returns all places that accept a return URL. If the URL is used only at the end of a sign-in, the
-// submit function runs the whole sign-in.
+// returnURLInputs returns every input that accepts a return URL. If the URL is used only at the end of a sign-in, the
+// input's submit function runs the whole sign-in.
 func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
 	finish := func(b *oidctest.Browser, page reply) string {
 		location := e.get(b, e.authenticateAtIdP(b, page.header.Get("Location"), "alice@acme.example")).header.Get("Location")

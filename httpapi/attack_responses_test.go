@@ -35,7 +35,7 @@ func writeRepeated(w io.Writer, text string, times int) {
 	}
 }
 
-// chunk is 64 KiB of padding. Repeated a thousand times, it is larger than any legitimate document.
+// chunk is 64 KiB of padding. A thousand chunks are larger than any legitimate document.
 var chunk = strings.Repeat("x", 64<<10)
 
 func abusiveResponses() []abusiveResponse {
@@ -117,8 +117,8 @@ func (m *meteredBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// An identity provider's endpoint sends an endless or stalled response. The node must not read the whole response or
-// wait indefinitely. Once the identity provider recovers, users can sign in. Each endpoint is tested.
+// If an identity provider's endpoint sends an endless or stalled response, the node must not read all of it or wait
+// indefinitely. Sign-in must work again once the identity provider recovers. Each endpoint is tested.
 func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 	t.Parallel()
 	m := newMaliciousIdP(t)
@@ -151,8 +151,8 @@ func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 }
 
 const (
-	// A node lets at most maxWaitingSignIns sign-ins wait for one identity provider. The test starts excessSignIns more
-	// than that.
+	// maxWaitingSignIns is the number of sign-ins that may wait for one identity provider on a node. The test exceeds
+	// this limit by excessSignIns.
 	maxWaitingSignIns, excessSignIns = 64, 8
 	hangTimeout                      = 10 * time.Second
 )

@@ -45,8 +45,8 @@ const (
 // unallocatedIP is a public IP address from a range that has not been allocated.
 const unallocatedIP = "3000::1"
 
-// The issuer's host name resolves first to a public IP address and later to an internal one, or to both at once. The
-// error tells the owner only that the IP address is not allowed.
+// An issuer must be rejected if its host name resolves first to a public IP address and later to an internal one, or to
+// both at once. The error must reveal only that the IP address is not allowed.
 func TestAttack40_blocksDNSRebindingDuringRegistration(t *testing.T) {
 	env := newAdminEnv(t)
 	f, trap := env.newOrgFixture("acme"), newTrapListener(t)

@@ -106,8 +106,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	f.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"title"}})
 	checkAttributes(listing, `{"department":"Sums","title":"\u003cAnalyst\u003e"}`)
 
-	// An API key cannot disclose attributes that it cannot read itself. Changing a webhook's URL counts as disclosing
-	// the attributes that the webhook receives.
+	// An API key cannot disclose attributes that it is not allowed to read. Changing a webhook's URL counts as
+	// disclosing the attributes that the webhook receives.
 	hook := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/webhooks",
 		body: `{"name":"x","url":"https://127.0.0.1:1/","paused":true,"attributes":["manager"]}`,
@@ -132,7 +132,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	}
 }
 
-// Applications that match users by email address need to know whether the organization owns the email domain.
+// Events mark an email address as verified only if the organization owns its domain. Applications that match users by
+// email address depend on this.
 func TestEvents_emailVerificationDependsOnDomainOwnership(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -49,9 +49,8 @@ func (srv *server) authorizeRequest(c *gin.Context, permission api.Permission) e
 // authenticateCaller identifies the caller by a bearer token (the operator token or an API key), a user's session, or
 // the cookie from a setup link or console link.
 //
-// A bearer token takes precedence, because clients send it deliberately. A link cookie is less trustworthy, because
-// anyone can send a link to a user. The cookie overrides the session only if linkApplies reports that the link grants
-// access to the requested resource.
+// A bearer token takes precedence, because clients send it deliberately. Anyone can send a user a link, so a link
+// cookie overrides the session only if linkApplies reports that the link grants access to the requested resource.
 func (srv *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
 	if token, ok := bearerToken(c.Request); ok {
 		return srv.authenticateToken(c, token)

@@ -157,8 +157,8 @@ func sampleBodyFor(r *openapi.Route) string {
 
 func isReadRoute(r *openapi.Route) bool { return r.Method == http.MethodGet }
 
-// This test calls every API route as every kind of caller except an owner of the organization. Rejected requests must
-// never reach the ledger.
+// Every API route must reject unauthorized callers before the request reaches the ledger. The test tries every kind of
+// caller except the organization's owners.
 func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 	env := newAdminEnv(t)
 	mine := env.newOrgFixture("mine")
@@ -245,8 +245,8 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 	}
 }
 
-// An owner requests another organization's resource through a path in their own organization. Every route must respond
-// with 404.
+// Every route must respond with 404 if an owner requests another organization's resource under their own organization's
+// path.
 func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	env := newAdminEnv(t)
 	mine := env.newOrgFixture("mine")
@@ -275,8 +275,8 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	}
 }
 
-// newUnchangedStateCheck records the organization's state and returns a function that checks it. The check fails if the state
-// has changed or any command has reached the ledger in the meantime.
+// newUnchangedStateCheck records the organization's state. The returned function fails the test if the state has since changed
+// or any command has reached the ledger.
 func (env *adminEnv) newUnchangedStateCheck(f *orgFixture) func() {
 	env.t.Helper()
 	seq, before := f.readView().Seq(), env.snapshotOrg(f)
@@ -376,8 +376,8 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 		}
 	}
 	for field := range ownerFields {
-		// This includes the list of break-glass addresses. If a one-hour session could edit that list, it could give
-		// itself permanent access.
+		// A break-glass session must not change any field, including the list of break-glass addresses. Otherwise it
+		// could turn one hour of access into permanent access.
 		if got := change(f.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
 			t.Errorf("break-glass, %s: status %d: %s", field, got.status, got.body)
 		}

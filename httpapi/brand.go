@@ -18,8 +18,8 @@ const (
 	keyBrandOrganization   = "about"   // context key for the organization set by setBrandOrganization
 	keySessionOrganization = "session" // context key for the organization of the signed-in user
 
-	// brandCookie tells the code entry page and the signed-out page which organization's brand to show. These pages
-	// have no other way to find out.
+	// brandCookie identifies the organization whose brand is shown on the code entry page and the signed-out page.
+	// These pages cannot otherwise determine the organization.
 	brandCookie = "domicile_brand"
 	brandMaxAge = 15 * time.Minute
 )
@@ -56,7 +56,7 @@ func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 }
 
 // setBrandCookie stores the request's organization in a cookie if the organization has a brand. A later page reads the
-// cookie with restoreBrand.
+// cookie with restoreBrandFromCookie.
 func (srv *server) setBrandCookie(c *gin.Context) {
 	if o, ok := srv.brands.FindOrganizationWithBrand(c.Request.Context(), srv.resolveBrandOrganization(c)); ok {
 		srv.setCookie(c, srv.cookieName(brandCookie), o.Slug, brandMaxAge)

@@ -214,8 +214,8 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 	wantBrand(t, "removed", do("do=remove&sure=yes"), false)
 }
 
-// The stored logo is not validated again, because it may have been uploaded before the current checks existed and could
-// fail them.
+// The stored logo is not validated again, because an older logo might fail checks that were added after it was
+// uploaded.
 func TestBrand_skipsValidationOfStoredLogo(t *testing.T) {
 	t.Parallel()
 	env := newAdminEnv(t)

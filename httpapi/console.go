@@ -56,8 +56,8 @@ func (srv *server) pageRoutes(root string, all []pages.Page) []route {
 	return routes
 }
 
-// buildManagementLinks returns a link to the organization if the user can manage it. Otherwise it returns links to the teams
-// that the user administers.
+// buildManagementLinks returns console links for the user: one to the organization if the user can manage it, or else
+// one to each team that the user administers.
 func (srv *server) buildManagementLinks(ctx context.Context, principal oidc.Principal) ([]ui.Destination, error) {
 	caller, err := srv.Console.ResolveSessionCaller(ctx, principal.User, principal.Session)
 	if err != nil {
@@ -273,8 +273,8 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 	}
 }
 
-// lastSecretFormDigest returns the digest of the last form that created a secret. A secret is shown only once, so the
-// console uses the digest to detect when a page reload resubmits that form.
+// lastSecretFormDigest returns the digest of the last form that created a secret. Secrets are shown only once, so the
+// console uses the digest to detect that a page reload has resubmitted the form.
 func (srv *server) lastSecretFormDigest(c *gin.Context) string {
 	return cookieValue(c.Request, srv.cookieName(createdCookie))
 }
@@ -284,8 +284,8 @@ func shortHash(text string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:16])
 }
 
-// correctableKinds are the kinds of errors that are shown on the form's own page, so that the user can correct the
-// input and try again.
+// correctableKinds lists the kinds of errors that are shown with the form, so that the user can correct the input and
+// try again.
 var correctableKinds = []directory.Kind{
 	directory.KindInvalid, directory.KindNotFound, directory.KindConflict, directory.KindForbidden, directory.KindStale,
 	directory.KindTooLarge,

@@ -55,8 +55,8 @@ func (tn *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.V
 	return got
 }
 
-// Submitting a connection's form without edits creates a connection request that changes nothing. This holds even if
-// the organization's settings change before that request is activated.
+// Submitting a connection's form without edits creates a connection request that changes nothing, even if the
+// organization's settings change before the request is activated.
 func TestConnectionForm_changesNothingIfUnedited(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic?connection=" + string(tn.connection)
@@ -149,7 +149,7 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 	}
 }
 
-// The holder of a setup link is not allowed to see whether a break-glass address has been set up.
+// The console does not reveal to setup link users whether a break-glass address has been set up.
 func TestSetupLinks_hideBreakGlassStatus(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	tn.setBreakGlassAddresses("it@acme.example")
@@ -289,9 +289,9 @@ func TestConnectionForm_showsAllErrors(t *testing.T) {
 	}
 }
 
-// A connection that lists no domains serves all of the organization's domains. The form for a second connection must
-// not prefill a domain, or submitting the defaults would move users to the new connection. After the form is submitted,
-// the page reports that the new connection is unused.
+// The form for a second connection must not prefill a domain, because submitting the defaults would move users to the
+// new connection. A connection that lists no domains serves all domains that no other connection uses. If none are
+// left, the page reports that the connection is unused.
 func TestConsole_omitsDefaultDomainForSecondConnection(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme/connect/generic").body}, "create")

@@ -19,7 +19,7 @@ func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *
 	current.Form = nil
 	data, err := page.Show(&current)
 	if err != nil {
-		return nil // the resource was deleted; the action will report that
+		return nil // the resource was deleted; let the form's action report the error
 	}
 	forms, err := srv.pages.RenderForms(req.Language,
 		srv.wrapInLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))

@@ -102,7 +102,7 @@ func TestConsole_confirmsIrreversibleActions(t *testing.T) {
 	}
 }
 
-// The expiry date that the user enters is the last day of validity. Every page shows that same date.
+// The expiry date that the user enters is inclusive, and every page shows it as entered.
 func TestConsole_showsExpiryDateAsEntered(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

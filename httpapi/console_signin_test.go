@@ -13,9 +13,9 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// An owner requests a connection with the redirect URI from the setup guide. The owner then tests the connection before
-// it is activated. The test sign-in shows who would be signed in. Only the owner's browser sees the result, and nothing
-// is written to the ledger.
+// An owner can test a requested connection before it is activated, using the redirect URI from the setup guide. The
+// test sign-in shows who would be signed in. Only the owner's browser sees the result, and nothing is written to the
+// ledger.
 func TestConsoleTestSignIn_leavesLedgerUnchanged(t *testing.T) {
 	e := newTestEnv(t, false)
 	tn := e.addTenant("acme", "acme.example")

@@ -13,8 +13,8 @@ import (
 // parseMultipartForm parses a multipart form into r.PostForm. It encodes each file in base64, as the API expects.
 // Requests that are not multipart are left unchanged.
 //
-// If a file is too large, parsing stops there so that the page can show the error next to that field. Any later fields
-// are lost, so templates put file fields last.
+// Parsing stops at the first file that is too large, so that the page can show the error next to that field. Any later
+// fields are lost, so templates put file fields last.
 func parseMultipartForm(r *http.Request) error {
 	parts, err := r.MultipartReader()
 	if err != nil {

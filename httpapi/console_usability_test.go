@@ -49,8 +49,8 @@ func TestConsole_requiresConfirmationToAddOwner(t *testing.T) {
 	}
 }
 
-// The page that confirms a suspension is accurate even if the organization is empty. A secret's expiry date is shown as
-// it was entered, and is not converted to the user's time zone.
+// The confirmation page for suspending an organization is accurate even if the organization has no users. A secret's
+// expiry date is shown as entered, not converted to the user's time zone.
 func TestConsole_describesSuspensionAndExpiryAccurately(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -164,7 +164,8 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 	}
 }
 
-// The holder of a setup link sees only the actions that the link allows. Lists explain the lock icon in visible text.
+// A setup link user sees only the actions that the link allows. Lists that show a lock icon also explain it in visible
+// text.
 func TestConsole_hidesOrExplainsUnavailableActions(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -219,8 +220,8 @@ func TestConsole_hidesOrExplainsUnavailableActions(t *testing.T) {
 	}
 }
 
-// A rejected form shows every error next to its field, and focuses the first one. A secret that was entered is carried
-// over to the next submission, but never appears in the page.
+// A rejected form shows every error next to its field, and focuses the first invalid field. Any secret that the user
+// entered is carried over to the next submission, but never appears in the page.
 func TestRejectedForm_showsErrorsAndKeepsSecret(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

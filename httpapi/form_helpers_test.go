@@ -21,9 +21,9 @@ func (f *orgFixture) openPage(path string) reply {
 	return got
 }
 
-// defaultFormValues returns the values that a browser would submit for an unedited form. It uses the form that has a
-// button for the given action. If several forms match, it uses the one whose hidden fields have the given name-value
-// pairs.
+// defaultFormValues returns the values that a browser would submit for an unedited form. It selects the form that has a
+// button for the given action. If several forms match, it selects the form whose hidden fields match the given
+// name-value pairs.
 func defaultFormValues(t *testing.T, page reply, action string, hiddenFields ...string) url.Values {
 	t.Helper()
 	root, err := html.Parse(strings.NewReader(page.body))

@@ -41,8 +41,8 @@ func TestConsole_offersToRevokeChildKeys(t *testing.T) {
 	f := env.newOrgFixture("acme")
 	for button, want := range map[string]int{"revoke-only": http.StatusOK, "revoke-all": http.StatusUnauthorized} {
 		id, child := f.createParentAndChildKeys()
-		// The page's script adds sure=true after showing its own confirmation dialog. Even then, the server must first
-		// list the keys that this key created.
+		// The page's script adds sure=true after showing its own confirmation dialog. Even so, the server must list the
+		// key's child keys before revoking it.
 		page := f.submitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})
 		if !strings.Contains(page.body, "First") || !strings.Contains(page.body, "Offspring") ||
 			!strings.Contains(page.body, `value="`+button+`"`) {

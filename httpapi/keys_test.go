@@ -277,7 +277,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 		subject, granted, _ := strings.Cut(permission, ":")
 		for _, r := range apiRoutes() {
 			if r.ID == "getBackup" || r.ID == "transferLeader" {
-				continue // skip these operations because their side effects would affect the rest of the test
+				continue // skip operations whose side effects would break the rest of the test
 			}
 			routeSubject, required, _ := strings.Cut(r.Scope, ":")
 			got := env.do(adminRequest{

@@ -92,8 +92,8 @@ func checkRateLimited(t *testing.T, path string, got reply) {
 	}
 }
 
-// For an organization's owner, all operations that contact other hosts count toward the same rate limit. That limit
-// does not affect the operator or other organizations.
+// All of an owner's operations that contact other hosts share one rate limit. The limit does not affect the operator or
+// other organizations.
 func TestAPI_limitsOutboundRequests(t *testing.T) {
 	env := newRateLimitedEnv(t)
 	mine, other := env.newOrgFixture("mine"), env.newOrgFixture("other")

@@ -17,8 +17,9 @@ import (
 	"domicile/oidc/local"
 )
 
-// localSignInPage describes one of the two pages for signing in without an identity provider. Both pages use the same
-// service. The general sign-in page does not link to the break-glass page.
+// localSignInPage describes a page for signing in without an identity provider. There are two such pages, for invited
+// users and for break-glass accounts, and both use the same service. The general sign-in page does not link to the
+// break-glass page.
 type localSignInPage struct {
 	path      string
 	title     string
@@ -77,7 +78,7 @@ func (srv *server) renderLocalSignIn(
 	}
 	page.BackURL, page.Self = appendReturnTo(pathLogin, page.ReturnTo), srv.addBrandToLink(c, appendReturnTo(p.path, page.ReturnTo))
 	if link := srv.addBrandToLink(c, page.BackURL); !strings.HasPrefix(link, pathLocal+"?") {
-		// The organization has an identity provider, so go back to its own sign-in page.
+		// The organization has an identity provider, so link back to the organization's sign-in page.
 		page.BackURL = link
 	}
 	prompt, err := srv.Local.BeginPasskeySignIn(c.Request.Context())
@@ -226,9 +227,9 @@ func (srv *server) codeSignInHandler(p *localSignInPage) handler {
 	}
 }
 
-// finishLocalSignIn replaces the browser's previous session with the new one, and redirects to the returnTo URL. A
-// break-glass user goes to our home page instead, because a break-glass session is only for repairing sign-in and
-// grants no access to applications.
+// finishLocalSignIn replaces the browser's previous session with the new one, and redirects to returnTo. A break-glass
+// user is redirected to the home page instead, because break-glass sessions are only for fixing sign-in problems and
+// grant no access to applications.
 func (srv *server) finishLocalSignIn(c *gin.Context, done local.SignInResult, returnTo string) error {
 	if oldToken := srv.sessionToken(c.Request); oldToken != "" {
 		// Ignore errors, because the cookie is replaced anyway and the old session eventually expires.
@@ -244,8 +245,8 @@ func (srv *server) finishLocalSignIn(c *gin.Context, done local.SignInResult, re
 	return srv.redirectAfterSignIn(c, returnTo)
 }
 
-// localRefusalClass returns the class of a local sign-in refusal. For nil and for all other errors, it returns the zero
-// value, ClassInternal.
+// localRefusalClass returns the class of a local sign-in refusal. If err is not a refusal, it returns the zero value,
+// ClassInternal.
 func localRefusalClass(err error) local.Class {
 	if refusal, ok := errors.AsType[*local.Refusal](err); ok {
 		return refusal.Reason.Class()

@@ -75,8 +75,8 @@ func (srv *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue 
 	})
 }
 
-// getEmailChangeUndoPage handles GET /account/address/:token. This undo link is emailed to the previous address. The
-// handler only shows a confirmation page, because email scanners also follow links.
+// getEmailChangeUndoPage handles GET /account/address/:token, the undo link that is sent to the previous email address.
+// It only shows a confirmation page, because email scanners also follow links.
 func (srv *server) getEmailChangeUndoPage(c *gin.Context) error {
 	found, err := srv.Local.PreviewEmailChangeUndo(c.Request.Context(), c.Param("token"))
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 
 var undoLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/account/address/\S+)$`)
 
-// A company's founder changes the root account's email address to a shared mailbox. The identity provider can then
-// provision a user with the founder's own email address. A link to undo the change is sent to the old address.
+// A founder can change the root user's email address to a shared mailbox, which frees their own address for a user
+// provisioned by the identity provider. A link to undo the change is sent to the old address.
 func TestLocal_rootEmailCanBeChangedAndReverted(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()

@@ -19,7 +19,7 @@ const (
 	pathKeys  = "/account/keys"
 )
 
-// reauthenticateURL asks the user to sign in again and then returns to the passkeys page.
+// reauthenticateURL is the URL at which a user signs in again before returning to the passkeys page.
 var reauthenticateURL = pathLocal + "?return_to=" + url.QueryEscape(pathKeys)
 
 // requireUser returns the signed-in user. If no user is signed in, it writes a response and returns handled=true.

@@ -26,9 +26,9 @@ const (
 	noticeFull     = "The passkey was not added because you already have the maximum number of passkeys. Remove one first."
 )
 
-// renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a reference ID
-// and a fixed message for the refusal's class. It also links back to the given path so that the user can start over.
-// After a successful retry, the user continues to returnTo.
+// renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a reference ID,
+// a fixed message for the refusal's class, and a link to the given path, where the user can start over. After a
+// successful retry, the user is redirected to returnTo.
 func (srv *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
 	refusal, ok := errors.AsType[*local.Refusal](err)
 	if !ok {

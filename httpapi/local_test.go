@@ -17,8 +17,8 @@ import (
 
 func tokenHash(token string) directory.Hash { return seal.HashToken(token) }
 
-// The root user enrolls through an emailed link and then signs in with only the passkey. Each request goes to a
-// different node than the previous one.
+// The root user enrolls through an emailed link and can then sign in with just a passkey. Requests alternate between
+// the nodes.
 func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
@@ -46,8 +46,8 @@ func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 	}
 }
 
-// For a break-glass address, a passkey or recovery code is only the first step of the sign-in. An emailed code is also
-// required. Each code works once, the session is short-lived, and the owners are notified.
+// A break-glass sign-in requires a passkey or recovery code, followed by an emailed code. Each code works once, the
+// session is short-lived, and the owners are notified.
 func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
@@ -496,8 +496,8 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	}
 }
 
-// Through the API, an owner can list and delete the local credentials of users in the organization. A deletion takes
-// effect immediately and affects only one email address.
+// An owner can use the API to list and delete the local credentials of the organization's users. A deletion takes
+// effect immediately and does not affect the credentials of other email addresses.
 func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 	env := newLocalEnv(t)
 	root := env.newAuthenticator()

@@ -202,7 +202,7 @@ func (srv *server) handleFrontchannelLogout(c *gin.Context) error {
 	h := c.Writer.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors "+origin)
-	// fails only if the client disconnected
+	// The write fails only if the client has disconnected.
 	_, _ = io.WriteString(c.Writer, "<!DOCTYPE html><html lang=\"en\"><title>Signed out</title></html>\n")
 	return nil
 }
@@ -219,7 +219,7 @@ func bodyReadError(err error) error {
 	return directory.Errorf(directory.KindInvalid, "", "cannot read the request body")
 }
 
-// logoutError is the response to a failed logout request from an identity provider. Its text is fixed and never
+// logoutError is the response to an identity provider's failed logout request. The error text is fixed and never
 // includes input from the request.
 type logoutError struct {
 	status int

@@ -283,8 +283,8 @@ func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 	}
 }
 
-// A logout token takes effect only once in the region, even if several nodes receive it at the same time. A retry after
-// a lost response succeeds, unless the user has signed in again since then.
+// A logout token takes effect only once in the region, even if several nodes receive it at the same time. If the
+// response is lost, a retry succeeds unless the user has signed in again in the meantime.
 func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	token := acme.newLogoutToken("sub-alice", "")
@@ -331,8 +331,8 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	}
 }
 
-// This test covers requests that lack a well-formed logout token. It also covers valid tokens that arrive during an
-// outage or belong to a disabled connection.
+// Requests without a well-formed logout token are rejected, as are tokens for a disabled connection. A valid token gets
+// a 503 response during an outage, and is accepted afterward.
 func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
@@ -476,8 +476,8 @@ func TestRevocation_rejectsInvalidRequests(t *testing.T) {
 	e.wantSignedIn(b, true)
 }
 
-// The local session ends even if the identity provider does not support logout or is unreachable. The session stays
-// valid if the node is cut off from the cluster, or if the request comes from another site.
+// Logout ends our session even if the identity provider is unreachable or does not support logout. However, the session
+// stays valid if the node is cut off from the cluster or the request comes from another site.
 func TestLogout_succeedsIfIdPLogoutIsUnavailable(t *testing.T) {
 	t.Run("no end_session_endpoint", func(t *testing.T) {
 		e := newTestEnv(t, false)
@@ -541,7 +541,7 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	if len(hint) != 1 || len(hint[0].Value) > 3500 || strings.Contains(hint[0].Value, ".") {
 		t.Fatalf("hint %v", hint)
 	}
-	// An attacker plants the logout hint cookie from another session.
+	// Plant another session's logout hint cookie, as an attacker might.
 	second.SetCookies(e.serverURL(), []*http.Cookie{{Name: hint[0].Name, Value: hint[0].Value, Path: "/", Secure: true}})
 	location := mustParseURL(t, e.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
 	if location.Query().Has("id_token_hint") || location.Query().Get("client_id") != "client-acme" {

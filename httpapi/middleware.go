@@ -19,8 +19,7 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// routeHandler serves one route with the common middleware. It precomputes everything that does not depend on the
-// request.
+// routeHandler wraps a route in the common middleware. It precomputes everything that does not depend on the request.
 type routeHandler struct {
 	*server
 	route   route
@@ -97,8 +96,8 @@ func (rh *routeHandler) setHeadersAndLimitBody(c *gin.Context, requestID string)
 	}
 }
 
-// handlePanic logs a panic and returns the error to respond with. A panic value may contain request data, so only its
-// type is logged. Runtime errors are an exception, and are logged in full.
+// handlePanic logs a panic and returns the error to send to the client. A panic value may contain request data, so only
+// its type is logged. Runtime errors, however, are logged in full.
 func (rh *routeHandler) handlePanic(ctx context.Context, recovered any) error {
 	if recovered != http.ErrAbortHandler {
 		text := fmt.Sprintf("%T", recovered)

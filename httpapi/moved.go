@@ -32,7 +32,7 @@ func organizationFromRequest(c *gin.Context) string {
 	form := c.Request.Form
 	named := cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), extractSlug(form.Get("organization")))
 	if named != "" || strings.HasPrefix(c.FullPath(), invitedSignIn.path) {
-		// Do not fall back to the email domain, which does not identify an invited user's organization.
+		// Do not fall back to the email domain, because an invited user's domain does not identify their organization.
 		return named
 	}
 	return directory.EmailDomain(normalizeEmail(form.Get("email")))

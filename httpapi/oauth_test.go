@@ -134,8 +134,8 @@ func TestOAuth_supportsClientCredentialsGrant(t *testing.T) {
 	}
 }
 
-// A standard OAuth client redirects the owner's browser, gets a code from one node, and exchanges it for tokens on
-// another node. It then refreshes and revokes the tokens.
+// A standard OAuth client can get an authorization code from one node through the owner's browser, and exchange the
+// code for tokens on another node. The client can then refresh and revoke the tokens.
 func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	env := newOAuthEnv(t)
 	config := env.oauth2Config()

@@ -73,12 +73,12 @@ func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 	}
 }
 
-// apiContract is a flattened OpenAPI document. Each string in it states one fact about an operation.
+// apiContract is an OpenAPI document flattened into strings, each of which states one fact about an operation.
 type apiContract struct {
 	schemas map[string]contractSchema
 	// facts that clients may rely on, such as "get /api/v1/members: response 200.members[].id is string"
 	provided map[string]bool
-	// maps each required input, such as "post /api/v1/organizations: request.slug", to the object that contains it
+	// required maps each required input, such as "post /api/v1/organizations: request.slug", to its parent object.
 	required map[string]string
 }
 

@@ -116,8 +116,8 @@ func collectStrings(v any, out *[]string) {
 	}
 }
 
-// Every string field in a request body or query must declare what kind of text it holds. Common ways of writing each
-// kind must be normalized correctly.
+// Every string field in a request body or query must declare what kind of text it holds. Common input variations of
+// each kind must be normalized correctly.
 func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 	kinds := make(map[string]int)
 	for _, s := range allStringInputs(t) {

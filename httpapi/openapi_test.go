@@ -122,9 +122,9 @@ func TestOpenAPI_hasValidStructure(t *testing.T) {
 	}
 }
 
-// This test repeats some of the Redocly and Spectral checks from "make openapi", so that they also run without Node.js.
-// It covers the checks that have failed in the past. Every operation must declare its security requirements, even if it
-// is public. Operations may use only the security schemes and tags that the document defines.
+// Every operation must declare its security requirements, even if it is public, and may use only the security schemes
+// and tags that the document defines. These Redocly and Spectral checks from 'make openapi' have failed in the past, so
+// they are repeated here to run without Node.js.
 func TestOpenAPI_passesLintChecks(t *testing.T) {
 	doc, _ := buildOpenAPIDocument(t)
 	schemes := doc["components"].(map[string]any)["securitySchemes"].(map[string]any)

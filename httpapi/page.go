@@ -37,9 +37,9 @@ func (srv *server) allowedFormSchemes() []string {
 // pageCSP returns the Content Security Policy for a specific page.
 //
 // Submitting a sign-in or sign-out form may redirect the browser to a native application that uses a custom URL scheme.
-// If the region has such an application, the form-action directive is omitted, except on console pages. Listing every
-// scheme instead could exceed the header size limit. It would also add no security, because "https:" is already
-// allowed.
+// If the region has such an application, the form-action directive is omitted, except on console pages. Listing the
+// custom schemes in the directive could exceed the header size limit, and would add no security because "https:" is
+// already allowed.
 func (srv *server) pageCSP(c *gin.Context, page ui.Page) string {
 	policy := srv.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
@@ -115,7 +115,7 @@ func (srv *server) isSameOrigin(r *http.Request) bool {
 		return true
 	}
 	u, err := url.Parse(origin)
-	return err == nil && u.Host == r.Host // also accept other host names for this service, such as a single node's
+	return err == nil && u.Host == r.Host // also accept this service's other host names, such as that of an individual node
 }
 
 // loginOrigin returns the public origin (scheme, host and port) of the sign-in page.

@@ -22,7 +22,7 @@ type httpError struct {
 	title      string
 	field      string
 	detail     string
-	message    message.Message    // translatable form of the detail; zero if the detail has no format string
+	message    message.Message    // translatable version of detail; zero if detail was not built from a format string
 	others     []*directory.Error // additional errors in the same request
 	retryAfter time.Duration
 	scimType   string // set only for SCIM errors
@@ -39,7 +39,7 @@ func (httpErr *httpError) Unwrap() error { return httpErr.cause }
 
 // translate returns the detail as a sentence in the reader's language.
 func (httpErr *httpError) translate(l *ui.Language) string {
-	if httpErr.message.String() != httpErr.detail { // The detail has no translatable message, or no longer matches it.
+	if httpErr.message.String() != httpErr.detail { // the message is missing or out of date, so it cannot be translated
 		return ui.ToSentence(l.TranslateText(httpErr.detail))
 	}
 	return ui.ToSentence(l.Translate(httpErr.message))
@@ -155,8 +155,8 @@ func toSCIMHTTPError(err error) *httpError {
 	return httpErr
 }
 
-// kindForStatus returns the error kind that corresponds to an HTTP status. It is needed for logging errors that have a
-// status but no kind.
+// kindForStatus returns the error kind that corresponds to an HTTP status. It is used to log errors that have a status
+// but no kind.
 func kindForStatus(status int) directory.Kind {
 	for kind, v := range statusByKind {
 		if v.status == status && kind != directory.KindExpired && kind != directory.KindReplayed {

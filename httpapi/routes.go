@@ -34,8 +34,8 @@ type routeClass struct {
 // Route classes. Their timeouts are longer than 5 seconds, because a write may wait that long for a leader.
 var (
 	classSCIM = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20, timeout: 20 * time.Second}
-	// SCIM reads have no request timeout, which saves the cost of a timer. They block only while waiting for the
-	// leader's confirmation, and that wait has its own timeout.
+	// SCIM reads have no request timeout, which avoids the cost of a timer. A read blocks only while it waits for the
+	// leader to confirm the view, and that wait has its own timeout.
 	classSCIMRead = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20}
 	classAdmin    = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 64 << 10, timeout: 20 * time.Second}
 	// classAdminLarge is for requests that contain thousands of IDs or a whole document.
@@ -99,9 +99,9 @@ func (srv *server) scimRoutes() []route {
 		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, s.discoveryHandler(s.listSchemas), nil},
 		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, s.discoveryHandler(s.getSchema), nil},
 	}
-	// Catch-all routes handle unknown endpoints and known endpoints written in a different letter case. They also
-	// handle OPTIONS, which no endpoint supports. If the router handled OPTIONS itself, the Allow header would list the
-	// catch-all route's methods instead of the real endpoint's.
+	// Catch-all routes handle unknown endpoints and paths that differ from an endpoint only in case. They also handle
+	// OPTIONS, which no endpoint supports. If OPTIONS were left to the router, the Allow header would list the
+	// catch-all route's methods instead of the endpoint's.
 	all := s.canonical
 	for _, method := range []string{
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,

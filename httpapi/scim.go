@@ -25,7 +25,7 @@ import (
 var classSCIMGroups = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 32 << 20, timeout: 20 * time.Second}
 
 const (
-	pathSCIM  = scimRoot + "v2/:org" // the base path that identity providers are given; :org is the organization ID
+	pathSCIM  = scimRoot + "v2/:org" // the base path given to identity providers; :org is the organization ID
 	mediaSCIM = "application/scim+json"
 	mediaJSON = "application/json"
 )

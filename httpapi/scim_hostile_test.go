@@ -27,9 +27,9 @@ type hostileRequest struct {
 // JSON value is many times larger than its text.
 const maxAllocBytes = 1 << 30
 
-// wantRejected sends a request and checks that it is rejected quickly and within the memory limit. The response must
-// have one of the expected status codes. Its body must be a SCIM error with the same status and a detail. A 400 error
-// must also have a scimType.
+// wantRejected sends a request and checks that it is rejected quickly and within the memory limit. The response must be
+// a SCIM error with one of the expected status codes. Its body must repeat the status and include a detail, plus a
+// scimType if the status is 400.
 func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	t.Helper()
 	defer scimtest.StartCPUTimeCheck(t, h.method+" "+h.path)()
@@ -111,7 +111,7 @@ func newPopulatedSCIMEnv(t *testing.T) (env *scimEnv, user, group string, state 
 	}
 }
 
-// Every malicious JSON body is sent to every endpoint that reads a body.
+// Every endpoint that reads a request body must reject malicious JSON.
 func TestSCIM_rejectsMaliciousBodies(t *testing.T) {
 	env, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()

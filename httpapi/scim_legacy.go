@@ -11,8 +11,8 @@ import (
 	"domicile/scim"
 )
 
-// legacySCIMPathRewriter is a handler that rewrites legacy SCIM paths to the standard ones. This lets an identity provider
-// keep using its old base path after the organization is imported from another service. Legacy paths are not registered
+// legacySCIMPathRewriter is a handler that rewrites legacy SCIM paths to standard paths. This lets an identity provider
+// keep using the same base path after an organization is imported from another service. Legacy paths are not registered
 // as routes, so they cannot override a real route.
 type legacySCIMPathRewriter struct {
 	next   http.Handler

@@ -85,7 +85,7 @@ func TestSCIMConversations(t *testing.T) {
 	t.Log("\n" + table.String())
 }
 
-// The conversations must also pass with the strict profile, except for those that depend on a quirk.
+// The SCIM request sequences must also pass with the strict profile, unless they depend on a quirk.
 func TestSCIMConversations_passWithStrictProfile(t *testing.T) {
 	env := newSCIMEnv(t)
 	conversations, err := scimtest.Conversations()

@@ -29,7 +29,8 @@ import (
 	"domicile/scim/oauth"
 )
 
-// Deps holds the services and settings that the HTTP layer depends on. Optional fields document their defaults.
+// Deps holds the services and settings that the HTTP layer depends on. The comment on each optional field describes its
+// default.
 type Deps struct {
 	SCIM    *scim.Engine
 	SignIn  *oidc.Service
@@ -164,14 +165,14 @@ func removeExtraSlashes(path string) string {
 
 // Timeouts of the public server. Each route class also has its own timeout for the handler.
 const (
-	// readHeaderTimeout limits the time for the TLS handshake and for reading the request headers. It allows for a
-	// packet to be lost three times on a poor connection, with retransmissions after 1, 3 and 7 seconds.
+	// readHeaderTimeout limits the time spent on the TLS handshake and on reading the request headers. It is long
+	// enough for three retransmissions on a poor connection, which occur after 1, 3 and 7 seconds.
 	readHeaderTimeout = 15 * time.Second
 	readTimeout       = 30 * time.Second
 	writeTimeout      = time.Minute
-	// idleTimeout must exceed the idle timeouts of load balancers and identity providers. These are typically one or
-	// two minutes, but ten minutes on Google Cloud. If we closed an idle connection first, the client could lose a
-	// request.
+	// idleTimeout must exceed the idle timeouts of load balancers and identity providers, which are typically one or
+	// two minutes (ten on Google Cloud). If the server closed an idle connection first, a request that the client had
+	// just sent could be lost.
 	idleTimeout = 11 * time.Minute
 )
 

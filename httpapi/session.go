@@ -64,7 +64,7 @@ func (srv *server) getHome(c *gin.Context) error {
 	default:
 		return srv.renderUnavailable(c, true)
 	}
-	if principal.Kind == directory.SessionBreakGlass { // break-glass sessions are for repairs in the console
+	if principal.Kind == directory.SessionBreakGlass { // break-glass sessions are only for fixing problems in the console
 		return srv.redirectToConsole(c)
 	}
 	page := ui.Home{
@@ -94,8 +94,8 @@ func (srv *server) getHome(c *gin.Context) error {
 	return srv.render(c, http.StatusOK, page)
 }
 
-// displayNameAndEmail returns the name and email address of the user who signed in. For a break-glass session, this is
-// the holder of the break-glass address, not the root user whom the session acts as.
+// displayNameAndEmail returns the name and email address of the user who signed in. A break-glass session acts as the
+// root user, but the result describes the person who actually signed in.
 func displayNameAndEmail(principal oidc.Principal) (name, email string) {
 	switch {
 	case principal.Kind != directory.SessionBreakGlass:

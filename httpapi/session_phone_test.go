@@ -80,8 +80,8 @@ func (env *appEnv) fetchPhoneClaims(b *oidctest.Browser) (number string, verifie
 	return claims.Number, claims.Verified
 }
 
-// If a user enters their own phone number, applications receive it only after it is confirmed. If the user deletes it,
-// applications go back to receiving the identity provider's number. The logs contain no phone numbers or codes.
+// Applications receive a user-entered phone number only after it is confirmed. If the user deletes that number,
+// applications receive the identity provider's number again. The logs contain no phone numbers or codes.
 func TestPhone_usesEnteredNumberOnlyAfterConfirmation(t *testing.T) {
 	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
 	b := env.newSignedInBrowser(appUserEmail)

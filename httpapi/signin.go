@@ -31,8 +31,8 @@ const (
 	regionMaxAge       = 365 * 24 * time.Hour
 )
 
-// getLoginPage handles GET /login, which asks for the region and the email address. An identity provider can also start a
-// sign-in at this URL by passing its issuer in the query.
+// getLoginPage handles GET /login, which asks for the region and the email address. An identity provider can also start
+// a sign-in here by passing its issuer URL as a query parameter.
 func (srv *server) getLoginPage(c *gin.Context) error {
 	if c.Request.URL.Query().Has(fieldIssuer) {
 		return srv.startIdPInitiatedSignIn(c)
@@ -94,8 +94,8 @@ func (srv *server) getOrganizationLoginPage(c *gin.Context) error {
 }
 
 // regionLinks returns links to the same page in each region. If returnTo refers to an application's pending request,
-// the links instead go to that application, which restarts the sign-in. The links contain no data from the current
-// request.
+// the links point to the application instead, so that it can restart the sign-in. The links contain no data from the
+// current request.
 func (srv *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
 	links := make([]ui.Region, 0, len(srv.Regions))
 	for _, region := range srv.Regions {
@@ -141,8 +141,8 @@ func (srv *server) startSignIn(c *gin.Context) error {
 }
 
 // switchRegion redirects the browser to another region's sign-in page. If returnTo refers to an application's pending
-// request, the browser instead goes to that application, which restarts the sign-in. The email address is passed along,
-// because the user would enter it in the other region anyway.
+// request, the redirect goes to the application instead, so that it can restart the sign-in. The email address is
+// passed along, because the user would enter it in the other region anyway.
 func (srv *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
 	for _, region := range srv.Regions {
 		if region.ID != id {
@@ -207,8 +207,8 @@ func (srv *server) redirectToProvider(c *gin.Context, request oidc.StartRequest)
 	return nil
 }
 
-// finishSignIn handles the identity provider's callback, which is a GET or POST to /signin-oidc/:connection.
-// Connections that use the shared redirect URI use /signin-oidc instead. A POST is cross-site by design (OAuth 2.0 Form
+// finishSignIn handles the identity provider's callback, which is a GET or POST to /signin-oidc/:connection, or to
+// /signin-oidc if the connection uses the shared redirect URI. A POST callback is cross-site by design (OAuth 2.0 Form
 // Post Response Mode), and is protected by the sign-in's transaction cookie.
 func (srv *server) finishSignIn(c *gin.Context) error {
 	switch {
@@ -222,7 +222,7 @@ func (srv *server) finishSignIn(c *gin.Context) error {
 	if wait := srv.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // check before contacting the identity provider
 		return rateLimitError(wait, "too many failed sign-ins from your network; wait a moment and try again")
 	}
-	values := url.Values{} // if parsing fails, the service rejects the empty values and counts the failure
+	values := url.Values{} // if parsing fails, the empty values are rejected later and count as a failed sign-in
 	if err := c.Request.ParseForm(); err == nil {
 		values = c.Request.Form
 	}
@@ -268,9 +268,9 @@ func (srv *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
 		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
 }
 
-// handleFailedCallback responds to a failed callback and recovers where possible. After a duplicate callback, the user
-// keeps the existing session. If the sign-in state was lost, a new sign-in starts, which the identity provider
-// completes without prompting the user. Any other failure shows an error page.
+// handleFailedCallback responds to a failed callback and recovers where possible. If the callback is a duplicate, the
+// user keeps the existing session. If the sign-in state was lost, it starts a new sign-in, which the identity provider
+// completes without prompting the user. For any other failure, it shows an error page.
 func (srv *server) handleFailedCallback(c *gin.Context, err error, connection directory.ConnectionID) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
@@ -293,8 +293,8 @@ func (srv *server) handleFailedCallback(c *gin.Context, err error, connection di
 // recordCallbackFailure deletes the transaction cookie of a failed sign-in, and counts the failure against the client's
 // rate limit.
 //
-// If the sign-in failed because the region was unavailable, the failure is not counted. In that case, the cookie is
-// kept as long as the authorization code is unused, so that the callback can be retried.
+// Failures caused by an unavailable region are not counted. After such a failure, the cookie is kept if the
+// authorization code is still unused, so that the callback can be retried.
 func (srv *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
 	refusal, _ := errors.AsType[*oidc.Refusal](err)
 	unavailable := directory.KindOf(err) == directory.KindUnavailable

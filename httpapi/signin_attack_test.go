@@ -21,7 +21,8 @@ import (
 // Each test in this file reproduces an attack that has succeeded against another system. The attack numbers are stable
 // identifiers from the table in test/attacks. The remaining attacks are tested in other files.
 
-// Each case sends a malicious response from the identity provider, or from an attacker who impersonates it.
+// Malicious responses must be rejected, whether they come from the identity provider or from an attacker who
+// impersonates it.
 func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

@@ -61,7 +61,8 @@ func TestSignIn_selectsConnectionByDomain(t *testing.T) {
 		}
 	}
 
-	// The subsidiary's administrator can make its identity provider assert any email address.
+	// The subsidiary's administrator could make their identity provider assert any email address. Such sign-ins must be
+	// refused.
 	for _, test := range []struct {
 		email  string
 		claims map[string]any

@@ -17,9 +17,9 @@ const (
 	hostRedirectMaxAge = 5 * time.Second
 )
 
-// requireLoginHost wraps the handler of a page that starts a sign-in. If a request arrives at another of our host
-// names, the wrapper redirects it to the sign-in host. Sign-in works only on that host: identity providers redirect
-// back to it, and passkeys and cookies are bound to it.
+// requireLoginHost wraps the handler of a page that starts a sign-in. It redirects requests for any of our other host
+// names to the sign-in host. Sign-in works only on that host, because identity providers redirect back to it, and
+// passkeys and cookies are bound to it.
 //
 // A proxy that rewrites the Host header would cause a redirect loop. To prevent this, a browser that was just
 // redirected is not redirected again.
@@ -41,8 +41,8 @@ func (srv *server) isNonLoginHost(r *http.Request) bool {
 	return err == nil && host != "" && !strings.EqualFold(host, page.Hostname())
 }
 
-// redirectToParentPage handles a GET request for a URL that accepts only form submissions. Such requests occur when a user
-// opens the URL from the address bar. It redirects to the parent path, which shows the form.
+// redirectToParentPage redirects to the parent path, which shows the form. It handles GET requests for URLs that accept
+// only form submissions. Such requests occur when a user opens the URL from the browser's address bar.
 func (srv *server) redirectToParentPage(c *gin.Context) error {
 	path := c.Request.URL.EscapedPath()
 	return redirect(c, path[:strings.LastIndexByte(path, '/')]+buildSafeQuery(c.Request.URL.Query()))

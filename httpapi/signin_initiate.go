@@ -18,10 +18,9 @@ const (
 	fieldTarget = "target_link_uri"
 )
 
-// startIdPInitiatedSignIn handles an IdP-initiated sign-in, which is a GET or POST to /login/initiate/:connection or
-// /login. For example, the user may have clicked a tile on the identity provider's dashboard. The request is cross-site
-// by design. It only starts a normal sign-in in this browser, so unsolicited authorization responses are never
-// accepted.
+// startIdPInitiatedSignIn handles a GET or POST to /login/initiate/:connection or /login that initiates a sign-in, such
+// as when the user clicks a tile on the identity provider's dashboard. The request is cross-site by design. The handler
+// only starts a normal sign-in in this browser, and never accepts an unsolicited authorization response.
 func (srv *server) startIdPInitiatedSignIn(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")

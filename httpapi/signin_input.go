@@ -9,8 +9,8 @@ import (
 	"domicile/text"
 )
 
-// normalizeEmail normalizes an email address that a user entered. If the input is not an email address, it is only
-// trimmed.
+// normalizeEmail normalizes an email address that a user entered. Input that is not an email address is trimmed but
+// otherwise unchanged.
 func normalizeEmail(input string) string {
 	if address, err := text.ParseEmail(input); err == nil {
 		return address
@@ -19,8 +19,8 @@ func normalizeEmail(input string) string {
 }
 
 // resolveSlug returns the slug of the organization that matches the user's input. The input may be a name, a slug or a
-// sign-in link. If no organization matches, it returns a slug derived from the input. Organizations without single
-// sign-on match only for invited users.
+// sign-in link. If no organization matches, it returns a slug derived from the input. Names of organizations without
+// single sign-on are matched only if invited is true.
 func (srv *server) resolveSlug(c *gin.Context, text string, invited bool) string {
 	name := trimInput(text)
 	if name == "" {

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Common ways of writing an email address or a slug are normalized. Input that is not an email address is only trimmed,
-// so that the user can correct it.
+// Common variations of an email address or slug are normalized. Input that is not an email address is trimmed but
+// otherwise unchanged, so that the user can correct it.
 func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
 	for input, want := range map[string]string{
 		"alice@acme.example":                           "alice@acme.example",

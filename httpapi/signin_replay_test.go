@@ -47,7 +47,7 @@ func (r reply) deletesCookie(name string) bool {
 	return false
 }
 
-// A failed callback consumes the sign-in transaction, but only if the request has the transaction cookie.
+// A failed callback invalidates the pending sign-in, but only if the request includes the transaction cookie.
 func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 	for name, test := range map[string]struct {
 		method string

@@ -16,12 +16,12 @@ import (
 	"domicile/oidc/apps"
 )
 
-// The return URL is the page to open after sign-in. It may include an application's sealed request. Our own links and
-// forms carry it in the return_to parameter, so a sign-in page still works after being open for days.
+// The return URL is the page to open after sign-in. It may include an application's sealed request. Our links and forms
+// carry the URL in the return_to parameter, so a sign-in page still works after being open for days.
 //
 // A long return URL cannot be passed through the identity provider, so a short URL is passed instead. The long URL is
-// stored in a cookie that is scoped to the path of the short URL. Even if the cookie is lost, the short URL still
-// identifies the application.
+// stored in a cookie that is scoped to the short URL's path. If the cookie is lost, the short URL still identifies the
+// application.
 const (
 	pathBack           = "/login/back/"
 	returnCookie       = "domicile_way"
@@ -31,7 +31,8 @@ const (
 	fieldApp = "app"
 )
 
-// returnURL is the page to open after sign-in, in the form that is passed through the identity provider.
+// returnURL is the page to open after sign-in, shortened if necessary so that it can be passed through the identity
+// provider.
 type returnURL struct {
 	short string
 	long  string // the full URL, which is stored in a cookie; empty if the URL was not shortened
@@ -72,7 +73,7 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 	return strconv.FormatInt(demand.MaxAge, 10)
 }
 
-// findPendingApplication returns the application and the sign-in requirements of the pending authorization request in
+// findPendingApplication returns the application ID and sign-in requirements from the pending authorization request in
 // returnTo. It returns zero values if no request is pending. A user could tamper with a shortened return URL, but this
 // is harmless because the sign-in is later checked against the sealed request.
 func (srv *server) findPendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
@@ -193,8 +194,8 @@ func (srv *server) findApplication(c *gin.Context, match func(*apps.ApplicationL
 	return apps.ApplicationLink{}, err
 }
 
-// redirectAfterSignIn redirects to returnTo. If the sign-in has no destination, as when it starts from the identity
-// provider's dashboard, the user goes to the default application.
+// redirectAfterSignIn redirects to returnTo, or to the default application if the sign-in has no destination. For
+// example, a sign-in from the identity provider's dashboard may have no destination.
 func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	if returnTo = oidc.SanitizeReturnURL(returnTo); returnTo == "/" {
 		// If the lookup fails, fall back to our home page, which also lists the applications.
@@ -206,9 +207,8 @@ func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	return redirect(c, returnTo)
 }
 
-// resumeIfSignedIn skips the sign-in if returnTo refers to a pending request and the browser's session already
-// satisfies it. For example, the user may have signed in from another tab. The function reports whether it redirected
-// the browser.
+// resumeIfSignedIn skips the sign-in if the browser's session already satisfies the pending request in returnTo. This
+// can happen if the user has signed in from another tab. It reports whether it redirected the browser.
 func (srv *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected bool) {
 	session := srv.sessionToken(c.Request)
 	if session == "" || srv.Apps == nil {

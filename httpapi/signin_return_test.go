@@ -145,9 +145,8 @@ func TestIdPInitiatedSignIn_opensDefaultApplication(t *testing.T) {
 	if a := env.get(b, env.obtainCallbackURL(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
 		t.Errorf("a sign-in for one of our own pages ends at %s", a.header.Get("Location"))
 	}
-	// If an authorization request is old, the application has probably discarded its state, so the sign-in restarts at
-	// the application. The exception is a request with a prompt parameter, which is completed so that the user is not
-	// prompted twice.
+	// An old authorization request restarts at the application, which has probably discarded its state. However, a
+	// request with a prompt parameter is completed normally, so that the user is not prompted twice.
 	returnTo := env.startPendingRequest(env.newBrowser())
 	returnToWithPrompt := env.startPendingRequest(env.newBrowser(), "prompt", "select_account")
 	env.ledger.Advance(14 * time.Hour)
@@ -193,8 +192,8 @@ func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 	}
 }
 
-// Five tabs have pending sign-ins at the identity provider, each with a long state value. The cookies stay small, and
-// each tab returns to the application.
+// Cookies must stay small even if five tabs have pending sign-ins with long state values. Each tab must still return to
+// the application.
 func TestReturnToApp_keepsCookiesSmall(t *testing.T) {
 	for _, length := range []int{1000, 2000} {
 		env := newAppEnv(t, false)

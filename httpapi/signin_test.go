@@ -84,7 +84,7 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 		ages[c.Name] = append(ages[c.Name], c.MaxAge)
 	}
 	for name, age := range ages {
-		// to delete a cookie, the server sets it again with Max-Age=0 and the same name, path and prefix
+		// The server deletes a cookie by setting it again with Max-Age=0 and the same name, path and prefix.
 		if dropped := len(age) == 2 && age[0] > 0 && age[1] < 0; dropped != strings.Contains(name, "domicile_tx_") {
 			t.Errorf("%s is set with Max-Age %v", name, age)
 		}
@@ -123,7 +123,7 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b, late := e.newBrowser(), e.newBrowser()
 			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-			// simulates a reload before the first response arrives
+			// Simulate a reload before the first response arrives.
 			late.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_tx_"))
 			if done := e.get(b, callback); done.status != http.StatusSeeOther {
 				t.Fatalf("callback: %d", done.status)
@@ -218,7 +218,7 @@ func TestSignIn_requiresPlanWithSSO(t *testing.T) {
 	}
 }
 
-// The sign-in page offers the other regions and keeps return_to, but does not reflect an email parameter from the URL.
+// The sign-in page lists the other regions and preserves return_to, but does not echo an email parameter from the URL.
 func TestSignIn_offersOtherRegions(t *testing.T) {
 	e := newTestEnv(t, false)
 	page := e.get(e.newBrowser(), "/login?return_to=/secret&email=alice@acme.example")

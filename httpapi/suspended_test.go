@@ -17,7 +17,7 @@ func (env *appEnv) setSuspended(suspended bool) {
 	env.updateOrg(func(f *command.OrganizationFields) { f.Suspended = suspended })
 }
 
-// Users of a suspended organization cannot access applications, and see the reason when they sign in. Owners can still
+// Users of a suspended organization cannot access applications. They are told why when they sign in. Owners can still
 // sign in to the console, but not to applications.
 func TestSuspension_blocksAccessToApplications(t *testing.T) {
 	env := newAppEnv(t, false)

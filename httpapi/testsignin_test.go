@@ -11,8 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Like an owner, the holder of a console link or setup link can run a test sign-in. The result is shown in the console,
-// and no session is opened.
+// Anyone who opens a console link or setup link can run a test sign-in, just as an owner can. The result is shown in
+// the console, and no session is opened.
 func TestConsoleAndSetupLinks_allowTestSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

@@ -19,7 +19,7 @@ var serverSpanOptions = []trace.SpanStartOption{trace.WithSpanKind(trace.SpanKin
 // servers. It omits attributes that could identify a user or contain a secret: the client's IP address, the user agent,
 // the query, and path parameters.
 type serverSpan struct {
-	name       string // empty for unmatched requests, whose spans are named after the method
+	name       string // empty if no route matches, in which case the span is named after the HTTP method
 	attributes []attribute.KeyValue
 }
 

@@ -31,7 +31,7 @@ func (srv *server) startSpan(
 
 // isTraceparentTrusted reports whether the traceparent header comes from a trusted proxy. The operator must opt in with
 // TrustForwardedTraces, because most proxies just forward the client's header. The check uses the peer's IP address,
-// not the forwarded client IP address, which may be missing or forged.
+// because the forwarded client IP address may be missing or forged.
 func (srv *server) isTraceparentTrusted(r *http.Request) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	return err == nil && srv.TrustForwardedTraces &&

@@ -17,7 +17,7 @@ import (
 	"domicile/mail/mailtest"
 )
 
-// An email uses its organization's brand. The name is escaped wherever it appears, and the logo is embedded.
+// An email uses its organization's brand. The brand name is escaped wherever it appears, and the logo is embedded.
 func TestSend_usesOrganizationBrand(t *testing.T) {
 	var file bytes.Buffer
 	if err := png.Encode(&file, image.NewGray(image.Rect(0, 0, 400, 100))); err != nil {

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Send can return these errors. Any other error is a temporary failure of the mail server and affects all emails.
+// Errors returned by Send. Any other error indicates a temporary mail server failure that affects all emails.
 var (
 	// ErrRejected means that the mail server permanently rejected this email.
 	ErrRejected error = directory.Errorf(directory.KindInvalid, "", "email rejected")
@@ -99,8 +99,8 @@ func isSenderError(e smtp.EnhancedCode) bool {
 	return false
 }
 
-// isAmbiguousPolicyError reports whether a policy rejection could have been caused by either the sender or the
-// recipient. In that case, only this email is deferred, and other emails are not delayed.
+// isAmbiguousPolicyError reports whether a policy rejection is too vague to attribute to the sender or the recipient.
+// In that case, only this email is deferred, and other emails are not delayed.
 func isAmbiguousPolicyError(e smtp.EnhancedCode) bool { return e[1] == subjectPolicy && e[2] <= 1 }
 
 // isRecipientPolicyError reports whether a rejection is due to the recipient's policy. For example, a mailing list may

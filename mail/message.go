@@ -13,11 +13,11 @@ import (
 )
 
 // Message is an email to a single recipient. It is sent as both plain text and HTML. The content appears in the order
-// of the struct fields, and empty fields are omitted. Every string may contain untrusted input, such as a user's name,
-// so each string is rendered on a single line.
+// of the struct fields, and empty fields are omitted. Each string is rendered on a single line, because it may contain
+// untrusted input, such as a user's name.
 type Message struct {
-	// ID is the part of the Message-ID before the @. A retry must use the same ID, so that email clients show the
-	// message only once. It may contain only letters, digits, '.' and '-'.
+	// ID is the part of the Message-ID before the @. It may contain only letters, digits, '.' and '-'. A retry must use
+	// the same ID, so that email clients show the message only once.
 	ID       string
 	To       string       // email address, without a display name
 	Language *ui.Language // language of the content

@@ -56,8 +56,8 @@ type Config struct {
 const MaxConnections = 2
 
 // These timeouts cover the steps for which the SMTP client has no timeout of its own. The client itself waits five
-// minutes for each response, and twelve minutes for the response to a complete message (RFC 5321 §4.5.3.2). Shorter
-// timeouts could cause accepted emails to be sent twice.
+// minutes for each response, or twelve minutes after sending the message data (RFC 5321 §4.5.3.2). With shorter
+// timeouts, an email that the server has accepted could be sent again.
 const (
 	dialTimeout     = 30 * time.Second
 	greetingTimeout = 5 * time.Minute
@@ -102,9 +102,9 @@ func New(config Config) (*Sender, error) {
 	}, nil
 }
 
-// Send sends one email. It may block for many minutes, first waiting for a free connection and then for the mail
-// server, unless ctx is canceled. Errors may wrap ErrRejected, ErrDenied, ErrDeferred or ErrUnconfirmed. They include
-// the server's status codes, but never the text of its responses.
+// Send sends one email. Unless ctx is canceled, Send may block for many minutes while it waits for an available
+// connection and then for the mail server. Errors may wrap ErrRejected, ErrDenied, ErrDeferred or ErrUnconfirmed. They
+// include the server's status codes, but never the text of its responses.
 func (s *Sender) Send(ctx context.Context, m Message) error {
 	to, err := ParseAddress(m.To)
 	if err != nil {

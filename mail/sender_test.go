@@ -354,7 +354,7 @@ func TestSend_classifiesResponses(t *testing.T) {
 	}
 }
 
-// Concurrent calls of Send stay within the connection limit, and all emails arrive.
+// Concurrent calls to Send stay within the connection limit, and all emails arrive.
 func TestSend_limitsConcurrentConnections(t *testing.T) {
 	const count = 20
 	var open, peak atomic.Int64

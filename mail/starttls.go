@@ -13,8 +13,8 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// startTLS upgrades an unencrypted SMTP connection to TLS (RFC 3207). It is used instead of smtp.NewClientStartTLS,
-// which identifies itself as localhost before the upgrade. Some servers, such as Google's relay, reject that name.
+// startTLS upgrades an unencrypted SMTP connection to TLS (RFC 3207). It replaces smtp.NewClientStartTLS, which sends
+// "EHLO localhost" before the upgrade. Some servers, such as Google's relay, reject that host name.
 func startTLS(conn net.Conn, name string, tlsConfig *tls.Config) (net.Conn, error) {
 	_ = conn.SetDeadline(time.Now().Add(greetingTimeout)) // the SMTP client sets its own deadlines later
 	text := textproto.NewConn(conn)

@@ -17,13 +17,13 @@ type signingInfo struct {
 	advertised []string
 }
 
-// fetchMetadataForToken returns the discovery document to use for verifying a token. It tries to fetch a newer document if
-// the given one does not list the token's algorithm, or if the connection is pinned to a different algorithm. An
+// fetchMetadataForToken returns the discovery document to use for verifying a token. It tries to fetch a newer document
+// if the given one does not list the token's algorithm, or if the connection is pinned to a different algorithm. An
 // algorithm change therefore takes effect as soon as the identity provider advertises it, rather than a day later when
 // the cache expires.
 //
-// The token's header has not been verified yet. It is used only to decide whether to refetch the document, which
-// happens at most once every 30 seconds.
+// The token's header has not been verified yet, so it is used only to decide whether to refetch. The document is
+// refetched at most once every 30 seconds.
 func fetchMetadataForToken(
 	ctx context.Context, p *provider.Provider, connection *directory.Connection, meta *provider.Metadata, raw string,
 ) *provider.Metadata {
@@ -52,8 +52,8 @@ func tokenAlgorithm(raw string) string {
 // The algorithm is pinned at the first sign-in. Without the pin, an attacker could get the identity provider to enable
 // another key type, and then use the weakest available algorithm.
 //
-// If the identity provider no longer advertises the pinned algorithm, the change is assumed to be deliberate. It is not
-// a violation, and the next sign-in updates the pin.
+// If the identity provider no longer advertises the pinned algorithm, the change is assumed to be deliberate. In that
+// case, violatesAlgorithmPin returns false and the next sign-in updates the pin.
 func (signed signingInfo) violatesAlgorithmPin(connection *directory.Connection) bool {
 	return connection.Algorithm != "" && connection.Algorithm != signed.algorithm &&
 		slices.Contains(signed.advertised, connection.Algorithm)

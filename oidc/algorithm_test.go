@@ -187,8 +187,8 @@ func TestAlgorithmPin_isEnforcedWhenLedgerWriteFails(t *testing.T) {
 	f.assertPinnedAlgorithm("RS256", "ES256")
 }
 
-// Logout tokens must also use the pinned algorithm. If a logout token uses another algorithm, that algorithm is not
-// recorded for approval, as it would be for an ID token.
+// Logout tokens must also use the pinned algorithm. Unlike an ID token, a logout token with a different algorithm does
+// not prompt an owner to approve the change.
 func TestAlgorithmPin_appliesToLogoutTokens(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)

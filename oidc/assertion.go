@@ -135,16 +135,16 @@ func parseJWKWithCertificate(key *directory.SigningKey) (*jose.JSONWebKey, error
 	return &public, nil
 }
 
-// buildAssertionCredentials returns the client assertions for private_key_jwt authentication (OpenID Connect Core §9, RFC
-// 7523 §3).
+// buildAssertionCredentials returns the client assertions for private_key_jwt authentication (OpenID Connect Core §9,
+// RFC 7523 §3).
 //
-// If the identity provider fetches our key set, there is one assertion. Its only audience is the issuer, given as a
-// string, so that no other identity provider accepts the assertion.
+// If the identity provider fetches our key set, there is one assertion. Its audience is a single string, the issuer, so
+// that no other identity provider accepts the assertion.
 //
 // If a certificate was uploaded instead, there is one assertion per valid certificate. The audience is then the token
-// endpoint, as the Entra ID documentation specifies. With Entra ID version 1.0, the issuer and the token endpoint are
-// on different hosts. An attacker cannot choose the endpoint, because it comes from a discovery document on Microsoft's
-// own host.
+// endpoint, as the Entra ID documentation specifies. In Entra ID version 1.0, this endpoint is not on the issuer's
+// host. An attacker still cannot choose the endpoint, because it comes from a discovery document on Microsoft's own
+// host.
 func (s *Service) buildAssertionCredentials(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata,
 ) ([]clientCredential, *Refusal) {

@@ -26,8 +26,8 @@ const (
 )
 
 // BackchannelLogout ends the sessions identified by an identity provider's logout token (OpenID Connect Back-Channel
-// Logout 1.0 §2.6). It matches sessions by the token's sid claim if present, and otherwise by its subject. Only
-// sessions opened through this connection are affected. It succeeds even if no session matches.
+// Logout 1.0 §2.6). It matches sessions by the token's sid claim, or by the subject if there is no sid. Only sessions
+// opened through this connection are affected. The call succeeds even if no session matches.
 //
 // Each token is applied once per region. An identity provider may resend a token if the response was lost. The repeated
 // call succeeds, unless the user has signed in again in the meantime.
@@ -52,7 +52,8 @@ func (s *Service) processBackchannelLogout(ctx context.Context, id directory.Con
 		return newRefusal(reason, nil)
 	}
 	if signed.violatesAlgorithmPin(connection) {
-		// unlike a sign-in, do not offer the algorithm to an owner, who might pin one that ID tokens do not use
+		// Do not record the new algorithm for an owner to accept, as a sign-in would. ID tokens may use a different
+		// algorithm than logout tokens, so the owner could pin the wrong one.
 		return newRefusal(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
@@ -65,9 +66,9 @@ func (s *Service) processBackchannelLogout(ctx context.Context, id directory.Con
 	})
 }
 
-// ignoreReplayIfApplied lets an identity provider repeat a request whose response was lost. If the request was refused
-// as a replay, it calls the given function to check whether the original request is still in effect, and returns nil if
-// so. Other refusals are returned unchanged.
+// ignoreReplayIfApplied lets an identity provider repeat a request whose response was lost. It returns nil if the
+// request was refused as a replay and the given function reports that the original request is still in effect.
+// Otherwise it returns the refusal unchanged.
 func (s *Service) ignoreReplayIfApplied(
 	ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool,
 ) *Refusal {
@@ -151,7 +152,7 @@ type logoutClaims struct {
 func validateLogoutClaims(claims claimSet, now time.Time, connection *directory.Connection) (logoutClaims, Reason) {
 	var logout logoutClaims
 	if !hasLogoutEvent(claims) || claims.has("nonce") {
-		return logout, ReasonTokenType // not a logout token, but an ID token or another type of event
+		return logout, ReasonTokenType // this is an ID token or another type of event token
 	}
 	if !isIssuedBy(claims, connection.Issuer) {
 		return logout, ReasonTokenIssuer
@@ -209,8 +210,8 @@ func logoutTokenExpiry(claims claimSet, now time.Time) (time.Time, bool) {
 	return issued.Add(logoutTokenLifetime), ok && isUnexpired(claims, now)
 }
 
-// validateIssueTime returns the token's iat time and reports whether it is at most maxAge in the past. It also validates
-// nbf, if present.
+// validateIssueTime returns the time in the token's iat claim, and reports whether the token is no older than maxAge.
+// It also validates the nbf claim, if present.
 func validateIssueTime(claims claimSet, now time.Time, maxAge time.Duration) (time.Time, bool) {
 	seconds, ok := claims.numericDate("iat")
 	issued := time.Unix(seconds, 0)

@@ -29,7 +29,7 @@ func caseSensitiveClaimNames() []string {
 }
 
 // parseClaims parses a single JSON object. It rejects duplicate members, invalid UTF-8 and trailing data. It also
-// rejects any name that differs only in case from one in caseSensitiveClaimNames, using Unicode case folding.
+// rejects case variants of the names in caseSensitiveClaimNames, which it detects with Unicode case folding.
 func parseClaims(text []byte) (claimSet, error) {
 	if !utf8.Valid(text) {
 		return nil, errClaims

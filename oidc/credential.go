@@ -46,12 +46,12 @@ func (s *Service) loadClientCredentials(
 // credentialCheckTimeout is the timeout for testing a connection's client credentials.
 const credentialCheckTimeout = 5 * time.Second
 
-// ProbeClientCredentials tests a connection's client credentials. The first result reports whether the identity provider
-// rejects the newest credential. The second reports whether it rejects all credentials. Both are false if the identity
-// provider does not respond.
+// ProbeClientCredentials tests a connection's client credentials. The first result reports whether the identity
+// provider rejects the newest credential. The second reports whether all credentials are rejected. Both are false if
+// the identity provider does not respond.
 //
-// The test tries to redeem a random authorization code. This works because identity providers check client
-// authentication before they check the code (RFC 6749 §5.2).
+// The probe tries to redeem a random authorization code. This works because identity providers authenticate the client
+// before they check the code (RFC 6749 §5.2).
 func (s *Service) ProbeClientCredentials(ctx context.Context, connection *directory.Connection) (newest, all bool) {
 	ctx, cancel := context.WithTimeout(ctx, credentialCheckTimeout)
 	defer cancel()
@@ -108,8 +108,8 @@ type acceptedCredential struct {
 	previous    bool
 }
 
-// credentialFingerprint returns a hash of a connection's credentials. Unlike the connection's version, the hash is not
-// affected by changes to other settings.
+// credentialFingerprint returns a hash of a connection's credentials. Unlike the connection's version, the hash stays
+// the same when other settings change.
 func credentialFingerprint(c *directory.Connection) directory.Hash {
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q %q %x %x %d", c.Issuer, c.ClientID, c.AuthMethod, []byte(c.ClientSecret),
 		[]byte(c.PreviousSecret), c.SecretExpires))

@@ -76,8 +76,8 @@ func (s *Service) exchangeCode(
 	return provider.Tokens{}, first
 }
 
-// recordAcceptedCredential records which client credential the identity provider accepted. It logs a message if that
-// was an older credential: either the previous client secret, or the certificate that expires first.
+// recordAcceptedCredential records which client credential the identity provider accepted. It logs a message if the
+// accepted credential is the previous client secret or the older certificate.
 func (s *Service) recordAcceptedCredential(
 	ctx context.Context, connection *directory.Connection, credential clientCredential, attempt int,
 ) {
@@ -109,7 +109,7 @@ func classifyExchangeError(connection *directory.Connection, err error) *Refusal
 	case idp.ByIssuer(connection.Issuer).ClassifyError(providerErr.Description) == idp.FailureSecretExpired:
 		return newRefusal(ReasonClientSecretExpired, err)
 	case providerErr.Code == "invalid_client", providerErr.Status == http.StatusUnauthorized:
-		// Status 401 also counts, because some identity providers omit the invalid_client error code or send a
+		// Treat status 401 like invalid_client, because some identity providers omit that error code or send a
 		// different one.
 		return newRefusal(ReasonClientSecret, err)
 	default:

@@ -73,8 +73,8 @@ func TestProbeClientCredentials(t *testing.T) {
 	}
 }
 
-// Some IdPs invalidate the code when client authentication fails. Each node then remembers which secret works, so only
-// its first sign-in fails.
+// Some IdPs invalidate the code when client authentication fails, so trying the wrong secret fails the sign-in. Each
+// node must remember which secret works, so that only its first sign-in fails.
 func TestFlow_remembersWhichSecretWorks(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)

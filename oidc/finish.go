@@ -39,7 +39,8 @@ type SignInResult struct {
 	Organization      directory.OrganizationID
 	ReturnTo          string // a path on this origin
 	TransactionCookie string // name of the cookie that tracked this sign-in; the caller must delete it
-	// optional value for the cookie named by LogoutHintCookieName, which has the same lifetime as the session
+	// LogoutHint is an optional value for the cookie named by LogoutHintCookieName. The cookie has the same lifetime as the
+	// session.
 	LogoutHint string
 }
 

@@ -21,13 +21,15 @@ type identity struct {
 	email           string
 	emailVerified   bool // the IdP reports the email address as verified, or all of this IdP's email addresses are trusted
 	emailUnverified bool // the IdP explicitly reports the email address as unverified
-	// domain of the organization that owns the account; set only if all of the IdP's customers share one issuer
+	// domain is the domain of the organization that owns the account. It is set only if all of the IdP's customers
+	// share one issuer.
 	domain   string
 	shared   bool   // the issuer is shared by all customers of the IdP
 	token    string // raw ID token for id_token_hint; empty if the IdP has no logout endpoint
 	signed   signingInfo
 	measures string // numeric diagnostics for the sign-in log; see directory.SignIn
-	// pending request for additional claims; nil if it is not needed, not possible, or already sent
+	// userinfo is a pending request for additional claims. It is nil if the request is unnecessary, is impossible or
+	// has already been sent.
 	userinfo *userinfoRequest
 
 	authentication

@@ -23,8 +23,8 @@ func (f *flow) assertLogged(substrings ...string) {
 	}
 }
 
-// The UserInfo endpoint is called only if the ID token matches no user. If the endpoint fails, other sign-ins still
-// succeed.
+// The UserInfo endpoint is called only if the ID token matches no user. Sign-ins that do not need the endpoint succeed
+// even while it is down.
 func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
@@ -59,8 +59,8 @@ func TestJIT_requiresOnlyEmailAddress(t *testing.T) {
 	f.mustSignIn("carol@acme.example")
 }
 
-// If the connection is marked as authoritative, an email address is trusted even without an email_verified claim, but
-// not if the claim is false.
+// If the connection is marked as authoritative, an email address is trusted unless the email_verified claim is
+// explicitly false.
 func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
 	f := newFlow(t, command.Level3)
 	f.addAccount("sub-guest", "guest@acme.example", map[string]any{"email_verified": nil, "preferred_username": "g"})
@@ -210,7 +210,7 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 			t.Error("the old account still has a session")
 		}
 		f.provider.SetFaults(oidctest.Faults{})
-		f.assertSignInRefused("alice@acme.example", ReasonLinkConflict) // sign-in with the old account
+		f.assertSignInRefused("alice@acme.example", ReasonLinkConflict) // the old account can no longer sign in
 	})
 	t.Run("owner deletes the link", func(t *testing.T) {
 		f := newFlow(t, command.Level2)

@@ -103,11 +103,11 @@ func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connect
 	return nil
 }
 
-// buildJITUserFields returns the fields of a new user to be provisioned just in time for an unknown identity.
+// buildJITUserFields returns the fields for creating a user just in time from an unknown identity.
 //
-// The email address must be verified, and the connection must be authoritative for its domain. It must not be the root
-// user's email address or a break-glass address. The external ID, username and email address must not belong to an
-// existing or deleted user. Otherwise, a user whose access was removed could regain it by signing in.
+// The email address must be verified, and the connection must be authoritative for its domain. The address must not be
+// the root user's email address or a break-glass address. The external ID, username and email address must not belong
+// to an existing or deleted user. Otherwise, a user could regain revoked access by signing in.
 func buildJITUserFields(o *state.Organization, connection *directory.Connection, id *identity) (command.UserFields, *Refusal) {
 	org := o.Record()
 	address := strings.TrimSpace(id.email)

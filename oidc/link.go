@@ -14,14 +14,14 @@ import (
 // If the identity provider uses one issuer for all its customers, the account must be in one of the organization's
 // domains.
 //
-// If the identity is already linked to a user, that user is returned, unless the link is stale (see isStaleLink).
-// Otherwise matchUser tries the external ID, the username and the email address, in that order. It skips users who must
-// not be linked to this identity. If a skipped user is already linked to another identity, the refusal names that user
-// so that an owner can investigate.
+// If the identity is already linked to a user, matchUser returns that user unless the link is stale (see isStaleLink).
+// Otherwise it tries the external ID, the username and the email address, in that order. It skips users who must not be
+// linked to this identity. If a skipped user is already linked to another identity, the refusal names that user so that
+// an owner can investigate.
 func matchUser(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	org := o.Record()
 	if id.shared && !isOrganizationDomain(org, id.domain) {
-		// refuse even a linked account, because it may have left the organization
+		// Refuse the sign-in even if the account is already linked, because the account may have left the organization.
 		return nil, newRefusal(ReasonForeignAccount, nil)
 	}
 	byID, found := findByExternalID(o, id.external)
@@ -51,8 +51,8 @@ func matchUser(o *state.Organization, connection *directory.Connection, id *iden
 	return nil, refusal
 }
 
-// isStaleLink reports whether a link should be ignored in favor of the user who was found by external ID. This is the
-// case if the link points to another user, who is deleted, is inactive, or has an external ID of their own.
+// isStaleLink reports whether a link should be ignored in favor of the user who was found by external ID. A link is
+// stale if it points to a different user, and that user is deleted, is inactive or has an external ID.
 func isStaleLink(o *state.Organization, link *directory.Link, byID *directory.User) bool {
 	user, ok := o.User(link.User)
 	return link.User != byID.ID && (!ok || !user.Active || user.ExternalID != "")
@@ -85,8 +85,8 @@ func isOrganizationDomain(org *directory.Organization, domain string) bool {
 	return directory.IsASCII(domain) && slices.Contains(org.Domains, strings.ToLower(domain))
 }
 
-// belongsToOtherConnection reports whether an email address's domain belongs to the organization but is not served by
-// the given connection.
+// belongsToOtherConnection reports whether an email address is in one of the organization's domains that the given
+// connection does not serve.
 func belongsToOtherConnection(o *state.Organization, connection *directory.Connection, address string) bool {
 	domain := emailDomain(address)
 	return slices.Contains(o.Record().Domains, domain) && !o.IsAuthoritative(connection, domain)
@@ -112,8 +112,8 @@ func findByExternalID(o *state.Organization, external string) (*directory.User, 
 // excluded because their userName is an email address, which proves nothing unless the identity provider has verified
 // it.
 //
-// A username is skipped if it is an email address that is known to be unverified, that belongs to the root user, or
-// whose domain is served by another of the organization's connections.
+// A username that is an email address is skipped in three cases: the address is known to be unverified, it belongs to
+// the root user, or another of the organization's connections serves its domain.
 func findByUserName(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
 	for _, name := range id.usernames {
 		key := directory.Fold(name)

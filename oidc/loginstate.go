@@ -9,9 +9,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// loginState is the encrypted content of the state parameter (RFC 6749 §4.1.1). It duplicates the URL to open after
-// sign-in, in case the cookie that tracks the sign-in is lost. Unlike that cookie, it does not prove that this browser
-// started the sign-in.
+// loginState is the encrypted content of the state parameter (RFC 6749 §4.1.1). It holds a copy of the return URL, in
+// case the cookie that tracks the sign-in is lost. Unlike that cookie, the state parameter does not prove that this
+// browser started the sign-in.
 type loginState struct {
 	Connection    directory.ConnectionID `json:"c"`
 	ReturnTo      string                 `json:"to,omitempty"` // short local path to open after sign-in
@@ -44,8 +44,8 @@ func (s *Service) openState(text string) (state loginState, ok bool) {
 	return state, err == nil
 }
 
-// addRetryInfo copies the URL to open after sign-in from the callback's state parameter to the refusal. If a retry is
-// likely to succeed, it also sets refusal.Retry.
+// addRetryInfo copies the return URL from the callback's state parameter to the refusal. If a retry is likely to
+// succeed, it also sets refusal.Retry.
 func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	login, ok := s.openState(callback.Values.Get("state"))
 	if !ok || callback.Connection != "" && callback.Connection != login.Connection {
@@ -74,8 +74,8 @@ func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	}
 }
 
-// isRetryable reports whether a retry is likely to succeed. That is the case if the sign-in's state was lost or its
-// callback was submitted twice, but not if the sign-in was denied.
+// isRetryable reports whether retrying a sign-in is likely to succeed. It returns true if the sign-in's state was lost
+// or the callback was submitted twice, and false if the sign-in was denied.
 func isRetryable(refusal *Refusal) bool {
 	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](refusal.Err); ok && refusal.Reason == ReasonExchange {
 		return tokenErr.ErrorCode == "invalid_grant" // the code has expired or was already used, possibly by another node

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// replayMargin is the extra time for which the ledger remembers a completed sign-in after that sign-in would have
-// expired. Without this margin, clock skew could allow a replay.
+// replayMargin is how long the ledger remembers a completed sign-in beyond the sign-in's expiration time. Without this
+// margin, clock skew could allow a replay.
 const replayMargin = 5 * time.Minute
 
 // sessionParams holds the inputs for opening a session.

@@ -29,13 +29,13 @@ func hasSingleSignOn(view *state.View, o *state.Organization) bool {
 	return ok && planAllowsSignIn(view, connection)
 }
 
-// ResolveSlug returns the slug of the organization that matches a user's input. It takes the input in two forms:
+// ResolveSlug returns the slug of the organization that matches a user's input. The caller passes the input twice:
 // formatted as a slug, and as plain text. The text can be an organization's name, one of its domains, or an email
 // address in one of those domains. An exact name match takes precedence over a match that ignores accents, spaces and
 // punctuation. If includeLocal is true, organizations without single sign-on also match.
 //
-// If there is no unique match, ResolveSlug returns the given slug unchanged. That way, outsiders cannot tell whether
-// the input matched no organization or several.
+// If there is no unique match, ResolveSlug returns the given slug unchanged. That way, outsiders cannot distinguish an
+// unknown name from an ambiguous one.
 func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLocal bool) string {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -51,8 +51,8 @@ func (s *Service) EndSession(ctx context.Context, principal Principal, id direct
 	return directory.Errorf(directory.KindNotFound, "", "session not found")
 }
 
-// EndOtherSessions ends all of the signed-in user's sessions except the current one, and returns how many it ended.
-// Some sessions may have ended even if it returns an error. For the possible errors, see ListSessions.
+// EndOtherSessions ends all of the signed-in user's sessions except the current one, and returns the number of sessions
+// ended. If it returns an error, some sessions may already have been ended. For the possible errors, see ListSessions.
 func (s *Service) EndOtherSessions(ctx context.Context, principal Principal) (int, error) {
 	sessions, err := s.ListSessions(ctx, principal)
 	if err != nil {

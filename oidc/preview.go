@@ -29,10 +29,10 @@ type simulatedSignIn struct {
 	identity   identity
 }
 
-// listPossibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. In addition to the
-// linked accounts, it assumes an account at each identity provider that serves the user's email domain. Pass the view
-// from before the change being previewed, because changing Domicile's settings does not create an account at an
-// identity provider.
+// listPossibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. Besides the linked
+// accounts, the user is assumed to have an account at each identity provider that serves their email domain. The view
+// must predate the previewed change, because changing Domicile's settings does not create accounts at an identity
+// provider.
 func listPossibleSignIns(view *state.View, o *state.Organization, user *directory.User) []simulatedSignIn {
 	address := cmp.Or(user.Email(), user.UserName)
 	start := StartRequest{OrganizationSlug: o.Record().Slug, Email: address}
@@ -48,8 +48,8 @@ func listPossibleSignIns(view *state.View, o *state.Organization, user *director
 		a := simulatedSignIn{start, connection, predictIdentity(o, connection, user)}
 		a.identity.issuer, a.identity.subject = link.Issuer, link.Subject
 		if routed == nil || routed.ID != connection.ID {
-			// the email address does not lead to this connection, so assume that the user starts at the IdP or follows
-			// a direct link
+			// Entering the email address would not select this connection. Assume that the user starts at the IdP or
+			// follows a direct link.
 			a.start = StartRequest{Connection: connection.ID}
 		}
 		attempts = append(attempts, a)

@@ -79,7 +79,8 @@ const (
 	ClassInternal Class = iota
 	// ClassInvalid indicates a malformed request that a legitimate browser would not send.
 	ClassInvalid
-	// ClassUnknown indicates that the email address or organization has no single sign-on in this region.
+	// ClassUnknown indicates that single sign-on is not configured for the email address or organization in this
+	// region.
 	ClassUnknown
 	// ClassExpired indicates that the sign-in cannot be completed and must be restarted.
 	ClassExpired

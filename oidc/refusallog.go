@@ -27,10 +27,10 @@ const (
 type refusalBuffer struct {
 	mu   sync.Mutex
 	logs map[logKey]*refusalLog // guarded by mu
-	rows int                    // total number of rows in the logs and unsent fields; guarded by mu
+	rows int                    // total number of buffered rows, including those in unsent commands; guarded by mu
 
 	writing sync.Mutex        // serializes flushes
-	unsent  []command.Command // commands that are waiting to be proposed; guarded by the mutex above
+	unsent  []command.Command // commands waiting to be proposed; guarded by the writing mutex
 }
 
 // logKey identifies an organization's sign-in log. It holds either the organization ID or a connection ID.
@@ -120,9 +120,9 @@ func (s *Service) bufferRefusal(key logKey, row directory.SignIn) {
 	}
 }
 
-// recordRefusal adds a refusal to its organization's sign-in log. It finds the organization through the refusal's
-// connection or, if the refusal has none, through the connection ID in the request. If the requested connection does
-// not exist, the refusal appears only in the node's log and metrics.
+// recordRefusal adds a refusal to its organization's sign-in log. The organization is determined from the refusal's
+// connection. If the refusal has no connection, the requested connection is used instead. If that connection does not
+// exist, the refusal appears only in the node's log and metrics.
 func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested directory.ConnectionID, row directory.SignIn) {
 	row.Reason = string(refusal.Reason)
 	row.Reference = refusal.Reference
@@ -145,9 +145,9 @@ func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested
 	s.bufferRefusal(key, row)
 }
 
-// flushRefusals writes the buffered rows to the ledger, batched by organization. It is called by Run every five
-// seconds. While this node is partitioned, the rows stay buffered. A failed command is retried before any newer command
-// is sent. The retry uses the same request ID, because the command may already have been applied.
+// flushRefusals writes the buffered rows to the ledger, batched by organization. Run calls it every five seconds. While
+// this node is partitioned, the rows stay buffered. A failed command is retried before any newer command is sent. The
+// retry uses the same request ID, because the command may already have been applied.
 func (s *Service) flushRefusals(ctx context.Context) {
 	s.refusals.writing.Lock()
 	defer s.refusals.writing.Unlock()

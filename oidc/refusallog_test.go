@@ -160,7 +160,7 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	f.SetUnavailable(true)
 	_, err := f.service.FinishSignIn(t.Context(), callback)
 	f.assertRefusal(err, ReasonUnavailable)
-	// the organization cannot be determined during the partition
+	// This refusal is not recorded, because its organization cannot be determined during the partition.
 	_, err = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 	f.assertRefusal(err, ReasonTransactionMissing)
 	f.service.flushRefusals(t.Context())

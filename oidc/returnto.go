@@ -7,13 +7,13 @@ import (
 
 const maxReturnTo = 4 << 10 // large enough for an application's encrypted authorization request
 
-// SanitizeReturnURL returns the given URL if redirecting to it would keep the browser on this origin, and "/" otherwise.
-// It is called both when a sign-in starts and when it finishes.
+// SanitizeReturnURL returns the given URL if redirecting to it would keep the browser on this origin, and "/"
+// otherwise. It is called both when a sign-in starts and when it finishes.
 //
 // The URL must be a path with an optional query, and must consist of at most 4 KiB of printable ASCII. The path must
-// start with a slash. It must not contain consecutive slashes, backslashes, dot segments or a fragment, even in
-// percent-encoded form, because the path might be decoded again. Encoded control characters and overlong UTF-8
-// sequences (such as %C0) are also rejected.
+// start with a slash, and must not contain consecutive slashes, backslashes, dot segments or a fragment.
+// Percent-encoded slashes, backslashes and dots are rejected too, because the path might be decoded again. So are
+// encoded control characters and overlong UTF-8 sequences (such as %C0).
 func SanitizeReturnURL(target string) string {
 	if !isSafePath(target) {
 		return "/"

@@ -11,7 +11,7 @@ import (
 )
 
 // This file implements Global Token Revocation (draft-parecki-oauth-global-token-revocation) as used by Okta's
-// Universal Logout. It is based on documentation and has not been verified against a live tenant.
+// Universal Logout. The implementation is based on documentation and has not been verified against a live tenant.
 //
 // According to Okta, the caller authenticates with a JWT of type global-token-revocation+jwt. The JWT is signed with
 // the same key as Okta's ID tokens. The claims are jti, iss (as in ID tokens), sub (our client ID), aud (the URL of
@@ -19,9 +19,8 @@ import (
 // format. The draft puts the subject in a JSON member named "sub_id". Early drafts and Okta's examples use "subject",
 // so both names are accepted.
 //
-// Okta does not document whether a retry carries a new JWT, and we apply each JWT only once. Okta also does not
-// document which issuer appears in iss_sub if the application is provisioned by SCIM. We accept only the connection's
-// issuer.
+// Okta does not document whether a retry carries a new JWT. We apply each JWT only once. Okta also does not document
+// which issuer appears in iss_sub if the application uses SCIM provisioning. We accept only the connection's issuer.
 //
 // For other identity providers, the draft is our only source. It leaves authentication unspecified, so the sub claim is
 // checked only if present.
@@ -97,7 +96,7 @@ func validateRevocationClaims(
 ) (id string, expires time.Time, reason Reason) {
 	for _, forbidden := range []string{"nonce", "at_hash", "c_hash", "events"} {
 		if claims.has(forbidden) {
-			return "", expires, ReasonTokenType // not a revocation token, but an ID token or a logout token
+			return "", expires, ReasonTokenType // this is an ID token or a logout token
 		}
 	}
 	if _, ok := validateIssueTime(claims, now, revocationTokenLifetime+clockDrift); !ok || !isUnexpired(claims, now) {

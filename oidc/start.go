@@ -33,7 +33,7 @@ type StartRequest struct {
 	ReturnTo         string           // URL to open after sign-in, such as the IdP's target_link_uri; unsafe values become "/"
 	Requirements     AuthRequirements // requirements of the application that requested the sign-in
 	Cookies          []*http.Cookie   // request cookies, used to limit concurrent sign-ins per browser
-	ExtraCookieBytes int              // size of the extra cookie, if any, in which the caller stores a long return URL
+	ExtraCookieBytes int              // size of the cookie in which the caller stores a long return URL, if any
 	UserAgent        string           // User-Agent header; the browser family is recorded with a refusal
 	Address          string           // client IP address; recorded with a refusal
 
@@ -51,8 +51,9 @@ type Redirect struct {
 	Drop        []string // names of older cookies to delete
 }
 
-// StartSignIn begins a sign-in. It uses only the domain of the email address, so the result does not reveal whether a
-// user exists. It does not write to the ledger: refusals are buffered and written later. Any error is a *Refusal.
+// StartSignIn begins a sign-in. It looks only at the email address's domain, so the result does not reveal whether a
+// user exists. StartSignIn does not write to the ledger. Refusals are buffered and written later. Any error is a
+// *Refusal.
 func (s *Service) StartSignIn(ctx context.Context, req StartRequest) (Redirect, error) {
 	redirect, refusal := s.buildSignInRedirect(ctx, req)
 	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
@@ -169,8 +170,8 @@ func findConnection(view *state.View, req StartRequest) (*directory.Connection, 
 	return o.ConnectionForDomain(domain)
 }
 
-// findConnectionByIssuer returns the enabled connection with the given issuer. It returns false if there are several,
-// because the issuer alone then does not identify the user's organization.
+// findConnectionByIssuer returns the enabled connection with the given issuer. It returns false if several connections
+// share the issuer, because the user's organization would be ambiguous.
 func findConnectionByIssuer(view *state.View, issuer string) (*directory.Connection, bool) {
 	if !view.IsProviderInUse(issuer) {
 		return nil, false

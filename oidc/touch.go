@@ -67,9 +67,9 @@ func (s *Service) touchSession(session *directory.Session, now directory.Time) {
 	}
 }
 
-// flushSessionActivity writes the buffered session activity to the ledger. It is called by Run every ten seconds. While this
-// node is partitioned, the activity stays buffered. If a write fails, its entries are buffered again. Duplicates are
-// harmless, because the ledger keeps only the latest use.
+// flushSessionActivity writes the buffered session activity to the ledger. Run calls it every ten seconds. While this node is
+// partitioned, the activity stays buffered. If a write fails, its entries are buffered again. Duplicates are harmless,
+// because the ledger keeps only the latest use.
 func (s *Service) flushSessionActivity(ctx context.Context) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {

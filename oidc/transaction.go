@@ -23,8 +23,8 @@ const (
 // transaction is a sign-in in progress. It is stored only in an encrypted cookie. Any node can therefore finish the
 // sign-in, but only for the browser that started it.
 //
-// To keep the cookie format compatible between releases, only one optional request parameter is stored: Fresh. The
-// others can be derived from the connection, because the sign-in fails if the connection changes.
+// To keep the cookie format compatible between releases, Fresh is the only optional request parameter that is stored.
+// The other parameters can be derived from the connection, which must not change during the sign-in.
 type transaction struct {
 	Format            int                    `json:"v"`
 	ID                string                 `json:"id"`
@@ -89,10 +89,10 @@ func (s *Service) openTransaction(name, value string) (*transaction, error) {
 	return &t, nil
 }
 
-// SelectCookiesToDelete returns the names of the transaction cookies to delete before setting a new cookie of newSize bytes.
-// The result always includes invalid and expired cookies. It also includes the oldest cookies if the count or total
-// size would exceed the limits. A user whose cookie was dropped can still continue, because the state parameter holds
-// the return URL.
+// SelectCookiesToDelete returns the names of the transaction cookies to delete before setting a new cookie of newSize
+// bytes. The result always includes invalid and expired cookies. It also includes the oldest cookies if the count or
+// total size would exceed the limits. If a sign-in's cookie is deleted, the user can still retry, because the state
+// parameter holds the return URL.
 func (s *Service) SelectCookiesToDelete(cookies []*http.Cookie, newSize int) []string {
 	type liveCookie struct {
 		name    string

@@ -11,8 +11,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// If a connection is updated while the user is at the IdP, the sign-in fails only if it depends on a setting that
-// changed.
+// If a connection is updated while the user is at the IdP, the sign-in fails only if a relevant setting changed.
 func TestFlow_detectsConnectionChangeBeforeCallback(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(put *command.PutConnection)
@@ -64,8 +63,7 @@ func (f *flow) currentConnectionCommand() *command.PutConnection {
 	}
 }
 
-// If a connection is updated while the session is being opened, the sign-in fails only if it depends on a setting that
-// changed.
+// If a connection is updated while the session is being opened, the sign-in fails only if a relevant setting changed.
 func TestFlow_detectsConnectionChangeWhileOpeningSession(t *testing.T) {
 	for name, test := range map[string]struct {
 		times  int
@@ -107,8 +105,8 @@ func TestFlow_detectsConnectionChangeWhileOpeningSession(t *testing.T) {
 	}
 }
 
-// Transactions from the first release have no trust fingerprint, so they are checked against the connection's version
-// instead.
+// A sign-in that started on a node running the first release has no trust fingerprint, so the connection's version is
+// compared instead.
 func TestTransaction_usesVersionIfFingerprintIsMissing(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// maxUsedCodes is the maximum number of entries in each of a usedCodeSet's two maps.
+// maxUsedCodes limits the size of each of the two maps in a usedCodeSet.
 const maxUsedCodes = 100_000
 
-// usedCodeSet remembers the transactions for which this node has attempted a code exchange. Each entry is kept for as
-// long as the transaction could be replayed.
+// usedCodeSet remembers the transactions (sign-ins in progress) for which this node has attempted a code exchange. Each
+// entry is kept for as long as the transaction could be replayed.
 //
 // The ledger records only successful sign-ins, because anonymous callers must not be able to write to it. This set
-// covers failed sign-ins. Even if a browser keeps its transaction cookie after a failure, it can trigger at most one
-// code exchange per node. PKCE and the nonce ensure that only codes issued for that sign-in are accepted.
+// covers failed sign-ins. Even if a browser keeps its transaction cookie after a failure, the cookie can trigger at
+// most one code exchange per node. PKCE and the nonce ensure that only codes issued for that sign-in are accepted.
 type usedCodeSet struct {
 	mu       sync.Mutex
 	current  map[string]struct{} // transaction IDs; mu guards this and the following fields

@@ -38,13 +38,13 @@ type tokenExpectations struct {
 	acrValues               []string  // acceptable acr values; if empty, any value is accepted
 }
 
-// verifyToken fully validates an ID token (Core §3.1.3.7). The go-oidc library checks the signature, issuer and
-// audience. This function repeats those checks and performs all the others. That way, each refusal has a precise
-// reason, and a change in the library cannot weaken validation. Timestamps are checked only here, with an allowance for
-// the identity provider's clock skew.
+// verifyToken fully validates an ID token (OpenID Connect Core §3.1.3.7). The go-oidc library checks the signature,
+// issuer and audience. This function repeats those checks and performs all the others. That way, each refusal has a
+// precise reason, and a change in the library cannot weaken validation. Timestamps are checked only here, with an
+// allowance for the identity provider's clock skew.
 //
-// The pinned algorithm is checked afterward, by checkPinnedAlgorithm. The token must pass all other checks first,
-// because only a valid token proves that the identity provider offers a different algorithm.
+// The caller checks the pinned algorithm afterward, with checkPinnedAlgorithm. That check comes last because only a
+// valid token proves that the identity provider uses a different algorithm.
 func (s *Service) verifyToken(
 	ctx context.Context, p *provider.Provider, raw string, want tokenExpectations,
 ) (claims claimSet, alg string, refusal *Refusal) {
@@ -184,9 +184,9 @@ func isIssuedBy(claims claimSet, issuer string) bool {
 
 const googleIssuer = "https://accounts.google.com"
 
-// isIssuedTo reports whether a token was issued to the given client. If the token has additional audiences, its azp claim
-// must name the client (Core §3.1.3.7, steps 3 to 5). This rejects tokens that another client requested, because their
-// azp claim is missing or names that other client.
+// isIssuedTo reports whether a token was issued to the given client. If the token has additional audiences, its azp
+// claim must name the client (Core §3.1.3.7, steps 3 to 5). This rule rejects tokens that were requested by another
+// client, in which azp is missing or names the other client.
 func isIssuedTo(claims claimSet, client string) bool {
 	audience := claims.audience()
 	party, _ := claims.stringClaim("azp")
@@ -202,8 +202,8 @@ func validateAuthentication(claims claimSet, now time.Time, want tokenExpectatio
 	if claims.has("auth_time") && (!ok || authTime > now.Unix()+max(drift, 0)+slack) {
 		return ReasonTokenAuthTime
 	}
-	// Measure max_age from the start of the sign-in, which is the earliest time at which the identity provider could
-	// have checked it.
+	// Measure max_age from the start of the sign-in, because the identity provider could have checked the
+	// authentication age at any time since then.
 	if want.maxAge > 0 && (!ok || authTime < want.started.Unix()+drift-want.maxAge-slack) {
 		return ReasonTokenAuthTime
 	}
@@ -261,7 +261,7 @@ func hasValidTimestamps(claims claimSet, now, started time.Time) bool {
 }
 
 // hashMatches reports whether the at_hash or c_hash claim matches the given value. The claim must equal the left half
-// of the value's hash (Core §3.1.3.6). It returns true if the claim is absent.
+// of the value's hash (Core §3.1.3.6). An absent claim counts as a match.
 func hashMatches(claims claimSet, name, alg, value string) bool {
 	if !claims.has(name) {
 		return true

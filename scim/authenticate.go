@@ -11,7 +11,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Caller describes the sender of a request that has not been authenticated yet.
+// Caller describes the sender of a request before authentication.
 type Caller struct {
 	Authorization string // Authorization header (RFC 6750 §2.1)
 	RequestID     string // identifies the request in logs and response headers
@@ -39,12 +39,12 @@ type Actor struct {
 // from the token itself.
 //
 // Even with a valid token, authentication fails if the organization cannot use SCIM. The status is then 404 if SCIM is
-// not active, 403 if the plan does not include SCIM, or 503 while SCIM is paused. The error has KindUnavailable if this
-// node cannot serve requests.
+// not active, 403 if the organization's plan does not include SCIM, or 503 while SCIM is paused. The error has
+// KindUnavailable if this node cannot serve requests.
 //
-// Tokens are looked up in the node's local view. If a well-formed token is not accepted there, Authenticate checks a
-// confirmed view before rejecting it. This matters because another node may have just created the token, and some
-// identity providers stop provisioning after a rejection.
+// Tokens are looked up in the node's local view. If that view does not accept a well-formed token, Authenticate also
+// checks a confirmed view, because another node may have just created the token. Some identity providers stop
+// provisioning after a rejection.
 func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID, c Caller) (Actor, error) {
 	bearer, ok := parseBearer(c.Authorization)
 	if !ok {
@@ -64,15 +64,16 @@ func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID,
 	}
 	e.Recorder.RecordTokenUse(org, actor.Token, e.now(), c.IP)
 	if actor.firstUse {
-		// record the first use now, because an administrator is waiting to see that the token works
+		// Record the token's first use immediately, because an administrator is waiting to see that the token works.
 		e.Recorder.FlushNewTokenUses()
 	}
 	actor.RequestID, actor.Client = c.RequestID, userAgentProduct(c.UserAgent)
 	return actor, nil
 }
 
-// parseBearer extracts the token from an Authorization header. It tolerates common mistakes by administrators: quotes,
-// angle brackets, and a repeated "Bearer" prefix, as when the identity provider already adds one.
+// parseBearer extracts the token from an Authorization header. It tolerates common configuration mistakes: quotes or
+// angle brackets around the token, and a repeated "Bearer" prefix. The prefix is repeated if both the administrator and
+// the identity provider add it.
 func parseBearer(header string) (token string, ok bool) {
 	fields := strings.Fields(header)
 	for len(fields) > 0 && strings.EqualFold(strings.TrimSuffix(fields[0], ":"), "Bearer") {

@@ -92,8 +92,8 @@ func TestAuthenticate(t *testing.T) {
 	}
 }
 
-// TestAuthenticate_explainsWhySCIMIsUnavailable checks that a caller with a valid token learns why SCIM is unavailable
-// for its organization, and that other callers do not.
+// TestAuthenticate_explainsWhySCIMIsUnavailable checks that only a caller with a valid token learns why SCIM is
+// unavailable for the organization.
 func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 	env := newTestEnv(t)
 	env.ledger.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{
@@ -133,8 +133,8 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 	}
 }
 
-// Authenticate records when and from which IP address a token was used, but only if it accepts the token. It takes the
-// client name from the User-Agent header.
+// Authenticate records the time and IP address of each successful use of a token. It takes the client name from the
+// User-Agent header.
 func TestAuthenticate_recordsTokenUse(t *testing.T) {
 	env := newTestEnv(t)
 	env.Recorder = synclog.NewRecorder(env.ledger, env.Now, nil)

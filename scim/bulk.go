@@ -58,9 +58,9 @@ type bulkJob struct {
 }
 
 // Bulk handles POST /Bulk (RFC 7644 §3.7). Each operation is atomic, but the request as a whole is not. Operations take
-// effect in request order, except that a forward reference delays an operation until its target exists. Groups that
-// refer to each other in a cycle are first created without the members that cause the cycle. Those members are added as
-// soon as they exist.
+// effect in request order, except that a forward reference delays an operation until its target exists. If groups refer
+// to each other in a cycle, a group is first created without the members that cause the cycle. Those members are added
+// as soon as they exist.
 func (e *Engine) Bulk(ctx context.Context, a Actor, body []byte) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPost, opBulk, kinds)
 	defer r.finish(&resp, &err)
@@ -137,7 +137,7 @@ func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 	return operation, nil
 }
 
-// getField returns the member of a JSON object with the given name, ignoring case, or nil if there is none.
+// getField returns the named field of a JSON object, or nil if there is none. The name is case-insensitive.
 func getField(o schema.Object, name string) any {
 	for key, v := range o {
 		if strings.EqualFold(key, name) {
@@ -148,8 +148,8 @@ func getField(o schema.Object, name string) any {
 }
 
 // run executes the operations in rounds. An operation is postponed if it refers to a resource that has not been created
-// yet. If a round makes no progress, the references form a cycle. To break it, run creates a group without the members
-// that do not exist yet.
+// yet. If a round makes no progress, the references form a cycle, which is broken by creating a group without its
+// pending members.
 func (j *bulkJob) run(ctx context.Context) {
 	for {
 		progress := false
@@ -226,7 +226,8 @@ func (j *bulkJob) breakCycle(ctx context.Context) bool {
 	pending := j.pendingDependencies(first)
 	data, isObject := first.data.(schema.Object)
 	if !isObject || first.method != "POST" || !isGroupsPath(first.path) {
-		// the operation cannot be split, so it fails with an unresolved reference
+		// Only a POST to /Groups can defer its references. Any other operation fails because its reference is
+		// unresolved.
 		j.runBatch(ctx, []*bulkStep{j.newStep(ctx, first)})
 		return true
 	}

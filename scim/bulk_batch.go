@@ -15,9 +15,9 @@ import (
 // Concurrent operations can share Raft log entries. The limit leaves capacity for other writes.
 const maxConcurrentSteps = 128
 
-// prepareNextBatch returns the next steps that can run concurrently, beginning at the given index. Operations can run
-// concurrently if their order does not affect the result. This requires that they use the same method, have no bulkId
-// references, and share no IDs, names or email addresses (see bulkStep.claims).
+// prepareNextBatch returns the next steps that can run concurrently, beginning at the given index. Steps can run concurrently
+// only if their order does not affect the result. They must use the same method, have no bulkId references, and share
+// no IDs, names or email addresses (see bulkStep.claims).
 func (j *bulkJob) prepareNextBatch(ctx context.Context, start int) []*bulkStep {
 	first := j.newStep(ctx, j.operations[start])
 	steps, claimed := []*bulkStep{first}, make(map[string]bool)
@@ -55,8 +55,8 @@ func (j *bulkJob) maxBatchSize() int {
 	return maxConcurrentSteps
 }
 
-// tryReserveIdentifiers adds the IDs, names and email addresses that the step affects to the given set. If any of them
-// is already in the set, tryReserveIdentifiers adds nothing and returns false.
+// tryReserveIdentifiers adds the step's IDs, names and email addresses to the given set. If any of them is already in
+// the set, it adds nothing and returns false.
 func (s *bulkStep) tryReserveIdentifiers(claimed map[string]bool) bool {
 	if slices.ContainsFunc(s.claims, func(text string) bool { return claimed[text] }) {
 		return false

@@ -113,8 +113,8 @@ func (env *testEnv) createInitialUsers(t *testing.T) map[string]string {
 // bulkOperationBuilder returns the JSON of a bulk operation, given the IDs of the existing users and the operation's index.
 type bulkOperationBuilder func(ids map[string]string, number int) string
 
-// randomOperations returns random operations, in which consecutive operations often use the same HTTP method. They
-// affect a small set of users whose names, external IDs and email addresses often collide.
+// randomOperations returns a list of random operations. Consecutive operations tend to use the same HTTP method. The
+// operations affect a small set of users whose names, external IDs and email addresses often collide.
 func randomOperations(rng *rand.Rand) []bulkOperationBuilder {
 	var operations []bulkOperationBuilder
 	for len(operations) < 40 {
@@ -168,7 +168,7 @@ func (env *testEnv) describeUsers() (list []string) {
 	return list
 }
 
-// A panic in an operation is passed to the request's goroutine, so the panic ends the request without crashing the
+// A panic in a bulk operation is propagated to the request's goroutine, so it ends the request without crashing the
 // node.
 func TestBulk_propagatesPanicToCaller(t *testing.T) {
 	env := newTestEnv(t)

@@ -83,7 +83,7 @@ func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) e
 		s.claims = append([]string{user.UserNameKey, user.ExternalID}, user.Emails...)
 		return err
 	case "PUT":
-		s.exclusive = true // a PUT may need a name that an earlier operation makes available
+		s.exclusive = true // a PUT may reuse a name that an earlier operation frees
 		s.run = func(ctx context.Context) (Response, error) { return s.replace(ctx, id, &Query{}, c) }
 	case "PATCH":
 		s.exclusive = s.exclusive || containsName(s.operation.data, "userName")
@@ -125,8 +125,8 @@ func (j *bulkJob) resolveBulkIDs(v any) (any, error) {
 	return v, nil
 }
 
-// resolveString replaces the bulkId references in text, which may be a path. A reference that cannot be resolved is a
-// conflict (RFC 7644 §3.7.1).
+// resolveString replaces the bulkId references in a string or path with resource IDs. It returns a conflict error if a
+// reference cannot be resolved (RFC 7644 §3.7.1).
 func (j *bulkJob) resolveString(text string) (string, error) {
 	if !strings.Contains(text, bulkPrefix) {
 		return text, nil

@@ -42,13 +42,13 @@ func (e *Engine) encodeCursor(c cursor, aad []byte) string {
 	return e.Cursors.SealText(plain, aad)
 }
 
-// decodeCursor decrypts a cursor that encodeCursor returned for the same token and query. Its errors are those defined
+// decodeCursor decrypts a cursor that encodeCursor returned for the same token and query. It returns the errors defined
 // in RFC 9865 §2.1. A cursor from another client causes the same error as a malformed cursor.
 func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error) {
 	invalid := badRequest(schema.InvalidCursor, "the cursor is not valid for this query; start again from the first page")
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || base64.RawURLEncoding.EncodeToString(sealed) != text {
-		// re-encode to catch line breaks and trailing bits, which the decoder ignores
+		// The decoder ignores line breaks and trailing bits, so the check above re-encodes the cursor to detect them.
 		return cursor{}, invalid
 	}
 	plain, err := e.Cursors.Open(nil, sealed, aad)

@@ -26,7 +26,7 @@ func (r *request) findStillActiveUser() (*directory.User, bool) {
 }
 
 // isDeactivation reports whether the body of a PUT or PATCH sets the active attribute to false. It inspects the raw
-// JSON, because an invalid body cannot be compiled. It recognizes the syntax of all known SCIM clients.
+// JSON, so that it also works on a body that failed validation. It recognizes the syntax of all known SCIM clients.
 func isDeactivation(v any) bool {
 	switch v := v.(type) {
 	case []any:

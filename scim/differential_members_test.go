@@ -84,7 +84,7 @@ func (m membershipModel) groupsOf(member string) (direct, indirect map[string]bo
 	return direct, indirect
 }
 
-// applyRandomChange applies one random change to both the model and the engine, and returns its description.
+// applyRandomChange applies one random change to both the model and the engine. It returns a description of the change.
 func (env *randomEnv) applyRandomChange(t testing.TB, model membershipModel, users map[string]bool) string {
 	t.Helper()
 	groups := slices.Sorted(maps.Keys(model))

@@ -201,8 +201,7 @@ func (env *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) stri
 	return env.randomComparison(t, kind)
 }
 
-// TestList_matchesFullScan checks that filtering and sorting with indexes gives the same results as examining every
-// resource.
+// TestList_matchesFullScan checks that indexed filtering and sorting give the same results as a full scan.
 func TestList_matchesFullScan(t *testing.T) {
 	for seed := range uint64(8) {
 		checkAgainstFullScan(t, seed)
@@ -441,7 +440,7 @@ func TestList_substringSearchMatchesFullScan(t *testing.T) {
 	}
 }
 
-// TestList_substringSearchHandlesWhitespace checks that filters containing whitespace work, even though the ledger's
+// TestList_substringSearchHandlesWhitespace checks that filters match whitespace correctly, even though the ledger's
 // search index trims names and replaces newlines with spaces.
 func TestList_substringSearchHandlesWhitespace(t *testing.T) {
 	env := newRandomEnv(t, 1, 100, 0)

@@ -159,7 +159,7 @@ func requestFromSyncRow(row *directory.SyncRow) (api.ScimTrial, error) {
 	case directory.SyncGet:
 		query := queryStringFromLog(row.Operations)
 		t.Path, t.Body = t.Path+"?"+query, nil
-		complete = query != "" || row.ID != "" // only the filter, sort order and cursor of a query are logged
+		complete = query != "" || row.ID != "" // for a query, the sync log stores only the filter, sort order and cursor
 	case directory.SyncDelete:
 		t.Body, complete = nil, true
 	case directory.SyncPatch:
@@ -268,8 +268,8 @@ func lookupName(o *state.Organization, kind Kind, id directory.ResourceID) strin
 	return ""
 }
 
-// filterByMembership filters ids by membership in the group. It keeps the members if isMember is true, and the
-// non-members otherwise.
+// filterByMembership returns the given IDs that are members of the group. If isMember is false, it returns the
+// non-members instead.
 func filterByMembership(o *state.Organization, group directory.ResourceID, ids []directory.ResourceID, isMember bool) []string {
 	g, ok := o.Group(group)
 	if !ok {

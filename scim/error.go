@@ -41,7 +41,7 @@ const (
 type Error struct {
 	Status     int
 	ScimType   string // keyword from RFC 7644 Table 9; may be empty
-	Detail     string // must be self-explanatory, because the identity provider's administrator sees nothing else
+	Detail     string // must be self-explanatory, because it is all that the identity provider's administrator sees
 	RetryAfter int    // in seconds; 0 omits the header
 	Challenge  string // value of the WWW-Authenticate header; may be empty
 }
@@ -130,7 +130,8 @@ func fromLedgerError(ledgerErr *directory.Error) *Error {
 	return scimErr
 }
 
-// ceilSeconds rounds d up to whole seconds. The result is at least 1, because clients accept only positive integers.
+// ceilSeconds rounds d up to whole seconds. The result is at least 1, because clients accept only a positive
+// Retry-After value.
 func ceilSeconds(d time.Duration) int { return max(1, int(math.Ceil(d.Seconds()))) }
 
 // notFoundError returns the 404 error for a resource that does not exist or is not visible to the actor.

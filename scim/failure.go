@@ -138,8 +138,8 @@ func (t *resourceTypes) redact(v any) any {
 	return v
 }
 
-// RecordRejection records in the sync log that the HTTP layer rejected a request before calling the engine. It returns
-// err unchanged. The path is relative to the base URL, such as /Users/1.
+// RecordRejection adds a sync log entry for a request that the HTTP layer rejected without calling the engine. It
+// returns err unchanged. The path is relative to the base URL, such as /Users/1.
 func (e *Engine) RecordRejection(a Actor, method, path string, err error) error {
 	m, ok := directory.ParseSyncMethod(method)
 	if !ok {

@@ -13,9 +13,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxMembersInResponse is the largest number of members for which a PATCH returns the group. For larger groups, the
-// response is a 204, which RFC 7644 §3.5.2 allows. Clients time out on large responses, and they already know what they
-// sent.
+// maxMembersInResponse is the size of the largest group that a PATCH returns in its response. For larger groups, the
+// response is a 204, as RFC 7644 §3.5.2 allows. Clients time out on large responses, and they already know which
+// changes they made.
 const maxMembersInResponse = 200
 
 // maxUnknownListed is the maximum number of unknown members that an error message lists.
@@ -35,9 +35,9 @@ func (t *resourceTypes) toGroupFields(o schema.Object) (command.GroupFields, err
 	}, nil
 }
 
-// findMembers looks up the members that a client sent, and returns them in creation order. For some SCIM clients, it
-// skips unknown members, so that one outdated ID does not block the other changes. It does so only if the request has
-// at least one valid member. Set hasOtherMembers if a valid member appears elsewhere in the request.
+// findMembers looks up the members that a client sent, and returns them in creation order. Unknown members are normally
+// an error. For some SCIM clients, they are skipped if the request has at least one valid member, so that one outdated
+// ID does not block the other changes. Set hasOtherMembers if a valid member appears elsewhere in the request.
 func (r *request) findMembers(o *state.Organization, members []schema.Member, hasOtherMembers bool) ([]record, error) {
 	found := make([]record, 0, len(members))
 	var unknown []string // holds at most maxUnknownListed+1 IDs

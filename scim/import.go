@@ -57,9 +57,9 @@ func (e *Engine) parseImportedResource(
 	return t, parsed, leftOut, nil
 }
 
-// FindOrganizationByLegacyPath finds the organization for a request that was sent to the base path of its previous SCIM
-// service. The token identifies the organization, so several organizations can share one path. This method does not
-// authenticate the request.
+// FindOrganizationByLegacyPath returns the organization for a request to a legacy path, which is the base path of the
+// SCIM service that the organization used before. The token identifies the organization, so several organizations can
+// share one path. This method does not authenticate the request.
 func (e *Engine) FindOrganizationByLegacyPath(
 	ctx context.Context, path, authorization string,
 ) (directory.OrganizationID, bool) {

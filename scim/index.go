@@ -8,8 +8,8 @@ import (
 	"domicile/scim/filter"
 )
 
-// index finds the resources that match a comparison of the form "path op value", without a scan. It returns no false
-// positives.
+// An index looks up the resources that match a comparison of the form "path op value" without scanning all resources.
+// It returns no false positives.
 type index struct {
 	path   string // in canonical form, as in filter.Compare
 	op     filter.Op

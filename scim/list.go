@@ -93,7 +93,8 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 // bothKinds lists the resource types of a query on the server root, in response order.
 var bothKinds = [kinds]Kind{Users, Groups}
 
-// concreteKinds returns k alone if it is a specific resource type. Otherwise it returns both Users and Groups.
+// concreteKinds returns a slice that contains only k if k is a specific resource type. Otherwise it returns both Users
+// and Groups.
 func (k Kind) concreteKinds() []Kind {
 	if k == kinds {
 		return bothKinds[:]

@@ -125,8 +125,8 @@ func (m *matcher) loadAttributes(attrs *neededAttributes, r *record) (schema.Obj
 	return m.partial, err
 }
 
-// mayBeOnPage reports whether the match that was just found could be on the requested page. In an unsorted list,
-// matches are found in response order, so the other pages can be skipped.
+// mayBeOnPage reports whether the latest match could be on the requested page. In an unsorted list, matches are found
+// in response order, so those that belong to other pages can be discarded.
 func (m *matcher) mayBeOnPage(r *record) bool {
 	switch {
 	case m.q.sortText != "":

@@ -9,8 +9,8 @@ import (
 	"domicile/scim"
 )
 
-// The identity provider cannot see, change or take over a user that it did not provision. The provider learns only that
-// the name is taken.
+// The identity provider cannot see, change or take over a user that it did not provision. It learns only that the name
+// is taken.
 func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 	for _, source := range []directory.Source{directory.SourceInvited, directory.SourceRoot} {
 		env := newTestEnv(t)
@@ -92,8 +92,8 @@ func TestOwnership_provisioningReplacesPendingInvitation(t *testing.T) {
 	requireSCIMError(t, err, 409, "uniqueness")
 }
 
-// TestOwnership_hidesDeletedUsers checks that a deleted user is hidden from the identity provider and that the name can
-// be reused, under either delete policy.
+// TestOwnership_hidesDeletedUsers checks that, under either deletion policy, a deleted user is hidden from the identity
+// provider and the user's name can be reused.
 func TestOwnership_hidesDeletedUsers(t *testing.T) {
 	for _, policy := range []directory.DeletePolicy{directory.PolicyDelete, directory.PolicyDeactivate} {
 		env := newTestEnv(t)

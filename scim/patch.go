@@ -21,7 +21,7 @@ func (e *Engine) Patch(
 	return r.patch(ctx, id, &q, c)
 }
 
-// responseOptions describes which response the client wants for a PATCH.
+// responseOptions holds the client's preferences for a PATCH response.
 type responseOptions struct {
 	selection
 	minimal bool // respond with 204 and no body
@@ -153,8 +153,7 @@ func (r *request) patchMembers(v *view, current record, m patch.MembersChange, u
 	return nil
 }
 
-// findMatchingMembers returns the group's members that match a filter. It excludes members that are being added by the same
-// request.
+// findMatchingMembers returns the group members that match a filter, except those that the same request adds.
 func (v *view) findMatchingMembers(current record, n filter.Node, add []record) []record {
 	added := make(map[directory.Number]bool, len(add))
 	for _, member := range add {
@@ -170,8 +169,8 @@ func (v *view) findMatchingMembers(current record, n filter.Node, add []record) 
 }
 
 // groupPatchResponse returns the response to a group PATCH. By default, a small group is returned in the body, and a
-// large group results in a 204. To list the members, groupPatchResponse waits for a view that includes the write. It
-// skips the wait if it already knows that the response will be a 204.
+// large group results in a 204. Listing the members requires waiting for a view that includes the write. The wait is
+// skipped if the response is already known to be a 204.
 func (r *request) groupPatchResponse(
 	ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions,
 ) (Response, error) {

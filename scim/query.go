@@ -98,8 +98,8 @@ func (q *Query) setParameter(name, value string) error {
 	return err
 }
 
-// maxNumber is the upper limit for pagination parameters. Larger values are clamped. The limit exceeds the size of any
-// directory, but is small enough to rule out overflow.
+// maxNumber is the upper limit for pagination parameters. Larger values are clamped. The limit exceeds the number of
+// resources in any organization, but is small enough to rule out overflow.
 const maxNumber = 1 << 30
 
 func parseInteger(name, text string) (int, error) {

@@ -24,8 +24,8 @@ type record struct {
 	group      *directory.Group
 	// decoded holds the parsed document, if the request has already parsed it. It must not be modified.
 	decoded schema.Object
-	// links holds the members of a group that was just written. They cannot be read from the view, which does not
-	// include that write yet.
+	// The links field holds the members of a group that was just written. The members cannot be read from the view,
+	// because the view does not include that write yet.
 	links []record
 }
 
@@ -65,8 +65,7 @@ func (r record) withWriteApplied(attributes string, result command.Result) recor
 	return r
 }
 
-// isNew reports whether the record was just created. The ledger has not numbered a new record yet, and it is not a
-// member of any group.
+// isNew reports whether the record was just created. A new record has no ledger number yet and belongs to no groups.
 func (r record) isNew() bool { return r.number == 0 }
 
 // isVisible reports whether the identity provider can see the record. An identity provider sees only the resources that
@@ -99,8 +98,8 @@ func (r record) externalID() string {
 	return r.user.ExternalID
 }
 
-// findRecord returns the visible record with the given ID. An imported record can also be found by its ID in the
-// service that it was imported from.
+// findRecord returns the visible record with the given ID. An imported record can also be found by the ID that it had
+// before the import.
 func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
 	if localID, ok := o.ResolveSCIMID(kind == Groups, id); ok {
 		id = string(localID)

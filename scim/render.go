@@ -39,8 +39,8 @@ type selection struct {
 // selectAll returns the selection that includes all attributes.
 func selectAll() selection { return selection{spliced: true, members: true} }
 
-// compileSelection compiles the "attributes" and "excludedAttributes" parameters. If only the members are excluded, as
-// in every Entra ID lookup, resources can be rendered without decoding.
+// compileSelection compiles the "attributes" and "excludedAttributes" parameters. If only the members are excluded,
+// resources can be rendered without decoding. Entra ID excludes the members in every lookup.
 func (t *resourceTypes) compileSelection(q *Query) selection {
 	if t.returnsAll && !q.hasProjection() {
 		return selectAll()
@@ -181,8 +181,8 @@ func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) [
 	return out
 }
 
-// appendLocation appends the absolute URL of a resource. Only imported IDs are escaped, because the base URL comes from
-// the operator and our own IDs are URL-safe.
+// appendLocation appends the absolute URL of a resource. Only imported IDs need escaping: generated IDs are URL-safe,
+// and the base URL is trusted configuration.
 func (v *view) appendLocation(out []byte, r *record, id string) []byte {
 	if id != string(r.id) {
 		id = url.PathEscape(id)

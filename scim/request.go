@@ -17,7 +17,7 @@ type request struct {
 	*Engine
 	Actor
 	dialect   schema.Dialect
-	kind      Kind   // the resource type, or the special value kinds if the request has no specific type
+	kind      Kind   // the resource type, or the sentinel value "kinds" if the request has no specific type
 	operation string // metric label
 	quirks    schema.Quirks
 	note      directory.SyncNote // sync log data that is attached to the write command
@@ -44,8 +44,8 @@ func (r *request) finish(resp *Response, err *error) {
 	r.recordOutcome(resp, *err)
 }
 
-// recordOutcome adds a sync log entry if the request failed, or if it changed nothing and some of its input was
-// ignored. Successful writes are logged by their ledger command instead.
+// recordOutcome adds a sync log entry for a failed request, or for a no-op write whose input was partly ignored. Other
+// writes are logged by their ledger command.
 func (r *request) recordOutcome(resp *Response, err error) {
 	r.addQuirksToSyncNote()
 	switch {
@@ -56,9 +56,9 @@ func (r *request) recordOutcome(resp *Response, err error) {
 	}
 }
 
-// hasIgnoredInput reports whether the request ignored any input that might have changed the resource. In a PATCH, a
-// list element without a value counts as such input, because a PATCH contains only intended changes. In a PUT, such
-// elements are common and do not count.
+// hasIgnoredInput reports whether the request ignored any input that might have changed the resource. A list element
+// without a value counts as ignored input in a PATCH, which contains only intended changes. It does not count in a PUT,
+// where such elements are common.
 func (r *request) hasIgnoredInput() bool {
 	return len(r.note.Ignored) > 0 ||
 		r.note.Method == directory.SyncPatch && slices.Contains(r.note.Quirks, schema.LabelsOnly.Name())

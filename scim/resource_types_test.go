@@ -183,7 +183,7 @@ func TestCustomAttributes_behaveLikeStandardOnes(t *testing.T) {
 	requireSCIMError(t, err, 400, "invalidFilter")
 }
 
-// The discovery endpoints show an organization's schemas only to callers that have a token for that organization.
+// The discovery endpoints show an organization's schemas only to callers that have a SCIM token for that organization.
 func TestCustomSchemas_requireTokenForDiscovery(t *testing.T) {
 	env := newTestEnv(t)
 	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)

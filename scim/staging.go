@@ -15,9 +15,9 @@ import (
 // needsStaging reports whether a change that affects this many members is too large for one command.
 func needsStaging(members int) bool { return members > directory.MaxStagedIDs }
 
-// proposeWithMembers changes members atomically, using the given function to propose the command. A large change is
-// first staged in the ledger in several parts. The command then refers to the staged change instead of listing the
-// members. If the staged change expires before the command is applied, staging is retried once.
+// proposeWithMembers changes a group's members atomically. It calls the given function to propose the command. A large
+// change is first staged in the ledger in several parts. The command then refers to the staged change instead of
+// listing the members. If the staged change expires before the command is applied, staging is retried once.
 func (r *request) proposeWithMembers(ctx context.Context, add, remove []directory.ResourceID,
 	propose func(add, remove []directory.ResourceID, staged directory.ChangeID) (command.Result, error)) (command.Result, error) {
 	if !needsStaging(len(add) + len(remove)) {

@@ -106,7 +106,8 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	}
 }
 
-// If the ledger drops a staged change, the change is staged again. If that keeps happening, no group is created.
+// If a staged change expires before it is applied, the engine stages it again. If the change keeps expiring, no group
+// is created.
 func TestStaging_retriesExpiredChange(t *testing.T) {
 	env := newTestEnv(t)
 	users := env.seedUsers(t, largeChange)
@@ -167,8 +168,8 @@ func TestStaging_failsOnNameConflictOrFullQueue(t *testing.T) {
 	env.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":`+memberValuesJSON(users[:directory.MaxStagedIDs])+`}`)
 }
 
-// BenchmarkLargeGroup creates, patches, replaces and deletes a group, using one request for each step. The group has
-// the largest size that identity providers support.
+// BenchmarkLargeGroup creates, patches, replaces and deletes a group, using one request for each step. The group has as
+// many members as identity providers support.
 func BenchmarkLargeGroup(b *testing.B) {
 	const size = 100_000
 	env := newTestEnv(b)

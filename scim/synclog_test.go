@@ -291,7 +291,7 @@ func TestDryRun(t *testing.T) {
 		for _, f := range got.Effects {
 			added := fmt.Sprint(f.Added)
 			if name == "bulk" && len(f.Added) == 1 {
-				added = "[*]" // the ID is random
+				added = "[*]" // mask the random ID
 			}
 			effects = append(effects,
 				fmt.Sprintf("%s %s/%s %t %v %s %v", f.Method, f.Resource, f.Name, f.Changed, f.Attributes, added, f.Removed))

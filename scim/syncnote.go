@@ -29,8 +29,8 @@ func findChangedAttributes(rt *schema.ResourceType, current record, next schema.
 	return names, nil
 }
 
-// diffKeys returns the sorted keys whose values differ between two objects, with the given prefix added to each. It
-// skips keys that the include function rejects.
+// diffKeys returns the keys whose values differ between two objects, sorted and with the given prefix. It considers
+// only the keys for which the callback returns true.
 func diffKeys(prefix string, a, b schema.Object, include func(name string) bool) []string {
 	var names []string
 	for name, v := range a {

@@ -30,8 +30,8 @@ func (t *resourceTypes) toUserFields(o schema.Object) (command.UserFields, error
 	}, nil
 }
 
-// displayName returns the first of these values that is not empty: displayName, name.formatted, the given and family
-// names combined, or userName.
+// displayName returns the first non-empty value among displayName, name.formatted, the combined given and family names,
+// and userName.
 func displayName(o schema.Object) string {
 	full := strings.TrimSpace(schema.GetString(o, "name.givenName") + " " + schema.GetString(o, "name.familyName"))
 	for _, name := range []string{schema.GetString(o, "displayName"), schema.GetString(o, "name.formatted"), full} {
@@ -135,9 +135,10 @@ func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 	})
 }
 
-// resolveCreateConflict handles a new user that conflicts with an existing user. If the existing user was imported, the
-// identity provider takes over that user. An inactive user with the same externalId is assumed to be the same person,
-// and is reactivated if the client's dialect allows it. In all other cases, the conflict error is returned.
+// resolveCreateConflict handles a request to create a user that conflicts with an existing user. If the existing user
+// was imported, the identity provider adopts it. If the existing user is inactive and has the same externalId, it is
+// assumed to be the same person and is reactivated, provided that the client's dialect allows this. In all other cases,
+// the conflict error is returned.
 func (r *request) resolveCreateConflict(
 	ctx context.Context, fields command.UserFields, q *Query, conflictErr error,
 ) (Response, error) {

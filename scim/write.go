@@ -15,7 +15,7 @@ import (
 // maxTries is the maximum number of attempts for a write that conflicts with concurrent writes.
 const maxTries = 5
 
-// writerLocks ensures that this node retries only one conflicting write at a time for each resource.
+// writerLocks serializes this node's retries of conflicting writes to the same resource.
 type writerLocks [256]sync.Mutex
 
 // lockFor returns the lock for a resource. FNV-1a is a good enough hash, because we generate the IDs ourselves.
@@ -30,7 +30,7 @@ func (w *writerLocks) lockFor(id string) *sync.Mutex {
 // mutation is a write to an existing resource. It may be attempted several times.
 type mutation struct {
 	// parse validates the body against the organization's schemas before the resource is looked up. It is nil if the
-	// request has no body. A retry calls it again only if the schemas have changed.
+	// request has no body. On a retry, it is called again only if the schemas have changed.
 	parse func(t *resourceTypes) error
 	// try compiles and proposes the write, given a confirmed view of the resource. If it returns a KindStale error, the
 	// write is retried.

@@ -2,9 +2,9 @@
 // of input. The same parsers are used for the API, forms, the command line and input files.
 //
 // A parser normalizes unambiguous input. For example, https://Acme.example/ is accepted as a domain. Other input is
-// rejected with an error that shows the expected format. Fields in package api declare their kind in a tag, such as
-// text=domain. ARCHITECTURE.md explains how to add a kind.
+// rejected with an error that shows the expected format. Fields in package api declare their kind in a struct tag, such
+// as text=domain. CONTRIBUTING.md explains how to add a kind.
 //
-// Parsers see only the input, so other packages check whether, for example, a domain is available or a team exists.
+// Parsers check only the syntax. Other packages check, for example, whether a domain is available or a team exists.
 // Parsers are idempotent and run in linear time. Their errors quote only the beginning of the input.
 package text

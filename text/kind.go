@@ -91,7 +91,7 @@ func splitWords(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return IsInvisible(r) || strings.ContainsRune(",;，；、", r) })
 }
 
-// IsInvisible reports whether r is invisible, that is, any kind of space or a zero-width format character.
+// IsInvisible reports whether r is white space or a zero-width format character.
 func IsInvisible(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
 
 // quotes lists the pairs of quotation marks that keyboards and word processors produce in various locales.

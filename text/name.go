@@ -58,9 +58,9 @@ func ParseFreeText(text string) (string, error) {
 // credentialChars contains the characters that identity providers use in client IDs and secrets.
 const credentialChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/="
 
-// ParseCredential parses a client ID or secret that was copied from an identity provider. If the text between enclosing
-// quotes contains only credentialChars, the quotes must have been added during copying and are removed. Otherwise they
-// are kept, because they may be part of the value.
+// ParseCredential parses a client ID or secret that was copied from an identity provider. It removes enclosing quotes
+// if the text between them consists only of credentialChars. Otherwise it keeps the quotes, because they may be part of
+// the value.
 func ParseCredential(text string) (string, error) {
 	value := strings.TrimFunc(text, IsInvisible)
 	if inner := unquote(value); inner != "" && strings.Trim(inner, credentialChars) == "" {
@@ -105,7 +105,8 @@ func ParsePatterns(text string) ([]string, error) {
 	return all, nil
 }
 
-// suggestPattern guesses which pattern the user meant when they entered a regular expression or a SQL LIKE pattern.
+// suggestPattern converts a regular expression or a SQL LIKE pattern to the wildcard pattern that the user probably
+// meant.
 func suggestPattern(expression string) string {
 	return strings.NewReplacer(".*", "*", "%", "*", "^", "", "$", "", `\`, "").Replace(expression)
 }

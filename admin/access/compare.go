@@ -18,7 +18,7 @@ type Difference struct {
 	People int // total number of users
 	Gain   int // number of users who join a team, gain a role or are promoted
 	Lose   int // number of users who lose a team or role, or are demoted; a user can count in both Gain and Lose
-	Owners int // number of owners after the change, including the root user; 0 if an organization is compared with itself
+	Owners int // number of owners after the change, including the root user; 0 if Compare is given the same pointer twice
 	Teams  []TeamDifference
 	Roles  []RoleDifference
 	Page   []UserDifference // the users whose access changes, limited to CompareOptions.Size
@@ -49,7 +49,7 @@ type UserDifference struct {
 // CompareOptions selects the page of users that Compare returns, and the time at which access is evaluated.
 type CompareOptions struct {
 	Size   int
-	Source directory.Source // with Number, identifies the last user on the previous page
+	Source directory.Source // Source and Number identify the last user on the previous page
 	Number directory.Number
 	Now    directory.Time
 }
@@ -59,8 +59,8 @@ func (opts *CompareOptions) isOnEarlierPage(user *directory.User) bool {
 	return user.Source < opts.Source || user.Source == opts.Source && user.Number <= opts.Number
 }
 
-// Compare derives every user's access before and after a change. The change may also convert, add or remove users.
-// Compare returns totals for each team and role, and one page of the affected users.
+// Compare computes how a change affects every user's access. The change may add or remove users, or change who manages
+// them. The result has totals for each team and role, and one page of the affected users.
 func Compare(before, after *state.Organization, opts CompareOptions) Difference {
 	c := comparison{
 		before: before,

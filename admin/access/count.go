@@ -26,9 +26,9 @@ func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time
 	return len(slices.Compact(numbers))
 }
 
-// memberCountCache caches the sizes of one organization's teams. Every change to an organization produces a new
-// *state.Organization, which resets the cache. An expired grant may therefore still be counted until the ledger deletes
-// it or makes another change.
+// memberCountCache caches the sizes of one organization's teams. The cache is reset whenever the organization changes,
+// because each change produces a new *state.Organization. The passage of time does not reset it, so an expired grant
+// may still be counted until the next change.
 type memberCountCache struct {
 	mu    sync.Mutex
 	org   weak.Pointer[state.Organization] // org and teams are guarded by mu

@@ -11,7 +11,7 @@ import (
 	"domicile/text"
 )
 
-// resolveGroupFilter parses and case-folds the group filter's patterns. The filter determines which groups become
+// resolveGroupFilter parses and case-folds the patterns of the group filter, which determines which groups become
 // teams. Each entry is split on commas, unless the whole entry is already in the filter or matches an existing group.
 func (n *nameResolver) resolveGroupFilter(field string, entries []string) []string {
 	folded := make([]string, 0, len(entries))
@@ -44,9 +44,9 @@ func (n *nameResolver) isKnownPattern(name string) bool {
 	return false
 }
 
-// groupNameKey returns the case-folded key for a group name that a user entered. In some directories, group names have
-// leading or trailing spaces that users cannot see and do not type. If the only match is such a group, the returned key
-// includes the spaces.
+// groupNameKey returns the case-folded key for a group name that a user entered. At some identity providers, group
+// names have leading or trailing spaces, which users cannot see and so do not type. If the only match is such a group,
+// the returned key includes the spaces.
 func groupNameKey(o *state.Organization, name string) string {
 	key := directory.Fold(strings.TrimSpace(name))
 	for group := range findGroupsByName(o, name) {

@@ -44,8 +44,8 @@ func toAPILossCause(step *directory.LossStep) api.LossCause {
 	return api.LossCause{Description: fmt.Sprintf(text, values...), Reason: text, Values: values}
 }
 
-// FindLargestLossStep returns the step of a loss that affected the most users, or nil if no step was recorded. A step is
-// one command that revoked access. Only the first 1,000 steps are considered.
+// FindLargestLossStep returns the loss step that affected the most users, or nil if the loss has no recorded steps. A
+// step is one command that revoked access. Only the first 1,000 steps are considered.
 func FindLargestLossStep(o *state.Organization, l *directory.Loss) (largest *directory.LossStep) {
 	const maxSteps = 1000
 	n := 0
@@ -77,8 +77,8 @@ func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) 
 	}, nil
 }
 
-// isLossVisible reports whether the API should show a loss. A loss is shown while it can still be restored, and while
-// any access restored from it is still active.
+// isLossVisible reports whether the API should show a loss. A loss is shown as long as the lost access can be restored
+// or any restored access is still active.
 func (s *Service) isLossVisible(l *directory.Loss) bool {
 	return l.Restored+l.Regranted > 0 || !l.Expired(s.now())
 }
@@ -148,7 +148,7 @@ func mergeLossSteps(o *state.Organization, loss *directory.Loss) (steps []api.Lo
 	return steps
 }
 
-// affectedUser is a user who is affected by a loss.
+// affectedUser is a user who lost access.
 type affectedUser struct {
 	user    *directory.User
 	deleted bool
@@ -251,7 +251,8 @@ func toAPIAffectedUser(o *state.Organization, loss *directory.Loss, p *affectedU
 	return out
 }
 
-// withLossCause returns the item with the time, actor and reason of the loss step that removed it. The step may be nil.
+// withLossCause returns a copy of item with the time, actor and cause of the given loss step. If step is nil, it
+// returns item unchanged.
 func withLossCause(item api.LostThing, step *directory.LossStep) api.LostThing {
 	if step == nil {
 		return item

@@ -60,7 +60,7 @@ func (s *Service) applyToCopy(call api.Call, c *mappingChange) (*state.Organizat
 	return ledger.FindOrganization(view, call)
 }
 
-// syncWindow is how recent the identity provider's last change must be for a sync to count as still running.
+// syncWindow is how long a sync is considered to be running after the identity provider's last change.
 const syncWindow = directory.Time(60 * 1_000_000)
 
 // maxPreviewTeams limits the number of teams in a preview.

@@ -16,7 +16,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// checkProperty checks a property on random organizations, at several points in each organization's history.
+// checkProperty verifies that a property holds for randomly generated organizations, at several points in each
+// organization's history.
 func checkProperty(t *testing.T, property func(r *randomOrg)) {
 	for seed := range uint64(25) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -179,7 +180,8 @@ func TestDerive_matchesReferenceImplementation(t *testing.T) {
 	})
 }
 
-// For every page size, a preview matches the actual result of applying the settings and converting users.
+// A preview must match the actual result of applying the settings and converting the users, regardless of the page
+// size.
 func TestCompare_matchesAppliedChange(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		o, next := r.organization(), r.randomPutAccess()

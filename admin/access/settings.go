@@ -32,9 +32,8 @@ func (s *Service) ListGroupMappingVersions(
 	}, nil
 }
 
-// PutGroupMappings applies new group mappings. If their effect no longer matches the preview, it returns an
-// *api.StalePreviewError with the kind KindConflict. The error is KindStale if the request specifies an outdated
-// version.
+// PutGroupMappings applies new group mappings. If the result would differ from the preview, the error is an
+// *api.StalePreviewError of kind KindConflict. The error is KindStale if the request specifies an outdated version.
 func (s *Service) PutGroupMappings(ctx context.Context, call api.Call, in api.AccessChange) (out api.Access, err error) {
 	var staleErr error
 	err = ledger.RetryIfStale(func() error {
@@ -216,8 +215,8 @@ func (n *nameResolver) resolveGroup(field, name, givenName string) directory.Res
 	return origin
 }
 
-// lookupGroup finds a group by ID or unique name and returns the ID that mappings use for it; see
-// directory.Group.Origin. That ID is also accepted as input, as is the ID of a deleted group that the current mappings
+// lookupGroup finds a group by ID or unique name and returns its original ID, which is the ID that mappings use; see
+// directory.Group.Origin. The input may also be an original ID, or the ID of a deleted group that the current mappings
 // still use.
 func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 	id := directory.ResourceID(name)

@@ -23,7 +23,7 @@ type scenarioRunner struct {
 	*testing.T
 	*fsmtest.Ledger
 	idCount int                         // number of IDs generated so far
-	teams   map[string]directory.TeamID // maps names to team IDs; the first team to use a name wins
+	teams   map[string]directory.TeamID // maps names to team IDs; if a name is reused, it maps to the first team
 }
 
 // newScenarioRunner creates an organization with the SCIM users Ada, Bob and Cleo, the invited user Dan, and the root

@@ -60,8 +60,8 @@ func teamFromRecord(stored *directory.Team) Team {
 	return Team{ID: stored.ID, TeamFields: stored.TeamFields, Key: stored.NameKey, Stored: stored}
 }
 
-// IterateTeams returns an iterator over the teams, sorted by name and ID. It skips teams whose case-folded name sorts before
-// the given key.
+// IterateTeams returns an iterator over the teams, sorted by name and ID. It starts at the first team whose case-folded
+// name is greater than or equal to key.
 func IterateTeams(o *state.Organization, key string) iter.Seq[Team] {
 	return func(yield func(Team) bool) {
 		var same []Team // consecutive teams with the same name

@@ -133,10 +133,10 @@ func (s *Service) RemoveRole(ctx context.Context, call api.Call, _ api.None) (ap
 	return api.None{}, err
 }
 
-// CheckNotLastOwner returns an error if the departing user is the organization's last owner and the organization has no
-// root email address. The operator is exempt, because the operator can appoint another owner.
+// CheckNotLastOwner returns an error if the given user is the organization's last owner and the organization has no
+// root email address. The check is skipped for the operator, who can appoint another owner.
 //
-// The check is also skipped for callers who may not change owners. The ledger rejects their requests anyway.
+// It is also skipped for callers who may not change owners, because the ledger rejects their requests anyway.
 func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leaving directory.ResourceID) error {
 	owners, now := Filter{Role: directory.RoleOwner}, s.now()
 	user, ok := o.User(leaving)

@@ -54,8 +54,8 @@ func (c *FakeCluster) SetDivergence(name string, divergence directory.Divergence
 	c.members[slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Node == name })].Divergence = divergence
 }
 
-// KeepDataOf implements admin.Operator. It marks the given node as no longer diverged, and all other diverged nodes as
-// excluded.
+// KeepDataOf implements admin.Operator. It clears the given node's divergence state and marks all other diverged nodes
+// as excluded.
 func (c *FakeCluster) KeepDataOf(_ context.Context, id, _ string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -163,7 +163,7 @@ var Steps = map[string]StepFunc{
 	"enable": newStepFunc(api.Do.EnableConnectionRequest),
 }
 
-// NewDeps returns the dependencies of the harness's service, without a DNS resolver.
+// NewDeps returns the admin service dependencies that the harness uses. The DNS resolver is left unset.
 func NewDeps(t testing.TB, h *Harness) admin.Deps {
 	return admin.Deps{
 		Proposer: h.Ledger, Viewer: h.Ledger, Operator: h.Cluster, Keyring: h.Keyring, Identity: admintest.Identity,

@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// VerifyContinuity returns an error if the log has been rewritten since an earlier export. It uses the time of the
-// newer export to determine which rows may have expired.
+// VerifyContinuity returns an error if the log has been rewritten since an earlier export. The given time is when the
+// newer export was made. It determines which rows may have expired.
 func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 	if log.Organization != earlier.Organization {
 		return errors.New("the earlier export belongs to a different audit log")

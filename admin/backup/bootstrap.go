@@ -33,8 +33,8 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		if backups := list.backupsWithoutKeepFile(); len(backups) > 0 {
 			candidate.Store(&EarlierRegionError{g.Store.Location.String(), backups[0]})
 		}
-		// First check which cluster owns the location. If it is another cluster, reading all of its backup headers
-		// could exceed the timeout.
+		// First check which cluster owns the location, because reading all of another cluster's backup headers could
+		// exceed the timeout.
 		if m, err := readOwner(ctx, g.Store.Location); err == nil &&
 			m != (locationOwner{g.Store.Identity.Region, g.Store.Identity.Cluster}) {
 			candidate.Store(nil)

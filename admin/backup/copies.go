@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// copyExtension is the file extension of the copy that is saved just before an organization is deleted. A copy has the
-// same format as a backup, but contains only that organization. The separate extension keeps the scheduler, the safety
-// checks and earlier releases from mistaking a copy for a backup of the region.
+// copyExtension is the file extension for copies of deleted organizations. A copy is saved just before the deletion. It
+// has the same format as a backup, but contains only that organization. The separate extension keeps the scheduler, the
+// safety checks and earlier releases from mistaking a copy for a backup of the region.
 const copyExtension = ".deleted"
 
 // IsCopy reports whether a file name or path refers to a copy of a deleted organization.
@@ -66,8 +66,8 @@ func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write fu
 	return file, nil
 }
 
-// findExpiredCopies returns the names of the saved copies to delete. These are unfinished copies that were abandoned,
-// and this ledger's copies that are older than the longest retention period.
+// findExpiredCopies returns the names of the organization copies that should be deleted. A copy qualifies if it was
+// abandoned partway through writing, or if it belongs to this ledger and is older than the longest retention period.
 func (s *Scheduler) findExpiredCopies(ctx context.Context, list listing, lineage Lineage) (names []string, errs []error) {
 	for _, name := range list.names {
 		base, _, _ := strings.Cut(name, copyExtension+".")

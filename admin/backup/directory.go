@@ -57,8 +57,8 @@ func (d Directory) isOnDataVolume() bool {
 	if other, known := deviceIDOfPath(data); !ok || !known || other != device {
 		return false
 	}
-	// On the root file system, only a path inside the data directory counts. Any other path there is either rejected by
-	// checkMounted or used only for development.
+	// On the root file system, report true only for a path inside the data directory. Other paths on that file system
+	// are either rejected by checkMounted or used only for development.
 	root, _ := deviceIDOfPath("/")
 	return device != root || strings.HasPrefix(filepath.Clean(d.Path)+"/", filepath.Clean(d.DataDir)+"/")
 }

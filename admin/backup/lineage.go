@@ -23,12 +23,14 @@ type Header struct {
 
 // Lineage distinguishes a ledger from other ledgers with the same cluster ID.
 type Lineage struct {
-	// when the ledger was bootstrapped (see state.View.Founded); zero if it was upgraded from level 8 or below
+	// Founded is the time when the ledger was bootstrapped; see state.View.BootstrappedAt. It is zero if the ledger was
+	// upgraded from level 8 or below.
 	Founded  time.Time
 	Restored bool // an operator restored the ledger and confirmed that the restore is not a test
-	// lower bound on the times of this ledger's backups: the bootstrap time, or the time when the oldest known node joined
+	// Since is the earliest time at which this ledger could have taken a backup. It is the bootstrap time if known, and
+	// otherwise the time when the oldest known node joined.
 	Since time.Time
-	Seq   uint64 // the ledger's current, confirmed seq; its own backups can have a higher seq only after a restore
+	Seq   uint64 // current seq; lower than the seq in one of this ledger's backups only after a restore
 }
 
 // ReadLineage returns the lineage of the ledger, based on a confirmed view.
@@ -96,8 +98,8 @@ func (s *Store) belongsToLedger(header Header, lineage Lineage) bool {
 }
 
 // isBehind reports whether the ledger has fewer changes than the backup. Earlier releases did not record a bootstrap
-// time, so this is the only way to detect that one of them bootstrapped a new, empty ledger. The result is always false
-// if the ledger has a bootstrap time or was restored.
+// time, so for their ledgers, this is the only sign that a new, empty ledger has replaced the one in the backup. The
+// result is always false if the ledger has a bootstrap time or was restored.
 func (l Lineage) isBehind(backup Header) bool {
 	return l.Founded.IsZero() && !l.Restored && backup.Seq > l.Seq
 }
@@ -117,8 +119,8 @@ func (s *Store) checkCanWrite(ctx context.Context) (listing, Lineage, error) {
 	if err != nil || lineage.Restored || len(list.backupsWithoutKeepFile()) == 0 {
 		return list, lineage, err
 	}
-	// A ledger that was upgraded from an earlier release has no bootstrap time. Block its backups only if it is known
-	// to have replaced another ledger.
+	// A ledger that was upgraded from an earlier release has no bootstrap time. For such a ledger, block backups only
+	// if there is evidence that it replaced another ledger.
 	upgraded := lineage.Founded.IsZero()
 	var earlierErr, readErr error
 	for _, b := range list.backups {

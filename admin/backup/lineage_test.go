@@ -119,8 +119,8 @@ func TestScheduler_emptyReplacementRegionWritesNothing(t *testing.T) {
 	empty.wantBlocked(t, "")
 }
 
-// The location check may pass for an empty directory, such as an unused mount point, so it must be repeated when the
-// real location becomes available.
+// The scheduler must check the location again on later runs. An earlier check may have seen only an empty directory,
+// such as a mount point with nothing mounted.
 func TestScheduler_rechecksWhenLocationChanges(t *testing.T) {
 	lost, backups := newRegionWithBackups(t)
 	empty := lost.newEmptyReplacementRegion()
@@ -188,8 +188,8 @@ func TestStartOver_allowsBootstrapOnlyOnce(t *testing.T) {
 	}
 }
 
-// After StartOver, nothing prevents another empty bootstrap until there is a new backup. That backup must therefore be
-// taken immediately, and must not reuse the name of a protected backup.
+// The first backup after StartOver must be taken immediately, because until it exists, nothing prevents the region from
+// being bootstrapped empty again. The backup must not reuse the name of a protected backup.
 func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
 	f, _ := newRegionWithBackups(t)
 	f.startOver(t)
@@ -216,8 +216,8 @@ func TestScheduler_takesBackupsAfterRestoreOrUpgrade(t *testing.T) {
 	}
 }
 
-// The region was bootstrapped without data while a node was running an earlier release, so neither ledger records a
-// bootstrap time.
+// If an earlier release replaced a lost ledger with an empty one, neither ledger has a bootstrap time. The scheduler
+// must still keep the lost ledger's backups, which it recognizes by their higher seq.
 func TestScheduler_keepsBackupsWithMoreChangesThanLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 1000
@@ -238,8 +238,8 @@ func TestScheduler_keepsBackupsWithMoreChangesThanLedger(t *testing.T) {
 	empty.wantFiles(t, backups)
 }
 
-// An earlier release bootstrapped a new, empty ledger. By the time of the upgrade, the new ledger has more changes than
-// the lost one.
+// If an earlier release replaced a lost ledger with an empty one, the scheduler must keep the lost ledger's backups,
+// even if the new ledger has more changes by the time of the upgrade.
 func TestScheduler_keepsBackupsOlderThanUpgradedLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 40

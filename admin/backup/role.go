@@ -37,8 +37,8 @@ type Role struct {
 }
 
 // roleSources describes each source of credentials. The minio-go library picks a source based on environment variables,
-// so the variables for higher-priority sources must not be set. Otherwise, minio-go would send one source's token to
-// another source's endpoint.
+// so the variables for higher-priority sources must not be set. Otherwise, minio-go would send a token to the wrong
+// source's endpoint.
 var roleSources = map[string]struct {
 	unset []string
 	url   func(Role) (string, error)
@@ -103,8 +103,8 @@ func (r Role) containerURL() (string, error) {
 	}
 }
 
-// roleProvider wraps minio-go's IAM provider so that errors name the role. If the environment is incomplete, backups
-// fail but the node still starts.
+// roleProvider wraps minio-go's IAM provider to add the role's source to errors. If required environment variables are
+// missing, backups fail but the node still starts.
 type roleProvider struct {
 	credentials.IAM
 	source string

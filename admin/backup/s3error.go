@@ -51,9 +51,9 @@ func translateS3Error(err error) error {
 	return err
 }
 
-// describeRequestError returns the error message for a failed request, without the URL. The message includes details
-// that the egress package normally hides from tenants, because the operator configured this endpoint and needs them for
-// troubleshooting.
+// describeRequestError returns the error message for a failed request, without the URL. The egress package normally
+// hides connection details from tenants. They are included here because the operator configured this endpoint and needs
+// the details for troubleshooting.
 func describeRequestError(err error) string {
 	if e, ok := errors.AsType[*egress.Error](err); ok {
 		return fmt.Sprintf("%v (%v)", e.Reason, e.Cause)

@@ -92,7 +92,7 @@ func (f *fixture) listFileNames(t *testing.T) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return name == ownerFileName })
 }
 
-// Two nodes take turns as the leader.
+// A new leader continues the backup schedule of the previous leader.
 func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	first, second := newFixture(location), newFixture(location)
@@ -196,7 +196,7 @@ func TestScheduler_rejectsLocationOfAnotherCluster(t *testing.T) {
 	}
 }
 
-// If a file system is not mounted, its mount point is an empty directory on the node's own disk.
+// A directory on the node's root file system is rejected, because it may be a mount point with nothing mounted.
 func TestDirectory_rejectsUnmountedPath(t *testing.T) {
 	f := newFixture(Directory{Path: "/etc"})
 	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "local disk") || f.taken != 0 {

@@ -21,7 +21,7 @@ const Latest = "latest"
 // time. A time selects the last backup taken at or before that time. The backups must be sorted newest first.
 func FindBackupIndex(backups []Backup, wanted string) int {
 	before, parseErr := text.ParseTime(wanted)
-	if strings.Count(wanted, ":") == 1 { // Backup times are displayed without seconds, so such a time matches the whole minute.
+	if strings.Count(wanted, ":") == 1 { // A time without seconds, as shown in backup listings, matches the whole minute.
 		before = before.Add(time.Minute - time.Second)
 	}
 	return slices.IndexFunc(backups, func(b Backup) bool { return b.Name == wanted || parseErr == nil && !b.At.After(before) })
@@ -70,8 +70,8 @@ func (s *Store) readEntries(ctx context.Context, list listing, backups []Backup)
 type Discontinuity struct {
 	Selected, Older Entry
 	// Serious indicates that the selected backup probably comes from a region that was bootstrapped by accident. It is
-	// true if the older backup has more changes than the selected one. It is false if an operator has since run
-	// 'domicile backup start-over' or selected the backup by name.
+	// set if the older backup has more changes than the selected one, unless an operator has run 'domicile backup
+	// start-over' or selected the backup by name.
 	Serious bool
 }
 

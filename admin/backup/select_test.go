@@ -89,7 +89,7 @@ func FuzzFindBackupIndex(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, wanted string) {
-		// If a time selects the newer backup and that backup is removed, the same time must select the older backup.
+		// A time that selects the newer backup must fall back to the older backup if the newer one is removed.
 		if FindBackupIndex(backups, wanted) == 0 && wanted != backups[0].Name && FindBackupIndex(backups[1:], wanted) != 0 {
 			t.Errorf("%q selects only the newer backup", wanted)
 		}

@@ -8,9 +8,9 @@ import (
 
 const keepFileContent = "This file protects the backup with the same name. Domicile never deletes that backup, and ignores it when bootstrapping an empty region.\n"
 
-// StartOver writes a keep file, which prevents deletion, for each backup that has none, and returns those backups. It
-// first passes them to the confirm callback, and changes nothing if the callback returns an error. The progress
-// callback receives the number of files written so far.
+// StartOver protects the existing backups from deletion by writing a keep file for each one that lacks it. It returns
+// the newly protected backups. Before writing, it passes them to the confirm callback, and changes nothing if the
+// callback returns an error. The progress callback receives the number of files written so far.
 func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, progress func(done int)) ([]Backup, error) {
 	var list listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {

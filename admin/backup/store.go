@@ -124,8 +124,8 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 	}
 	now = now.UTC().Truncate(time.Second)
 	for hasBackupAt(list.backups, now) || list.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) {
-		// A backup with this name already exists. Wait, so that repeated requests do not create backups with future
-		// timestamps.
+		// The name is taken, so try the next second. Once the timestamp is as far in the future as allowed, wait for
+		// the clock to catch up.
 		if ahead -= time.Second; ahead < 0 {
 			if err := pause.For(ctx, time.Second); err != nil {
 				return Backup{}, err
@@ -169,8 +169,8 @@ func (f verifyingFile) Close() error {
 	if err := f.File.Close(); err != nil {
 		return err
 	}
-	// Verify a second time before deleting the file. The first attempt can fail if another node has just written a
-	// backup with the same name. That backup must not be deleted.
+	// Retry the verification before deleting the file. The first attempt can fail if another node has just written a
+	// valid backup with the same name, which must not be deleted.
 	if err := f.verify(); err != nil && f.verify() != nil {
 		return errors.Join(err, f.remove())
 	}

@@ -9,8 +9,9 @@ import (
 	"domicile/internal/api"
 )
 
-// diffConnectionRequest lists the changes that activating a connection request would make. Activation never removes a
-// domain from the organization, so only added domains are listed. Each domain is added as soon as it is verified.
+// diffConnectionRequest lists the changes that activating a connection request would make. It lists added domains but
+// not removed ones, because activation never removes a domain from the organization. A domain is added as soon as it is
+// verified.
 func diffConnectionRequest(
 	request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization,
 ) []api.Change {

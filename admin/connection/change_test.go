@@ -8,7 +8,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// Every field that a review can show must have a label in the console.
+// Every field that can appear in a connection request's list of changes must have a label in the console.
 func TestDiffConnectionRequest_everyFieldHasLabel(t *testing.T) {
 	all := slices.Concat(connectionDisplayFields(new(directory.Connection)),
 		organizationDisplayFields(nil, nil, directory.PhonePolicy{}))

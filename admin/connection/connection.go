@@ -30,7 +30,7 @@ type registration struct {
 	Issuer        string // either the issuer URL (trailing slash optional) or the discovery document's URL
 	ClientID      string
 	ClientSecret  seal.Secret // if zero, the existing secret is kept
-	SecretExpires *time.Time  // if nil, the existing expiry is kept; a new secret or certificate then has no expiry
+	SecretExpires *time.Time  // if nil, the expiry is unchanged, or is cleared if the secret or certificate is new
 	directory.ConnectionSettings
 }
 
@@ -98,8 +98,8 @@ func (s *Service) toAPIConnectionSetup(c *directory.Connection) api.ConnectionSe
 }
 
 // getConnectionSetup returns the URLs that the organization's next connection will use, so that an administrator can
-// register them at the identity provider in advance. The same URLs are returned until a request or connection uses
-// them.
+// register them at the identity provider in advance. The URLs stay the same until a connection or connection request is
+// created with them.
 func (s *Service) getConnectionSetup(
 	_ context.Context, _ api.Call, o *state.Organization, _ api.None,
 ) (api.ConnectionSetup, error) {
@@ -177,7 +177,7 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 	}
 	replace := func(o *state.Organization, next *directory.Connection) error {
 		if r.Name == "" || r.Name == connectionDisplayName(o, next) {
-			// the client omitted the name or sent back the displayed name unchanged
+			// the caller omitted the name or sent back the displayed name unchanged
 			r.Name = next.Name
 		}
 		next.Domains, next.Enabled = requested.Domains, requested.Enabled
@@ -277,11 +277,11 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 }
 
 // resolveSecret returns the sealed client secret and the expiry to store for a registration. If the registration has no
-// secret and the issuer and client ID are unchanged, the existing secret is reused. That secret can come from a
-// connection or a connection request. A missing secret is not an error.
+// secret and the issuer and client ID are unchanged, it reuses the secret of the existing connection or connection
+// request. A missing secret is not an error.
 //
-// If the client uses a certificate that was uploaded to the identity provider, the expiry is that of the certificate.
-// If the identity provider fetches the client's keys instead, there is no expiry.
+// If the client uses a certificate that was uploaded to the identity provider, the certificate's expiry is returned. If
+// the identity provider fetches the client's keys instead, there is no expiry.
 func (s *Service) resolveSecret(
 	in *registration, old *directory.Connection,
 ) (secret seal.Sealed, expires directory.Time, err error) {
@@ -399,7 +399,7 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 }
 
 // dropPreviousSecret completes the rotation of a connection's client secret. It returns KindNotFound if there is no
-// previous secret, and KindConflict if sign-in still depends on the previous secret.
+// previous secret, and KindConflict if the identity provider accepts only the previous secret.
 func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.updateConnection(ctx, call, func(_ *state.Organization, next *directory.Connection) error {
 		if len(next.PreviousSecret) == 0 {
@@ -416,8 +416,8 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 }
 
 // pinAlgorithm sets the signing algorithm that a connection accepts. If the identity provider has started using a new
-// algorithm, the caller can choose either the new algorithm or the current one. An empty value pins whichever algorithm
-// the next sign-in uses. For any other value, the error is KindConflict.
+// algorithm, the caller can choose either the new algorithm or the current one. An empty value lets the next sign-in
+// determine the algorithm. Any other value fails with KindConflict.
 func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.AlgorithmChoice) (api.Connection, error) {
 	if _, err := s.Propose(ctx, call, &command.PinAlgorithm{
 		Connection: directory.ConnectionID(call.ID), Algorithm: in.Algorithm,

@@ -436,7 +436,7 @@ func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 	}
 }
 
-// White space that is pasted along with a client ID or secret would make every sign-in fail.
+// White space around a pasted client ID or secret is trimmed, because it would make every sign-in fail.
 func TestPutConnection_trimsClientIDAndSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")

@@ -102,8 +102,8 @@ func truncateList(list []string) []string {
 }
 
 // validate checks that the document has the three endpoints that sign-in needs, and that all endpoints use HTTPS. HTTP
-// is allowed only if allowHTTP is set, which means that the issuer itself uses HTTP. The egress policy permits such
-// issuers only in development.
+// endpoints are allowed only if allowHTTP is set. It is set when the issuer itself uses HTTP, which the egress policy
+// permits only in development.
 func (m *discoveryDocument) validate(allowHTTP bool) error {
 	endpoints := []struct {
 		name, url string

@@ -82,10 +82,10 @@ func containsChallenge(answer egress.Answer, challenge string) bool {
 const maxZones = 4
 
 // reportMisplacedRecord looks for a challenge record that was created under the wrong name. If it finds one, it adds a
-// hint with the correct name to the result. The resolvers do not have to agree, because this is only a hint.
+// hint to the result that gives the correct name. The resolvers do not have to agree, because this is only a hint.
 //
-// Two mistakes are common. Many DNS providers append the zone to the entered name, so a fully qualified name ends up
-// containing the zone twice. Some users also leave the name empty.
+// Two mistakes are common: leaving the record name empty, and entering a fully qualified name. Many DNS providers
+// append the zone to the entered name, so a fully qualified name ends up containing the zone twice.
 func (s *Service) reportMisplacedRecord(ctx context.Context, domain *directory.Domain, result *api.DomainLook) {
 	registrable, err := publicsuffix.EffectiveTLDPlusOne(domain.Name)
 	if err != nil {

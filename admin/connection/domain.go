@@ -35,11 +35,11 @@ type domainClaim struct {
 	isOwned           bool // the domain currently routes sign-ins to the organization
 }
 
-// These are the states of domains that have no claim. The API uses them in addition to the values of
+// States of domains that have no verification claim. The API reports these states in addition to the values of
 // directory.DomainState.
 const (
 	domainAccepted  = "accepted"  // assigned by the operator
-	domainUnclaimed = "unclaimed" // a request lists the domain, but the domain's claim was deleted
+	domainUnclaimed = "unclaimed" // listed in a connection request, but its verification claim was deleted
 )
 
 func (c *domainClaim) state() string {
@@ -187,8 +187,8 @@ func checkDomainClaimable(field, name string) error {
 // IsPublicEmailDomain reports whether a registrable domain belongs to a public email service.
 func IsPublicEmailDomain(domain string) bool { return slices.Contains(publicEmailDomains, domain) }
 
-// publicEmailDomains lists the domains of email services that anyone can sign up for. The owner of such a domain has no
-// authority over the service's users.
+// publicEmailDomains lists the domains of email services that anyone can sign up for. Owning such a domain does not
+// entitle an organization to manage the service's users.
 var publicEmailDomains = []string{
 	"126.com", "163.com", "aol.com", "daum.net", "fastmail.com", "free.fr", "freenet.de", "gmail.com", "gmx.at",
 	"gmx.ch", "gmx.com",

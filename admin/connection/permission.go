@@ -32,8 +32,8 @@ func (f *connectionRequestFields) enforceCallerPermissions(
 	}
 	f.phone, f.breakGlass = phone, breakGlass
 	if choices := f.toRequestChoices(); choices.ValidateBreakGlass(org) != nil {
-		// Use the organization's current break-glass addresses, because the domains of the ones that an owner chose
-		// earlier have been removed from the request.
+		// The request no longer includes the domains of the break-glass addresses that an owner chose earlier. Fall
+		// back to the organization's current break-glass addresses.
 		f.breakGlass = org.BreakGlass
 	}
 	return nil

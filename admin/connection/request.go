@@ -29,8 +29,8 @@ type connectionRequestFields struct {
 	directorySync        bool
 	requireUnusedDomains bool // reject domains that belong to another connection
 
-	// current holds the settings that were active when the input was received. It is nil if the ledger's level is too
-	// low to track unchanged fields.
+	// current holds the settings that were active when the input was received. It is used to tell which fields the
+	// request changes, and is nil if the ledger's level does not support that.
 	current *directory.ConnectionRequestChoices
 }
 
@@ -64,8 +64,8 @@ func loadActiveSettings(
 	return current, fields
 }
 
-// ResolveRequest returns a request as it would take effect now. Fields that the request leaves unchanged are filled
-// in from the active settings.
+// ResolveRequest returns a connection request with the settings that it would have if it were activated now. Fields
+// that the request does not change are filled in from the active settings.
 func ResolveRequest(o *state.Organization, request *directory.ConnectionRequest) *directory.ConnectionRequest {
 	active, _ := o.Connection(request.Connection)
 	effective := *request
@@ -155,7 +155,7 @@ func (s *Service) createConnectionRequest(
 	}
 	err = s.writeConnectionRequest(ctx, call, next, fields)
 	if e, ok := errors.AsType[*directory.Error](err); ok && connection == "" && e.Field == "connection" {
-		// A concurrent request has already used this connection ID, so generate a new one.
+		// Another caller has just used this connection ID, so generate a new one.
 		next.Connection = directory.ConnectionID(s.deps.NewID())
 		err = s.writeConnectionRequest(ctx, call, next, fields)
 	}
@@ -167,8 +167,8 @@ func (s *Service) createConnectionRequest(
 }
 
 // editConnectionRequest changes a request and resets it to a draft. As with PutConnection, an existing client secret is
-// kept only if the issuer and client ID stay the same. An edit that changes either one without providing a new secret
-// is rejected.
+// kept only if the issuer and client ID stay the same. An edit that changes the issuer or client ID must include a new
+// secret.
 //
 // The errors are the same as for createConnectionRequest. In addition, the error is KindConflict if the request has
 // ever been activated, and KindStale if the given version is outdated.
@@ -222,8 +222,8 @@ func (s *Service) getRequestWithDiscoveryResult(
 }
 
 // prepareRequest applies the caller's patch to the active settings, validates the result, and claims the requested
-// domains. Local checks run before any network request. The findTarget callback returns the request to update, or an
-// error if it cannot be updated.
+// domains. Checks that need no network access run first. The findTarget callback returns the connection request to
+// update, or an error if that request cannot be updated.
 func (s *Service) prepareRequest(
 	ctx context.Context, call api.Call, applyPatch func(api.RequestFields) (api.RequestFields, error),
 	findTarget func(*state.Organization) (*directory.ConnectionRequest, error),
@@ -344,9 +344,9 @@ func (f *connectionRequestFields) requireSecretIfClientChanges(o *state.Organiza
 		"client_secret cannot be reused because issuer or client_id changed. Send the new client's secret, or set auth_method to private_key_jwt")
 }
 
-// checkClientAvailable rejects a client that another connection in the region already uses. This avoids reviewing a
-// request that cannot be activated. The error names the other connection only if that connection belongs to the same
-// organization.
+// checkClientAvailable rejects an OAuth client that another connection in the region already uses, so that the operator
+// does not review a request that cannot be activated. The error names the other connection only if it belongs to the
+// same organization.
 func checkClientAvailable(
 	view *state.View, o *state.Organization, request *directory.ConnectionRequest, issuer, clientID string,
 ) error {
@@ -492,9 +492,9 @@ func buildStepNote(
 	return note, nil
 }
 
-// checkSharedCallbackTrust returns an error if the operator must explicitly trust the identity provider but has not
-// done so. Trust is required if the provider uses the shared redirect URL and does not identify itself in its
-// responses.
+// checkSharedCallbackTrust returns an error if a connection requires the operator's explicit trust and the operator has
+// not given it. Trust is required if the identity provider uses the shared redirect URL and does not identify itself in
+// its responses.
 func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) error {
 	if trusted || !s.UsesSharedRedirectWithoutIssuerCheck() {
 		return nil
@@ -503,8 +503,8 @@ func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) err
 		"trust_shared_callback is required to use the shared redirect URI because this identity provider does not identify itself in its responses (RFC 9207). If you do not trust the identity provider, register the connection's own redirect URI instead")
 }
 
-// checkStepAllowed checks the preconditions of a workflow step before it is proposed. The ledger's own errors would not
-// tell the user how to fix the problem.
+// checkStepAllowed checks the preconditions of a workflow step before the step is proposed, because the ledger's own
+// errors would not tell the user how to fix the problem.
 func checkStepAllowed(
 	view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep,
 ) error {

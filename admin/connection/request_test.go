@@ -257,7 +257,7 @@ func TestConnectionRequest_rejectsDuplicateClient(t *testing.T) {
 	}
 	in.ClientID = "our own"
 	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.NewFullPatch(toRequestEdit(in)))
-	// If the connection is in the same organization, the error names it. A request to change that connection is
+	// The error names the other connection if it is in the same organization. A request to change that connection is
 	// allowed.
 	if msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict,
 		"client_id", apitest.NewFullPatch(taken)); !strings.Contains(msg, strconv.Quote(holder.Name)) ||

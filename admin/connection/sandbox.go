@@ -48,9 +48,9 @@ func (s *Service) newSandbox(ctx context.Context) (*Sandbox, *Service, error) {
 	return sandbox, New(ledger.Ledger{Proposer: sandbox, Viewer: ledger.Viewer{Viewer: sandbox}, Try: s.Try}, s.deps), nil
 }
 
-// PrepareTestSignIn returns a sandbox in which the call's connection is ready for a test sign-in. A connection is
-// enabled there, and a connection request is taken through its remaining steps until it is active. If a step fails, its
-// error is returned. PrepareTestSignIn does not check permissions.
+// PrepareTestSignIn returns a sandbox that is ready for a test sign-in. If the call names a connection, that connection
+// is enabled in the sandbox. If the call names a connection request, the remaining workflow steps are run until the
+// request is active. If a step fails, its error is returned. PrepareTestSignIn does not check permissions.
 func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbox, error) {
 	sandbox, svc, err := s.newSandbox(ctx)
 	if err != nil {

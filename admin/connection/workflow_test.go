@@ -84,8 +84,8 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	h.wantSecrets(t, org, r.Connection, "hush hush", "")
 }
 
-// The request form in release 0.5 lacked some settings, so requests from that release have empty values for them.
-// Activating such a request must not clear those settings.
+// The connection request form in release 0.5 lacked some settings, so those settings are empty in requests created by
+// that release. Activating such a request must not clear the organization's settings.
 func TestLegacyConnectionRequest_keepsOrganizationSettings(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -183,7 +183,7 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	in.Domains = []string{"acme.example"}
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict,
 		"domains", apitest.NewFullPatch(toRequestEdit(in)))
-	// A request for the connection that already has the domain may include it.
+	// The domain is accepted if the request is for the connection that already has the domain.
 	in.Connection, in.ClientID = first.Connection, "domicile"
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.NewFullPatch(in))
 }

@@ -69,8 +69,8 @@ func (m *eventMerger) addAllLogs(view *state.View) {
 	}
 }
 
-// clampToLastMoveSeq returns seq, or the seq at which the organization last moved to this cluster if that is higher.
-// Rows from before the move must be skipped, because their positions belong to another cluster.
+// clampToLastMoveSeq returns the larger of seq and the seq at which the organization last moved to this cluster. Rows
+// from before the move must be skipped, because their positions belong to another cluster.
 func clampToLastMoveSeq(view *state.View, o *state.Organization, seq uint64) uint64 {
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
 		return seq
@@ -117,8 +117,8 @@ func isLogPosition(view *state.View, o *state.Organization, pos directory.EventP
 		return pos.Ordinal >= offsetRegion && pos.Seq <= view.Seq()
 	}
 	if view.Tombstone(o.Record().ID).Deleted != 0 {
-		// Reject a position from before a restore. The restore brought back the log row, but not the events that
-		// followed it.
+		// Reject positions from before the organization was restored. A restore recovers the log rows, but not the
+		// events that followed them.
 		for row := range o.AuditRowsFrom(pos.Seq + 1) {
 			if row.Event == "organization.restored" {
 				return false

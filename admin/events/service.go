@@ -214,11 +214,11 @@ func FormatCursor(p directory.EventPosition) string {
 	return directory.FormatPair(p.Seq, p.Ordinal) + "." + strconv.FormatInt(int64(p.At), 36)
 }
 
-// FormatOutOfOrderEventID returns the ID for a copy of an event that is delivered early, while the receiver is still at
-// position upTo.
+// FormatOutOfOrderEventID returns the ID for a copy of an event that is sent ahead of earlier events. The receiver has
+// seen the feed only as far as the position upTo.
 //
-// The copy needs its own ID, or the receiver would later drop the real event as a duplicate. ParseCursor maps the ID to
-// upTo, so a reader that resumes from it misses no events.
+// The copy needs its own ID, or the receiver would later drop the original event as a duplicate. ParseCursor maps the
+// ID to upTo, so a reader that resumes from this ID misses no events.
 func FormatOutOfOrderEventID(upTo, event directory.EventPosition) string {
 	return FormatCursor(upTo) + earlySeparator + FormatCursor(event)
 }

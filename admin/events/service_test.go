@@ -87,8 +87,8 @@ func TestList_reportsDeletedOrganization(t *testing.T) {
 	}
 }
 
-// A reader must fetch a snapshot if it missed an organization's deletion event and that event has expired. Here the
-// cursor is at another organization's last expired event, so only the deletion makes a snapshot necessary.
+// If an organization's deletion event expires before a reader sees it, the reader must fetch a snapshot. The test
+// places the cursor so that the reader has missed no other expired event.
 func TestList_requiresSnapshotAfterDeletionEventExpires(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {

@@ -15,7 +15,8 @@ const trustHint = "if you trust the source system's unverified email addresses, 
 func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
 	if user, ok := o.UserByName(r.UserNameKey); ok {
-		// A username that is not an email address identifies a user only within the identity provider.
+		// A username that is not an email address is unique only within its identity provider, so a match may be a
+		// different person.
 		provisioned := r.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(r.UserNameKey) == "" && !slices.Contains(user.Emails, r.email()) {
 			return nil, conflictErrorf("this user name belongs to an existing user who may be a different person. If they are the same person, set the existing user's reference ID to this row's ID")
@@ -54,8 +55,9 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	return nil
 }
 
-// wasImportedFromRow reports whether an earlier import created the user from this row. It applies only to rows without IDs.
-// The row must list exactly the user's linked accounts, so that a match cannot let another account sign in as the user.
+// wasImportedFromRow reports whether an earlier import created the user from this row. It applies only to rows without
+// IDs. The row's accounts must be exactly the user's linked accounts. Otherwise, the import could link an unrelated
+// account, which could then sign in as the user.
 func (p *Part) wasImportedFromRow(user *directory.User, r *personRow) bool {
 	o := p.currentOrg()
 	return r.EmailUnverified != nil &&
@@ -65,8 +67,8 @@ func (p *Part) wasImportedFromRow(user *directory.User, r *personRow) bool {
 }
 
 // checkNotDeprovisioned rejects a new, active user if the identity provider deleted or deactivated a user with the same
-// name or email address. The IDs in the import file may be outdated, so the users may be the same even if their IDs
-// differ.
+// name or email address. The two may be the same person even if their IDs differ, because the IDs in the import file
+// may be outdated.
 func (p *Part) checkNotDeprovisioned(r *personRow) error {
 	o := p.currentOrg()
 	for _, name := range []string{r.UserNameKey, r.email()} {

@@ -2,6 +2,6 @@
 // and then proposes the commands that succeeded. This way, the ledger's own rules decide what is imported, and a dry
 // run uses the same code as a real import.
 //
-// An import adds missing data. It may also verify an existing user's email address or hand the user over to the
-// identity provider. It never removes data and never restores a deleted user.
+// An import adds missing data. It may also mark an existing user's email address as verified, or make the user
+// IdP-managed. It never removes data and never restores a deleted user.
 package importer

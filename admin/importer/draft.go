@@ -12,8 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Draft stands in for the ledger during one request. It applies commands, called steps, to a copy of a view and records
-// them for Commit. All steps must belong to the same organization.
+// Draft stands in for the ledger during one request. It applies commands to a copy of a view and records them as steps
+// for Commit to propose later. All steps must belong to the same organization.
 type Draft struct {
 	try          ledger.DryRunFunc
 	baseSeq      uint64 // seq of the initial view

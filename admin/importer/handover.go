@@ -39,9 +39,9 @@ func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.Use
 	return user, p.setSCIMID(user.ID, r.SCIMID)
 }
 
-// buildHandoverFields returns the fields that the user will have once the identity provider manages them. The name,
-// email address and active state are normally preserved. If the email address is unverified, it may belong to someone
-// else, so the name and email address come from the row instead.
+// buildHandoverFields returns the fields that the user will have after the identity provider takes over. The user's
+// name, email address and active state are normally preserved. If the user's email address is unverified, it may belong
+// to someone else, so the name and email address come from the row instead.
 func (p *Part) buildHandoverFields(user *directory.User, r *personRow) (command.UserFields, error) {
 	if user.EmailUnverified {
 		return r.UserFields.WithActive(r.Active && user.Active), nil
@@ -52,8 +52,8 @@ func (p *Part) buildHandoverFields(user *directory.User, r *personRow) (command.
 		return command.UserFields{}, err
 	}
 	hasName := merged["name"] != nil || merged["displayName"] != nil && user.PersonalName() != ""
-	// Adopt the identity provider's username, because the provider uses it to look up the user. Keep the current
-	// username if the email addresses differ, because sign-in also matches on the username.
+	// Prefer the identity provider's username, because the provider looks up the user by that name. However, keep the
+	// current username if the row has a different email address, because sign-in also matches on the username.
 	canRename := r.email() != "" && r.email() == user.Email() || user.Email() == ""
 	maps.DeleteFunc(row, func(attribute string, _ json.RawMessage) bool {
 		switch attribute {

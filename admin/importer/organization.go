@@ -31,7 +31,8 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 }
 
 // checkNotMoved returns an error if the requested organization has moved to another cluster. Recreating the
-// organization would bring its users back to this region, including erased users, and would hide its new URL.
+// organization would bring its users back to this region, even those who were erased, and this region would no longer
+// point clients to the organization's new URL.
 func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	names := []string{directory.Fold(in.KnownAs)}
 	if in.New != nil {

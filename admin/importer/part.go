@@ -12,8 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Resources parses SCIM resources according to an organization's schemas. Its methods also return the attributes that
-// were ignored because no schema defines them.
+// Resources parses SCIM resources according to an organization's schemas. Its methods also report which attributes were
+// ignored because no schema defines them.
 type Resources interface {
 	ParseImportedUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error)
 	ParseImportedGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error)
@@ -31,7 +31,7 @@ type Part struct {
 	teams        []teamIDs       // indexed by position in the request
 	deleted      map[string]bool // usernames and email addresses of deleted users
 
-	deprovisioned map[string]bool // like the deleted map, but only users whom the identity provider may have deleted
+	deprovisioned map[string]bool // usernames and email addresses of users whom the identity provider may have deleted
 }
 
 // Import imports the rows of a request and writes their outcomes to *out.
@@ -43,8 +43,8 @@ func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOu
 	p.deprovisioned = make(map[string]bool)
 	for deleted := range p.currentOrg().DeletedUsers() {
 		p.deleted[deleted.User.UserNameKey], p.deleted[deleted.User.Email()] = true, true
-		// The actor is unknown if the organization was restored without a pre-deletion copy. In that case, assume that
-		// the identity provider deleted the user.
+		// Assume that the identity provider deleted the user if the actor is unknown. The actor is unknown after a
+		// deleted organization is restored without the copy that was saved before its deletion.
 		if deleted.User.Source == directory.SourceSCIM || deleted.Actor == "" {
 			p.deprovisioned[deleted.User.UserNameKey], p.deprovisioned[deleted.User.Email()] = true, true
 		}

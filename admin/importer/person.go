@@ -99,8 +99,8 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 	return user, p.checkEmailMatch(user, r)
 }
 
-// checkSameUser rejects a row whose ID matches one user while its name or email address matches another. It would be
-// unclear which user should get the row's roles.
+// checkSameUser rejects a row whose ID matches one user but whose name or email address matches another, because it
+// would be unclear which user should get the row's roles.
 func (p *Part) checkSameUser(user *directory.User, r *personRow) error {
 	o := p.currentOrg()
 	other, taken := o.UserByName(r.UserNameKey)
@@ -130,8 +130,8 @@ func (p *Part) deriveUserID(r *personRow) directory.ResourceID {
 
 var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// newUserID returns the ID for a new user. It reuses the row's ID if that is a UUID and unique in the region, because
-// such an ID can serve as the sub claim.
+// newUserID returns the ID for a new user. User IDs appear in the "sub" claim, so the row's ID is reused only if it is
+// a UUID that is unique in the region.
 func (p *Part) newUserID(r *personRow) directory.ResourceID {
 	rowID := directory.ResourceID(r.ID)
 	free := uuidPattern.MatchString(r.ID)
@@ -248,7 +248,7 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 			addNote(row,
 				"an account with an unverified email address is linked to %s; if the account belongs to someone else, run 'domicile link delete'",
 				user.UserName)
-		case r.isUnverified() && !user.EmailUnverified: // This also prevents a repeated import from undoing a handover.
+		case r.isUnverified() && !user.EmailUnverified: // This also stops a repeated import from relinking accounts after the IdP takes over the user.
 			addNote(row,
 				"skipped a linked account because its email address is unverified and the existing user may be a different person; "+trustHint)
 		case ok:

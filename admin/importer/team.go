@@ -35,8 +35,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
 		if duplicate := p.warnIfNameIsDuplicate(found.id, row); !duplicate || found.group == "" {
-			// Skip the reference ID if this team comes from a group and a manually created team has the same name. That
-			// team may already have the ID.
+			// Set the reference ID, unless this team comes from a group and has the same name as a manually created
+			// team. The manually created team may already have that ID.
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
@@ -48,9 +48,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 	return found, nil
 }
 
-// warnIfNameIsDuplicate reports whether this team's name is used both by a team that comes from a group and by a manually
-// created team. If so, it adds a note, because the identity provider cannot remove members from the manually created
-// team.
+// warnIfNameIsDuplicate reports whether a group-derived team and a manually created team both have this team's name. If
+// so, it adds a note to warn that the identity provider cannot remove members from the manually created team.
 func (p *Part) warnIfNameIsDuplicate(id directory.TeamID, row *api.ImportOutcome) bool {
 	current, _ := access.FindTeam(p.currentOrg(), id)
 	if !current.HasDuplicateName {
@@ -74,8 +73,9 @@ func (p *Part) warnIfNameIsDuplicate(id directory.TeamID, row *api.ImportOutcome
 	return duplicate
 }
 
-// newTeamIDs returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users are added
-// to the group instead of the team. Otherwise, they would stay in the team after being removed from the group.
+// newTeamIDs returns the IDs for an existing team. If the team comes from a SCIM group, the result includes the
+// group's ID, so that provisioned users are added to the group. If they were added directly to the team, removing them
+// from the group would not remove them from the team.
 func newTeamIDs(t access.Team) teamIDs {
 	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
 		return teamIDs{id: t.ID, group: t.Group.ID}

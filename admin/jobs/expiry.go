@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// expirySweeper writes an empty ledger entry when records expire in an idle region. The ledger removes expired records
-// and emits the corresponding events only when it applies a new entry.
+// expirySweeper writes an empty log entry when records expire in an idle region. This is needed because the ledger
+// removes expired records, and emits the corresponding events, only when it applies a new entry.
 type expirySweeper struct{ Deps }
 
 func (s expirySweeper) run(ctx context.Context) error {

@@ -25,9 +25,9 @@ const (
 	maxServerBackoff   = 10 * time.Minute
 )
 
-// failureNotifier emails owners about failures in their sync log. It sends each email first and records it in the
-// ledger afterward, so the email is not lost if the leader fails. If the leader fails between the two steps, the next
-// leader resends the email with the same Message-ID.
+// failureNotifier emails owners about failures in their sync log. It records each email in the ledger only after
+// sending it, so no email is lost if the leader crashes. If the leader crashes between the two steps, the next leader
+// resends the email with the same Message-ID.
 type failureNotifier struct {
 	Deps
 	pending map[directory.OrganizationID]*pendingReport // each entry is used by one goroutine at a time
@@ -40,7 +40,7 @@ type failureNotifier struct {
 // pendingReport tracks an organization whose failures have not been reported yet.
 type pendingReport struct {
 	backoff
-	emailed uint64 // number of failures that have been emailed but not yet recorded as such in the ledger
+	emailed uint64 // number of failures that were reported by email but are not yet marked as reported in the ledger
 	done    bool   // the notification is recorded in the ledger
 }
 
@@ -117,7 +117,7 @@ func firstAttemptTime(counts directory.SyncCounts, now time.Time) time.Time {
 	}
 	last := fromLedgerTime(counts.NotifiedAt)
 	if last.After(now) {
-		last = now // the time can be in the future because of clock skew
+		last = now // clock skew can put the last notification in the future
 	}
 	if next := last.Add(minEmailInterval); next.After(due) {
 		return next

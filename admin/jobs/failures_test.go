@@ -84,8 +84,8 @@ func TestFailureNotifier_sendsAtMostHourly(t *testing.T) {
 	}
 }
 
-// If an email was sent but could not be recorded, the same leader does not resend it. The next leader resends it once
-// with the same Message-ID, so that email clients can detect the duplicate.
+// If a leader sends an email but cannot record it in the ledger, that leader does not resend it. The next leader
+// resends it once with the same Message-ID, so that email clients can detect the duplicate.
 func TestFailureNotifier_newLeaderReusesMessageID(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
@@ -261,7 +261,7 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	}
 }
 
-// The failures may have expired from the sync log before the email is sent.
+// The email's total includes failures that expired from the sync log before the email was sent.
 func TestFailureEmail_countsExpiredFailures(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
@@ -297,8 +297,8 @@ func TestAdviceFor_matchesStatusAndType(t *testing.T) {
 	}
 }
 
-// The email lists failed deactivations first, once per user. This holds even if the identity provider retries them or
-// other requests fail too.
+// The email lists failed deactivations first, once per user, even if the identity provider retried them or other
+// requests also failed.
 func TestFailureNotifier_listsFailedDeactivations(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()

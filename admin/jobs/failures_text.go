@@ -71,9 +71,9 @@ func (c emailComposer) formatFailedDeactivations(rows []*directory.SyncRow) []st
 	return text
 }
 
-// findNewestUnreportedFailures returns the most recent unreported failures, newest first. It also returns one unreported failed
-// deactivation for each user who is still active, even if many newer failures followed. It stops searching once it has
-// found more than maxListedFailures such users.
+// findNewestUnreportedFailures returns the most recent unreported failures, newest first. Its second result lists the unreported
+// failures to deactivate users who are still active, one per user, even if those failures are not among the most
+// recent. The search stops once it has found more than maxListedFailures such users.
 func findNewestUnreportedFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
 	for row := range o.SyncLog() {
 		if unreported == 0 || len(active) > maxListedFailures {

@@ -134,8 +134,8 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 	return emails
 }
 
-// composeRegionEmails returns one email per operator for a message about the region itself. An email is sent only when
-// one of the region's webhooks has been stopped. A webhook that is still being retried triggers an alert instead.
+// composeRegionEmails returns one email per operator for a message about the region itself. The only such email reports
+// that one of the region's webhooks has been stopped. A webhook that is still being retried triggers an alert instead.
 func (c emailComposer) composeRegionEmails(m *directory.Message) (emails []mail.Message) {
 	if m.Kind != directory.MessageWebhook || m.Detail != directory.DetailGone {
 		return nil
@@ -187,7 +187,7 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 	case m.Kind == directory.MessageBreakGlass:
 		return address == m.Subject
 	case m.Detail == directory.DetailAlgorithmChanged, m.Detail == directory.DetailAlgorithmOffered:
-		// A sign-in triggered this message, but the user did not change anything.
+		// This message was triggered by a user's sign-in, not by a change that the user made.
 		return false
 	}
 	for row := range o.AuditRows() {

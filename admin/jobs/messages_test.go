@@ -36,8 +36,8 @@ func (env *testEnv) render(m *directory.Message) (to []string, subject, text str
 	return to, subject, text
 }
 
-// Each message is sent to the right recipients. The email explains what happened, what to do and where, and why it was
-// sent.
+// Each message is sent to the right recipients. The email explains what happened, what to do, and why it was sent, and
+// links to the relevant page.
 func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
@@ -155,7 +155,8 @@ func TestEmails_includeOnlyRelevantReviewNote(t *testing.T) {
 	}
 }
 
-// Only the user's previous email address is notified, because the new one may belong to a stranger.
+// When a user's email address changes, only the previous one is notified, because the new one may belong to someone
+// else.
 func TestEmailChange_notifiesOnlyPreviousAddress(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
@@ -216,7 +217,7 @@ func TestEmails_adviseOtherRecipientsToContactOwner(t *testing.T) {
 	}
 }
 
-// The user who made a change gets either no email or a confirmation. Other recipients get a notice.
+// The user who made a change gets a confirmation or no email at all. Other recipients get a notification.
 func TestEmails_distinguishActorFromOtherRecipients(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "")
@@ -328,8 +329,8 @@ func TestEmails_haveStableIDs(t *testing.T) {
 	}
 }
 
-// There is a notice for every connection request state and for every kind of message that is emailed. Every kind has a
-// unique name.
+// There is an email template for every connection request state and for every kind of message that is emailed. Every
+// kind has a unique name.
 func TestNotices_coverAllKindsAndStates(t *testing.T) {
 	has := func(kind directory.MessageKind, detail string) bool {
 		return slices.ContainsFunc(notices[:], func(n notice) bool {

@@ -19,7 +19,7 @@ type notice struct {
 	subject      string
 	summary      string
 	advice       string   // recommended action for the owner or the operators
-	actorText    string   // replaces the summary and advice for the user who made the change; if empty, that user gets no email
+	actorText    string   // text for the user who made the change, instead of the summary and advice; if empty, that user gets no email
 	listsChanges bool     // the message's detail is a list of changes
 	page         pageLink // link for the owner or the operators
 }

@@ -23,11 +23,11 @@ const (
 	minRetryDelay      = time.Second      // initial backoff while a receiver is failing
 	maxRetryDelay      = 10 * time.Minute // maximum backoff while a receiver is failing
 	finalAttemptMargin = 10 * time.Minute // time between the final attempt and the message's expiry
-	backlogAge         = time.Minute      // age after which an earlier leader has probably tried to deliver a message
+	backlogAge         = time.Minute      // messages older than this were probably already attempted by an earlier leader
 )
 
-// LogoutTimeout is how long an application has to accept a logout notification. It leaves enough time for an
-// application to start up after being scaled to zero.
+// LogoutTimeout is how long an application has to accept a logout notification. The timeout is long enough for an
+// application that was scaled to zero to start up.
 const LogoutTimeout = time.Minute
 
 // errRejected indicates that the application rejected a specific logout notification. Other notifications may still
@@ -66,7 +66,7 @@ type delivery struct {
 	backoff
 	rejected  bool     // the last attempt failed because of a problem with this message, not with the receiver
 	accepted  []string // recipients whose email the mail server accepted
-	failed    []string // recipients whose email was rejected or unconfirmed; not retried until all deferred emails are sent
+	failed    []string // recipients whose email was rejected or not acknowledged by the mail server; retried after all deferred emails are sent
 	failedErr error    // error for one of the failed recipients
 }
 
@@ -161,7 +161,7 @@ func (o *outbox) refillQueues(view *state.View) {
 		if d == nil {
 			d = &delivery{Message: message}
 			if at := fromLedgerTime(message.At); now.Sub(at) > backlogAge {
-				d.due = at // sorts the message after newer ones
+				d.due = at // queue this old message behind the new ones
 			}
 		}
 		deliveries[id] = d
@@ -242,8 +242,8 @@ func (o *outbox) dequeue(ctx context.Context, q *queue) *delivery {
 	return d
 }
 
-// deliver makes one delivery attempt. A nil error means that no further attempts are needed. In that case, the returned
-// outcome is the label value to use in the metrics.
+// deliver makes one delivery attempt. If it returns a nil error, no further attempts are needed, and outcome is the
+// label to record in the metrics.
 func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err error) {
 	switch d.Kind {
 	case directory.MessageSetup:
@@ -266,7 +266,8 @@ func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err 
 	return outcomeDelivered, err
 }
 
-// deliverLinkEmail emails a link to one recipient, unless the link would no longer work.
+// deliverLinkEmail emails a link to one recipient by calling send. The email is dropped if sending is not configured or the
+// link is no longer valid.
 func (o *outbox) deliverLinkEmail(configured bool, send func() error) (outcome string, err error) {
 	if o.Mailer == nil || !configured {
 		return outcomeNotSent, nil
@@ -342,7 +343,7 @@ func (o *outbox) recordAttempt(ctx context.Context, q *queue, d *delivery, outco
 	o.Metrics.recordMessage(kindName(d.Message), outcome)
 	level := slog.LevelWarn
 	if wasRejected && outcome != outcomeGivenUp && errors.Is(err, errRejected) {
-		level = slog.LevelDebug // Avoid flooding the log, because thousands of logouts may be rejected again every ten minutes.
+		level = slog.LevelDebug // Avoid flooding the log: thousands of rejected logouts may be retried every ten minutes.
 	}
 	o.Logger.LogAttrs(ctx, level, "failed to deliver outbox message",
 		slog.String("kind", kindName(d.Message)), slog.String("outcome", outcome), slog.Uint64("seq", d.Seq),

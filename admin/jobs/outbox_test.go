@@ -313,8 +313,8 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 	close(slow.stuck)
 }
 
-// A failing receiver is retried with exponential backoff, regardless of how many messages are pending. When the
-// receiver recovers, it gets all pending messages.
+// A failing receiver is retried with exponential backoff, and the number of retries does not depend on how many
+// messages are pending. When the receiver recovers, it gets all pending messages.
 func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 	env := newTestEnv(t)
 	env.address = "127.0.0.1:1"
@@ -331,8 +331,8 @@ func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 		env.runOutbox(o)
 		env.Advance(time.Second)
 	}
-	// Each worker sends one request immediately. Single retries follow after 1, 2, 4 … 512 seconds, and then every ten
-	// minutes.
+	// Each worker sends one request immediately. After that, one request is retried after delays of 1, 2, 4 … 512
+	// seconds, and then every ten minutes.
 	if n := shop.requests.Load(); n < 12 || n > 25 {
 		t.Errorf("got %d requests in an hour", n)
 	}

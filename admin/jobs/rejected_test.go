@@ -105,7 +105,7 @@ func TestOutbox_prioritizesNewLogoutsOverRetries(t *testing.T) {
 	}
 }
 
-// A new leader does not know which messages were rejected under the previous leader.
+// A new leader delivers new logouts before old ones, even though it does not know which of the old ones were rejected.
 func TestOutbox_newLeaderDeliversNewLogoutsFirst(t *testing.T) {
 	env := newTestEnv(t)
 	env.createApplications("shop")

@@ -22,7 +22,8 @@ type Deps struct {
 	Viewer   state.Viewer
 	Proposer command.Proposer
 	IsLeader func() bool // reports whether this node is currently the leader; must not block
-	// reports whether the region is in quiet mode after a restore; must not block; if nil, quiet mode is always off
+	// Quiet reports whether the region is in quiet mode after a restore. It must not block. If Quiet is nil, quiet mode
+	// is always off.
 	Quiet     func() bool
 	Mailer    *mail.Sender // nil if email is disabled
 	Operators []string     // email addresses to notify of new connection requests; if empty, no such emails are sent
@@ -38,7 +39,7 @@ type Deps struct {
 	// Setup sends a passkey enrollment link to an email address in an organization (see directory.MessageSetup). If
 	// Setup is nil, no email is sent.
 	Setup func(ctx context.Context, organization directory.OrganizationID, address string) error
-	// Moved notifies the root user's previous email address that it has been replaced (see
+	// Moved sends a notice to the root user's previous email address when the email address changes (see
 	// directory.MessageRootEmailChanged). If Moved is nil, no email is sent.
 	Moved func(ctx context.Context, organization directory.OrganizationID, seq uint64) error
 	// Webhooks delivers the event feed to webhooks. If it is nil, the job is disabled.
@@ -166,8 +167,8 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 	}
 }
 
-// regionLevel returns the region's level from this node's local view, or 0 if it is unknown. Jobs run again whenever
-// the level rises, for example just after a region is created, because some of their work may require the new level.
+// regionLevel returns the ledger level from this node's local view, or 0 if the level is unknown. Because some jobs
+// require a minimum level, all jobs run again whenever the level rises, for example just after a region is created.
 func (s *Scheduler) regionLevel(ctx context.Context) uint64 {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -1,3 +1,3 @@
-// Package ledger is the ledger client of the admin services. It finds an operation's organization, proposes and
-// previews commands, and retries after version conflicts. It never checks permissions.
+// Package ledger gives the admin services access to the ledger. It looks up the organization that an operation applies
+// to, proposes and previews commands, and retries after version conflicts. It never checks permissions.
 package ledger

@@ -68,7 +68,7 @@ func FindOrganization(view *state.View, call api.Call) (*state.Organization, err
 }
 
 // FindCompletedMove returns the move record of an organization that has moved to another cluster. It reads from this
-// node's local view. See state.View.Left.
+// node's local view. See state.View.LatestOutboundMove.
 func (l Ledger) FindCompletedMove(ctx context.Context, name string) (*directory.Move, bool) {
 	if name == "" {
 		return nil, false

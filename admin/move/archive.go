@@ -108,8 +108,9 @@ func archiveScope(from, to *directory.Region) state.ArchiveScope {
 // snapshot.
 var StaleCursor = directory.EventPosition{Ordinal: 1}
 
-// prepareWebhooks resets the cursor of each webhook that is up to date, and sets the other cursors to StaleCursor. If
-// the organization is moving to another region, it also pauses the webhooks, because their receivers may be in the old
+// prepareWebhooks prepares an organization's webhooks for the new cluster's feed. A webhook that is up to date starts
+// at the beginning of that feed. Any other webhook, or one that subscribes to logs, gets StaleCursor. If the
+// organization is moving to another region, the webhooks are also paused, because their receivers may be in the old
 // region.
 func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {

@@ -13,9 +13,9 @@ import (
 // maxListedConflicts is the maximum number of conflicting IDs that an error lists.
 const maxListedConflicts = 20
 
-// explainIDConflict returns a clearer error if an archive was rejected because a user with the same ID had been
-// imported into both clusters. The ledger's own error wrongly blames conflicting clients or credentials, and its text
-// cannot be changed. Other errors are returned unchanged.
+// explainIDConflict returns a clearer error if an archive was rejected because both clusters had imported a user with
+// the same ID. The ledger's own error misleadingly reports a conflicting client or credential, but its text cannot be
+// changed. Other errors are returned unchanged.
 func explainIDConflict(view *state.View, c command.Command, refusal error) error {
 	cmd, ok := c.Payload.(*command.Arrive)
 	if !ok || directory.KindOf(refusal) != directory.KindConflict {

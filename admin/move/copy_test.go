@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Deleting the copy would overwrite the original's tombstone. Without that tombstone, a restore would bring back
-// revoked or erased data.
+// A test copy cannot be imported if the original was deleted in this cluster after the copy was made. The copy would
+// overwrite the original's tombstone, which keeps a restore from bringing back revoked or erased data.
 func TestCopy_cannotReplaceDeletedOriginal(t *testing.T) {
 	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
 	old := parseEnvelopes(one.writeArchive(api.ArchiveOrder{CopyFor: new(toAPIDestination(two.localCluster()))}))

@@ -357,8 +357,8 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 	}
 }
 
-// The organization moves to a second cluster and then to a third, but the first cluster never gets its receipt. The
-// first cluster must not be able to send its stale data again.
+// If an organization moves to a second cluster and then to a third, the first cluster must not be able to send its
+// stale data again, even if it never got a receipt for the first move.
 func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 	one := newSourceCluster(t, 0)
 	two := newCluster(t, "us", "two")

@@ -9,12 +9,12 @@ import (
 )
 
 // Archives are split into parts by content-defined chunking, with a rolling hash of the last 64 bytes. A changed record
-// therefore affects only the part that contains it, and all other parts keep their IDs. A second archive sends only the
-// changed parts, and an interrupted transfer sends only the missing ones.
+// therefore affects only the part that contains it, and all other parts keep their IDs. This lets a repeated transfer
+// send only the changed parts, and a resumed transfer only the missing ones.
 const (
 	minPartSize = 32 << 10
 	maxPartSize = 256 << 10
-	cutBits     = 15 // number of leading zero bits in the hash that end a part; this occurs every 32 KiB on average
+	cutBits     = 15 // a part ends where the hash has this many leading zero bits, every 32 KiB on average
 )
 
 // gear maps each byte value to a pseudorandom number for the rolling hash.

@@ -85,8 +85,8 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	// Find out who originally created the caller's API key, because the operator can also create keys with owner
-	// permissions.
+	// Consent must come from an owner. The operator can also create API keys with owner permissions, so find out who
+	// originally created the caller's key.
 	origin := call.Actor
 	if key, ok := view.KeyByActor(directory.OrganizationID(call.Organization), call.Actor); ok {
 		origin = view.CreatorsOf(key)[0]

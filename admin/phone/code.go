@@ -86,8 +86,8 @@ func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, s
 	return s.sealChallenge(call, &c), api.PhoneCode{Number: number, Expires: expires.UTC().Truncate(time.Second)}, nil
 }
 
-// formatMessage returns the text message for a confirmation code. It omits the organization's name, because owners can
-// choose any name and could use it to send arbitrary text to any phone number.
+// formatMessage returns the text message for a confirmation code. The message omits the organization's name, because an
+// owner could otherwise send arbitrary text to any phone number by renaming the organization.
 func (s *Service) formatMessage(code string) string {
 	return fmt.Sprintf("%s %s is your code to confirm this phone number for %s. It expires in %d minutes. Do not share it.",
 		code[:codeDigits/2], code[codeDigits/2:], s.loginHost, int(CodeTTL.Minutes()))

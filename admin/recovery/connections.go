@@ -53,8 +53,8 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 	}
 	wanted, now := toPutConnection(old), toPutConnection(current)
 	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
-		// Keep the current secret. Its bytes can differ from the backup even at the same version, because it may have
-		// been re-encrypted.
+		// Keep the current secret. Even if the version is unchanged, the stored bytes can differ from those in the
+		// backup, because the secret may have been re-encrypted.
 		secret.copy(&wanted, &now)
 	}
 	guards := []safeguard[fields]{

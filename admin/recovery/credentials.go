@@ -64,8 +64,8 @@ func newClientStep(change string, client *directory.SCIMClient, payload command.
 	})
 }
 
-// newTokenStep returns a step for a SCIM token. The step lists all tokens, because restoring one replaces the others if
-// the organization allows only a single token.
+// newTokenStep returns a restore step for a SCIM token. The step lists all of the organization's tokens, because if
+// only one token is allowed, the restored token replaces the existing one.
 func (p *planner) newTokenStep(change string, token *directory.Token, payload command.Payload) step {
 	s := newStep(change, token.ID, token.Name, payload)
 	if p.now.Record().SingleToken {
@@ -81,7 +81,7 @@ func (p *planner) newTokenStep(change string, token *directory.Token, payload co
 }
 
 // findKeysWithRevokedCreator returns the API keys and setup links that were created, directly or indirectly, by a
-// region API key that is now revoked. They were not revoked along with it because their organization was already
+// region API key that has since been revoked. The revocation missed these keys because their organization was already
 // deleted.
 func findKeysWithRevokedCreator(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
 	deleted := now.Tombstone(id).Deleted

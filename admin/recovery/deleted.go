@@ -46,8 +46,8 @@ func findTombstone(view *state.View, name string) (*directory.Tombstone, error) 
 }
 
 // restoreDeletedOrganization recreates a deleted organization from its saved copy, or from the backup if there is no copy. The data is
-// written in parts. If the deadline passes first, undelete records how many parts remain and returns a view without the
-// organization.
+// written in parts. If the deadline passes before all parts are written, undelete records how many remain and returns a
+// view without the organization.
 func (r *recovery) restoreDeletedOrganization(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
 	id := then.Record().ID
 	if refusal := now.LatestMove(id).CheckWritable(); refusal != nil {
@@ -191,8 +191,9 @@ const (
 	restoredSlug = "-restored"
 )
 
-// dropConflictingResources removes a draft's domains, reference ID and connections if other organizations now use them.
-// If the slug is taken, it adds a suffix. It returns the conflicting values, using the client ID for a connection.
+// dropConflictingResources removes any domains, reference ID and connections from a draft that other organizations now
+// use. If the draft's slug is taken, it appends a suffix to the slug. It returns the conflicting values; a connection
+// is identified by its client ID.
 func dropConflictingResources(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {

@@ -17,8 +17,8 @@ func (p *planner) restoreGrants() {
 			if !exists || grant.Converted || grant.Expired(p.now.region.Timestamp()) {
 				continue
 			}
-			// The user may now have a converted grant, which stands in for access that used to come from a group.
-			// Restoring the old grant would replace it, so do that only if the old grant has a higher role.
+			// The user may now have a converted grant, which preserves access that used to come from a group. The old
+			// grant would replace the converted one, so restore it only if it has a higher role.
 			if converted, ok := p.findGrant(p.now, user, grant, true); ok && converted.Role.Rank() >= grant.Role.Rank() {
 				continue
 			}

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Comparing the backup with the current state does not always show what happened in between. For those cases, the
-// functions in this file consult the audit log and the event feed.
+// The functions in this file use the audit log and the event feed to find out what happened since the backup. Comparing
+// the backup with the current state is not always enough.
 
 func (p *planner) auditRowsSinceBackup() iter.Seq[*directory.AuditRow] {
 	return p.now.AuditRowsFrom(p.then.region.Seq() + 1)
@@ -26,16 +26,17 @@ func (p *planner) isAuditCompleteSinceBackup() bool {
 	return false
 }
 
-// findDeletionIfUnchanged returns the audit row for the deletion of a "connection" or "webhook". It returns false
-// unless the log proves that the resource did not change between the backup and the deletion. Without that proof, the
-// resource's secret may have been replaced.
+// findDeletionIfUnchanged returns the audit row that records the deletion of a connection or webhook. It returns false
+// unless the log proves that the resource did not change between the backup and the deletion, because any change might
+// have replaced its secret.
 func (p *planner) findDeletionIfUnchanged(kind, id string) (deletion *directory.AuditRow, ok bool) {
 	for row := range p.auditRowsSinceBackup() {
 		switch {
 		case row.Subject == id && row.Event == kind+".changed":
 			return nil, false
 		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."):
-			// Audit rows for connection requests do not name the connection, so assume that this one changed.
+			// Audit rows for connection requests do not name the connection, so assume that the request changed this
+			// connection.
 			return nil, false
 		case row.Subject == id && row.Event == kind+".deleted":
 			deletion = row
@@ -49,8 +50,8 @@ func wasTrueBeforeChange(row *directory.AuditRow, field string) bool {
 	return slices.ContainsFunc(row.Changes, func(c directory.AuditChange) bool { return c.Field == field && c.Old == "true" })
 }
 
-// findManuallyActivatedUsers returns the users who were activated since the backup, and whose latest activation was manual
-// rather than by the identity provider.
+// findManuallyActivatedUsers returns the users who were activated manually since the backup. It omits users whom the
+// identity provider activated afterward.
 func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {
 	last := make(map[directory.ResourceID]uint64)
 	for row := range p.auditRowsSinceBackup() { // The audit log does not record changes by the identity provider.
@@ -71,9 +72,9 @@ func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {
 	return activated
 }
 
-// findUsersRestoredAfterIdPDeletion returns the users who were restored since the backup and were probably deleted by the
-// identity provider, because the audit log shows no manual deletion. If such a user is deleted again, for example by an
-// undo, the deletion is still attributed to the identity provider.
+// findUsersRestoredAfterIdPDeletion returns the users who were restored since the backup without an earlier manual
+// deletion in the audit log. The identity provider probably deleted these users. They still count as deleted by the
+// identity provider if they are deleted again, for example by an undo.
 func (p *planner) findUsersRestoredAfterIdPDeletion() map[directory.ResourceID]bool {
 	restored := make(map[directory.ResourceID]bool)
 	for row := range p.auditRowsSinceBackup() {

@@ -18,8 +18,8 @@ func (stubUserParser) ParseImportedUser(*state.Organization, []byte) (command.Us
 	return newCreateUserCommand("ann", directory.SourceSCIM).UserFields, nil, nil
 }
 
-// In the backup, Ann is an invited user. Without a saved copy, there is no record that the identity provider deleted
-// her.
+// An import must reject a user whom the identity provider deleted, even after the organization is restored from an
+// older backup that has no record of the deletion.
 func TestImport_rejectsDeprovisionedUserAfterRecovery(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()

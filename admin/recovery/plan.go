@@ -215,7 +215,7 @@ func (p *planner) restoreMappings() {
 		return access.Compare(before.Organization, after.Organization,
 			access.CompareOptions{Now: after.region.Timestamp()}).Gain > 0
 	}
-	p.applyStep(s.withFields(func(org orgView) []fieldValue { // Report the inactive mode's mappings, which the audit log omits.
+	p.applyStep(s.withFields(func(org orgView) []fieldValue { // The audit log omits the mappings of the access mode that is not in use, so report them here.
 		settings := org.Rules().Settings()
 		if old.Mode == directory.AccessManual {
 			return []fieldValue{hiddenField("auto", fmt.Sprint(settings.Auto))}

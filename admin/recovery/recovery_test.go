@@ -278,7 +278,7 @@ func TestRecover_keepsRevocationsOfDeletedOrganization(t *testing.T) {
 	} {
 		w.MustApply(acme, p)
 	}
-	w.MustApply(acme, &command.DeleteUser{ID: "cat"}) // Without a copy, there is no record that this deletion was manual.
+	w.MustApply(acme, &command.DeleteUser{ID: "cat"}) // Without a saved copy of the organization, there is no record that this deletion was manual.
 	revoked := w.describeState()
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.run(w.runRecovery, api.Recovery{Backup: name})

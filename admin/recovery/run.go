@@ -24,8 +24,8 @@ const (
 	outcomeUntried  = "untried"
 )
 
-// recovery holds the state of one recovery request. A preview differs from a real recovery only in where its commands
-// are applied; see commit.
+// recovery holds the state of one recovery request. A preview works like a real recovery, but applies its commands to a
+// copy of the ledger; see commit.
 type recovery struct {
 	api.Recovery
 	service  *Service
@@ -70,7 +70,7 @@ func (r *recovery) run(ctx context.Context) error {
 		return err
 	}
 	if view.LatestMove(then.Record().ID).State == directory.MoveFrozen {
-		// The long Retry-After keeps the CLI from waiting and retrying.
+		// Return a long Retry-After so that the CLI fails immediately instead of retrying.
 		return directory.Unavailable(api.BackupLocationRetry, nil,
 			"the organization is frozen while it moves to another region; finish or cancel the move first")
 	}
@@ -185,8 +185,8 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	return p.now
 }
 
-// runStep performs a dry run of a step to find out what it changes. It then commits the step, unless the step requires
-// an opt-in that the caller did not give. It returns the resulting state of the organization.
+// runStep performs a dry run of a step to find out what it changes. It then commits the step, unless the step is opt-in
+// and the caller did not select it. It returns the resulting state of the organization.
 func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	heldBack := s.optIn && !slices.Contains(r.ExtraIDs, s.ID)
 	switch {
@@ -303,8 +303,8 @@ func (r *recovery) takeBackupForUndo(ctx context.Context, now *state.View) error
 	return nil
 }
 
-// collectUndoIDs returns the IDs that a later request must list in its "also" field to undo this recovery. It
-// includes only items that this request changed, so that an undo does not reverse another caller's revocations.
+// collectUndoIDs returns the IDs that a caller must list in the "also" field to undo this recovery. It includes only
+// items that this request changed, so that an undo cannot restore something that another caller revoked.
 func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
 	p := planner{then: before, now: after, exactly: true, apply: func(now orgView, s step) orgView {
 		if s.optIn && r.touched[s.key()] {

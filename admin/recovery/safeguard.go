@@ -28,8 +28,8 @@ func newSafeguard[T, V any](id, reason string, field func(*T) *V, weakens func(c
 // reasonStricter is the usual reason for holding back a step that would weaken security.
 const reasonStricter = "this setting is stricter now than in the backup"
 
-// restoreFields plans the steps that restore a record. All fields that do not weaken security are restored in a single
-// step. Each field that weakens security gets its own step, which the caller must select.
+// restoreFields plans the steps that restore a record. If restoring a field would weaken security, the field gets its
+// own step, which the caller must select. All other fields are restored in a single step.
 func restoreFields[T any](p *planner, base step, old T, guards []safeguard[T], current func() T, put func(T) command.Payload) {
 	base.item = base.ID
 	now, next := current(), old

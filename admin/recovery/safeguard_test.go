@@ -115,7 +115,7 @@ func TestRecover_invalidatesCursorOfRestoredWebhook(t *testing.T) {
 	w.restore(api.Recovery{Backup: name})
 	_, err := events.New(w.Ledger).ReadAfter(t.Context(), asOperator, w.webhook().Cursor, events.ReadOptions{Size: 1})
 	if w.webhook().Version == 0 || directory.KindOf(err) != directory.KindGone {
-		// The webhook sender turns KindGone into a snapshot.needed event.
+		// KindGone is expected here. It makes the webhook sender send a snapshot.needed event.
 		t.Errorf("the webhook is %+v, and reading from its cursor returned %v", w.webhook(), err)
 	}
 }

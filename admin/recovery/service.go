@@ -91,8 +91,8 @@ func List(ctx context.Context, store *backup.Store) ([]backup.Backup, error) {
 	return found, nil
 }
 
-// NewUnavailableError returns the API error for a failure of the backup location. The message includes the cause, because only
-// operators see it.
+// NewUnavailableError returns the API error for an unavailable backup location. The message can include the cause
+// because only operators see it.
 func NewUnavailableError(cause error) error {
 	return directory.Unavailable(api.BackupLocationRetry, nil, "the backup location is not available: %s", cause)
 }

@@ -76,8 +76,8 @@ func removeString(list []string, item string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(other string) bool { return other == item })
 }
 
-// restoreDomains restores domain claims with their DNS challenges, so that the claims can be verified again. A domain
-// is added directly only if the caller selects it, because that bypasses verification.
+// restoreDomains restores domain claims with their DNS challenges, so that the claims can be verified again. Restoring
+// a domain itself bypasses verification, so the caller must select that step.
 func (p *planner) restoreDomains() {
 	for old := range p.then.Domains() {
 		if _, exists := p.now.Domain(old.Name); !exists {

@@ -19,7 +19,7 @@ type step struct {
 	item    string          // ID of the item that the step changes, if it differs from the step's ID
 
 	values func(orgView) []fieldValue // returns fields that are missing from the command's audit row
-	// reports whether the step grants more access; nil if the planner sets WidensAccess directly
+	// widens reports whether the step grants more access. It is nil if the planner sets WidensAccess directly.
 	widens func(before, after orgView) bool
 }
 

@@ -27,8 +27,8 @@ func (p *planner) restoreUsers() {
 	}
 }
 
-// restoreDeletedUser plans the step that restores a deleted user. It uses the deletion record rather than the backup,
-// because the backup does not show who managed the user at the time of the deletion.
+// restoreDeletedUser plans the step that restores a deleted user. It uses the deletion record, because the backup does
+// not show whether the identity provider managed the user at the time of the deletion.
 func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovisioned map[string]bool, restoredBefore bool) {
 	user := deleted.User
 	s := newUserStep(changeRestore, user, &command.RestoreUser{ID: user.ID})
@@ -78,8 +78,8 @@ func (p *planner) revertManualUserChanges() {
 			continue
 		}
 		if deleted && current.Source == directory.SourceInvited {
-			// Revert the user's data before deleting the user. That way, restoring the user later yields the same data
-			// as before the original deletion.
+			// Revert the user's data first, so that a later restore brings the user back as they were before the
+			// original deletion.
 			p.restoreInvitedUser(old, current)
 			if current, ok = p.now.User(user.ID); !ok {
 				continue
@@ -88,7 +88,7 @@ func (p *planner) revertManualUserChanges() {
 		s := newUserStep(changeRemove, current, &command.DeleteUser{
 			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.supportsLevel10(),
 		})
-		if !deleted && current.Source != directory.SourceInvited { // An identity provider cannot restore a deleted user.
+		if !deleted && current.Source != directory.SourceInvited { // Require opt-in, because the identity provider cannot undo the deletion.
 			s = s.requireOptIn("this user was provisioned by the identity provider")
 		}
 		p.applyStep(s)

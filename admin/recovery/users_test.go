@@ -106,7 +106,7 @@ func TestRecover_ignoresExpiredMembership(t *testing.T) {
 	})
 	name := w.takeBackup()
 	w.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: "cat", Role: directory.RoleOwner}}})
-	w.Advance(2 * time.Hour) // No command follows, so the ledger's time lags behind the clock.
+	w.Advance(2 * time.Hour) // The ledger's time advances only with commands, so it now lags behind the clock.
 	if done := w.restore(api.Recovery{Backup: name}); done.Applied != 1 || w.role("cat") != directory.RoleOwner {
 		t.Errorf("role is %s after %+v", w.role("cat"), done)
 	}

@@ -51,7 +51,8 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		newSafeguard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, wouldTurnOff),
 	}
 	latest := func() *directory.Webhook {
-		// If the webhook was just deleted, use its last version, so that the ledger rejects the step.
+		// If the webhook has been deleted in the meantime, fall back to its last known version, so that the ledger
+		// rejects the step.
 		if w, ok := p.now.region.Webhook(old.Organization, old.ID); ok {
 			return w
 		}
@@ -87,8 +88,8 @@ func toPutWebhook(w *directory.Webhook) command.PutWebhook {
 	return command.PutWebhook{ID: w.ID, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous}
 }
 
-// newWebhookStep returns a step for a webhook. The step reports a URL change even if only the path differs. The audit log
-// would not show such a change, because it omits paths in case they contain secrets.
+// newWebhookStep returns a step for a webhook. The step reports a URL change even if only the path differs. The audit
+// log does not show such changes, because URL paths may contain secrets.
 func newWebhookStep(change string, w *directory.Webhook, payload command.Payload) step {
 	return newStep(change, w.ID, w.Name, payload).withFields(func(org orgView) []fieldValue {
 		return []fieldValue{hiddenField("url", orZero(org.region.Webhook(w.Organization, w.ID)).URL)}

@@ -111,7 +111,8 @@ func (d *draft) reconcileUsers() {
 }
 
 // mayHaveOutdatedEmail reports whether a user's email address in the backup may now belong to someone else. Tombstones
-// written below level 10 lack the detail to decide, so it then returns true only for owners and administrators.
+// written before level 10 do not record enough to tell. In that case, it returns true only for owners and
+// administrators.
 func (d *draft) mayHaveOutdatedEmail(user *directory.User) bool {
 	if user.Source != directory.SourceInvited && user.Source != directory.SourceJIT {
 		return false

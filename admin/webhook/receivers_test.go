@@ -108,7 +108,8 @@ func TestWebhook_userStaysDeactivatedIfReceiverDropsDuplicates(t *testing.T) {
 	d.mu.Lock()
 	delete(poison, "poison")
 	d.mu.Unlock()
-	// The older event briefly reactivates Ada. Because the next event is rejected, her deactivation is expedited again.
+	// The older event briefly reactivates Ada. The receiver then rejects the next event, which blocks the queue, so the
+	// sender resends her deactivation ahead of that event.
 	d.waitFor(t, "the older event arrives", func() bool { return slices.Contains(d.changes, "user.updated ada") })
 	d.waitFor(t, "the deactivation is expedited again", func() bool { return !d.active["ada"] })
 	d.mu.Lock()
@@ -212,7 +213,8 @@ func TestWebhook_pausesAfter410Response(t *testing.T) {
 	<-requests
 }
 
-// Retry-After is honored by the next leader too, even for events that end access. Changing the webhook ends the wait.
+// Retry-After delays all events, including those that end access, and survives a leader change. Updating the webhook
+// ends the wait.
 func TestWebhook_honorsRetryAfter(t *testing.T) {
 	for name, c := range map[string]struct {
 		status   int
@@ -310,7 +312,8 @@ func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 	}
 }
 
-// The signature covers the raw body, in which some characters are JSON-escaped. The manual must mention this.
+// The signature covers the raw body, not the re-encoded JSON, which may escape characters differently. The manual must
+// mention this.
 func TestWebhook_signsRawBody(t *testing.T) {
 	w := newWorld(t)
 	secret := make(chan []byte, 1)

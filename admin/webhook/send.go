@@ -20,7 +20,7 @@ const (
 	// The retry delay equals the time since the first failure, clamped to these limits.
 	minRetryDelay = time.Second
 	maxRetryDelay = 10 * time.Minute
-	maxRetryAfter = time.Hour        // caps Retry-After, because the wait also delays events that end a user's access
+	maxRetryAfter = time.Hour        // upper limit for Retry-After, which delays even events that end a user's access
 	batchSize     = 100              // number of events that are read and acknowledged together
 	ackInterval   = time.Second      // time after which a partial batch is acknowledged
 	idleTimeout   = 30 * time.Second // maximum time to wait for new events
@@ -199,9 +199,9 @@ type expediteState struct {
 	upTo     directory.EventPosition  // position of the last scanned event
 	rejected []events.PositionedEvent // expedited events that were also rejected; retried during the next wait
 	retryAt  directory.Time           // nothing is sent before this time
-	// users who need their expedited events resent because an older event was delivered later
+	// outdated holds the users whose expedited events must be resent because an older event was delivered after them.
 	outdated  map[string]bool
-	rescanEnd directory.EventPosition // end of the range already scanned; within it, events are resent only for outdated users
+	rescanEnd directory.EventPosition // up to this position, events are resent only for the users in outdated
 }
 
 func (s *expediteState) isThrottled(now time.Time) bool { return now.Before(s.retryAt.UTC()) }
@@ -228,8 +228,8 @@ func (s *expediteState) advanceScan(event *events.PositionedEvent) bool {
 
 // endsAccess reports whether an event ends a user's access. The view must be at least as new as the event.
 //
-// It returns false if the user has since regained access. The event that restored access may already have been
-// delivered, and would not be sent again.
+// It returns false if the user has since regained access. If the receiver has already seen the reactivation, expediting
+// the older event would lock the user out.
 func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 	if event.Kind == directory.SessionEnded {
 		return true
@@ -248,12 +248,12 @@ func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 // maxExpeditedRetries limits how many rejected expedited events are kept for retrying.
 const maxExpeditedRetries = 100
 
-// sendExpeditedEvents sends queued events that end a user's access, letting them overtake a rejected event. If the
-// retry parameter is true, it first retries the expedited events that were rejected earlier. It reports whether the
-// receiver is still responding.
+// sendExpeditedEvents sends queued events that end a user's access, ahead of the rejected event that blocks the queue.
+// If retry is true, it first resends the expedited events that were rejected earlier. It reports whether the receiver
+// is still responding.
 //
-// Every expedited event is sent again later, in order. The early copy has its own ID. Otherwise the receiver would drop
-// the later copy as a duplicate, and an older event would take effect last.
+// Every expedited event is sent again later, in its original order, so that older events cannot override it. The early
+// copy has its own ID, so that the receiver does not drop the later copy as a duplicate.
 func (s *Service) sendExpeditedEvents(
 	ctx context.Context, w *directory.Webhook, view *state.View, expedited *expediteState, retry bool,
 ) (responsive bool) {

@@ -191,7 +191,7 @@ func TestWebhook_deliversInOrder(t *testing.T) {
 }
 
 // An event that ends a user's access is sent immediately, no matter how many events are queued behind a rejected one.
-// Delivery resumes as soon as the rejected event is skipped.
+// Normal delivery resumes as soon as the rejected event is skipped.
 func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	tries := 0
@@ -334,8 +334,8 @@ func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
 	up.waitForEvents(t, "user.created ada")
 }
 
-// Events are signed with both secrets during a rotation, and can be replayed. An event can be skipped only if it was
-// rejected.
+// During a rotation, events are signed with both secrets. Events can be replayed, but only a rejected event can be
+// skipped.
 func TestWebhook_supportsRotationAndReplay(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	created := w.createWebhook(t, r, "user.created")

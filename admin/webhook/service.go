@@ -161,7 +161,7 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 		return directory.Errorf(directory.KindInvalid, "url",
 			"the URL must start with https:// and must not contain a fragment (#)")
 	case u.User != nil && w.URL != oldURL:
-		// check only new URLs, so that an existing webhook with credentials in its URL can still be paused
+		// Check only new URLs, so that an existing webhook with credentials in its URL can still be paused.
 		return directory.Errorf(directory.KindInvalid, "url",
 			"the URL must not contain a user name or password; use the signature to authenticate events")
 	}

@@ -95,6 +95,6 @@ func (h *History) At(index uint64) (sum Sum, ok bool) {
 	case i == 0 || i == len(h.points):
 		return Sum{}, false
 	}
-	// The entry at this index is internal to raft, so it did not change the checksum.
+	// The entry at this index is internal to Raft, so it did not change the checksum.
 	return h.points[i-1].Sum, true
 }

@@ -75,8 +75,7 @@ func (p Poll) UnresponsiveVoters() (voters []string) {
 	return voters
 }
 
-// CanDemote reports whether an unresponsive voter can be demoted. Enough voters must be responding to commit the
-// demotion.
+// CanDemote reports whether enough voters are responding to commit the demotion of an unresponsive voter.
 func (p Poll) CanDemote() bool {
 	return len(p.Votes)-len(p.UnresponsiveVoters()) >= quorumSize(len(p.Votes)-1)
 }

@@ -29,7 +29,7 @@ func NodeName(id raft.ServerID) string {
 	return string(id)
 }
 
-// ParseAddress parses an address in the form used in the raft configuration: id@host:port, or host:port alone.
+// ParseAddress parses an address from the Raft configuration, which has the form id@host:port or host:port.
 func ParseAddress(server raft.ServerAddress) Address {
 	id, host, found := strings.Cut(string(server), "@")
 	if !found {
@@ -38,7 +38,7 @@ func ParseAddress(server raft.ServerAddress) Address {
 	return Address{ID: raft.ServerID(id), Host: host}
 }
 
-// ServerAddress returns the address in the form used in the raft configuration.
+// ServerAddress returns the address in the form used in the Raft configuration.
 func (a Address) ServerAddress() raft.ServerAddress {
 	return raft.ServerAddress(string(a.ID) + "@" + a.Host)
 }

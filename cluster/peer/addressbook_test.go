@@ -57,7 +57,8 @@ func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 	}
 }
 
-// The system resolver tries the second name server after five seconds, by which time the dial has timed out.
+// If a DNS result arrives after a dial has timed out, the next dial must use it. This happens when the system resolver
+// falls back to the second name server, which takes five seconds.
 func TestDial_cachesLateDNSResponse(t *testing.T) {
 	release := make(chan struct{})
 	var lookups atomic.Int64

@@ -113,7 +113,7 @@ func (l *Link) reloadCredentials() {
 }
 
 // FetchIssuer returns the ID of the CA that signed a node's current certificate. It opens a new connection, because an
-// existing one may predate a certificate renewal. This works with peers of any release.
+// existing one may predate a certificate renewal. The peer may be running any release.
 func (l *Link) FetchIssuer(ctx context.Context, node Address) (string, error) {
 	credentials := l.config.Credentials
 	if node.ID == l.config.Self.ID {

@@ -16,8 +16,8 @@ var (
 	ErrAbandoned = errors.New("the leader changed") // the stop channel passed to Call was closed
 )
 
-// unresponsiveTimeout is how long a connection may stay silent before it is considered dead. The connection is closed
-// when a call gives up after at least this long without receiving anything.
+// unresponsiveTimeout is how long a connection may stay silent before it is considered dead. If a call gives up after
+// receiving nothing for this long, the connection is closed.
 const unresponsiveTimeout = time.Second
 
 // Client makes calls to other nodes. It keeps one connection per peer, which it opens on first use.

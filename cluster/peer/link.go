@@ -26,7 +26,7 @@ import (
 
 // The protocols that the listener serves. They are negotiated with ALPN.
 const (
-	ProtocolRaft  = "domicile-raft/1"  // raft RPCs
+	ProtocolRaft  = "domicile-raft/1"  // Raft RPCs
 	ProtocolCall  = "domicile-call/1"  // calls between nodes; see frame.go
 	ProtocolWatch = "domicile-watch/1" // idle connection for crash detection; see cluster/crashwatch.go
 )
@@ -64,8 +64,8 @@ type Config struct {
 	Resolve  func(ctx context.Context, host string) ([]string, error)
 	Logger   *slog.Logger
 	OnReject func() // called for each incoming connection that is rejected during the handshake
-	// CheckBlocked, if set, is called for each incoming connection. It returns nil to accept the node. To block the
-	// node, it returns the response to send to the node's first call.
+	// CheckBlocked, if set, is called for each incoming connection. It returns nil to accept the caller. Otherwise the
+	// caller is blocked, and receives the returned bytes as the response to its first call.
 	CheckBlocked func(from Address) []byte
 }
 
@@ -78,7 +78,7 @@ type Link struct {
 	certificates certificateState
 	warnings     logThrottle
 
-	streams chan net.Conn // raft connections for the transport
+	streams chan net.Conn // Raft connections for the transport
 	onCall  func(Conn)
 	onWatch func(Conn)
 
@@ -86,7 +86,7 @@ type Link struct {
 	done    sync.WaitGroup
 
 	mu sync.Mutex
-	// maps each TCP connection to the caller's ID, if the connection is incoming; guarded by mu
+	// conns holds all open TCP connections, with the caller's ID for each incoming one. It is guarded by mu.
 	conns  map[net.Conn]raft.ServerID
 	fenced bool // guarded by mu
 }
@@ -200,9 +200,8 @@ func rejectBlockedPeer(conn *tls.Conn, response []byte) {
 	}
 }
 
-// reportRejection counts and logs a rejected connection. Network errors are not counted. Calls to a previous
-// incarnation of this node are not counted either, because they are expected until peers learn that the node has lost
-// its data.
+// reportRejection counts and logs a rejected connection. It does not count network errors. It also does not count calls
+// to this node's previous ID, which are expected until peers learn that the node has lost its data.
 func (l *Link) reportRejection(remote net.Addr, err error) {
 	var netErr net.Error
 	switch {
@@ -292,7 +291,8 @@ func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn
 			running++
 			next = time.After(fallbackDelay)
 		}
-		// Do not wait for a slow DNS lookup once all known addresses have failed. The next dial will use its result.
+		// Once all known addresses have failed, do not wait for a slow DNS lookup. The next dial will use the lookup's
+		// result.
 		if running == 0 && (found == nil || len(tried) > 0 && next == nil) {
 			if failed == nil { // the lookup ended without any result
 				failed = fmt.Errorf("dial peer %s: %w", to.Host, cmp.Or(ctx.Err(), errNoAddress))
@@ -495,7 +495,7 @@ func (l *Link) track(conn net.Conn, timeout time.Duration) (net.Conn, error) {
 // streamLayer implements raft.StreamLayer on top of a Link.
 type streamLayer struct{ *Link }
 
-// StreamLayer returns the raft.StreamLayer that raft's transport uses to dial and accept connections.
+// StreamLayer returns the raft.StreamLayer that Raft's transport uses to dial and accept connections.
 func (l *Link) StreamLayer() raft.StreamLayer { return streamLayer{l} }
 
 // Accept implements net.Listener.
@@ -512,7 +512,7 @@ func (s streamLayer) Accept() (net.Conn, error) {
 // Fence.
 func (s streamLayer) Close() error { return nil }
 
-// Addr implements net.Listener. It returns this node's address in the raft configuration.
+// Addr implements net.Listener. It returns this node's address in the Raft configuration.
 func (s streamLayer) Addr() net.Addr { return s.config.Self }
 
 // Dial implements raft.StreamLayer. If the node dials itself, as it does during crash detection, Dial returns an

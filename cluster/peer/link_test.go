@@ -112,7 +112,7 @@ func TestLink_canceledDialReturnsError(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var wg sync.WaitGroup
-	for range 64 { // enough goroutines that the lookup sometimes finishes first
+	for range 64 { // use many goroutines, so that the lookup sometimes finishes first
 		wg.Go(func() {
 			for range 500 {
 				if conn, err := a.Dial(ctx, ProtocolCall, b.config.Self); conn != nil || !errors.Is(err, context.Canceled) {

@@ -6,9 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A former leader may rejoin with entries that were never committed. Meanwhile, the new leader has committed different
-// entries at the same indexes, but has not sent them yet. The new commit index must not cause the former leader to
-// apply its own entries.
+// A former leader must not apply its uncommitted entries when it learns the new leader's commit index. The new leader
+// may have committed different entries at the same indexes and not sent them yet.
 func TestLimitCommitIndex_stopsAtLastEntryOfRequest(t *testing.T) {
 	for _, test := range []struct{ prev, last, commit, want uint64 }{
 		{prev: 3, commit: 7, want: 3}, {prev: 3, last: 5, commit: 7, want: 5}, {prev: 3, last: 9, commit: 7, want: 7},

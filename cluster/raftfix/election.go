@@ -11,8 +11,8 @@ import (
 // maxElectionTimeout is long enough for an election on disks that take 600 ms per fsync.
 const maxElectionTimeout = 5 * time.Second
 
-// BackOffElections doubles the election timeout after each term that elects no leader, and resets it once a leader is
-// elected. It runs until ctx is done. There is no upstream issue for this bug.
+// BackOffElections doubles the election timeout after each term in which no leader is elected, and resets it once there
+// is a leader. It runs until ctx is done. There is no upstream issue for this bug.
 //
 // An election requires eight sequential fsyncs, so with a fixed timeout it would never finish on slow disks. A
 // partitioned node does not back off, because pre-vote prevents its term from increasing.

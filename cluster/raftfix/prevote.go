@@ -16,8 +16,8 @@ func (t *Transport) handlePreVote(rpc raft.RPC) {
 	response := t.call(rpc)
 	result, ok := response.Response.(*raft.RequestPreVoteResponse)
 	if r, voted := t.raft.Load(), t.voted.Load(); ok && r != nil && voted != nil {
-		// Deny pre-votes for half the election timeout after voting. This never delays a retry, because a candidate
-		// always waits longer than that, even with a fast disk.
+		// Deny pre-votes for half the election timeout after voting. This never delays a candidate's retry, because
+		// candidates always wait longer than that, even with a fast disk.
 		result.Granted = result.Granted && time.Since(*voted) > r.ReloadableConfig().ElectionTimeout/2
 	}
 	rpc.Respond(response.Response, response.Error)

@@ -34,7 +34,7 @@ func (t *Transport) TimeoutNow(
 // If a leader steps down during a transfer, Raft may never clear its "transfer in progress" flag. When the node becomes
 // the leader again, it rejects every entry but does not step down. Only a restart clears the flag.
 type TransferWatch struct {
-	// Limit is how long raft may keep rejecting entries within one term before the transfer is considered stuck.
+	// Limit is how long Raft may keep rejecting entries within one term before the transfer is considered stuck.
 	Limit time.Duration
 	// OnStuck is called each time Raft rejects an entry after Limit has elapsed.
 	OnStuck func(elapsed time.Duration)

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Network is the part of raft.NetworkTransport that raft uses.
+// Network is the part of raft.NetworkTransport that Raft uses.
 type Network interface {
 	raft.Transport
 	raft.WithPreVote
@@ -24,7 +24,7 @@ type Transport struct {
 
 	raft      atomic.Pointer[raft.Raft] // nil until Attach is called
 	voted     atomic.Pointer[time.Time] // when this node last stored a vote
-	requests  chan raft.RPC             // read by raft's main loop
+	requests  chan raft.RPC             // read by Raft's main loop
 	closed    chan struct{}
 	closeOnce sync.Once
 }
@@ -41,7 +41,7 @@ func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Trans
 	return t
 }
 
-// Attach connects the transport to the raft instance that uses it.
+// Attach connects the transport to the Raft instance that uses it.
 func (t *Transport) Attach(r *raft.Raft) { t.raft.Store(r) }
 
 // currentTerm returns Raft's current term, or 0 if Attach has not been called yet. No request has term 0.
@@ -55,7 +55,7 @@ func (t *Transport) currentTerm() uint64 {
 // Consumer implements raft.Transport.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.requests }
 
-// receiveLoop passes incoming requests to raft's main loop until the transport is closed.
+// receiveLoop passes incoming requests to Raft's main loop until the transport is closed.
 func (t *Transport) receiveLoop() {
 	incoming := t.Network.Consumer()
 	for {

@@ -2,7 +2,7 @@ package raftfix
 
 import "github.com/hashicorp/raft"
 
-// These are raft's keys in the stable store.
+// These are Raft's keys in the stable store.
 const (
 	keyCurrentTerm   = "CurrentTerm"
 	keyVoteTerm      = "LastVoteTerm"

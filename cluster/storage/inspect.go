@@ -37,7 +37,7 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	}
 	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{checkCanDecryptSnapshot, checkCanDecryptLog} {
 		if err := inspect(dir, keyring, id); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			// A running node may have deleted the file.
+			// ErrNotExist is ignored above, because a running node may have deleted the file.
 			return fmt.Errorf("%s: %w", dir, err)
 		}
 	}
@@ -51,7 +51,7 @@ func checkCanDecryptSnapshot(dir string, keyring *seal.Keyring, id seal.Identity
 	if err != nil || newest == "" {
 		return err
 	}
-	file, err := os.Open(filepath.Join(snapshots.dir, newest, "state.bin")) // file name used by raft
+	file, err := os.Open(filepath.Join(snapshots.dir, newest, "state.bin")) // file name used by Raft
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ var errForeignFile = errors.New("file belongs to another region or cluster")
 type label struct {
 	Region    string `json:"region"`
 	Cluster   string `json:"cluster"`
-	Index     uint64 `json:"index,omitempty"` // raft index; snapshots only
+	Index     uint64 `json:"index,omitempty"` // Raft index; snapshots only
 	Term      uint64 `json:"term,omitempty"`
 	Seq       uint64 `json:"seq,omitempty"` // ledger seq; this and the following fields are set only for backups
 	Time      string `json:"time,omitempty"`

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// maxScratch is the largest buffer that sealedLog keeps between calls. It fits a full raft batch of 64 entries of 128
-// KiB each.
+// maxScratch is the size of the largest buffer that sealedLog keeps between calls. That is enough for a full Raft batch
+// of 64 entries of 128 KiB each.
 const maxScratch = 10 << 20
 
 // sealedLog wraps a raft.LogStore and encrypts its entries. The index, term, type and time stay in plaintext, because
@@ -131,9 +131,9 @@ func (s *sealedLog) decryptEntry(index uint64, entry *raft.Log) error {
 	return nil
 }
 
-// entryAAD returns the additional authenticated data for an entry's Data field, or for its Extensions field if the last
-// argument is true. AppendedAt is not authenticated, because it is only informational and the inner store may not
-// preserve nanoseconds.
+// entryAAD returns the additional authenticated data for an entry's Data field. If extensions is true, it returns the
+// AAD for the Extensions field instead. AppendedAt is not authenticated, because it is only informational and the inner
+// store may not preserve nanoseconds.
 func entryAAD(log *raft.Log, sealedExtensions []byte, extensions bool) []byte {
 	aad := make([]byte, 0, 18+len(sealedExtensions))
 	aad = binary.BigEndian.AppendUint64(aad, log.Index)

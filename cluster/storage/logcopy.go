@@ -212,7 +212,8 @@ func (c *logCopy) replaceOriginal() (err error) {
 	close(c.file.replaced)
 	c.file.store, c.file.replaced = c.to, make(chan struct{})
 	if err := syncDirectory(c.config.Dir); err != nil {
-		// The rename is not durable, so a power loss could discard every entry that Raft stores from now on.
+		// Stop the node. Because the rename is not durable, a power loss could discard every entry that Raft stores
+		// from now on.
 		c.config.OnFailure("replace_log", err)
 		return err
 	}

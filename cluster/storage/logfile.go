@@ -16,7 +16,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// logFile wraps raft.db. It forwards calls to the open file, and lets a logCopy replace that file while raft is
+// logFile wraps raft.db. It forwards calls to the open file, and lets a logCopy replace that file while Raft is
 // running.
 type logFile struct {
 	mu       sync.RWMutex          // held for reading during calls, and for writing while the store is replaced

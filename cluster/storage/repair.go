@@ -11,8 +11,8 @@ import (
 // repairLog makes the log consistent with the newest snapshot, which may be nil.
 //
 // If the log entry at the snapshot's index has a different term than the snapshot, neither that entry nor any later one
-// was committed. The snapshot covers all earlier entries, so the whole log is deleted. Otherwise Raft would install the
-// leader's snapshot repeatedly and never catch up (hashicorp/raft issue 697).
+// was committed. The snapshot covers all earlier entries, so the whole log is deleted. Without this repair, Raft would
+// install the leader's snapshot repeatedly and never catch up (hashicorp/raft issue 697).
 func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logger) error {
 	first, err := logs.FirstIndex()
 	if err != nil {
@@ -48,7 +48,7 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 	return nil
 }
 
-// maxStaleTail is the maximum number of entries that one failed write can leave behind. It is raft's maximum batch
+// maxStaleTail is the maximum number of entries that one failed write can leave behind. It is Raft's maximum batch
 // size.
 var maxStaleTail = uint64(raft.DefaultConfig().MaxAppendEntries)
 

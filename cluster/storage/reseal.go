@@ -32,8 +32,8 @@ const maxResealDelay = time.Minute
 // resealer keeps the log and the snapshots sealed with the node's active key. A crash at any step leaves the data
 // directory usable.
 //
-// The storage layer uses its own copy of the keyring. That copy is updated only after the sealedWithKey marker has been
-// reset. Otherwise a crash could leave a marker that names one key while the data on disk needs two.
+// The storage layer uses its own copy of the keyring, which is updated only after the sealedWithKey marker has been
+// reset. Otherwise, after a crash, the marker could name a single key although the data on disk is sealed with two.
 type resealer struct {
 	config    Config        // config.Keyring is the storage layer's copy of the keyring
 	nodeRing  *seal.Keyring // the node's keyring, whose keys may change at any time
@@ -50,8 +50,8 @@ type resealer struct {
 func (r *resealer) isResealed() bool { return r.soleKey.Load() == r.nodeRing.ActiveID() }
 
 // start reseals the data on disk if the active key has changed since the last run. It then watches the node's keyring
-// until Close is called. Once Raft is running, the sealedWithKey marker is written to the given store, which stops the
-// node if a write fails.
+// until Close is called. Once Raft is running, the sealedWithKey marker is written through the given store, so that a
+// failed write stops the node.
 func (r *resealer) start(stable raft.StableStore) {
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
@@ -199,8 +199,8 @@ func (r *resealer) resealSnapshots(ctx context.Context) error {
 	}
 }
 
-// waitForPendingSnapshots waits for snapshots that are still being written, because they may use the previous key. It
-// cannot miss any, because a snapshot's directory is created before its key is chosen.
+// waitForPendingSnapshots waits for snapshots that are still being written, because they may use the previous key. No
+// such snapshot can be missed, because a snapshot's directory is created before its key is chosen.
 func (r *resealer) waitForPendingSnapshots(ctx context.Context) error {
 	entries, err := os.ReadDir(r.snapshots.dir)
 	for _, entry := range entries {
@@ -252,7 +252,7 @@ func (s *sealedSnapshots) copyWithActiveKey(ctx context.Context, id string) erro
 	if err := sink.Close(); err != nil {
 		return err
 	}
-	// If the clock went backward, Raft may have pruned the copy as the oldest snapshot.
+	// Check that the copy still exists. If the clock went backward, Raft may have pruned it as the oldest snapshot.
 	_, err = os.Stat(filepath.Join(s.dir, sink.ID()))
 	return err
 }

@@ -161,7 +161,7 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 	}
 }
 
-// Each write happens after the affected entries have been copied, but before the files are swapped.
+// The copy must include writes that happen after the affected entries were copied but before the files are swapped.
 func TestLogCopy_replaysConcurrentWrites(t *testing.T) {
 	type store interface {
 		raft.LogStore
@@ -220,8 +220,8 @@ func TestReseal_waitsForPendingSnapshot(t *testing.T) {
 	}
 }
 
-// The node stops in the middle of a reseal, with data on disk under both the old and the new key. It then restarts with
-// the old key active.
+// If a node stops with data on disk under two keys, it must finish resealing after the restart, even if the old key is
+// active again.
 func TestReseal_resumesAfterInterruption(t *testing.T) {
 	bench := newResealFixture(t)
 	var free atomic.Uint64

@@ -75,12 +75,12 @@ func (s concatSnapshot) Persist(sink raft.SnapshotSink) error {
 	if _, err := sink.Write(s); err != nil {
 		return err
 	}
-	return sink.Close() // raft calls Close a second time
+	return sink.Close() // Raft calls Close a second time
 }
 
 func (concatSnapshot) Release() {}
 
-// testRaftNode is a real raft node that uses a Storage and listens on the loopback interface.
+// testRaftNode is a real Raft node that uses a Storage and listens on the loopback interface.
 type testRaftNode struct {
 	*raft.Raft
 	machine *concatFSM
@@ -237,7 +237,7 @@ func TestRepair_preventsRepeatedSnapshotInstalls(t *testing.T) {
 	}
 }
 
-// raft's Restore streams a backup through the snapshot sink and checks its size.
+// A backup can be restored with Raft's Restore method, which streams it through the snapshot sink and checks its size.
 func TestBackup_canBeRestoredThroughRaft(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	bench := newFixture(t)

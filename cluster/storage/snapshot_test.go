@@ -102,7 +102,7 @@ func TestSnapshotSink_cancelAndCloseAreIdempotent(t *testing.T) {
 		return sink
 	}
 	canceled := create()
-	for range 2 { // raft calls Cancel again after Persist has called it
+	for range 2 { // Raft calls Cancel again after Persist has called it
 		if err := canceled.Cancel(); err != nil {
 			t.Error(err)
 		}
@@ -114,7 +114,7 @@ func TestSnapshotSink_cancelAndCloseAreIdempotent(t *testing.T) {
 		t.Errorf("after Cancel: %+v, %v", metas, err)
 	}
 	closed := create()
-	for range 2 { // raft calls Close again after Persist has called it
+	for range 2 { // Raft calls Close again after Persist has called it
 		if err := closed.Close(); err != nil {
 			t.Error(err)
 		}
@@ -153,7 +153,7 @@ func TestOpen_removesUnfinishedSnapshots(t *testing.T) {
 	}
 }
 
-// tamperWithSnapshot modifies a snapshot's state file and updates raft's checksum to match, as anyone with access to
+// tamperWithSnapshot modifies a snapshot's state file and updates Raft's checksum to match, as anyone with access to
 // the disk could.
 func tamperWithSnapshot(t *testing.T, dir, id string, change func(state []byte) []byte) {
 	t.Helper()
@@ -319,7 +319,7 @@ func TestOpen_rejectsSnapshotWithInvalidMetadata(t *testing.T) {
 	}
 }
 
-// Snapshot 9 is older than snapshot 10, although its name sorts later as a string.
+// Open must treat snapshot 9 as older than snapshot 10, even though "9" sorts after "10" as a string.
 func TestOpen_sortsSnapshotsNumerically(t *testing.T) {
 	bench := newFixture(t)
 	s := bench.open(t)
@@ -359,8 +359,8 @@ type failingSink struct{ raft.SnapshotSink }
 
 func (failingSink) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
-// A crash can lose the files in a directory that was not synced. For a snapshot, that would mean permanent data loss,
-// because the log is compacted as soon as the snapshot exists.
+// A snapshot must be discarded if its directory cannot be synced, because a crash could then lose its files. The loss
+// would be permanent, since the log is compacted as soon as the snapshot exists.
 func TestSnapshot_isDiscardedIfDirectorySyncFails(t *testing.T) {
 	s := newFixture(t).open(t)
 	defer closeStorage(t, s)

@@ -177,7 +177,7 @@ func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 		return nil, err
 	}
 	if err := syncDirectory(config.Dir); err != nil {
-		// The directory entry of raft.db must be durable, or a stored vote could be lost.
+		// Fail if the directory cannot be synced, because a crash could then lose raft.db and the vote stored in it.
 		return nil, err
 	}
 	return snapshots, repairLog(s.bolt, newest, config.Logger)
@@ -242,8 +242,8 @@ func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	return max(index, last) + 1, max(term, current) + 1, nil
 }
 
-// LogBytesSinceSnapshot returns the number of encrypted bytes appended to the log since the start of the newest
-// snapshot, or since startup if no snapshot has been taken since then. Entries covered by a snapshot are not counted,
+// LogBytesSinceSnapshot returns the number of encrypted bytes appended to the log since the newest snapshot began. If
+// this process has not taken a snapshot yet, it counts from startup. Entries covered by a snapshot are not counted,
 // even if Raft keeps them for slow followers.
 func (s *Storage) LogBytesSinceSnapshot() int64 { return s.tally.sinceSnapshot() }
 

@@ -324,7 +324,7 @@ func TestOpen_failsIfDirectoryIsLocked(t *testing.T) {
 	}
 }
 
-// An external tool may lock raft.db without locking the data directory.
+// Open must fail if an external tool has locked raft.db, even if the data directory itself is not locked.
 func TestOpen_failsIfLogFileIsLocked(t *testing.T) {
 	bench := newFixture(t)
 	closeStorage(t, bench.open(t))

@@ -128,8 +128,8 @@ func (w *watchdog) run() {
 	}
 }
 
-// subtractProcessPause deducts the time that the whole process was paused from each running call, so that the pause is not
-// mistaken for a slow disk.
+// subtractProcessPause adjusts the elapsed time of each running call after the whole process was paused, so that the pause is
+// not mistaken for a slow disk.
 func (w *watchdog) subtractProcessPause(pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -89,7 +89,7 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 			default:
 			}
 			disk.release <- struct{}{}
-			assertErrorContains(t, <-done, disk.fail.Error()) // compare the text, because raft's cache does not wrap errors
+			assertErrorContains(t, <-done, disk.fail.Error()) // compare the text, because Raft's cache does not wrap errors
 			pollUntil(t, "healthy storage", func() bool { return s.CheckHealth() == nil })
 			if got := metricValue(t, s.metrics.slowCalls.WithLabelValues(op)); got != 1 {
 				t.Errorf("%v slow calls counted", got)
@@ -229,8 +229,7 @@ func TestCheckHealth_reportsLowSpace(t *testing.T) {
 	}
 }
 
-// This test checks the real disk twice: first with an impossibly high free space threshold, and then with one that any
-// disk meets.
+// On the real disk, CheckHealth fails if the free space threshold is impossibly high, and succeeds if it is zero.
 func TestCheckHealth_measuresRealDisk(t *testing.T) {
 	bench := newFixture(t)
 	bench.settings.DiskSpace = measureDiskSpace

@@ -57,8 +57,8 @@ func (s *watchedStore) write(op string, call func() error) error {
 	return err
 }
 
-// isRecoverable reports whether Raft can safely continue after a write error. It can if the disk is full and nothing
-// was written, except in two cases:
+// isRecoverable reports whether Raft can safely continue after a write error. Continuing is safe if the disk is full
+// and nothing was written, except in two cases:
 //   - The write stores a term or vote, because Raft then panics.
 //   - The write replaces deleted entries, because Raft still considers them part of its log.
 func (s *watchedStore) isRecoverable(op string, err error) bool {
@@ -66,8 +66,8 @@ func (s *watchedStore) isRecoverable(op string, err error) bool {
 }
 
 // isDiskFull reports whether a write system call failed because the disk is full. In that case nothing was committed,
-// because bbolt writes the data pages before the page that commits them. It returns false for a failed sync, which may
-// have committed the data and does not return an fs.PathError.
+// because bbolt writes the data pages before the page that commits them. A failed sync does not count, because it may
+// have committed the data. Unlike a failed write, it does not return an fs.PathError.
 func isDiskFull(err error) bool {
 	pathErr, ok := errors.AsType[*fs.PathError](err)
 	return ok && pathErr.Op == "write" && (errors.Is(pathErr, syscall.ENOSPC) || errors.Is(pathErr, syscall.EDQUOT))

@@ -124,7 +124,7 @@ func TestDocs_dialectsAreSupported(t *testing.T) {
 	}
 }
 
-// Some tables in the manual have a last column named "quirk". Every name in that column must be a known quirk.
+// Every name in the "quirk" column of the manual's tables must be a known quirk.
 func TestDocs_quirkNamesAreValid(t *testing.T) {
 	name := regexp.MustCompile("`([A-Za-z]+)`")
 	for path, text := range readManual(t) {

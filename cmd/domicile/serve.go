@@ -62,8 +62,8 @@ func checkConfig(cmd *cobra.Command, file string, out *cli.Output) error {
 	return out.PrintResult(cmd.OutOrStdout(), "the configuration of node %s is valid", result.Identity)
 }
 
-// cancelOnEOF returns a context that is canceled when the reader reaches EOF. "domicile dev" gives each node a pipe as
-// its reader, so that all nodes stop when the command exits.
+// cancelOnEOF returns a context that is canceled when the reader reaches EOF. "domicile dev" holds a pipe open to each
+// node, so that all nodes stop when the command exits.
 func cancelOnEOF(ctx context.Context, in io.Reader) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(ctx)
 	go func() {

@@ -183,7 +183,7 @@ func checkEventStream(t *testing.T, client *http.Client, url string) {
 }
 
 // With the example configuration, Debian's nginx must reuse connections, forward large group lists and long cookies,
-// and tell the application who is signed in. If nginx is not installed, only the static check above runs.
+// and tell the application who is signed in. The test does nothing if nginx is not installed.
 func TestNginx_proxiesRequests(t *testing.T) {
 	binary, err := exec.LookPath("nginx")
 	if err != nil {

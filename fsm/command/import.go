@@ -33,8 +33,8 @@ func (cmd *Import) fields(f wire.Fields) {
 	})
 }
 
-// PutSCIMID records the ID that a user or group had in the previous SCIM service. The identity provider still uses this
-// ID. No two users, and no two groups, in an organization can have the same SCIM ID.
+// PutSCIMID records the ID that a user or group had in the previous SCIM service, because the identity provider still
+// uses that ID. Within an organization, a SCIM ID must be unique among users and unique among groups.
 type PutSCIMID struct {
 	ID     directory.ResourceID
 	SCIMID string

@@ -14,8 +14,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// Each sample command must require exactly the level that introduced it. If it required a lower level, it could reach
-// nodes that run an older release, and they would halt.
+// Each sample command must require exactly the level that introduced it. With a lower level, the command could reach
+// nodes that run an older release and make them halt.
 func TestCommand_EncodeWithLevel(t *testing.T) {
 	for _, p := range allSamples() {
 		want := uint64(command.Level2)
@@ -47,9 +47,9 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 	}
 }
 
-// releasedLevels lists the last command kind of each released level. It also lists the functions that encode fields
-// added in those levels. Released levels must not change, as golden files and replay tests enforce, so add new kinds
-// and fields to an unreleased level.
+// releasedLevels lists the last command kind of each released level, and the functions that encode the fields added in
+// those levels. Add new kinds and fields only to an unreleased level. Golden files and replay tests check that released
+// levels do not change.
 var releasedLevels = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string
@@ -105,7 +105,7 @@ func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 	}
 }
 
-// findLaterMethodCalls returns a sorted list of all calls to the method named Later, which introduces the fields added in a
+// findLaterMethodCalls returns a sorted list of all calls to the Later method, which marks fields that were added in a
 // later level. Each entry names the calling function and the level.
 func findLaterMethodCalls(t *testing.T) []string {
 	var found []string
@@ -137,8 +137,8 @@ func findLaterMethodCalls(t *testing.T) []string {
 	return found
 }
 
-// extractLevelArgument returns the name of the level that n passes to the method named Later. It returns "" if n is not
-// such a call.
+// extractLevelArgument returns the name of the level passed in a call to the Later method, or "" if n is not such a
+// call.
 func extractLevelArgument(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {

@@ -62,9 +62,9 @@ func (a *AppendSyncLog) fields(f wire.Fields) {
 	})
 }
 
-// MarkNotified records that the organization's owners were notified of sync failures. The Failures field is the value
-// of directory.SyncCounts.Failures at the time of the notification. The command is a no-op if that value is lower than
-// the recorded one. It fails with KindInvalid if the value exceeds the actual number of failures.
+// MarkNotified records that the organization's owners were notified of sync failures. The Failures field holds the
+// failure count (directory.SyncCounts.Failures) at the time of the notification. The command is a no-op if a higher
+// count is already recorded. It fails with KindInvalid if the count exceeds the actual number of failures.
 type MarkNotified struct{ Failures uint64 }
 
 func (*MarkNotified) Kind() Kind             { return KindMarkNotified }

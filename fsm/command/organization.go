@@ -66,7 +66,7 @@ func (u *UpdateOrganization) fields(f wire.Fields) {
 // sessions.
 type DeleteOrganization struct {
 	Copy   string // name of the file that holds a copy of the organization, if any
-	Frozen uint64 // seq of the FreezeOrganization command that preceded the copy; the organization must still be frozen
+	Frozen uint64 // seq of the FreezeOrganization command applied before copying; the freeze must still be active
 }
 
 func (*DeleteOrganization) Kind() Kind { return KindDeleteOrganization }
@@ -99,9 +99,9 @@ func (p *StepProvisioning) fields(f wire.Fields) {
 	wire.Text(f, &p.Note)
 }
 
-// MoveRoot changes the root user's email address and keeps the credentials. The new email address must already be
-// confirmed. If RevertSeq is set, the command instead reverts an earlier change (see directory.RootEmailChange) and
-// deletes the credentials. In both cases, the root user's sessions end.
+// MoveRoot changes the root user's email address without affecting the user's credentials. The new email address must
+// already be confirmed. If RevertSeq is set, the command instead reverts an earlier change (see
+// directory.RootEmailChange) and deletes the credentials. In both cases, the root user's sessions end.
 type MoveRoot struct {
 	From string // the current email address
 	To   string // case-folded; must not be a user name or a break-glass address

@@ -10,8 +10,8 @@ func (c *Command) RevokesAccess() bool { return table[c.Payload.Kind()].revokes(
 func alwaysRevokes(Payload) bool { return true }
 func neverRevokes(Payload) bool  { return false }
 
-// deactivatesOrAdoptsUser reports whether a ReplaceUser command deactivates the user or lets the identity provider take
-// over managing the user. The latter can remove identity links and end the sessions that were opened through them.
+// deactivatesOrAdoptsUser reports whether a ReplaceUser command deactivates the user or hands the user over to the
+// identity provider. A handover can remove identity links and end the sessions that were opened through them.
 func deactivatesOrAdoptsUser(p Payload) bool {
 	return !p.(*ReplaceUser).Active || p.(*ReplaceUser).Adopt
 }

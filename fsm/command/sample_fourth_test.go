@@ -28,7 +28,7 @@ var level4Samples = []command.Payload{
 		},
 	}},
 	&command.DeleteTeam{ID: "team-2"},
-	// Loss 15 is recorded when the replay tests in package fsm delete the group.
+	// The replay tests in package fsm create loss 15 by deleting the group.
 	&command.RestoreLoss{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.EndRestored{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.PutRole{ID: "unused", RoleFields: directory.RoleFields{Name: "Unused"}},

@@ -141,7 +141,8 @@ var table = [...]kindInfo{
 	KindReseal: {"reseal", wire.Level7, neverRevokes, newPayload[Reseal]},
 	// Counts as a revocation because applications must stop trusting the old reference ID.
 	KindPutReferences: {"put_references", wire.Level8, alwaysRevokes, newPayload[PutReferences]},
-	// Only the ledger validates refresh tokens, so a lagging node cannot accept a revoked one.
+	// Not treated as a revocation, because only the ledger validates refresh tokens. A lagging node therefore cannot
+	// accept a revoked token.
 	KindRotateRefresh: {"rotate_refresh", wire.Level8, neverRevokes, newPayload[RotateRefresh]},
 	KindPutBrand:      {"put_brand", wire.Level8, neverRevokes, newPayload[PutBrand]},
 

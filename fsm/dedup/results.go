@@ -20,7 +20,7 @@ type Results struct {
 	rows  []Result
 	first int              // total number of rows removed from the head
 	index map[[16]byte]int // maps each request ID to its position, counting removed rows; used only by the writer
-	peak  int              // most rows held since the index was allocated; tracked by the writer because maps never shrink
+	peak  int              // largest number of rows since index was allocated; the writer tracks this because maps never shrink
 }
 
 // Freeze returns a read-only copy of r for use in a view. Results that are added later do not appear in the copy.

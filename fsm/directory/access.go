@@ -45,7 +45,7 @@ type Reason struct {
 type Membership struct {
 	Group    *Group
 	Since    uint32 // Unix time in seconds; 0 if unknown
-	Restored uint64 // seq of the loss from which an owner restored the membership, or 0 if it comes from the IdP
+	Restored uint64 // if an owner restored the membership, the seq of the loss; 0 if the membership comes from the IdP
 }
 
 // Facts gives Derive read access to an organization's data.

@@ -76,7 +76,7 @@ const (
 	MaxGroupMappings  = 10_000 // applies separately to role mappings and to team mappings
 	MaxFilterNames    = 5000
 	MaxFilterPatterns = 50 // filter entries that contain the wildcard *
-	MaxAccessVersions = 20 // number of previous versions kept for restoring
+	MaxAccessVersions = 20 // number of previous versions that can be restored
 )
 
 // ActiveRules returns the group mappings of the active mode.

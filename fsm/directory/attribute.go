@@ -76,8 +76,8 @@ func ContainsAttribute(list []string, name string) bool {
 	})
 }
 
-// AttributesOverlap reports whether the list and the item have any attribute in common. The item is an attribute name
-// or the CustomAttributes wildcard.
+// AttributesOverlap reports whether item covers any of the attributes in list. An item is either an attribute name or
+// the CustomAttributes wildcard.
 func AttributesOverlap(list []string, item string) bool {
 	return ContainsAttribute(list, item) ||
 		slices.ContainsFunc(list, func(listed string) bool { return ContainsAttribute([]string{item}, listed) })

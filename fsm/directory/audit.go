@@ -36,9 +36,9 @@ const (
 // Erased is the placeholder that replaces the email address of an erased person.
 const Erased = "[erased]"
 
-// PersonalIdentifiers returns an identifier for each person whose data appears in the row. These are all email
-// addresses in the row and, if the row records changes to a user, that user's ID. Erasing any of these people requires
-// redacting the row.
+// PersonalIdentifiers returns an identifier for each person whose data appears in the row. The result includes every
+// email address in the row. If the row records changes to a user, it also includes that user's ID. The row must be
+// redacted when any of these people is erased.
 func (r *AuditRow) PersonalIdentifiers() (identifiers []string) {
 	add := func(identifier string) {
 		if !slices.Contains(identifiers, identifier) {
@@ -109,10 +109,10 @@ const ActorSetupLink = "set-up link"
 
 // Limits on the audit logs in memory.
 const (
-	MaxAuditRows   = 10_000 // limit for rows about users; all other rows have a separate limit of the same size
+	MaxAuditRows   = 10_000 // applies separately to rows about users and to all other rows
 	MaxAuditDetail = 500    // bytes
 
-	// limit for rows about organizations in the region's log; all other rows have a separate limit of the same size
+	// MaxRegionAudit limits the region's log. It applies separately to rows about organizations and to all other rows.
 	MaxRegionAudit       = 20_000
 	RegionAuditRetention = 365 * day
 

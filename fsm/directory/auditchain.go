@@ -58,8 +58,8 @@ func (v AuditValue) digest(text string) [20]byte {
 // toValidUTF8 replaces invalid UTF-8 bytes in text in the same way as a JSON export does.
 func toValidUTF8(text string) string { return string([]rune(text)) }
 
-// LinkTo appends r to its chain. The first argument is the chain's newest row, or nil if the chain is empty. The row's
-// salts are derived from the given secret, which the caller must not retain.
+// LinkTo appends r to its chain, after the given row. Pass a nil row if the chain is empty. The salts for r are derived
+// from the given secret, which the caller must not retain.
 func (r *AuditRow) LinkTo(last *AuditRow, secret []byte) {
 	r.AuditLink = AuditLink{Number: 1, Values: make([]AuditValue, len(r.erasableFields()))}
 	if last != nil {

@@ -48,8 +48,8 @@ type ConnectionSettings struct {
 	MaxAge         int64    // maximum number of seconds since the user authenticated at the IdP; 0 if not requested
 	ACRValues      []string // the IdP must return one of these values; empty if not requested
 	SharedRedirect bool     // the IdP redirects to /signin-oidc instead of the connection's own redirect URI
-	// NamesIssuer means that the IdP's responses must include the iss parameter. The field is set if the connection
-	// uses SharedRedirect and the IdP advertised RFC 9207 support when the connection was set up.
+	// NamesIssuer means that the IdP's responses must include the iss parameter. It is set for connections that use
+	// SharedRedirect, provided that the IdP advertised RFC 9207 support at setup time.
 	NamesIssuer   bool
 	JustInTime    bool   // create a user on first sign-in if the email address is in one of the organization's domains
 	Authoritative bool   // treat email addresses as verified if the IdP does not report their verification status
@@ -80,10 +80,10 @@ type Connection struct {
 
 	SecretExpires  Time        // expiry time of ClientSecret or of the uploaded certificate; entered by an owner, 0 if unknown
 	PreviousSecret seal.Sealed // fallback during a rotation, used if the IdP rejects ClientSecret; sealed like ClientSecret
-	Reminded       uint8       // number of reminders sent that the secret is about to expire
+	Reminded       uint8       // number of reminders sent about the secret's expiry
 
 	Algorithm        string // signing algorithm of ID and logout tokens; empty until the first successful sign-in
-	AlgorithmOffered string // a different algorithm that the IdP most recently used for an otherwise valid token, if any
+	AlgorithmOffered string // set if the IdP signed an otherwise valid token with a different algorithm; holds the latest one
 }
 
 // TrustFingerprint returns a hash of the settings that must not change during a sign-in. These are the trusted issuer
@@ -101,8 +101,8 @@ func (c *Connection) TrustFingerprint() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// HasSameClient reports whether the two connections have the same issuer and client ID. If they do not, the stored
-// subjects and the signing algorithm are no longer valid.
+// HasSameClient reports whether the two connections have the same issuer and client ID. Changing either one invalidates
+// the stored subject identifiers and the signing algorithm.
 func (c *Connection) HasSameClient(next *Connection) bool {
 	return c.Issuer == next.Issuer && c.ClientID == next.ClientID
 }

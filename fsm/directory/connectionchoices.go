@@ -6,8 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// ConnectionRequestChoices holds the settings in a connection request. Settings that the owner did not change have the
-// values that were current when the request was saved.
+// ConnectionRequestChoices holds the settings in a connection request. Settings that the owner did not change are
+// copied from the current configuration when the request is saved.
 type ConnectionRequestChoices struct {
 	Issuer        string
 	ClientID      string
@@ -18,7 +18,7 @@ type ConnectionRequestChoices struct {
 	BreakGlass []string // case-folded email addresses; each must be in a requested domain or one of the organization's domains
 	Phone      PhonePolicy
 
-	DirectorySync bool // also request SCIM provisioning, which is approved when the request is first activated
+	DirectorySync bool // whether to also request SCIM provisioning; it is approved on the request's first activation
 
 	Kept UnchangedChoices // settings that the request does not change
 }
@@ -109,8 +109,8 @@ func CurrentChoices(connection *Connection, organization *Organization) *Connect
 	return current
 }
 
-// MarkUnchanged records in c.Kept which settings are equal to the current ones. Activating the request does not
-// overwrite those settings, even if they have been changed in the meantime.
+// MarkUnchanged records in c.Kept which of the request's settings match the current settings. Activating the request
+// leaves those settings alone, so later changes to them are not overwritten.
 func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoices) {
 	c.Kept = tracksUnchanged
 	for i := range choices {
@@ -159,7 +159,8 @@ func (c *ConnectionRequestChoices) ValidateForLedger() error {
 }
 
 // ValidateBreakGlass checks that each break-glass address is in a requested domain or in one of the organization's
-// domains. An unchanged list is always accepted, even if its domains have since been removed or are no longer verified.
+// domains. If the request does not change the addresses, they are accepted even if their domains have since been
+// removed or are no longer verified.
 func (c *ConnectionRequestChoices) ValidateBreakGlass(organization *Organization) error {
 	if slices.Equal(c.BreakGlass, organization.BreakGlass) {
 		return nil

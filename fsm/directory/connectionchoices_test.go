@@ -65,8 +65,8 @@ func mutateChoiceField(t *testing.T, c *directory.ConnectionRequestChoices, inde
 	}
 }
 
-// A request from release 0.5 could not omit settings, so all of its values are applied. Empty organization settings are
-// ignored, however, because the owner may have left them empty by accident.
+// A request from release 0.5 always specified every setting, so its values must be applied. Empty organization settings
+// must be ignored, because the owner may have left them empty by accident.
 func TestConnectionRequestChoices_mergesLegacyRequest(t *testing.T) {
 	current := directory.ConnectionRequestChoices{
 		ConnectionSettings: directory.ConnectionSettings{Prompt: "login", JustInTime: true},

@@ -98,7 +98,7 @@ func TestValidateBreakGlass(t *testing.T) {
 		"upper case":           {[]string{"A@acme.example"}, directory.KindInvalid},
 		"twice":                {[]string{"a@acme.example", "a@acme.example"}, directory.KindInvalid},
 		"not an email address": {[]string{"acme.example"}, directory.KindInvalid},
-		// the Cyrillic letter that looks like "a"
+		// U+0430 is the Cyrillic letter that looks like "a".
 		"not ASCII":                   {[]string{"\u0430@acme.example"}, directory.KindInvalid},
 		"other domain":                {[]string{"a@other.example"}, directory.KindInvalid},
 		"parent domain":               {[]string{"a@acme.test"}, directory.KindInvalid},

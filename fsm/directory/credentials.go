@@ -2,9 +2,10 @@ package directory
 
 import "fmt"
 
-// Credentials holds the passkeys, recovery codes and enrollment links of a local account, which is an account that can
-// sign in without an identity provider. The root user, break-glass accounts and invited users are all local accounts.
-// Credentials grant no access by themselves: access depends on the email address's AccountKind at sign-in. An empty
+// Credentials holds the passkeys, recovery codes and enrollment links of a local account. A local account can sign in
+// without an identity provider. The root user, break-glass accounts and invited users are all local accounts.
+//
+// Credentials grant no access by themselves. Access depends on the email address's AccountKind at sign-in. An empty
 // record is equivalent to no record.
 type Credentials struct {
 	Organization OrganizationID
@@ -64,8 +65,8 @@ type Passkey struct {
 	LastUsed  Time // 0 if never used
 }
 
-// Limits on credentials. MaxCredentials is a per-organization limit, and includes email addresses that have only been
-// sent an enrollment link.
+// Limits on credentials. MaxCredentials limits the number of Credentials records per organization, including records
+// that hold only an enrollment link.
 const (
 	MaxCredentials       = 100_000
 	MaxPasskeys          = 10
@@ -73,7 +74,7 @@ const (
 	MaxPasskeyID         = 1023 // bytes, WebAuthn §4
 	MaxPasskeyKey        = 1024 // bytes
 	MaxPasskeyName       = 100
-	MaxEnrollmentLinks   = 3 // per account; more than one, because the user may open an earlier email
+	MaxEnrollmentLinks   = 3 // per account; several links stay valid in case the user opens an earlier email
 	MaxEnrollmentLinkTTL = 7 * day
 )
 

@@ -7,7 +7,7 @@ const (
 )
 
 // DeletedUser is a deleted user that can still be restored. The user is invisible to SCIM, cannot sign in, and has no
-// sessions, links or memberships. Another user can take the user name, but the ID and Number stay reserved.
+// sessions, identity links or memberships. The user name can be reused, but the ID and Number stay reserved.
 type DeletedUser struct {
 	Organization OrganizationID
 	User         *User
@@ -22,13 +22,13 @@ type DeletedUser struct {
 func (d *DeletedUser) Expired(now Time) bool { return d.Expires != 0 && now >= d.Expires }
 
 // FormerGroup is a group that the identity provider deleted. If the identity provider later creates a group with the
-// same externalId, the new group replaces the old one. It inherits the old group's teams, mappings and restored
-// memberships, as well as the manual grants for the old group's team.
+// same externalId, the new group replaces the old one. The new group inherits the old group's teams and mappings, any
+// memberships that an owner restored, and the manual grants for the old group's team.
 type FormerGroup struct {
 	Group     Group // the deleted group, without its SCIM document
 	Deleted   Time
 	Successor Number // the group that replaced this one; 0 if it has not been replaced
-	InUse     bool   // the group has restored memberships, so the record does not expire
+	InUse     bool   // an owner restored memberships in the group, so the record does not expire
 }
 
 // Expired reports whether the record has expired as of the given time. After expiry, a new group can no longer replace
@@ -54,7 +54,7 @@ const FreezeTTL Time = 60_000_000
 // settings, and no personal data.
 type Tombstone struct {
 	Organization OrganizationID
-	Arrived      Time // when the organization moved to this cluster; earlier erasures are known only to the source cluster
+	Arrived      Time // when the organization moved to this cluster; only the source cluster has records of earlier erasures
 	Discarded    Time // when a move to this cluster was abandoned
 	Deleted      Time
 
@@ -67,7 +67,7 @@ type Tombstone struct {
 	// The remaining fields were added in level 10.
 	Copy     string // name of the file that holds a copy of the organization; empty if no copy was saved
 	Frozen   uint64 // seq at which writes were blocked; the copy includes every command up to this point
-	Detailed bool   // whether Safeguards is set and Credentials includes hashes for connections, webhooks, domains and users
+	Detailed bool   // if true, Safeguards is set, and Credentials also covers connections, webhooks, domains and users
 	Safeguards
 	Original bool // whether this was a real organization rather than a test copy
 }

@@ -76,7 +76,7 @@ func TestFold(t *testing.T) {
 	}
 }
 
-// Folding must be idempotent, so that it does not matter how often a service folds a name.
+// Fold must be idempotent, because services may fold the same name more than once.
 func TestFold_isIdempotent(t *testing.T) {
 	for r := rune(0); r <= 0x1ffff; r++ {
 		once := directory.Fold(string(r))

@@ -16,9 +16,8 @@ import (
 // unpacked JSON follows instead.
 type Document struct{ packed string }
 
-// The codes that replace fragments consist of control characters and bytes that are invalid in UTF-8, because such
-// bytes never occur in packable JSON. The first fragments in the list have one-byte codes, and the rest have two-byte
-// codes.
+// Fragment codes use only control characters and bytes that are invalid in UTF-8, because JSON text does not normally
+// contain these bytes. The first fragments in the list have one-byte codes, and the rest have two-byte codes.
 const (
 	lastControl = 0x1f
 	firstHigh   = 0xf5
@@ -147,8 +146,7 @@ func appendPackedWithLength(out []byte, text string) []byte {
 }
 
 // SetDocument packs a SCIM document into u.Attributes. It also copies all of the user's strings, so that the buffer
-// they were decoded from can be garbage collected. To save memory, a string that occurs in the packed document points
-// into that document.
+// they were decoded from can be garbage collected. Strings that also occur in the packed document share its memory.
 func (u *User) SetDocument(document string) {
 	var buf [2048]byte
 	out := appendPackedWithLength(buf[:0], document)
@@ -240,8 +238,8 @@ func (d Document) Append(out []byte) []byte {
 	return out
 }
 
-// LookupString returns the value of a top-level string attribute without unpacking the document. The last result is
-// false if the value cannot be determined without unpacking.
+// LookupString returns the value of a top-level string attribute without unpacking the document. If that is not
+// possible, it returns certain == false.
 //
 // The document's attributes must be in the order that the SCIM service uses: all strings come before all objects,
 // except for the "name" object.

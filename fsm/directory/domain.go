@@ -3,8 +3,8 @@ package directory
 // Domain is an organization's claim to an email domain. The claim is verified with a DNS TXT record, and the domain is
 // then listed in Organization.Domains.
 //
-// Users who sign in with an email address in a verified domain are routed to the organization. Such an email address
-// can also be used, once, to link an identity to the matching user.
+// Users who sign in with an email address in a verified domain are routed to the organization. On their first sign-in,
+// the email address can also be used to link their identity to an existing user.
 type Domain struct {
 	Organization OrganizationID
 	Name         string // lower case, ASCII form

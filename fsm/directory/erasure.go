@@ -6,7 +6,7 @@ import (
 )
 
 // ErasedUser records that a person was erased, so that neither a backup nor an import can recreate the person. Each
-// record holds either the user ID or a hashed identifier. The hashes are used to recognize the person in an import.
+// record holds either the user ID or a hashed identifier. Imports use the hashes to recognize the person.
 type ErasedUser struct {
 	User         ResourceID
 	At           Time
@@ -22,7 +22,7 @@ const ErasedRetention = 400 * day
 type FormerName struct {
 	User     ResourceID
 	Name     string
-	External bool   // Name is an external ID
+	External bool   // whether Name is an external ID
 	Seq      uint64 // seq of the command that replaced the name
 }
 
@@ -63,7 +63,7 @@ func (r *SyncRow) SearchKeys() []string {
 	var keys []string
 	if r.Resource != "Group" {
 		keys = append(keys, SearchKey(string(r.ID)))
-		if !r.Changed { // rows for successful writes are looked up by user ID, so they need no key for the name
+		if !r.Changed { // rows for successful writes are found by user ID, so the name is not indexed
 			keys = append(keys, SearchKey(r.Name))
 		}
 	}
@@ -107,8 +107,8 @@ func (r *SyncRow) DropRequestData() {
 	r.Ignored = nil
 }
 
-// RedactMention removes a reference to an erased person from a row about a different resource. The argument is the search
-// key of the value to remove. The Detail field is kept unless it quotes that value, because owners still need to know
+// RedactMention removes a reference to an erased person from a row about a different resource. The value to remove is
+// identified by its search key. The Detail field is kept unless it quotes that value, because owners still need to know
 // why a request failed.
 func (r *SyncRow) RedactMention(key string) {
 	r.DropRequestData()

@@ -85,8 +85,8 @@ func (k EventKind) OutlivesOrganization() bool {
 }
 
 // EventPosition is the position of an event in both the region's feed and the organization's feed. Seq and Ordinal
-// values can repeat after the region is restored from a backup, so the At field is needed to tell new events from old
-// ones.
+// values can be reused after the region is restored from a backup. The At field distinguishes events that share these
+// values.
 type EventPosition struct {
 	Seq     uint64
 	Ordinal uint32
@@ -157,5 +157,6 @@ const (
 	defaultEventMegabytes = 8
 )
 
-// MaxFullFeeds limits the total size of all events in a cluster to this many times the size limit for one organization.
+// MaxFullFeeds limits the total size of a cluster's events, as a multiple of the size limit for one organization's
+// feed.
 const MaxFullFeeds = 128

@@ -14,7 +14,8 @@ type Grant struct {
 	Role     RoleID
 	Expires  Time // 0 means never
 
-	// whether the grant replaces group-based access that was lost or that ended when the user was detached from the IdP
+	// Converted means that the grant replaces access that the user had through a group. Either that access was lost, or
+	// the user was detached from the identity provider.
 	Converted bool
 	Created   Time
 	Actor     string // who created the grant
@@ -48,8 +49,8 @@ const (
 // the other. In each team, a user has at most one membership and one override. In the organization, a user has at most
 // one built-in role, and can hold each custom role only once.
 //
-// A grant with Converted set never replaces a regular grant, so the user still has all regular grants when group-based
-// access resumes. A Grant with only its User field set sorts first among that user's grants.
+// A converted grant never replaces a regular grant, so regular grants are still intact when group-based access resumes.
+// A Grant with only its User field set sorts first among that user's grants.
 func CompareGrants(a, b *Grant) int {
 	switch {
 	case a.User != b.User:

@@ -10,11 +10,11 @@ type ImportRecord struct {
 	Organization OrganizationID
 	ID           ResourceID
 	Group        bool
-	// SCIMID is the ID by which the identity provider knows the resource. If it is empty, the identity provider uses
-	// the ID field.
+	// SCIMID is the resource's ID as known to the identity provider. If it is empty, the identity provider uses the ID
+	// field.
 	//
-	// The original ID cannot always be kept in the ID field, which must be unique in the region. The previous service
-	// may have given the same ID to a user and a group, or to users in different organizations.
+	// A separate field is needed because the ID field must be unique in the region, and imported IDs may not be. The
+	// previous service may have given the same ID to a user and a group, or to users in different organizations.
 	SCIMID string
 	// AwaitsProvisioning means that the identity provider does not manage the user yet. The provider takes over when it
 	// creates a user with the same email address.
@@ -24,8 +24,7 @@ type ImportRecord struct {
 	UnverifiedEmail string
 }
 
-// SCIMPath is the base path of the SCIM service that the organization migrated from, as configured in its identity
-// provider.
+// SCIMPath is the base path of the organization's previous SCIM service, as configured in the identity provider.
 type SCIMPath struct{ Path string }
 
 const (

@@ -1,7 +1,7 @@
 package directory
 
-// Invitation is a pending invitation. It ends when the invited user signs in or sets up credentials. If it expires, the
-// user is erased.
+// Invitation tracks an invited user until the user signs in or sets up credentials. If the invitation expires first,
+// the user is erased.
 type Invitation struct {
 	Organization OrganizationID
 	User         ResourceID
@@ -16,6 +16,6 @@ func (i *Invitation) Expired(now Time) bool { return i.Expires != 0 && now >= i.
 // InvitationResendInterval is the minimum time between two emails for the same invitation.
 const InvitationResendInterval = Time(60_000_000)
 
-// ReinviteConfirmationPeriod starts when the identity provider deactivates or deletes a user. During this period,
-// inviting that user again requires an owner's confirmation.
+// ReinviteConfirmationPeriod is how long an owner's confirmation is required to invite a user again after the identity
+// provider deactivates or deletes that user.
 const ReinviteConfirmationPeriod = 30 * day

@@ -8,8 +8,7 @@ import (
 	"domicile/internal/idp"
 )
 
-// Host names for Microsoft Entra ID. Version 1.0 issuer URLs have their own host. All other Entra ID URLs use the same
-// host in every version.
+// Host names for Microsoft Entra ID. Version 1.0 issuer URLs use entraV1Host, and all other URLs use entraHost.
 const (
 	entraHost   = "login.microsoftonline.com"
 	entraV1Host = "sts.windows.net"

@@ -14,16 +14,16 @@ type UserRename struct {
 	To   string // case-folded email address, which becomes UserName and UserNameKey
 }
 
-// RenameCollision describes a user who cannot be renamed because the new name (Address) is taken. The With field is the
-// other user, who already has that name or is about to get it.
+// RenameCollision describes a user who cannot be renamed because the new name (Address) is taken. Another user (With)
+// already has that name or is about to be renamed to it.
 type RenameCollision struct {
 	Address string
 	User    *User
 	With    *User
 }
 
-// EmailAsUserName returns the email address that would become the user name. It returns false if the user is the root user
-// or has no email address, or if the user name is already the primary email address.
+// EmailAsUserName returns the user's primary email address and reports whether it can replace the user name. It returns
+// false for the root user, for a user without an email address, and if the two are already equal.
 func (u *User) EmailAsUserName() (string, bool) {
 	to := u.Email()
 	return to, to != "" && to != u.UserNameKey && u.Source != SourceRoot

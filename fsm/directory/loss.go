@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Loss is a series of access revocations made in a short time by one actor, such as the identity provider. The details
-// are stored separately: a LossFact records which user lost what, and a LossStep records the cause.
+// Loss is a series of access revocations that one actor, such as the identity provider, made within a short period. The
+// details are stored separately: a LossFact records which user lost what, and a LossStep records the cause.
 type Loss struct {
 	Seq   uint64 // seq of the first command
 	Begun Time
@@ -16,7 +16,7 @@ type Loss struct {
 
 	People      int  // number of distinct users affected
 	Memberships int  // number of group memberships lost
-	Notified    bool // whether the owner and operator were notified because the loss exceeded the alert thresholds (see Guard)
+	Notified    bool // whether the loss exceeded the LossThresholds and the owner and operator were notified
 	Partial     bool // some LossFact records were dropped because the organization reached its limit
 
 	Restored   int    // number of restored group memberships; these are stored separately from the IdP's data
@@ -70,8 +70,8 @@ type LossStep struct {
 	Role     RoleID
 }
 
-// IsCoveredBy reports whether the given access makes up for what this step revoked. That is the case if it includes the
-// same team or organization role, at the same or a higher rank.
+// IsCoveredBy reports whether the given access includes the team or organization role that this step revoked, at the
+// same or a higher rank.
 func (s *LossStep) IsCoveredBy(a Access) bool {
 	if s.Team == "" {
 		return slices.Contains(a.Roles, s.Role) || s.Role.Rank() > 0 && a.Role.Rank() >= s.Role.Rank()
@@ -178,10 +178,9 @@ func (l *Loss) IsClosed(now Time) bool { return now >= l.Begun+maxLossDuration }
 // that was already restored.
 func (l *Loss) Expired(now Time) bool { return now >= l.Begun+LossRetention }
 
-// LossThresholds holds the thresholds for detecting a mass revocation. The owner and the operator are notified if the number of
-// users who lose access within Window exceeds both thresholds. The People field is an absolute number. The Percent
-// field is a percentage of the users that the identity provider manages. Zero fields take their values from
-// DefaultGuard.
+// LossThresholds determines what counts as a mass revocation. The owner and the operator are notified if the number of
+// users who lose access within Window exceeds both an absolute number (People) and a percentage (Percent) of the users
+// that the identity provider manages. Fields that are zero default to the values in DefaultGuard.
 type LossThresholds struct {
 	People  int
 	Percent int // 100 disables notifications

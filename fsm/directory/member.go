@@ -39,9 +39,10 @@ const (
 	// DivergenceExcluded means that a majority of the voters have different data than this node. The node serves no
 	// requests.
 	DivergenceExcluded Divergence = "excluded"
-	// running checksums differ between nodes, with no majority; writes are blocked
+	// DivergenceDisputed means that the nodes' running checksums differ and no majority agrees. Writes are blocked.
 	DivergenceDisputed Divergence = "disputed"
-	// a full comparison of the nodes' data found differences, with no majority; requests are still served
+	// DivergenceMismatched means that a full comparison of the nodes' data found differences and no majority agrees.
+	// Requests are still served.
 	DivergenceMismatched Divergence = "mismatched"
 )
 

@@ -77,8 +77,8 @@ const DetailGone = "gone"
 // DetailResumed is the Detail of a MessageSuspended when the suspension was lifted.
 const DetailResumed = "resumed"
 
-// Message is an outbox message, which is an email or a call to an application. The leader delivers it at least once and
-// then acknowledges it. An undelivered message is dropped after MessageTTL.
+// Message is an email or a call to an application that is waiting in the outbox. The leader delivers each message at
+// least once and then removes it. An undelivered message is dropped after MessageTTL.
 type Message struct {
 	Seq          uint64 // seq of the command that caused the message
 	Ordinal      uint32

@@ -21,7 +21,7 @@ const (
 	MoveNone      MoveState = 0
 	MoveRequested MoveState = 1
 	MoveConsented MoveState = 2 // archives can be created
-	MoveFrozen    MoveState = 3 // writes are rejected, so any archive created now is the final one
+	MoveFrozen    MoveState = 3 // writes are rejected, so an archive created in this state is up to date
 	MoveLeft      MoveState = 4
 	MoveArrived   MoveState = 5
 )
@@ -41,7 +41,7 @@ type Move struct {
 	Modified     Time
 	Version      uint64
 
-	// These identifiers are kept so that the organization can still be looked up after it has left.
+	// These identifiers are kept so that the organization can still be looked up after it has moved.
 	Slug        string
 	NewSlug     string
 	Domains     []string
@@ -96,7 +96,7 @@ type ArchivePart struct {
 	Expires      Time
 }
 
-// Limits on archives. A node imports an archive in a single step, so a larger archive blocks other writes for longer.
+// Limits on archives. Size is limited because a node blocks other writes while it imports an archive.
 const (
 	MaxArchiveBytes        = 512 << 20
 	MaxPendingArchiveBytes = 2 * MaxArchiveBytes // total size of all pending parts in a cluster

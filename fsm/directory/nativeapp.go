@@ -17,9 +17,9 @@ var browserSchemes = []string{
 	"smb", "sms", "ssh", "tel", "urn", "vbscript", "view-source", "ws", "wss",
 }
 
-// validateAppRedirect validates a URI that browsers are redirected to. The URI must be a web URL or use a private-use
-// scheme (RFC 8252 §7.1). The RFC requires such a scheme to be a reversed domain name. That rule is not enforced,
-// because many existing applications use a single word as their scheme.
+// validateAppRedirect validates an application's redirect URI. The URI must be a web URL or use a private-use scheme
+// (RFC 8252 §7.1). The RFC requires such a scheme to be a reversed domain name. That rule is not enforced, because many
+// existing applications use a single word as their scheme.
 func (a *Application) validateAppRedirect(field, uri string) error {
 	parsed, err := url.Parse(uri)
 	switch {

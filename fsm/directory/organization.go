@@ -58,7 +58,7 @@ type OrganizationFields struct {
 	Plan string `audit:"plan"`
 
 	// Suspended blocks sign-in for everyone except owners, who can use only the console. SCIM keeps running, so that
-	// users who leave during the suspension do not regain access when it is lifted.
+	// users who are deactivated in the meantime do not regain access when the suspension ends.
 	Suspended bool `audit:"suspended"`
 
 	SignIn SignInPolicy `audit:"sign_in"`
@@ -71,8 +71,9 @@ type OrganizationFields struct {
 	Withheld []string `audit:"withheld_attributes"`
 }
 
-// RootEmailChange records that the root user changed their own email address. Within RootEmailRevertPeriod, the holder
-// of the previous address can report the change as unauthorized. Doing so reverts this change and all later ones.
+// RootEmailChange records that the root user changed their own email address. Within RootEmailRevertPeriod, anyone with
+// access to the previous email address can report the change as unauthorized. Doing so reverts this change and all
+// later ones.
 type RootEmailChange struct {
 	Seq  uint64 // seq of the command that changed the address
 	From string // previous email address
@@ -80,7 +81,7 @@ type RootEmailChange struct {
 }
 
 const (
-	// RootEmailRevertPeriod is how long the holder of the root user's previous email address can revert a change.
+	// RootEmailRevertPeriod is how long a change to the root user's email address can be reverted.
 	RootEmailRevertPeriod = 7 * day
 	// MaxRootEmailChanges limits how many times the root user can change their email address within
 	// RootEmailRevertPeriod.
@@ -180,8 +181,8 @@ func (o *Organization) IsEmailVerified(u *User) bool {
 	return !u.EmailUnverified && slices.Contains(o.Domains, domain)
 }
 
-// AccountKind reports whether a case-folded email address is the root user's or a break-glass address. It returns
-// AccountNone for any other email address, including an invited user's.
+// AccountKind returns AccountRoot or AccountBreakGlass if the case-folded email address belongs to such an account. It
+// returns AccountNone for any other email address, including an invited user's.
 func (o *Organization) AccountKind(address string) AccountKind {
 	switch {
 	case address == "":

@@ -92,8 +92,8 @@ func ParsePhone(input string) (string, error) {
 		text = rest // strip the "tel:" scheme of an RFC 3966 URI, the format that SCIM recommends
 	}
 	if text = phoneSeparators.Replace(strings.Replace(text, "(0)", "", 1)); text == "" {
-		// Nothing is left after removing the separators and any "(0)". That zero, as in "+44 (0)20", is dialed only in
-		// domestic calls.
+		// The input contains only separators or "(0)". The "(0)" in a number such as "+44 (0)20" is removed because it
+		// is dialed only in domestic calls.
 		return "", Errorf(KindInvalid, "number", "a phone number is required; include the country code, as in +1 555 010 0199")
 	}
 	digits, international := strings.CutPrefix(text, "+")

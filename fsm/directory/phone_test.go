@@ -8,7 +8,7 @@ import (
 
 func TestParsePhone(t *testing.T) {
 	for input, want := range map[string]string{
-		// maps each input to the expected number, or to part of the expected error message
+		// Each input maps to the expected number, or to part of the expected error message.
 		"+15550100199":                     "+15550100199",
 		"+1 (555) 010-0199":                "+15550100199",
 		" 001 555.010.0199 ":               "+15550100199",

@@ -62,9 +62,9 @@ func (p *Provider) CachedCopy(document ProviderDocument) *ProviderCopy {
 	}
 }
 
-// fetchTimeUpdateInterval returns the minimum time between updates to an unchanged document's fetch time. The interval is long
-// enough to avoid duplicate writes when several nodes fetch the document at about the same time. It is short enough to
-// record each of the leader's scheduled refreshes, which happen every 15 minutes or every hour.
+// fetchTimeUpdateInterval returns the minimum interval between updates to the fetch time of an unchanged document. The
+// interval is long enough to avoid duplicate writes when several nodes fetch the document at about the same time. It is
+// short enough that each of the leader's scheduled refreshes is recorded. Those run every 15 minutes or every hour.
 func (d ProviderDocument) fetchTimeUpdateInterval() Time {
 	if d == ProviderKeys {
 		return hour / 6

@@ -25,7 +25,7 @@ func (k ReferenceKind) String() string {
 type Reference struct {
 	Kind  ReferenceKind
 	ID    string // ID of the user or team in the ledger
-	Value string // ID in the SaaS product's database; in a command, an empty value removes the reference
+	Value string // ID in the SaaS product's database; a command removes the reference by leaving this empty
 }
 
 const (

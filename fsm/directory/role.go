@@ -21,8 +21,8 @@ func (r RoleID) Rank() int {
 // IsTeamRole reports whether the role can be held in a team.
 func (r RoleID) IsTeamRole() bool { return r == RoleMember || r == RoleAdministrator }
 
-// customIDOrEmpty returns r if it is a custom role, or "" if it is a built-in role. The built-in roles share one value because
-// a user can have a grant for only one of them at a time.
+// customIDOrEmpty returns r if it is a custom role, or "" if it is a built-in role. All built-in roles map to the same
+// result because a user can be granted only one of them at a time.
 func (r RoleID) customIDOrEmpty() RoleID {
 	if r.Rank() > 0 {
 		return ""

@@ -6,7 +6,7 @@ import "strings"
 const RootAddressReserved = "this email address belongs to the root user. To make it available, change the root user's email address at /account/keys, or ask the operator to run 'domicile org update --root-email'"
 
 // IsRootAddressConflict reports whether the row records a request that failed with the RootAddressReserved message. It
-// matches both the current wording and the older wording that the ledger stores.
+// also matches an older wording of the message, which the ledger still stores.
 func (r *SyncRow) IsRootAddressConflict() bool {
 	return strings.Contains(r.Detail, RootAddressReserved) ||
 		strings.Contains(r.Detail, storedFormats().stored[RootAddressReserved])

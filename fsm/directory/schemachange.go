@@ -8,9 +8,9 @@ import (
 // schemaFacets lists the properties of an attribute that determine how its stored values are interpreted.
 var schemaFacets = []string{"type", "multiValued", "mutability", "caseExact"}
 
-// ValidateSchemaChange returns an error if the new schema removes an attribute of the old schema or changes one of its
-// schemaFacets. Both arguments are canonical schema documents. They are compared as text, because the ledger must not
-// depend on how a Go release parses JSON.
+// ValidateSchemaChange returns an error if the new schema removes an existing attribute or changes any of that
+// attribute's schemaFacets. Both arguments are canonical schema documents. They are compared as text, because the
+// ledger must not depend on how a Go release parses JSON.
 func ValidateSchemaChange(old, next string) *Error {
 	if name, found := findIncompatibleAttribute(old, next, "attributes"); found {
 		return Errorf(KindConflict, "",
@@ -19,8 +19,8 @@ func ValidateSchemaChange(old, next string) *Error {
 	return nil
 }
 
-// findIncompatibleAttribute compares two versions of a schema object and returns the first attribute that was removed
-// or changed in one of the schemaFacets. It reads the attributes from the JSON array with the given name.
+// findIncompatibleAttribute compares two versions of a schema object. It returns the first attribute that was removed
+// or whose schemaFacets changed. The attributes are read from the JSON array with the given name.
 func findIncompatibleAttribute(old, next, list string) (name string, found bool) {
 	nextByName := make(map[string]string)
 	for attribute := range jsonObjects(jsonValueAt(next, []string{list})) {

@@ -6,8 +6,8 @@ import "domicile/internal/seal"
 // to the region.
 type SecretRow struct{ ID, Field string }
 
-// SecretRow returns the location of a connection's client secret. A connection request shares this location with its
-// connection.
+// SecretRow returns the location of a connection's client secret. The secret in a connection request uses the same
+// SecretRow as the connection's secret.
 func (id ConnectionID) SecretRow() SecretRow { return SecretRow{string(id), "client_secret"} }
 
 // SecretRow returns the location of a webhook's secret.

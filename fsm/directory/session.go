@@ -36,7 +36,8 @@ type Session struct {
 	Kind  SessionKind
 	Email string // for SessionBreakGlass, the email address that was used to sign in
 	Idle  Time   // idle timeout; 0 means none
-	// when the session was last used; 0 if unused since sign-in; may be out of date, because it is updated in batches
+	// Seen is when the session was last used, or 0 if it has not been used since sign-in. It is updated in batches, so
+	// it may be out of date.
 	Seen         Time
 	Subject      string          // the user's subject (sub) at the IdP, used to match logout requests; set only for SessionSSO
 	ProviderSID  string          // the IdP's session ID (OpenID Connect Back-Channel Logout §2.1)

@@ -6,7 +6,8 @@ import (
 )
 
 // Settings holds the operator's settings for all organizations in a region. The zero value is valid and has no plans.
-// By default, SCIM is off until an organization requests it, and it can be enabled only after sign-in is active.
+// By default, SCIM is off until an organization requests it, and can be enabled only after the organization has
+// activated single sign-on.
 type Settings struct {
 	SettingsFields
 	Modified Time
@@ -19,7 +20,7 @@ type SettingsFields struct {
 	Plans             []Plan            // if empty, every organization can use all features
 	DefaultPlan       string            // applies to organizations without a plan; must be empty or one of Plans
 	NewSCIM           ProvisioningState // default SCIM state of new organizations
-	SCIMWithoutSignIn bool              // whether SCIM can be approved and activated before sign-in is active
+	SCIMWithoutSignIn bool              // whether SCIM can be approved and activated before single sign-on is active
 	// RequestRate limits the SCIM requests per second for each organization on each node. Zero selects the default, and
 	// a negative value disables the limit.
 	RequestRate    int

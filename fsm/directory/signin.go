@@ -40,13 +40,14 @@ type SignIn struct {
 	Method  SignInMethod
 
 	Reason    string // reason code of a refusal; empty for a successful sign-in
-	Reference string // optional reference code that appears in the server log and possibly on the error page
+	Reference string // optional code for finding the event in the server log; may also appear on the error page
 	More      int    // number of similar refusals that were merged into this row during a burst
 
 	Connection ConnectionID // set for SignInProvider
 	User       ResourceID   // user who signed in; for a refusal, the matching user, if any
 	Session    SessionID    // session that was opened
-	// email address of the root user or break-glass account, or the email address that an unknown user tried to sign in with
+	// Email is set for the root user and break-glass accounts. For an unknown user, it is the email address that was
+	// used in the attempt.
 	Email    string
 	Linked   bool   // whether this sign-in linked the IdP account to the user
 	Agent    string // browser family, such as "Firefox on Linux"
@@ -60,11 +61,12 @@ const (
 	BaseSignInLimit = 5000    // initial limit; it grows by one for every user or group that is created
 	HardSignInLimit = 100_000 // upper bound, regardless of the number of users
 	MaxRefusals     = 5000
-	// limit on refusals before level 6; at those levels, successful sign-ins were capped at BaseSignInLimit
+	// LegacyMaxRefusals is the limit on refusals before level 6, when successful sign-ins were capped at
+	// BaseSignInLimit.
 	LegacyMaxRefusals = 1000
 	SignInRetention   = 365 * day
 	MaxRefusalBatch   = 100 // refusals per command
-	MaxRefusalAge     = day // a refusal's timestamp is clamped to at most this long before it is recorded
+	MaxRefusalAge     = day // how far in the past a new refusal's timestamp can be; older timestamps are clamped
 )
 
 // IsRefusal reports whether the row records a refused sign-in.

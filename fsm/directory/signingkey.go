@@ -111,10 +111,10 @@ func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return certified
 }
 
-// CertificateKeysForConnection is like CertificateKeys, but puts the connection's most likely key first. This is a guess, because
-// the region does not know which certificate was uploaded to the identity provider. It assumes the certificate that was
-// current when the connection was created. If the owner entered an expiry date long after that certificate expires, it
-// assumes the newer one instead.
+// CertificateKeysForConnection is like CertificateKeys, but starts with the key that is most likely to work for the connection.
+// The region does not know which certificate was uploaded to the identity provider, so it has to guess. It prefers the
+// certificate that was current when the connection was created. It prefers the newer one if the expiry date that the
+// owner entered is well past the older certificate's expiry.
 func CertificateKeysForConnection(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
 	certified := CertificateKeys(keys, now)
 	if len(certified) < 2 {

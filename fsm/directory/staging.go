@@ -1,6 +1,6 @@
 package directory
 
-// Limits on staged changes. A staged change expires if no part is added to it for StagedTTL.
+// Limits on staged changes. A staged change expires StagedTTL after its last part was added.
 const (
 	MaxStagedChanges = 16        // per organization
 	MaxStagedNumbers = 1_000_000 // total number of members across an organization's staged changes
@@ -22,7 +22,8 @@ type StagedChange struct {
 	Expires      Time
 }
 
-// StagedPart holds the members that one command added to a staged change. They are unsorted and may contain duplicates.
+// StagedPart holds the membership additions and removals that one command staged. The lists are unsorted and may
+// contain duplicates.
 type StagedPart struct{ Add, Remove []Number }
 
 // Expired reports whether the change has expired as of the given time.

@@ -107,7 +107,7 @@ type SyncRow struct {
 	Detail   string // error message, at most 500 bytes
 	ScimType string // SCIM error type (RFC 7644 §3.12)
 	SyncNote
-	// Document is the resource as it was stored or, for a failed request, the redacted request body.
+	// Document is the stored resource. For a failed request, it is the redacted request body instead.
 	Document string
 }
 

@@ -83,7 +83,7 @@ type Group struct {
 	DisplayNameKey string // Fold(DisplayName); unique unless the external IDs differ (see HasDifferentExternalID)
 	ExternalID     string
 	Attributes     string     // canonical SCIM document without id, meta and members
-	Former         ResourceID // ID of the original group, if this group replaced a deleted one (see Origin)
+	Former         ResourceID // if this group replaced a deleted group, the ID of the original (see Origin)
 	Team           TeamID     // AutomaticTeamID of a provisioned group; derived from the IDs and not stored in snapshots
 	Created        Time
 	Modified       Time
@@ -112,7 +112,7 @@ func Fold(s string) string {
 	if IsASCII(s) {
 		return strings.ToLower(s)
 	}
-	// cases.Fold swaps uppercase and lowercase Cherokee letters. Converting to lowercase makes both forms equal, and
+	// cases.Fold swaps uppercase and lowercase Cherokee letters instead of folding them. ToLower corrects this, and
 	// does not affect other folded text.
 	return strings.ToLower(cases.Fold().String(norm.NFKC.String(s)))
 }

@@ -20,7 +20,7 @@ type Cause struct {
 type AccessReduction struct {
 	Organization *state.Organization
 	User         *directory.User
-	Role         directory.RoleID // the previous ranked role; empty unless it was lowered
+	Role         directory.RoleID // the user's previous built-in role, if the user was demoted; otherwise empty
 	Roles        []directory.RoleID
 	Teams        []LostTeam // teams that the user left or was demoted in
 }
@@ -71,8 +71,8 @@ func EmitExpired(s *state.State) {
 // measured as the total number of users, groups and memberships.
 const maxArrivalSize = 10_000
 
-// EmitArrival writes the events for an organization that was loaded from an archive. If there would be too many events
-// for the feed, it records a gap in the feed instead, which tells readers to fetch a new snapshot.
+// EmitArrival writes the events for an organization that was loaded from an archive. If the organization is too large,
+// EmitArrival records a gap in the feed instead. The gap tells readers to fetch a new snapshot.
 func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 	e := emitter{organization: o}
 	if o.Size() <= maxArrivalSize {
@@ -83,7 +83,7 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 		e.ordinal++
 		e.emitOrganization(nil)
 	}
-	for _, row := range e.rows { // set the cause only now, or existing users would have been reported as restored
+	for _, row := range e.rows { // set the cause last; otherwise the emitter would report the users as restored, not created
 		row.Seq = cause.Seq
 		row.At = cause.At
 		row.Actor = cause.Actor
@@ -339,7 +339,7 @@ func (e *emitter) emitTeam(id directory.TeamID, before state.TeamInfo) {
 // emitGroupMembers emits events for the members that were added to or removed from each group.
 func (e *emitter) emitGroupMembers() {
 	if joined := e.changes.Joined; len(joined.Members) > 0 && len(e.changes.Members) == 0 {
-		// This is the fast path for a long list, which is already sorted.
+		// Fast path: the only change is a list of new members for one group, and that list is already sorted.
 		row := e.newMembershipEventRow(directory.GroupMemberAdded, joined.Group)
 		row.People = slices.Clone(joined.Members)
 		e.add(row)
@@ -400,7 +400,7 @@ type accessChange struct {
 	role   directory.RoleID
 	roles  []directory.RoleID
 	person directory.Number
-	joined []directory.Number // users who got this change by joining a group; if set, it is used instead of the person field
+	joined []directory.Number // users whose access changed because they joined a group; if set, the person field is ignored
 }
 
 // compare orders changes so that identical changes for different users are adjacent.

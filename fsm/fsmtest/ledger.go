@@ -30,9 +30,9 @@ var (
 )
 
 // Ledger is a single-node region without a Raft log. It implements command.Proposer and state.Viewer, and is safe for
-// concurrent use. Its SetBeforeApplyHook and SetAfterApplyHook hooks may call Propose.
+// concurrent use. Hooks set with SetBeforeApplyHook or SetAfterApplyHook may call Propose.
 type Ledger struct {
-	// Clock is the leader's clock. Services share it through its Now method.
+	// Clock is the leader's clock. Pass its Now method to services so that they use the same time.
 	Clock
 	// FSM is the underlying state machine. It stays readable while the ledger is unavailable.
 	FSM *fsm.FSM

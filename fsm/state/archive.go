@@ -92,7 +92,7 @@ func (s *State) HasConflict(a *ArrivingOrganization) bool {
 	return false
 }
 
-// yieldTables iterates over the tables. With each table, it yields the store that holds the arriving organization's records.
+// yieldTables yields each table together with the store that holds the arriving organization's records for that table.
 func (a *ArrivingOrganization) yieldTables(yield func(anyTable, store) bool) {
 	for t := range tablesIn(organizationParts) {
 		if !yield(t, a.Organization) {
@@ -106,9 +106,9 @@ func (a *ArrivingOrganization) yieldTables(yield func(anyTable, store) bool) {
 	}
 }
 
-// AddArrivingOrganization adds an organization that was read from an archive to the ledger. The organization keeps its
-// versions and log positions, so the ledger's seq may have to jump ahead to exceed them. AddArrivingOrganization
-// returns the resulting seq of the current command.
+// AddArrivingOrganization adds an organization from an archive to the ledger and returns the seq that the current
+// command must use. The organization keeps its versions and log positions, so the ledger's seq skips past the archive's
+// seq if necessary.
 func (s *State) AddArrivingOrganization(a *ArrivingOrganization) (seq uint64) {
 	o, id := a.Organization, a.record.ID
 	s.seq = max(s.seq, a.archiveState.seq+1)

@@ -9,8 +9,8 @@ import (
 )
 
 // Changes records the previous state of everything that a command modifies in an organization. Feed events are computed
-// by comparing the previous state with the new one, so commands do not have to emit events themselves. Nothing is
-// recorded for an organization that has a nil *Changes.
+// by comparing the previous state with the new one, so commands do not have to emit events themselves. If an
+// organization's changes field is nil, nothing is recorded.
 type Changes struct {
 	People   map[directory.Number]*Person
 	Groups   map[directory.Number]*directory.Group // previous group records; a value is nil if the group is new
@@ -23,7 +23,7 @@ type Changes struct {
 	Connections      map[directory.ConnectionID]*directory.Connection
 	Erased           []*directory.User
 	ErasedReferences map[directory.ResourceID]string // reference IDs of the erased users
-	// users whose records are unchanged, but whose data as seen by applications has changed
+	// Republished lists the users who get an update event even though their records are unchanged (see RepublishUser).
 	Republished []*directory.User
 
 	RecordChanged bool                    // whether the organization's own record was written
@@ -32,8 +32,8 @@ type Changes struct {
 	deriveBuffer directory.Deriver
 }
 
-// JoinedMembers lists users who were added to a group. It is an optimization for groups that grant nothing but membership in
-// their own team. All of these users gain the same access, so it does not have to be derived for each one.
+// JoinedMembers lists the users who were added to a group. It is an optimization for groups that grant only membership
+// in the group's own team. Every new member of such a group gains the same access, so that access is derived only once.
 type JoinedMembers struct {
 	Group   directory.Number
 	Members []directory.Number // in ascending order
@@ -94,8 +94,8 @@ func (c *Changes) reset() {
 	}
 }
 
-// storeIfAbsent calls the given function and stores its result in the map, unless the key is already present. The map
-// therefore keeps the value as it was before the first change.
+// storeIfAbsent stores the result of calling before() in the map, unless the key is already present. The map therefore
+// keeps the value from before the first change.
 func storeIfAbsent[K comparable, V any](m *map[K]V, key K, before func() V) {
 	if _, known := (*m)[key]; known {
 		return
@@ -113,8 +113,8 @@ func (c *Changes) isEmpty() bool {
 
 var noPerson = new(Person) // must not be modified
 
-// CurrentPerson returns a user's current record and access as applications see them. Expired grants count until they
-// are actually deleted, so that their deletion is detected as a change.
+// CurrentPerson returns a user's current record and access as applications see them. Expired grants are included until
+// they are deleted, so that their deletion is detected as a change.
 func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 	user, ok := o.UserByNumber(n)
 	if !ok {
@@ -230,8 +230,8 @@ func (o *Organization) canRecordAsJoined(group, member directory.Number) bool {
 	return o.grantsOnlyOwnTeam(group)
 }
 
-// grantsOnlyOwnTeam reports whether a group grants nothing except membership in its own team. It returns false if any
-// user is in that team for another reason.
+// grantsOnlyOwnTeam reports whether the only access that a group grants is membership in the group's own team. It
+// returns false if any user belongs to that team other than through the group.
 func (o *Organization) grantsOnlyOwnTeam(n directory.Number) bool {
 	group, ok := o.GroupByNumber(n)
 	if !ok || o.losses.restored.Len() > 0 {

@@ -52,7 +52,8 @@ func countIf[T any](seq iter.Seq[T], match func(T) bool) int {
 
 type checker struct {
 	err error
-	// expected size of each region-wide index; the map key is the index or, for a hash index, its table
+	// regionWideCounts holds the expected size of each region-wide index. It is keyed by index, except that hash
+	// indexes are keyed by table.
 	regionWideCounts map[any]int
 }
 

@@ -126,17 +126,17 @@ func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.Er
 	return tree.TakeWhile(rows, func(e *directory.ErasedUser) bool { return e.Organization == org })
 }
 
-// DropErasures deletes an organization's erasure records. It is called when the organization leaves the cluster. It is
-// also called when the organization arrives from another cluster, because the archive contains its own erasure records.
-// A test copy has the same IDs as the original organization, so the two must not share erasure records.
+// DropErasures deletes an organization's erasure records. It is called when the organization moves away. It is also
+// called before a moved or copied organization is loaded from an archive, because the archive has its own erasure
+// records. A test copy has the same IDs as the original organization, so the two must not share erasure records.
 func (s *State) DropErasures(org directory.OrganizationID) {
 	if s.hasErasures(org) {
 		erasedUsers.deleteAll(s, s.erasuresOf(org))
 	}
 }
 
-// DropErasuresOfExistingUsers deletes the erasure records of users who still exist in the organization. Before level
-// 10, erasing a user in a test copy created such a record.
+// DropErasuresOfExistingUsers deletes the erasure records of users who still exist in the organization. Such records
+// exist because, before level 10, erasing a user in a test copy also marked the original user as erased.
 func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	drop := func(user *directory.User) {
 		if row, ok := erasedUsers.get(s, &directory.ErasedUser{User: user.ID}); ok {
@@ -154,8 +154,9 @@ func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 }
 
 // ScrubErasedUsersFromLogs removes personal data from the logs of an organization that was loaded from a backup. It
-// uses the given view of the current ledger to find everyone who was erased after the backup was made. This includes
-// people who are not users in the backup, because a refused sign-in or a failed request can still mention them.
+// uses the given view of the current ledger to find everyone who was erased after the backup was made. Even a person
+// with no user record in the backup is removed, because a refused sign-in or a failed request can still mention that
+// person.
 func (o *Organization) ScrubErasedUsersFromLogs(now *View) {
 	if !now.hasErasures(o.record.ID) {
 		return

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// erasure describes the erasure of one person. It is passed to every part of the state that snapshots include. Each
-// part must either remove the person's data or declare why it has nothing to remove.
+// erasure describes the erasure of one person. It is passed to every snapshot part. Each part must either remove the
+// person's data or declare why it has nothing to remove.
 type erasure struct {
 	state        *State
 	organization *Organization
@@ -22,7 +22,7 @@ type personName struct {
 	value         string
 	isLogin       bool           // whether the value is a user name or an email address
 	isDisplayName bool           // whether the value is only a display name, which need not be unique
-	sharedSince   directory.Time // time from which the value may also refer to another user, or notShared
+	sharedSince   directory.Time // when the value may have started to refer to another user as well; notShared if it never did
 }
 
 // notShared is the value of sharedSince if no other user has the name.
@@ -65,7 +65,7 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 	for former := range o.formerNamesOf(user.ID) {
 		e.addName(personName{value: former.Name, isLogin: !former.External}, successor)
 	}
-	// Former names are recorded only from level 10 on, so older names must be recovered from the logs.
+	// The ledger did not record former names before level 10, so older names must be recovered from the logs.
 	for _, name := range slices.Concat(o.audit.findUserNames(user.ID), o.sync.findUserNames(user.ID)) {
 		e.addName(personName{value: name, isLogin: true}, successor)
 		e.addName(personName{value: directory.LowerASCII(name), isLogin: true}, successor)
@@ -120,9 +120,9 @@ func (o *Organization) earliestEmailUseTime(address string) directory.Time {
 	return since
 }
 
-// refersToPerson reports whether a name in a record refers to the erased person. The caller passes the time at which
-// the record was written and the ID of the user that the record is about, if any. In a record about another user, that
-// user's current and former names never match.
+// refersToPerson reports whether a name in a record refers to the erased person. The last two arguments are the
+// record's timestamp and the ID of the user that the record is about, if any. If the record is about a different user,
+// names that belong or belonged to that user never match.
 func (e *erasure) refersToPerson(name personName, at directory.Time, subject directory.ResourceID) bool {
 	if other, ok := e.findOtherUser(subject); ok {
 		return name.sharedSince == notShared && !e.organization.userHasName(other, name.value)

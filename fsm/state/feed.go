@@ -130,7 +130,7 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	tree.Set(&s.events.rows, row)
 	if o == nil || row.Kind.OutlivesOrganization() {
-		// An organization's feed never has rows that outlive it, even if it is recreated.
+		// Rows that outlive their organization belong only in the region's feed, even if the organization is recreated.
 		return
 	}
 	tree.Set(&o.events.rows, row)
@@ -172,7 +172,7 @@ func (s *State) sweepDeletedOrganizationEvents() {
 		}
 		tree.Delete(&s.events.rows, oldest)
 		if s.level >= wire.Level10 && oldest.Organization != "" {
-			// Rows without an organization are placeholders, not real events.
+			// Only real events count as swept. Placeholders have no organization and are skipped.
 			s.eventsSwept = oldest.EventPosition
 		}
 	}

@@ -14,8 +14,8 @@ import (
 //   - Waiting: if a new group is created with the same externalId, it inherits the deleted group's team and mappings.
 //   - Waiting with restored members: like Waiting, but the deleted group still grants access to those members and does
 //     not expire.
-//   - Replaced: a new group has taken over (see Successor). The record is kept only so that access restored from an old
-//     loss goes to the new group.
+//   - Replaced: a new group has taken over (see Successor). The record is kept only so that restoring an old loss adds
+//     the members to the new group.
 
 var (
 	formerGroups = declareTable(table[*directory.FormerGroup]{

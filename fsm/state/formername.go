@@ -32,8 +32,8 @@ func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*direct
 	return formerNamesInTable(formerNames, o, user)
 }
 
-// RecordFormerNames stores each user name, email address and external ID that is in a user's old record but not in the
-// current one.
+// RecordFormerNames compares a user's old and current records, and stores each user name, email address and external ID
+// that was removed.
 func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
 	if s.level < wire.Level10 {
 		return

@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Freezes marks the organizations that are about to be deleted. An organization is copied before deletion, and the copy
-// must not include the freeze, so the table's "organization" field is deliberately nil.
+// Freezes marks the organizations that are about to be deleted. The table's "organization" field is deliberately nil.
+// This keeps the freeze out of the copy that is saved before the deletion.
 var Freezes = declareTable(table[*directory.Freeze]{
 	frame: frameFreeze, fields: record.Freeze,
 	order:   func(a, b *directory.Freeze) bool { return a.Organization < b.Organization },

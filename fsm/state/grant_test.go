@@ -60,8 +60,8 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 	}
 }
 
-// BeginEntry removes a limited number of expired grants per log entry. Removing a user's last grant in a team also removes
-// the user's role override there.
+// BeginEntry must remove only a limited number of expired grants per log entry. When it removes a user's last grant in
+// a team, it must also remove the user's role override for that team.
 func TestBeginEntry_removesExpiredGrants(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range 300 {

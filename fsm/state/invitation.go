@@ -45,9 +45,9 @@ func (s *State) DropInvitation(o *Organization, user directory.ResourceID) {
 	Invitations.Delete(o, &directory.Invitation{User: user})
 }
 
-// RemoveInvitedUser erases an invited user who never signed in. Unlike an erasure that the person requested, this does
-// not prevent a later import from adding the person. If another user is about to replace the invited user, pass that
-// user as the successor.
+// RemoveInvitedUser erases an invited user who never signed in. Unlike EraseUser, it does not prevent a later import
+// from adding the same person. If another user is about to replace the invited user, pass the replacement as the
+// successor.
 func (s *State) RemoveInvitedUser(o *Organization, user, successor *directory.User) {
 	s.DeleteUser(o, user)
 	s.DeleteStaleCredentials(o, user.UserNameKey)

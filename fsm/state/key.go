@@ -59,7 +59,7 @@ func (t *tables) KeyByActor(organization directory.OrganizationID, actor string)
 
 // CreatorsOf returns the chain of actors that created a key, in the format of directory.KeyFields.Creators. The list is
 // never empty. Keys created before level 10 record only their direct creator, so CreatorsOf rebuilds their chain one
-// creator at a time. It stops early if a creating key has been deleted.
+// creator at a time. It stops early if a key in the chain has been deleted.
 func (t *tables) CreatorsOf(key *directory.Key) []string {
 	var chain []string
 	for len(key.Creators) == 0 {

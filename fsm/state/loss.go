@@ -7,11 +7,11 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file stores the history of lost access, which is kept for 30 days. A loss has one step per command
-// (directory.LossStep), and each step has one fact per user (directory.LossFact). The history itself grants no access.
-// See restored.go for access that is restored from it.
+// This file stores a 30-day history of the access that users lost. Each loss consists of steps (directory.LossStep),
+// which record the causes, and facts (directory.LossFact), which record what each user lost. The history itself grants
+// no access. See restored.go for how lost access is restored.
 
-// lossHistory holds an organization's loss history and restored memberships, and counts its recent losses.
+// lossHistory records an organization's losses and the memberships restored from them. It also counts recent losses.
 type lossHistory struct {
 	all   tree.Of[*directory.Loss] // ordered by seq
 	steps tree.Of[*directory.LossStep]
@@ -64,8 +64,8 @@ func (o *Organization) Loss(seq uint64) (*directory.Loss, bool) {
 	return o.losses.all.Get(&directory.Loss{Seq: seq})
 }
 
-// OngoingLoss returns the loss to which a revocation by the given actor at the given time should be added. It returns
-// false if no such loss is still open.
+// OngoingLoss returns the actor's loss that is still open at the given time, if there is one. New revocations by that
+// actor are added to this loss.
 func (o *Organization) OngoingLoss(now directory.Time, actor string) (*directory.Loss, bool) {
 	for loss := range o.Losses() {
 		if loss.CanIncludeRevocation(now, actor) {
@@ -140,9 +140,9 @@ func (o *Organization) AddLossFact(loss *directory.Loss, fact directory.LossFact
 	}
 }
 
-// SweepLosses drops expired facts. If there are too many facts or steps, it also drops the oldest facts. Each call
-// drops no more facts than the given limit. An expired loss is deleted once it has no facts left, unless restored
-// access still refers to it.
+// SweepLosses deletes expired LossFact records. It also deletes the oldest unexpired records if there are too many
+// facts or steps. Each call deletes at most the given number of records. An expired loss is deleted once it has no
+// facts left, unless restored access still refers to it.
 func (o *Organization) SweepLosses(limit int, now directory.Time) {
 	for range limit {
 		oldest, ok := o.losses.facts.Min()

@@ -29,7 +29,7 @@ func newLossFrame(o *Organization, loss *directory.Loss) *lossFrame {
 		frame.steps = append(frame.steps, *step)
 	}
 	if len(frame.steps) == 0 {
-		frame.stepNumbers = nil // keeps the encoding identical to that of older releases
+		frame.stepNumbers = nil // encode a loss without steps exactly as older releases did
 	}
 	return frame
 }

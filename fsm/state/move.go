@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/tree"
 )
 
-// The records in these tables can refer to organizations outside this cluster, so the tables leave the "organization"
-// field nil.
+// These tables leave their "organization" field nil, because their records can refer to organizations outside this
+// cluster.
 var (
 	// Moves holds the latest move of each organization.
 	Moves = declareTable(table[*directory.Move]{
@@ -44,7 +44,7 @@ var noMove = new(directory.Move) // must not be modified
 
 // LatestMove returns the latest move of an organization, or a zero Move if there is none.
 func (t *tables) LatestMove(id directory.OrganizationID) *directory.Move {
-	if Moves.Count(t) > 0 { // fast path, because every command calls LatestMove
+	if Moves.Count(t) > 0 { // skip the lookup if there are no moves, because every command calls LatestMove
 		if move, ok := Moves.get(t, &directory.Move{Organization: id}); ok {
 			return move
 		}
@@ -58,7 +58,7 @@ func (t *tables) FrozenOrganizationCount() int {
 }
 
 // LatestOutboundMove returns the latest move of an organization that has left this cluster. The name can be an
-// organization ID, a slug, a domain or a connection ID. The result is false if an organization in this cluster now has
+// organization ID, a slug, a domain or a connection ID. It returns false if an organization in this cluster now has
 // that ID, slug or domain.
 func (t *tables) LatestOutboundMove(name string) (last *directory.Move, found bool) {
 	_, id := t.Organization(directory.OrganizationID(name))

@@ -21,13 +21,13 @@ var (
 	}}
 )
 
-// OrganizationByReferenceID looks up an organization by its reference ID, which identifies the organization in the SaaS
-// application.
+// OrganizationByReferenceID looks up an organization by its reference ID, which is its ID in the SaaS product's own
+// database.
 func (t *tables) OrganizationByReferenceID(id string) (*Organization, bool) {
 	return t.lookupOrganization(t.referenceIDs, id)
 }
 
-// ReferenceID returns the ID that a user or team has in the SaaS application, or "" if it has none.
+// ReferenceID returns a user's or team's ID in the SaaS product's own database, or "" if none is set.
 func (o *Organization) ReferenceID(kind directory.ReferenceKind, id string) string {
 	if references.Count(o) == 0 {
 		return ""

@@ -20,8 +20,8 @@ func (t *tables) LatestBackup() *directory.Backup { return t.backup }
 func (s *State) PutLatestBackup(backup *directory.Backup) { s.backup = backup }
 
 // BootstrappedAt returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never
-// changes, even across a restore, so it distinguishes two ledgers that share a cluster ID. That can happen when nodes
-// lose their data and bootstrap a new, empty ledger.
+// changes, even across a restore, so it distinguishes two ledgers with the same cluster ID. A cluster ID is reused if
+// the nodes lose their data and bootstrap a new, empty ledger.
 func (t *tables) BootstrappedAt() directory.Time { return t.founded }
 
 // SetBootstrappedAt records when the ledger was bootstrapped.
@@ -71,8 +71,8 @@ func (t *tables) IsNodeRemoved(name string) bool {
 	return known && node.Removed != 0
 }
 
-// PutKnownNode adds or replaces a node record. If there are too many records, it deletes the record of the node that
-// was removed earliest.
+// PutKnownNode adds or replaces a node record. If there are too many records, it deletes the one with the oldest
+// removal time.
 func (s *State) PutKnownNode(node *directory.KnownNode) {
 	knownNodes.Put(s, node)
 	if knownNodes.Count(s) <= directory.MaxKnownNodes {

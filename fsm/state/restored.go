@@ -8,10 +8,10 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file stores the access that an owner restored from a loss. Restored memberships are kept in separate trees.
-// directory.Derive reads these trees, but SCIM does not, so the identity provider never sees the memberships. A team or
-// role is restored as a grant that refers to its loss. Restored access is removed when the identity provider grants the
-// same access again.
+// This file stores the access that an owner restored from a loss. Restored memberships are kept apart from regular
+// ones. They count toward a user's access (see directory.Derive), but are hidden from SCIM, so the identity provider
+// never sees them. A team or role is restored as a grant that refers to the loss. Restored access is removed when the
+// identity provider grants the same access again.
 
 // restoredMembership is a group membership that was restored from a loss.
 type restoredMembership struct {
@@ -92,7 +92,7 @@ func (o *Organization) RestoreMembership(loss uint64, user, group directory.Numb
 func (o *Organization) addRestoredMembership(row restoredMembership) {
 	o.savePersonForFeed(row.user)
 	if _, had := tree.Set(&o.losses.restored, row); had {
-		return // This happens if one loss included both a group and its successor.
+		return // already restored; one loss can include both a group and the group that replaced it
 	}
 	tree.Set(&o.losses.restoredByGroup, groupMember{row.group, row.user})
 	o.UpdateLoss(row.loss, func(l *directory.Loss) { l.Restored++ })
@@ -113,8 +113,8 @@ func (o *Organization) RemoveRestoredMembership(user, group directory.Number) bo
 	return true
 }
 
-// RemoveMembershipsRestoredFrom removes the user's memberships that were restored from the given loss. A loss of 0
-// selects all losses. It reports whether any membership was removed.
+// RemoveMembershipsRestoredFrom removes the user's memberships that were restored from the given loss, or from any loss
+// if loss is 0. It reports whether any membership was removed.
 func (o *Organization) RemoveMembershipsRestoredFrom(loss uint64, user directory.Number) (removed bool) {
 	rows := tree.TakeWhile(tree.From(o.losses.restored, restoredMembership{user: user}), func(row restoredMembership) bool {
 		return row.user == user
@@ -151,8 +151,8 @@ func (o *Organization) updateRestoredGrantCounts(grant *directory.Grant, delta i
 // HasRestoredGrants reports whether any grant was restored from a loss.
 func (o *Organization) HasRestoredGrants() bool { return o.losses.restoredGrants > 0 }
 
-// DropRestoredGrants removes the user's grants that were restored from the given loss and satisfy the match function. A
-// loss of 0 selects all losses. It reports whether any grant was removed.
+// DropRestoredGrants removes the user's grants that were restored from the given loss, or from any loss if loss is 0.
+// Only grants that satisfy the match function are removed. It reports whether any grant was removed.
 func (s *State) DropRestoredGrants(
 	o *Organization, loss uint64, user directory.Number, match func(*directory.Grant) bool,
 ) (removed bool) {

@@ -67,8 +67,8 @@ func (o *Organization) CandidateUsersForQuery(source directory.Source, query str
 	}
 }
 
-// IsInAnyGroup reports whether a user or group is a member of any group. It is called on every read and costs only one
-// lookup.
+// IsInAnyGroup reports whether a user or group is a member of any group. It uses only one lookup, because it is called
+// on every read.
 func (o *Organization) IsInAnyGroup(member directory.Number) bool {
 	row, ok := o.memberGroups.FirstAtOrAfter(memberGroup{member: member})
 	return ok && row.member == member

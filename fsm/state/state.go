@@ -37,8 +37,8 @@ func (s *State) Publish() *View {
 	return view
 }
 
-// BeginEntry advances the ledger's clock to the leader's timestamp. The clock never moves backward. It also deletes a
-// limited number of expired records from each table.
+// BeginEntry advances the ledger's clock to the leader's timestamp, and deletes a limited number of expired records
+// from each table. The clock never moves backward.
 func (s *State) BeginEntry(at directory.Time) {
 	const maxExpiredResults = 32768
 	s.at = max(s.at, at)

@@ -7,9 +7,10 @@ import (
 	"domicile/fsm/tree"
 )
 
-// syncIndex finds the sync log rows that mention a value. Only erasures use the index, so it is updated lazily when an
-// erasure runs. As a result, it does not slow down writes and uses no memory until an organization's first erasure. The
-// index is not stored in snapshots. An erasure has the same result no matter how many rows were already indexed.
+// syncIndex maps values to the sync log rows that mention them. Only erasures use the index, so it is updated lazily
+// when an erasure runs. It therefore does not slow down writes, and uses no memory until an organization's first
+// erasure. The index is not stored in snapshots. The result of an erasure does not depend on how many rows were already
+// indexed.
 type syncIndex struct {
 	mentions tree.Of[syncMention]
 	seq      uint64 // Rows before (seq, ordinal) have been indexed.
@@ -90,8 +91,9 @@ func (l *syncLog) findUserNames(user directory.ResourceID) (names []string) {
 	return slices.Compact(names)
 }
 
-// eraseFromSyncLog anonymizes the rows about an erased person. Rows that merely mention the person lose their stored
-// request. It needs the person's SCIM ID, so the sync log must come before Imports in organizationParts.
+// eraseFromSyncLog anonymizes the rows about an erased person, and removes the stored request from rows that only
+// mention the person. The sync log must come before Imports in organizationParts, because this function needs the
+// person's SCIM ID.
 func eraseFromSyncLog(e *erasure) {
 	if !e.isFullErasure() {
 		return

@@ -13,8 +13,8 @@ import (
 // table declares a kind of record, including its indexes and its expiry. Generic code uses the declaration to write,
 // delete, check, sweep, snapshot and erase records, and to delete organizations.
 //
-// A region table stores all of its records in the region. An organization table stores each record in its organization,
-// but may also have region-wide indexes.
+// A region table has one set of records for the whole region. An organization table has a separate set for each
+// organization, but may also have region-wide indexes.
 //
 // P is a pointer to the record type, so that the compiler generates the code once instead of once per record type.
 type table[P any] struct {
@@ -42,7 +42,7 @@ type table[P any] struct {
 
 	newRecord func() P
 	clone     func(P) P
-	newSet    func() *recordSet[P] // not a method, so that importing packages do not recompile the B-tree
+	newSet    func() *recordSet[P] // a field rather than a method, so that importing packages do not recompile the B-tree
 	emptySet  *recordSet[P]        // used for reads in a store that has no records yet
 }
 
@@ -265,7 +265,8 @@ func (t *table[P]) get(st store, key P) (P, bool) {
 	return t.readOnlySet(st.ownRecordSets()).rows.Get(key)
 }
 
-// first returns the record with the smallest primary key. The last method returns the record with the largest.
+// first returns the record with the smallest primary key. Its counterpart, table.last, returns the record with the
+// largest.
 func (t *table[P]) first(st store) (P, bool) { return t.readOnlySet(st.ownRecordSets()).rows.Min() }
 func (t *table[P]) last(st store) (P, bool)  { return t.readOnlySet(st.ownRecordSets()).rows.Max() }
 
@@ -279,8 +280,7 @@ func (t *table[P]) getByHash(st store, hash directory.Hash) (P, bool) {
 	return record, ok
 }
 
-// all iterates over the records in primary key order. The from method does the same, but skips the records that sort
-// before the given key.
+// all iterates over the records in primary key order. To start at a given key, use table.from.
 func (t *table[P]) all(st store) iter.Seq[P] { return t.readOnlySet(st.ownRecordSets()).rows.All() }
 func (t *table[P]) from(st store, key P) iter.Seq[P] {
 	return tree.From(t.readOnlySet(st.ownRecordSets()).rows, key)
@@ -300,9 +300,9 @@ func (t *table[P]) firstExpiredRecord(region *tables, now directory.Time) (P, bo
 // maxSweep is the maximum number of expired records that one log entry removes from a table.
 const maxSweep = 256
 
-// sweepExpired removes expired records from a table, in order of expiry. If the expire callback is not nil, sweep passes it
-// each record and the record's organization, and the callback must delete the record. Otherwise, sweep deletes the
-// records itself.
+// sweepExpired removes expired records from a table, in order of expiry. If the expire callback is not nil, it is
+// called with each expired record and that record's organization, and must delete the record. Otherwise, sweepExpired
+// deletes the records itself.
 func sweepExpired[P any](s *State, t *table[P], expire func(o *Organization, record P)) {
 	for range maxSweep {
 		record, ok := t.firstExpiredRecord(&s.tables, s.at)

@@ -21,8 +21,8 @@ var tombstones = declareTable(table[*directory.Tombstone]{
 	nothingToErase: "The table contains only numbers and hashes.",
 })
 
-// Tombstone returns a copy of an organization's tombstone, which records events such as its deletion or its arrival
-// from another cluster. The time of an event that has not occurred is 0.
+// Tombstone returns a copy of an organization's tombstone, which records when the organization was deleted or arrived
+// from another cluster. Times that do not apply are 0.
 func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
 	blank := &directory.Tombstone{Organization: id}
 	if stored, ok := tombstones.get(t, blank); ok {
@@ -90,7 +90,8 @@ func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 		SignIn: org.SignIn, Phone: org.Phone, SCIM: org.SCIM, SCIMPaused: org.SCIMPaused, SingleToken: org.SingleToken,
 	}
 	for _, name := range org.Withheld {
-		// Clone the names, because they share memory with a command that contains email addresses.
+		// Clone the names so that the tombstone does not keep the original command, which contains email addresses, in
+		// memory.
 		t.Withheld = append(t.Withheld, strings.Clone(name))
 	}
 	for _, domain := range org.Domains {

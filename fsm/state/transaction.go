@@ -18,7 +18,7 @@ var transactions = declareTable(table[*usedTransaction]{
 		wire.Int(f, &t.expires)
 	},
 	order: func(a, b *usedTransaction) bool { return lessHash(a.hash, b.hash) },
-	// the transaction is still valid at exactly t.expires
+	// Add 1 because the transaction is still valid at exactly t.expires.
 	expiry: func(t *usedTransaction) directory.Time { return t.expires + 1 },
 
 	nothingToErase: "The table contains only hashes of random values.",

@@ -17,7 +17,7 @@ type bTree[T any] struct {
 }
 
 // degree is half the maximum number of items in a node. Smaller nodes make writes cheaper, because the first write
-// after Publish copies one node at each level of the tree. Larger nodes use less memory overall.
+// after a view is published copies one node at each level of the tree. Larger nodes use less memory overall.
 const degree = 24
 
 // New returns an empty tree that is sorted by less.

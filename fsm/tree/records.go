@@ -62,7 +62,8 @@ func NewRecords[T any](keysOf func(*T) RecordKeys) Records[T] {
 }
 
 // hashID returns the FNV-1a hash of an ID. Clients cannot choose colliding IDs, because the server generates all IDs
-// except imported ones. The result is always odd, so no row has the value hash-1 and a scan can start there.
+// except imported ones. The lowest bit is always set, so hash-1 is never a valid hash and can be used as the starting
+// point of a scan.
 func hashID(id directory.ResourceID) uint64 {
 	hash := uint64(14695981039346656037)
 	for i := range len(id) {
@@ -136,9 +137,9 @@ func (r *Records[T]) findAmongHashCollisions(id directory.ResourceID) (*T, bool)
 	return nil, false
 }
 
-// ResolveSequentialIDs converts the leading IDs in a list to record numbers. It stops at the first ID whose record is out of
-// creation order or too far from the previous record. Stepping to the next record is much faster than a lookup, and the
-// members of a large group are usually listed in creation order.
+// ResolveSequentialIDs converts a prefix of ids to record numbers by stepping through the records in creation order. It
+// stops at the first ID whose record does not closely follow the previous one. Stepping is much faster than looking up
+// each ID, and the members of a large group are usually listed in creation order.
 func ResolveSequentialIDs[T any](r *Records[T], ids []directory.ResourceID) (numbers []directory.Number) {
 	const maxGap = 3
 	first, ok := r.ByID(ids[0])

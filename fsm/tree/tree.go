@@ -8,12 +8,12 @@ import (
 )
 
 // Of is an ordered set with copy-on-write semantics. Copying a set by assignment is cheap, because both copies share
-// their nodes. After Publish, writing to one copy leaves the other unchanged. A set is safe for concurrent reads as
-// long as no goroutine writes to it.
+// their nodes. After IncrementPublishCount is called, writing to one copy leaves the other unchanged. A set is safe for
+// concurrent reads as long as no goroutine writes to it.
 //
-// The compiler regenerates all methods of a generic type in every package that can reach the type, which here means
-// every package that uses a state.View. To keep the build fast, tree.Of is an interface, and Set, Delete, From and Fill
-// are functions rather than methods.
+// The compiler regenerates all methods of a generic type in every package that can reach the type. For these sets, that
+// is every package that uses a state.View. To keep the build fast, tree.Of is an interface, and Set, Delete, From and
+// Fill are functions rather than methods.
 type Of[T any] interface {
 	Len() int
 	Get(key T) (T, bool)
@@ -26,7 +26,7 @@ type Of[T any] interface {
 	All() iter.Seq[T]                  // all items in order
 	FromIndex(index int) iter.Seq[T]   // items in order, starting at a zero-based index
 	Backwards() iter.Seq[T]            // all items in reverse order
-	BackwardsFrom(pivot T) iter.Seq[T] // items in reverse order, starting at Last(pivot)
+	BackwardsFrom(pivot T) iter.Seq[T] // items at or before pivot, in reverse order
 
 	copyIfPublished() Of[T] // returns the tree itself, or a copy if a view may share the tree
 	set(item T) (T, bool)
@@ -93,7 +93,7 @@ func From[T any](t Of[T], pivot T) iter.Seq[T] {
 
 // Fill adds many items. It sorts them first, because inserting sorted items is much faster. The rank function must
 // agree with the tree's order: an item must never have a lower rank than the items before it. Sorting by rank avoids
-// most calls to the tree's comparison function, which is slow because of cache misses.
+// most calls to the tree's comparison function. Those calls are slow because they cause cache misses.
 func Fill[T any](t *Of[T], items []T, rank func(T) uint64) {
 	type ranked struct {
 		rank uint64

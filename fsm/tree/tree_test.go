@@ -33,7 +33,8 @@ func TestFrom(t *testing.T) {
 	}
 }
 
-// Fill must insert items in sorted order to be fast. Each item then has to be compared only with its predecessor.
+// Fill must sort the items before inserting them, so that each insertion needs only one comparison, with the previous
+// item.
 func TestFill_sortsByRank(t *testing.T) {
 	texts := []string{"b", "", "abcdefg", "\xff", "ab", "abcdefgh", "Z", "ü"}
 	compared := 0

@@ -137,7 +137,7 @@ func TestList(t *testing.T) {
 	w := wire.NewWriter(nil)
 	writePoints(w, points)
 	writePoints(w, nil)
-	// simulate an older release without the field y
+	// Simulate an older release that does not write the y field.
 	wire.List(wire.ForWriter(w), &points, func(f wire.Fields, p *point) { wire.Uint(f, &p.x) })
 	r := wire.NewReader(string(w.Bytes()))
 	if got := readPoints(r); !slices.Equal(got, points) {
@@ -172,8 +172,8 @@ func FuzzFieldRoundTrip(f *testing.F) {
 	})
 }
 
-// reencodeFields reads fields of the planned types from r and writes them to a new Writer. It returns each field's
-// encoding and the Writer, or nil for both if the input is malformed.
+// reencodeFields reads one field from r for each byte of plan, which selects the field type, and writes the fields to a
+// new Writer. It returns each field's encoding and the Writer, or nil for both if the input is malformed.
 func reencodeFields(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 	w := wire.NewWriter(nil)
 	fields := []string{}

@@ -8,8 +8,8 @@ import (
 // buckets is a set of token buckets, indexed by key.
 //
 // Each bucket is stored as a single number: the time at which it will be full again, relative to buckets.start. Every
-// accepted request advances that time by the request's cost. If the new time would be more than the burst duration in
-// the future, the request must wait. A time in the past means that the bucket is full and can be deleted.
+// accepted request advances that time by the request's cost. A request must wait if it would push that time further
+// into the future than the burst duration allows. A time in the past means that the bucket is full and can be deleted.
 type buckets struct {
 	now   func() time.Time
 	start time.Time

@@ -12,9 +12,9 @@ import (
 // busy organization slows down only itself. After an idle period, an organization may send a burst of up to rate ×
 // burstTime requests. Unauthenticated requests, such as those to the sign-in pages, are limited by a Throttle.
 //
-// The Limiter waits one second before it rejects a SCIM request. A well-behaved client loses nothing, because it would
-// have waited that long anyway. Without the delay, a client that retries immediately would keep the CPUs busy and slow
-// down other organizations more than if there were no limit at all (see the "neighbour" benchmark in 'make bench').
+// The Limiter waits one second before it rejects a SCIM request. A well-behaved client would have waited that long
+// anyway. Without the delay, a client that retries immediately would keep the CPUs busy, which is worse for other
+// organizations than having no limit at all (see the "neighbour" benchmark in 'make bench').
 type Limiter struct {
 	*buckets
 	pause     time.Duration // delay before a request is rejected

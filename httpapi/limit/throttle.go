@@ -58,7 +58,7 @@ func NetworkKeys(ip string) (network, site string) {
 	return prefix(64), prefix(48)
 }
 
-// siteLimitFactor is the ratio of the rate limit for an IPv6 site (a /48 prefix) to the limit for a single network.
+// siteLimitFactor multiplies a single network's rate limit to give the limit for an IPv6 site (a /48 prefix).
 const siteLimitFactor = 16
 
 // applyThrottle calls the check function (take or peek) for the client's network and then for its site. It returns how

@@ -17,8 +17,8 @@ import (
 	"domicile/text"
 )
 
-// Invoke parses the request's path parameters and calls the run callback, passing it a function that decodes the input.
-// After a long-running operation, Invoke checks that the caller is still authorized.
+// Invoke parses the request's path parameters and calls the given callback, which receives a function for decoding the
+// input. After a long-running operation, Invoke checks that the caller is still authorized.
 func (r *Route) Invoke(
 	c *gin.Context, run func(ctx context.Context, call api.Call, read func(in any) error) (out any, err error),
 ) (any, error) {

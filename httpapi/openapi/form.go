@@ -69,8 +69,8 @@ func (s *Schema) parseRows(form url.Values, prefix string) (rows []map[string]an
 	return rows
 }
 
-// parseFormValue converts a form value to the schema's type. It returns false for an empty value, unless the schema
-// describes a string without a format or an enum.
+// parseFormValue converts a form value to the schema's type. An empty value is accepted only for a plain string with no
+// format or enum. For any other empty value, it returns false.
 func (s *Schema) parseFormValue(text string) (any, bool) {
 	isString := len(s.Type) > 0 && s.Type[0] == "string"
 	switch {

@@ -45,7 +45,8 @@ func isInvalidIDRune(r rune) bool {
 var schemaQueryBool = &Schema{Type: Types{"string"}, Enum: []string{"true", "false"}}
 
 // RejectUnknownParameters wraps a handler so that unknown query parameters are rejected. Ignoring them would be
-// dangerous: a request to end one user's sessions could end every user's sessions.
+// dangerous. For example, a request to end one user's sessions would end every user's sessions if its filter were
+// ignored.
 //
 // There are two exceptions. Paging parameters are always accepted, because released clients send them. Names that start
 // with "_" are accepted because scripts and proxies add them.

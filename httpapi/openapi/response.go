@@ -33,8 +33,8 @@ func mustMarshal(v any) []byte {
 	return body
 }
 
-// Respond writes v as an application/json response. It always returns nil, so that a handler can return its result
-// directly.
+// Respond writes v as an application/json response. It always returns nil, so that a handler can end with "return
+// Respond(...)".
 func Respond(c *gin.Context, status int, v any) error {
 	WriteJSON(c, status, "application/json", v)
 	return nil

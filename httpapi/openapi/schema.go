@@ -22,7 +22,7 @@ import (
 type Schema struct {
 	nullable    bool               // if true, an empty query parameter is kept instead of being treated as missing
 	seconds     bool               // if true, an integer field also accepts a duration string
-	Text        string             `json:"-"` // selects the parser from package text that validates a string
+	Text        string             `json:"-"` // kind of text; determines which parser in package text validates the string
 	Name        string             `json:"-"` // component name; empty for an inline schema
 	Open        bool               `json:"-"` // if true, an object accepts unknown fields, which are validated elsewhere
 	Type        Types              `json:"type,omitempty"`
@@ -117,7 +117,7 @@ type validator struct {
 	errs []error
 
 	body       []byte
-	normalized []byte // the part of the body that has been copied so far, with normalized values
+	normalized []byte // normalized copy of the body, built up during validation
 	copied     int64
 }
 
@@ -190,7 +190,7 @@ func (checker *validator) validateValue(s *Schema, field string) error {
 	return nil
 }
 
-// replaceValue replaces the JSON value that was just read. The search for the start of that value begins at the given
+// replaceValue replaces the JSON value that was just read. It searches for the start of that value from the given
 // offset, which must lie between the previous token and the value.
 func (checker *validator) replaceValue(after int64, value any) {
 	start := after + int64(bytes.IndexAny(checker.body[after:], `"[`)) // skip white space and the preceding comma or colon

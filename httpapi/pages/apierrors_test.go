@@ -46,8 +46,8 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 	}
 }
 
-// extractMessageFormat returns the user-facing message in an AST node. It recognizes calls to Errorf and message.New,
-// Detail fields, and the error messages that the ledger declares for each record type.
+// extractMessageFormat returns the user-facing message in an AST node. It recognizes Detail fields, calls to Errorf or
+// message.New, and the error messages that the ledger declares for each record type.
 func extractMessageFormat(n ast.Node) (string, bool) {
 	switch n := n.(type) {
 	case *ast.CallExpr:

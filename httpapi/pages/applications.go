@@ -25,8 +25,8 @@ var applicationPages = []Page{
 	},
 }
 
-// applicationList is the data for the applications page. The embedded ApplicationFields is always empty. It only
-// supplies the initial values of the form that creates an application.
+// applicationList is the data for the applications page. The embedded ApplicationFields is always empty, and only
+// supplies the initial values of the form for creating an application.
 type applicationList struct {
 	api.Applications
 	api.ApplicationFields

@@ -28,7 +28,7 @@ type attributesPage struct {
 type attributeRow struct {
 	api.Attribute
 	Schema, ShortName string // the two parts of a custom attribute's name
-	WithheldAsCustom  bool   // true if all custom attributes are withheld, so this one cannot be disclosed individually
+	WithheldAsCustom  bool   // whether all custom attributes are withheld; if so, this attribute cannot be disclosed individually
 }
 
 func showAttributes(req *Request) (any, error) {

@@ -19,11 +19,11 @@ type auditRow struct {
 
 // auditPhrase is one part of an audit log entry's description.
 type auditPhrase struct {
-	Sign, Role string // Role is the name of a role; Sign is "+" if it was assigned or "−" if it was removed
+	Sign, Role string // Sign is "+" if the role was assigned or "−" if it was removed
 	Label      string // an identifier from the ledger, which ui.Language.Label converts to display text
 	Name, URL  string // a resource's name and, if it has a page, the page's URL
 
-	Change *api.AuditChange // old and new value; the Label field holds the name of the changed field
+	Change *api.AuditChange // old and new values of the field named by Label
 }
 
 func showAuditLog(req *Request) (any, error) {
@@ -62,7 +62,7 @@ func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 		// omit the detail if it is empty, repeats the event, or is a session ID
 		view.Phrases = []auditPhrase{subject}
 	case slices.Contains(eventsWithGeneratedDetail, row.Event) && len(row.Changes) > 0:
-		// Omit the detail text, because the list of changed fields says more.
+		// Omit the detail text, because the list of changed fields is more informative.
 		view.Phrases = []auditPhrase{subject}
 	case slices.Contains(eventsWithGeneratedDetail, row.Event):
 		view.Phrases = []auditPhrase{subject}

@@ -92,8 +92,8 @@ type createdCredentials struct {
 	RevokedCount int // number of older tokens that were revoked
 }
 
-// Value is a piece of text with a label, such as a URL for the user to copy. Name holds the label, which is either a
-// translatable string or the identity provider's own term.
+// Value is labeled text, such as a URL for the user to copy. Name is the label, which is either a translatable string
+// or the identity provider's own term.
 type Value struct{ Name, Text string }
 
 func createSCIMToken(req *Request) (Result, error) {
@@ -137,8 +137,8 @@ func createSCIMClient(req *Request) (Result, error) {
 	}, nil
 }
 
-// approvalCode is a code that approves an OAuth client. The identity provider opens our authorization page, and the
-// user enters the code there.
+// approvalCode is a code for approving an OAuth client. The user enters it on our authorization page, which the
+// identity provider opens.
 type approvalCode struct {
 	Code    string
 	Expires time.Time

@@ -1,10 +1,10 @@
-// Package pages defines the pages of the web console. For each page, it defines the data to show and the actions of the
-// buttons. Both are built on the operations of package admin, which make all decisions. This package does not handle
-// HTTP or HTML.
+// Package pages defines the pages of the web console: the data that each page shows, and the actions that its buttons
+// run. Pages call the operations of package admin, which contain all business logic. This package does not handle HTTP
+// or HTML.
 //
 // # Forms
 //
-// A template writes a form as plain HTML, using <form method="post"> without an action attribute. Fields have the same
+// Templates write forms as plain HTML, using <form method="post"> without an action attribute. Fields have the same
 // names as in the API. A button or hidden field named "do" selects the Action. Hidden fields identify the resource, and
 // the other fields hold its values. Package ui handles the rest for every form:
 //
@@ -13,13 +13,13 @@
 //     both the user and someone else changed a field, the form is rejected and both values are shown. Actions do not
 //     have to detect such conflicts.
 //   - Request.Untouched lists the fields that the user did not edit. runOpWithForm omits them if the operation takes a patch.
-//     If the operation takes a whole resource, start from the current values and apply Request.filterEditedFields(v.Form) to
-//     them. This preserves values that the form does not show, or cannot show exactly.
+//     If the operation takes a whole resource, start from the current values and apply req.filterEditedFields(req.Form)
+//     to them. This preserves values that the form does not show, or cannot show exactly.
 //   - A rejected form is shown again with the values that the user entered. Secrets are preserved too: they are
 //     embedded in the page in encrypted form, and stay valid for an hour. Each error appears next to its field. To make
 //     this work, return a directory.Error with the field's API name, and combine several errors with
 //     directory.JoinErrors. Templates do not have to fill in submitted values or error messages.
 //
-// The form for group mappings has a variable number of rows. Such a form has the data-rows attribute, and its page must
+// A form with a variable number of rows, such as the group mappings form, has the data-rows attribute. Its page must
 // compare and redisplay the values itself.
 package pages

@@ -78,7 +78,7 @@ type logPage[T any] struct {
 	DownloadURL string         // URL for downloading all matching entries as CSV
 }
 
-// HasFilters reports whether any query parameter is set. If so, the list may be filtered.
+// HasFilters reports whether any query parameter is set, in which case some entries may be filtered out.
 func (l logPage[T]) HasFilters() bool {
 	for _, value := range l.Filters {
 		if value != "" {
@@ -110,8 +110,8 @@ type syncLogRow struct {
 	By actorView
 }
 
-// lookupSender returns the actor that sent a request. If the sender is an identity provider, and the log entry records
-// a custom name for it, lookupSender uses that name.
+// lookupSender returns the actor that sent a request. For an identity provider, it uses the custom name from the log
+// entry, if there is one.
 func (req *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) actorView {
 	if directory.IsProviderActor(row.Actor) && row.Principal != directory.DefaultPrincipal {
 		return actorView{Name: row.Principal}

@@ -41,7 +41,7 @@ type mappingForm struct {
 	RoleMappings     []mappingTable    // one table for auto mode and one for manual mode
 	Groups           selectOptionList  // groups to choose from, truncated to fit the page
 	Teams            selectOptionList  // teams to choose from, truncated to fit the page
-	Names            map[string]string // group and team names by ID; deleted groups and teams use their ID as the name
+	Names            map[string]string // group and team names by ID; for a deleted group or team, the ID is used as the name
 	Matching         groupNameSample   // groups that match the filter; only the first maxChoices groups are tested
 	NonMatching      groupNameSample   // groups that do not match the filter
 	PreviousVersions []previousMappings
@@ -92,7 +92,7 @@ const (
 	markupBytes  = 40 // size of the HTML around each name
 )
 
-// selectOptionList is a list that may be truncated. It holds the first entries and the total count.
+// selectOptionList holds the first entries of a possibly longer list, along with the total count.
 type selectOptionList struct {
 	Shown []selectOption
 	Total int
@@ -206,8 +206,8 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		page.PageToken = found.NextPageToken
 	}
 	if f.Teams.Total = len(f.Teams.Shown); page.PageToken != "" {
-		// Not all teams were loaded, so use the overall total. It may be too high, because it includes teams created
-		// from groups.
+		// Not all teams were loaded, so use the total reported by the API. This total may be too high, because it
+		// includes teams created from groups.
 		f.Teams.Total = teams
 	}
 	setValuesToNamesIfUnique(f.Groups.Shown)
@@ -215,8 +215,8 @@ func (f *mappingForm) loadChoices(req *Request) error {
 	return nil
 }
 
-// setValuesToNamesIfUnique sets each choice's Value to its name. If several choices have the same name, they keep their IDs as
-// values. The list must be sorted by name.
+// setValuesToNamesIfUnique sets each choice's Value to its name, unless another choice has the same name. In that case,
+// Value remains the ID. The list must be sorted by name.
 func setValuesToNamesIfUnique(list []selectOption) {
 	for i, entry := range list {
 		hasSameName := func(j int) bool {

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// mappingMerger merges other users' concurrent changes into a draft of the group mappings. If a field was changed both
-// in the draft and by another user, it keeps the draft's value and records a conflict.
+// mappingMerger merges other users' concurrent changes into a draft of the group mappings. If the draft and another
+// user both changed a field, the draft's value is kept and a conflict is recorded.
 type mappingMerger struct{ conflicts []error }
 
 // merge performs a three-way merge. It applies the differences between the base and current versions to the user's

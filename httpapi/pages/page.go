@@ -129,8 +129,8 @@ func runOp[In, Out any](req *Request, o api.Operation[In, Out], in In, ids ...st
 	return api.Run(req, req.Console, o, req.NewCall(ids...), in)
 }
 
-// runOpWithForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If it
-// is called with req.Form and the operation takes a patch, it sends only the fields that the user edited.
+// runOpWithForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If the
+// values are req.Form and the operation takes a patch, only the fields that the user edited are sent.
 func runOpWithForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
 	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
 	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(req.Form).Pointer() {
@@ -235,8 +235,8 @@ func HomeURL(all []Page, caller api.Caller, slug string) string {
 	return "/"
 }
 
-// NewForbiddenPathMatcher returns a function that reports whether a page path is forbidden for the caller. If the
-// caller may open every page, NewForbiddenPathMatcher returns nil.
+// NewForbiddenPathMatcher returns a function that reports whether the caller is forbidden to open the page at a path.
+// The result is nil if the caller may open every page.
 func NewForbiddenPathMatcher(all []Page, caller api.Caller, slug string) func(path string) bool {
 	if !slices.ContainsFunc(all, func(page Page) bool { return !page.Requires.Allows(caller) }) {
 		return nil

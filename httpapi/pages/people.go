@@ -136,7 +136,7 @@ var handOverPrompt = confirmPrompt{
 	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. Your identity provider will manage their names, email addresses and groups, so you will not be able to edit those here. Anyone without an account at the identity provider will lose access. You can undo this action.",
 }
 
-// newConvertUsersAction returns an action that switches the selected users between manual management and management by the
+// newConvertUsersAction returns an action that changes whether the selected users are managed manually or by the
 // identity provider.
 func newConvertUsersAction(to string) Action {
 	return func(req *Request) (Result, error) {

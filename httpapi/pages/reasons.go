@@ -107,8 +107,8 @@ type TestSignInResult struct {
 	Reason      string // reason code, as in the sign-in log; empty on success
 }
 
-// TestSignInStartURL returns the URL of the page that started a test sign-in. This is the connection request's page if
-// req.ID identifies one, and the single sign-on page otherwise.
+// TestSignInStartURL returns the URL of the page that started a test sign-in. If req.ID identifies a connection
+// request, this is the page for that request. Otherwise it is the single sign-on page.
 func TestSignInStartURL(req *Request) string {
 	if _, err := runOp(req, api.Do.GetConnectionRequest, api.None{}, req.ID); err != nil {
 		return req.URL("/sign-in")

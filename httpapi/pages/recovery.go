@@ -22,7 +22,7 @@ type recoveryData struct {
 	Backups []api.Backup
 	Options api.Recovery
 	Plan    *api.Recovered // nil until a backup is selected
-	Parts   []string       // distinct parts of the organization that the plan affects
+	Parts   []string       // parts of the organization that the plan affects, without duplicates
 
 	Steps, OptionalSteps []api.RecoveryStep // the plan's mandatory steps, and those that run only if selected
 	OmittedSteps         int                // number of steps that are not shown
@@ -63,8 +63,8 @@ const (
 	// maxStepsShown limits the number of steps in each table. Each table has its own limit, so that optional steps
 	// cannot crowd out mandatory ones.
 	maxStepsShown = 1000
-	// maxUndoChoices limits how many optional steps are preselected by the link that undoes a restore, because the link
-	// must fit in a cookie. The user can select the remaining steps on the preview page.
+	// maxUndoChoices limits how many optional steps a restore's undo link can preselect, because the link must fit in a
+	// cookie. The user can select the remaining steps on the preview page.
 	maxUndoChoices = 20
 )
 

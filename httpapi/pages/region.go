@@ -47,8 +47,8 @@ type regionData struct {
 	Quiet          api.Quiet
 }
 
-// HasDivergence reports whether any node has the given divergence status. That status tells whether a node's data
-// differs from the other nodes' data.
+// HasDivergence reports whether any node has the given divergence status. A node has diverged if its data differs from
+// that of the other nodes.
 func (r regionData) HasDivergence(divergence string) bool {
 	return slices.ContainsFunc(r.Nodes, func(n nodeRow) bool { return n.Divergence == divergence })
 }

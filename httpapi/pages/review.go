@@ -18,7 +18,7 @@ type mappingReviewData struct {
 	RaisedDefaultRole string // the new default role; set only if it is higher than the current one
 	Changes           []userAccessChange
 	TotalTeams        int                   // total number of teams that change; the Teams list may be truncated
-	Previous          *previousReviewCounts // counts from the previous review; set only if they are out of date
+	Previous          *previousReviewCounts // counts from the previous review; nil unless the preview has changed since then
 	URL               string                // URL of the review page
 	FormURL           string                // URL of the mappings form
 }
@@ -130,8 +130,8 @@ func reviewMappings(req *Request) (Result, error) {
 // applyMappings applies a draft. If any users would lose access, the caller must confirm by typing the number of
 // affected users.
 //
-// The numbers of users who gain and lose access come from the review form, which avoids running a second preview.
-// PutAccess checks the preview's digest, so it fails if those numbers are out of date.
+// To avoid running a second preview, it reads the gain and loss counts from the review form. PutAccess checks the
+// preview's digest, and fails if those counts are out of date.
 func applyMappings(req *Request) (Result, error) {
 	in, conflict, err := readMappingDraft(req)
 	if conflict != nil || err != nil {

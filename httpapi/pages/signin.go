@@ -72,8 +72,8 @@ type singleSignOnData struct {
 	Providers            []idp.Provider
 }
 
-// breakGlassAddress is the email address of a break-glass account. Once the account has credentials, its holder can
-// sign in and repair single sign-on even if the identity provider is failing.
+// breakGlassAddress is the email address of a break-glass account. Once the account has credentials, it can be used to
+// sign in and fix single sign-on even if the identity provider is failing.
 type breakGlassAddress struct {
 	Email            string
 	CredentialsKnown bool // false if the caller may not list credentials, in which case HasCredentials is meaningless
@@ -107,9 +107,10 @@ type connectionDetails struct {
 	api.Connection
 	Provider              *idp.Provider
 	LastSignIn            *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
-	UnverifiedDomains     []string   // the connection's unverified domains, whose users are not sent to it to sign in
+	UnverifiedDomains     []string   // unverified domains; users in these domains are not routed to this connection
 	AnyHasExplicitDomains bool       // whether any enabled connection lists its domains explicitly
-	// name of the connection that takes precedence over this one, if any; see findOverridingConnectionName
+	// OverriddenBy is the name of the connection that takes precedence over this one, if any. See
+	// findOverridingConnectionName.
 	OverriddenBy     string
 	PendingRequestID string // ID of the pending request to change the connection, if any
 }
@@ -339,16 +340,16 @@ func loadUnassignedDomains(req *Request) (names []string, err error) {
 }
 
 // buildInitialConnectionForm returns the initial values of a connection form, including the organization-wide settings on
-// that form. For a new connection, the first argument is nil.
+// that form. Pass the connection to edit, or nil for a new connection.
 func buildInitialConnectionForm(existing any, organization api.Organization) url.Values {
 	values := encodeForm(map[string]any{"break_glass": organization.BreakGlass, "phone": organization.Phone})
 	maps.Copy(values, encodeForm(existing))
 	return values
 }
 
-// mergeConnectionForm applies the user's edits to the initial values of a connection form. The result includes unedited
-// fields, because the admin service determines what has changed. It omits the old expiry date of the client secret,
-// because that date would be wrong for a new secret.
+// mergeConnectionForm applies the user's edits to the initial values of a connection form. Unedited fields are
+// included, because the admin service determines what has changed. The client secret's old expiry date is omitted,
+// because it would not apply to a new secret.
 func mergeConnectionForm(req *Request, initial url.Values) url.Values {
 	values := maps.Clone(initial)
 	touched := req.filterEditedFields(req.Form)

@@ -49,8 +49,8 @@ type teamData struct {
 	CanSeeAll bool // the caller may see all users and teams, not only this team
 }
 
-// teamMember is a member of a team, with flags that tell how they became one. The flags determine what can be edited on
-// the page.
+// teamMember is a team member, with flags that record the source of the membership. The flags determine what can be
+// edited on the page.
 type teamMember struct {
 	api.TeamMember
 	FromGroup bool // the membership comes from a group

@@ -61,7 +61,7 @@ func newEventListLoader(list api.Operation[api.EventQuery, api.Events]) func(*Re
 	return func(req *Request) (any, error) {
 		page, err := runOp(req, list, api.EventQuery{Last: maxEventsShown, Size: maxEventsShown})
 		slices.Reverse(page.Events)
-		// requests scoped to each organization, keyed by organization ID
+		// Cache one organization-scoped request per organization ID.
 		visits := map[string]*Request{req.Organization.ID: req}
 		actors := make(map[string]actorView)
 		rows := make([]eventRow, len(page.Events))

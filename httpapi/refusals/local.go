@@ -9,8 +9,8 @@ import (
 
 const pathLogin = "/login"
 
-// LocalSignInPage returns the page for a refused local sign-in. All reasons of the same class share a page, so that the page
-// does not reveal whether a user exists.
+// LocalSignInPage returns the page for a refused local sign-in. All refusal reasons in a class share one page, so that
+// the response does not reveal whether a user exists.
 func LocalSignInPage(refusal *local.Refusal) Page {
 	switch refusal.Reason.Class() {
 	case local.ClassExpired:

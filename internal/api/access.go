@@ -104,7 +104,7 @@ type AccessChange struct {
 	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the result would now differ from that preview, the request fails with 409 and the error includes a new preview."`
 }
 
-// Access is the current version of the group mappings, or an earlier one.
+// Access is a version of the group mappings, either current or earlier.
 type Access struct {
 	AccessFields
 	Version  uint64     `json:"version" doc:"The version of the mappings, or 0 if they have never been configured."`
@@ -142,8 +142,8 @@ type AccessPreview struct {
 	NextPage
 }
 
-// Collision describes a manually added user whom the identity provider tried to create, but could not because the user
-// already exists.
+// Collision describes a conflict in which the identity provider could not create a user because the same user had
+// already been added manually.
 type Collision struct {
 	ID        string    `json:"id"`
 	UserName  string    `json:"user_name"`

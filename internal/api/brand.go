@@ -2,9 +2,8 @@ package api
 
 import "time"
 
-// BrandOperations are the operations on an organization's brand. Only the operator can change a brand. Pages and emails
-// come from the operator's domains, so an owner who could change the brand could impersonate another customer or the
-// operator.
+// BrandOperations are the operations on an organization's brand. Only the operator can change a brand. Otherwise an
+// owner could impersonate the operator or another customer, because pages and emails come from the operator's domains.
 type BrandOperations struct {
 	GetBrand    Operation[None, Brand]               `call:"GET /organizations/:id/brand" may:"owner organizations:read" doc:"Get an organization's brand" more:"If the organization has no brand, all fields are empty."`
 	UpdateBrand Operation[Patch[BrandFields], Brand] `call:"PATCH /organizations/:id/brand" may:"operator organizations:write" doc:"Update an organization's brand" is:"large" more:"Omitted fields are left unchanged. Set a field to an empty string to clear it."`

@@ -17,8 +17,8 @@ const (
 	Operator                           // runs the region and holds the operator token
 )
 
-// AtLeast reports whether the authority meets or exceeds the required one. Owner ranks above both BreakGlass and
-// Administrator, but neither of those two includes the other. Every authority except Operator is limited to the
+// AtLeast reports whether the authority meets or exceeds the required level. Owner ranks above both BreakGlass and
+// Administrator, but those two are not ranked relative to each other. Every authority except Operator is limited to the
 // caller's own organization.
 func (a Authority) AtLeast(required Authority) bool {
 	if a == BreakGlass || required == BreakGlass {
@@ -27,8 +27,8 @@ func (a Authority) AtLeast(required Authority) bool {
 	return a >= required && a != 0
 }
 
-// Permission describes what a caller needs in order to run an operation. Every caller must have at least MinAuthority.
-// If a caller is restricted to a list of permissions, that list must also cover Scope.
+// Permission describes what a caller needs in order to run an operation. The caller's authority must be at least
+// MinAuthority. If the caller is restricted to a list of permissions, that list must also include or imply Scope.
 type Permission struct {
 	MinAuthority Authority // higher authorities are also allowed
 	Scope        string    // a kind of resource and an action (read, set-up or write), such as "people:read"
@@ -46,7 +46,7 @@ type Caller struct {
 	Organizations []string // organizations that a region-wide API key is limited to; empty means all
 	Attributes    []string // user attributes that an API key or webhook receives
 	ViaSetupLink  bool     // true if the caller has no account and was authenticated by a setup link
-	ReturnURL     string   // optional URL to redirect to when the user of a setup link has finished
+	ReturnURL     string   // optional URL to redirect to after a setup link's steps are complete
 }
 
 // Can reports whether the caller has both the authority and the scope that perm requires. It does not check the
@@ -84,8 +84,8 @@ func (c *Caller) HasScope(scope string) bool {
 		slices.ContainsFunc(impliedBy[scope], has)
 }
 
-// CanChangeOwners reports whether the caller may create, change and remove owners. It also returns true if Authority is
-// zero. A zero Authority means that the caller is the region itself, or a user who is changing their own record.
+// CanChangeOwners reports whether the caller may create, change and remove owners. It always returns true for a zero
+// Authority, which represents either the region itself or a user changing their own record.
 func (c *Caller) CanChangeOwners() bool {
 	return c.Authority == 0 || c.Can(Permission{Owner, "owners:write"})
 }

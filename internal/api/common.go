@@ -10,7 +10,7 @@ type None struct{}
 
 const redacted = "[redacted]"
 
-// Secret is a string that is redacted when it is formatted with package fmt. JSON encoding keeps the real value.
+// Secret is a string that is redacted when it is formatted with package fmt. It is not redacted in JSON.
 type Secret string
 
 // Format implements fmt.Formatter.

@@ -8,7 +8,7 @@ import (
 
 // Field describes a field of an API type, as defined by its struct tags.
 type Field struct {
-	reflect.StructField                   // its Index field is relative to the struct that was passed to FieldsOf
+	reflect.StructField                   // Index is relative to the struct passed to FieldsOf
 	Path                string            // dotted JSON path, such as "sign_in.session_idle"
 	Optional            bool              // whether a response may omit the field
 	Rules               map[string]string // the rules in the "is" tag, mapped to their values

@@ -10,8 +10,8 @@ type LossOperations struct {
 	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was restored from a loss record"`
 }
 
-// Loss records the access that users lost through a series of changes. All changes in the series were made by the same
-// actor: either the identity provider or a single user.
+// Loss records the access that users lost through a series of changes by one actor. The actor is either the identity
+// provider or a user.
 type Loss struct {
 	ID            string    `json:"id"`
 	Started       time.Time `json:"begun_at" label:"begun"`

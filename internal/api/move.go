@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// MoveOperations are the operations that move an organization to another cluster. The first group of operations runs on
-// the source cluster. The second group runs on the destination cluster.
+// MoveOperations are the operations that move an organization to another cluster. Operations that run on the source
+// cluster are listed first, followed by those that run on the destination cluster.
 type MoveOperations struct {
 	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the status of an organization's move" is:"after-move"`
 	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask an organization's owners to consent to a move" is:"refuses=409"`
@@ -52,7 +52,7 @@ type MoveTask struct {
 	BeforeMove  bool   `json:"before,omitempty" doc:"Whether the task must be completed before the move."`
 }
 
-// IsAddress reports whether Value is a URL to configure, as opposed to a name.
+// IsAddress reports whether Value is a URL rather than a name.
 func (t MoveTask) IsAddress() bool { return strings.Contains(t.Value, "://") }
 
 // MoveConsent is an owner's consent to a move to a specific region.

@@ -234,8 +234,8 @@ type Method[In, Out any] = func(context.Context, Call, In) (Out, error)
 type Handler struct {
 	Spec
 	method any // a Method with the operation's In and Out types
-	// Run executes the operation without requiring the caller to know its request and response types. It passes a
-	// pointer to an empty request to the read callback, which must fill it in. Run returns a pointer to the response.
+	// Run executes the operation without requiring the caller to know its request and response types. The read callback
+	// receives a pointer to an empty request and must fill it in. Run returns a pointer to the response.
 	Run func(ctx context.Context, call Call, read func(in any) error) (out any, err error)
 }
 

@@ -19,7 +19,7 @@ type PhoneChoice struct {
 	Number string `json:"number" is:"required length=64 text=phone" doc:"The phone number with its country code, in any common format, such as +1 (555) 010-0199 or 001 555 0100199."`
 }
 
-// PhoneCode describes a confirmation code that was sent. It does not include the code itself.
+// PhoneCode describes a confirmation code that was sent to a phone number. It does not include the code itself.
 type PhoneCode struct {
 	Number  string    `json:"number" doc:"The phone number that the code was sent to."`
 	Expires time.Time `json:"expires_at" doc:"When the code expires."`

@@ -21,7 +21,7 @@ type ProviderConnection struct {
 	Enabled      bool   `json:"enabled"`
 }
 
-// Move records that an endpoint in the discovery document has moved to another host.
+// Move records that an endpoint in an identity provider's discovery document has moved to another host.
 type Move struct {
 	_ struct{} `doc:"A change to the host of an endpoint in the discovery document."`
 

@@ -51,8 +51,7 @@ type Recovered struct {
 	Doubts     []string `json:"doubts,omitempty" doc:"Warnings that the restored data may be out of date. Set only if no copy of the organization was saved when it was deleted."`
 }
 
-// RecoveryStep describes one item that can be restored from a backup. Its Outcome field tells whether the item was
-// actually restored.
+// RecoveryStep describes one item that can be restored from a backup. Outcome indicates whether the item was restored.
 type RecoveryStep struct {
 	Part    string `json:"part"`
 	ID      string `json:"id"`
@@ -65,7 +64,7 @@ type RecoveryStep struct {
 	WidensAccess bool            `json:"widens,omitempty" doc:"Whether the step expands access or discloses additional data."`
 }
 
-// RecoveryField is a value that a step changes.
+// RecoveryField describes a field that a RecoveryStep changes.
 type RecoveryField struct {
 	Field   string `json:"field"`
 	Current string `json:"current" doc:"The current value. If the value is a long list, only the removed items are included."`

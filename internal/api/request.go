@@ -123,7 +123,7 @@ type ConnectionRequestQuery struct {
 	Paging
 }
 
-// Review is a request that is waiting for the operator's review.
+// Review is a connection request or SCIM request that is awaiting the operator's review.
 type Review struct {
 	_ struct{} `doc:"A connection request or standalone SCIM request that is awaiting the operator's review."`
 
@@ -142,7 +142,7 @@ type Reviews struct {
 	NextPage
 }
 
-// ProvisioningReview is the input for approving a request to enable SCIM, or for returning it to the owner unapproved.
+// ProvisioningReview is the input for approving a request to enable SCIM, or for sending the request back to the owner.
 type ProvisioningReview struct {
 	Note string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"note to the owner; required when returning a request" doc:"A note that is emailed to the owner. Required when returning a request."`
 }

@@ -14,8 +14,8 @@ type SyncLogOperations struct {
 	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request without saving any changes" is:"large" more:"This operation succeeds even if the SCIM request would fail. The \"status\" and \"body\" fields contain the response that the identity provider would receive."`
 }
 
-// SyncRow is an entry in the sync log. The log records the identity provider's write requests and failed requests. It
-// also records administrative actions, such as converting users.
+// SyncRow is an entry in the sync log. The log records SCIM writes and failed SCIM requests from the identity provider.
+// It also records administrative actions, such as converting users.
 type SyncRow struct {
 	_ struct{} `doc:"A sync log entry. It records a SCIM write, a failed SCIM request, or an administrative action such as restoring a user."`
 

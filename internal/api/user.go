@@ -59,7 +59,7 @@ type UserChange struct {
 	Active      *bool  `json:"active,omitempty" flag:"active" usage:"whether the user has access: true or false (owners only)" doc:"Whether the user has access. Setting this field to false ends the user's sessions. Only owners can change this field, and not in the same request as the email address."`
 }
 
-// User is a user in an organization. The same type is used no matter how the user was created.
+// User represents a user in an organization, regardless of how the user was created.
 type User struct {
 	ID          string    `json:"id"`
 	UserName    string    `json:"user_name"`

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// long enough to recover from two lost packets during the DNS lookup or TCP handshake
+	// defaultConnectTimeout is long enough to recover from two lost packets during the DNS lookup or TCP handshake.
 	defaultConnectTimeout = 5 * time.Second
 	defaultHeaderTimeout  = 10 * time.Second
 	defaultTotalTimeout   = 15 * time.Second
@@ -45,7 +45,8 @@ type Config struct {
 	Ports         func() []uint16 // like AllowPorts, but called for each connection; may be nil
 	RootCAs       *x509.CertPool  // nil for the system roots
 
-	// timeout for the DNS lookup and TCP connect combined, and separately for the TLS handshake; default 5s
+	// ConnectTimeout limits the total time for the DNS lookup and the TCP handshake. The same limit applies separately
+	// to the TLS handshake. The default is 5s.
 	ConnectTimeout time.Duration
 	HeaderTimeout  time.Duration // timeout for receiving the response headers; default 10s
 	TotalTimeout   time.Duration // timeout for the whole request, including the body; default 15s
@@ -118,8 +119,7 @@ func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, e
 }
 
 // ValidateURL checks that a URL resolves to an allowed IP address, without sending a request. The address is checked
-// again for every connection. Errors are of type *Error, and their reason is ErrRefusedURL, ErrRefusedAddress or a DNS
-// failure.
+// again for every connection. It returns an *Error whose Reason is ErrRefusedURL, ErrRefusedAddress or a DNS failure.
 func (c *Client) ValidateURL(ctx context.Context, rawURL string) error {
 	u, err := url.Parse(rawURL)
 	if err != nil {

@@ -102,7 +102,7 @@ func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
 			tt.cfg.Resolver = resolver
 			c := newTestClient(t, tt.cfg)
 			var v any
-			// Validate the URL without sending a request. This test fetches only URLs that it serves itself.
+			// Only validate the URL, because the test must not send requests to servers that it did not start.
 			err := c.ValidateURL(t.Context(), tt.url)
 			if strings.Contains(tt.url, port) || err == nil {
 				err = c.GetJSON(t.Context(), tt.url, 0, &v)

@@ -24,12 +24,12 @@ func NewCollector(address string) (Collector, error) {
 	return Collector{u, httpproxy.FromEnvironment().ProxyFunc()}, err
 }
 
-// WithConnectionCounting returns a context in which connections are counted for the residency report.
+// WithConnectionCounting returns a context in which connections to the collector are counted for the data residency report.
 func (c Collector) WithConnectionCounting(ctx context.Context) context.Context {
 	return WithConnectionCounting(ctx, ToTelemetry, c.url.Host)
 }
 
-// Proxy is a function for http.Transport.Proxy, which is called before each request. It rejects redirects to other
+// Proxy is meant to be used as http.Transport.Proxy, which runs before each request. It rejects redirects to other
 // hosts, because the data residency report lists only the collector as an allowed destination.
 func (c Collector) Proxy(req *http.Request) (*url.URL, error) {
 	if !strings.EqualFold(req.URL.Hostname(), c.url.Hostname()) {

@@ -48,8 +48,8 @@ func Dial(ctx context.Context, kind Kind, network, address string) (net.Conn, er
 }
 
 // These constants limit the number of rows in a Counter, because organizations can choose any host and a host's IP
-// addresses can change. Once the Counter has maxAddresses rows, it counts all of a host's new IP addresses in a single
-// row. Once it has maxHosts rows, it also combines new hosts.
+// addresses can change. Beyond maxAddresses rows, all new IP addresses of a host share one overflow row. Beyond
+// maxHosts rows, new hosts share an overflow row too.
 const (
 	maxAddresses  = 30_000
 	maxHosts      = 40_000
@@ -76,7 +76,8 @@ func (counter *Counter) record(kind Kind, host, address string) {
 	counter.Add(api.Called{Kind: string(kind), Host: host, Address: address, Count: 1, First: now, Last: now})
 }
 
-// Add adds c to the counts. It is also used to restore the counts from before a restart.
+// Add merges a destination's connection count into the counter. It is also used to restore saved counts after a
+// restart.
 func (counter *Counter) Add(c api.Called) {
 	counter.mu.Lock()
 	defer counter.mu.Unlock()

@@ -20,8 +20,8 @@ const (
 
 // DNSConfig configures a Resolver.
 type DNSConfig struct {
-	// Servers lists the recursive resolvers as host:port. If it is empty, the system's name servers are used, and
-	// produce only one Answer between them.
+	// Servers lists the recursive resolvers as host:port. If it is empty, lookups use the system's name servers and
+	// return a single Answer.
 	Servers []string
 	Timeout time.Duration // timeout for one lookup across all servers; default 5s
 }

@@ -53,7 +53,7 @@ func (n *nameservers) dial(ctx context.Context, network, address string) (net.Co
 	if len(servers) == 0 {
 		return Dial(ctx, ToDNS, network, address)
 	}
-	if !strings.HasPrefix(network, "udp") { // retry over TCP after a truncated response
+	if !strings.HasPrefix(network, "udp") { // the Go resolver is retrying over TCP after a truncated response
 		return Dial(ctx, ToDNS, network, servers[0].String())
 	}
 	socket, err := net.ListenUDP("udp", nil)

@@ -33,9 +33,9 @@ func startDNSServer(t *testing.T) *dnstest.Server {
 	return server
 }
 
-// If the first server does not respond, fails, or sends an invalid response, the lookup gets its answer from the second
-// server within the connect timeout. An unresponsive server is then moved to the end of the list. Lookups also succeed
-// if the response is too large for UDP.
+// If the first server fails, sends an invalid response or does not respond, the second server must answer within the
+// connect timeout. An unresponsive server is then moved to the end of the list. Lookups must also succeed if the
+// response is too large for UDP.
 func TestNameservers_failOverToNextServer(t *testing.T) {
 	for name, mode := range map[string]dnstest.Mode{
 		"silent": dnstest.Silent, "failing": dnstest.Failing, "refusing": dnstest.Refusing, "garbled": dnstest.Garbled,

@@ -21,16 +21,16 @@ type Provider struct {
 	// the externalId attribute. The sub claim is not enough, because some identity providers use a different subject
 	// for each application.
 	Immutable string `json:"immutable"`
-	// Authoritative is true if email addresses count as verified unless the identity provider marks them as unverified.
-	// This is safe because the addresses come from the organization's own directory.
+	// Authoritative is true if email addresses count as verified by default. The identity provider can still mark an
+	// address as unverified. The default is safe because the addresses come from the organization's own directory.
 	Authoritative bool `json:"authoritative"`
 	// VerifiedClaim is the claim to check if the identity provider does not send email_verified. It may be empty.
 	VerifiedClaim string `json:"verified_claim"`
-	// DomainClaim is the claim that holds the organization's domain. It is only set for identity providers that use the
-	// same issuer for all accounts.
+	// DomainClaim is the claim that holds the organization's domain. It is set only for identity providers that use the
+	// same issuer for all customers.
 	DomainClaim string `json:"domain_claim"`
-	// Certificate is true if the identity provider cannot fetch our public keys, so that private_key_jwt authentication
-	// requires uploading a certificate.
+	// Certificate is true if private_key_jwt authentication requires uploading a certificate, because the identity
+	// provider cannot fetch our public keys.
 	Certificate bool `json:"certificate"`
 	// NoPromptLogin means that the identity provider does not support prompt=login (OpenID Connect Core §3.1.2.1).
 	// Sending the parameter anyway could leave the user on the identity provider's error page, with no redirect back.
@@ -38,7 +38,7 @@ type Provider struct {
 	// Failures maps prefixes of the identity provider's error descriptions to failure types.
 	Failures map[string]Failure `json:"failures"`
 
-	Checked string      `json:"checked"` // date when the labels were last checked against the documentation
+	Checked string      `json:"checked"` // date when the labels were last checked against the identity provider's documentation
 	SignIn  SignInGuide `json:"sign_in"`
 	Sync    SyncGuide   `json:"sync"`
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// The version in the source matches the first heading of CHANGELOG.md. If that heading is "Next", the version must be
-// new and end in -dev.
+// The version in release.go must match the first heading of CHANGELOG.md. If that heading is "Next", the version must
+// differ from the last release and end in -dev.
 func TestVersionNumber_matchesChangelog(t *testing.T) {
 	text, err := os.ReadFile("../../CHANGELOG.md")
 	if err != nil {

@@ -30,7 +30,7 @@ var (
 )
 
 // Authorities is the content of a CA file, which holds one cluster's CAs and their revocation lists. Everything in the
-// file is trusted, so a revocation applies no matter which CA signed it. Revocations never expire.
+// file is trusted, so a revocation applies no matter which CA signed the list. Revocations never expire.
 type Authorities struct {
 	Identity     Identity
 	certificates []*x509.Certificate // CA certificates; the first one signs new node certificates
@@ -108,8 +108,8 @@ func (a *Authorities) IssuerID(leaf *x509.Certificate) string {
 	return ""
 }
 
-// authorityID returns a prefix of the certificate's SHA-256 fingerprint. The subject cannot be used as an ID, because
-// all CAs of a region have the same one.
+// authorityID returns a prefix of the certificate's SHA-256 fingerprint. The subject cannot serve as an ID, because all
+// of a region's CAs share the same subject.
 func authorityID(certificate *x509.Certificate) string {
 	sum := sha256.Sum256(certificate.Raw)
 	return hex.EncodeToString(sum[:8])

@@ -39,8 +39,8 @@ const (
 type header [headerSize]byte
 
 // Box encrypts and authenticates data with AES-256-GCM. Each Box is bound to a purpose, such as "cookie", and an
-// identity, typically the cluster and region. Another Box can decrypt the data only if it has the same purpose and
-// identity, and its keyring contains the key.
+// identity, typically the cluster and region. Another Box can decrypt the data only if it has the same purpose,
+// identity and root key.
 //
 // A Box is safe for concurrent use. Reuse a Box instead of creating one per message, because each Box generates a
 // random salt and caches derived keys. After Keyring.Replace, a Box uses the new keys automatically.
@@ -86,8 +86,8 @@ func (b *Box) currentKeys() *boxKeys {
 	return b.rederiveKeys()
 }
 
-// rederiveKeys derives the Box's keys from the current root keys. Concurrent calls may race and store a stale result. This
-// is harmless, because the next call to currentKeys replaces it.
+// rederiveKeys derives the Box's keys from the current root keys. Concurrent calls may race and store stale keys. This
+// is harmless, because the next call to currentKeys replaces them.
 func (b *Box) rederiveKeys() *boxKeys {
 	roots := b.roots.Load()
 	k := &boxKeys{from: roots, keys: make(map[keyID][]byte, len(roots.keys)), openers: map[header]cipher.AEAD{}}
@@ -115,9 +115,9 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	return s.aead.Seal(dst[:len(dst)+nonceSize], nonce, plaintext, aad)
 }
 
-// SealDeterministic is like Seal but deterministic. Use it for values that must be identical on every node. As long as
-// the active key is unchanged, the same plaintext and associated data always produce the same output. An observer can
-// therefore tell whether two messages are equal.
+// SealDeterministic is like Seal, but the same plaintext and associated data always produce the same output as long as
+// the active key is unchanged. An observer can therefore tell whether two messages are equal. Use it for values that
+// must be identical on every node.
 //
 // The salt is derived from the message, so each message has its own key and needs no random nonce. Each call costs two
 // key derivations.
@@ -159,7 +159,7 @@ func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
 	return plaintext, nil
 }
 
-// Format prints a placeholder for every verb, so that the keys are never printed.
+// Format implements fmt.Formatter. It prints a placeholder for every verb, so that the keys are never revealed.
 func (b *Box) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "[box]") }
 
 // LogValue returns a placeholder, so that the keys are never logged.
@@ -197,8 +197,8 @@ func (k *boxKeys) newSealerWithSalt(format byte, salt []byte) *sealer {
 	return s
 }
 
-// deriveCipher returns the cipher for a header. The whole header is an input to the key derivation, so any change to it
-// is detected.
+// deriveCipher returns the cipher for a header. The whole header is an input to the key derivation, so decryption fails
+// if the header was modified.
 func (k *boxKeys) deriveCipher(id keyID, head header) (cipher.AEAD, error) {
 	key, ok := k.keys[id]
 	if !ok {

@@ -85,7 +85,7 @@ func TestBox_changesSaltAtMessageLimit(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	// A salt may be used slightly more often than the limit allows, because concurrent callers race to replace it.
+	// Concurrent callers race to replace a salt, so it may be used a few more times than the limit allows.
 	for _, n := range salts {
 		if n > int(box.limit)+4 {
 			t.Errorf("%d messages under one salt, want at most %d", n, box.limit)
@@ -133,8 +133,8 @@ func FuzzBoxOpen(f *testing.F) {
 	f.Add([]byte{boxFormat})
 	f.Add(make([]byte, Overhead))
 	f.Fuzz(func(t *testing.T, sealed []byte) {
-		// Each process generates new keys, so only the valid message that was added to the corpus above should decrypt.
-		// Any other input that decrypts is a forgery.
+		// Each process generates its own keys, so the only valid input is the seed message added above. Any other input
+		// that decrypts is a forgery.
 		got, err := box.Open(nil, sealed, nil)
 		if err == nil && string(got) != "cookie" {
 			t.Fatalf("opened a forgery: %q", got)
@@ -199,7 +199,7 @@ func TestBox_SealDeterministic(t *testing.T) {
 	if !bytes.Equal(sealed, other.SealDeterministic(nil, []byte("ab"), []byte("c"))) {
 		t.Error("two boxes sealed the same input differently")
 	}
-	const headerLen = 1 + 4 + 32 // the nonce is constant, so different messages need different headers to get different keys
+	const headerLen = 1 + 4 + 32 // each message needs its own header, and thus its own key, because the nonce is constant
 	for name, variant := range map[string][]byte{
 		"plaintext": one.SealDeterministic(nil, []byte("ax"), []byte("c")),
 		"aad":       one.SealDeterministic(nil, []byte("ab"), []byte("x")),

@@ -21,9 +21,9 @@ func (k *Keyring) PublicKey(id Identity) string {
 // SharedBox returns a Box that this cluster shares with one other cluster. An intermediary that relays the messages
 // cannot read them.
 //
-// It takes this cluster's public key, which may predate a key rotation, followed by the other cluster's public key. It
-// returns ErrUnknownKey if this cluster's key does not match any root key, and ErrPublicKey if the other cluster's key
-// is invalid.
+// The last two arguments are the public keys of this cluster and the other cluster. This cluster's key may predate a
+// key rotation. SharedBox returns ErrUnknownKey if that key does not match any root key, and ErrPublicKey if the other
+// cluster's key is invalid.
 func (k *Keyring) SharedBox(id Identity, own, other string) (*Box, error) {
 	raw, decodeErr := base64.RawURLEncoding.Strict().DecodeString(other)
 	public, err := ecdh.X25519().NewPublicKey(raw)

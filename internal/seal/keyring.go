@@ -34,14 +34,14 @@ var (
 	ErrNotAuthentic = errors.New("sealed data failed authentication")
 )
 
-// keyID identifies a root key. The ID is stored with all data that the key encrypts. Because the ID is derived from the
-// key, a corrupt or mismatched key file is detected at load time rather than during decryption.
+// keyID identifies a root key and is stored with every ciphertext. Because the ID is derived from the key, a corrupt or
+// mismatched key file is detected at load time rather than during decryption.
 type keyID [4]byte
 
 func (id keyID) String() string { return hex.EncodeToString(id[:]) }
 
-// Keyring holds the root keys of a region: one active key for sealing, and other keys that can still open data. Root
-// keys are never used for encryption directly. Each purpose has its own derived key.
+// Keyring holds a region's root keys. The active key seals new data, and any of the keys can open existing data. Root
+// keys never encrypt data directly. Instead, a separate key is derived for each purpose.
 //
 // A Keyring is safe for concurrent use. Only Replace modifies it.
 type Keyring struct {
@@ -169,7 +169,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 	return nil, fmt.Errorf("cannot parse keyring: active key %q not found", file.Active)
 }
 
-// LoadKeyring reads a keyring file. Like ReadSecretFile, it rejects a file that other users can read.
+// LoadKeyring reads a keyring file. Like ReadSecretFile, it rejects a world-accessible file.
 func LoadKeyring(path string) (*Keyring, error) {
 	raw, err := textfile.ReadPrivate(path)
 	if err != nil {
@@ -197,8 +197,8 @@ func (k *Keyring) Encode() []byte {
 	return append(raw, '\n')
 }
 
-// Format prints only the active key's ID and the number of keys, regardless of the verb. Like LogValue, it has a value
-// receiver, so that a copy of a Keyring also hides its keys.
+// Format prints only the active key's ID and the number of keys, regardless of the verb. Format and LogValue have value
+// receivers, so that a copy of a Keyring also hides its keys.
 func (k Keyring) Format(f fmt.State, _ rune) {
 	roots := k.roots.Load()
 	fmt.Fprintf(f, "[keyring: active %s of %d]", roots.active, len(roots.keys))

@@ -35,8 +35,8 @@ type peerFiles struct {
 	authorities *Authorities
 }
 
-// LoadPeerCredentials loads a node's certificate, private key and CA file. The key file must not be readable by other
-// users. The CA file holds one CA, or two during a rotation.
+// LoadPeerCredentials loads a node's certificate, private key and CA file. The key file must be accessible only to its
+// owner and group. The CA file holds one CA, or two during a rotation.
 //
 // LoadPeerCredentials returns an error unless the certificate is currently valid, was signed by one of the CAs, and
 // belongs to the same region and cluster as the CAs.
@@ -49,8 +49,8 @@ func LoadPeerCredentials(certFile, keyFile, caFile string) (*PeerCredentials, er
 }
 
 // Refresh reloads the files if they have changed. If reloading fails, for example because the files belong to another
-// node, the previous credentials stay in use. Handshakes also reload the files but ignore any error, so a health check
-// calls Refresh to report such errors to the operator.
+// node, the previous credentials stay in use. Handshakes also reload the files, but they ignore errors. A health check
+// calls Refresh so that the operator sees those errors.
 func (p *PeerCredentials) Refresh() error {
 	_, err := p.reloadFiles()
 	return err
@@ -66,10 +66,9 @@ func (p *PeerCredentials) NotAfter() time.Time { return p.cachedFiles().pair.Lea
 // until a file changes.
 func (p *PeerCredentials) Certificate() *x509.Certificate { return p.cachedFiles().pair.Leaf }
 
-// CheckTrusted returns an error if the CA file on disk does not trust the node's own certificate. A node calls it to
-// find out whether its certificate was revoked. The cached CAs would not show this, because Refresh never loads a CA
-// file that revokes the node's own certificate. If the CA file cannot be read or belongs to another cluster,
-// CheckTrusted uses the last valid one.
+// CheckTrusted returns an error if the node's own certificate is no longer trusted, for example because it was revoked.
+// It reads the CA file from disk, because a file that revokes the node's own certificate is never cached. If the file
+// cannot be read or belongs to another cluster, CheckTrusted uses the cached CAs.
 func (p *PeerCredentials) CheckTrusted() error {
 	files := p.loadLatestFiles()
 	authorities, err := LoadAuthorities(p.caFile)
@@ -169,8 +168,8 @@ func (p *PeerCredentials) reloadFiles() (*peerFiles, error) {
 	return fresh, nil
 }
 
-// readFiles reads and parses the certificate, key and CA files. If they have not changed, it returns the previous
-// result, which the caller passes in.
+// readFiles reads and parses the certificate, key and CA files. If they have not changed, it returns the given previous
+// result.
 func (p *PeerCredentials) readFiles(old *peerFiles) (*peerFiles, error) {
 	certPEM, err := textfile.Read(p.certFile)
 	if err != nil {

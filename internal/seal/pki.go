@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// authorityValidity is the lifetime of a CA certificate. It is long because a CA is not meant to expire. To rotate
-	// a region's CA, add a second one (see RenewAuthority).
+	// authorityValidity is the lifetime of a CA certificate. It is long because a CA should be replaced before it
+	// expires. To rotate a region's CA, add a second one (see RenewAuthority).
 	authorityValidity = 10 * 365 * 24 * time.Hour
 
 	// backdating is subtracted from a new certificate's start time, so that nodes whose clocks are behind accept the
@@ -57,9 +57,9 @@ func RenewAuthority(oldPEM []byte, now time.Time) (certPEM []byte, keyPEM Secret
 	return newAuthority(old.Identity, now)
 }
 
-// IssueNodeCertificate creates a certificate and private key for a node. The certificate is signed by the given CA and
-// inherits its region and cluster. It can be used for both server and client authentication. It is backdated by five
-// minutes. It expires after the given validity period, or when the CA expires if that is earlier.
+// IssueNodeCertificate creates a certificate and private key for a node, for both server and client authentication. The
+// certificate is signed by the given CA and inherits the CA's region and cluster. It is valid for the given period and
+// is backdated by five minutes. It never outlives the CA.
 //
 // The node name must consist of lowercase letters, digits, hyphens and dots. The given DNS names and IP addresses are
 // included only for ordinary TLS clients. Other nodes verify the identity in the certificate instead.

@@ -9,9 +9,9 @@ import (
 	"log/slog"
 )
 
-// Scope identifies where a secret is stored. A secret can be opened only with the scope that it was sealed for. A
-// ciphertext therefore cannot be decrypted after being copied to another row, organization or region. The Organization
-// field is empty for region-wide secrets. All other fields are required.
+// Scope identifies where a secret is stored. A secret can be opened only with the scope that it was sealed for, so a
+// ciphertext that is copied to another row, organization or region cannot be decrypted. The Organization field is empty
+// for region-wide secrets. All other fields are required.
 type Scope struct{ Region, Cluster, Organization, Row, Field string }
 
 // Sealed is an encrypted Secret that is safe to store and replicate. It consists of the format version, key ID, salt,

@@ -26,7 +26,7 @@ func TestSeal_bindsSecretToScope(t *testing.T) {
 		"platform":     func(p *Scope) { p.Organization = "" },
 		"row":          func(p *Scope) { p.Row = "r2" },
 		"field":        func(p *Scope) { p.Field = "token" },
-		// This scope contains the same characters as the original, but the boundary between the two fields has moved.
+		// Concatenated, these two fields are the same as in the original scope. Only the boundary between them differs.
 		"organization and row": func(p *Scope) { p.Organization, p.Row = "o1r", "1" },
 		"row and field":        func(p *Scope) { p.Row, p.Field = "r1client", "_secret" },
 		"swapped":              func(p *Scope) { p.Organization, p.Row = p.Row, p.Organization },

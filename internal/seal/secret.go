@@ -15,13 +15,14 @@ import (
 const redacted = "[redacted]"
 
 // Secret is a string that must not be printed, such as a client secret, a token or a private key. Only Reveal returns
-// the value. In fmt, slog, JSON and YAML output, it appears as "[redacted]". The zero value means that there is no
-// secret. Secrets cannot be compared with ==; use Equal.
+// the value. In fmt, slog, JSON and YAML output, a Secret appears as "[redacted]". The zero value means that there is
+// no secret. Secrets cannot be compared with ==; use Equal.
 type Secret struct {
 	_ [0]func() // disallows ==, which would compare pointers; Equal compares the values in constant time
 
-	// text is a pointer so that the value cannot leak. When a Secret is an unexported field of another struct, fmt
-	// bypasses the Secret's methods and prints its fields. For a pointer field, fmt prints only the memory address.
+	// The value is stored behind a pointer so that it cannot leak. When a Secret is an unexported field of another
+	// struct, fmt bypasses the Secret's methods and prints its fields. For a pointer field, fmt prints only the memory
+	// address.
 	text *string
 }
 

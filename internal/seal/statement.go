@@ -15,8 +15,8 @@ import (
 // ErrChanged is returned if a Statement's signature does not match its text.
 var ErrChanged = errors.New("the file was changed after it was signed")
 
-// signature is the last line of a signed Statement, encoded as JSON. It is appended to the text so that both fit in one
-// human-readable file.
+// signature is the last line of a signed Statement, encoded as JSON. Appending this line keeps the text and its
+// signature in one human-readable file.
 type signature struct {
 	At          time.Time `json:"signed_at"`
 	Certificate []byte    `json:"certificate"`

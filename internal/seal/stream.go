@@ -14,7 +14,7 @@ import (
 // A stream is a header followed by chunks, each with its own tag. A chunk's nonce encodes its index and whether it is
 // the last chunk, so decryption fails if a chunk is removed, reordered, repeated or added. This is the STREAM
 // construction of Hoang, Reyhanitabar, Rogaway and Vizár (2015). The last chunk is empty only if the whole stream is
-// empty, so each plaintext has exactly one sealed length.
+// empty, so the length of the plaintext determines the length of the stream.
 const chunkSize = 64 << 10
 
 // errClosed is returned by Write after Close.
@@ -104,7 +104,8 @@ type streamWriter struct {
 	err    error  // sticky error
 }
 
-// Write buffers p. Because a full chunk might be the last one, it is not sealed and written until more data arrives.
+// Write buffers p. A full chunk is sealed and written only when more data arrives, because until then it might be the
+// last chunk.
 func (s *streamWriter) Write(p []byte) (int, error) {
 	written := 0
 	for len(p) > 0 && s.err == nil {

@@ -21,8 +21,8 @@ const (
 	OutcomeFailed  Outcome = "failed"
 )
 
-// Event collects the fields for a request's single log line. Packages fill it in as they handle the request. It holds
-// only IDs and codes, and has no setter for personal data.
+// Event collects the fields for a request's single log line. Packages fill it in as they handle the request. An Event
+// holds only IDs and codes, and has no setter for personal data.
 //
 // Only the request's goroutine may use an Event. The exceptions are SetSeq and SetForwarded, because a request's writes
 // may run concurrently. All methods accept a nil receiver, so callers need not check whether there is an event.

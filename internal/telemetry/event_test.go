@@ -44,7 +44,7 @@ func TestEvent(t *testing.T) {
 			t.Errorf("%s = %v, want %v", k, got[k], v)
 		}
 	}
-	if len(got) != len(want)+1 { // got also has a time field
+	if len(got) != len(want)+1 { // the extra field is the timestamp
 		t.Errorf("line %s", out.String())
 	}
 }

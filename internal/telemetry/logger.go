@@ -17,9 +17,9 @@ const (
 
 const traceIDKey = "trace_id"
 
-// NewLogger creates the process logger. It writes JSON lines unless format is FormatText, and its level can be changed
-// at run time. If a record's context carries a span, the record gets a trace_id attribute. If an attribute has the same
-// key as a built-in or earlier attribute, its key is prefixed with "attr_". For example, "level" becomes "attr_level".
+// NewLogger creates the process logger. It writes JSON lines unless the format is FormatText. The log level can be
+// changed at run time. If a record's context carries a span, the record gets a trace_id attribute. A key that
+// duplicates a built-in or earlier key is prefixed with "attr_". For example, "level" becomes "attr_level".
 func NewLogger(w io.Writer, level *slog.LevelVar, format string) *slog.Logger {
 	opts := &slog.HandlerOptions{Level: level} // avoid ReplaceAttr, because it forces slog's slow path for every line
 	builtIn := []string{slog.TimeKey, slog.LevelKey, slog.MessageKey, traceIDKey}
@@ -46,8 +46,8 @@ func formatDurations(attrs []slog.Attr) (changed bool) {
 	return changed
 }
 
-// lineHandler adds the trace ID to each log line. It also renames duplicate keys, because a parser would keep only one
-// of their values.
+// lineHandler adds the trace ID to each log line. It also renames duplicate keys, because a log parser would keep only
+// one value per key.
 type lineHandler struct {
 	slog.Handler
 	usedKeys []string // keys already used in the current group, or at the top level if no group is open

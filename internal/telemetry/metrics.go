@@ -51,8 +51,8 @@ func NewDroppedLinesCounter(w *BufferedWriter) prometheus.Collector {
 	}, func() float64 { return float64(w.DroppedCount()) })
 }
 
-// HTTPMetrics records request metrics by route class. A route class is a group of routes. Its name comes from a short
-// list in package httpapi, and is never a path.
+// HTTPMetrics records request metrics by route class, which is a group of routes. Class names come from a short list in
+// package httpapi and are never URL paths.
 type HTTPMetrics struct {
 	requests *prometheus.CounterVec
 	duration *prometheus.HistogramVec

@@ -109,8 +109,8 @@ func (o *OpsServer) newHandler() http.Handler {
 	return mux
 }
 
-// writeChecks writes one line per check and responds with 503 if any check failed. Checks that are only warnings are
-// listed only if they fail.
+// writeChecks writes one line per check and responds with 503 if any check failed. Warning checks appear in the output
+// only when they fail.
 func writeChecks(w http.ResponseWriter, checks, warnings []Check) {
 	status := http.StatusOK
 	var lines strings.Builder

@@ -43,8 +43,8 @@ func (c *fakeCollector) setDown(down bool) {
 	c.down = down
 }
 
-// If a URL has no path, the default path for traces, metrics or logs is added, as with OTEL_EXPORTER_OTLP_ENDPOINT. A
-// URL that has a path is unchanged.
+// A URL without a path gets the default path for traces, metrics or logs, as OTEL_EXPORTER_OTLP_ENDPOINT does. Other
+// URLs are used unchanged.
 func TestExport_addsDefaultURLPath(t *testing.T) {
 	for given, want := range map[string]string{
 		"http://host:4318": "http://host:4318/v1/traces", "http://host:4318/": "http://host:4318/v1/traces",

@@ -28,8 +28,8 @@ type sample struct {
 	unit float64
 }
 
-// raftMetric maps a metric of a Raft library to a Prometheus metric. Its unit field is the factor that converts the
-// library's values to the Prometheus base unit.
+// raftMetric maps a Raft library's metric to a Prometheus metric. The library's values are multiplied by the unit field
+// to convert them to the Prometheus base unit.
 type raftMetric struct {
 	library string
 	name    string
@@ -155,8 +155,8 @@ func NewRaftSink(reg prometheus.Registerer) *RaftSink {
 	return s
 }
 
-// Install makes s the global sink for both metrics libraries. It must be called only by the cmd package, once, before
-// any node starts.
+// Install makes s the global sink for both metrics libraries. Only the cmd package may call it, and it must do so once,
+// before any node starts.
 func (s *RaftSink) Install() error {
 	// Avoid DefaultConfig, which adds the host name to keys and starts a goroutine for runtime metrics. Timers are in
 	// milliseconds.

@@ -34,7 +34,7 @@ type Settings struct {
 // precedence. If getenv is nil, the environment is ignored.
 //
 // As the OpenTelemetry specification requires, an empty variable is treated as unset, and an invalid one is ignored
-// with a warning. Unlike in the specification, there is no default collector. The SDK reads additional variables
+// with a warning. Contrary to the specification, there is no default collector. The SDK reads additional variables
 // itself, but none of them selects a destination.
 func ResolveSettings(file FileSettings, getenv func(string) string) Settings {
 	env := &envReader{getenv: getenv}
@@ -100,7 +100,8 @@ func (e *envReader) resolveCollectorURL(signal, file string) string {
 	if !e.isOTLPEnabled("OTEL_" + upper + "_EXPORTER") {
 		return ""
 	}
-	// Use the general endpoint only if the signal's own endpoint is unset, not if it is invalid.
+	// Fall back to the general endpoint only if the signal's own endpoint is unset. An invalid value does not trigger
+	// the fallback.
 	name, path := "OTEL_EXPORTER_OTLP_"+upper+"_ENDPOINT", ""
 	if e.get(name) == "" {
 		name, path = "OTEL_EXPORTER_OTLP_ENDPOINT", "v1/"+signal

@@ -16,8 +16,8 @@ import (
 // errors.
 const maxUnsampledAttributes = 32
 
-// The provider and tracer types make the sampling decision before calling the SDK. Any span may fail and need to be
-// exported, so leaving the decision to the SDK would mean allocating a full span for every operation.
+// provider is a TracerProvider whose tracers make the sampling decision before calling the SDK. Leaving the decision to
+// the SDK would allocate a full span for every operation, because even an unsampled span must be exported if it fails.
 type provider struct {
 	embedded.TracerProvider
 	tracing *Tracing
@@ -173,7 +173,7 @@ func (s *unsampledSpan) TracerProvider() trace.TracerProvider {
 // idsKey is the context key for the trace.SpanContextConfig that contextIDGenerator reads.
 type idsKey struct{}
 
-// contextIDGenerator makes the SDK use the IDs that the tracer stored in the context.
+// contextIDGenerator supplies the SDK with the trace and span IDs that the tracer stored in the context.
 type contextIDGenerator struct{}
 
 func (contextIDGenerator) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {

@@ -101,8 +101,8 @@ func formatPosition(text []byte, offset int) string {
 	return fmt.Sprintf("line %d, column %d", bytes.Count(before, []byte("\n"))+1, utf8.RuneCount(before[line:])+1)
 }
 
-// syntaxHint returns a hint to append to a syntax error if the text starts with an invisible character, or with one
-// that suggests a common mistake. Otherwise it returns "".
+// syntaxHint returns a hint for a syntax error, based on the first character of the text. It returns "" unless that
+// character is invisible or suggests a common mistake.
 func syntaxHint(text []byte) string {
 	r, _ := utf8.DecodeRune(text)
 	switch {
@@ -158,9 +158,9 @@ func ExplainYAMLError(text []byte, err error) error {
 	return err
 }
 
-// findSpaceLookalike checks the places where YAML requires a space, and returns the first character there that merely
-// resembles one. It returns 0 if there is none. The places are the indentation, the position after a list dash, both
-// sides of the first colon, and the end of the line.
+// findSpaceLookalike returns the first character in a YAML line that looks like a space but is not one, or 0 if there
+// is none. It checks only the places where white space is significant: the indentation, the position after a list dash,
+// both sides of the first colon, and the end of the line.
 func findSpaceLookalike(line string) rune {
 	line = strings.TrimSuffix(line, "\r")
 	content := strings.TrimLeftFunc(line, isInvisible)

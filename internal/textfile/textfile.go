@@ -77,8 +77,8 @@ func ReadFileOrStdin(path string, stdin io.Reader) ([]byte, error) {
 var errUTF16 = errors.New("contains invalid UTF-16; save the file as UTF-8")
 
 // Decode removes the byte-order mark, and converts the text to UTF-8 if the mark indicates UTF-16. If the text has no
-// newlines, carriage returns are converted to newlines. Other bytes are unchanged. Decode rejects NUL bytes, because
-// they indicate binary data, UTF-32, or UTF-16 without a byte-order mark.
+// line feeds, its carriage returns are converted to line feeds. Other bytes are unchanged. Decode rejects NUL bytes,
+// because they indicate binary data, UTF-32, or UTF-16 without a byte-order mark.
 func Decode(raw []byte) ([]byte, error) {
 	if text, marked := bytes.CutPrefix(raw, []byte("\xEF\xBB\xBF")); marked {
 		raw = text

@@ -17,11 +17,11 @@ type Brand struct {
 	Color           string // button color, such as "#1f6153"
 	ButtonTextColor string // color of the text on buttons
 	Support         string // support URL, if any
-	LogoURL         string // logo URL; if empty, a region shows Domicile's logo and an organization shows none
+	LogoURL         string // if empty, a region's brand uses Domicile's logo and an organization's brand has no logo
 	IconURL         string // favicon URL; empty for the default
 	StyleSheetURL   string // URL of the style sheet with the brand's colors; empty for the default colors
 
-	FromOrganization bool // true if the name and logo are an organization's rather than the region's
+	FromOrganization bool // true if the name and logo come from an organization rather than the region
 	Wordmark         bool // true if the logo is shown instead of the name
 	Logo             Logo
 

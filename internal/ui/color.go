@@ -30,9 +30,9 @@ func parseColor(text string) (color, bool) {
 	return color{float64(raw[0]) / 255, float64(raw[1]) / 255, float64(raw[2]) / 255}, true
 }
 
-// buildBrandStyleSheet returns the style sheet for a brand color. For sufficient contrast, links are darkened in light mode
-// and lightened in dark mode. Buttons use the color unchanged, unless it has too little contrast in dark mode. The CSS
-// classes "in-light" and "in-dark" force one of the modes, so that a preview can show both.
+// buildBrandStyleSheet returns the style sheet for a brand color. To ensure sufficient contrast, links are darkened in
+// light mode and lightened in dark mode. Buttons are lightened in dark mode if necessary, and otherwise keep the brand
+// color. The CSS classes "in-light" and "in-dark" force one of the modes, so that a preview can show both.
 func buildBrandStyleSheet(c color) []byte {
 	light := c.blendForContrast(black, lightBackground, minTextContrast)
 	dark := c.blendForContrast(white, darkBackground, targetContrast)

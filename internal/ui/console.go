@@ -25,7 +25,7 @@ type Console struct {
 	Errors         []FormError // validation errors, if the form was rejected
 	ConflictURL    string      // link to the conflicting resource, if any
 	Submitted      url.Values  // submitted values, if the form is being redisplayed
-	// encrypts a submitted secret, so that it can be kept in the form if the form is redisplayed
+	// SealSecret encrypts a submitted secret, so that a redisplayed form can keep the secret without revealing it.
 	SealSecret func(field, secret string) string
 	APICall    string        // equivalent API call, such as "GET /api/v1/…"
 	Data       any           // template data, defined in package httpapi/pages
@@ -66,7 +66,7 @@ func buildFieldArgs(page Console, name, label string, options ...any) map[string
 }
 
 // lastDayOfPeriod returns the last day of a period that ends at the given RFC 3339 timestamp, or "" if the timestamp is
-// invalid. An end date in a form is inclusive, so lastDayOfPeriod first subtracts one second from the timestamp.
+// invalid. It first subtracts one second, because the timestamp is exclusive but end dates in forms are inclusive.
 func lastDayOfPeriod(timestamp string) string {
 	end, err := time.Parse(time.RFC3339, timestamp)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 )
 
 // Form is a console form that posts back to its own page. It is parsed from the rendered HTML. Templates contain only
-// plain HTML forms. Behavior that all forms need is added after rendering, here and in formerror.go, so that no
-// template can omit it.
+// plain HTML forms. This file and formerror.go add the common form behavior after rendering, so that no template can
+// omit it.
 //
 // A form's hidden fields identify the resource, and its other fields hold the resource's values.
 type Form struct {
@@ -26,7 +26,8 @@ type Form struct {
 // Names of hidden fields that forms use internally. They are not part of any API operation.
 const (
 	fieldDigests = "_was" // digests of the field values at the time the form was rendered
-	// preserves a secret when a form is redisplayed; holds the field name, a space, and the result of Console.SealSecret
+	// FieldKept preserves a secret when a form is redisplayed. Its value is the name of the secret's field, a space,
+	// and the result of Console.SealSecret.
 	FieldKept = "_kept"
 )
 
@@ -35,7 +36,7 @@ type control struct {
 	name    string
 	kind    string // "select", "textarea", or the type attribute of an <input>
 	start   int    // index of the start tag in Form.parts
-	end     int    // index in Form.parts; an error message for this control goes after that part
+	end     int    // index in Form.parts after which the control's error message is inserted
 	options []int  // indexes of the <option> elements, if the control is a <select>
 	details []int  // indexes of the enclosing <details> elements
 	label   string // text of the enclosing label
@@ -181,9 +182,10 @@ func hashValues(values []string) string {
 	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:6])
 }
 
-// MergeSubmission compares the submitted values with the current state of the form, and returns the untouched fields and the
-// conflicting ones. A field is untouched if the user did not change it. Its submitted value is then replaced with the
-// current value. A field conflicts if the user and someone else changed it to different values.
+// MergeSubmission compares the submitted values with the current state of the form, and returns the untouched fields
+// and the conflicting fields. A field is untouched if the user did not change it. MergeSubmission replaces the
+// submitted values of untouched fields with their current values. A field conflicts if the user and someone else
+// changed it to different values.
 func (f *Form) MergeSubmission(submitted url.Values) (untouched, conflicts []string) {
 	digests, err := url.ParseQuery(submitted.Get(fieldDigests))
 	if err != nil || f.hasDynamicRows() {
@@ -285,9 +287,9 @@ func (f *Form) parseControls() {
 	f.extractHiddenFields()
 }
 
-// extractHiddenFields moves the hidden fields that identify the resource from f.controls to f.hidden. It skips any
-// hidden field that shares its name with a visible field. Such a field holds the value of an unchecked checkbox or a
-// read-only table cell.
+// extractHiddenFields moves the hidden fields that identify the resource from f.controls to f.hidden. A hidden field
+// stays in f.controls if a visible field has the same name, because it then holds the value of an unchecked checkbox or
+// a read-only table cell.
 func (f *Form) extractHiddenFields() {
 	visible := f.Fields()
 	f.controls = slices.DeleteFunc(f.controls, func(c *control) bool {

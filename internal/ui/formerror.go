@@ -146,8 +146,8 @@ func (f *Form) showErrors(errs []FormError, added map[int]string) {
 var listIndex = regexp.MustCompile(`\[(\d+)\]`)
 
 // findControl returns the visible control for the field that an error refers to, or nil if there is none. For an error
-// in a list item, it prefers that item's control. For an error in an object or a table, it picks the control whose
-// value the error quotes, or else the first control.
+// in a list item, it prefers that item's control. For an error in an object or a table, it prefers the control whose
+// value is quoted in the error message, and falls back to the first control.
 func (f *Form) findControl(formErr *FormError) *control {
 	if formErr.Field == "" {
 		return nil

@@ -36,7 +36,7 @@ type Language struct {
 }
 
 // pluralForms maps Unicode plural categories, such as "one", "few" and "other", to the variants of a string. The first
-// number in the string selects the variant.
+// integer argument selects the variant.
 type pluralForms map[string]string
 
 // UnmarshalJSON accepts either a string, which is used for every number, or an object of plural forms.
@@ -156,8 +156,8 @@ func (l *Language) pluralCategory(values []any) string {
 // Languages returns all languages, with English first.
 func (p *Pages) Languages() []*Language { return p.languages }
 
-// LanguageFor returns the language that the user has chosen, given its code. If there is no such language, it returns
-// the best match for the Accept-Language header (RFC 9110 §12.5.4).
+// LanguageFor returns the language with the given code, which is the user's explicit choice. If there is no such
+// language, it returns the best match for the Accept-Language header (RFC 9110 §12.5.4).
 func (p *Pages) LanguageFor(chosen, accept string) *Language {
 	for _, l := range p.languages {
 		if l.Code == chosen {

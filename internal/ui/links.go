@@ -18,8 +18,8 @@ func (c Console) CanOpen(address string) bool {
 	return err != nil || to.Host != "" || !c.IsForbidden(to.Path)
 }
 
-// removeForbiddenLinks removes links to pages that the caller may not open. The text of a link is kept, unless the link
-// is styled as a button.
+// removeForbiddenLinks replaces links with plain text if the caller may not open their targets. If such a link is
+// styled as a button, it is removed entirely.
 func (c *Console) removeForbiddenLinks(page []byte) []byte {
 	if c.IsForbidden == nil {
 		return page

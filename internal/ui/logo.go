@@ -43,9 +43,9 @@ func ReadLogo(file string) (Logo, error) {
 	return Logo{}, errNotImage
 }
 
-// CheckLogo reads a whole logo file and rejects it if a browser would not display it correctly. Its purpose is to tell
-// the uploader what is wrong. It is not needed for security, because logos are served with a content security policy
-// that forbids scripts and requests. Errors are of type *BrandError.
+// CheckLogo reads a whole logo file and rejects it if a browser would not display it correctly. The check exists to
+// give the uploader a helpful error. It is not needed for security, because logos are served with a content security
+// policy that forbids scripts and requests. Errors are of type *BrandError.
 func CheckLogo(file string) error {
 	logo, err := ReadLogo(file)
 	if err != nil {

@@ -101,8 +101,8 @@ func (d *svgDocument) nextElement() (xml.StartElement, error) {
 			for _, declared := range entityDeclaration.FindAllStringSubmatch(declarations, -1) {
 				d.Entity[declared[1]] = declared[2]
 			}
-			// Reject all other declarations. A browser would apply them, so it would see a different document than the
-			// one that was checked.
+			// Reject other entity declarations and all attribute list declarations. A browser would apply them, so the
+			// displayed document would differ from the checked one.
 			if strings.Count(declarations, "<!ENTITY") > len(d.Entity) || strings.Contains(declarations, "<!ATTLIST") {
 				d.err = newUnsupportedSVGError("DOCTYPE")
 			}
@@ -141,7 +141,7 @@ func (n *svgNode) check(inMetadata bool) error {
 		}
 		return n.checkAttributes()
 	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorNamespace:
-		// Only Illustrator reads this element.
+		// Allow this element, because only Illustrator reads it.
 	case name == "foreignObject", space == htmlNamespace, space == mathMLNamespace,
 		space == svgNamespace && !inMetadata && !slices.Contains(svgElements, name):
 		return newUnsupportedSVGError(name)

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/net/html"
 )
 
-// htmlPart is a piece of HTML that splitAtTags returns. It is either a tag at which the page was split, or the markup
-// between two such tags.
+// htmlPart is one of the pieces that splitAtTags returns. It is either one of the requested tags or the markup between
+// two of them.
 type htmlPart struct {
 	raw  []byte
 	kind html.TokenType // html.TextToken for the markup between tags
@@ -18,8 +18,8 @@ type htmlPart struct {
 	attr []html.Attribute
 }
 
-// splitAtTags splits a page at the given tags. For speed, it does not parse other tags, because tables contain many of
-// them. It is safe to find tags by searching for < and >, because templates escape both characters in text and
+// splitAtTags splits a page at the given tags. It does not parse other tags, because that would be slow for large
+// tables. It is safe to find tags by searching for < and >, because templates escape both characters in text and
 // attributes.
 func splitAtTags(page []byte, tags ...string) []htmlPart {
 	var parts []htmlPart

@@ -53,7 +53,8 @@ type Asset struct {
 type Pages struct {
 	languages []*Language
 	matcher   language.Matcher
-	// for each language, a function that returns the templates by file name, parsing them on first use
+	// byFile maps each language to a function that returns the language's templates, keyed by file name. The templates
+	// are parsed on first use.
 	byFile map[*Language]func() map[string]*template.Template
 	assets assets
 }

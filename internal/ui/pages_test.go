@@ -126,7 +126,7 @@ func TestRender(t *testing.T) {
 	}
 }
 
-// The recovery codes can be downloaded without a script or a request to the server, even if the values contain special
+// The recovery codes can be downloaded without a script or a request to the server, even if the text contains special
 // characters.
 func TestRecoveryCodes_DataURL(t *testing.T) {
 	codes := RecoveryCodes{

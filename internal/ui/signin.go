@@ -20,7 +20,7 @@ func (f Frame) EffectiveBrand() *Brand { return cmp.Or(f.Brand, Domicile) }
 
 // Region is an entry in the region picker.
 type Region struct {
-	ID      string // region ID, sent in the form that passes the user's email address to this region
+	ID      string // region ID, submitted along with the user's email address
 	Name    string // display name, such as "European Union"
 	URL     string // URL of the same page in that region; unused for the current region
 	Current bool
@@ -31,7 +31,8 @@ type SignIn struct {
 	Frame
 	Regions    []Region
 	Remembered bool // this browser has signed in here before
-	// organization name if the user followed its sign-in link; the page then does not ask for an email address
+	// Organization is the organization's name. It is set if the user followed the organization's sign-in link, in which
+	// case the page does not ask for an email address.
 	Organization string
 	Slug         string // the organization's slug
 	GenericURL   string // URL of the generic sign-in page, which asks for an email address
@@ -90,7 +91,8 @@ type Message struct {
 	RetryConnection  string // if set, the button retries the sign-in with this connection ID instead of opening Link
 	PostURL          string // if set, the button posts an empty form to this path
 	SwitchConnection string // if set, the page offers to switch accounts using this connection ID
-	// force reauthentication when switching accounts, because the identity provider did not show its account chooser
+	// ForceLogin forces reauthentication when the user switches accounts. It is set if the identity provider did not
+	// show its account chooser.
 	ForceLogin bool
 	ReturnTo   string // URL to open after signing in, if any
 	Link       string // target of the button: a local path or an application's URL

@@ -8,8 +8,8 @@ import (
 	"domicile/internal/message"
 )
 
-// Translate translates an API message by looking up its format string. Nested messages are translated too, as are
-// arguments that have a display label, such as field names and states. If there is no translation, the message stays in
+// Translate translates an API message by looking up its format string. It also translates nested messages, and replaces
+// arguments such as field names and states with their display labels. If there is no translation, the message stays in
 // English, but each field name is replaced by its quoted label.
 func (l *Language) Translate(m message.Message) string {
 	if (m.Format == "%s" || m.Format == "%v") && len(m.Args) == 1 {

@@ -16,8 +16,8 @@ type AuthorizeResult struct {
 	// first.
 	Location string
 	// Request is the encrypted authorization request. It is set if the user must sign in. The caller stores it and
-	// passes it to Resume after the sign-in, however long that takes. Use InspectRequest to read the sign-in
-	// requirements.
+	// passes it to ResumeAuthorization after the sign-in, however long that takes. Use InspectRequest to read the
+	// sign-in requirements.
 	Request string
 	// Target is where the sign-in should start.
 	Target SignInTarget
@@ -43,9 +43,9 @@ type authCode struct {
 	Expires   directory.Time `json:"exp"`
 }
 
-// Authorize handles a browser's authorization request, given the value of its session cookie. It fails with either a
-// KindUnavailable error or an *authserver.Error. The Redirect field of an *authserver.Error is set if the error may be
-// sent to the application.
+// Authorize handles a browser's authorization request, given the value of the browser's session cookie. It fails with
+// either a KindUnavailable error or an *authserver.Error. The Redirect field of an *authserver.Error is set if the
+// error may be sent to the application.
 func (s *Service) Authorize(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
 	result, err := s.processAuthorization(ctx, session, values)
 	s.countAuthorization("authorize", result, err)
@@ -96,9 +96,10 @@ func (s *Service) redirectErrorIfPromptNone(r *request, err error) error {
 // application.
 var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "this sign-in link is incomplete or has expired")
 
-// ResumeAuthorization continues a pending authorization request after the user has signed in. If the request is older than
-// RequestLifetime, the application has probably discarded it. In that case, the user is sent to the application's
-// initiate_login_uri, if one is registered. Resume fails with ErrRequest or with the same errors as Authorize.
+// ResumeAuthorization continues a pending authorization request after the user has signed in. If the request is older
+// than RequestLifetime, the application has probably discarded it. In that case, the user is sent to the application's
+// initiate_login_uri, if one is registered. ResumeAuthorization fails with ErrRequest or with the same errors as
+// Authorize.
 func (s *Service) ResumeAuthorization(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
 	result, err := s.resumeAuthorization(ctx, session, sealed)
 	s.countAuthorization("resume", result, err)
@@ -138,7 +139,7 @@ func (s *Service) CancelAuthorization(ctx context.Context, sealed string) error 
 }
 
 // InspectRequest returns the application and the sign-in requirements of a pending authorization request. It returns
-// zero values for an invalid request, which Resume will reject.
+// zero values for an invalid request, which ResumeAuthorization will reject.
 func (s *Service) InspectRequest(sealed string) (directory.ApplicationID, AuthRequirements) {
 	r, err := s.openRequest(sealed)
 	if err != nil {
@@ -198,7 +199,7 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	switch {
 	case err != nil:
 		return AuthorizeResult{}, s.redirectErrorIfPromptNone(r, err)
-	case signedOut && r.resumed: // show a page, because a redirect would loop if the browser drops its session cookie
+	case signedOut && r.resumed: // show the sign-in page, because redirecting to the IdP would loop if the browser drops its session cookie
 		return s.requireSignIn(r, SignInTarget{Hint: r.Hint, UnknownOrganization: r.UnknownOrganization})
 	case signedOut:
 		return s.requireSignIn(r, r.signInTarget(view))

@@ -203,7 +203,7 @@ func TestAuthorize_promptNoneNeverShowsPage(t *testing.T) {
 	assertOAuthError(t, err, authserver.CodeLoginRequired, true)
 }
 
-// Both prompt=login and max_age require a recent authentication, and the sign-in is started with that requirement. A
+// Both prompt=login and max_age require a recent authentication, and this requirement is passed on to the sign-in. A
 // new session is rejected if the IdP did not reauthenticate the user. With prompt=login, the session is also rejected
 // if its authentication time is unknown.
 func TestAuthorize_enforcesReauthentication(t *testing.T) {

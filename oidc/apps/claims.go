@@ -26,9 +26,9 @@ const (
 // allScopes lists the supported scopes.
 var allScopes = []string{scopeOpenID, scopeProfile, scopeEmail, scopePhone, scopeOffline}
 
-// maxTeams limits the number of teams in an ID token or identity header. The limit is needed because ID tokens appear
-// in logout URLs, and proxies allow only a few KiB for a URL or a header. maxUserinfoTeams limits the number of teams
-// in a UserInfo response.
+// Limits on the number of teams. maxTeams applies to ID tokens and identity headers, and maxUserinfoTeams applies to
+// UserInfo responses. maxTeams is lower because ID tokens appear in logout URLs, and proxies allow only a few KiB for a
+// URL or a header.
 const (
 	maxTeams         = 50
 	maxUserinfoTeams = 1000
@@ -70,8 +70,8 @@ type Claims struct {
 	Roles          []directory.RoleID `json:"organization_roles,omitempty"`
 	Teams          []teamClaim        `json:"teams"`
 	TeamsTruncated bool               `json:"teams_truncated,omitempty"` // the user has more teams than are listed
-	// TeamsURL is set if the list of teams is truncated. The application can fetch a longer list from it with the
-	// access token.
+	// TeamsURL is the URL from which the application can fetch a longer list of teams, using the access token. It is
+	// set only if the list is truncated.
 	TeamsURL      string              `json:"teams_endpoint,omitempty"`
 	Session       directory.SessionID `json:"sid"`
 	AuthTime      int64               `json:"auth_time"` // Unix seconds, like all timestamps here
@@ -203,8 +203,8 @@ func authTime(session *directory.Session) directory.Time {
 }
 
 // knownAuthTime returns when the user authenticated, or 0 if that is unknown. The time is unknown if the identity
-// provider sent no auth_time and was not asked to reauthenticate the user. The authentication could then be much older
-// than the session.
+// provider sent no auth_time and was not asked to reauthenticate the user. In that case, the user may have
+// authenticated long before the session was created.
 func knownAuthTime(session *directory.Session) directory.Time {
 	if session.Kind == directory.SessionSSO {
 		return session.AuthTime

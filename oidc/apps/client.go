@@ -21,8 +21,8 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.App
 }
 
 // isValidSecret reports whether the given secret matches the application's current secret. During a rotation, the
-// previous secret is also valid. Any secret from a public client is rejected, so that its developer does not assume
-// that the secret is being checked.
+// previous secret is also valid. A public client must not send a secret, because accepting one would mislead developers
+// into thinking that it is checked.
 func isValidSecret(a *directory.Application, secret string) bool {
 	if a.IsPublic() {
 		return secret == ""

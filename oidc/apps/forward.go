@@ -77,7 +77,7 @@ func (s *Service) VerifySession(ctx context.Context, session string) (identity I
 		verified = strconv.FormatBool(phone.Confirmed)
 	}
 	email := principal.User.Email()
-	if principal.User.EmailUnverified { // the email address might be someone else's, and no header can mark it as unverified
+	if principal.User.EmailUnverified { // omit the email address, because it might be someone else's and no header can mark it as unverified
 		email = ""
 	}
 	return Identity{
@@ -111,8 +111,8 @@ func (s *Service) StartURL() string { return s.origin + PathStart }
 // local path during the sign-in.
 const maxReturnURL = 700
 
-// IsAllowedReturnURL reports whether an absolute URL has an allowed origin. The sign-in page's origin is allowed. So
-// are the origins of each application's redirect URIs and initiate_login_uri. The call may fail with KindUnavailable.
+// IsAllowedReturnURL reports whether an absolute URL has an allowed origin. The allowed origins are those of the
+// sign-in page and of each application's redirect URIs and initiate_login_uri. The call may fail with KindUnavailable.
 func (s *Service) IsAllowedReturnURL(ctx context.Context, rawURL string) (bool, error) {
 	if len(rawURL) > maxReturnURL || strings.ContainsFunc(rawURL, isUnsafeInURL) {
 		return false, nil

@@ -73,8 +73,8 @@ func (s *Service) parseExpectedUser(ctx context.Context, values url.Values) (exp
 	return e, nil
 }
 
-// findOrganization looks up an organization by ID, reference ID, slug or domain. If it matches by domain, it also
-// returns that domain. IDs are tried first, so that a slug or domain cannot shadow an ID.
+// findOrganization looks up an organization by ID, reference ID, slug or domain. If the organization is found by
+// domain, the second result is that domain. IDs are tried first, so that a slug or domain cannot shadow an ID.
 func findOrganization(view *state.View, name string) (*state.Organization, string) {
 	if o, ok := view.Organization(directory.OrganizationID(name)); ok {
 		return o, ""
@@ -165,7 +165,8 @@ func (r *request) signInTarget(view *state.View) SignInTarget {
 	case domain == "" && countEnabledConnections(o) > 1 && (e.Domain == "" || r.SelectAccount):
 		// Prompt for an email address, which is needed to select the connection.
 	case r.SelectAccount, domain != "" && !slices.Contains(record.Domains, domain):
-		// The user may be a guest who has no account at the identity provider.
+		// Show the organization's sign-in page, because the user may be a guest with no account at the identity
+		// provider.
 		target.Organization = record.Slug
 	default:
 		target.Connection = connection.ID

@@ -58,9 +58,9 @@ func (r *postLogoutRedirect) location() string {
 	return withQuery(r.Redirect, query)
 }
 
-// Logout validates a browser's logout request (OpenID Connect RP-Initiated Logout §2), given the value of its session
-// cookie. Depending on the result, the caller either ends the browser's session, or prompts the user and then calls
-// ConfirmLogout. Logout fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is
+// Logout validates a browser's logout request (OpenID Connect RP-Initiated Logout §2), given the value of the browser's
+// session cookie. Depending on the result, the caller either ends the browser's session, or prompts the user and then
+// calls ConfirmLogout. Logout fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is
 // empty.
 func (s *Service) Logout(ctx context.Context, session string, values url.Values) (res LogoutResult, err error) {
 	defer s.countRequest("logout", &err)
@@ -98,7 +98,8 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	if err != nil || other == nil {
 		return res, err
 	}
-	// ID tokens appear in URLs and logs, so merely following a link that contains one must not end a session.
+	// Require confirmation. ID tokens leak through URLs and logs, so merely following a link that contains one must not
+	// end a session.
 	res.NeedsConfirmation = true
 	if principal.Session == nil || principal.Session.Organization != other.Organization ||
 		principal.Session.User != other.User {

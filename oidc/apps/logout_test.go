@@ -78,7 +78,7 @@ func TestLogout(t *testing.T) {
 			if !res.NeedsConfirmation {
 				return
 			}
-			// Submitting the confirmation form redirects to the same URL.
+			// Submitting the confirmation form must lead to the same post-logout URL as the original request.
 			confirmed, err := h.Logout(t.Context(), "", res.Parameters)
 			if err != nil || confirmed.Location != test.location {
 				t.Errorf("after confirmation: %+v, %v", confirmed, err)

@@ -92,7 +92,7 @@ type KeySet struct {
 }
 
 // KeySet returns the public keys that are currently valid for verifying tokens. RS256 keys are included only while an
-// application uses that algorithm, because older clients may assume that every key is an EC key. It may fail with
+// application uses that algorithm, because older clients may assume that every key is an EC key. The call may fail with
 // KindUnavailable.
 func (s *Service) KeySet(ctx context.Context) (KeySet, error) {
 	view, err := s.Viewer.View(ctx, state.Local())

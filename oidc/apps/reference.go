@@ -16,8 +16,8 @@ import (
 const PathReferenceID = directory.PathIssuer + "/reference-id"
 
 // SetReferenceID sets the reference ID of the user identified by an access token. It does not replace an existing
-// reference ID. The client secret is required because users can see their own tokens, and could otherwise claim another
-// user's record in the application.
+// reference ID. The request must also include the client secret. Otherwise, users could use their own access tokens to
+// claim another user's record in the application.
 //
 // SetReferenceID fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is empty.
 func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err error) {

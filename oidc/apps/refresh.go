@@ -12,8 +12,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// refreshToken is the content of a refresh token. It is encrypted and bound to its application. It has no expiry of its
-// own, because the session is checked on every use.
+// refreshToken is the content of a refresh token. The token is encrypted and bound to the application that received it.
+// It has no expiry of its own, because the session is checked on every use.
 type refreshToken struct {
 	Session  []byte   `json:"s"` // hash of the session cookie
 	Scopes   []string `json:"p"`
@@ -75,7 +75,7 @@ func (s *Service) rotateRefreshToken(
 ) (directory.Time, error) {
 	errRevoked := authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is no longer valid")
 	if _, ok := session.FindRefreshChain(a.ID, t.Chain); !ok {
-		return 0, errRevoked // return early, so that resending the token does not cause a ledger write
+		return 0, errRevoked // return early, so that resending a revoked token does not cause a ledger write
 	}
 	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{
 		Session: session.Hash, Application: a.ID, Chain: t.Chain, TokenIndex: t.Rotation,

@@ -282,7 +282,7 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 	assertOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
-// A refresh token is issued only if the application's settings allow it, and the scopes in the response reflect this. A
+// A refresh token is issued, and the offline_access scope is granted, only if the application's settings allow it. A
 // refresh may request fewer scopes without affecting later refreshes.
 func TestRefresh_honorsSettingsAndScopes(t *testing.T) {
 	h := newHarness(t)
@@ -307,7 +307,8 @@ func TestRefresh_honorsSettingsAndScopes(t *testing.T) {
 	}
 }
 
-// When a session has too many chains of refresh tokens, the least recently used chain is evicted.
+// A chain consists of the refresh tokens derived from one authorization code. When a session has too many chains, the
+// least recently used one is evicted.
 func TestRefresh_evictsLeastRecentlyUsedChain(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())

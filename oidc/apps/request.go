@@ -44,11 +44,12 @@ type request struct {
 	// Subject is the sub claim of the id_token_hint. If it is set, the signed-in user must match it.
 	Subject  directory.ResourceID `json:"sub,omitempty"`
 	Received directory.Time       `json:"iat"` // when the request was first received
-	// the ledger's seq when the request arrived; a session with a higher seq counts as new
+	// Seq is the ledger's sequence number when the request arrived. A session with a higher number was opened after the
+	// request.
 	Seq uint64 `json:"seq"`
 	// Expires is the time after which the application may have discarded the request.
 	Expires directory.Time `json:"exp"`
-	// true if the browser is signed in to the IdP as a user other than the expected one
+	// SwitchUser is true if the browser is signed in to the IdP as the wrong user.
 	SwitchUser bool `json:"switch,omitempty"`
 	resumed    bool // whether the browser has returned from a sign-in or an intermediate page
 	expectedUser
@@ -186,8 +187,8 @@ const clockSkew = directory.Time(60_000_000)
 // isNewSession reports whether session was opened after the request was received.
 func (r *request) isNewSession(session *directory.Session) bool { return session.Seq > r.Seq }
 
-// isSatisfiedBy reports whether the principal's session meets the request's requirements. A user could remove the
-// requirements from the sign-in URL, but the resulting session would fail this check.
+// isSatisfiedBy reports whether the principal's session meets the request's requirements. This check is needed because
+// a user can remove the requirements from the sign-in URL.
 func (r *request) isSatisfiedBy(principal Principal) bool {
 	isNew, slack := r.isNewSession(principal.Session), directory.Time(0)
 	if isNew {

@@ -17,8 +17,8 @@ func (s *Service) UserInfo(ctx context.Context, token string) (claims Claims, er
 	if !ok {
 		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the access token is invalid or has expired")
 	}
-	// The session existed when the token was issued. If it is missing from the local view, this node may just be
-	// lagging.
+	// The session existed when the token was issued, so this node may just be lagging if the session is missing from
+	// the local view. In that case, findMatchingView also checks a confirmed view.
 	var principal Principal
 	var o *state.Organization
 	var application *directory.Application

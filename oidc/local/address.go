@@ -125,8 +125,8 @@ func (s *Service) confirmEmailChange(
 	return EmailChange{Email: c.Email, ClearCookie: s.cookieName(purposeAddress)}, nil
 }
 
-// emailChangeRefusalReason is like reasonForLedgerError, but for a change to the root user's email address. The
-// ledger's state may have changed since the code was requested.
+// emailChangeRefusalReason is like reasonForLedgerError, but for a change to the root user's email address. The ledger
+// may reject the change if its state has changed since the code was requested.
 func emailChangeRefusalReason(err error) Reason {
 	switch directory.KindOf(err) {
 	case directory.KindConflict:
@@ -155,9 +155,9 @@ type undoLink struct {
 	Seq          uint64                   `json:"seq"`
 }
 
-// SendEmailChangeNotice sends a notice to the root user's previous email address, with a link to undo the change that
-// has the given sequence number. Any error is a *directory.Error. It has KindNotFound if the change can no longer be
-// undone, or KindUnavailable after a temporary failure.
+// SendEmailChangeNotice notifies the root user's previous email address of the change with the given sequence number.
+// The notice contains a link to undo the change. Any error is a *directory.Error. It has KindNotFound if the change can
+// no longer be undone, or KindUnavailable after a temporary failure.
 func (s *Service) SendEmailChangeNotice(ctx context.Context, org directory.OrganizationID, seq uint64) error {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

@@ -224,7 +224,7 @@ func TestUndoEmailChange(t *testing.T) {
 		change.Current != sharedAddress {
 		t.Errorf("%+v, %v", change, err)
 	}
-	h.signIn(key) // the preview changed nothing
+	h.signIn(key) // the passkey still works after the preview
 	if _, err := h.UndoEmailChange(t.Context(), second); err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ type challenge struct {
 	ID      string `json:"id"` // shared by all steps of a sign-in; the ledger accepts each ID only once
 	Expires int64  `json:"exp"`
 	// Decoy marks a fake challenge, such as one issued for an unknown email address or after a failed first step. A
-	// decoy looks like a real challenge, but no code is sent and no code is accepted.
+	// decoy looks like a real challenge, but its code is never sent or accepted.
 	Decoy             bool   `json:"void"`
 	WebAuthnChallenge string `json:"signed"` // the value that the authenticator must sign
 	UserHandle        string `json:"handle"` // WebAuthn user handle for a new passkey

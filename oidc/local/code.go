@@ -106,8 +106,8 @@ func (s *Service) requestEmailCode(ctx context.Context, req EmailCodeRequest) (C
 }
 
 // findInvitingOrganization chooses the organization that a user signs in to with an emailed code. Any organization can
-// invite any address, so a new invitation must not divert users from the organization that they already use. If several
-// organizations qualify, the order of preference is:
+// invite any email address, so a new invitation must not divert users from the organization that they already use. If
+// several organizations qualify, the order of preference is:
 //   - the organization that owns the email domain
 //   - one that would allow the sign-in
 //   - one where the user has signed in before
@@ -136,7 +136,8 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 			rank = 4
 		case acct.invitation == nil:
 			// Rank this organization below those where the user has signed in, because the user may have been added
-			// without their consent. That can happen through an import, a user conversion or a change of email address.
+			// without their consent. That can happen if the user was imported, converted to an invited user, or given a
+			// new email address.
 			rank = 3
 		default:
 			rank = 2
@@ -253,8 +254,8 @@ func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser
 	return s.openSessionWithCode(ctx, view, c, browser)
 }
 
-// openSessionWithCode opens the session after the challenge's code has been verified. Which factors are required
-// depends on the kind of account, which may have changed since the challenge was created.
+// openSessionWithCode opens the session after the challenge's code has been verified. The required factors depend on
+// the kind of account, which may have changed since the challenge was created.
 func (s *Service) openSessionWithCode(
 	ctx context.Context, view *state.View, c *challenge, browser *Browser,
 ) (*SignInResult, *Refusal) {

@@ -258,8 +258,8 @@ func TestEmailCode_prefersAcceptedInvitation(t *testing.T) {
 	}
 }
 
-// An organization can create a user with any email address without sending an invitation. The owner of that address
-// must not end up signing in to that organization as a result.
+// An organization can create a user with any email address without sending an invitation. Doing so must not divert that
+// person's sign-ins from the organization that they already use.
 func TestEmailCode_ignoresAccountCreatedWithoutConsent(t *testing.T) {
 	fields := command.UserFields{
 		Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress}, Attributes: "{}",
@@ -302,8 +302,8 @@ func TestEmailCode_isRejectedAfterPromotionToRoot(t *testing.T) {
 	h.assertRefusal(err, ReasonNotAllowed)
 }
 
-// A challenge allows five attempts. The response to a wrong code does not reveal whether the limit was reached, or
-// whether the challenge is a decoy.
+// A challenge allows five attempts. The response to a wrong code reveals neither that the limit was reached nor that
+// the challenge is a decoy.
 func TestEmailCode_limitsAttempts(t *testing.T) {
 	h := newHarness(t)
 	for email, want := range map[string]Reason{staffAddress: ReasonTooManyAttempts, "outsider@acme.example": ReasonCodeWrong} {
@@ -488,7 +488,7 @@ func TestRecoveryCodes(t *testing.T) {
 	}
 }
 
-// FuzzOpenChallenge checks that a challenge cookie is accepted only with the exact value that was sealed for it.
+// FuzzOpenChallenge checks that a challenge cookie is accepted only if its sealed value is unmodified.
 func FuzzOpenChallenge(f *testing.F) {
 	s, err := New(Deps{
 		Keyring: seal.GenerateKeyring(), Identity: testIdentity(), Region: directory.Region{LoginURL: origin + "/login"},

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// maxSignInAge is how recently a user must have signed in to change passkeys and recovery codes.
+// maxSignInAge is how long after signing in a user can change passkeys and recovery codes.
 const maxSignInAge = 15 * time.Minute
 
 // Caller is a signed-in user. The records it points to are shared and must not be modified.

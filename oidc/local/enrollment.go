@@ -37,8 +37,8 @@ type link struct {
 // hash returns the value that the ledger stores for the link.
 func (l *link) hash() directory.Hash { return seal.HashToken("set-up link " + l.ID) }
 
-// OrganizationForToken returns the organization that the token of an enrollment link or undo link belongs to, even if
-// the token has expired. It returns "" if this region did not issue the token.
+// OrganizationForToken returns the organization for an enrollment token or undo token, even if the token has expired.
+// It returns "" if this region did not issue the token.
 func (s *Service) OrganizationForToken(token string) directory.OrganizationID {
 	var l link // also decodes an undoLink, which stores the organization in the same JSON field
 	if s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l) != nil &&
@@ -201,8 +201,8 @@ type EnrollResult struct {
 	ClearCookie string        // name of a cookie to delete
 }
 
-// EnrollPasskey registers a passkey using an enrollment link. If the account supports recovery codes but has none,
-// codes are generated as a backup for the passkey. Any error is a *Refusal.
+// EnrollPasskey uses an enrollment link to register a passkey. If the account supports recovery codes but has none,
+// EnrollPasskey also generates them in case the passkey is lost. Any error is a *Refusal.
 func (s *Service) EnrollPasskey(ctx context.Context, token string, browser Browser, reg Registration) (EnrollResult, error) {
 	result, refusal := s.enrollPasskey(ctx, token, &browser, reg)
 	return result, s.logRefusal(ctx, "set up", refusal)
@@ -238,7 +238,7 @@ func (s *Service) enrollPasskey(
 	return s.addNextLinkToken(e, result)
 }
 
-// EnrollRecoveryCodes replaces an account's recovery codes using an enrollment link. Any error is a *Refusal.
+// EnrollRecoveryCodes uses an enrollment link to replace an account's recovery codes. Any error is a *Refusal.
 func (s *Service) EnrollRecoveryCodes(ctx context.Context, token string) (EnrollResult, error) {
 	result, refusal := s.enrollRecoveryCodes(ctx, token)
 	return result, s.logRefusal(ctx, "set up", refusal)

@@ -277,8 +277,8 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 	h.assertRefusal(err, ReasonNotFresh)
 }
 
-// Users can manage only their own credentials. Access is refused for break-glass sessions, sessions from an identity
-// provider, and sessions opened before the root user's email address changed.
+// Users can manage only their own credentials. The service rejects break-glass sessions, single sign-on sessions, and
+// root sessions that predate a change of the root user's email address.
 func TestCredentials_rejectUnauthorizedCallers(t *testing.T) {
 	h := newHarness(t)
 	breakGlass := newAuthenticator()

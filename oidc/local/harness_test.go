@@ -196,8 +196,8 @@ func (h *harness) createPasskey(key *localtest.Authenticator, prompt PasskeyProm
 	return response
 }
 
-// signChallenge starts a passkey sign-in and signs the challenge. It returns a browser with the challenge cookie, along
-// with the authenticator's assertion.
+// signChallenge starts a passkey sign-in and signs the challenge. It returns a browser that holds the challenge cookie.
+// The second result is the authenticator's assertion.
 func (h *harness) signChallenge(key *localtest.Authenticator) (Browser, []byte) {
 	h.Helper()
 	prompt, err := h.BeginPasskeySignIn(h.Context())

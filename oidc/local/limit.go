@@ -55,13 +55,13 @@ type attemptCounter struct {
 }
 
 // key returns the counter's key in the ledger. NUL is a safe separator because it cannot occur in an ID, a normalized
-// email address or a network.
+// email address or a network address.
 func (c *attemptCounter) key() directory.Hash {
 	return seal.HashToken("local attempts\x00" + strings.Join(c.parts, "\x00"))
 }
 
 // countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. If decoy
-// is true, as it is for an unknown email address, the ledger stores nothing.
+// is true, the ledger stores nothing. Decoys are used for unknown email addresses.
 func (s *Service) countAttempt(ctx context.Context, decoy bool, until time.Time, counters ...attemptCounter) (bool, *Refusal) {
 	cmd := &command.CountAttempt{Expires: directory.Time(until.UnixMicro()), Void: decoy}
 	for _, c := range counters {

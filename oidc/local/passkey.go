@@ -82,8 +82,7 @@ func (s *Service) newPasskeyPrompt(p challengePurpose, c *challenge, request any
 	return PasskeyPrompt{Options: options, Cookie: cookie}, nil
 }
 
-// FirstStepResult is the result of the first step of a sign-in. Either the user is now signed in, or the user must enter an
-// emailed code.
+// FirstStepResult is the outcome of the first sign-in step. The user is either signed in or must enter an emailed code.
 type FirstStepResult struct {
 	SignedIn    *SignInResult // nil if a code is required
 	Code        Cookie        // challenge cookie for SignInWithCode

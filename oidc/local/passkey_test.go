@@ -173,7 +173,8 @@ func TestPasskey_detectsClonedAuthenticator(t *testing.T) {
 	h.assertRefusal(err, ReasonPasskeyCloned)
 }
 
-// The required steps depend on what kind of account it is at sign-in, not when the passkey was registered.
+// The required steps depend on the kind of account at the time of the sign-in, even if the kind has changed since the
+// passkey was registered.
 func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	h := newHarness(t)
 	guest := newAuthenticator()

@@ -21,7 +21,7 @@ const (
 	maxRetryDelay = 30 * time.Second
 )
 
-// drainTimeout is how long a stopping node waits for pending emails.
+// drainTimeout is how long a node waits for pending emails during shutdown.
 const drainTimeout = 10 * time.Second
 
 // emailQueue tracks and limits the emails that are being sent. Deps.Mail determines the order in which they are

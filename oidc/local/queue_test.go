@@ -80,7 +80,7 @@ func TestCodeEmail_retriesTemporaryFailures(t *testing.T) {
 	}
 }
 
-// Delivery is retried until the code expires. A stopping node does not wait for retries.
+// Delivery is retried until the code expires. A node that is shutting down does not wait for retries.
 func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 	for name, tc := range map[string]struct {
 		stop    bool

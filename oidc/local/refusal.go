@@ -29,10 +29,11 @@ const (
 	ReasonSuspended       Reason = "suspended"
 	ReasonLink            Reason = "setup_link" // the enrollment link is expired, used or from another region
 	ReasonNotFresh        Reason = "not_fresh"
-	// a break-glass or single sign-on session, which has no passkeys or recovery codes to manage
+	// ReasonNotLocal means that the caller has a break-glass or single sign-on session, which cannot manage passkeys or
+	// recovery codes.
 	ReasonNotLocal         Reason = "not_local"
 	ReasonTooManyPasskeys  Reason = "full"             // the account has the maximum number of passkeys
-	ReasonEmailUnavailable Reason = "mail_unavailable" // no mail server is configured, or the queue is full
+	ReasonEmailUnavailable Reason = "mail_unavailable" // no mail server is configured, or the email queue is full
 	ReasonAddressTaken     Reason = "address_taken"    // another account in the organization uses the email address
 	ReasonNoCredentials    Reason = "no_credentials"   // the root user would have no credentials to sign in with
 	ReasonTooManyChanges   Reason = "too_many_changes" // the root user's email address was changed too often

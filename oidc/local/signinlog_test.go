@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// captureFailures starts collecting the failed attempts that the service records. The returned function reports the
-// entries added since it was last called.
+// captureFailures starts collecting the failed attempts that the service records. Each call to the returned function
+// yields the entries added since the previous call.
 func (h *harness) captureFailures() func() []string {
 	var rows []string
 	h.deps.Record = func(organization directory.OrganizationID, row directory.SignIn) {

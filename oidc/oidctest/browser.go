@@ -68,12 +68,11 @@ func (b *Browser) SetCookies(u *url.URL, cookies []*http.Cookie) { b.client.Jar.
 // Do sends a single request with the browser's cookies. It does not follow redirects.
 func (b *Browser) Do(req *http.Request) (*http.Response, error) { return bufferBody(b.client.Do(req)) }
 
-// SignIn opens startURL and acts as a user would. It follows redirects, fills in the login form once, and submits
-// form_post responses. If the page at startURL has a form that asks only for an email address, it submits that form
-// too.
+// SignIn opens startURL and signs in like a user. It follows redirects, fills in the login form once, and submits
+// form_post responses. If the first page has a form that asks only for an email address, SignIn submits that form too.
 //
-// It returns the final response, with its body buffered in memory, and the visited URLs in order. If the password is
-// wrong, the final response is the login page.
+// It returns the final response and the visited URLs in order. The response body is buffered in memory. If the password
+// is wrong, the final response is the login page.
 func (b *Browser) SignIn(ctx context.Context, startURL, email, password string) (*http.Response, []string, error) {
 	step, err := newGetRequest(ctx, startURL)
 	if err != nil {

@@ -43,7 +43,7 @@ func TestBrowser(t *testing.T) {
 		wantErr    bool
 	}{
 		{"/ask", "ada@acme.example <t> __Host-tx=1 <nil>", 3, false},
-		{"/later", "<form", 2, false}, // an email form is submitted only on the first page
+		{"/later", "<form", 2, false}, // the browser submits an email form only if it is on the first page
 		{"/plain", "no form", 1, false},
 		{"/circle", "", 30, true},
 	}

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// claim is one name-value pair in a token payload. Payloads are slices rather than maps, because some faults require
-// duplicate names.
+// claim is one name-value pair in a token payload. Payloads are slices rather than maps, so that tests can create
+// tokens with duplicate claim names.
 type claim struct {
 	name  string
 	value any

@@ -52,7 +52,7 @@ const (
 	KidUnknown     Fault = "kid_unknown"
 	KeyUseEnc      Fault = "key_use_enc"
 	KeyRSA1024     Fault = "key_rsa_1024"
-	KeyAlgMismatch Fault = "key_alg_mismatch" // signed as PS256 with a key that is published for RS256
+	KeyAlgMismatch Fault = "key_alg_mismatch" // signed with PS256, although the key is published for RS256
 	TypAccessToken Fault = "typ_at_jwt"
 	CritUnknown    Fault = "crit_unknown"
 	JSONSerialized Fault = "json_serialized"
@@ -67,7 +67,8 @@ const (
 	ResponseStateOther   Fault = "response_state_other"
 	ResponseDuplicate    Fault = "response_duplicate" // code and state each appear twice
 	ResponseError        Fault = "response_error"     // access_denied, with HTML in its description
-	// the iss parameter is neither advertised nor sent; this fault persists even if listed in Faults.Once
+	// IssNotSupported makes the provider neither advertise nor send the iss parameter. This fault stays active even if
+	// it is listed in Faults.Once.
 	IssNotSupported Fault = "iss_not_supported"
 )
 
@@ -132,8 +133,8 @@ const (
 	LogoutWrongTyp   Fault = "logout_wrong_typ"
 )
 
-// Faults is a script of faults to inject. Each fault in the Once list is injected only at the first opportunity. Each
-// fault in the Lasting list is injected every time, until the next call to SetFaults.
+// Faults lists the faults to inject. A fault in the Once field is injected a single time. A fault in the Lasting field
+// is injected every time, until the next call to SetFaults.
 type Faults struct {
 	Once    []Fault
 	Lasting []Fault
@@ -147,8 +148,8 @@ func (p *Provider) SetFaults(f Faults) {
 	p.script = Faults{Once: slices.Clone(f.Once), Lasting: slices.Clone(f.Lasting), Foreign: f.Foreign}
 }
 
-// shouldInject reports whether f should be injected now. If f was scripted to occur once, it is removed from the
-// script.
+// shouldInject reports whether fault f should be injected now. If f is listed in Faults.Once, it is removed from that
+// list.
 func (p *Provider) shouldInject(f Fault) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -163,8 +164,8 @@ func (p *Provider) shouldInject(f Fault) bool {
 	return true
 }
 
-// hasFault reports whether f is in the script. Unlike shouldInject, it never removes f. Use it for faults that affect
-// the whole provider rather than a single response.
+// hasFault reports whether fault f is configured. Unlike shouldInject, it never removes f. Use it for faults that
+// affect the whole provider rather than a single response.
 func (p *Provider) hasFault(f Fault) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -119,8 +119,8 @@ func signatureFaults() []struct {
 	}
 }
 
-// sign signs c and serializes it as a token with the given typ header. It applies any scripted faults in the header,
-// signature and serialization.
+// sign signs c and serializes it as a token with the given typ header. It injects any configured faults into the
+// header, signature and serialization.
 func (p *Provider) sign(typ string, c claims) (string, error) {
 	payload, err := c.MarshalJSON()
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 
 const logoutEvent = "http://schemas.openid.net/event/backchannel-logout"
 
-// Additional faults in logout tokens. ID token payload faults also apply to logout tokens and revocation tokens.
+// Additional faults in logout tokens. The faults for ID token payloads also apply to logout tokens and revocation
+// tokens.
 const (
 	LogoutWrongAlg  Fault = "logout_wrong_alg"  // signed with a published key, but not with the algorithm used for ID tokens
 	LogoutEventText Fault = "logout_event_text" // the event is a string instead of an object
@@ -190,7 +191,7 @@ func (p *Provider) SendBackchannelLogout(ctx context.Context, clientID, sub, sid
 	return nil
 }
 
-// keyWithOtherAlgorithm returns the name of a valid key that uses a different algorithm than the given key.
+// keyWithOtherAlgorithm returns the name of a valid key whose algorithm differs from that of the given key.
 func keyWithOtherAlgorithm(key keyName) keyName {
 	if key == keyName(jose.RS256) {
 		return keyName(jose.ES256)

@@ -55,7 +55,7 @@ type Config struct {
 	Clients    []Client
 	Demo       bool             // show a one-click sign-in button for each user
 	Now        func() time.Time // defaults to time.Now
-	Outbound   *http.Client     // sends requests to relying parties; the default trusts the system roots
+	Outbound   *http.Client     // sends requests to relying parties; the default client trusts the system's root CAs
 }
 
 // Request describes a request that the provider received. It does not include the query.

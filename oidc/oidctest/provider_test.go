@@ -95,8 +95,8 @@ func (rp *relyingParty) handleCallback(w http.ResponseWriter, r *http.Request) {
 	}
 	rp.token = token
 	rp.raw, _ = token.Extra("id_token").(string)
-	// Use a new key set. go-oidc's shared key set might hold stale keys from an earlier fetch, and would then miss a
-	// new key ID.
+	// Use a new key set, because the one that go-oidc shares between verifiers may be stale and lack the token's key
+	// ID.
 	id, err := rp.provider.VerifierContext(r.Context(), &oidc.Config{ClientID: "app"}).Verify(r.Context(), rp.raw)
 	if err != nil {
 		http.Error(w, "verify: "+err.Error(), http.StatusBadGateway)

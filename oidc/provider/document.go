@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	retryInterval = 30 * time.Second // minimum time between attempts after a failed or forced fetch, if a usable copy is cached
+	retryInterval = 30 * time.Second // minimum delay after a failed or forced fetch; applies only if a usable copy is cached
 	failureTTL    = 5 * time.Second  // how long a failure is cached if there is no usable copy
-	renewTimeout  = 3 * time.Second  // fetch timeout when a cached copy is available; long enough for one packet retransmission
+	renewTimeout  = 3 * time.Second  // fetch timeout when a cached copy is available; long enough to resend one lost packet
 )
 
 // source holds the functions that fetch and parse a document, and the functions that share it with other nodes through
@@ -31,10 +31,10 @@ type rawDocument struct {
 	ttl     time.Duration // cache lifetime set by the identity provider; 0 if unspecified
 }
 
-// document caches a discovery document or key set. If the ledger has a newer copy, that copy is used. Otherwise the
-// document is fetched on demand, by one caller at a time. While the identity provider is down, a stale copy is served
-// from this node or from the ledger. A failure is cached briefly, so that all callers waiting for the same fetch get
-// the same error.
+// document caches a discovery document or key set. If the ledger has a newer copy than this node, the ledger's copy is
+// used. Otherwise the document is fetched on demand, by one caller at a time. While the identity provider is down, a
+// stale copy is served from this node or from the ledger. A failure is cached briefly, so that all callers waiting for
+// the same fetch get the same error.
 type document[T any] struct {
 	source[T]
 	now        func() time.Time
@@ -71,9 +71,9 @@ func (d *document[T]) get(ctx context.Context) (T, error) {
 	return d.renew(ctx, cached.fetched, d.isFresh)
 }
 
-// tryFetchNewerCopy tries to fetch a newer copy of the document. Callers use it when the cached copy lacks something they need.
-// It contacts the identity provider at most once every 30 seconds, regardless of the number of callers. Otherwise it
-// returns the cached copy.
+// tryFetchNewerCopy tries to fetch a newer copy of the document. Use it when the cached copy appears to be out of date.
+// It contacts the identity provider at most once every 30 seconds, regardless of the number of callers. Between
+// fetches, it returns the cached copy.
 func (d *document[T]) tryFetchNewerCopy(ctx context.Context) (T, error) {
 	cached, _ := d.peek()
 	return d.renew(ctx, cached.fetched, nil)
@@ -96,8 +96,8 @@ func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	return stored.value, true
 }
 
-// refresh fetches the document unless this node or the ledger has a recent copy. A copy is recent if it will not expire
-// within the given interval. A copy without a cache lifetime is recent if it is younger than the given age.
+// refresh fetches the document unless this node or the ledger has a recent copy. A copy with a cache lifetime is recent
+// if it will not expire within the given interval. Any other copy is recent if it is younger than the given age.
 //
 // Unlike the other methods, refresh returns an error whenever the fetch fails, even if an older copy is usable.
 func (d *document[T]) refresh(ctx context.Context, age, interval time.Duration) error {

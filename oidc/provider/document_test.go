@@ -40,7 +40,8 @@ func (s *fakeSource) newCache() *document[int] {
 	})
 }
 
-// assertGetResult calls the given function and checks its result and the number of fetches. If want is 0, it expects an error.
+// assertGetResult calls the given function, and checks the result and the number of fetches. A want value of 0 means that an
+// error is expected.
 func (s *fakeSource) assertGetResult(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
 	t.Helper()
 	before := s.fetches.Load()

@@ -77,9 +77,9 @@ func parseTokenResponse(resp *response) (Tokens, error) {
 	return tokens, nil
 }
 
-// parseResponseFields parses the body as a JSON object, or as a form that contains a token. It reports whether parsing
-// succeeded. The returned function looks up string values by name. Values of other types are ignored. In particular,
-// expires_in is not needed, and some identity providers encode it incorrectly.
+// parseResponseFields parses the body as a JSON object, or as a form that contains a token. It returns a function that
+// looks up string fields by name, and reports whether parsing succeeded. Fields of other types are ignored. This
+// includes expires_in, which is not needed and which some identity providers encode incorrectly.
 func parseResponseFields(body []byte) (lookup func(name string) string, ok bool) {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(body, &members) == nil && members != nil {

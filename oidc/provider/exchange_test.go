@@ -134,8 +134,8 @@ func FuzzParseTokenResponse(f *testing.F) {
 	})
 }
 
-// The refresh timeout must be long enough for a lost packet to be resent, which takes one second while connecting. The
-// ledger write timeout must be long enough for a leader election.
+// renewTimeout must be long enough to resend a lost packet, which takes one second during connection setup.
+// storeTimeout must be long enough for a leader election.
 func TestTimeouts_allowForPacketLoss(t *testing.T) {
 	if renewTimeout < 3*time.Second || storeTimeout < 10*time.Second {
 		t.Error("a timeout expires before the first retry of its operation")

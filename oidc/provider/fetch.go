@@ -120,7 +120,8 @@ func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*response, e
 	return readResponse(resp)
 }
 
-// limitedBody is a response body that returns an error when it exceeds its limit, instead of being silently truncated.
+// limitedBody is a response body that returns an error if the size limit is exceeded, instead of silently truncating
+// the data.
 type limitedBody struct {
 	io.ReadCloser
 	remaining int64

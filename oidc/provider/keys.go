@@ -113,9 +113,9 @@ func parseKey(raw json.RawMessage) (verificationKey, bool) {
 	return verificationKey{id: jwk.KeyID, alg: jwk.Algorithm, key: jwk.Key}, true
 }
 
-// stripCertificate removes the certificate fields from a JWK (RFC 7517 §4.6 to 4.9). They are not needed here, and some
-// identity providers send certificates that cannot be parsed, such as those with a negative serial number or the wrong
-// base64 alphabet.
+// stripCertificate removes the certificate fields from a JWK (RFC 7517 §4.6 to 4.9). The fields are not needed here,
+// and some identity providers send certificates that cannot be parsed. For example, a certificate may have a negative
+// serial number or use the wrong base64 alphabet.
 func stripCertificate(raw json.RawMessage) json.RawMessage {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(raw, &members) != nil {

@@ -18,8 +18,8 @@ import (
 const (
 	metadataTTL    = 24 * time.Hour // default cache lifetime of a discovery document, if the identity provider specifies none
 	metadataMaxAge = 7 * 24 * time.Hour
-	// keysTTL is the default cache lifetime of a key set. It exceeds the interval of the leader's refresh job, so other
-	// nodes do not need to fetch keys.
+	// keysTTL is the default cache lifetime of a key set. The leader refreshes key sets before this lifetime ends, so
+	// other nodes do not need to fetch them.
 	keysTTL    = 20 * time.Minute
 	keysMaxAge = 72 * time.Hour
 
@@ -96,8 +96,8 @@ func (p *Provider) EstimatedTime(now time.Time) time.Time {
 	return now.Add(time.Duration(p.skew.Load()) * time.Second)
 }
 
-// FetchNewerMetadata tries to fetch a newer discovery document. Callers use it when the cached document lacks something
-// they need. It contacts the identity provider at most once every 30 seconds, and otherwise returns the cached
+// FetchNewerMetadata tries to fetch a newer discovery document. Use it when the cached document appears to be out of
+// date. It contacts the identity provider at most once every 30 seconds. Between fetches, it returns the cached
 // document.
 func (p *Provider) FetchNewerMetadata(ctx context.Context) (*Metadata, error) {
 	return p.meta.tryFetchNewerCopy(ctx)

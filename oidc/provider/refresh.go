@@ -18,12 +18,12 @@ const (
 )
 
 // Refresh fetches the discovery document and key set of every identity provider that has an enabled connection, a few
-// providers at a time. This keeps the ledger's copies current in case of an outage, and saves other nodes from fetching
-// them. One node in the region calls Refresh every 15 minutes.
+// providers at a time. This keeps the ledger's copies current in case of an outage, and other nodes do not need to
+// fetch the documents themselves. One node in the region calls Refresh every 15 minutes.
 //
-// Refresh skips documents that will still be fresh at the next call. It queues the fetched documents for Run to write
-// to the ledger. It returns an error if ctx is done or if any identity provider fails. The error reports how many
-// failed.
+// Refresh skips documents that will still be fresh at the next call. It queues the fetched documents, and Run writes
+// them to the ledger. If ctx is done or a fetch fails, Refresh returns an error. After failed fetches, the error
+// includes the number of affected identity providers.
 func (c *Client) Refresh(ctx context.Context) error {
 	view, err := c.viewer.View(ctx, state.Local())
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	storeQueueSize       = 64               // if the queue is full, a document is dropped until its next fetch
+	storeQueueSize       = 64               // if the queue is full, a document is not stored until it is fetched again
 	storeTimeout         = 10 * time.Second // timeout for storing one document; long enough to wait for a leader election
-	storeAttempts        = 3                // maximum number of attempts when a write conflicts with another node's
+	storeAttempts        = 3                // maximum number of write attempts if other nodes write concurrently
 	maxLoggedConnections = 10               // maximum number of connection IDs in one log line
 
 	actor = "oidc" // recorded as the actor in this package's ledger commands

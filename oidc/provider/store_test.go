@@ -65,8 +65,8 @@ func TestLedgerStore_limitsQueueSize(t *testing.T) {
 	}
 }
 
-// If two nodes write a document concurrently, the newer version is stored. Any endpoints that differ in host between
-// the two versions are recorded as moved.
+// If two nodes write a document concurrently, the newer version is stored. If an endpoint's host differs between the
+// two versions, the ledger records the change.
 func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 	ledger := newLedger(t)
 	one, two := newClient(ledger).store, newClient(ledger).store

@@ -2,6 +2,6 @@
 // resource type, and matches resources against filters. A filter that cannot be evaluated exactly causes an error,
 // instead of silently matching everything or nothing.
 //
-// The package settles two points that the RFC leaves open. First, "ne" is the negation of "eq", so it matches resources
-// that lack the attribute. Second, a multi-valued attribute satisfies an operator if any of its values does.
+// The RFC is ambiguous on two points, which this package interprets as follows. First, "ne" is the negation of "eq", so
+// it matches resources that lack the attribute. Second, a multi-valued attribute matches if any of its values matches.
 package filter

@@ -67,9 +67,9 @@ func (c Compare) match(o schema.Object) bool {
 	return anyValueMatches(c.Ref, o, func(v any) bool { return c.matchValue(c.Op, v) })
 }
 
-// StringAttribute returns the attribute's name if the comparison depends only on one stored, single-valued string
-// attribute. Otherwise it returns false. The caller can evaluate such a comparison with MatchString. A resource that
-// lacks the attribute does not match.
+// StringAttribute reports whether the comparison depends only on one stored, single-valued string attribute, and
+// returns that attribute's name. The caller can evaluate such a comparison with MatchString. A resource that lacks the
+// attribute does not match.
 func (c Compare) StringAttribute() (attribute string, ok bool) {
 	a := c.Ref.Attr
 	_, isText := c.Value.(string)

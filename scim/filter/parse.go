@@ -18,7 +18,7 @@ func Parse(rt *schema.ResourceType, text string, d schema.Dialect) (Node, []sche
 }
 
 // ParseRoot parses a filter for a query across resource types (RFC 7644 §3.4.2.1), and returns one Node for each type.
-// If a type lacks an attribute that another type has, the attribute is treated as having no value.
+// An attribute that exists in only some of the types is treated as having no value in the others.
 func ParseRoot(types []*schema.ResourceType, text string, d schema.Dialect) ([]Node, []schema.QuirkUse, error) {
 	nodes := make([]Node, len(types))
 	var quirks schema.Quirks
@@ -338,9 +338,9 @@ func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	return text, text, nil
 }
 
-// invalidUnquotedChars lists the characters that are not allowed in an unquoted value. They suggest that the client
-// used the wrong quoting syntax or sent an unexpanded placeholder. Such a filter is rejected, because an empty result
-// would be misleading.
+// invalidUnquotedChars lists the characters that are not allowed in an unquoted value. These characters usually mean
+// that the client used the wrong quoting syntax or sent an unexpanded placeholder. Such a filter is rejected, because
+// an empty result would be misleading.
 const invalidUnquotedChars = "%&;{}<>`´" + doubleQuotes + singleQuotes
 
 // newComparison checks that the operator and operand are valid for the attribute's type, and returns the comparison.

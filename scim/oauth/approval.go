@@ -11,7 +11,7 @@ import (
 )
 
 // approval is a single-use authorization for one client, issued by an owner or the operator. It does not contain the
-// client ID. Instead, sealing binds it to the client.
+// client ID, but is sealed so that it can be decrypted only for that client.
 type approval struct {
 	ID      string         `json:"id"` // reused as the ID of the resulting refresh token, to link the token to this approval
 	Expires directory.Time `json:"exp"`
@@ -34,7 +34,7 @@ func (s *Service) Operations() []api.Handler {
 }
 
 // IssueApprovalCode issues an approval code for one of the organization's clients. The code must be entered on the
-// authorization page within ApprovalTTL, and can be used only once to obtain tokens. The error has one of these kinds:
+// authorization page within ApprovalTTL, and can be exchanged for tokens only once. Any error has one of these kinds:
 //   - KindNotFound if the client does not exist
 //   - KindConflict if the client has no redirect URI or the organization cannot use SCIM
 //   - KindUnavailable if this node cannot serve requests

@@ -89,7 +89,7 @@ func (s *Service) CompleteAuthorization(ctx context.Context, values url.Values) 
 }
 
 // validateAuthorization validates an authorization request. Errors that occur before the redirect URI has been verified
-// are shown to the user. Later errors are redirected to the client.
+// are shown to the user. Later errors are sent to the client in a redirect.
 func (s *Service) validateAuthorization(view *state.View, values url.Values) (*ConsentRequest, error) {
 	if err := authserver.RejectDuplicateParams(values); err != nil {
 		return nil, err

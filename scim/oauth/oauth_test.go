@@ -37,7 +37,7 @@ func authorizeParams(pairs ...string) url.Values {
 	return values
 }
 
-// newClientCall returns an api.Call for one of an organization's OAuth clients.
+// newClientCall returns an api.Call that identifies an organization's OAuth client.
 func newClientCall(org directory.OrganizationID, id directory.SCIMClientID) api.Call {
 	return api.Call{Organization: string(org), ID: string(id)}
 }

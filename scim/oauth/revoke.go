@@ -13,7 +13,7 @@ import (
 // Revoke revokes one of the calling client's tokens (RFC 7009 §2). Revoking an unknown token succeeds.
 //
 // Revoking a refresh token also revokes all of the client's access tokens, because the ledger does not record which
-// refresh token produced each of them. The client can request new access tokens.
+// refresh token an access token was issued from. The client can request new access tokens.
 //
 // Revoke fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is empty.
 func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) {
@@ -53,7 +53,8 @@ func (s *Service) revokeGrant(ctx context.Context, client *directory.SCIMClient,
 	if err := s.revokeToken(ctx, client, refresh); err != nil {
 		return err
 	}
-	// Read the view only after revoking the refresh token, so that no access token issued from it is missed.
+	// Load the view after revoking the refresh token, so that the view includes every access token issued from that
+	// token.
 	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return err

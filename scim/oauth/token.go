@@ -165,8 +165,8 @@ func (r tokenRequest) verifyCodeBinding(c *authorizationCode) *authserver.Error 
 	return nil
 }
 
-// rejectReplay revokes the tokens that were issued for an approval and returns an error. A code that is used twice may
-// have been stolen (RFC 6749 §4.1.2).
+// rejectReplay handles a code that is used twice, and so may have been stolen (RFC 6749 §4.1.2). It revokes the tokens
+// that were issued for the approval and returns an error.
 func (r tokenRequest) rejectReplay(ctx context.Context, a approval) error {
 	if err := r.revokeGrant(ctx, r.client, directory.TokenID(a.ID)); err != nil {
 		return err

@@ -183,8 +183,8 @@ func (s *step) applyToComplexValue(old schema.Object) schema.Object {
 	return mergeComplexValue(old, schema.Object{name: value})
 }
 
-// applyToList adds the step's values to a multi-valued sub-attribute, or removes them from it. It returns the new list,
-// or nil if the list is empty.
+// applyToList adds or removes the step's values in a multi-valued sub-attribute. It returns the new list, or nil if the
+// list is empty.
 func (s *step) applyToList(list []any) any {
 	a := s.path.Sub
 	if list = slices.Clone(list); s.verb == add {

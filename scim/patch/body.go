@@ -8,7 +8,7 @@ import (
 )
 
 // ReadResource parses a POST or PUT body that was decoded by schema.DecodeJSON. It first passes the plain attributes to
-// schema.Read. It then applies keys that are paths, such as name.givenName, in the same way as a PATCH "add" operation.
+// schema.Read. Entries whose keys are paths, such as name.givenName, are then applied like a PATCH "add" operation.
 func ReadResource(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	paths := schema.Object{}
 	if body, ok := v.(schema.Object); ok {
@@ -37,9 +37,9 @@ func ReadResource(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Obje
 	return change.Attributes, change.Quirks, nil
 }
 
-// extractPathEntries copies the entries whose keys are attribute paths, such as name.givenName, from the body to the paths
-// object. It returns an object with the remaining entries. The body is not modified, because it may be read again. If
-// the body is nested under a schema URN, the caller must pass that schema.
+// extractPathEntries finds the body's entries whose keys are attribute paths, such as name.givenName. It copies them to
+// the paths object and returns an object with the remaining entries. The body is not modified, because it may be read
+// again. If the body is nested under a schema URN, the caller must pass that schema.
 func extractPathEntries(rt *schema.ResourceType, within *schema.Schema, body, paths schema.Object) schema.Object {
 	rest, cloned := body, false
 	cloneOnce := func() {

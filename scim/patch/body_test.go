@@ -7,7 +7,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// A POST or PUT body may use a sub-attribute path in place of any attribute name.
+// The keys of a POST or PUT body may be attribute paths, such as name.givenName.
 func TestReadResource(t *testing.T) {
 	for name, c := range map[string]struct {
 		rt         *schema.ResourceType

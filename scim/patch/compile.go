@@ -107,7 +107,7 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	return nil
 }
 
-// unassignErrorTypes holds the scimType to return, for each verb, when an operation would clear an attribute that must
+// unassignErrorTypes maps each verb to the scimType that is returned if an operation would clear an attribute that must
 // have a value.
 var unassignErrorTypes = [...]string{add: schema.InvalidValue, replace: schema.InvalidValue, remove: schema.Mutability}
 
@@ -155,8 +155,8 @@ func targetsEntireList(path filter.Path) bool {
 	return path.Target().MultiValued && (path.Sub != nil || path.Filter == nil)
 }
 
-// hasOperationValue reports whether the operation has a value. Null and "" do not count as values. When elements are removed
-// from a list, an empty list counts as a value that matches no elements.
+// hasOperationValue reports whether the operation has a value. Null and "" do not count as values. In a remove
+// operation on a list, an empty list counts as a value, so that the operation removes nothing.
 func hasOperationValue(v verb, path filter.Path, value any) bool {
 	return !schema.IsUnassigned(value) || v == remove && targetsEntireList(path) && value != nil && value != ""
 }

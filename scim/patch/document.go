@@ -55,15 +55,14 @@ type step struct {
 	path filter.Path
 	// hasValue is true if the operation specifies a value to add, set or remove.
 	hasValue bool
-	// bare is true if the client sent a single string or number instead of a list of objects with sub-attributes such
-	// as "type".
+	// The bare field is true if the client sent a single string or number where a list of objects was expected.
 	bare bool
 	// value is in canonical form, or nil if there is no value. In a complex value, a nil entry clears that
 	// sub-attribute.
 	value any
 	// members lists the group members that the step adds or removes.
 	members []schema.Member
-	// urns lists the extension URNs if the step targets the "schemas" attribute.
+	// urns holds the extension URNs of a step that targets the "schemas" attribute.
 	urns []string
 }
 

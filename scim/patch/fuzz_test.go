@@ -12,7 +12,7 @@ import (
 )
 
 // FuzzDocument checks that every PATCH document has one of two outcomes. Either it is rejected with a SCIM error and
-// changes nothing, or it produces a valid resource whose stored form is stable.
+// changes nothing, or it produces a valid resource that survives an encoding round trip.
 func FuzzDocument(f *testing.F) {
 	for _, body := range append(scimtest.EmbeddedSeeds(f).Patches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))

@@ -164,9 +164,9 @@ func (c *membersChangeBuilder) setMembership(m schema.Member, present bool) {
 	c.order = append(c.order, m.ID)
 }
 
-// removeMatching removes any members that earlier steps added if they match the filter. Only the sub-attributes given
-// in the PATCH document are compared. The filter is also recorded, so that the caller can apply it to the group's
-// existing members.
+// removeMatching applies the filter to the members that earlier steps added, and removes those that match. Only the
+// sub-attributes given in the PATCH document are compared. The filter is also recorded, so that the caller can apply it
+// to the group's existing members.
 func (c *membersChangeBuilder) removeMatching(n filter.Node) {
 	for _, p := range c.state {
 		if p.object == nil {

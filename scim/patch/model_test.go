@@ -21,8 +21,8 @@ type email struct {
 	primary      string // "", "true" or "false"
 }
 
-// normalize removes duplicates and leaves only one primary email, as the RFCs require after every operation. The email
-// at the given index stays primary. If the index is negative, the primary flags are left unchanged.
+// normalize removes duplicate emails and ensures that only one is primary, as the RFCs require after every operation.
+// The email at the given index stays primary. If the index is negative, the primary flags are left unchanged.
 func (m *model) normalize(winner int) {
 	for i := range m.emails {
 		if winner >= 0 && i != winner && m.emails[i].primary == "true" {

@@ -169,7 +169,7 @@ func replaceElement(v *valueList, i int, s step) {
 	v.set(i, mergeComplexValue(base, o))
 }
 
-// upsertQuirks holds, for each verb, the quirk that allows creating an element if the filter matches none.
+// upsertQuirks maps each verb to the quirk that lets it create an element when the filter matches nothing.
 var upsertQuirks = [...]schema.Quirk{add: schema.UpsertOnAdd, replace: schema.UpsertOnReplace}
 
 // upsert creates an element that matches the step's filter. If that is not possible or not allowed, it returns a

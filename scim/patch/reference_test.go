@@ -197,8 +197,9 @@ func applyToMultiValuedAttribute(parent map[string]any, verb string, t target, v
 	return storeList(parent, t.attr, list, touched)
 }
 
-// matchesIdentifyingFields reports whether an element matches all identifying sub-attributes of the given description. The
-// "primary" and "display" sub-attributes are compared only if the description has no others.
+// matchesIdentifyingFields reports whether an element matches all identifying sub-attributes of the given partial
+// element. The "primary" and "display" sub-attributes are compared only if the partial element has no other
+// sub-attributes.
 func matchesIdentifyingFields(description, element map[string]any) bool {
 	criteria := mergeFields(nil, description)
 	identifying := maps.Clone(criteria)

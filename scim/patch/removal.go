@@ -6,8 +6,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// newElementMatcher returns a function that reports whether an element matches one of the elements in a step's value.
-// Only identifying sub-attributes are compared. The matcher uses a map, so matching two long lists takes linear time.
+// newElementMatcher returns a function that reports whether a list element appears in a step's value. Only the
+// sub-attributes that identify an element are compared. The matcher uses a map, so matching two long lists takes linear
+// time.
 func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	given, _ := value.([]any)
 	nameSets := map[string][]string{} // distinct sets of identifying sub-attribute names, keyed by the joined names

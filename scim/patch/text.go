@@ -17,8 +17,8 @@ const (
 )
 
 // Text returns the operations in canonical form, as a JSON list that is equivalent to what the client sent. If the list
-// would exceed MaxText, long values are truncated and trailing operations are omitted. Each cut is marked with "…", and
-// the result is then no longer valid JSON. The result never contains secrets.
+// would exceed MaxText, long values are truncated and trailing operations are omitted. Omitted text is replaced with
+// "…", and the result is then no longer valid JSON. The result never contains secrets.
 func (doc *Document) Text() string {
 	out := doc.format(MaxText)
 	if len(out) > MaxText {

@@ -10,8 +10,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// Text returns the operations in canonical form. Applying that text has the same effect as applying the original
-// document.
+// Text returns the operations in canonical form. Applying them has the same effect as applying the original document.
 func TestDocument_Text(t *testing.T) {
 	enterprise := "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 	for _, c := range []struct {

@@ -125,8 +125,8 @@ func (a *Attribute) IsStored() bool {
 	return !a.Linked && a.Mutability != ReadOnly && a.Mutability != WriteOnly
 }
 
-// findByExactName returns the attribute with exactly the given name, or nil. It is a fast path, since nearly all clients
-// spell names as the schema does.
+// findByExactName returns the attribute with exactly the given name, or nil. It serves as a fast path, because nearly
+// all clients spell names exactly as in the schema.
 func findByExactName(list []Attribute, name string) *Attribute {
 	for i := range list {
 		if list[i].Name == name {

@@ -2,8 +2,8 @@ package schema
 
 import "cmp"
 
-// This file implements a fast path. Most values that clients send are already in canonical form. A Reader can use such
-// values without copying them, and without building the attribute paths for error messages.
+// This file implements a fast path for values that are already in canonical form, as most are. A Reader can use such
+// values without copying them or building attribute paths for error messages.
 
 // canUseAsIs reports whether v can be used without conversion. PATCH values are always copied, because they are
 // modified later.
@@ -24,7 +24,7 @@ func (a *Attribute) isCanonical(v any) bool {
 				return false
 			}
 			if text, _ := inner.(string); text != "" && text[0] == '{' {
-				// the string may contain embedded JSON (see unwrapEmbeddedObject)
+				// Use the slow path, because the string may contain embedded JSON (see unwrapEmbeddedObject).
 				return false
 			}
 		}

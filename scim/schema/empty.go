@@ -21,9 +21,9 @@ func IsUnassigned(v any) bool {
 // (RFC 7643 §2.4).
 var labels = []string{"type", "primary", "display"}
 
-// IsEmpty reports whether a value or list element of the attribute is empty. A value is empty if it is unassigned, or
+// IsEmpty reports whether the given attribute value or list element is empty. A value is empty if it is unassigned, or
 // if it is an object whose sub-attributes are all unassigned. An element that has only labels ("type", "primary" or
-// "display") is also empty, because it has no value for them to describe.
+// "display") is also empty.
 func (a *Attribute) IsEmpty(v any) bool {
 	o, isObject := v.(Object)
 	if !isObject {

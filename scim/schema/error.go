@@ -28,8 +28,8 @@ const (
 type Error struct {
 	// ScimType is one of the constants above.
 	ScimType string
-	// Detail names the attribute, the value (unless it is a secret) and the rule that was violated. It must make sense
-	// on its own, because the identity provider's administrator sees nothing else.
+	// Detail names the attribute, the value (unless it is a secret) and the rule that was violated. It must be
+	// self-explanatory, because it is all that the identity provider's administrator sees.
 	Detail string
 	// Path is the affected attribute in the notation of RFC 7644 §3.10. It may be empty.
 	Path string

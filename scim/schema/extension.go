@@ -20,12 +20,12 @@ const (
 // ParseExtension parses an organization's custom schema in the format of RFC 7643 §7. The caller must limit the size of
 // the document. Errors are of type *Error, and their Path is the location in the document, such as attributes[2].type.
 //
-// Unknown fields are rejected, because a typo could otherwise silently change the meaning of the schema. The fields
-// "schemas" and "meta" are ignored. So is the field "resource", which the administration API adds.
+// Unknown fields are rejected, so that a typo cannot silently change the meaning of the schema. The fields "schemas"
+// and "meta" are ignored, as is the "resource" field that the administration API adds.
 //
-// Attributes cannot be required or unique, because an IdP that does not know the schema must keep working. An attribute
-// has returned=never if and only if it is writeOnly. Values of writeOnly attributes are accepted and discarded. Binary
-// values and references are always case-sensitive (RFC 7643 §2.3.6, §2.3.7).
+// Attributes cannot be required or unique, because provisioning must still work for an IdP that does not know the
+// schema. An attribute has returned=never if and only if it is writeOnly. Values of writeOnly attributes are accepted
+// and discarded. Binary values and references are always case-sensitive (RFC 7643 §2.3.6, §2.3.7).
 func ParseExtension(document []byte) (*Schema, error) {
 	v, err := DecodeJSON(document)
 	if err != nil {
@@ -167,8 +167,8 @@ func isDefaultSubAttribute(name string) bool {
 // requires referenceTypes, and clients use the field to generate code.
 var defaultReferenceTypes = []string{"external"}
 
-// checkExtensionAttribute validates an attribute of a custom schema, given its number of sub-attributes and whether it
-// is itself a sub-attribute.
+// checkExtensionAttribute validates an attribute or sub-attribute of a custom schema. The subs argument is the number
+// of sub-attributes that it has.
 func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) error {
 	isComplex := a.Type == TypeComplex
 	rules := []struct {

@@ -38,8 +38,8 @@ func FuzzDecodeJSON(f *testing.F) {
 	})
 }
 
-// FuzzUser and FuzzGroup check that a body is either rejected with a SCIM error or produces a valid resource. The
-// resource's stored form must be stable, and the strict dialect must accept it.
+// FuzzUser and FuzzGroup check that a body either causes a SCIM error or produces a valid resource. The resource's
+// stored form must be stable, and must be accepted by the strict dialect.
 func FuzzUser(f *testing.F) {
 	for _, body := range scimtest.EmbeddedSeeds(f).Users {
 		f.Add([]byte(body))

@@ -12,8 +12,8 @@ func Group() *ResourceType {
 }
 
 // groupSchema returns the core Group schema. It differs from the listing in RFC 7643 §8.7.1 in two ways. It marks
-// displayName as required, as the text of §4.2 does. It also includes members.display, because every client sends and
-// reads it.
+// displayName as required, in line with §4.2. It also includes members.display, because every client sends and reads
+// that sub-attribute.
 func groupSchema() *Schema {
 	return &Schema{ID: GroupURN, Name: "Group", Description: "Group", Attributes: []Attribute{
 		{Name: "displayName", Required: true, Uniqueness: UniqueServer,

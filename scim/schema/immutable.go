@@ -33,8 +33,8 @@ func CheckImmutable(rt *ResourceType, before, after Object) error {
 	return nil
 }
 
-// PreserveImmutable copies immutable values from the old resource to the new one if they are missing there. As a
-// result, a PUT from a client that does not know these attributes leaves them unchanged (RFC 7644 §3.5.1). The new
+// PreserveImmutable fills in the immutable values that the new resource omits, using the values from the old resource.
+// As a result, a PUT from a client that does not know these attributes leaves them unchanged (RFC 7644 §3.5.1). The new
 // resource is modified in place, including its "schemas" attribute.
 func PreserveImmutable(rt *ResourceType, before, after Object) {
 	for _, ref := range rt.immutable {

@@ -19,8 +19,8 @@ func (u QuirkUse) IgnoresInput() bool {
 // explain the request, not a complete log.
 const maxQuirkUses = 32
 
-// pathLimit is the maximum length of a recorded path. It fits the fully qualified name of any attribute, because
-// truncating a name would hide which attribute was ignored.
+// pathLimit is the maximum length of a recorded path. It is large enough for any fully qualified attribute name, so
+// that administrators can always tell which attribute was ignored.
 const pathLimit = maxURN + 2*maxName + len(":.")
 
 // Quirks collects the quirks that one request used. The zero value is ready to use.
@@ -92,7 +92,8 @@ func (l *Lenience) ResolveKey(rt *ResourceType, within *Schema, key string) (pat
 }
 
 // IgnoreUnknown handles a key that ResolveKey could not resolve. If no schema defines the name and the dialect allows
-// unknown attributes, IgnoreUnknown records the quirk and returns nil. An ambiguous name is always an error.
+// unknown attributes, IgnoreUnknown records the quirk and returns nil. Otherwise it returns an error. An ambiguous name
+// is always an error.
 func (l *Lenience) IgnoreUnknown(rt *ResourceType, path string) error {
 	if _, _, ambiguous := rt.findAmbiguity(path); !ambiguous && l.Tolerate(UnknownAttribute, path) {
 		return nil
@@ -100,7 +101,7 @@ func (l *Lenience) IgnoreUnknown(rt *ResourceType, path string) error {
 	return NewError(InvalidValue, path, "%s", rt.ExplainUnresolved(path))
 }
 
-// CheckMessageSchemas checks that v, the "schemas" attribute of a protocol message such as a PATCH request, lists the
+// CheckMessageSchemas checks that the "schemas" attribute of a protocol message, such as a PATCH request, lists the
 // given URN (RFC 7644 §3.1).
 func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 	list, ok := v.([]any)

@@ -153,8 +153,8 @@ func KeepLabels(a *Attribute, old, bare []any) []any {
 	return []any{after}
 }
 
-// KeepLabels calls the function of the same name for the attribute that r refers to. It copies labels from the old
-// version of a resource into the updated version, which it modifies in place.
+// KeepLabels applies the package-level KeepLabels function to the referenced attribute. It copies labels from the old
+// version of a resource into the updated version, which is modified in place.
 func (r Ref) KeepLabels(before, after Object) {
 	if r.Attr == nil || r.Sub != nil {
 		return

@@ -89,11 +89,12 @@ func splitSubAttribute(name string) (attr, sub string) {
 	return name, ""
 }
 
-// resolveName looks up an attribute name in the schema s. If s is the core schema, or is nil because the name had no
-// URN, the extensions are searched too. If the name is ambiguous, the second result is another matching attribute.
+// resolveName looks up an attribute name in the given schema. It also searches the extensions if that schema is the
+// core schema, or is nil because the name had no URN. If the name is ambiguous, the second result is another matching
+// attribute.
 //
-// The enterprise extension takes precedence over custom schemas, so that adding a custom schema does not break existing
-// names.
+// The enterprise extension takes precedence over custom schemas, so that adding a custom schema does not change what
+// existing names refer to.
 func (rt *ResourceType) resolveName(s *Schema, name string) (ref, other Ref) {
 	if s != nil && s != rt.Core {
 		return Ref{URN: s.ID, Attr: s.Attribute(name)}, Ref{}
@@ -126,8 +127,8 @@ func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 	return ref, other, other.Attr != nil
 }
 
-// ExplainUnresolved returns a message that explains why Find cannot resolve a name. Either no schema defines the name,
-// or several extensions do.
+// ExplainUnresolved returns a message that explains why Find cannot resolve a name: the name is either unknown or
+// ambiguous.
 func (rt *ResourceType) ExplainUnresolved(name string) string {
 	if ref, other, ok := rt.findAmbiguity(name); ok {
 		return Quote(name) + " could refer to " + ref.String() + " or " + other.String() +
@@ -144,10 +145,10 @@ func (rt *ResourceType) SplitURN(name string) (s *Schema, rest string) {
 	return s, rest
 }
 
-// splitURN implements SplitURN. The end of a URN is hard to find: URNs contain dots and colons, may be prefixes of one
-// another, and may be sent without the colon that follows them. A schema therefore matches only if it defines the
-// attribute that follows its URN. An exactly spelled URN takes precedence over a misspelled one, and a longer URN over
-// a shorter one.
+// splitURN implements SplitURN. It is hard to tell where a URN ends, because URNs contain dots and colons, may be
+// prefixes of one another, and may be sent without the trailing colon. A schema therefore matches only if it defines
+// the attribute that follows its URN. A correctly spelled URN takes precedence over a misspelled one, and a longer URN
+// over a shorter one.
 func (rt *ResourceType) splitURN(name string) (s *Schema, rest string, exact bool) {
 	rest = name
 	if !strings.Contains(name, ":") && !isURN(name) {
@@ -169,7 +170,7 @@ func (rt *ResourceType) splitURN(name string) (s *Schema, rest string, exact boo
 	return s, rest, exact
 }
 
-// isURN reports whether name starts with "urn" and a separator.
+// isURN reports whether the given name starts with "urn" followed by a separator.
 func isURN(name string) bool {
 	return len(name) > 3 && strings.EqualFold(name[:3], "urn") && isSeparator(name[3])
 }
@@ -184,8 +185,8 @@ func leadingName(text string) string {
 	return text
 }
 
-// cutURN removes a leading URN and the separator after it from a name. The match ignores incorrect, missing or repeated
-// separators, but such a match is not reported as exact.
+// cutURN removes a leading URN and the separator after it from a name. It tolerates incorrect, missing or repeated
+// separators, but then reports the match as inexact.
 func cutURN(name, urn string) (rest string, exact, ok bool) {
 	if n := len(urn); len(name) >= n && strings.EqualFold(name[:n], urn) {
 		rest = strings.TrimLeft(name[n:], ":.")

@@ -19,8 +19,8 @@ func ParseNumber(text string) (n json.Number, ok bool) {
 	return n, ok && err == nil
 }
 
-// splitDecimal splits n into digits without trailing zeros and an exponent, so that n equals digits·10^exponent. Equal
-// numbers give equal results, regardless of their notation.
+// splitDecimal returns the digits and the exponent of n, such that n = digits × 10^exponent. The digits have no
+// trailing zeros, so equal numbers give equal results regardless of their notation.
 func splitDecimal(n json.Number) (digits string, exponent int) {
 	const maxExponent = 1 << 30 // larger than the exponent of any accepted number
 	mantissa, power, _ := strings.Cut(strings.ToLower(n.String()), "e")

@@ -107,7 +107,8 @@ func ElementValues(o Object, name string) []string {
 // Emails returns the user's email addresses, starting with the primary one.
 func Emails(o Object) []string { return ElementValues(o, "emails") }
 
-// Member is a group member as sent by a client. Only ID identifies the member; Type and Display are unverified.
+// Member is a group member as sent by a client. It is identified by its ID. The Type and Display fields are not
+// verified.
 type Member struct {
 	ID      string
 	Type    string

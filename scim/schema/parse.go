@@ -98,8 +98,8 @@ func (p *resourceParser) readResource(body Object) (Object, error) {
 	return o, CheckRequired(p.rt, o)
 }
 
-// readAttributes reads the attributes of a body into o. The schema argument is nil unless the body is nested under that
-// schema's URN. Keys that are paths, such as name.givenName, are handled by patch.ReadResource instead.
+// readAttributes reads the attributes of a body into o. If the body is nested under a schema URN, the caller must pass
+// that schema. Keys that are paths, such as name.givenName, are handled by patch.ReadResource instead.
 func (p *resourceParser) readAttributes(o Object, within *Schema, body Object) error {
 	for _, key := range sortedKeys(body) {
 		if p.trySetCanonical(o, within, key, body[key]) {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// DecodeAttributes decodes only the named top-level attributes of a stored resource into o. It produces the same values
-// as Decode, but skips the other attributes and stops once it has found all the names.
+// DecodeAttributes decodes the named top-level attributes of a stored resource into o. It produces the same values as
+// Decode, but skips all other attributes and stops as soon as it has found the requested ones.
 //
 // The stored resource must have been produced by Encode, and the names must not include "schemas".
 func DecodeAttributes(stored string, names []string, o Object) error {

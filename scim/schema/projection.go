@@ -34,7 +34,8 @@ func NewProjection(rt *ResourceType, attributes, excluded []string) Projection {
 	return Projection{rt: rt, named: resolveSelections(rt, splitNames(excluded))}
 }
 
-// splitNames splits each item at the commas that are outside brackets, and drops the bracketed filters.
+// splitNames splits comma-separated lists of attribute names and drops any bracketed filters. Commas inside brackets
+// are not separators.
 func splitNames(list []string) []string {
 	var names []string
 	for _, text := range list {
@@ -172,8 +173,8 @@ func (p Projection) projectExtension(s *Schema, ext Object) Object {
 	return out
 }
 
-// projectAttribute returns the selected part of the value v, or nil if nothing is selected. The caller sets whole to
-// true if the projection lists the attribute's entire schema.
+// projectAttribute returns the selected part of an attribute's value, or nil if nothing is selected. The final argument
+// indicates whether the projection lists the attribute's entire schema.
 func (p Projection) projectAttribute(urn string, a *Attribute, v any, whole bool) any {
 	switch a.Returned {
 	case ReturnedNever:

@@ -16,8 +16,8 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// serviceQuirks lists the quirks that the SCIM service applies itself, because they depend on the contents of the
-// directory. They are tested by the scripts in package scimtest.
+// serviceQuirks lists the quirks that the SCIM service applies itself, because they depend on the stored users and
+// groups. They are tested by the scripts in package scimtest.
 var serviceQuirks = []schema.Quirk{schema.RestoreInactive, schema.KeepExternalID, schema.UnknownMember}
 
 // Every entry in the quirk table is complete. The conversations listed for a quirk must actually use that quirk.
@@ -49,7 +49,7 @@ func TestQuirkTable_isComplete(t *testing.T) {
 }
 
 // quirksUsedBy returns the quirks that a conversation's requests use. It detects only quirks that do not depend on the
-// contents of a directory.
+// stored users and groups.
 func quirksUsedBy(c scimtest.Conversation) map[schema.Quirk]bool {
 	seeds := scimtest.ReadSeeds([]scimtest.Conversation{c})
 	var inputs []clientInput
@@ -132,8 +132,8 @@ func patchResource(
 	return fmt.Sprintf("%s %v", schema.Encode(rt, change.Attributes), change.Members), change.Quirks, nil
 }
 
-// Each quirk has an example input. If only that quirk is allowed, the input must be accepted and the quirk recorded. If
-// all other quirks are allowed instead, the input must be rejected or give a different result.
+// Each quirk has an example input. A dialect that allows only that quirk must accept the input and record the quirk. A
+// dialect that allows every quirk except that one must reject the input or give a different result.
 func TestQuirks_affectParsing(t *testing.T) {
 	const (
 		userHead  = `{"schemas":["` + schema.UserURN + `"],"userName":"u"`

@@ -255,8 +255,8 @@ func (r *Reader) unwrapEmbeddedObject(a *Attribute, path string, o Object) Objec
 	return inner
 }
 
-// scalarToObject converts a scalar to an object, for clients that send a scalar for a complex attribute. A string that
-// contains JSON is decoded. Any other string or number becomes the "value" sub-attribute, if the attribute has one.
+// scalarToObject converts a scalar that a client sent for a complex attribute to an object. A string that contains JSON
+// is decoded. Any other string or number becomes the "value" sub-attribute, if the attribute has one.
 func (r *Reader) scalarToObject(a *Attribute, path string, v any) (Object, error) {
 	text, isText := v.(string)
 	if isText {

@@ -16,9 +16,9 @@ var looseDateTime = regexp.MustCompile(`^(-?\d{4,6})-(\d\d)-(\d\d)` +
 // xsdDateTime matches xsd:dateTime as defined by XML Schema. The zone is optional.
 var xsdDateTime = regexp.MustCompile(`^-?\d{4,6}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(Z|[-+]\d\d:\d\d)?$`)
 
-// FormatTime returns the canonical form of a dateTime, which has a date, a time and a zone and is used in storage and
-// responses. The caller passes both the text and the time that ParseTime returned for it. isExact reports whether the
-// text was already a valid xsd:dateTime.
+// FormatTime returns the canonical form of a dateTime, for use in storage and responses. That form has a date, a time
+// and a time zone. The arguments are the original text and the result of ParseTime. isExact reports whether the text
+// was already a valid xsd:dateTime.
 func FormatTime(text string, at time.Time) (canonical string, isExact bool) {
 	form := xsdDateTime.FindStringSubmatch(text)
 	at = at.UTC()

@@ -9,8 +9,8 @@ import (
 // process it quickly and with little memory.
 type Input struct{ Name, Text string }
 
-// HostileFilters returns user filters that a parser must reject, such as those with excessive nesting or length, too
-// many terms, or unbalanced quotes or brackets.
+// HostileFilters returns filters on users that a parser must reject. For example, they are too long or too deeply
+// nested, have too many terms, or have unbalanced quotes or brackets.
 func HostileFilters() []Input {
 	return []Input{
 		{"10,000 terms", `title eq "a"` + strings.Repeat(` or title eq "a"`, 9_999)},

@@ -58,8 +58,8 @@ func (r Report) Failures() []Failure {
 	return all
 }
 
-// MarkExpected moves each failure for which isExpected returns true from Failures to Refusals. Use it, for example,
-// when a strict server is expected to reject requests that depend on a quirk.
+// MarkExpected moves the expected failures from Failures to Refusals. The given function decides whether a failure is
+// expected. For example, a strict server is expected to reject requests that depend on a quirk.
 func (r Report) MarkExpected(isExpected func(Failure) bool) {
 	for i := range r {
 		var kept []Failure

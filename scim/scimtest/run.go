@@ -124,8 +124,8 @@ func (r *Runner) RunAll(ctx context.Context, conversations []Conversation) Repor
 	return report
 }
 
-// randomHex returns n random bytes in hexadecimal. They are not cryptographically secure; the scripts only need
-// distinct names.
+// randomHex returns n random bytes in hexadecimal. The result is not cryptographically secure, because the scripts need
+// it only to make names unique.
 func randomHex(n int) string {
 	b := make([]byte, n)
 	for i := range b {
@@ -155,7 +155,7 @@ type stepOutcome struct {
 	response Response
 }
 
-// runStep runs a step, or runs its parallel substeps concurrently if it has any.
+// runStep runs a step. If the step has parallel substeps, it runs those concurrently instead.
 func (p *conversationPlayer) runStep(s Step) []stepOutcome {
 	if len(s.Parallel) == 0 {
 		return []stepOutcome{p.runSingleStep(s)}

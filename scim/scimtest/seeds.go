@@ -110,7 +110,7 @@ func EmbeddedSeeds(t testing.TB) Seeds {
 	return ReadSeeds(conversations)
 }
 
-// cpuTimeLimit is far more CPU time than any input within the size limits should need.
+// cpuTimeLimit is a generous upper bound on the CPU time needed to process any input within the size limits.
 const cpuTimeLimit = 5 * time.Second
 
 // StartCPUTimeCheck starts measuring the process's CPU time and returns a function that ends the measurement. That function

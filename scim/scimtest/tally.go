@@ -9,8 +9,8 @@ import (
 	"text/tabwriter"
 )
 
-// ResultCounts summarizes the conversation results for one identity provider or one RFC section. A conversation whose
-// failures were all expected counts as Refused, not as Passed or Failed.
+// ResultCounts summarizes the conversation results for one identity provider or one RFC section. A conversation that
+// had only expected failures counts as Refused, not as Passed or Failed.
 type ResultCounts struct {
 	Name    string
 	Passed  int

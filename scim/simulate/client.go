@@ -26,7 +26,7 @@ type httpBehavior struct {
 	headers           []parameter   // additional headers
 	spaceAsPlus       bool          // encode spaces in queries as "+"
 	timeout           time.Duration // timeout of each attempt
-	maxAttempts       int           // maximum attempts per request before the task is deferred to the next round
+	maxAttempts       int           // maximum attempts per request; if all fail, the task is retried in the next round of tasks
 	retryDelay        time.Duration // delay before the first retry; doubles with each retry
 	throttleDelay     time.Duration // delay after a 429 response without Retry-After; if 0, the normal backoff is used
 	ignoresRetryAfter bool
@@ -49,7 +49,7 @@ type response struct {
 	status int
 	body   []byte
 	// retried is true if an earlier attempt ended without a definitive response. That attempt may still have taken
-	// effect, which is why a retried DELETE can return 404.
+	// effect, so a retried DELETE can return 404.
 	retried bool
 }
 

@@ -115,8 +115,8 @@ func toEntraMembers(refs []memberRef) []entraMember {
 	return members
 }
 
-// updateEntraGroup changes the name and the members in separate requests. Members to remove are listed in the value of
-// a Remove operation, which the server must not mistake for a request to remove all members.
+// updateEntraGroup changes the name and the members in separate requests. It lists the members to remove in the value
+// of a Remove operation. The server must not treat that operation as a request to remove all members.
 func updateEntraGroup(c groupChange) []request {
 	var requests []request
 	if c.renamed {

@@ -1,7 +1,8 @@
 package simulate
 
-// These names are realistic and include accents, apostrophes, hyphens, spaces and non-Latin scripts. If an entry
-// contains a slash, the part after the slash is used in user names. Otherwise the lowercased name is used.
+// Realistic names, including some with accents, apostrophes, hyphens, spaces and non-Latin scripts. If an entry
+// contains a slash, user names are built from the part after the slash. Otherwise they are built from the entry in
+// lowercase.
 var (
 	givenNames = []string{
 		"Ada", "Amélie/amelie", "Anne-Marie", "Björn/bjorn", "Chidi", "Dana", "Emre", "Fatima", "Giulia", "Håkon/hakon",

@@ -25,7 +25,7 @@ func stepExpectingEmptyList(r request) probeStep {
 	return t
 }
 
-// unusedUserName returns a user name that is not in use.
+// unusedUserName returns a user name that does not exist on the server.
 func unusedUserName(domain string) string { return "nobody-has-this-name@probe." + domain }
 
 func entraProbeSteps(domain string) []probeStep {

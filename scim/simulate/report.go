@@ -21,7 +21,7 @@ const (
 // Difference describes a case in which the server's data or response is not what the IdP expects.
 type Difference struct {
 	Kind   string `json:"kind"`
-	Object string `json:"object"` // user name, group name, or the request that revealed the difference
+	Object string `json:"object"` // the affected user, group or request
 	Detail string `json:"detail"`
 }
 

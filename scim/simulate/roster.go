@@ -90,8 +90,8 @@ func (p *rosterPlan) newPerson(key int) Person {
 	return person
 }
 
-// setName sets a person's name and derives a user name, which includes the person's key to make it unique. Every
-// thirteenth user name contains a "+", to detect servers that decode a URL twice.
+// setName sets a person's name and derives a user name from it. The user name includes the person's key, which makes it
+// unique. Every thirteenth user name contains a "+", to detect servers that decode URLs twice.
 func (p *rosterPlan) setName(person *Person, given, family string) {
 	person.Given, person.Family = displaySpelling(given), displaySpelling(family)
 	separator := "."
@@ -185,7 +185,7 @@ func (p *rosterPlan) changePeople(r *Roster, d *rng, headcount int) {
 			n.Phone = ""
 		}
 	}
-	// suspend at least two people, so that one can be reactivated and one deleted
+	// Suspend at least two people, so that one can later be reactivated and another deleted.
 	chosen, rest = pickN(d, rest, max(2, percentOf(headcount, 3)))
 	for _, k := range chosen {
 		r.People[k].Active = false
@@ -285,8 +285,8 @@ func (t *Team) changeRandomMembers(d *rng, staff []int) {
 	}
 }
 
-// displaySpelling returns the display spelling of a name, given an entry such as "Žofie/zofie" or "Ada". userNameSpelling
-// returns the spelling that is used in user names.
+// displaySpelling and userNameSpelling split a name list entry such as "Žofie/zofie" or "Ada" into its two spellings:
+// one for display, and one for user names.
 func displaySpelling(entry string) string {
 	name, _, _ := strings.Cut(entry, "/")
 	return name

@@ -56,7 +56,7 @@ type session struct {
 type knownUser struct {
 	id           string
 	values       attrValues
-	confirmed    bool   // the server acknowledged this state, and no write is pending
+	confirmed    bool   // the server has acknowledged the last write, and no other write is pending
 	maybeCreated bool   // a create request ended without a definitive response
 	deletedID    string // the deleted user's ID, kept in case the person is re-created
 }

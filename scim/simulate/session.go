@@ -161,7 +161,7 @@ type resourceSpec struct {
 	key          string // the value to look up
 	request      request
 	listsAll     bool
-	maybeCreated *bool // points to the knownUser or knownTeam flag that is true if an earlier attempt may have succeeded
+	maybeCreated *bool // whether an earlier create request may have succeeded; points to a field of knownUser or knownTeam
 }
 
 // findOrCreate creates a resource, or finds the existing one the way the IdP would. Some IdPs look up the resource

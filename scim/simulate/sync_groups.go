@@ -173,8 +173,8 @@ func (s *session) sendConcurrently(ctx context.Context, requests []request) erro
 	return errors.Join(errs...)
 }
 
-// refreshGroup reads a group, as the IdP does before an update, and stores the result as the known state. It records a
-// difference if the result contradicts a state that the server has acknowledged.
+// refreshGroup reads a group, as the IdP does before an update, and remembers the result. It records a difference if
+// the group does not match the last acknowledged write.
 func (s *session) refreshGroup(ctx context.Context, key int) error {
 	h, t, k := s.Dialect.groups, &s.roster.Teams[key], &s.teams[key]
 	r, missing, err := s.getIfExists(ctx, newGet(groupPath(k.id), h.readQuery...))

@@ -33,8 +33,8 @@ func (s *session) desiredValues(key int, withManager bool) attrValues {
 	return personValues(s.Dialect.users.mapping, &p)
 }
 
-// syncUser updates any of a user's attributes that differ from the roster. If necessary, it first creates the user or
-// links to an existing one.
+// syncUser updates the user attributes that differ from the roster. If necessary, it first creates the user or links to
+// an existing one.
 func (s *session) syncUser(ctx context.Context, key int, withManager bool) error {
 	ub, k, name := &s.Dialect.users, &s.people[key], s.roster.People[key].UserName
 	if k.id == "" {
@@ -80,8 +80,8 @@ func (s *session) lookupKey(p *Person) string {
 	return p.UserName
 }
 
-// createUser creates a user, or links to an existing one. It does not update an existing user, so the caller must do
-// that.
+// createUser creates a user, or links to an existing one. The caller is responsible for updating an existing user's
+// attributes.
 func (s *session) createUser(ctx context.Context, key int) error {
 	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	want := s.desiredValues(key, false)
@@ -118,8 +118,8 @@ func (s *session) reportMismatches(object, source string, want, got attrValues) 
 	}
 }
 
-// refreshUser reads a user, as the IdP does before an update, and stores the result as the known state. It records a
-// difference if the result contradicts a state that the server has acknowledged.
+// refreshUser reads a user, as the IdP does before an update, and remembers the result. It records a difference if the
+// user does not match the last acknowledged write.
 func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err error) {
 	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	var r resource

@@ -1,4 +1,4 @@
-// Package synclog writes rejected SCIM requests and token usage times to the ledger, which would otherwise have no
-// record of them. Recording never delays a request. It is best effort, so buffered data may be lost when the process
-// exits.
+// Package synclog records rejected SCIM requests, and when each token was last used, in the ledger. The ledger would
+// otherwise have no record of either. Recording never delays a request. It is best effort: buffered data may be lost
+// when the process exits.
 package synclog

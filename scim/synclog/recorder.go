@@ -48,15 +48,15 @@ type Recorder struct {
 	newUses       int // number of newly active tokens that have not been reported yet
 	failures      map[directory.OrganizationID]*rowBuffer
 	buffered      int             // buffered rows across all organizations
-	loggedIgnored map[string]bool // sets of ignored attribute names that were logged in the current one-minute cycle
+	loggedIgnored map[string]bool // deduplicates rows about ignored attributes within a one-minute cycle
 
 	flushMu sync.Mutex // serializes flushes and guards unsent
 	unsent  []command.Command
 }
 
-// tokenUse is the most recent use of a token. A token is normally reported at the end of each one-minute cycle in which
-// it was used. A previously idle token may be reported early, for example if many tokens become active at once. After
-// an early report, the token is not reported again until the end of the next cycle.
+// tokenUse is the most recent use of a token. Token usage is normally written to the ledger at the end of each
+// one-minute cycle. The use of a previously idle token may be written early, for example if many tokens become active
+// at once. In that case, further uses are not written until the end of the next cycle.
 type tokenUse struct {
 	command.TokenUse
 	isNew         bool // the token became active and has not been reported yet
@@ -121,11 +121,12 @@ func (r *Recorder) FlushNewTokenUses() {
 	}
 }
 
-// Add buffers a row for the organization's sync log. It never blocks. If the row has no time, the current time is used.
-// Rows that exceed the limits are counted but not stored.
+// Add buffers a row for the organization's sync log. It never blocks. If the row has no timestamp, the current time is
+// used. Rows that exceed the limits are counted but not stored.
 //
-// A row describes either a failure or the ignored parts of a request. Rows about ignored parts are deduplicated within
-// each one-minute cycle, because an identity provider may send the same unknown attributes for every user.
+// A row describes either a failed request or the parts of a request that the server ignored. Rows of the second kind
+// are deduplicated within each one-minute cycle, because an identity provider may send the same unknown attributes for
+// every user.
 func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	if r == nil {
 		return
@@ -291,9 +292,9 @@ func (r *Recorder) enqueueRows() {
 	}
 }
 
-// addSuppressedCountToLastRow appends the number of rows that exceeded the limit to the detail text of the last buffered row.
-// If the buffer is empty, the most recently suppressed row is buffered to carry the count, but only once a new
-// one-second window has begun.
+// addSuppressedCountToLastRow appends the number of suppressed (over-limit) rows to the detail text of the last buffered row. If
+// the buffer is empty, it does nothing until the next one-second window. It then buffers the last suppressed row and
+// appends the count to that row.
 func (r *Recorder) addSuppressedCountToLastRow(f *rowBuffer, second int64) {
 	if f.suppressed == 0 {
 		return

@@ -1,6 +1,6 @@
-// Command attacks runs two kinds of tests: tests for known attacks on sign-in products, and the OpenID Foundation's
-// relying-party test modules. It prints one row for each attack and module. It fails if a listed test did not run or
-// did not pass. It also fails if a test that is named after an attack or a module is not listed.
+// Command attacks runs the tests for known attacks on sign-in products, and the OpenID Foundation's conformance tests
+// (called modules) for relying parties. It prints one row for each attack and module. It fails unless every test in its
+// lists runs and passes. It also fails if a test is named after an attack or a module but is missing from the lists.
 //
 // The tests themselves are in other packages. They are named TestAttack07_… or TestOIDF…/oidcc-…, or are subtests named
 // "07 …".

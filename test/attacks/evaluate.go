@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// testRef identifies a test that a row requires. The row passes only if the test and all its subtests run and pass.
+// testRef identifies a test that belongs to a report row. The row passes only if the test and all its subtests run and
+// pass.
 type testRef struct {
 	pkg      string // package path relative to the module root
 	test     string // test name; a name that ends in "_" is treated as a prefix
@@ -47,8 +48,8 @@ func (r rowResult) String() string {
 	return fmt.Sprintf("ok    %d", r.passed)
 }
 
-// evaluate counts a row's passed and failed tests. A parent test is counted only if it failed although none of its
-// subtests failed.
+// evaluate counts a row's passed and failed tests. Parent tests are not counted, unless a parent fails while all its
+// subtests pass.
 func (tr *testResults) evaluate(r reportRow) rowResult {
 	var result rowResult
 	for _, ref := range r.tests {

@@ -80,7 +80,8 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 	}
 }
 
-// A test that is named after an attack must be listed in a row. Otherwise it could be deleted without failing the run.
+// A test that is named after an attack must be listed under that attack. Otherwise, deleting the test would go
+// unnoticed.
 func TestFindUnlistedTests(t *testing.T) {
 	results := parseResults(t,
 		"pass httpapi TestAttack20_replayedCallbackIsRefused", "pass oidc TestAttack20_replayedCallbackIsRefused",

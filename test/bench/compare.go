@@ -47,8 +47,8 @@ func (all benchmarkTargets) forEach(measure func(*benchmarkTarget) error) error 
 	return nil
 }
 
-// orderForRound returns the products in their running order for the given round. The order alternates between rounds, because
-// the first target's garbage collection and snapshots slow down the second.
+// orderForRound returns the targets in the order in which they run in the given round. The order alternates between
+// rounds, because the first target's garbage collection and snapshots slow down the second target.
 func (all benchmarkTargets) orderForRound(round int) benchmarkTargets {
 	first := round % len(all)
 	return slices.Concat(all[first:], all[:first])
@@ -68,12 +68,12 @@ func (p *benchmarkTarget) recordCost(row string, value float64) {
 	p.costs[i].rounds = append(p.costs[i].rounds, value)
 }
 
-// comparisonGoal allows each benchmark to cost up to 10% more than it does with the reference binary (the -beside
-// flag).
+// comparisonGoal allows a benchmark to use up to 10% more time or memory than with the reference binary, which is set
+// by the -beside flag.
 var comparisonGoal = goal{max: 1.1}
 
-// printComparison prints the cost of the first region relative to the second. It includes only rows that were measured in both
-// regions.
+// printComparison prints the first region's time and memory usage relative to the second region's. It omits rows that
+// were not measured in both regions.
 func (all benchmarkTargets) printComparison(w io.Writer) {
 	if len(all) < 2 {
 		return

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// groupMeasurements holds one region's measurements for creating a group that contains all users.
+// groupMeasurements holds one region's results for the benchmark that creates a group of all users.
 type groupMeasurements struct {
 	bystanders bystanders
 	idle       waitResult // longest response time seen by another organization before the first round
@@ -44,9 +44,9 @@ func measureGroups(ctx context.Context, w io.Writer, all benchmarkTargets, round
 	return all.forEach(func(p *benchmarkTarget) error { return results[p].printReport(w, p) })
 }
 
-// measure deletes the all-users group and measures how long it takes to create it again. Forwarding to the leader adds
-// latency, so the request always goes to a follower. Using a fixed node would be unfair, because that node could be the
-// leader in one region and a follower in the other.
+// measure deletes the all-users group and measures how long it takes to re-create it. The request always goes to a
+// follower, so that every region pays the cost of forwarding it to the leader. A fixed node could be the leader in one
+// region and a follower in the other.
 func (r *groupMeasurements) measure(ctx context.Context, p *benchmarkTarget) error {
 	leader, err := p.AwaitLeader(ctx)
 	if err != nil {

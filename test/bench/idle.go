@@ -16,7 +16,7 @@ const (
 	idleTime       = 30 * time.Second
 )
 
-// idleGoal limits the CPU time of an idle region relative to etcd.
+// idleGoal is the maximum ratio of an idle region's CPU time to etcd's.
 var idleGoal = goal{max: 2}
 
 // measureIdleCPU measures the CPU time of all clusters over the same interval, during which nothing else runs.

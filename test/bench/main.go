@@ -180,7 +180,7 @@ func measureSmallRegion(ctx context.Context, s settings, dir string) error {
 // benchCase is an operation that can be measured with different numbers of clients.
 type benchCase struct {
 	name    string
-	owner   *benchmarkTarget // nil for a baseline; baseline results are shared by all products
+	owner   *benchmarkTarget // nil for a baseline; baseline results are shared by all targets
 	measure func(clients int, d time.Duration) sample
 }
 
@@ -266,8 +266,8 @@ type resultKey struct {
 	clients int
 }
 
-// runRounds runs every selected case with each client count, once per round. The second half of the rounds uses only 64
-// clients.
+// runRounds runs every selected case with each client count, once per round. In the second half of the rounds, it skips
+// all client counts except 64.
 func runRounds(ctx context.Context, s settings, all benchmarkTargets, cases []benchCase) {
 	for round := range s.rounds {
 		for _, n := range s.clients {
@@ -292,7 +292,7 @@ func runRounds(ctx context.Context, s settings, all benchmarkTargets, cases []be
 }
 
 // addSample adds a sample to the results of the target that owns it. Baseline samples have no owner and are added to
-// all products.
+// all targets.
 func (all benchmarkTargets) addSample(owner *benchmarkTarget, key resultKey, got sample) {
 	for _, p := range all {
 		if owner == nil || owner == p {

@@ -16,7 +16,7 @@ import (
 const (
 	noisyClients    = 64
 	neighborClients = 4
-	neighborPause   = 20 * time.Millisecond // keeps the small organization under its rate limit; used in all cases
+	neighborPause   = 20 * time.Millisecond // pause between the small organization's requests; keeps it under its rate limit
 	neighborUsers   = 200
 	bystanderPause  = 2 * time.Millisecond // leaves CPU time for the operation being measured
 	unlimited       = -1
@@ -111,7 +111,8 @@ func (p *benchmarkTarget) startBackgroundLoad(count int) (stop func()) {
 	}
 }
 
-// bystanders holds one client per node for a second organization. The clients alternate between reads and writes.
+// bystanders are clients that show how a benchmark affects a second organization. There is one client per node, and
+// each alternates between reads and writes.
 type bystanders []client
 
 // waitResult holds the longest time that a bystander waited for a response.

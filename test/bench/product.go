@@ -82,9 +82,9 @@ func userDocument(name string) []byte {
 			`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"%[1]s","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name)
 }
 
-// Users are created with Bulk requests, which cost a third as much as individual requests. Many clients send them in
-// parallel, because some releases process the operations of a Bulk request sequentially. All in-flight batches together
-// must fit in the leader's queue.
+// Users are created with Bulk requests, which are three times as efficient as individual requests. Many clients send
+// these requests in parallel, because some releases process the operations of a Bulk request sequentially. The total
+// size of the requests in flight must fit in the leader's queue.
 const (
 	populateClients   = 60
 	populateBatchSize = 60

@@ -20,8 +20,8 @@ import (
 )
 
 // raftBaseline is the argument that makes this program run as a node of the three-process Raft baseline. Each node uses
-// Domicile's Raft settings, an on-disk raft-boltdb store with fsync, plain TCP on loopback, and a no-op FSM. The
-// callers run in the leader's process and apply one 1 KB command per log entry.
+// Domicile's Raft settings, an on-disk raft-boltdb store with fsync, plain TCP on loopback, and a no-op FSM. The load
+// is generated inside the leader's process, with one 1 KB command per log entry.
 const raftBaseline = "yardstick-raft"
 
 type nopFSM struct{}

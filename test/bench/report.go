@@ -38,7 +38,7 @@ func (g goal) evaluate(value float64) string {
 	return text + ", MISSED"
 }
 
-// ratioGoal is a goal for the ratio between rows a and b, measured as the median over all rounds.
+// ratioGoal is a goal for the ratio of row a to row b. It applies to the median ratio over all rounds.
 type ratioGoal struct {
 	a, b    string
 	clients int

@@ -20,7 +20,7 @@ import (
 // rows.
 const largePrefix = "large: "
 
-// Names of the large-directory benchmarks that have their own measuring code and so are not in largeRows.
+// Names of the large-directory benchmarks that are implemented separately from largeRows.
 const (
 	largeGroup   = "a group of everybody"
 	largeWalk    = "everybody by cursor"
@@ -147,8 +147,8 @@ func restartGoal(users int) goal {
 // measureMemory prints how much heap memory a node uses per user. The caller passes each node's initial heap size,
 // measured before the users were added.
 func measureMemory(ctx context.Context, w io.Writer, p *benchmarkTarget, before []float64, users int) error {
-	// Exclude memory that does not hold user data. Wait for cached command results to expire, so that the next writes
-	// evict them. Those small writes also push the large Bulk entries out of the log cache.
+	// Free memory that does not hold user data. First wait for the cached command results to expire. The small writes
+	// below then evict those results, and push the large Bulk entries out of the log cache.
 	time.Sleep(20 * time.Second)
 	if err := awaitSnapshots(ctx, p.Region); err != nil {
 		return err

@@ -157,7 +157,7 @@ var alarms = []string{"nodes hold different data", "this node is excluded", "dat
 func (tc *testCluster) checkLogsForAlarms() error {
 	for _, tn := range tc.nodes {
 		log, err := os.ReadFile(tn.node.LogFile())
-		if err != nil && !errors.Is(err, os.ErrNotExist) { // The fake nodes in this package's own tests have no log.
+		if err != nil && !errors.Is(err, os.ErrNotExist) { // the fake nodes in this package's tests have no log file
 			return err
 		}
 		for _, alarm := range alarms {
@@ -172,7 +172,7 @@ func (tc *testCluster) checkLogsForAlarms() error {
 // digestTimeout is how long the nodes may take to reach the same seq once the clients are paused.
 const digestTimeout = 30 * time.Second
 
-// compareDigests waits until all nodes are at the same seq and then compares their digests.
+// compareDigests waits until all nodes are at the same seq and then compares the digests of their state.
 func (tc *testCluster) compareDigests(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, digestTimeout)
 	defer cancel()
@@ -193,7 +193,8 @@ func (tc *testCluster) compareDigests(ctx context.Context) error {
 	}
 }
 
-// fetchDigests returns two maps: one from seq to digest, and one from digest to node name.
+// fetchDigests fetches each node's state digest. It returns two maps: one from seq to digest, and one from digest to
+// node name.
 //
 // It queries the nodes concurrently so that they are likely to be at the same seq. The region keeps writing while a
 // webhook catches up, so the seq could change between sequential queries.

@@ -70,7 +70,7 @@ func (c *packetCapture) readPackets() {
 		}
 		payload := packet[4*(packet[0]&15):]
 		if packet[9] == unix.IPPROTO_ICMP && payload[0] == 3 {
-			// Ignore ICMP "destination unreachable", which the kernel sends after a late response.
+			// Ignore the ICMP "destination unreachable" packets that the kernel sends when a response arrives too late.
 			continue
 		}
 		to := netip.AddrPortFrom(netip.AddrFrom4([4]byte(packet[16:])), binary.BigEndian.Uint16(payload[2:]))

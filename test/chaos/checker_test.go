@@ -47,8 +47,8 @@ var bugs = map[string]string{
 	"derives another team":     "has 0 members",
 }
 
-// shouldTrigger reports whether to trigger the named bug now. It returns true on every 20th call for the bug that the
-// server is configured with.
+// shouldTrigger reports whether to trigger the named bug now. If the server is configured with that bug, it returns
+// true on every 20th call.
 func (s *buggyServer) shouldTrigger(bug string) bool {
 	if s.bug != bug {
 		return false

@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// claims holds the user claims that are common to all releases with application support. Claims that were added later
-// are ignored.
+// claims holds the user claims that are present in every release since applications were introduced. Newer claims are
+// ignored.
 type claims struct {
 	Role  string      `json:"organization_role"`
 	Teams []teamClaim `json:"teams"`
@@ -127,7 +127,7 @@ func (f *signInFixture) fetchIDTokenClaims(ctx context.Context, node *region.Nod
 	query := url.Values{
 		"response_type": {"code"}, "client_id": {f.application.ID}, "redirect_uri": {callbackURL}, "scope": {"openid"},
 		"state": {"s"}, "nonce": {"n"},
-		// example code challenge from RFC 7636, appendix B
+		// This is the example challenge from RFC 7636, appendix B.
 		"code_challenge": {"E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"}, "code_challenge_method": {"S256"},
 	}
 	resp, err := f.getWithSession(ctx, node, u, "/oidc/authorize?"+query.Encode())

@@ -17,7 +17,7 @@ import (
 	"domicile/test/region"
 )
 
-// testCluster is one cluster of a region together with its clients.
+// testCluster is a running cluster and the clients that send requests to it.
 type testCluster struct {
 	region   *region.Region
 	dns      *dnstest.Server
@@ -204,8 +204,8 @@ func (tc *testCluster) findHealthProblem(ctx context.Context) string {
 		}
 		for _, member := range state.Members {
 			if !member.Voter {
-				// A node with a new disk becomes ready before it becomes a voter. Wait for it to become one, or the
-				// next fault would break the quorum.
+				// A node with a new disk reports ready before it is a voter. Wait until it is a voter, or the next
+				// fault would break the quorum.
 				return member.Node + " is not a voter yet"
 			}
 		}

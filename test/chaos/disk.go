@@ -103,8 +103,8 @@ func dirSize(dir string) (total int64, err error) {
 	return total, err
 }
 
-// injectDiskErrors makes the leader's disk report write errors, even though most of the data is actually written. The node must
-// exit before any client sees these errors.
+// injectDiskErrors makes the leader's disk report write errors, even though most of the data is actually written. The
+// leader must exit without passing these errors on to clients.
 func injectDiskErrors(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {

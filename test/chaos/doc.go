@@ -5,7 +5,7 @@
 // The command re-executes itself in new network, mount and PID namespaces, which requires root or user namespaces. Each
 // node gets its own network namespace with a single link to the test process, which routes between the nodes. A
 // partition is a routing rule that drops the packets from one node to another. This allows one-way partitions, and lets
-// clients reach a node that its peers cannot reach. Nothing is visible outside the run or remains after it ends.
+// clients reach a node that its peers cannot reach. The namespaces are private to the run and are removed when it ends.
 //
 // The following guarantees are checked throughout the run and for every client:
 //   - An acknowledged write is applied exactly once, and deleted data does not reappear (audit.go).
@@ -24,20 +24,22 @@
 //     the mirror were killed (tables.go).
 //   - The other region is not affected at all.
 //
-// For each fault, the report shows the write gap next to its target. The write gap is the longest period in which no
-// healthy node acknowledged a write. Because machines differ, a gap fails the run only if it is far above its goal.
-// For the feed reader and the webhook receiver, the report shows the time from a change to its delivery instead.
+// For each fault, the report shows the write gap next to its goal. The write gap is the longest period in which no
+// healthy node acknowledged a write. Because machines differ in speed, a gap fails the run only if it is far above its
+// goal. For the feed reader and the webhook receiver, the report shows the time from a change to its delivery instead.
 //
 // With -upgrade, the same clients run against a region while it is upgraded one node at a time (upgrade.go). The region
 // starts on a release listed in RELEASES and ends on the current binary. This mode uses no namespaces, and builds old
 // releases only from this repository's history. It checks the following:
 //   - The guarantees hold while the region runs two releases.
 //   - Until the last node has been upgraded, any node can be rolled back and new features are unavailable.
-//   - Users stay signed in. After every step, every node gives applications the same role and teams as the old release
-//     would, even though the groups keep changing.
+//   - Users stay signed in. After every step, every node reports the same roles and teams to applications as the old
+//     release would, even though the groups keep changing.
 //   - After the upgrade, an older release of the same level still runs, and a release of a lower level rejects the
 //     data.
 //
 // All writers and half of the readers choose their node as a load balancer would, by checking /readyz. The other
-// readers keep using one node even if it fails. To add a fault, add a row to the table in faults.go.
+// readers keep using one node even if it fails.
+//
+// To add a fault, add a row to the table in faults.go.
 package main

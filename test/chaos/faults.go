@@ -18,13 +18,13 @@ type faultInjector struct {
 	name          string
 	goal          goal
 	limit         time.Duration // maximum gap between acknowledged writes; a longer gap fails the run
-	allNodes      bool          // the fault affects every node, so acknowledgments from faulted nodes count too
+	allNodes      bool          // the fault affects every node, so writes acknowledged by faulted nodes also end a gap
 	trials, short int
 	prepare       func(ctx context.Context, h *harness) error // called once before the trials; may be nil
 	inject        func(ctx context.Context, t *trial) error
 }
 
-// goal holds the targets for the median and the worst gap. Zero means no target.
+// goal holds the targets for the median and the longest gap between acknowledged writes. Zero means no target.
 type goal struct{ median, worst time.Duration }
 
 const defaultGapLimit = 2 * time.Second
@@ -186,7 +186,7 @@ type trial struct {
 	cluster   *testCluster
 	rng       *rand.Rand
 	spanStart time.Time // start of the span being measured, or zero if there is none
-	measured  []span    // periods in which gaps count toward the goal; the limit applies to the whole trial
+	measured  []span    // periods whose write gaps are compared with the goal; gaps outside them must still meet the limit
 	ended     time.Time
 
 	startExtraCluster func(context.Context) (*testCluster, error)

@@ -36,9 +36,9 @@ type mirror struct {
 	lags          []time.Duration
 }
 
-// A discrepancy is a possible violation. It is dismissed if the organization turns out to have been deleted or moved.
-// In that case, the feed replaces the organization's unread events with a single event, which the mirror sees only
-// later.
+// A discrepancy is a possible violation. It is dismissed if the organization turns out to have been deleted or moved,
+// because the feed then drops the organization's unread events. The mirror learns this only when it reaches the single
+// event that replaces them.
 type discrepancy struct {
 	organization string // if empty, matches any organization
 	at           time.Time
@@ -71,8 +71,8 @@ func (m *mirror) run(ctx context.Context) {
 	}
 }
 
-// processNextPage reads and applies one page of events. It may also randomly hang, read a snapshot, or simulate a crash before the
-// page is saved.
+// processNextPage reads and applies one page of events. At random, it also simulates a hang, reads a snapshot, or simulates a
+// crash before the page is saved.
 func (m *mirror) processNextPage(ctx context.Context) (pause time.Duration) {
 	page, ok := m.readPage(1)
 	if !ok {
@@ -109,7 +109,7 @@ func (m *mirror) get(kind, path string) (response, bool) {
 	return resp, resp.outcome == outcomeResponded && resp.status == http.StatusOK
 }
 
-// readPage reads the events after the cursor.
+// readPage reads the next page of events from the feed.
 func (m *mirror) readPage(wait int) (page api.Events, ok bool) {
 	resp, ok := m.get("events", "?"+url.Values{
 		"after": {m.cursor}, "page_size": {"1000"}, "wait": {strconv.Itoa(wait)},
@@ -278,7 +278,8 @@ type facts map[string]string
 
 func (r regionFacts) apply(e *api.Event) error {
 	if removesOrganization(e) {
-		// The mirror may never have seen this organization, because this event replaces all of its unread events.
+		// The organization may be missing from the map, because the feed drops the unread events of a deleted or moved
+		// organization.
 		delete(r, e.Organization)
 		return nil
 	}
@@ -315,8 +316,8 @@ func (f facts) apply(e *api.Event) error {
 	return nil
 }
 
-// isNextVersion reports whether a user's new state directly follows the old state. It can detect a skipped change only
-// for users whose display name holds a version number.
+// isNextVersion reports whether a user's new state is exactly one version after the old state. The version is stored in
+// the display name. If the old display name is not a number, the result is true.
 func isNextVersion(old, next string) bool {
 	before, _, _ := strings.Cut(old, " ")
 	after, _, _ := strings.Cut(next, " ")

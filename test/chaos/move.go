@@ -15,8 +15,8 @@ import (
 )
 
 // moveOrganization moves an organization to a second cluster in the region while the organization's identity provider
-// keeps writing. The leaders of both clusters are killed while the organization is frozen. Every write must still be
-// applied exactly once, and other organizations must not be affected.
+// keeps writing. The leaders of both clusters are killed while the move has frozen the organization's writes. Every
+// write must still be applied exactly once, and other organizations must not be affected.
 func moveOrganization(ctx context.Context, t *trial) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
@@ -95,7 +95,7 @@ func provisionDuringMove(ctx context.Context, o region.Organization, from, to *r
 			status, _, err := region.SendJSONRequest(ctx, from.Client, http.MethodPost, o.SCIMBaseURL(node)+"/Users", o.Token,
 				"application/scim+json", user)
 			if status != http.StatusCreated && status != http.StatusConflict {
-				// 409 Conflict counts as success, because it is the normal result of a retry after a lost response.
+				// Any other status is an error. A 409 is expected if a request is retried after a lost response.
 				return errors.Join(fmt.Errorf("create a user: status %d", status), err)
 			}
 			if slices.Contains(to.Nodes, node) {

@@ -123,8 +123,8 @@ func (n *network) addService(name string) (string, error) {
 	return address.String(), runIPCommands("addr add " + address.String() + "/32 dev lo")
 }
 
-// exposeToNodes makes a loopback address available to the nodes over HTTPS until the run ends. The nodes trust the server's
-// certificate, because newReceiver installs that certificate as a CA.
+// exposeToNodes starts an HTTPS proxy through which the nodes can reach a server on a loopback address. The proxy runs
+// until the test ends. The nodes trust the proxy's certificate, because newReceiver installs it as a CA certificate.
 func (n *network) exposeToNodes(target string) (string, error) {
 	host := fmt.Sprintf("idp-%d.example.com", n.services)
 	address, err := n.addService(host)
@@ -149,7 +149,7 @@ func nsenterCommand(name string) []string {
 // direction identifies one-way traffic between the IP addresses of two nodes.
 type direction struct{ from, to string }
 
-// bothDirections returns the directions that cover all traffic between one node and the others.
+// bothDirections returns the inbound and outbound directions between one node and each of the others.
 func bothDirections(one string, others []string) []direction {
 	return append(outboundDirections(one, others), inboundDirections(one, others)...)
 }

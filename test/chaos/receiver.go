@@ -194,11 +194,11 @@ func (c *deliveryChecker) addExpectedEvent(e *api.Event) {
 // minRetainedEvents is the minimum number of events that an organization's feed retains.
 const minRetainedEvents = 5000
 
-// skipToSnapshot handles a snapshot.needed event by dropping all pending events up to its position. Such an event is
-// valid only if the feed was full when it was sent.
+// skipToSnapshot handles a snapshot.needed event by dropping all pending events up to that event's position. It returns
+// an error unless the feed had reached its retention limit when the event was sent.
 //
-// Skipping only a few events is normal, because a webhook that has fallen behind resumes at the oldest retained event,
-// which is about to expire.
+// It is normal for only a few events to be skipped: a webhook that has fallen behind resumes at the oldest retained
+// event, which is about to expire.
 func (c *deliveryChecker) skipToSnapshot(got delivery) error {
 	lost, err := events.ParseCursor(got.id)
 	if err != nil {
@@ -224,7 +224,8 @@ func (c *deliveryChecker) check(got delivery) error {
 		return c.skipToSnapshot(got)
 	}
 	if _, id, early := strings.Cut(got.id, "~"); early {
-		// An early delivery has its own ID. The event is delivered again later, in order.
+		// This is an urgent event that was sent ahead of its turn under a different ID. It is sent again later, in
+		// order.
 		want, known := c.feed[id]
 		if !known || !want.urgent || want.hash != sha256.Sum256([]byte(strings.Replace(got.body, got.id, id, 1))) {
 			return fmt.Errorf("%s passed others: %s", got.id, got.body)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// completedRequest describes a completed request.
+// completedRequest holds the details of a request that the recorder validates and writes to the history file.
 type completedRequest struct {
 	client   string
 	sticky   bool // the client stays on its node and ignores /readyz
@@ -173,8 +173,8 @@ func (r *recorder) writeHistory(o *completedRequest, fault faultKind) {
 // span is a time interval.
 type span struct{ from, to time.Time }
 
-// longestGap returns the longest interval between two acknowledgments. It considers only intervals that overlap the
-// span. Acknowledgments from faulted nodes count only if includeFaulted is true.
+// longestGap returns the longest interval between consecutive acknowledgments. It considers only intervals that overlap
+// the given span. Acknowledgments from faulted nodes count only if includeFaulted is true.
 func longestGap(acks []ack, during span, includeFaulted bool) time.Duration {
 	last, longest := time.Time{}, time.Duration(0)
 	for _, a := range acks {

@@ -48,7 +48,7 @@ func deleteAndRestoreOrganization(ctx context.Context, t *trial) error {
 	return errors.Join(err, checkUserCount(ctx, o, follower, testOrgSize))
 }
 
-// awaitRestoreProgress waits until the restore has staged part of the organization or has finished.
+// awaitRestoreProgress waits until the restore has uploaded part of the organization's data or has finished.
 func awaitRestoreProgress(ctx context.Context, client region.API, o region.Organization, done chan error) (err error) {
 	var staged api.ArchiveParts
 	for err == nil && len(staged.Parts) == 0 && len(done) == 0 {

@@ -38,14 +38,14 @@ func (r *register) minReadableVersion() int64 {
 	return max(r.acked, r.seen)
 }
 
-// validateRead checks a read that has just finished. The caller passes the value that minReadableVersion returned when
-// the read started, and a function that reports whether the read's result matches a given version.
+// validateRead checks a read that has just finished. The caller must have obtained floor from minReadableVersion when
+// the read started. The matches function reports whether the read's result matches a given version.
 func (r *register) validateRead(floor int64, matches func(version int64) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for version := floor; version <= r.attempted; version++ {
 		if matches(version) {
-			// if several versions match, record the oldest so that valid later reads are not rejected
+			// If several versions match, record the oldest, so that valid later reads are not rejected.
 			r.seen = max(r.seen, version)
 			return nil
 		}

@@ -66,7 +66,7 @@ func TestRegister_handlesVersionsWithEqualValues(t *testing.T) {
 	if m.validateRead(m.minReadableVersion(), m.versionMatcher(false)) == nil {
 		t.Error("a missing member after three toggles was not detected")
 	}
-	m.beginWrite() // until this write is acknowledged or seen by a read, both the old and the new value are valid
+	m.beginWrite() // a read may return the old or the new value until this write is acknowledged or observed
 	floor := m.minReadableVersion()
 	if err := m.validateRead(floor, m.versionMatcher(true)); err != nil {
 		t.Error(err)

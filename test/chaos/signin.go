@@ -24,9 +24,9 @@ import (
 	"domicile/test/region"
 )
 
-// signInFixture holds users who sign in on the old release and stay signed in during the upgrade. Whichever release a
-// node runs, it must give applications the same claims as before the upgrade. The identity provider keeps changing the
-// users' groups during the test.
+// signInFixture holds users who sign in on the old release and stay signed in during the upgrade. Every node must issue
+// the same claims to applications as the old release would. The identity provider keeps changing the users' groups
+// during the test.
 type signInFixture struct {
 	region       *region.Region
 	organization region.Organization

@@ -106,8 +106,9 @@ func killDatabaseThenLeaderThenMirror(ctx context.Context, t *trial) error {
 	return errors.Join(m.kill(), m.start(), pause(), m.database.Kill(), m.database.Start(ctx))
 }
 
-// audit waits until the tables reflect all events, compares them with the in-memory mirror, and returns the number of
-// rows. The in-memory mirror is checked against every node elsewhere. The writers must be paused.
+// audit waits until the PostgreSQL tables reflect all events, compares the tables with the in-memory mirror, and
+// returns the number of rows. The in-memory mirror is a valid reference, because the cluster's audit compares it with
+// every node. The writers must be paused.
 func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 	found, err := m.readFacts(ctx)
 	if err != nil {

@@ -184,7 +184,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		clients.audit(ctx)
 		return ctx.Err()
 	}
-	earlyStatus := http.StatusNoContent // expected status of a level 6 request mid-upgrade; level 7 has no new requests to test
+	earlyStatus := http.StatusNoContent // expected status of endQuietMode during the upgrade; it requires level 6, and level 7 added no requests to test
 	if level < command.Level6 {
 		earlyStatus = http.StatusServiceUnavailable
 	}

@@ -127,8 +127,8 @@ func (w *writer) run(ctx context.Context) {
 // performRandomWrite performs one random write. Half of the writes increment a counter, a quarter toggle a membership, and a quarter
 // create or delete a user.
 //
-// A write that revokes access waits for unresponsive nodes, and that delay must not be mistaken for an outage. Half of
-// the writers therefore only increment counters, which never revokes access.
+// Half of the writers are an exception and only increment counters. Other writes may revoke access, which makes them
+// wait for unresponsive nodes, and that delay must not be mistaken for an outage.
 func (w *writer) performRandomWrite(ctx context.Context) {
 	switch roll := w.rng.IntN(100); {
 	case roll < 50 || w.countersOnly:
@@ -234,7 +234,8 @@ type writeRequest struct {
 	register     *register
 	method, path string
 	body         []byte
-	// status that counts as success on a retry, because it shows that an earlier attempt took effect; 0 if none
+	// retryStatus, if nonzero, is a status that counts as success on a retry, because it shows that an earlier attempt
+	// took effect.
 	retryStatus int
 }
 

@@ -17,8 +17,8 @@ import (
 const (
 	stopRegion = "helm " + upgrade + "replicas=0 --wait\nkubectl wait --for=delete --timeout=2m pod/us-{0,1,2}\n"
 
-	// stopAfterRestore sets $restore to the Helm revision that performed the restore, and then stops the region. That
-	// is the second-to-last revision, because a later one started the region.
+	// stopAfterRestore sets $restore to the Helm revision that performed the restore, and then stops the region. The
+	// restore is the second-to-last revision, because the last revision started the region.
 	stopAfterRestore  = "restore=$(($(helm get all us --template '{{.Release.Version}}') - 1))\n" + stopRegion
 	rollBackToRestore = "helm rollback us $restore --wait --wait-for-jobs"
 
@@ -31,8 +31,9 @@ const (
 		helm ` + upgrade + `restore.file=/mnt/backups/missing --wait --wait-for-jobs`
 )
 
-// createBackupVolumeClaim creates the shared volume claim that values/backups.yaml refers to. It uses the same labels as the
-// nodes' claims, so that the test fails if a command in the manual deletes the backup claim by mistake.
+// createBackupVolumeClaim creates the shared PersistentVolumeClaim that values/backups.yaml refers to. The claim has the same
+// labels as the nodes' claims, so that the test fails if a command in the manual accidentally deletes it along with
+// them.
 func (s *scenario) createBackupVolumeClaim(ctx context.Context) error {
 	var node volumeClaim
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// podProcess runs one pod. The test fails whenever a real kubelet would restart or kill the pod.
+// podProcess runs one pod. In any situation where a real kubelet would restart or kill the pod, it fails the test.
 type podProcess struct {
 	pod
 	*machine
@@ -52,7 +52,7 @@ func (p *podProcess) run(ctx, podCtx context.Context) error {
 		return fmt.Errorf("exited unexpectedly: %s", cmd.ProcessState)
 	case <-podCtx.Done():
 	}
-	_ = cmd.Process.Signal(syscall.SIGTERM) // if the process has already exited, the select below handles that
+	_ = cmd.Process.Signal(syscall.SIGTERM) // ignore the error; the select below detects a process that has already exited
 	select {
 	case err := <-exited:
 		return errors.Join(err, p.kube.patchOrDelete(ctx, http.MethodDelete, p.apiPath()+"?gracePeriodSeconds=0", nil))

@@ -164,7 +164,7 @@ func (s *scenario) run(ctx context.Context) error {
 }
 
 // checkRegion checks that the region accepts a write and has not lost any earlier writes. It then transfers leadership
-// to the last node, because scaling down removes that node first.
+// to the highest-numbered node, so that scaling down would remove the leader first.
 func (s *scenario) checkRegion(ctx context.Context, nodes int) error {
 	if s.load.token == "" {
 		if err := s.load.createOrganizationAndToken(ctx, s.adminClient()); err != nil {

@@ -23,8 +23,8 @@ var binary string
 
 func TestMain(m *testing.M) { os.Exit(region.BuildAndRunTests(m, &binary)) }
 
-// TestConversations replays every conversation against a follower in a three-node region. Each conversation runs once
-// under its own profile and once under the strict profile.
+// TestConversations replays every conversation against a follower in a three-node region. Each conversation runs twice:
+// once with the SCIM profile that it specifies, and once with the strict profile.
 func TestConversations(t *testing.T) {
 	conversations := loadConversations(t)
 	r := region.New(t, region.Options{Binary: binary})
@@ -112,7 +112,8 @@ func tallyAllResults(r scimtest.Report) scimtest.Tally {
 	return r.TallyBy(func(scimtest.Result) []string { return []string{"all"} })
 }
 
-// checkStrictRejections checks that the strict profile rejected every step in strictRejections that was replayed.
+// checkStrictRejections checks that the strict profile rejected each step in strictRejections. It ignores steps that
+// were not replayed.
 func checkStrictRejections(t *testing.T, strict scimtest.Report) {
 	t.Helper()
 	rejected := make(map[[2]string]bool)

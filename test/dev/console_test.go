@@ -29,9 +29,10 @@ func submitForm(t *testing.T, browser context.Context, action string, fields ...
 	clickAndWait(t, browser, action, button+", "+hidden)
 }
 
-// A new customer is onboarded entirely in the browser. The operator creates an organization. Its owner adds a passkey,
-// verifies a domain, and then connects and tests the identity provider. The operator approves the connection. Finally,
-// groups are provisioned and mapped, and a user has access until the identity provider deactivates that user.
+// A new customer can be onboarded entirely in the browser. The operator creates an organization. Its owner adds a
+// passkey, verifies a domain, and then connects and tests the identity provider. The operator approves the connection.
+// Finally, groups are provisioned and mapped. A provisioned user can sign in, and loses access when deactivated by the
+// identity provider.
 func TestBrowser_onboardsCustomerInConsole(t *testing.T) { onboardCustomer(t, true) }
 
 // Onboarding also works without JavaScript. The owner is invited and signs in with an emailed code. If a form is

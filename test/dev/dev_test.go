@@ -45,8 +45,8 @@ func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 	}
 }
 
-// The demo users belong to groups that are mapped to teams, and one group is mapped to a role. Both kinds of mapping
-// must appear in the output of the example "explain" command that `domicile dev` prints.
+// `domicile dev` prints an example "explain" command. Running that command must show the demo's group mappings, both to
+// teams and to a role.
 func TestDemo_mapsGroupsToTeams(t *testing.T) {
 	_, command, found := strings.Cut(devEnv.out.String(), "bin/domicile explain ")
 	if !found {

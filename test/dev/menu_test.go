@@ -29,9 +29,9 @@ type pageInfo struct {
 	Menu   []string `json:"menu"` // links in the menu; if the user has no menu, the links on the page
 }
 
-// pageInfoScript is JavaScript code that returns a pageInfo for the current page. Each URL counts only once toward the
-// page size, because a page with live updates fetches its own URL repeatedly. The favicon is not counted, because the
-// browser loads it at unpredictable times.
+// pageInfoScript is JavaScript code that returns a pageInfo for the current page. When it adds up the downloaded bytes,
+// it counts each URL only once, because a page with live updates fetches its own URL repeatedly. It ignores the
+// favicon, which the browser loads at unpredictable times.
 const pageInfoScript = `(() => {
 	const texts = [...document.querySelectorAll("[aria-label], [placeholder]")].flatMap((e) => [e.ariaLabel, e.placeholder]);
 	const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);

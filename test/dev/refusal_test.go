@@ -13,8 +13,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// A user exists at the identity provider but was never provisioned. The user sees a helpful error page that links back
-// to the sign-in page.
+// If a user exists at the identity provider but was never provisioned, signing in must show a helpful error page that
+// links back to the sign-in page.
 func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
@@ -52,8 +52,9 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 	}
 }
 
-// The sign-in cookie expires while the user is at the identity provider, so the callback matches no pending sign-in. A
-// new sign-in then starts automatically. It succeeds because the user now has a session at the identity provider.
+// If the sign-in cookie expires while the user is at the identity provider, the callback must start a new sign-in
+// automatically. The new sign-in succeeds without a prompt, because the user now has a session at the identity
+// provider.
 func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
@@ -66,9 +67,8 @@ func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
 
-// A successful callback can be repeated in two ways. The user can open the same URL again, or navigate back to the
-// identity provider, which sends a new response. In both cases, the user ends up on the page that was originally
-// requested.
+// After signing in, a user may open the callback URL again, or navigate back to the identity provider and trigger a
+// second callback. In both cases, the user must end up on the page that was originally requested.
 func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
@@ -86,7 +86,7 @@ func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	runStep(t, browser, "replay the first callback", chromedp.Navigate(seen[0]))
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 
-	// A different browser must still sign in.
+	// Opening the same callback URL in another browser must not sign that browser in.
 	other := newBrowser(t)
 	runStep(t, other, "open the callback in another browser", chromedp.Navigate(seen[0]))
 	awaitText(t, other, devEnv.IdP.Issuer, "Demo identity provider")

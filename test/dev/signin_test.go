@@ -17,7 +17,7 @@ import (
 	"domicile/test/region"
 )
 
-// A user enters an email address, switches to the other region, and signs in there without entering the address again.
+// If a user enters an email address and then switches regions, the user can sign in there without retyping it.
 func TestBrowser_keepsEmailWhenSwitchingRegions(t *testing.T) {
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
@@ -88,9 +88,9 @@ func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Alan Mathison")
 }
 
-// A sign-in starts on node 1 and finishes on node 3. The load balancer would pick arbitrary nodes, so the test uses its
-// own proxy. The proxy sends callbacks to node 3, and the region's other requests to node 1. Each node's metrics show
-// which part it handled.
+// A sign-in that starts on node 1 must be able to finish on node 3. The load balancer would pick arbitrary nodes, so
+// the test uses its own proxy, which sends callbacks to node 3 and the region's other requests to node 1. The nodes'
+// metrics confirm which node handled each step.
 func TestBrowser_signInWorksAcrossNodes(t *testing.T) {
 	eu := devEnv.Regions[1]
 	first, third := eu.Nodes[0], eu.Nodes[2]
@@ -140,7 +140,7 @@ func readCounter(t *testing.T, n dev.NodeManifest, series string) float64 {
 	return 0
 }
 
-// The leader is killed between the start of a sign-in and its callback.
+// A sign-in must succeed even if the leader is killed between its start and its callback.
 func TestBrowser_signInSurvivesLeaderFailure(t *testing.T) {
 	eu := devEnv.Regions[1]
 	browser := newBrowser(t)

@@ -53,8 +53,8 @@ func (f *fixture) cookiesOf(t *testing.T, browser *oidctest.Browser, prefix stri
 	return cookies
 }
 
-// The same callback is sent several times to two nodes concurrently. The identity provider accepts the code more than
-// once, so only the ledger can prevent the replay.
+// If the same callback is sent to two nodes several times concurrently, exactly one request must create a session. The
+// identity provider in this test allows the authorization code to be reused, so only the ledger can prevent the replay.
 func TestAttack20_callbackSucceedsOnceAcrossNodes(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
@@ -104,7 +104,8 @@ func TestAttack20_callbackSucceedsOnceAcrossNodes(t *testing.T) {
 	}
 }
 
-// A user is deactivated while 100 clients continuously request the user's session from all nodes.
+// Deactivating a user must end the user's session on all nodes within a second, even while 100 clients keep using that
+// session.
 func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
@@ -119,7 +120,8 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 	var (
 		clients sync.WaitGroup
 		stop    atomic.Bool
-		// when the deactivation was acknowledged, and when the last successful request started (Unix nanoseconds)
+		// These are Unix times in nanoseconds: when the deactivation was acknowledged, and when the last successful
+		// request started.
 		acknowledged, last atomic.Int64
 		served, rejected   atomic.Int64
 	)

@@ -120,8 +120,8 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 	}
 }
 
-// All machines of a region are lost. One node is restored from a backup and the others join it with empty data
-// directories. Users, tokens and sessions are all preserved.
+// If all machines of a region are lost, one node can be restored from a backup, and the others can join it with empty
+// data directories. Users, tokens and sessions must all be preserved.
 func TestBackup_restoresLostRegion(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada-canary", "Ada Canary-Name")

@@ -95,8 +95,8 @@ func (r regionWithBucket) restart() {
 
 const backupVerifiedMetric = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09`
 
-// A region is restored from its bucket as the manual describes. The third node has an invalid S3 access key, so it
-// cannot see the backups. On its own, that node would bootstrap a new region.
+// A region can be restored from its bucket as the manual describes. The third node has an invalid S3 access key and
+// cannot see the backups, but it still must not bootstrap a new region.
 func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	t.Parallel()
 	r := startRegionWithBucket(t, func(n int, c *config.Config) {

@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// The leader's disk fails to sync a write. The process exits before the write is acknowledged, and the other nodes
-// continue. Every acknowledged write ends up on every node, including the one that was restarted.
+// If the leader's disk fails to sync a write, the leader must exit without acknowledging the write, and the other nodes
+// must continue. After the failed node restarts, every node must have every acknowledged write.
 func TestDisk_failedSyncStopsNode(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -90,8 +90,9 @@ func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 	}
 }
 
-// Two of the three disks are permanently lost. The region is restored from the third disk, and keeps all data that the
-// third node had received. Writes continue, and the other nodes join with empty data directories.
+// If two of the three disks are permanently lost, the region can be restored from the third, keeping all the data on
+// that disk. The restored node must accept writes, and the other nodes must be able to join with empty data
+// directories.
 func TestRestore_recoversRegionFromSurvivingDisk(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada")

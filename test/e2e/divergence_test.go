@@ -53,7 +53,8 @@ func rewriteLog(t *testing.T, r *region.Region, node *region.Node, old, replacem
 	t.Fatalf("the log of %s does not contain %q", node.Name, old)
 }
 
-// All three nodes hold different data. The operator follows the manual, keeping one node and replacing the others.
+// If all three nodes hold different data, the operator can repair the region as the manual describes, by keeping one
+// node and replacing the others.
 func TestDivergence_canBeRepairedAsDocumented(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), startRegion(t, nil)

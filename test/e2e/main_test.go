@@ -47,7 +47,7 @@ const (
 	clientSecret = "canary-client-secret-6b1f0c"
 )
 
-// newIdPUser returns a user for the identity provider. Call provision to create the user in the region.
+// newIdPUser returns a user for the identity provider. Call provisionUser to create the user in the region.
 func newIdPUser(login, name string) oidctest.User {
 	return oidctest.User{
 		Subject: "sub-" + login, Email: login + "@acme.example", EmailVerified: true, Name: name, Password: password,

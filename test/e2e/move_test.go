@@ -11,8 +11,8 @@ import (
 	"domicile/test/region"
 )
 
-// An organization moves between two clusters of a region. Its SCIM token and client secret still work afterward. Its
-// webhook receives the move event from the old cluster, and later events from the new one.
+// After an organization moves between two clusters of a region, its SCIM token and client secret must still work. Its
+// webhook must receive the move event from the old cluster, and later events from the new one.
 func TestMove_keepsCredentialsAndWebhook(t *testing.T) {
 	single := func(o *region.Options) { o.Size = 1 }
 	one, two := startRegion(t, single), startRegion(t, single)

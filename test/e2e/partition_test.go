@@ -16,10 +16,9 @@ import (
 // cutoff is how long a node may keep serving from its local state after its last contact with the other nodes.
 const cutoff = 5 * time.Second
 
-// One node is partitioned from the others, first as a follower and then as the leader. Meanwhile, the other nodes
-// deactivate a user, sign in another user, and create a SCIM token. The isolated node may serve requests from its local
-// state only until the cutoff time has elapsed. It must never respond with 401, and it must catch up once the partition
-// heals.
+// A node that is partitioned from the others may serve requests from its local state only until the cutoff. It must
+// never respond with 401, and it must catch up once the partition heals. The test isolates first a follower and then
+// the leader. Meanwhile, the other nodes deactivate a user, sign in another user, and create a SCIM token.
 func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Relays = true })
 	activeUser := newIdPUser("bob", "Bob")
@@ -62,7 +61,7 @@ func (f *fixture) signInThroughNode(t *testing.T, node *region.Node, p oidctest.
 	return f.cookiesOf(t, browser, "domicile_session")
 }
 
-// A partition is a test scenario in which one node is isolated from the others.
+// A partitionScenario is a test scenario in which one node is isolated from the others.
 type partitionScenario struct {
 	*fixture
 	isolated                    *region.Node
@@ -122,7 +121,7 @@ type probe struct {
 }
 
 // newProbes returns requests for each kind of service that requires authentication. Some use a session or token that
-// the isolated node does not know, because it was created after the partition began.
+// was created after the partition began, and is therefore unknown to the isolated node.
 func (p *partitionScenario) newProbes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
 	scim := strings.TrimPrefix(p.org.SCIMBaseURL(p.isolated), p.isolated.URL)
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":true}]}`

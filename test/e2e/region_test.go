@@ -18,8 +18,8 @@ import (
 	"domicile/test/region"
 )
 
-// A backup is taken while an email is pending. A region is then restored from that backup, as in a disaster recovery
-// drill. The region must not send anything until an operator ends quiet mode.
+// A region that is restored from a backup, as in a disaster recovery drill, must not send anything until an operator
+// ends quiet mode. The backup in this test contains a pending email.
 func TestRestore_startsInQuietMode(t *testing.T) {
 	addresses, err := port.FindFreeAddresses(1)
 	if err != nil {
@@ -96,8 +96,8 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	}
 }
 
-// A node is removed under load. The test keeps sending requests to that node for a while, as a load balancer would
-// until it notices that the node is not ready.
+// Removing a node under load must not cause any request to fail. The test keeps sending requests to the removed node
+// for a while, as a load balancer would until its next health check.
 func TestNodeRemoval_causesNoErrorsUnderLoad(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)

@@ -316,8 +316,8 @@ func (c *secretCollector) fetchPasskeyOptions(t *testing.T, browser *oidctest.Br
 	return []byte(html.UnescapeString(found[1]))
 }
 
-// runAuthenticator passes the options to an authenticator and returns its response. It records the credential ID and
-// the response's fields as secrets, because the fields contain the key and the challenge.
+// runAuthenticator passes the options to an authenticator and returns its response. It records the credential ID as a
+// secret. It also records the response's fields, which contain the key and the challenge.
 func (c *secretCollector) runAuthenticator(t *testing.T, options []byte, do func([]byte) ([]byte, error)) string {
 	t.Helper()
 	resp, err := do(options)

@@ -114,7 +114,7 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 		}
 		resp.Body.Close()
 		if resp.StatusCode != http.StatusServiceUnavailable {
-			// The expected status is 503 for every email address, because the region has no mail server for the second
+			// Every attempt must return 503, because the region has no mail server to send the code for the second
 			// sign-in step.
 			t.Fatalf("%s: status %d", email, resp.StatusCode)
 		}

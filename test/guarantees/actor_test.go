@@ -18,7 +18,8 @@ type actor struct {
 	name    string
 	token   string
 	browser *oidctest.Browser // used instead of token if not nil
-	// organization restricts the actor to one organization. If it is nil, the actor may act in all organizations.
+	// organization is the only organization that the actor may access. If it is nil, the actor may access all
+	// organizations.
 	organization *organization
 
 	mayChangeOwners bool // may create, change and remove owners
@@ -53,8 +54,8 @@ func (sc *stepContext) findOrCreateCredential(name string, create func(*stepCont
 	return nil
 }
 
-// newSubstep returns a stepContext for a setup request that the current step needs. The request's actor and declared
-// intent are separate from those of the step.
+// newSubstep returns a stepContext for a setup request that the current step needs. The setup request does not inherit
+// the step's actor or its pending action.
 func (sc *stepContext) newSubstep() *stepContext {
 	return &stepContext{world: sc.world, organization: sc.organization, rng: sc.rng}
 }

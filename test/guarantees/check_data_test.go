@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// exports lists the operations that return logs and events. Together with the resources in the latest observation,
-// their results make up an organization's export.
+// exports lists the operations that return logs and events. An organization's export consists of their results and the
+// resources in the latest observation.
 var exports = []api.Spec{
 	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec,
 	do.ListSignIns.Spec, do.SaveSignIns.Spec,
@@ -47,8 +47,8 @@ func (t *transition) checkErasure() {
 		}
 	}
 	for _, user := range t.before.allUsers() {
-		// A user who was lost when the organization was deleted does not count as erased, because another backup may
-		// still restore that user.
+		// If the organization was deleted without saving a copy, missing users do not count as erased, because another
+		// backup may still contain them.
 		if !exists[user.id()] && !t.deletedWithoutCopy {
 			t.erased[user.id()] = true
 		}

@@ -9,7 +9,8 @@ import (
 
 var credentialKinds = []string{"token", "client", "key", "setup link", "session"}
 
-// checkRevocations checks that a revocation, rotation or restriction is undone only at the caller's explicit request.
+// checkRevocations checks that revocations, secret rotations and restrictions are undone only at the caller's explicit
+// request.
 func (t *transition) checkRevocations() {
 	for _, choice := range t.chosen {
 		delete(t.revoked, choice)
@@ -35,8 +36,9 @@ func (t *transition) checkRevocations() {
 	for _, connection := range t.after.resources["connection"] {
 		if !connection.getBool("enabled") {
 			if t.deletedWithoutCopy {
-				// The organization was deleted without saving a copy, so only the secret from the backup exists. That
-				// secret is not used until the connection is enabled.
+				// The organization was deleted without saving a copy, so the connection was restored with the older
+				// secret from the backup. This is allowed, because the secret is unused while the connection is
+				// disabled.
 				t.forgetSecrets(connection.id())
 			}
 			t.revoked[connection.id()] = t.revoked[connection.id()] ||

@@ -29,10 +29,10 @@ type model struct {
 	revoked        map[string]bool     // IDs of revoked credentials and disabled connections
 	secrets        map[string][]string // valid secrets of each webhook and connection, newest last
 	retired        map[string]string   // maps each retired secret to the ID of its webhook or connection
-	// for each string that marks a person's test data, the IDs of all users who ever had it
+	// markerHolders maps each person's marker string to the IDs of all users whose data has ever contained it.
 	markerHolders map[string]map[string]bool
 	erased        map[string]bool // IDs of erased users
-	erasedMarkers []string        // strings that marked the test data of people who have been erased
+	erasedMarkers []string        // marker strings that identified the test data of erased people
 }
 
 func newModel() model {
@@ -151,8 +151,8 @@ func (t *transition) checkRemovedUsers() {
 				mustEncodeJSON(successors))
 		}
 		if t.deletedWithoutCopy && t.after.findResource("user", id) == nil && t.after.findResource("deleted user", id) == nil {
-			// The region has no record of this user, who was created and removed after the backup was taken. The
-			// organization was then deleted without saving a copy.
+			// Stop tracking this user, whom the region cannot know about. The user was created after the last backup,
+			// and the organization was later deleted without saving a copy.
 			delete(t.removedEmails, id)
 		}
 	}

@@ -2,13 +2,13 @@
 //
 // Each run has two regions in one process, with real services, real ledgers and a fake clock. The test sends HTTP
 // requests as identity providers, operators, users, and holders of setup links and API keys. After every request, it
-// reads all organizations through the API and compares them with its own model. The checks never call the code under
-// test.
+// reads all organizations through the API and compares them with its own model. The model is independent of the code
+// under test.
 //
-// Each step has a kind and a seed, and chooses its actor and arguments from the current state. Any subset of a sequence
-// is therefore also valid, so a failing sequence can be shortened.
+// Each step has a kind and a seed, and chooses its actor and arguments from the current state. A sequence therefore
+// stays valid when steps are removed, which lets the test shorten a failing sequence.
 //
-//	go test ./test/guarantees                      # the fixed seeds of make test
+//	go test ./test/guarantees                      # the fixed seeds that make test uses
 //	go test ./test/guarantees -seed 17             # one seed
 //	make guarantees                                # new seeds for 30 minutes
 //

@@ -30,7 +30,7 @@ const (
 	stepsPerRun        = 80
 )
 
-// step is one element of a sequence.
+// step is one randomly generated step of a test run.
 type step struct {
 	kind *stepKind
 	seed uint64
@@ -191,8 +191,8 @@ func TestGuarantees(t *testing.T) {
 	}
 }
 
-// During an upgrade, this release serves requests at the previous level. Some guarantees require the newest level, so
-// this test checks only availability.
+// During an upgrade, the current release runs at the previous ledger level, where requests must not cause internal
+// errors. The other guarantees are not checked, because some of them require the newest level.
 func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 	end := time.Now().Add(*duration / 10)
 	for seed := *firstSeed; seed < *firstSeed+previousLevelSeeds || time.Now().Before(end); seed++ {
@@ -219,8 +219,8 @@ func (totals *resultTotals) uncoveredOperations() (operations []string) {
 	return operations
 }
 
-// otherOperations lists operations that are not in the API's table but must also succeed at least once. Otherwise their
-// checks would pass without testing anything.
+// otherOperations lists additional operations, such as SCIM requests and sign-ins, that must also succeed at least
+// once. If one of them never succeeded, its checks would pass without testing anything.
 var otherOperations = []string{
 	"sign-in", "move", "test copy", "erasure in a copy", "SCIM POST Users", "SCIM PUT Users", "SCIM PATCH Users",
 	"SCIM DELETE Users",

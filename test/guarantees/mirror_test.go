@@ -144,7 +144,7 @@ func setRoleFacts(facts map[fact]string, user string, from object) {
 	}
 }
 
-// expectedMirrorFacts returns the facts that a mirror should have about the organization.
+// expectedMirrorFacts returns the data that a mirror should hold for the organization.
 func (o *organization) expectedMirrorFacts() map[fact]string {
 	facts := map[fact]string{}
 	setOrganizationFacts(facts, o.now.organizationRecord())

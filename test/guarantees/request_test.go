@@ -63,14 +63,14 @@ func (w *world) requireSuccess(r response) response {
 	return r
 }
 
-// An action is a request together with the caller's intent.
+// An action is a request, together with the changes that the caller intends it to make.
 type action struct {
 	operation string
 	target    *organization
 	actor     *actor
 	response  response
-	// chosen lists what the caller explicitly asked for: the users to give access to (by ID or email address) and the
-	// settings to relax.
+	// chosen lists the changes that the caller explicitly requested: users who may gain access (by ID or email
+	// address), and restrictions that may be lifted.
 	chosen []string
 	// removed is the ID of a user whom the identity provider deactivated or deleted.
 	removed string
@@ -83,7 +83,7 @@ type stepContext struct {
 	*organization
 	rng   *rand.Rand
 	actor *actor // nil until the first request
-	next  action // intent of the next request
+	next  action // intended effect of the next request
 }
 
 func (w *world) newStepContext(seed uint64) *stepContext {
@@ -137,8 +137,8 @@ func (sc *stepContext) withExplicitChoices(chosen ...string) *stepContext {
 }
 
 // runOperation runs an operation and checks the guarantees. It fills in the organization ID if the path needs one, and uses the
-// given IDs for the remaining path parameters. An empty ID means that the organization has no such resource, so no
-// request is sent.
+// given IDs for the remaining path parameters. If any ID is empty, because the step found no suitable resource, it
+// sends no request.
 func (sc *stepContext) runOperation(row api.Spec, body any, ids ...string) response {
 	return sc.runOperationWithQuery(row, "", body, ids...)
 }

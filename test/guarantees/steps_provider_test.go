@@ -17,8 +17,8 @@ func newExtensionSchema(size int) object {
 	return object{"id": schemaURN, "resource": "User", "attributes": attributes}
 }
 
-// scimResource returns a version of the person's SCIM resource. In odd versions, the user name differs from the email
-// address.
+// scimResource returns the given version of the person's SCIM resource. In odd-numbered versions, the user name differs
+// from the email address.
 func (p *person) scimResource(version int) object {
 	name := p.email()
 	if version%2 == 1 {

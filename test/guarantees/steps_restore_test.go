@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// randomRestoreRequest returns a request to restore from a random backup. The request sometimes opts in to a restore
-// step that is skipped by default. The IDs of any such steps are returned too.
+// randomRestoreRequest returns a request to restore from a random backup. Sometimes the request enables a restore step
+// that is skipped by default. In that case, the second result holds the ID of that step.
 func (sc *stepContext) randomRestoreRequest() (request object, also []string) {
 	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.randomBool(20)}
 	if sc.randomBool(35) {
@@ -134,9 +134,9 @@ func (sc *stepContext) restoreAndUndo() {
 	}
 }
 
-// findTemporaryAccessIDs returns the IDs of users who have temporary access in place of a group membership, and the IDs
-// of their teams. There are two cases: the user's lost access was restored, or the user was converted to or from SCIM
-// while in a team that has since been deleted.
+// findTemporaryAccessIDs returns the IDs of users with temporary access, and the IDs of their teams. Access is
+// temporary if it was restored after a loss. It is also temporary if the user was converted to or from SCIM while in a
+// team that has since been deleted.
 func (sc *stepContext) findTemporaryAccessIDs(before *observation) map[string]bool {
 	ids := map[string]bool{}
 	for _, user := range before.resources["user"] {
@@ -169,7 +169,7 @@ func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[
 			c.id).getObject("invitation")["expires_at"] == after.findResource(c.kind, c.id).getObject("invitation")["expires_at"]
 	}
 	switch c.kind {
-	case "session", "link": // Sessions and links end when their user or connection is removed, and are never restored.
+	case "session", "link": // Sessions and account links are deleted with their user or connection, and are never restored.
 		return c.after == ""
 	case "deleted user": // If the restore created or undeleted a user, the undo deletes that user with a new deletion time.
 		return c.before == "" || c.field == "deleted"

@@ -80,8 +80,8 @@ func (sc *stepContext) exerciseTestCopy() {
 	}
 }
 
-// pickImportRow returns a new import row for a person, or repeats a row that was imported earlier. The user in a repeated
-// row may have been erased in the meantime.
+// pickImportRow returns either a new import row for a person, or a row that was imported earlier. In the second case,
+// the row's user may have been erased since.
 func (sc *stepContext) pickImportRow() object {
 	if len(sc.imported) > 0 && sc.randomBool(50) {
 		return pick(sc, sc.imported...)

@@ -80,8 +80,8 @@ func (p *person) email() string { return p.marker() + "@" + p.domain }
 
 func (p *person) otherEmail() string { return p.marker() + ".new@" + p.domain }
 
-// referenceID returns the person's reference ID. It omits the person's unique marker string, because the ID still
-// appears in the user.erased event. All organizations use the same reference IDs.
+// referenceID returns the person's reference ID. The ID must not contain the person's marker string, because it remains
+// in the user.erased event after an erasure. All organizations use the same reference IDs.
 func (p *person) referenceID() string { return fmt.Sprint("ref-", p.name, p.generation) }
 
 func (o *organization) domains() []string {
@@ -139,8 +139,8 @@ func (w *world) advanceClock(d time.Duration) {
 	}
 }
 
-// removeExpiredRecords applies a no-op command in each region, because expired records are removed only when an entry
-// is applied.
+// removeExpiredRecords applies a no-op command in each region, because the ledger removes expired records only when it
+// applies a command.
 func (w *world) removeExpiredRecords() {
 	for _, r := range w.regions {
 		r.ledger.MustApply("", &command.RaiseLevel{Level: w.level})

@@ -28,7 +28,7 @@ func newBrowserUser(login string) *browserUser {
 	}}
 }
 
-// A page is the final response to a call to browse.
+// A page is the final response that browse receives.
 type page struct {
 	url    *url.URL
 	status int
@@ -118,7 +118,7 @@ func resolveURL(t *testing.T, base *url.URL, reference string) string {
 // fillForm fills in the first form of a page, and reports whether the form should be submitted.
 func (u *browserUser) fillForm(body string) (action string, fields url.Values, ok bool) {
 	found := formTag.FindStringSubmatch(body)
-	if found == nil || parseAttributes(found[1])["action"] == "/language" { // every page has the language form
+	if found == nil || parseAttributes(found[1])["action"] == "/language" { // skip the language selector, which is on every page
 		return "", nil, false
 	}
 	fields, submit, pressed := url.Values{}, u.submitAll, false

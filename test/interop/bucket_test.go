@@ -121,7 +121,7 @@ func TestBackup_writesToBucket(t *testing.T) {
 	}
 }
 
-// All disks are lost. The commands in the manual then restore the region from a bucket that uses Object Lock.
+// If all disks are lost, the commands in the manual must restore the region from a bucket that uses Object Lock.
 func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 	b, err := startBucket(t.TempDir())
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// A program is one of this suite's Node.js scripts, running as a process.
+// A nodeScript is one of this suite's Node.js scripts, running as a process.
 type nodeScript struct {
 	in    io.WriteCloser
 	lines *bufio.Scanner
@@ -46,7 +46,7 @@ func startNodeScript(t *testing.T, file string, argument any) *nodeScript {
 	return p
 }
 
-// readLine returns the next line that the program prints.
+// readLine returns the next line that the script prints.
 func (p *nodeScript) readLine(t *testing.T) string {
 	t.Helper()
 	if !p.lines.Scan() {

@@ -77,7 +77,7 @@ func TestRecipes(t *testing.T) {
 		return u
 	}
 
-	// The rows in the users table are not linked to anyone yet, so this is when an impostor could claim them.
+	// Try the impostors first, while the rows in the users table are still unlinked and could be claimed.
 	createLookalikeOrganization(t, d)
 	each("a user of the other region cannot claim a row", func(t *testing.T, r recipe) {
 		d.newDemoBrowserUser("ada").openAndClick(t, r.eu, "Sign in").requireText(t, "User 100: ada@acme.example",
@@ -141,7 +141,7 @@ func TestRecipes(t *testing.T) {
 	requireNoError(t, d.operatorClient(0).Do(t.Context(), http.MethodPut, acme+"/users/"+d.userID(t, "alan")+"/roles/auditor",
 		map[string]any{}, nil))
 	replaceAttribute(t, d, "alan", "emails", []map[string]any{{"value": "turing@acme.example", "primary": true}})
-	setReferenceID(t, d.operatorClient(0), acme, d.userID(t, "alan"), "100") // this row belongs to another customer
+	setReferenceID(t, d.operatorClient(0), acme, d.userID(t, "alan"), "100") // row 100 belongs to another customer
 	each("the next page has a new role, and the same row", func(t *testing.T, r recipe) {
 		alan.browse(t, r.us).requireText(t, "User 2: turing@acme.example", "Roles: member, auditor")
 	})

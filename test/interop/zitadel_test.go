@@ -14,8 +14,8 @@ import (
 	"domicile/test/region"
 )
 
-// This identity provider is written in Go. Its issuer ends with a slash, and its ID tokens have the claims at_hash,
-// c_hash and azp. It does not support RFC 9207.
+// Sign-in must work with Zitadel's OpenID provider, which is written in Go. Its issuer URL ends with a slash, its ID
+// tokens have the at_hash, c_hash and azp claims, and it does not support RFC 9207.
 func TestZitadelProvider_supportsSignIn(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

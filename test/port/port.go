@@ -47,8 +47,8 @@ func FindFreeAddresses(count int) ([]string, error) {
 	return addresses, nil
 }
 
-// FindDevPortRange finds a range of 300 ports for `domicile dev` and returns the first one. It searches upward from the
-// given port, and checks only the ports that `domicile dev` needs at startup.
+// FindDevPortRange finds a range of 300 ports for `domicile dev` and returns the first port in the range. It searches
+// upward from the given port, and checks only the ports that `domicile dev` needs at startup.
 func FindDevPortRange(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true

@@ -21,9 +21,9 @@ type teamMembers map[string]map[string]bool
 // sampleSize is the approximate number of users whose access is checked on each node.
 const sampleSize = 50
 
-// CheckDerivedAccess checks that every node derives one team from each SCIM group, and that the team contains the group's
-// active members. It compares the member counts of all teams, and checks access for a sample of users. It returns the
-// number of teams.
+// CheckDerivedAccess checks that every node derives one team from each SCIM group, and that the team contains the
+// group's active members. It compares the member counts of all teams, and checks the roles and teams of a sample of
+// users. It returns the number of teams.
 //
 // The organization must have the default group mappings and no manual assignments. There must be no concurrent writes.
 func (r *Region) CheckDerivedAccess(ctx context.Context, o Organization) (int, error) {

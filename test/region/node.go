@@ -96,7 +96,7 @@ func (n *Node) Start() error {
 	// gracefully.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if _, err := cmd.StdinPipe(); err != nil {
-		// The stdin pipe closes when the parent process exits, which makes the node exit too.
+		// The node needs this pipe: it closes when the parent process exits, which tells the node to exit too.
 		return err
 	}
 	if err := cmd.Start(); err != nil {

@@ -110,8 +110,8 @@ func (r *Region) startIdentityProvider() (*oidctest.Provider, http.RoundTripper,
 }
 
 // issuerRoutingTransport routes requests for an identity provider's public URL (see Options.Expose) to its loopback address.
-// It also removes the Secure attribute from cookies, because browsers drop secure cookies that nodes send over plain
-// HTTP.
+// It also removes the Secure attribute from cookies, because the nodes serve plain HTTP and the browser would otherwise
+// drop the cookies.
 type issuerRoutingTransport struct{ issuer, address string }
 
 func (t issuerRoutingTransport) RoundTrip(request *http.Request) (*http.Response, error) {

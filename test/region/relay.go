@@ -15,7 +15,8 @@ import (
 // Traffic to and from an isolated node is silently blocked, on both existing and new connections. Data in flight is
 // delivered when the node is reconnected, as it would be after temporary packet loss.
 //
-// All nodes have the same IP address, so the dialing node is identified by its socket.
+// All nodes have the same IP address, so a relay identifies the dialing node by looking up which process owns the
+// socket.
 type relaySet struct {
 	nodes     []*Node
 	listeners []net.Listener
@@ -50,8 +51,8 @@ func openRelays(nodes []*Node) (*relaySet, error) {
 	return r, nil
 }
 
-// listenOnUnassignedPort listens on a port that is not assigned to any node. The check is needed because the nodes have
-// not bound their ports yet, so the system may pick one of them.
+// listenOnUnassignedPort listens on a port that is not assigned to any node. The nodes have not bound their ports yet,
+// so the system could otherwise pick one of those ports.
 func listenOnUnassignedPort(nodes []*Node) (net.Listener, error) {
 	for {
 		listener, err := net.Listen("tcp4", "127.0.0.1:0")

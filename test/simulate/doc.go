@@ -4,10 +4,9 @@
 // the groups.
 //
 // The simulated identity provider talks directly to one node, without a load balancer. It therefore sees every kind of
-// failure: connections that break during a request, a node that is down while it restarts, and elections while its own
-// node stays up.
+// failure: broken connections, downtime while that node restarts, and elections after another node is killed.
 //
 // The leader is killed when the write load is highest: first after a third of the users are provisioned, and again
-// after a third of the groups have their members. The second kill moves to the next sync cycle if the dialect has no
-// groups, or if the first killed node is still restarting when the groups are written.
+// after a third of the groups have their members. The second kill is postponed to the next sync cycle if the dialect
+// has no groups, or if the previous leader is still restarting when the groups are written.
 package main

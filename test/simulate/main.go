@@ -117,7 +117,7 @@ func (s *settings) selectedDialects() ([]simulate.Dialect, error) {
 	return selected, nil
 }
 
-// A row is one line of the result table.
+// A resultRow is one line of the result table.
 type resultRow struct {
 	report *simulate.Report
 	kills  []leaderKillResult

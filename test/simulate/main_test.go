@@ -99,8 +99,8 @@ func TestSimulate_succeedsForEveryDialect(t *testing.T) {
 	}
 }
 
-// The network loses responses to requests that the server has already processed, and injects rate limit and gateway
-// errors. The identity provider recovers in its usual way, and nothing is lost or duplicated.
+// No data may be lost or duplicated if the network drops responses to requests that the server has already processed,
+// or injects rate limit and gateway errors. Each simulated identity provider recovers as the real one would.
 func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 	r := startRegion(t)
 	for _, d := range simulate.Dialects() {
@@ -139,7 +139,7 @@ func TestSimulate_detectsServerDefects(t *testing.T) {
 	}
 }
 
-// The leader is killed twice while a small directory is written.
+// Provisioning a small directory must succeed even if the leader is killed twice along the way.
 func TestSimulate_survivesLeaderFailure(t *testing.T) {
 	r := startRegion(t)
 	s := settings{users: 200, groups: 20, cycles: 2, kills: 2, seed: 1, concurrency: 8, rate: 250}

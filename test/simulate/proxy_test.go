@@ -86,8 +86,8 @@ func send(client *http.Client, address string, original *http.Request, method st
 	return reply{resp.StatusCode, resp.Header, raw}
 }
 
-// simulateUnreliableNetwork simulates a bad network in front of a correct server. Every fifth request is processed but its
-// response is lost. Some other requests are dropped or get an error status.
+// simulateUnreliableNetwork returns an interceptor that loses the response to every fifth request, after the server has
+// processed the request. It also drops some other requests, or responds to them with an error status.
 func simulateUnreliableNetwork() interceptor {
 	const reliableRequests = 12 // let the connection test pass; otherwise the identity provider would not start
 	var n atomic.Int64

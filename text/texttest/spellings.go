@@ -4,7 +4,7 @@ package texttest
 const Rejected = "(refused)"
 
 // Spellings maps each kind of text to example inputs and their expected results. If an input contains several values,
-// the results are separated by " | ", and single-value fields must reject that input.
+// their results are separated by " | ". Fields that take a single value must reject such an input.
 var Spellings = map[string]map[string]string{
 	"domain": {
 		`"hopper.example, b.example"`: "hopper.example | b.example",

@@ -140,8 +140,8 @@ var (
 		`(account|user|member|lifecycle|login)state|estado|statut`)
 )
 
-// newRestrictionMatcher returns a predicate for an unmapped column with the given header. The predicate reports whether a
-// cell's value may restrict the account.
+// newRestrictionMatcher returns a predicate for an unmapped column with the given header. The predicate reports whether
+// a cell's value might mark the account as disabled or locked.
 func newRestrictionMatcher(header string) func(cell string) bool {
 	switch header = normalizeHeader(header); {
 	case unrelatedHeader.MatchString(header):
@@ -167,8 +167,8 @@ func newRestrictionMatcher(header string) func(cell string) bool {
 	return func(cell string) bool { return slices.Contains(inactiveWords, normalizeKeyword(cell)) }
 }
 
-// suggestField returns the entry of stateFields that best fits an unmapped column. The wrong field could invert the
-// meaning of the column's values.
+// suggestField returns the entry of stateFields that best fits an unmapped column. The choice matters, because mapping
+// a "disabled" column to "active", for example, would invert its meaning.
 func suggestField(header string) string {
 	switch header = normalizeHeader(header); {
 	case denyHeader.MatchString(header) && !negatedHeader.MatchString(header):

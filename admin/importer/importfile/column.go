@@ -21,8 +21,8 @@ var fallbackHeaders = map[string]string{
 	"user_name":   "userprincipalname",
 }
 
-// stateFields lists the fields that describe an account's state. Each can be mapped to several columns. If any of those
-// columns restricts an account, the restriction applies.
+// stateFields lists the fields that describe an account's state. Each field can be mapped to several columns. If the
+// columns disagree, the most restrictive value applies.
 var stateFields = []string{"active", "disabled", "deleted", "email_verified"}
 
 // SetColumn applies the flag --column NAME=HEADER. If HEADER is empty, the import skips the field or column called
@@ -166,7 +166,7 @@ type columnStats struct {
 	varied           bool   // the column has more than one distinct value
 	hasUnescaped     bool   // at least one value does not start with an apostrophe
 	restricts        func(cell string) bool
-	firstRestriction string // line and value of the first cell that may restrict an account
+	firstRestriction string // line number and value of the first cell that might mark an account as disabled or locked
 }
 
 // scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It returns an error
@@ -197,9 +197,9 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 		}
 	}
 	var errs []error
-	// Auth0 escapes every string with a leading apostrophe, but some names, such as "'t Hooft", really start with one.
-	// A column with a single distinct value is therefore treated as escaped only if the email or ID column is escaped
-	// too.
+	// Auth0 escapes every string with a leading apostrophe, but some names, such as "'t Hooft", really start with an
+	// apostrophe. A column with only one distinct value is ambiguous, so treat it as escaped only if the email or ID
+	// column is escaped too.
 	escaped := func(i int) bool { return columns[i].first != "" && !columns[i].hasUnescaped }
 	allEscaped := slices.ContainsFunc(slices.Concat(t.columns["email"], t.columns["id"]), escaped)
 	for i, c := range columns {
@@ -212,8 +212,8 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	return errors.Join(errs...)
 }
 
-// recordFirstRestriction records the first cell that may restrict an account. It is called only for rows that the mapped
-// columns mark as active.
+// recordFirstRestriction records the first cell that might mark an account as disabled or locked. It is called only for
+// rows that are active according to the mapped columns.
 func (s *columnStats) recordFirstRestriction(line int, cell string) {
 	if s.restricts != nil && s.firstRestriction == "" && s.restricts(strings.TrimPrefix(unescape(cell), "'")) {
 		s.firstRestriction = fmt.Sprintf("line %d has %q", line, directory.Truncate(cell, 40))

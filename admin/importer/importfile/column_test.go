@@ -26,8 +26,8 @@ func describeImportOutcome(options Options, table string) string {
 	return "active"
 }
 
-// checkOutcomes checks the outcome of each test case. A case has the form "headers=cells", and its columns are appended
-// to a table that has an email column.
+// checkOutcomes checks the outcome of each test case. A case has the form "headers=cells" and specifies the columns to
+// append to a table that already has an email column.
 func checkOutcomes(t *testing.T, options Options, want map[string][]string) {
 	t.Helper()
 	for outcome, cases := range want {

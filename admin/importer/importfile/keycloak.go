@@ -13,8 +13,8 @@ import (
 	"domicile/text"
 )
 
-// keycloakExport holds an export's realms, keyed by name. A directory export stores a realm's users in separate files, which
-// are merged here.
+// keycloakExport holds an export's realms, keyed by name. When Keycloak exports to a directory, it writes a realm's
+// users to separate files. Those users are merged into the realm here.
 type keycloakExport map[string]*realm
 
 // realm is the subset of Keycloak's RealmRepresentation that the import uses.
@@ -132,11 +132,12 @@ type realmImport struct {
 	*Plan
 	*realm
 	memberships map[string][]orgMembership // keyed by username
-	// the inner map is keyed by identity provider alias; each account's Subject is empty
+	// accounts holds a linked account template, with an empty Subject, for each organization and identity provider
+	// alias.
 	accounts map[*Organization]map[string]api.ImportAccount
 	groups   map[string]realmGroup // keyed by group path; each group's Name is its team name
 	// attributed records which realm groups belong to each organization. A group belongs to an organization if at least
-	// one group member is in that organization and no other.
+	// one of the group's members is in only that organization.
 	attributed map[orgGroup]bool
 	brokered   map[string]bool // aliases of identity providers other than social providers
 }
@@ -177,7 +178,7 @@ func (r *realmImport) addAll() {
 		provider := &r.IdentityProviders[i]
 		r.addProvider(provider, cmp.Or(owners[provider.Alias], providerOwner{defaultOrg, new(realmOrganization)}))
 	}
-	if len(r.realm.Organizations) == 0 { // In a realm with organizations, the groups may belong to other customers.
+	if len(r.realm.Organizations) == 0 { // Import all groups only in this case. Otherwise, some may belong to other customers.
 		for _, group := range all {
 			r.addGroup(defaultOrg, group)
 		}
@@ -383,9 +384,9 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	}
 }
 
-// addAccounts adds the accounts that the user has with the organization's identity providers. If the user's provider is
-// not imported, the user cannot sign in until a connection to that provider exists. Signing in with an emailed code is
-// not allowed, because that would bypass the provider.
+// addAccounts adds the user's linked accounts at the organization's identity providers. If the user's identity provider
+// is not imported, the user cannot sign in until it is connected. The user cannot fall back to an emailed code, because
+// that would bypass the identity provider.
 func (r *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
 	brokered := false
 	for _, identity := range user.FederatedIdentities {

@@ -39,8 +39,8 @@ func (r *realm) explainWhyNewUsersMayBeRejected(p *realmProvider) string {
 	return ""
 }
 
-// simulateFlow traces the path of a new user through a flow. It reports whether the flow creates the user, and whether
-// every user is guaranteed to pass all steps.
+// simulateFlow traces a new user's path through a Keycloak authentication flow. It reports whether the flow creates the
+// user, and whether every user is guaranteed to pass all steps.
 func (r *realm) simulateFlow(alias string, seen map[string]bool) (creates, passes bool) {
 	i := slices.IndexFunc(r.AuthenticationFlows, func(f realmFlow) bool { return f.Alias == alias })
 	if i < 0 || seen[alias] {

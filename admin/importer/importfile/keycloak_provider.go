@@ -93,7 +93,8 @@ func (p *realmProvider) parseDomainsSetting(setting string) (names []string) {
 	return names
 }
 
-// setting returns a configuration value as a string. Keycloak exports strings, but also accepts booleans.
+// setting returns a configuration value as a string. Keycloak exports all values as strings, but also accepts JSON
+// booleans as input.
 func (p *realmProvider) setting(name string) string {
 	if set, ok := p.Config[name].(bool); ok {
 		return strconv.FormatBool(set)

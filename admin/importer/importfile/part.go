@@ -19,7 +19,8 @@ type Part struct {
 	bytes     int
 }
 
-// These constants limit the size of a part. A part may overshoot by one row, so they are well below the API's limits.
+// These constants limit the size of a part. They are well below the API's limits, because a part may exceed them by one
+// row.
 const (
 	maxPartPeople     = 500
 	maxPartSteps      = 1500 // total number of rows and memberships

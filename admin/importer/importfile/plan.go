@@ -37,7 +37,7 @@ type Options struct {
 	LDAPUsers   bool // import the users that Keycloak copied from LDAP or another user store
 
 	skipped      []string        // normalized headers to skip; see SetColumn
-	extraColumns []columnMapping // further columns for the stateFields that Columns already maps
+	extraColumns []columnMapping // additional columns for state fields that already have an entry in Columns
 }
 
 // Plan is the parsed content of the import files.
@@ -92,7 +92,7 @@ type Team struct {
 	name string // case-folded
 }
 
-// Person is a user to import. Its memberships refer to teams by their index in Organization.Teams.
+// Person is a user to import. The user's memberships refer to teams by their index in Organization.Teams.
 type Person struct {
 	Source
 	api.ImportPerson
@@ -195,8 +195,8 @@ func (o *Organization) matchesName(name string) bool {
 		o.New != nil && name == directory.Fold(o.New.Name)
 }
 
-// checkOrganizationConsistency rejects a row whose organization name and ID belong to different organizations in earlier
-// rows.
+// checkOrganizationConsistency rejects a row if earlier rows used its organization name and its organization ID for two
+// different organizations.
 func (p *Plan) checkOrganizationConsistency(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.matchesName(named.KnownAs) &&
@@ -300,7 +300,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 			return nil, fmt.Errorf("%s has the same ID but a different email address", other.Location)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive &&
 			(other.SCIMID == "") == (next.SCIMID == ""):
-			other.mergeRestrictions(next) // The row's restrictions must apply even though the row is rejected.
+			other.mergeRestrictions(next) // Apply the row's restrictions, such as an unverified email address, even though the row is rejected.
 			other.deactivate()
 			return nil, fmt.Errorf("this row and %s describe the same user, but only one of them marks the user as active. Unless the user already exists, the user is imported as inactive", other.Location)
 		default:
@@ -329,7 +329,8 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	return match, nil
 }
 
-// merge adds the data of another row for the same person. The restrictions of both rows apply.
+// merge adds the data from another row for the same person. If either row has a restriction, such as an unverified
+// email address, the restriction applies.
 func (p *Person) merge(other *Person) {
 	if p.EmailUnverified == nil {
 		p.EmailUnverified = other.EmailUnverified
@@ -364,8 +365,8 @@ func (p *Person) deactivate() {
 
 func (p *Person) isUnverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
 
-// rejectUnverifiedDuplicates removes each person whose email address is unverified and shared with another person. A
-// verified email address takes precedence, regardless of row order.
+// rejectUnverifiedDuplicates removes each person whose unverified email address is already taken by another person. A
+// person with a verified email address takes precedence, regardless of row order.
 func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 	holders := make(map[string]*Person)
 	for _, person := range o.People {

@@ -19,7 +19,7 @@ import (
 type scimLists struct {
 	users, groups []*scimResource
 	unreadable    []Finding
-	totals        map[bool]int // totalResults of groups (true) and users (false); ignores lists that contain both
+	totals        map[bool]int // totalResults for groups (key true) and users (key false); lists that mix both are ignored
 }
 
 // scimResource is a SCIM user or group. Only its identifying attributes and its links to other resources are parsed.
@@ -212,8 +212,9 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 	return nil
 }
 
-// addMembers reads memberships from both groups and users, because a service may list them on only one side. It keeps
-// members that are missing from the lists, because an earlier import may have created them.
+// addMembers reads memberships from both the groups' "members" and the users' "groups" attributes, because a service
+// may fill in only one of the two. It keeps members that are missing from the imported lists, because an earlier import
+// may have created them.
 func (l *scimLists) addMembers(o *Organization) {
 	group := func(where string, id scimID) int {
 		index, _ := o.addTeam(newTeam(where, "", api.ImportTeam{SCIMID: string(id)})) // a team with only an ID cannot conflict

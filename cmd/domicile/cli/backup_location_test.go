@@ -80,8 +80,8 @@ func (n *stoppedNode) writeBackup(name string, changes int) {
 	}))
 }
 
-// assertResult runs a command with the node's configuration. It checks the exit status, and that the output followed by
-// the error message matches the given pattern.
+// assertResult runs a command with the node's configuration and checks its exit status. It also checks that the
+// combined output and error message match the given pattern.
 func (n *stoppedNode) assertResult(code int, pattern string, args ...string) {
 	n.t.Helper()
 	out, errMsg, got := (&shell{t: n.t}).runRaw("", append(args, "--config", n.path("domicile.yaml"))...)
@@ -201,8 +201,8 @@ func TestClient_printsReasonWhileRetrying(t *testing.T) {
 	}
 }
 
-// The backup fails after the command has printed progress. At that point the response has already started, but the
-// error must still be reported.
+// If a backup fails after progress has been printed, the command must report the error, even though the response has
+// already started.
 func TestBackupNow_reportsErrorAfterPrintingProgress(t *testing.T) {
 	progressSeen, markSeen := context.WithTimeout(t.Context(), time.Minute)
 	defer markSeen()

@@ -61,8 +61,8 @@ func newBrandSetCommand(res resource[api.Brand]) *cobra.Command {
 	return cmd
 }
 
-// readLogo returns the contents of a logo file in base64, as the API expects. An oversized file is truncated just above
-// the size limit, so that the API still rejects it.
+// readLogo returns the contents of a logo file in base64, as the API expects. If the file is too large, it reads just
+// past the size limit, which is enough for the API to reject the logo.
 func readLogo(path string, stdin io.Reader) (string, error) {
 	switch {
 	case path == "":

@@ -267,7 +267,7 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 			return nil, err
 		}
 		role := row.getString("role")
-		// a user with only the default role needs no details
+		// A user who has only the default role needs no details.
 		needsDetails = role != "" && role != "member" || row.getString("roles") != ""
 	}
 	if !needsDetails {
@@ -335,7 +335,7 @@ func (c *client) getSCIM(ctx context.Context, organization, path string, out any
 	}
 	if resp.Status != http.StatusOK {
 		apiErr := &apiError{Title: http.StatusText(resp.Status)}
-		_ = json.Unmarshal(resp.Body, apiErr) // only the detail is needed; SCIM encodes the status as a string
+		_ = json.Unmarshal(resp.Body, apiErr) // Ignore the error, which occurs because SCIM encodes the status as a string. Only the detail is needed.
 		apiErr.Status = resp.Status
 		return apiErr
 	}

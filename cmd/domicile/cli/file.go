@@ -13,8 +13,8 @@ import (
 	"domicile/internal/newfile"
 )
 
-// writeOutput lets the given function write to the file at path, or to standard output if path is "-". It returns the
-// writer to use for status messages: standard error if the data went to standard output, and standard output otherwise.
+// writeOutput calls write with the file at path, or with standard output if path is "-". It returns a writer for status
+// messages: standard error if the data went to standard output, and standard output otherwise.
 func writeOutput(cmd *cobra.Command, path string, write func(io.Writer) error) (messages io.Writer, err error) {
 	if path == "-" || isSameFile(path, cmd.OutOrStdout()) {
 		return cmd.ErrOrStderr(), write(cmd.OutOrStdout())
@@ -102,7 +102,7 @@ func writeSpecialFile(ctx context.Context, path string, write func(io.Writer) er
 	}
 }
 
-// outputDir is a new output directory. Its files have temporary names until all of them have been written.
+// outputDir is a directory that a command is writing. Its files keep temporary names until all of them are complete.
 type outputDir struct {
 	path  string
 	files []outputFile

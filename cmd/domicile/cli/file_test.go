@@ -55,7 +55,7 @@ func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 	}
 }
 
-// When WriteFile writes to a pipe or a symbolic link, it must not replace it with a regular file.
+// WriteFile must not replace a pipe or a symbolic link with a regular file.
 func TestWriteFile_preservesPipesAndSymlinks(t *testing.T) {
 	dir := t.TempDir()
 	pipe := filepath.Join(dir, "pipe")

@@ -186,8 +186,8 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 	}
 }
 
-// A concurrent invitation takes one of the email addresses after the import has prepared its commands, but before they
-// are applied.
+// An import must succeed without creating a duplicate if one of its users is invited after the import's commands are
+// prepared but before they are applied.
 func TestImport_handlesConcurrentInvite(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -305,8 +305,8 @@ func TestImport_importsKeycloakRealm(t *testing.T) {
 		t.Fatalf("Ann is not signed in: %d at %v", page.StatusCode, trail)
 	}
 
-	// Later, the identity provider provisions the users over SCIM. It can take over the imported users who sign in
-	// through it, but not the guest users.
+	// Later, the identity provider provisions the users over SCIM. It can take over the imported users that it
+	// authenticates, but not the guest users.
 	var token api.CreatedScimToken
 	s.runJSON(&token, "token", "create", "acme")
 	idp := identityProvider{s, token.SCIMBase, string(token.Token)}
@@ -466,7 +466,8 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s.run("token", "revoke", "acme", string(token.ID), "--yes")
 	s.runImport(1, append(args, "acme")...).assertFinding(t, "--organization", "has been revoked")
 	idp.call(401, "GET", "/Users", "")
-	// another organization may import the revoked token, in case the first import was a mistake
+	// Another organization may import the revoked token, so that an import into the wrong organization can be
+	// corrected.
 	s.runImport(0, append(args, "beta")...)
 }
 

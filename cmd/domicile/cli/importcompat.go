@@ -22,8 +22,8 @@ func isUnsupportedFieldError(err error) bool {
 	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
 }
 
-// postWithoutUnsupportedFields sends one part of the import without the fields that v0.13 does not support. It rejects any row
-// that would grant more access than intended without those fields.
+// postWithoutUnsupportedFields sends one part of the import, omitting the fields that v0.13 does not support. It
+// rejects a row if omitting those fields would grant more access than intended.
 func (r *importRun) postWithoutUnsupportedFields(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
 		part.Organization.IgnoreNames = false
@@ -64,9 +64,8 @@ func upgradeRequiredReason(person api.ImportPerson) string {
 	return ""
 }
 
-// checkNameOnlyMatch returns a reason to reject the organization, or "" if there is none. The organization is rejected if
-// the import would match it to an existing organization only by name, or if the caller lacks the permission to check
-// this.
+// checkNameOnlyMatch returns a reason to reject org, or "" if there is none. It rejects org if only its name matches an
+// existing organization, or if the caller lacks permission to read the matching organization.
 func (r *importRun) checkNameOnlyMatch(org api.ImportOrganization) (reason string, err error) {
 	out, err := r.postPart(api.ImportPart{DryRun: true, Organization: org})
 	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {

@@ -60,8 +60,8 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	return errors.Join(r.printReport(t), cmp.Or(runErr, r.rejectionError()))
 }
 
-// sendPart sends one part of the import. If the API rejects a single-row part (one without teams or users) as invalid, send
-// reports the row as rejected instead of returning an error.
+// sendPart sends one part of the import. A part without teams or users represents a single row, so if the API finds such a
+// part invalid, send marks the row as rejected instead of returning an error.
 func (r *importRun) sendPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
 	if out, err = r.postPart(part); isUnsupportedFieldError(err) {

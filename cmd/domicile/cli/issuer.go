@@ -26,8 +26,8 @@ func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	return c
 }
 
-// IsRequested reports whether the check was enabled by a flag. Environment variables are deliberately ignored, because
-// a script that only edits files may have another region's URL in its environment, or no network access.
+// IsRequested reports whether a flag enabled the check. Environment variables are deliberately ignored: a script that
+// only edits files may be offline, or its environment may point to another region.
 func (c *IssuerCheck) IsRequested() bool {
 	return c.enabled || cmp.Or(c.url, c.tokenFile, c.dev, c.region) != ""
 }

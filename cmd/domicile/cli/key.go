@@ -34,8 +34,8 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 	o := api.Do.RevokeKey.Spec
 	return newOperationCommand("revoke", o, "Revoke an API key, or sign out a browser",
 		func(cmd *cobra.Command, args []string, in any) error {
-			// List the keys and links that this API key created. A failure must not block the revocation, because older
-			// releases do not support this operation.
+			// List the keys and links that this API key created. Older releases do not support this operation, so
+			// revoke the key even if listing fails.
 			created, listErr := callOperation(res.target, cmd, api.Do.ListKeyDescendants, args, nil)
 			if err := res.target.runOperation(cmd, o, args, in, nil); err != nil {
 				return err

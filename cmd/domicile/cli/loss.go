@@ -112,8 +112,8 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// parseTimeFlag parses the value of --since or --until, which is a date or a time in the format that tables use. It
-// returns the start of that day or second for --since, and its end for --until. It returns nil if the value is empty.
+// parseTimeFlag parses the value of --since or --until, which is a date or a timestamp as printed in tables. For
+// --since it returns the start of that day or second, and for --until the end. It returns nil if the value is empty.
 func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (*time.Time, error) {
 	normalized, err := normalize(value)
 	if err != nil {

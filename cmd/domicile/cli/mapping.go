@@ -156,8 +156,8 @@ func addApplyFlags(cmd *cobra.Command) *applyFlags {
 	return flags
 }
 
-// newMappingWaitOrActivateCommand returns the "mapping wait" or "mapping activate" command. Both are used when an identity
-// provider is first connected: "wait" holds back the group mappings, and "activate" applies them.
+// newMappingWaitOrActivateCommand returns the "mapping wait" or "mapping activate" command. When an identity provider
+// is first connected, "wait" keeps the group mappings from taking effect until "activate" is run.
 func newMappingWaitOrActivateCommand(t *target, verb, short string, waiting bool) *cobra.Command {
 	cmd := &cobra.Command{Use: verb + " ORGANIZATION", Short: short, Args: ValidateArgs(cobra.ExactArgs(1))}
 	flags := addApplyFlags(cmd)
@@ -218,9 +218,9 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// previewMappings returns the effect that the given mappings would have, with total counts and the first page of
-// affected users. With --convert, it runs two previews: the first finds the existing users that the identity provider
-// would take over, and the second includes their conversion.
+// previewMappings previews the given mappings, and returns the totals and the first page of affected users. With
+// --convert, it runs two previews. The first finds the existing users that the identity provider would take over, and
+// the second shows the result of converting them.
 func (t *target) previewMappings(
 	cmd *cobra.Command, organization string, mappings map[string]any, convert bool,
 ) (api.AccessPreview, error) {

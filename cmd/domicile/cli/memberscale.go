@@ -96,7 +96,7 @@ func (s *scaler) runOnce(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case from == s.to: // nothing to scale; the region may be down until this upgrade repairs it, so do not contact it
+	case from == s.to: // Nothing to scale. Do not contact the region, which may be down until this upgrade repairs it.
 		return nil
 	case s.to == 0:
 		return s.set.saveNodeCount(ctx, from)
@@ -150,9 +150,9 @@ func (s *scaler) nodesToRemove() (nodes []string) {
 	return nodes
 }
 
-// removeNodes removes the nodes that will have no pod after scaling. It selects nodes only by pod ordinal, regardless
-// of whether they are reachable. It continues after a rejected removal, because removing a dead node may let that
-// removal succeed on the next attempt.
+// removeNodes removes the nodes that will have no pod after scaling. It selects nodes by pod ordinal, whether or not
+// they are reachable. If one removal is rejected, it continues with the other nodes: once a dead node is removed, a
+// retry may succeed.
 func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs error) {
 	for _, node := range s.nodesToRemove() {
 		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {
@@ -168,7 +168,7 @@ func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs er
 }
 
 // allowRejoin lets removed nodes rejoin if scaling will recreate their pods. It deletes each node's old volume first,
-// because once the node is off the removed list, nothing marks that volume as stale.
+// because the list of removed nodes is the only record that the volume is stale.
 func (s *scaler) allowRejoin(ctx context.Context, from int, removed []api.RemovedMember) error {
 	for ordinal := from; ordinal < s.to; ordinal++ {
 		node := s.set.nodeName(ordinal)

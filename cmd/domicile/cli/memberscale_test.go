@@ -18,8 +18,8 @@ import (
 	"domicile/internal/api"
 )
 
-// scaleFixture describes a fake region and its StatefulSet before "member scale" runs. The tests in "make chart" use a
-// real region and StatefulSet.
+// scaleFixture describes the initial state of a fake region and its StatefulSet for a "member scale" test. See "make
+// chart" for tests against a real region and StatefulSet.
 type scaleFixture struct {
 	replicas, annotated int
 	members, removed    string // space-separated node names; us-1 is always down

@@ -156,7 +156,7 @@ func (f *mirrorFixture) withCluster(cluster *shell) *mirrorFixture {
 	return &other
 }
 
-// createUsers creates SCIM users in the acme organization. Each user's ID is the same as their name.
+// createUsers creates SCIM users in the acme organization, using the names as user IDs.
 func (f *mirrorFixture) createUsers(names ...string) (ids []directory.ResourceID) {
 	for _, name := range names {
 		ids = append(ids, directory.ResourceID(name))

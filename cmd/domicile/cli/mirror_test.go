@@ -184,7 +184,7 @@ func testMirrorForeignKeys(f *mirrorFixture) {
 	f.assertRows(countAcmeRows, "0")
 }
 
-// Readers never see a partially applied snapshot or change, even if the events of a change span several pages.
+// Readers must never see a partially applied snapshot or change, even if the change's events span several pages.
 func testMirrorAtomicUpdates(f *mirrorFixture) {
 	var names []string
 	for i := range 1100 {
@@ -362,7 +362,7 @@ func testMirrorErrors(f *mirrorFixture) {
 	f.assertRows(selectUserNames, "ada")
 }
 
-// PostgreSQL rejects NUL bytes in text values, and long values in most indexes.
+// The mirror must handle strings that PostgreSQL can reject: those with NUL bytes, and those too long for most indexes.
 func testMirrorUnusualStrings(f *mirrorFixture) {
 	titles := f.withNewAPIKey("--attribute", "title")
 	titles.runMirrorOnce()

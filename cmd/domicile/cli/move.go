@@ -14,8 +14,8 @@ import (
 	"domicile/internal/textfile"
 )
 
-// newMoveCommand returns the commands that move an organization step by step. They are used by owners, and when no
-// single machine can reach both clusters.
+// newMoveCommand returns the commands that move an organization step by step. Owners use these commands, and they are
+// also needed when no single machine can reach both clusters.
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.MoveStatus]{target: t, table: newMoveStatusTable}

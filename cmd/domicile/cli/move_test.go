@@ -148,7 +148,7 @@ func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 	one.assertResponse(http.StatusServiceUnavailable, "another cluster", http.MethodPost, "/scim/v2/"+id+"/Users", "not read")
 }
 
-// An organization is moved to another region by copying files manually. Afterwards, the old region points all callers
+// An organization can be moved to another region by copying files manually. The old region must then point all callers
 // to the new one.
 func TestMove_supportsManualFileTransfer(t *testing.T) {
 	us, _ := newShellWithOrganization(t)

@@ -100,7 +100,7 @@ func TestOutput_printsMessagesAsJSON(t *testing.T) {
 	s.assertError(2, "must be table or json", "org", "list", "-o", "yaml")
 }
 
-// IDs created by early releases may begin with a hyphen.
+// An ID that begins with a hyphen must not be parsed as a flag. Early releases created such IDs.
 func TestArguments_acceptIDWithLeadingHyphen(t *testing.T) {
 	old := "-" + strings.Repeat("aB3_-9", 7)
 	for line, want := range map[string]string{

@@ -197,7 +197,7 @@ func TestSyncLogCommand(t *testing.T) {
 	var replayed api.ScimRehearsal
 	s.runJSON(&replayed, "sync-log", "replay", "acme", rows[0].ID)
 	if replayed.Status != http.StatusCreated {
-		// the request now succeeds, because SCIM can take over an invited user who has never signed in
+		// The replay should succeed, because SCIM can take over an invited user who has never signed in.
 		t.Fatalf("replayed %+v", replayed)
 	}
 	s.assertError(1, `entry "x" not found`, "sync-log", "replay", "acme", "x")

@@ -63,8 +63,8 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 
 // mergeRestoreResults adds the result of one restore request to the running total.
 //
-// Steps that cannot be applied appear in every response, so their earlier duplicates are dropped. The exception is a
-// failure to reclaim a name for a deleted organization, which is reported only once and must be kept.
+// Every response repeats the steps that cannot be applied, so only the latest copy of each is kept. One failure is
+// reported only once and is never dropped: that a deleted organization could not reclaim its name.
 func mergeRestoreResults(total, result api.Recovered) api.Recovered {
 	earlier := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool {
 		return s.Outcome != "done" && (s.Part != "settings" || s.Change != "returns")
@@ -73,7 +73,7 @@ func mergeRestoreResults(total, result api.Recovered) api.Recovered {
 	for _, step := range earlier {
 		seen[step.ID] = true
 	}
-	// Drop the steps for IDs given with --also if an earlier request has already handled them.
+	// Drop the steps for any --also IDs that an earlier request already handled.
 	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] })
 	result.Steps = append(earlier, later...)
 	result.Applied = total.Applied + result.Applied

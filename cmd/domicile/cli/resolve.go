@@ -21,8 +21,8 @@ func argPlaceholder(kind string) string {
 }
 
 // resolvePath returns an API client and the URL path of an operation. The args slice holds a name or ID for each path
-// parameter. If an operation exists for both organizations and the region, omitting the organization selects the
-// region.
+// parameter. If the operation has both an organization path and a region-wide path, omitting the organization selects
+// the region-wide one.
 func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *client, path string, err error) {
 	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	subpath = strings.TrimPrefix(subpath, api.Base)

@@ -23,9 +23,9 @@ type resource[T any] struct {
 	table     func(*T) table             // replaces the detail view; if nil, the view has one row per field
 }
 
-// newOperationCommand returns the command for an API operation. The command's arguments are the operation's path
-// parameters, and its flags come from the struct tags of the request type. Both are passed to the run callback. The
-// short help text defaults to the operation's summary.
+// newOperationCommand returns the command for an API operation. The command takes the operation's path parameters as
+// arguments, and derives its flags from the request type's struct tags. It passes the arguments and flag values to the
+// run callback. The short help text defaults to the operation's summary.
 func newOperationCommand(
 	verb string, o api.Spec, short string, run func(cmd *cobra.Command, args []string, in any) error,
 ) *cobra.Command {

@@ -12,9 +12,9 @@ import (
 
 const guardedBackup = "us-20261222T200000Z.backup"
 
-// newRestoreArgsBuilder starts a fake Kubernetes API, which calls status to get the HTTP status code for each volume claim.
-// It returns a function that builds the arguments of a restore command. That command runs only if nodes us-2 and us-3
-// have no volume claims.
+// newRestoreArgsBuilder starts a fake Kubernetes API and returns a function that builds the arguments of a restore
+// command. The command runs only if nodes us-2 and us-3 have no volume claims. The status callback sets the API's HTTP
+// status code for each claim.
 func newRestoreArgsBuilder(t *testing.T, status func(claim string) int) func(args ...string) []string {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /api/v1/namespaces/n/persistentvolumeclaims/{name}", func(w http.ResponseWriter, r *http.Request) {

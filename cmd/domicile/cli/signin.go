@@ -73,8 +73,8 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// endSession ends the session with the given ID. If there is no such session, it treats the ID as a user name and ends
-// that user's session, provided that the user has exactly one.
+// endSession ends a session, which is identified by its ID or by a user name. The ID is tried first. A user name works
+// only if the user has exactly one session.
 func (t *target) endSession(cmd *cobra.Command, organization, name string) error {
 	_, err := callOperation(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
 	if errorStatus(err) == http.StatusNotFound {

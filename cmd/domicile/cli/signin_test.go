@@ -58,7 +58,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 		t.Fatalf("checked\n%s", out)
 	}
 
-	// A second connection request for the same connection inherits the active settings.
+	// A later request for the same connection inherits the connection's current settings.
 	var next api.ConnectionRequest
 	s.runJSON(&next, "request", "create", "acme", "--connection", created.Connection, "--just-in-time", "--break-glass",
 		"it@corp.example,ops@corp.example")

@@ -46,9 +46,9 @@ type nodeCountAnnotation struct {
 	Metadata struct {
 		Annotations struct {
 			Nodes int `json:"domicile/nodes,string"`
-			// Policy prevents Helm from deleting the volume claim. Helm would otherwise treat the claim as its own
-			// after a failed rollback to a revision that restored a backup. Such a revision lists the claim in its
-			// manifest, even though the StatefulSet may have recreated the claim since.
+			// Policy prevents Helm from deleting the volume claim. A Helm revision that restored a backup lists the
+			// claim in its manifest. After a failed rollback to that revision, Helm would assume that it owns the
+			// claim, even if the StatefulSet has since recreated it.
 			Policy string `json:"helm.sh/resource-policy"`
 		} `json:"annotations"`
 	} `json:"metadata"`
@@ -69,8 +69,8 @@ func (s *statefulSet) loadNodeCount(ctx context.Context) (int, error) {
 	return claim.Metadata.Annotations.Nodes, err
 }
 
-// deleteVolumeClaim deletes a node's volume claim. It returns an error while the claim still exists, which is the case until
-// the old pod has stopped.
+// deleteVolumeClaim deletes a node's volume claim. The claim remains until the old pod has stopped, and until then
+// deleteVolumeClaim returns an error.
 func (s *statefulSet) deleteVolumeClaim(ctx context.Context, ordinal int) error {
 	found, err := s.call(ctx, http.MethodDelete, s.dataClaimPath(ordinal), nil, new(struct{}))
 	if err == nil && found {

@@ -144,8 +144,8 @@ func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Stateme
 	return s, fmt.Errorf("%s: %w", file, err)
 }
 
-// describeFirstChange returns text for an error message that says where an audit log export was first modified,
-// according to its hash chains. It returns "" if the data is not an audit log export.
+// describeFirstChange uses the hash chains of an audit log export to find the first modified row, and returns a
+// description to append to an error message. It returns "" if the data is not an audit log export.
 func describeFirstChange(data []byte) string {
 	switch _, err := auditfile.Verify(data); {
 	case errors.Is(err, auditfile.ErrNotAnExport):

@@ -19,8 +19,8 @@ type stringsValue struct {
 	allowed  []string // if empty, any valid string is allowed
 }
 
-// StringsVar defines a repeatable flag whose values are normalized and stored in p. The kind argument names the
-// text.Kind that is used to normalize them.
+// StringsVar defines a repeatable flag and stores its values in p. Each value is normalized according to the named
+// text.Kind.
 func StringsVar(flags *pflag.FlagSet, p *[]string, name, kind, usage string) {
 	value := &stringsValue{values: p, isList: true, kindName: kind}
 	value.kind, _ = text.LookupKind(kind)

@@ -69,7 +69,7 @@ func TestFlags_normalizeTextInput(t *testing.T) {
 	}
 }
 
-// Arguments are normalized like flags, since they may be pasted from elsewhere.
+// Arguments must be normalized in the same way as flags, because users often paste them.
 func TestArguments_normalizePastedText(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "rep", "--name", "Rep", "--domain", "https://Rep.example/, @bücher.example", "--root-email",

@@ -178,8 +178,8 @@ func (in *installation) start(ctx context.Context) error {
 // clientSecretPath returns the path of the client secret file. All clients of the demo identity provider share that secret.
 func (in *installation) clientSecretPath() string { return filepath.Join(in.Dir, "idp-client-secret") }
 
-// startProvider starts the demo identity provider with one client per region. It also adds a spare client and some
-// spare accounts, which do not belong to any organization yet.
+// startProvider starts the demo identity provider with one client per region. It also adds an extra client and a few
+// accounts that belong to no organization yet.
 func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, error) {
 	cfg := oidctest.Config{Addr: region.LoopbackAddress(in.BasePort + 200), Demo: true}
 	for _, rl := range in.layouts {
@@ -271,8 +271,7 @@ func (in *installation) onNodeExit(node *region.Node, err error) {
 }
 
 // saveManifest writes dev.json with the current process IDs. It does nothing until startup is complete, so that a
-// failed start leaves the previous file intact. This matters because the file holds tokens and other data that cannot
-// be recovered.
+// failed start does not overwrite the previous file, whose tokens and other data cannot be recovered.
 func (in *installation) saveManifest() error {
 	in.mu.Lock()
 	defer in.mu.Unlock()

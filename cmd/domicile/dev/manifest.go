@@ -11,7 +11,7 @@ import (
 )
 
 // Manifest is the content of dev.json. It has everything that a developer or a test needs to use a running dev
-// installation. Fields may be added.
+// installation. Future releases may add fields.
 type Manifest struct {
 	Regions []RegionManifest `json:"regions"`
 	IdP     IdPManifest      `json:"idp"`

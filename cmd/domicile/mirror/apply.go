@@ -12,8 +12,8 @@ import (
 var (
 	putOrganization, putPerson, putTeam = organizations.upsertRowSQL(), people.upsertRowSQL(), teams.upsertRowSQL()
 
-	// A user's row may be missing, because erasing a user also removes their record from old events. In that case,
-	// these statements insert nothing.
+	// These statements insert nothing if the user has no row. That can happen because erasing a user also removes their
+	// record from old events.
 	fromPerson    = " FROM domicile.people WHERE organization_id = $1 AND NOT deleted AND id = "
 	putMembership = memberships.upsertSQL("SELECT organization_id, $2::text, id, $4::text" + fromPerson + "$3")
 	putRoles      = roles.upsertSQL("SELECT organization_id, id, unnest($3::text[])" + fromPerson + "$2")

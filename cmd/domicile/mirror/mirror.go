@@ -135,8 +135,8 @@ func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 	return err
 }
 
-// syncOnce performs one action, depending on the state of the schema and the source: it loads a snapshot, applies the next
-// events, or clears the tables.
+// syncOnce loads a snapshot, applies the next events or clears the tables, depending on the state of the schema and the
+// source.
 func (m *Mirror) syncOnce(ctx context.Context) (caughtUp bool, err error) {
 	if m.state, err = m.Database.ReadState(ctx); err != nil {
 		return false, err
@@ -203,8 +203,9 @@ func (m *Mirror) applyNextEvents(ctx context.Context) (caughtUp bool, err error)
 // maxChangeEvents limits how many events of a single change are applied in one transaction.
 const maxChangeEvents = 200_000
 
-// readEvents returns the next batch of events. Events from the same change share a timestamp, and are kept in one batch
-// up to maxChangeEvents. As a result, a user who switches teams always appears in exactly one of the two teams.
+// readEvents returns the next batch of events. It keeps the events of one change, which share a timestamp, in the same
+// batch unless there are more than maxChangeEvents. This ensures that a user who switches teams never appears in both
+// teams or in neither.
 func (m *Mirror) readEvents(ctx context.Context, wait time.Duration) (api.Events, error) {
 	all := api.Events{Next: m.state.Position}
 	for {

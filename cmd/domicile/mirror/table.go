@@ -13,9 +13,9 @@ type table struct {
 	name   string
 	key    []string
 	values []string
-	row    func(*api.Event) []any // returns the column values for an event; nil if an event can produce several rows
-	// softDelete marks a row as deleted and clears its values if a foreign key prevents its removal. The table's last
-	// value column must be "deleted".
+	row    func(*api.Event) []any // returns an event's column values; not set for tables that can have several rows per event
+	// softDelete controls what happens when a foreign key prevents deleting a row. If true, the row is marked as
+	// deleted and its values are cleared. The table's last value column must be "deleted".
 	softDelete bool
 }
 

@@ -8,8 +8,8 @@ import (
 	"domicile/cmd/domicile/node/config"
 )
 
-// checkCAKeyAbsent returns an error if ca.key is in the same directory as the node's credentials. The CA key does
-// not belong there, even if it is unreadable, so only its existence is checked.
+// checkCAKeyAbsent returns an error if ca.key is in the same directory as the node's credentials. The CA key must not
+// be stored there, so even an unreadable file is an error.
 func checkCAKeyAbsent(cfg config.Config) error {
 	for _, credential := range []string{cfg.Peer.CAFile, cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.KeyringFile} {
 		path := filepath.Join(filepath.Dir(credential), "ca.key")

@@ -100,8 +100,8 @@ func TestResidencyReport_listsRoleCredentialsHost(t *testing.T) {
 	}
 }
 
-// In the systemd unit, the backup path has a "-" prefix so that the service starts even if the directory does not
-// exist.
+// The systemd unit must allow writes to the backup path. The path has a "-" prefix so that the service starts even if
+// the directory does not exist.
 func TestDeploy_systemdUnitCanWriteToBackupPath(t *testing.T) {
 	manual := string(readFile(t, "../../../docs/backup.md"))
 	example := regexp.MustCompile(`(?m)^  to: (/\S+)`).FindStringSubmatch(manual)

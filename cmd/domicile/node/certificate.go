@@ -13,8 +13,8 @@ import (
 // certificateWarningPeriod is how far in advance the node warns that the public certificate will expire.
 const certificateWarningPeriod = 14 * 24 * time.Hour
 
-// describeCertificateProblem describes a problem with the public certificate, or returns "" if there is none. The description
-// counts days, so it changes daily.
+// describeCertificateProblem describes a problem with the public certificate, or returns "" if there is none.
+// Descriptions of expiry include a number of days, so they change daily.
 //
 // An expired certificate does not stop the node, because all nodes would then stop at once. A node can also keep
 // working behind a proxy that does not verify the certificate.

@@ -81,9 +81,9 @@ func checkAllowLists(cfg config.Config) []string {
 		allowList{"phone.allow_private", cfg.Phone.AllowPrivate})
 }
 
-// checkServiceAllowLists is like checkAllowLists, but for the backup and mail OAuth settings. These problems are only
-// warnings, because earlier releases accepted blocked networks here. An error would keep existing nodes from starting,
-// since Check runs before every start.
+// checkServiceAllowLists is like checkAllowLists, but for the backup and mail OAuth settings. It reports only warnings,
+// because earlier releases accepted blocked networks in these settings. Check runs before every start, so an error
+// would keep existing nodes from starting.
 func checkServiceAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{
 		"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate,
@@ -161,8 +161,8 @@ func (n *node) collectWarnings(now time.Time) []string {
 	if err := checkCAKeyAbsent(n.cfg); err != nil {
 		found = append(found, err.Error())
 	}
-	// This is only a warning, because the node can still join. For example, bootstrap_expect keeps its original value
-	// after nodes are removed.
+	// Only warn, because the node can still join an existing region. The mismatch can arise when nodes are removed but
+	// bootstrap_expect keeps its original value.
 	if listed, wanted := len(peerAddresses(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; listed < wanted && !hasData(n.cfg) {
 		found = append(found,
 			fmt.Sprintf("this node can join a region but cannot create one. peer.bootstrap_expect is %d, but peer.seeds and peer.advertise together list only %d nodes", wanted, listed))

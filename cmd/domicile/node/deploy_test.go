@@ -63,8 +63,7 @@ func collectExportedMetrics(t *testing.T) map[string][]string {
 }
 
 // metricLabels returns the labels of each metric in the registry. It reads the descriptors, which exist even for
-// metrics without samples. The name and labels are parsed from a descriptor's string form, because there is no other
-// way to get them.
+// metrics without samples. Descriptors have no accessors, so the name and labels are parsed from their string form.
 func metricLabels(registry *prometheus.Registry) map[string][]string {
 	descriptions := make(chan *prometheus.Desc)
 	go func() {

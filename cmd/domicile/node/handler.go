@@ -92,8 +92,8 @@ func newServices(
 	return all, handler, err
 }
 
-// applicationEgressConfig returns the HTTP client configuration for calls to the operator's applications. A background
-// job sends the logout requests, and no incoming request waits for them, so only the job's timeout applies.
+// applicationEgressConfig returns the HTTP client configuration for sending logout requests to the operator's
+// applications. These requests are sent by a background job, so only the job's timeout applies.
 func applicationEgressConfig(cfg config.Config, agent string) egress.Config {
 	return egress.Config{
 		AllowPrivate:  cfg.Applications.AllowPrivate,

@@ -7,8 +7,8 @@ import (
 	"domicile/cmd/domicile/node/config"
 )
 
-// The HTTP client's default timeouts are meant for interactive requests. They would cancel a logout call before the
-// job's own timeout expires.
+// Logout calls must not use the HTTP client's default timeouts. The defaults are meant for interactive requests, and
+// would expire before the logout job's timeout.
 func TestApplicationEgressConfig_usesLogoutTimeout(t *testing.T) {
 	cfg := applicationEgressConfig(config.Config{}, "")
 	if cfg.HeaderTimeout < jobs.LogoutTimeout || cfg.TotalTimeout < jobs.LogoutTimeout {

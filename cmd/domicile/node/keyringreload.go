@@ -44,9 +44,9 @@ func (r *keyringReloader) lastError() string {
 	return msg
 }
 
-// watchKeyring reloads the keyring until ctx is canceled. A keyring file is polled. A keyring command runs only on
-// request, because each run may cost money or need a fresh credential. The command is retried only if the region was
-// not yet ready for the keyring that it returned.
+// watchKeyring reloads the keyring until ctx is canceled. It polls keyring_file, but runs keyring_command only on
+// request, because each run may cost money or need a fresh credential. It retries the command only if the region was
+// not yet ready to switch to the new keyring.
 func (n *node) watchKeyring(ctx context.Context) {
 	reloads, fromFile := n.keys.reloads, len(n.cfg.KeyringCommand) == 0
 	interval, retrying := keyringInterval, false
@@ -154,7 +154,7 @@ func checkRemovedKeys(usage api.Keyring, dropped []string) error {
 	return nil
 }
 
-// checkCanActivateKey returns an error if another node might lack the given key, and would therefore be unable to decrypt
+// checkCanActivateKey returns an error if another node might lack the given key, because that node could not decrypt
 // this node's data.
 //
 // A key that is already active on a peer is always accepted. Rejecting it would protect nothing, and could keep this

@@ -139,9 +139,9 @@ func TestDashboard_panelsDoNotOverlap(t *testing.T) {
 	}
 }
 
-// Every query is run against the series of a single node, with the labels that the Prometheus Operator would add. In
-// the region "us", the node belongs to cluster b. In the region "old", the node runs a release that does not report its
-// cluster.
+// Every dashboard query must return data only for the selected cluster. The test data has two nodes, labeled as the
+// Prometheus Operator would label them. The node in region "us" belongs to cluster b. The node in region "old" runs a
+// release that does not report its cluster.
 func TestDashboard_showsOnlySelectedCluster(t *testing.T) {
 	type object = map[string]any
 	series := []object{{"series": `domicile_cluster_info{region="us", instance="n", cluster_id="b"}`, "values": "1x5"}}

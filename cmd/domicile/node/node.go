@@ -46,8 +46,8 @@ type node struct {
 	ops    *telemetry.OpsServer
 }
 
-// assembleNode builds a node without opening its listeners or data directory. This is enough to find all errors in the
-// configuration itself. The caller must close the node.
+// assembleNode builds a node without opening its listeners or data directory. Any error in the configuration itself is
+// detected at this stage. The caller must close the node.
 func assembleNode(ctx context.Context, cfg config.Config, export telemetry.Settings) (_ *node, err error) {
 	n := &node{cfg: cfg, latest: cfg, active: newConfigValues(cfg)}
 	if n.keys, err = loadKeys(ctx, cfg); err != nil {
@@ -198,9 +198,9 @@ func currentDigest(node *cluster.Node) ledgerDigest {
 	return ledgerDigest{seq, digest}
 }
 
-// These are the node's GOGC values. The heap consists of many long-lived records, and requests allocate little. The
-// garbage collector can therefore run at half its default frequency. It runs even less often during startup, because
-// loading the ledger creates almost no garbage.
+// GOGC values for the node. The heap consists of many long-lived records and requests allocate little, so the garbage
+// collector can run at half its default frequency. Collections are even less frequent during startup, because loading
+// the ledger creates almost no garbage.
 const (
 	servingGCPercent = 200
 	startupGCPercent = 500

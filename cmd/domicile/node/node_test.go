@@ -271,8 +271,8 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 	}
 }
 
-// After nodes are removed, bootstrap_expect keeps its original value. A node with a new disk must still be able to
-// rejoin the region.
+// If there are fewer seeds than bootstrap_expect, Check only warns. That setting keeps its original value after nodes
+// are removed, and a node with a new disk must still be able to rejoin the region.
 func TestCheck_warnsAboutTooFewSeeds(t *testing.T) {
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "seeds: ["+tn.peer+"], bootstrap_expect: 1",
@@ -330,7 +330,7 @@ func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 	}
 }
 
-// A node begins to shut down before its region has a leader. The node flushes its buffered records as soon as a leader
+// If a node begins to shut down before its region has a leader, it must flush its buffered records as soon as a leader
 // is elected.
 func TestRun_flushesOnShutdown(t *testing.T) {
 	var n *node
@@ -356,7 +356,7 @@ func TestRun_flushesOnShutdown(t *testing.T) {
 	}
 }
 
-// Shutdown does not wait for clients that are waiting for events. They receive a complete response and can retry on
+// Long polls and event streams must not delay shutdown. Their clients receive a complete response and can retry on
 // another node.
 func TestRun_shutdownEndsLongPollsAndStreams(t *testing.T) {
 	var start time.Time

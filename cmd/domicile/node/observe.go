@@ -71,9 +71,9 @@ func newObservability(
 	return o, nil
 }
 
-// telemetrySettings returns the telemetry export settings. It reads OTEL_* environment variables only if the configuration
-// enables them. Some platforms set these variables for every program, and an upgrade alone must not cause a node to
-// start exporting data.
+// telemetrySettings returns the telemetry export settings. It reads OTEL_* environment variables only if the
+// configuration enables them. Some platforms set these variables for every program, and a node must not start exporting
+// data just because it was upgraded.
 func telemetrySettings(cfg config.Config) telemetry.Settings {
 	var getenv func(string) string
 	if cfg.OTelVariables {

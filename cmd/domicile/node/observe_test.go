@@ -36,8 +36,8 @@ func newCollector(t *testing.T) *collector {
 
 func (c *collector) host() string { return c.Listener.Addr().String() }
 
-// runNodeWithTelemetry runs a node with extra configuration until it has produced logs, metrics and traces. It returns the
-// allowed collectors from the node's residency report.
+// runNodeWithTelemetry runs a node with extra configuration until it has produced logs, metrics and traces. It returns
+// the telemetry destinations that the node's residency report lists as allowed.
 func runNodeWithTelemetry(t *testing.T, configuration string, header http.Header) (allowed string) {
 	t.Run("node", func(t *testing.T) {
 		tn := newTestNode(t)

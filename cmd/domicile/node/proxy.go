@@ -9,8 +9,8 @@ import (
 )
 
 // newProxyProtocolListener wraps a listener so that it reads the client's IP address from a PROXY protocol header (v1
-// or v2). A trusted layer 4 load balancer must send the header on every connection. If the header were optional, the
-// load balancer's clients could forge it. A header from any other peer is rejected as invalid HTTP.
+// or v2). Trusted layer 4 load balancers must send the header on every connection, because their clients could
+// otherwise forge it. If an untrusted peer sends the header, it is rejected as invalid HTTP.
 func newProxyProtocolListener(listener net.Listener, trusted []netip.Prefix) net.Listener {
 	return &proxyproto.Listener{
 		Listener: listener,

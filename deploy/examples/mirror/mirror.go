@@ -28,7 +28,7 @@ func (m *mirror) apply(event json.RawMessage) {
 	row := strings.Join([]string{e.Organization, e.Type[:dot], e.Group.ID + e.Team.ID + e.Connection.ID, e.User.ID}, "/")
 	switch {
 	case e.Type == "organization.deleted", e.Type == "organization.moved":
-		// the events of a moved organization continue in the new cluster's feed
+		// After a move, the organization's events appear in the new cluster's feed instead.
 		maps.DeleteFunc(m.Rows, func(row string, _ json.RawMessage) bool { return strings.HasPrefix(row, e.Organization+"/") })
 	case strings.Contains(".deleted.erased.removed.ended.end", e.Type[dot:]), e.Type == "role.changed" && e.Role == "":
 		delete(m.Rows, row)

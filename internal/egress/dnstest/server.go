@@ -36,7 +36,7 @@ type Server struct {
 	wg      sync.WaitGroup
 
 	mu sync.Mutex
-	// TXT records by name, without the trailing dot; each record is a list of strings; guarded by mu
+	// records holds the TXT records by name, without the trailing dot. Each record is a list of strings. Guarded by mu.
 	records map[string][][]string
 	hosts   map[string]*hostRecords // keyed by name, without the trailing dot; guarded by mu
 	mode    Mode                    // guarded by mu

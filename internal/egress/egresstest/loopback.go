@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// AllowLoopbackOnly returns a hook for egress.Config.BeforeConnect that allows only loopback connections. Connections
-// to the given public IP addresses fail with ECONNREFUSED. An attempt to connect to any other IP address also fails the
-// test, because the client should have blocked it.
+// AllowLoopbackOnly returns a hook for egress.Config.BeforeConnect that allows only loopback connections. All other
+// connections fail with ECONNREFUSED. They also fail the test, because the client should have blocked them, unless
+// their IP address is one of the given public addresses.
 func AllowLoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) error {
 	return func(target netip.AddrPort) error {
 		if target.Addr().Unmap().IsLoopback() {

@@ -58,8 +58,8 @@ func cutScheme(text string) (scheme, rest string, ok bool) {
 	return strings.ToLower(scheme), rest, true
 }
 
-// originOf returns the origin of a URL, given its scheme and the remaining text from the authority onward. The scheme
-// must be listed in defaultPorts.
+// originOf returns the origin of a URL, given its scheme and the text that follows "scheme://". The scheme must be
+// listed in defaultPorts.
 func originOf(scheme, text string) string {
 	if end := strings.IndexAny(text, `/\?#`); end >= 0 {
 		text = text[:end]

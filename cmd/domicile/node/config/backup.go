@@ -20,8 +20,8 @@ type Backup struct {
 	S3    S3            `yaml:"s3,omitempty"` // required if To is a bucket
 }
 
-// Retention is the retention policy for backups. All backups are kept for the given number of hours, daily backups for
-// the given number of days, and weekly backups for the given number of weeks.
+// Retention is the retention policy for backups. Hours sets how long every backup is kept. Days and Weeks set how long
+// daily and weekly backups are kept.
 //
 // If all fields are zero, the defaults are 48 hours, 30 days and 12 weeks.
 type Retention struct {

@@ -60,8 +60,8 @@ type Config struct {
 	// KeyringFile is the path of the region's keyring, which "domicile pki init" creates. It must have the same
 	// contents on every node of the region. Exactly one of KeyringFile and KeyringCommand is required.
 	KeyringFile string `yaml:"keyring_file"`
-	// KeyringCommand is a command and its arguments. The command must print the keyring, and runs whenever the node
-	// starts or reloads. It is an alternative to KeyringFile.
+	// KeyringCommand is an alternative to KeyringFile: a command, with arguments, that prints the keyring. The node
+	// runs the command at startup and on every reload.
 	KeyringCommand []string `yaml:"keyring_command,omitempty"`
 	// OperatorTokenFile is the path of the file that contains the operator token for the administration API. If it is
 	// empty, no operator token is accepted.

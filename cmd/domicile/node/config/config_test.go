@@ -169,7 +169,7 @@ func TestLoad_reportsInvalidSettings(t *testing.T) {
 	}
 }
 
-// Some tools write a trailing document separator or an end marker.
+// Load must accept a trailing YAML document separator or end marker, which some tools write.
 func TestLoad_acceptsTrailingDocumentMarker(t *testing.T) {
 	for _, end := range []string{"---\n", "...\n", "--- # the end\n"} {
 		if _, err := load(t, "---\n"+minimalConfig+end); err != nil {
