@@ -246,7 +246,7 @@ func (s *Service) updateOrganization(
 		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() &&
 			connection.LastSignInTime(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
-				"cannot require single sign-on until at least one user has signed in through the identity provider; this prevents a lockout")
+				"to prevent a lockout, at least one user must sign in through the identity provider before you can require single sign-on")
 		}
 		result, err := s.Propose(ctx, call, &command.UpdateOrganization{
 			ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields),

@@ -13,7 +13,7 @@ import (
 // objectionKind is the error kind with which a node answers callHello when its BootstrapCheck has failed.
 const objectionKind = directory.KindConflict
 
-var errNotChecked = errors.New("the node is still checking whether it is safe to bootstrap the region")
+var errNotChecked = errors.New("the node is still checking whether the region can be bootstrapped safely")
 
 // A BootstrapCheck lets a node without data block the creation of a new cluster. An error from the check is called an
 // objection.

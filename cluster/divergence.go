@@ -132,14 +132,14 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 	switch poll.Verdict() {
 	case agreement.Outvoted:
 		n.excludeSelf(ctx,
-			fmt.Sprintf("%s agree on a %s that differs from this node's at log entry %d", strings.Join(differing, ", "),
+			fmt.Sprintf("%s all report a %s that differs from this node's at log entry %d", strings.Join(differing, ", "),
 				subjectNames[s], own.Index))
 	case agreement.Split:
 		if s == subjectEntries && !n.divergence.isDisputed() {
 			own.Index = n.findDivergenceIndex(ctx, own.Index, poll.DifferingVoters())
 		}
 		if n.setDisagreementIndex(s, own.Index) {
-			n.logger.Error("nodes hold different data, and no majority agrees. Start any voters that are down, or run 'domicile member keep'",
+			n.logger.Error("the nodes' data has diverged, and no version has a majority. Start any voters that are down, or run 'domicile member keep' to choose which data to keep",
 				"compared", subjectNames[s], "entry", own.Index, "differing", differing, "writes_stopped", s == subjectEntries)
 		}
 	case agreement.Confirmed:

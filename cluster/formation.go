@@ -192,7 +192,7 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 				return err
 			}
 		}
-		return errors.Join(errors.New("none of the reachable nodes has a leader"), callErr)
+		return errors.Join(errors.New("no reachable node knows of a leader"), callErr)
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {

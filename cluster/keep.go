@@ -43,7 +43,7 @@ func (n *Node) KeepDataOf(ctx context.Context, id, actor string) error {
 			"%s is excluded because a majority of the voters hold different data", member.Node)
 	case member.Divergence == directory.DivergenceNone:
 		return directory.Errorf(directory.KindConflict, "",
-			"no decision is needed because %s reports no unresolved divergence", member.Node)
+			"%s reports no conflict with the other nodes' data, so there is nothing to resolve", member.Node)
 	}
 	id = members[i].ID
 	if err := n.HandOver(ctx, id); err != nil {
@@ -150,7 +150,7 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 		return nil
 	case agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "",
-			"cannot keep the data on %s because it differs from the data that a majority of the voters now hold",
+			"cannot keep the data on %s because a majority of the voters now hold different data",
 			n.identity.Node)
 	}
 	members := n.listNonExcludedNodes(ctx)
@@ -165,7 +165,7 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 			// Do not demote this voter. It would be promoted again before its data was compared, and could later
 			// outvote this node.
 			return directory.Errorf(directory.KindConflict, "",
-				"the data on %s has not been compared yet. Try again in a minute, or start or remove the node if it is down", member.Node)
+				"the data on %s has not been compared with the other nodes' data yet; try again in a minute. If the node is down, start it or remove it first", member.Node)
 		case member.State != directory.MemberUp:
 			down = append(down, member.ID)
 		case !poll.CanDemote() || time.Now().Before(catchUpDeadline):

@@ -41,7 +41,7 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 			continue
 		}
 		_, err := n.Propose(ctx, command.Command{Payload: &command.RaiseLevel{Level: level}})
-		n.logger.Info("proposed to raise the region's feature level", "level", level, "error", err)
+		n.logger.Info("proposed raising the region's feature level", "level", level, "error", err)
 	}
 }
 

@@ -80,7 +80,7 @@ func (s *peerSession) handleJoin(ctx context.Context, r *wire.Reader, _ *wire.Wr
 		return err
 	}
 	if joiner.ID != s.peer.From.ID || joiner.Host == "" {
-		return fmt.Errorf("node %s cannot join the cluster as node %s", s.peer.From.ID, joiner.ID)
+		return fmt.Errorf("node %s cannot join the cluster under the ID %s", s.peer.From.ID, joiner.ID)
 	}
 	if err := s.node.members.checkNotRemoved(joiner); err != nil {
 		return err
@@ -107,7 +107,7 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 		case existing == joiner:
 			return m.awaitCommit(ctx, term) // An earlier request added the node, but may have timed out before the commit.
 		case existing.ID == joiner.ID:
-			m.logger.Info("a node has a new address", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
+			m.logger.Info("a node has a new network address", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
 			return m.addServer(ctx, server.Suffrage, joiner)
 		case peer.NodeName(existing.ID) == peer.NodeName(joiner.ID):
 			if _, err := m.callPeer(ctx, existing, callTerm); err == nil {
@@ -221,7 +221,7 @@ func (m *membership) updateAddress(ctx context.Context) bool {
 		changeCtx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 		defer cancel()
 		err := m.addServer(changeCtx, server.Suffrage, peer.Address{ID: server.ID, Host: host})
-		m.logger.Info("a node has a new address", "member", peer.NodeName(server.ID), "address", host, "error", err)
+		m.logger.Info("a node has a new network address", "member", peer.NodeName(server.ID), "address", host, "error", err)
 		return true
 	}
 	return false

@@ -72,7 +72,7 @@ func (n *Node) newStateGauges() []prometheus.Collector {
 	divergence := func(state directory.Divergence) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "domicile_cluster_divergence", ConstLabels: prometheus.Labels{"state": string(state)},
-			Help: "1 if this node is in the divergence state given by the state label. Divergence means that nodes hold different data.",
+			Help: "1 if this node's data may differ from other nodes' data. The state label gives the kind of divergence.",
 		}, func() float64 { return boolToFloat(n.divergence.state() == state) })
 	}
 	return []prometheus.Collector{
@@ -80,7 +80,7 @@ func (n *Node) newStateGauges() []prometheus.Collector {
 		divergence(directory.DivergenceDisputed),
 		divergence(directory.DivergenceMismatched),
 		gauge("compared_timestamp_seconds",
-			"Time of the last comparison in which all serving nodes had identical state, or 0 if there has been none since startup.", func() float64 {
+			"Time when all serving nodes were last found to have identical state, or 0 if this has not happened since startup.", func() float64 {
 				return float64(max(0, n.comparisons.status().lastMatch.Unix()))
 			}),
 		gauge("is_leader", "1 while this node is the leader.", func() float64 {
@@ -124,7 +124,7 @@ func (n *Node) newStateGauges() []prometheus.Collector {
 			return float64(n.batcher.pending.Load())
 		}),
 		gauge("last_confirmed_seconds",
-			"Time since a leader last confirmed this node's state. Exceeds one year if the state has never been confirmed.", func() float64 {
+			"Seconds since a leader last confirmed that this node is up to date. The value exceeds one year if no leader ever has.", func() float64 {
 				return n.reads.age().Seconds()
 			}),
 		gauge("voters", "Number of voting nodes.", func() float64 { return float64(n.countServers(raft.Voter)) }),

@@ -86,7 +86,7 @@ func (m *monitor) watchDisk(ctx context.Context) {
 		}
 		err := m.node.members.handOver(ctx, "")
 		if err == nil {
-			m.node.logger.Info("transferred leadership because the disk cannot accept writes", "reason", diskErr)
+			m.node.logger.Info("transferred leadership because this node's disk cannot accept writes", "reason", diskErr)
 		} else if !warned {
 			m.node.logger.Warn("the disk cannot accept writes, and the leadership transfer failed", "error", err)
 		}

@@ -227,7 +227,7 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	c.WaitReady()
 	leader, down := c.WaitForLeader(), c.Followers()[0]
 	clustertest.Eventually(t, "the level raise is logged", func() bool {
-		return len(lines.find("proposed to raise the region's feature level", fmt.Sprint("level=", command.MaxLevel))) > 0
+		return len(lines.find("proposed raising the region's feature level", fmt.Sprint("level=", command.MaxLevel))) > 0
 	}, nil)
 	before := len(lines.find())
 	c.Kill(down)

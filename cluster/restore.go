@@ -131,7 +131,7 @@ func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 			continue
 		}
 		if hello, err := m.sendHello(ctx, seed); err == nil && hello.members > 0 {
-			return fmt.Errorf("%s at %s is still running with this region's data. Stop that node and empty its data directory, or join the existing cluster instead of restoring", peer.NodeName(hello.self.ID), seed)
+			return fmt.Errorf("%s at %s is still running with this region's data. To restore, first stop that node and empty its data directory. Otherwise, join the existing cluster", peer.NodeName(hello.self.ID), seed)
 		}
 	}
 	return ctx.Err()

@@ -37,7 +37,7 @@ func newTransport(n *Node) *transport {
 	}
 	fixed := raftfix.NewTransport(network, n.storage.Logs, func() {
 		n.disconnectAndExit(ExitStalled,
-			"the log conflicts with the installed snapshot and will be repaired at the next startup")
+			"the log conflicts with the installed snapshot; the node will repair the log at the next startup")
 	})
 	idle := newIdleSuppressor(n.stopped)
 	return &transport{

@@ -81,7 +81,7 @@ func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.
 	slices.Sort(newTeams)
 	if o.StoredTeamCount()+len(slices.Compact(newTeams)) > directory.MaxTeams {
 		return directory.Errorf(directory.KindTooLarge, "",
-			"an organization can have at most %d teams with manually added members", directory.MaxTeams)
+			"at most %d teams in an organization can have manually added members", directory.MaxTeams)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func (tx *txn) checkNotBeingDeleted(kind command.Kind) *directory.Error {
 func (tx *txn) checkFreezeNotExpired(d *command.DeleteOrganization) *directory.Error {
 	if freeze, ok := tx.state.ActiveFreeze(tx.organizationID); d.Copy != "" && (!ok || freeze.Seq != d.Frozen) {
 		return directory.Errorf(directory.KindStale, "",
-			"cannot delete the organization because writes have resumed and the saved copy may be out of date")
+			"cannot delete the organization because it may have changed since its copy was saved")
 	}
 	return nil
 }

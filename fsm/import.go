@@ -72,7 +72,7 @@ func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser
 	}
 	if user, awaited := o.FindUserAwaitingSCIM(c.UserNameKey, c.Emails); awaited {
 		return directory.Errorf(directory.KindConflict, "userName",
-			"user %s was already imported with this user name or email address", user.ID)
+			"an imported user (%s) already has this user name or email address", user.ID)
 	}
 	return nil
 }

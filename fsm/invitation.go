@@ -163,5 +163,5 @@ func sendInvitation(tx *txn, o *state.Organization, s *command.SendInvitation) (
 }
 
 func expiryInPastError() *directory.Error {
-	return directory.Errorf(directory.KindInvalid, "expires_at", "the date is in the past; choose a later date")
+	return directory.Errorf(directory.KindInvalid, "expires_at", "the expiration date must be in the future")
 }

@@ -88,7 +88,7 @@ func validateConversion(o *state.Organization, ids []directory.ResourceID, to di
 	}
 	if to != directory.SourceSCIM && to != directory.SourceInvited {
 		return directory.Errorf(directory.KindInvalid, "to",
-			"invalid target source %d; users can be converted only to SCIM users or invited users", to)
+			"cannot convert users to source %d; users can be converted only to SCIM users or invited users", to)
 	}
 	for _, id := range ids {
 		user, ok := o.User(id)

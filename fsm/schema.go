@@ -24,7 +24,7 @@ func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Re
 	}
 	if old.Resource != p.Resource {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "resource",
-			"cannot change the resource type of a schema that already extends the %s resource", old.Resource)
+			"the schema already extends the %s resource; its resource type cannot be changed", old.Resource)
 	}
 	if exists && old.Document == p.Document {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
@@ -80,7 +80,7 @@ func deleteSchema(tx *txn, o *state.Organization, s *command.DeleteSchema) (comm
 	}
 	if id, inUse := findResourceUsingSchema(o, schema); inUse {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"cannot delete the schema because %s %s still uses the schema's attributes", strings.ToLower(schema.Resource), id)
+			"cannot delete the schema because %s %s still has values for the schema's attributes", strings.ToLower(schema.Resource), id)
 	}
 	o.DeleteSchema(schema, tx.seq)
 	tx.audit("schema.deleted", s.URN, "")

@@ -173,7 +173,7 @@ func validateSessionSelector(e *command.EndSessions) *directory.Error {
 	switch {
 	case e.Connection == "" && (e.Subject != "" || e.ProviderSID != ""):
 		return directory.Errorf(directory.KindInvalid, "connection",
-			"specify a connection when selecting sessions by subject or by the identity provider's session ID")
+			"a connection is required to select sessions by subject or by the identity provider's session ID")
 	case e.All == hasFilter:
 		return directory.Errorf(directory.KindInvalid, "",
 			"specify a session, a user or a connection, or select all sessions")

@@ -79,7 +79,7 @@ func markSyncFailuresNotified(tx *txn, o *state.Organization, n *command.MarkNot
 	counts := o.SyncCounts()
 	if n.Failures > counts.Failures {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "failures",
-			"only %d failures have been recorded, but the request marks %d failures as reported", counts.Failures, n.Failures)
+			"only %d failures have been recorded, so %d cannot be marked as reported", counts.Failures, n.Failures)
 	}
 	if n.Failures <= counts.Notified {
 		return command.Result{}, nil

@@ -73,7 +73,7 @@ func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.
 	}
 	if o.Rules().Settings().MapsToTeam(d.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"this team is still used by the manual-mode group mappings; remove the team from those mappings first")
+			"this team is still used by the group mappings for manual mode; remove the team from those mappings first")
 	}
 	tx.audit("team.deleted", string(d.ID), team.Name)
 	tx.state.DeleteTeam(o, team)

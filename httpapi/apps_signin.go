@@ -205,7 +205,7 @@ func (srv *server) postAppLogout(c *gin.Context) error {
 	// Do not show the usual signed-out page, because another user may still be signed in on this browser.
 	return srv.render(c, http.StatusOK, ui.Message{
 		Frame: srv.frame("Signed out"), Tone: ui.ToneCalm, Heading: "The application’s session has ended",
-		Text: "Any account that was signed in on this browser remains signed in.", Action: "Your applications", Link: "/",
+		Text: "Anyone who was signed in on this browser remains signed in.", Action: "Your applications", Link: "/",
 	})
 }
 

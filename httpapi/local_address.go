@@ -16,7 +16,7 @@ const pathAddress = "/account/address"
 // refusal reason.
 var emailChangeNotices = map[local.Reason]string{
 	local.ReasonForm:           "This email address is not supported. It must contain exactly one @ followed by a domain, and use only ASCII characters.",
-	local.ReasonAddressTaken:   "This email address is already used by a person or a break-glass account in your organization. The root account needs its own email address.",
+	local.ReasonAddressTaken:   "This email address already belongs to a user or break-glass account in your organization. The root account needs its own email address.",
 	local.ReasonNoCredentials:  "Add a passkey first. Without one, you would not be able to sign in again.",
 	local.ReasonTooManyChanges: "The email address has already been changed three times this week. Try again later, or ask the service operator to change it.",
 	local.ReasonTooManyEmails:  "We have already sent five codes in the last 15 minutes. Check the spam folder of your new email account, or try again later.",

@@ -15,7 +15,7 @@ import (
 const (
 	noticeUnknownAddress      = "Single sign-on is not set up for this email address in this region. Check for typos, choose another region, or use your organization’s sign-in link."
 	noticeNotHere             = "The application requested an organization that is not in this region. Choose another region, or sign in with your email address."
-	noticeUnknownOrganization = "We could not identify an organization by that name, or it does not use single sign-on in this region. Check the name, enter your email address instead, or choose another region."
+	noticeUnknownOrganization = "We could not identify an organization with that name that uses single sign-on in this region. Check the name, enter your email address instead, or choose another region."
 
 	pageRetrySeconds = "5" // how long the browser waits before it reloads a 503 page
 

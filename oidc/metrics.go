@@ -31,7 +31,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	}, []string{"outcome"})
 	touches := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_session_uses_total",
-		Help: "Number of updates to the last activity time of sessions, by outcome: written or dropped.",
+		Help: "Number of session activity updates, by outcome: written or dropped.",
 	}, []string{"outcome"})
 	m := &Metrics{
 		starts: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -58,7 +58,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}),
 		recorded: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_refusals_recorded_total",
-			Help: "Number of refused sign-ins sent to the sign-in log, by outcome: written, folded (merged with a similar entry) or dropped.",
+			Help: "Number of sign-in log entries for refused sign-ins, by outcome: written, folded (merged with a similar entry) or dropped.",
 		}, []string{"outcome"}),
 		touchesWritten:   touches.WithLabelValues("written"),
 		touchesDropped:   touches.WithLabelValues("dropped"),

@@ -134,7 +134,7 @@ func checkSCIMAvailability(o *directory.Organization, settings *directory.Settin
 		return &Error{
 			Status:     statusUnavailable,
 			RetryAfter: pausedRetrySeconds,
-			Detail:     "SCIM is paused for this organization; try again later. Existing users and groups are not affected",
+			Detail:     "SCIM is paused for this organization. Existing users and groups are not affected. Try again later",
 		}
 	}
 	return nil
@@ -153,7 +153,7 @@ func (e *Engine) organizationMovedError(move *directory.Move) error {
 		return &Error{
 			Status:     statusUnavailable,
 			RetryAfter: movedRetrySeconds,
-			Detail:     "this organization has moved to another cluster, but the URL has not changed. Try again, and contact the service operator if the problem persists",
+			Detail:     "this organization has moved to another cluster with the same base URL. Try again, and contact the service operator if the problem persists",
 		}
 	}
 	destination := to.Name

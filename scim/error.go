@@ -88,8 +88,8 @@ var errorMappings = map[directory.Kind]errorMapping{
 }
 
 const (
-	busyDetail     = "the service is temporarily unavailable because of high load, a leader election or an organization move; try again"
-	internalDetail = "an internal error occurred; try again. If the problem persists, give the service operator the time of the request"
+	busyDetail     = "the service is temporarily unavailable due to high load, a leader election or an organization being moved; try again"
+	internalDetail = "an internal error occurred. Try again, and if the problem persists, report the time of the request to the service operator"
 	challenge      = `Bearer realm="SCIM"`
 )
 

@@ -66,7 +66,7 @@ func isStagingExpired(err error) bool {
 func markRetryableIfStagingFull(err error, members int) error {
 	if directory.KindOf(err) == directory.KindTooLarge && members <= directory.MaxStagedNumbers {
 		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err,
-			"too many large changes to group membership are in progress")
+			"too many large group membership changes are in progress")
 	}
 	return err
 }

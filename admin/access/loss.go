@@ -398,7 +398,7 @@ func parseLossSelector(
 		found := findLossGroups(o, loss, strings.TrimSpace(name))
 		if len(found) == 0 {
 			return part, directory.Errorf(directory.KindInvalid, fmt.Sprintf("groups.%d", i),
-				"the loss record shows that no user lost access through group %q", directory.Truncate(name, 128))
+				"no user lost access through group %q in this loss record", directory.Truncate(name, 128))
 		}
 		part.Groups = append(part.Groups, found...)
 	}

@@ -182,7 +182,7 @@ func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Dif
 			warn(problem.format, group)
 		}
 		if more := len(problem.groups) - maxNamed; more > 0 {
-			warn("the same applies to %d other groups", more)
+			warn("the previous warning also applies to %d other groups", more)
 		}
 	}
 	return all

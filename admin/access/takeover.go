@@ -113,7 +113,7 @@ func replaceDeletedGroups(
 		if !ok {
 			if len(requested) > 0 {
 				missing = directory.Errorf(directory.KindInvalid, "groups",
-					"cannot replace group %q because its name does not match exactly one existing group", group.name)
+					"cannot replace group %q because no existing group has that name, or more than one does", group.name)
 			}
 			return origin
 		}

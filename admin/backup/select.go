@@ -76,7 +76,7 @@ type Discontinuity struct {
 }
 
 func (d *Discontinuity) String() string {
-	return fmt.Sprintf("backup %s (%d changes) diverges from the older backup %s (%d changes) because the region was restored or started without data between the two backups",
+	return fmt.Sprintf("backup %s (%d changes) does not continue from the older backup %s (%d changes). After the older backup was created, the region was either restored or started without data",
 		d.Selected.Name, d.Selected.Header.Seq, d.Older.Name, d.Older.Header.Seq)
 }
 

@@ -391,7 +391,7 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 		next.ClientSecret = sealed
 	case rotating:
 		return directory.Errorf(directory.KindConflict, "",
-			"a secret rotation is already in progress. Delete the previous secret once sign-in works with the new one, or set replace_newest to overwrite the new secret")
+			"a secret rotation is already in progress. To finish the rotation, confirm that sign-in works with the new secret, then delete the previous secret. To overwrite the new secret instead, set replace_newest")
 	default:
 		next.PreviousSecret, next.ClientSecret = next.ClientSecret, sealed
 	}
@@ -407,7 +407,7 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 		}
 		if s.acceptsOnlyPreviousSecret(ctx, next) {
 			return directory.Errorf(directory.KindConflict, "",
-				"the identity provider accepts only the previous client secret; replace the newest secret first")
+				"cannot delete the previous client secret because the identity provider does not accept the new one; replace the new secret first")
 		}
 		next.PreviousSecret = nil
 		return nil

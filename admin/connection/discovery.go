@@ -154,7 +154,7 @@ func (m *discoveryDocument) collectWarnings(authority string, settings *director
 			Message: message.New("The identity provider reports its issuer as %s. This value is saved instead of the one you entered.",
 				directory.Truncate(m.Issuer, maxIssuer))}},
 		{settings.SharedRedirect && !m.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
-			Message: message.New("The identity provider does not identify itself in its responses (RFC 9207). Register the connection's own redirect URI, unless the reviewer trusts this identity provider to use the shared one.")}},
+			Message: message.New("The identity provider does not identify itself in its responses (RFC 9207). Register the redirect URI that is specific to this connection. The shared redirect URI can be used only if the reviewer trusts this identity provider.")}},
 		{!slices.Contains(m.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
 			Message: message.New("The identity provider does not advertise support for PKCE with S256. The challenge is sent anyway; older identity providers ignore it.")}},
 		{!slices.ContainsFunc(m.SigningAlgorithms, isSupported), api.Warning{Code: "no_known_algorithm",

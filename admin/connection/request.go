@@ -510,7 +510,7 @@ func checkStepAllowed(
 ) error {
 	if !request.State.AllowsStep(step) {
 		return directory.Errorf(directory.KindConflict, "state",
-			"a connection request in the %s state does not allow the %q action",
+			"the connection request is in the %s state, so the %q action is not allowed",
 			request.State, step)
 	}
 	if step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate {

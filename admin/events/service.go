@@ -258,7 +258,7 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 	o, isOrganization := feed.(*state.Organization)
 	if !feed.HasEvent(after) && after != lost && !isLogPosition(view, o, after) || after.Before(lost) {
 		return page, directory.Errorf(directory.KindGone, "after",
-			"the cursor is no longer valid because later events have expired or the region was restored from a backup. Fetch a snapshot and resume from the snapshot's last event ID")
+			"the cursor is no longer valid because the events that follow it have expired or the region was restored from a backup. Fetch a snapshot and resume from the snapshot's last event ID")
 	}
 	page.Next, page.View = after, view
 	merged := eventMerger{after: after, size: opts.Size + 1}

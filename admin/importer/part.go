@@ -118,7 +118,7 @@ func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 }
 
 func provisioningStartedError() error {
-	return conflictErrorf("the identity provider has already started provisioning and may have deleted this user or group. To import the record anyway, revoke the SCIM token, run the import, and then create a new token")
+	return conflictErrorf("this user or group may have been deleted by the identity provider, which has already started provisioning. To import the record anyway, revoke the SCIM token, run the import, and then create a new token")
 }
 
 func conflictErrorf(format string, args ...any) error {

@@ -68,7 +68,7 @@ func (p *Part) warnIfNameIsDuplicate(id directory.TeamID, row *api.ImportOutcome
 	duplicate := hasGroupTeam && manualTeam != ""
 	if duplicate {
 		addNote(row,
-			"two teams have this name, so users who are removed from the identity provider's group will remain in the manually created team. Run 'domicile team delete %s %s', then import the CSV and SCIM files together", p.currentOrg().Record().Slug, manualTeam)
+			"two teams have this name: one from an identity provider group, and one created manually. Removing a user from the group will not remove the user from the manually created team. Run 'domicile team delete %s %s', then import the CSV and SCIM files together", p.currentOrg().Record().Slug, manualTeam)
 	}
 	return duplicate
 }

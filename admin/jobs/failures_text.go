@@ -123,14 +123,14 @@ var adviceTable = [...]advice{
 	{
 		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited, convert their account to one that the identity provider manages.",
 	},
-	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
+	{400, "uniqueness", "Another user or group has the same value for an attribute that must be unique. Check for duplicates in the identity provider."},
 	{400, "invalidValue", "Correct the value for the person or group in the identity provider, or fix the attribute mapping."},
 	{400, "invalidPath", "The attribute mapping contains an unknown attribute. Remove or correct it in the identity provider."},
 	{400, "noTarget", "The request tried to change a value that does not exist. Run a full sync from the identity provider."},
 	{400, "mutability", "The attribute mapping contains a read-only attribute. Remove it from the mapping."},
 	{
 		400, "invalidFilter",
-		"The identity provider searches by an attribute that is not searchable. Configure it to match people by userName or externalId.",
+		"The identity provider filters by an unsupported attribute. Configure the identity provider to match people by userName or externalId.",
 	},
 	{
 		400, "tooMany",
@@ -157,7 +157,7 @@ const serverErrorAdvice = "This is an error on our side. Identity providers retr
 
 func adviceFor(row *directory.SyncRow) string {
 	if row.IsRootAddressConflict() {
-		return "Change the root user’s email address to a shared mailbox, then provision the person again."
+		return "Change the root user’s email address to that of a shared mailbox, then provision the person again."
 	}
 	for _, a := range adviceTable {
 		if a.status == row.Status && (a.scimType == "" || a.scimType == row.ScimType) {

@@ -115,7 +115,7 @@ func NewGauges(viewer state.Viewer, now func() time.Time) *Gauges {
 			"Seconds until a connection's client secret or client certificate expires. Reported only for enabled connections with a known expiry time.",
 			[]string{"connection"}, nil),
 		refused: prometheus.NewDesc("domicile_webhook_refused_seconds",
-			"Seconds that delivery of a webhook's oldest pending event has been failing, or 0 if deliveries are succeeding.",
+			"Number of seconds for which a webhook has been failing to deliver its oldest pending event, or 0 if deliveries are succeeding.",
 			[]string{"webhook"}, nil),
 	}
 }

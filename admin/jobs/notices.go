@@ -81,7 +81,7 @@ func previousEmailRecipients(_ emailComposer, _ *directory.Organization, m *dire
 const (
 	reasonOwner      = "You received this email because you are the owner of {organization}."
 	reasonOperator   = "You received this email because you are an operator of this region."
-	reasonBreakGlass = "You received this email because this is a break-glass email address for {organization}."
+	reasonBreakGlass = "You received this email because your email address is on the break-glass list for {organization}."
 	reasonOther      = "You received this email because your email address is or was used to sign in to {organization}."
 )
 
@@ -148,7 +148,7 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: ownerRecipients, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
-		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm while still advertising the previous one.",
+		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm, although it still lists the previous one as supported.",
 		advice:  "Ask your identity provider’s administrator whether this change is intended. If it is, accept the new algorithm in the connection settings.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmChanged, to: ownerRecipients, page: signInPage,

@@ -149,7 +149,7 @@ func RetryIfStale(change func() error) error {
 			return err
 		}
 	}
-	return directory.Unavailable(time.Second, err, "the resource is being modified by other requests; try again")
+	return directory.Unavailable(time.Second, err, "other requests are modifying the resource; try again")
 }
 
 // ReadModifyWrite calls ReadOrganization and passes the result to the given function. It retries both steps in the same

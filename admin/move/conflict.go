@@ -44,5 +44,5 @@ func explainIDConflict(view *state.View, c command.Command, refusal error) error
 	if more := len(conflicts) - maxListedConflicts; more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return conflictErrorf("the following user IDs were already imported into another organization in this cluster: %s. Run 'domicile user delete --erase' to erase each user from one of the two organizations, then complete the move and invite the users again", list)
+	return conflictErrorf("these user IDs were already imported into another organization in this cluster: %s. Erase each user from one of the two organizations with 'domicile user delete --erase'. Then complete the move and invite the erased users again", list)
 }

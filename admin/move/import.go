@@ -119,7 +119,7 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 		// The test copy would overwrite the tombstone that is needed to restore the original.
 		return conflictErrorf("this test copy was created before the original organization was deleted in this cluster; create a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
-		return conflictErrorf("the original organization was deleted in this cluster and could not be restored if this test copy were imported; import the copy into another cluster")
+		return conflictErrorf("import the test copy into another cluster. The original organization was deleted in this cluster, and it could not be restored if this test copy took its place")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet

@@ -64,7 +64,7 @@ func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error)
 	switch {
 	case keyErr != nil || d.Region == "" || d.Name == "" || d.Cluster == "" || hostOf(d.URL) == "" || hostOf(d.LoginURL) == "":
 		return c, directory.Errorf(directory.KindInvalid, "",
-			"invalid destination; pass the destination cluster's description unchanged")
+			"invalid destination; run 'domicile move destination' on the destination cluster and use the output unmodified")
 	case d.Cluster == s.Identity.Cluster:
 		return c, conflictErrorf("the organization is already in the destination cluster")
 	}
@@ -79,7 +79,7 @@ func hostOf(address string) string {
 	return ""
 }
 
-var errQuiet = conflictErrorf("cannot move organizations in quiet mode because the region may have been restored as a drill")
+var errQuiet = conflictErrorf("cannot move organizations while the region is in quiet mode after a restore")
 
 func conflictErrorf(format string, args ...any) error {
 	return directory.Errorf(directory.KindConflict, "", format, args...)

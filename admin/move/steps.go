@@ -93,7 +93,7 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 	}
 	if call.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
 		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
-			"the operator and the operator's API keys cannot consent to a move; consent must come from an organization owner or an API key created by an owner")
+			"the operator and the operator's API keys cannot consent to a move; ask an organization owner to consent, or use an API key created by an owner")
 	}
 	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {
@@ -106,7 +106,7 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 func (s *Service) cancelMove(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.advanceMove(ctx, call, command.StepMove{To: directory.MoveNone}, func(move *directory.Move) error {
 		if move.State == directory.MoveFrozen {
-			return conflictErrorf("only the operator can unfreeze the organization because it may already have been imported at the destination")
+			return conflictErrorf("the organization may already have been imported at the destination, so only the operator can unfreeze it")
 		}
 		return nil
 	})

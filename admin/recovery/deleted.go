@@ -94,7 +94,7 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 		return orgView{}, false, nil
 	case kind == directory.KindConflict, err == nil && saved.region.Seq() < t.Frozen:
 		return orgView{}, false, directory.Errorf(directory.KindConflict, "backup",
-			"cannot read the saved copy of the deleted organization (%s). Try again, or move the file out of the backup location to restore without the copy", file.Name)
+			"cannot read %s, the saved copy of the deleted organization. Try again, or move the file out of the backup location to restore from the backup alone", file.Name)
 	}
 	return saved, err == nil, err
 }
@@ -181,7 +181,7 @@ func (r *recovery) recreateOrganization(
 func checkSameOrigin(then, now *state.Organization) error {
 	if then.IsTestCopy() != now.IsTestCopy() {
 		return directory.Errorf(directory.KindConflict, "backup",
-			"cannot restore a test copy from a backup of the original organization, or vice versa; specify a newer backup")
+			"a test copy and its original organization cannot be restored from each other's backups; specify a newer backup")
 	}
 	return nil
 }

@@ -295,7 +295,7 @@ func (r *recovery) takeBackupForUndo(ctx context.Context, now *state.View) error
 		saved, err := r.service.Backups.AddImmediately(ctx, r.service.Now(), r.service.Take)
 		if err != nil {
 			return directory.Errorf(directory.KindConflict, "without_undo",
-				"nothing was restored because the current state could not be backed up first: %v", err)
+				"the restore did not start because backing up the current state failed: %v", err)
 		}
 		r.result.UndoBackup = saved.Name
 	}

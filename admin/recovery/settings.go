@@ -90,7 +90,7 @@ func (p *planner) restoreDomains() {
 			next.Domains = append(slices.Clip(next.Domains), name)
 			p.applyStep(newStep(changeRestore, name, name,
 				p.newUpdateSettingsCommand(next)).requireOptIn(
-				"this domain was removed and would be restored without verification"))
+				"this domain was removed; restoring it skips domain verification"))
 		}
 	}
 }

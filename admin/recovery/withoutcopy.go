@@ -27,7 +27,7 @@ func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.Timestamp() < t.Arrived || then.region.Timestamp() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.Level7 || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
-			"this backup cannot be used to restore the deleted organization because it may contain erased users; specify a newer backup")
+			"cannot restore the deleted organization from this backup, which may contain erased users; specify a newer backup")
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombs
 	d.warnf("log entries written after the backup are lost, and pending invitations must be sent again")
 	root := o.Record().RootEmail
 	if fork.DropRevokedCredentials(o, t); root != o.Record().RootEmail {
-		d.warnf("the root user was replaced after the backup; set the new root user again")
+		d.warnf("the root user was replaced after the backup was created; set the root user's email address again")
 	}
 	d.reconcileUsers()
 	o.ScrubErasedUsersFromLogs(now)
@@ -106,7 +106,7 @@ func (d *draft) reconcileUsers() {
 		d.warnf("users added after the backup (%d in total) are not restored", added)
 	}
 	if doubted > 0 {
-		d.warnf("some users (%d in total) are restored as deactivated because their email addresses may have changed since the backup, or the identity provider may now manage them", doubted)
+		d.warnf("users are restored as deactivated if, since the backup, their email address may have changed or the identity provider may have started to manage them (%d in total)", doubted)
 	}
 }
 
@@ -129,7 +129,7 @@ func (d *draft) endRestoredAccess(user *directory.User) {
 	ended := d.o.RemoveMembershipsRestoredFrom(0, user.Number)
 	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
 		d.fork.DropStaleOverrides(d.o, user.Number)
-		d.warnf("access that was temporarily restored to users after a loss has been revoked")
+		d.warnf("temporary access that owners granted to users who had lost access has been revoked")
 	}
 }
 
@@ -148,7 +148,7 @@ func (d *draft) reconcileConnections() {
 func (d *draft) reconcileWebhooks() {
 	for _, webhook := range slices.Collect(d.fork.WebhooksOf(d.tombstone.Organization)) {
 		if !d.unchanged[d.o.WebhookFingerprint(webhook)] {
-			d.warnf("webhook %s may have been changed or deleted since the backup. If you select it, it is restored with the secret from the backup. Otherwise, it is skipped", webhook.Name)
+			d.warnf("webhook %s is skipped because it may have been changed or deleted since the backup. Select the webhook to restore it with the secret from the backup", webhook.Name)
 			state.Webhooks.Delete(d.fork, webhook)
 		}
 	}

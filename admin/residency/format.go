@@ -44,7 +44,7 @@ func formatReport(r *api.Residency) []byte {
 	}), "KEY", "ACTIVE ON", "SECRETS", "BACKUPS")
 	w.writeTable("Nodes and backups that could not be checked",
 		collections.Map(r.Keyring.Unknown, func(name string) []any { return []any{name} }))
-	w.writeTable("Region administrators, in addition to holders of the operator token",
+	w.writeTable("Region administrators (not including holders of the operator token)",
 		collections.Map(r.Administrators, func(a api.RegionAdmin) []any {
 			return []any{
 				a.ID, a.Name, cmp.Or(strings.Join(a.Permissions, ", "), "all"),

@@ -153,7 +153,7 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 	}
 	if w.SubscribesToLogs() && !call.HasScope("logs:read") {
 		return directory.Errorf(directory.KindForbidden, "types",
-			"permission to read the logs is required to subscribe to log events")
+			"subscribing to log events requires the logs:read permission")
 	}
 	u, err := url.Parse(w.URL)
 	switch {

@@ -41,7 +41,7 @@ const (
 var (
 	errFenced = errors.New("this node has disconnected from its peers")
 	// errWrongNode is returned when a peer dials this node but intended to reach another one.
-	errWrongNode = errors.New("the caller expected a different node at this address")
+	errWrongNode = errors.New("the caller expected a different node at this network address")
 	// errOldIncarnation is returned when a peer tries to reach a previous incarnation of this node. A node gets a new
 	// incarnation whenever its data directory is replaced.
 	errOldIncarnation = errors.New("the caller used an outdated ID for this node")

@@ -69,7 +69,7 @@ func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
 	}
 	var l BackupLabel
 	if err := json.Unmarshal(line[max(0, bytes.IndexByte(line, '{')):], &l); err != nil {
-		return BackupLabel{}, fmt.Errorf("%w: the backup's first line is damaged: %w", seal.ErrNotAuthentic, err)
+		return BackupLabel{}, fmt.Errorf("%w: the backup's header line is damaged: %w", seal.ErrNotAuthentic, err)
 	}
 	return l, nil
 }

@@ -73,11 +73,11 @@ func readLabel(r io.Reader, kind string) (l label, line []byte, err error) {
 	}
 	format, body, _ := strings.Cut(string(rest), " ")
 	if format != fmt.Sprint(labelFormat) {
-		return label{}, nil, fmt.Errorf("the %s file has format %q, but this release supports format %d. Use the release that wrote the file, or a newer one",
+		return label{}, nil, fmt.Errorf("the %s file uses format version %q, but this release supports only version %d. Use the release that wrote the file, or a newer one",
 			kind, format, labelFormat)
 	}
 	if err := json.Unmarshal([]byte(body), &l); err != nil {
-		return label{}, nil, fmt.Errorf("%w: the first line of the %s file is damaged: %w", seal.ErrNotAuthentic, kind, err)
+		return label{}, nil, fmt.Errorf("%w: the header line of the %s file is damaged: %w", seal.ErrNotAuthentic, kind, err)
 	}
 	return l, line, nil
 }
@@ -90,15 +90,15 @@ func readLine(r io.Reader) ([]byte, error) {
 	for len(line) < maxLabelSize {
 		_, err := io.ReadFull(r, next[:])
 		if errors.Is(err, io.EOF) {
-			return line, fmt.Errorf("%w: the first line is truncated", seal.ErrNotAuthentic)
+			return line, fmt.Errorf("%w: the header line is truncated", seal.ErrNotAuthentic)
 		}
 		if err != nil {
-			return line, fmt.Errorf("cannot read the first line: %w", err)
+			return line, fmt.Errorf("cannot read the header line: %w", err)
 		}
 		line = append(line, next[0])
 		if next[0] == '\n' {
 			return line, nil
 		}
 	}
-	return line, fmt.Errorf("%w: the first line is too long", seal.ErrNotAuthentic)
+	return line, fmt.Errorf("%w: the header line is too long", seal.ErrNotAuthentic)
 }

@@ -64,7 +64,7 @@ func parseNodeFile(raw []byte) (NodeFile, error) {
 		return record, fmt.Errorf("the file is damaged (%w). Restore the file from a copy, or empty the data directory and let this node rejoin the cluster", err)
 	}
 	if record.Format != nodeFileFormat {
-		return record, fmt.Errorf("the file has format %d, but this release supports format %d. Use the release that wrote the file, or a newer one", record.Format, nodeFileFormat)
+		return record, fmt.Errorf("the file uses format version %d, but this release supports only version %d. Use the release that wrote the file, or a newer one", record.Format, nodeFileFormat)
 	}
 	if record.Incarnation == "" {
 		return record, errors.New("the incarnation ID is missing. Restore the file from a copy, or empty the data directory and let this node rejoin the cluster")

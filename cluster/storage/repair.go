@@ -80,7 +80,7 @@ func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, lo
 	if err := logs.DeleteRange(keep+1, last); err != nil {
 		return fmt.Errorf("cannot truncate the log: %w", err)
 	}
-	logger.Warn("truncated uncommitted entries that a failed write left in the log",
+	logger.Warn("truncated uncommitted entries left in the log by a failed write",
 		"first", keep+1, "last", last, "term", term)
 	return nil
 }

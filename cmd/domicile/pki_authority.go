@@ -22,7 +22,7 @@ import (
 func newPKIRotateCACommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate-ca", Short: "Rotate a region's CA without downtime", Args: cli.ValidateArgs(cobra.NoArgs),
-		Long: "Adds a new CA for the same cluster to ca.pem and replaces ca.key. Afterward, copy ca.pem to every node, and issue\neach node a new certificate with 'domicile pki node --replace'. Finally, run this command with --finish\n--check-nodes to remove the old CA, and copy ca.pem to every node again.",
+		Long: "Adds a new CA for the same cluster to ca.pem and replaces ca.key. To complete the rotation:\n\n  1. Copy ca.pem to every node.\n  2. Issue a new certificate for each node with 'domicile pki node --replace'.\n  3. Run this command with --finish --check-nodes to remove the old CA.\n  4. Copy ca.pem to every node again.",
 	}
 	dir := cmd.Flags().String("dir", ".", "directory that contains ca.pem")
 	finish := cmd.Flags().Bool("finish", false, "remove all CAs except the newest")
@@ -57,7 +57,7 @@ func removeOldCAs(cmd *cobra.Command, dir string, authorities *seal.Authorities,
 	dropped := authorities.RemoveOldCAs()
 	after := listValidCertificates(dir, authorities)
 	if old := slices.DeleteFunc(before, func(name string) bool { return slices.Contains(after, name) }); len(old) > 0 {
-		return "", fmt.Errorf("these certificates still depend on the old CA: %s. Renew them, or delete them if they are unused", strings.Join(old, ", "))
+		return "", fmt.Errorf("these certificates still depend on the old CA: %s. Renew the certificates that are in use, and delete the rest", strings.Join(old, ", "))
 	}
 	if err := nodes.Run(cmd, authorities.NewestID()); err != nil {
 		return "", err

@@ -103,7 +103,7 @@ func ParsePhone(input string) (string, error) {
 	switch {
 	case strings.Trim(digits, "0123456789") != "":
 		return "", Errorf(KindInvalid, "number",
-			"a phone number must contain digits only after the leading +; remove any letters or extension")
+			"after the leading +, a phone number must contain digits only; remove any letters or extension")
 	case !international:
 		return "", Errorf(KindInvalid, "number",
 			"the country code is missing; use the format +1 555 010 0199")

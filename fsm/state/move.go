@@ -36,7 +36,7 @@ var (
 		expiry:     func(p *directory.ArchivePart) directory.Time { return p.Expires },
 		maxRecords: directory.MaxPendingArchiveParts,
 
-		nothingToErase: "The table contains only data of organizations that are not in this cluster, and keeps it for at most a week.",
+		nothingToErase: "The table contains only data about organizations outside this cluster. The data is kept for at most a week.",
 	})
 )
 

@@ -60,7 +60,7 @@ func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) 
 				},
 				"key": object{
 					"type": "http", "scheme": "bearer",
-					"description": "An API key for the region or for an organization. The key must have the permission that the operation requires. A write permission includes the corresponding read and setup permissions.",
+					"description": "An API key for the region or for an organization. The key must have the permission that the operation requires. Each write permission also grants the corresponding read and setup permissions.",
 				},
 				"session": object{
 					"type": "apiKey", "in": "cookie", "name": "__Host-domicile_session",
@@ -146,7 +146,7 @@ func (r *Route) buildResponseObjects(hasParameters bool) object {
 	all := object{strconv.Itoa(r.Status): success}
 	if r.HasETag {
 		success["headers"] = object{"ETag": object{
-			"description": "Identifies this version of the response. Send it in If-None-Match to get a 304 response if nothing has changed.", "schema": &Schema{Type: Types{"string"}},
+			"description": "Identifies this version of the response. Send this value in If-None-Match to get a 304 response if nothing has changed.", "schema": &Schema{Type: Types{"string"}},
 		}}
 		all[strconv.Itoa(http.StatusNotModified)] = object{"description": http.StatusText(http.StatusNotModified)}
 	}

@@ -123,5 +123,5 @@ var unreachableFromForms = []string{
 	"this API key is limited to specific organizations and cannot perform region-wide operations",
 	"the API key must have the owners:write permission to create or change an owner",
 	"the \"to\" field must be the ID or name of a node",
-	"invalid target source %d; users can be converted only to SCIM users or invited users",
+	"cannot convert users to source %d; users can be converted only to SCIM users or invited users",
 }

@@ -216,7 +216,7 @@ var auditEvents = map[string]string{
 	"request.draft":                      "Connection request withdrawn",
 	"request.submitted":                  "Connection request submitted",
 	"root.moved":                         "Root account’s email address changed",
-	"root.taken_back":                    "Change to root account’s email address undone",
+	"root.taken_back":                    "Root account’s previous email address restored",
 	"schema.changed":                     "Schema changed",
 	"schema.deleted":                     "Schema deleted",
 	"scim.active":                        "Directory sync enabled",

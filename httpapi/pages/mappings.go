@@ -268,7 +268,7 @@ func (f *mappingForm) recordDeletedGroups(in *api.AccessFields) {
 // replaceDeletedGroups replaces deleted groups in the mappings with new groups of the same name.
 func replaceDeletedGroups(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.TakeOverGroups, api.TakeOver{})
-	return Result{Text: "Deleted groups in the mappings were replaced with new groups of the same name."}, err
+	return Result{Text: "The mappings now use the new groups that have the same names as the deleted ones."}, err
 }
 
 // buildTables converts the mappings into the editable tables of the form.
@@ -379,7 +379,7 @@ func readMappingDraft(req *Request) (in mappingDraft, conflict, err error) {
 	in.AccessFields = merger.merge(base, &in.AccessFields, &current.AccessFields)
 	in.Version = current.Version
 	conflict = directory.Errorf(directory.KindConflict, "",
-		"someone else changed the mappings while you were editing. Their changes were merged with yours. Review the result before you continue")
+		"someone else changed the mappings while you were editing. Review the merged changes before you continue")
 	return in, directory.JoinErrors(append([]error{conflict}, merger.conflicts...)...), nil
 }
 

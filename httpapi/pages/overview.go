@@ -127,7 +127,7 @@ func (o *overviewData) checkSignIn(req *Request) error {
 func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 	pageURL := req.URL("/sign-in")
 	if c.Enabled && c.SecretExpiresSoon() {
-		o.addWarning("Your identity provider’s client secret expires soon. Replace the secret before then, or no one will be able to sign in.", pageURL)
+		o.addWarning("Your identity provider’s client secret expires soon. Replace it before it expires, or no one will be able to sign in.", pageURL)
 	}
 	if c.AlgorithmOffered != "" {
 		o.addWarning("Your identity provider has changed its signing algorithm. Sign-ins will be refused until you accept the new algorithm.", pageURL)

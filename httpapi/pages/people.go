@@ -133,7 +133,7 @@ func withOwnerConfirmation(action Action) Action {
 
 var handOverPrompt = confirmPrompt{
 	Title: "Hand over to the identity provider?", Button: "Hand over",
-	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. Your identity provider will manage their names, email addresses and groups, so you will not be able to edit those here. Anyone without an account at the identity provider will lose access. You can undo this action.",
+	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. You will no longer be able to edit their names, email addresses or groups here. Anyone without an account at the identity provider will lose access. You can undo this action.",
 }
 
 // newConvertUsersAction returns an action that changes whether the selected users are managed manually or by the
@@ -242,5 +242,5 @@ func assignRole(req *Request) (Result, error) {
 
 func deleteUser(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.DeleteUser, api.UserDeletion{}, req.ID)
-	return Result{Text: "The person was removed. You can restore them.", Redirect: "/people", UndoPath: "/restore"}, err
+	return Result{Text: "The person was removed. You can undo this action.", Redirect: "/people", UndoPath: "/restore"}, err
 }

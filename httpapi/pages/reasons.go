@@ -33,7 +33,7 @@ var signInChecks = []struct {
 		"exchange_refused":      "Your identity provider refused to complete the sign-in. Check the redirect URI in your identity provider’s settings.",
 		"client_secret_refused": "Your identity provider rejected the client secret. Enter the correct secret, or choose another authentication method.",
 		"client_secret_expired": "The client secret has expired. Create a new one at your identity provider, and enter it here.",
-		"code_spent":            "The connection has two client secrets, and your identity provider rejected one of them. Try again, and remove the old secret once sign-in works.",
+		"code_spent":            "Your identity provider rejected one of the connection’s two client secrets. Try again, and remove the old secret once sign-in works.",
 		"no_signing_key":        "The region has no signing key yet. Try again in a minute.",
 	}},
 	{"The ID token is valid", map[string]string{
@@ -55,7 +55,7 @@ var signInChecks = []struct {
 		"newcomer_taken":    "Another person already has this user name or email address.",
 		"newcomer_email":    "Your identity provider did not confirm that the email address is verified.",
 		"newcomer_domain":   "The email address does not belong to any of this connection’s verified domains.",
-		"newcomer_reserved": "This email address is reserved for a break-glass account or the root user, neither of which can sign in through the identity provider. To free up the root user’s email address, change it at /account/keys or ask the operator to do so.",
+		"newcomer_reserved": "This email address belongs to a break-glass account or the root user. These accounts cannot sign in through the identity provider. You can change the root user’s email address at /account/keys, or ask the operator to change it.",
 		"userinfo":          "Your identity provider did not send the person’s email address. Configure the identity provider to include the address in the ID token.",
 		"userinfo_subject":  "Your identity provider sent data about two different people.",
 	}},

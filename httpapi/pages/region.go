@@ -119,7 +119,7 @@ func transferLeadership(req *Request) (Result, error) {
 
 var confirmRemoveNode = confirmPrompt{
 	Title: "Remove %s permanently?", Button: "Remove permanently",
-	Text: "Do not remove a node that is restarting or can be repaired. Such a node rejoins automatically, but a removed node cannot rejoin without your approval.",
+	Text: "A removed node cannot rejoin without your approval. If the node is restarting or can be repaired, do not remove it: it will rejoin automatically.",
 }
 
 var confirmEndQuiet = confirmPrompt{

@@ -51,7 +51,7 @@ var signInPages = []Page{
 			}),
 			"activate": activateConnectionRequest,
 			"approve": newFormAction(api.Do.ApproveConnectionRequest, Result{
-				Text: "The request was approved. An owner can now enable it.",
+				Text: "The request was approved. An owner can now enable the connection.",
 			}),
 			"return":  newFormAction(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked to make changes."}),
 			"disable": confirmDisableConnection, "disable-now": disableConnection,
@@ -468,7 +468,7 @@ func activateConnectionRequest(req *Request) (Result, error) {
 		}, err
 	case shadowedBy != "":
 		return Result{
-			Text: "The connection is enabled but unused, because all your domains are assigned to %s. Choose which domains should use this connection.", Args: []any{shadowedBy},
+			Text: "The connection is enabled but not in use, because all your domains are assigned to %s. Choose which domains should use this connection.", Args: []any{shadowedBy},
 		}, err
 	default:
 		return Result{Text: "Single sign-on is enabled. People now sign in through your identity provider."}, err

@@ -38,7 +38,7 @@ func SignInPage(refusal *oidc.Refusal) Page {
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "This application is not approved yet",
 			Text:   "An administrator must approve this application at your organization’s identity provider before you can use it.",
-			Advice: "Ask your administrator to approve it, and give them the reference below.",
+			Advice: "Ask your administrator to approve the application, and give them the reference below.",
 			Action: "Try again",
 		}}
 	case refusal.Reason == oidc.ReasonClientSecret || refusal.Reason == oidc.ReasonClientSecretExpired:

@@ -11,9 +11,9 @@ type AccessOperations struct {
 	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
 	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access if the group mappings were changed" is:"large" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
 	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest returned by the preview. If the result would now differ from the preview, the request is rejected and the error includes a new preview."`
-	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign deleted groups' mappings to new groups with the same names" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
+	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups with the same names" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
 	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List the previous versions of the group mappings, newest first" is:"refuses=404" more:"To restore a version, preview and apply it like any other change."`
-	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the identity provider's groups and their teams and roles"`
+	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the identity provider's groups and the teams and roles they map to"`
 	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group left over from SCIM provisioning" is:"refuses=409" more:"Allowed only while SCIM provisioning is disabled."`
 	GetUserAccess      Operation[None, UserAccess]                    `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Get a user's roles and teams, with the reason for each"`
 	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Explain why a user does or does not have a role or team membership"`
@@ -25,7 +25,7 @@ type AccessOperations struct {
 // AccessFields defines how the identity provider's groups are mapped to teams and roles.
 type AccessFields struct {
 	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"How groups are mapped to teams. In auto mode, a team is created for each group that matches the filter. In manual mode, you create the teams and map groups to them. If you switch modes, the previous mode's mappings are kept but have no effect."`
-	OnHold       bool         `json:"waiting" doc:"Whether the group mappings are on hold. If true, groups are synced but grant no access. This is useful when you first connect an identity provider."`
+	OnHold       bool         `json:"waiting" doc:"Whether the group mappings are on hold. If true, groups are synced but grant no access. Put the mappings on hold to review the groups when you first connect an identity provider."`
 	OwnerByGroup bool         `json:"owner_by_group" label:"owner by group" doc:"Whether groups can grant the owner role."`
 	Auto         AutoAccess   `json:"auto"`
 	Manual       ManualAccess `json:"manual"`
@@ -87,7 +87,7 @@ type GroupTeam struct {
 
 // TakeOver is a request to transfer the mappings of deleted groups to new groups with the same names.
 type TakeOver struct {
-	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or last known names of the deleted groups whose mappings you want to transfer. Defaults to every deleted group whose name matches exactly one existing group."`
+	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The deleted groups whose mappings you want to transfer, by ID or last known name. Defaults to every deleted group that has the same name as exactly one existing group."`
 }
 
 // Conversion lists the invited users whom the identity provider will manage once the new group mappings are applied.
@@ -134,7 +134,7 @@ type AccessPreview struct {
 
 	WarningMessages []message.Message `json:"-"` // the same warnings as in Warnings, in a form that can be translated
 
-	Collisions []Collision `json:"collisions" doc:"Invited users that the identity provider could not provision because they already exist. To let the identity provider manage these users, list them in the convert field when you apply the mappings."`
+	Collisions []Collision `json:"collisions" doc:"Invited users whom the identity provider failed to create because they already exist. To let the identity provider manage these users, list them in the convert field when you apply the mappings."`
 
 	Teams []TeamChange   `json:"teams" doc:"The teams that would be created or removed, or whose members would change. Only the first 1,000 are listed, sorted by name."`
 	Roles []RoleChange   `json:"roles"`
@@ -221,7 +221,7 @@ type Reason struct {
 	Role     string     `json:"role"`
 	Group    *UserGroup `json:"group,omitempty"`
 	Restored bool       `json:"restored,omitempty" doc:"Whether the access was lost and then restored by an owner."`
-	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the record from which this access was restored."`
+	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the lost access record that was used to restore this access."`
 	Since    *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role."`
 	Actor    string     `json:"actor,omitempty" doc:"Who added the user to the group or assigned the role."`
 	Request  string     `json:"request_id,omitempty" doc:"The ID of the SCIM request that made the change. Available only while the request is still in the sync log."`

@@ -8,14 +8,14 @@ import (
 // AttributeOperations are the operations on user attributes.
 type AttributeOperations struct {
 	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner people:read" doc:"List the user attributes and their recipients" more:"To withhold an attribute, add it to the organization's withheld_attributes."`
-	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all attributes. The operator sees only attributes that are not withheld. An API key sees only the attributes that it is configured to receive, unless they are withheld."`
+	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all attributes. The operator sees all except withheld attributes. An API key sees only the attributes that it is configured to receive and that are not withheld."`
 }
 
 // Attribute is an attribute that the users of an organization can have.
 type Attribute struct {
 	Name       string      `json:"name"`
 	Withheld   bool        `json:"withheld" doc:"Whether the organization withholds the attribute from all recipients."`
-	Profile    bool        `json:"profile" doc:"Whether the attribute is part of the profile scope. Unless withheld, these attributes are sent to every application that requests the scope."`
+	Profile    bool        `json:"profile" doc:"Whether the attribute is part of the profile scope. If so, the attribute is sent to every application that requests that scope, unless the organization withholds it."`
 	Recipients []Recipient `json:"recipients" doc:"The applications, API keys and webhooks that request the attribute."`
 }
 

@@ -57,7 +57,7 @@ type Mention struct {
 
 	ID   string `json:"id"`
 	Kind string `json:"kind" is:"enum=user|deleted_user|group|team|deleted_team|connection|connection_request|token|client|key|webhook|loss|application"`
-	Name string `json:"name" doc:"The name of the resource. For an unnamed connection, this is the issuer. Empty if the resource is a record of lost access."`
+	Name string `json:"name" doc:"The name of the resource. For an unnamed connection, this is the issuer. Empty for a lost access record."`
 }
 
 // Audit is a page of the audit log, newest first.

@@ -35,7 +35,7 @@ type Paging struct {
 // Period limits a log query to a time range.
 type Period struct {
 	Since string `json:"since" is:"text=since" flag:"since" usage:"only entries at or after this date or time, such as 2030-01-31 or 2030-01-31T12:00:00Z" doc:"Only return entries at or after this time. A date without a time means the start of that day in UTC."`
-	Until string `json:"until" is:"text=until" flag:"until" usage:"only entries before this time, or on or before this date" doc:"Only return entries before this time. A date without a time means the end of that day in UTC."`
+	Until string `json:"until" is:"text=until" flag:"until" usage:"only entries before this time; a date without a time includes that whole day" doc:"Only return entries before this time. A date without a time means the end of that day in UTC."`
 }
 
 // NextPage is embedded in paginated responses.

@@ -11,7 +11,7 @@ type Credentials struct {
 	AccountKind string     `json:"standing" is:"enum=root|break_glass|invited" doc:"The account type. Credentials are deleted when the email address no longer belongs to a root, break-glass or invited account."`
 	Passkeys    []Passkey  `json:"passkeys"`
 	Recovery    int        `json:"recovery_codes_left" doc:"The number of unused recovery codes."`
-	LinkExpires *time.Time `json:"setup_link_expires_at" doc:"The time at which the latest unused enrollment link expires or expired. Null if there is no unused link."`
+	LinkExpires *time.Time `json:"setup_link_expires_at" doc:"The expiration time of the latest unused enrollment link, which may be in the past. Null if there is no unused link."`
 	Created     time.Time  `json:"created_at"`
 	Modified    time.Time  `json:"updated_at"`
 }

@@ -24,7 +24,7 @@ type Event struct {
 	User         *EventUser       `json:"user,omitempty" doc:"The user that the event is about. For user.… events, this is the full record at the time of the event. For other events, or if the user was erased, only the ID is included."`
 	Group        *UserGroup       `json:"group,omitempty"`
 	Team         *EventTeam       `json:"team,omitempty"`
-	Role         string           `json:"role,omitempty" doc:"The user's role. For team.member.… events, this is the user's role in the team. For role.changed events, this is the user's highest built-in role (owner, administrator or member), and is omitted if the user is deactivated."`
+	Role         string           `json:"role,omitempty" doc:"The user's role. For team.member.… events, this is the role in the team. For role.changed events, this is the highest built-in role (owner, administrator or member). Omitted from role.changed events if the user is deactivated."`
 	Roles        []string         `json:"roles,omitempty" doc:"The user's custom roles, which the operator defines. Set for role.changed events."`
 	Session      *EventSession    `json:"session,omitempty"`
 	Connection   *EventConnection `json:"connection,omitempty"`
@@ -89,8 +89,8 @@ type EventSession struct {
 
 // EventQuery selects the events that follow a position in the feed.
 type EventQuery struct {
-	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to get only new events, or \"oldest\" to get all retained events. If omitted, reading starts at the beginning of the feed. You can omit this parameter only if no events have expired."`
-	Last  int    `json:"last" is:"min=0 max=1000" doc:"The number of events before the end of the feed at which to start reading. Use this instead of the after parameter."`
+	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to get only new events, or \"oldest\" to get all retained events. If omitted, reading starts at the beginning of the feed, which fails if any events have expired."`
+	Last  int    `json:"last" is:"min=0 max=1000" doc:"The number of recent events to start with, counted back from the end of the feed. Use this instead of the 'after' parameter."`
 	Size  int    `json:"page_size" is:"min=1 max=1000 default=200" doc:"The maximum number of events to return."`
 	Logs  bool   `json:"logs" doc:"Whether to include audit log and sign-in log entries as audit.… and sign-in.… events. Requires the logs:read permission."`
 	Wait  int    `json:"wait" is:"min=0 max=30" doc:"The number of seconds to wait for an event if none is available."`

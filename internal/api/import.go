@@ -4,7 +4,7 @@ import "encoding/json"
 
 // ImportOperations are the operations that import data from another service.
 type ImportOperations struct {
-	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import an organization's users, teams, connections and SCIM endpoint" is:"large refuses=403|409" more:"The import only adds missing data and sends no emails, so it is safe to repeat. A rejected row does not affect the other rows. Split a large import into parts, and include in each part the teams that its rows refer to. The 'domicile import' command builds these requests from files."`
+	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import an organization's users, teams, connections and SCIM endpoint" is:"large refuses=403|409" more:"The import only adds missing data and sends no emails, so it is safe to repeat. A rejected row does not affect the other rows. You can split a large import into parts. Each part must include the teams that its rows refer to. The 'domicile import' command builds these requests from files."`
 }
 
 // ImportPart is one batch of the data that is imported for an organization.
@@ -76,7 +76,7 @@ type ImportAccount struct {
 
 // ImportSCIM describes the SCIM endpoint that the organization used with its previous service.
 type ImportSCIM struct {
-	_ struct{} `doc:"The existing SCIM endpoint that this region replaces. Importing it activates SCIM, so include it only in the last part of the import."`
+	_ struct{} `doc:"The existing SCIM endpoint that this region replaces. Importing the endpoint activates SCIM, so include it only in the last part of the import."`
 
 	Path        string `json:"path,omitempty" is:"length=200 text=exact" doc:"The base path of the endpoint, such as /scim/v2. Several organizations can share a path."`
 	TokenSHA256 string `json:"token_sha256,omitempty" is:"length=64 text=word" doc:"The hex-encoded SHA-256 hash of the endpoint's bearer token."`

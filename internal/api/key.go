@@ -42,7 +42,7 @@ type Key struct {
 	Organizations []string   `json:"organizations" label:"limited to" none:"all" doc:"The organizations that the key is limited to. Empty if the key is not limited to a list of organizations."`
 	Attributes    []string   `json:"attributes" none:"none" doc:"The user attributes that the key can read."`
 	Maker         string     `json:"created_by" label:"made by" doc:"The creator of the key, in the format used by the audit log."`
-	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator has been deleted or is no longer an owner. If true, the key is still valid, and you should check whether you still need it."`
+	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator has been deleted or is no longer an owner. Such a key remains valid, so revoke it if you no longer need it."`
 	Created       time.Time  `json:"created_at"`
 	Expires       time.Time  `json:"expires_at"`
 	LastUsed      *time.Time `json:"last_used_at" none:"never" doc:"When the key was last used. Can lag by up to a minute. Null if the key has never been used."`

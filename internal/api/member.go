@@ -22,7 +22,7 @@ type Member struct {
 	DiskFull    bool       `json:"disk_full,omitempty" label:"-" doc:"Whether the node rejects writes because its disk is almost full."`
 	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The ID of the CA that signed the node's peer certificate. The ID is the first 16 hex digits of the CA's SHA-256 fingerprint. Omitted if unknown."`
 
-	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from the data on other nodes. An \"excluded\" node disagrees with the majority and serves no requests. If no majority of nodes has the same data, the value is \"disputed\" when writes are blocked, or \"mismatched\" when the region keeps serving requests."`
+	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from the data on other nodes. \"excluded\" means that the node disagrees with the majority and serves no requests. \"disputed\" means that there is no majority and writes are blocked. \"mismatched\" means that there is no majority but the region keeps serving requests."`
 }
 
 // Members is a list of the region's nodes.

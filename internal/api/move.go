@@ -21,7 +21,7 @@ type MoveOperations struct {
 	AddArchivePart     Operation[Envelope, None]     `call:"POST /archive-parts" may:"operator region:write" doc:"Upload an archive part" is:"large refuses=409"`
 	ListArchiveParts   Operation[None, ArchiveParts] `call:"GET /archive-parts/:organization" may:"operator region:read" doc:"List the archive parts uploaded for an organization"`
 	DeleteArchiveParts Operation[None, None]         `call:"DELETE /archive-parts/:organization" may:"operator region:write" doc:"Discard the archive parts uploaded for an organization"`
-	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"An archive that was created before the organization was frozen is validated but not imported. Repeating a successful import also returns a receipt."`
+	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"If the archive was created before the organization was frozen, it is validated but not imported. If you repeat a successful import, the response includes a receipt again."`
 }
 
 // Destination describes a cluster that organizations can move to. It contains no secrets.
@@ -63,7 +63,7 @@ type MoveConsent struct {
 // ArchiveOrder holds the options for creating an archive.
 type ArchiveOrder struct {
 	Have    []string     `json:"have,omitempty" is:"items=32768 length=22 text=exact" doc:"The IDs of the parts that the destination already has. These parts are omitted from the archive."`
-	CopyFor *Destination `json:"copy_for,omitempty" doc:"The test region that will receive the archive. Set this field to create a test copy, which excludes secrets, webhooks, logs, and users' names and email addresses."`
+	CopyFor *Destination `json:"copy_for,omitempty" doc:"The test region that will receive the archive. Set this field to create a test copy. A test copy contains no secrets, webhooks or logs, and omits users' names and email addresses."`
 }
 
 // Envelope is an encrypted message that is exchanged during a move. It holds one line of an archive, or the receipt for

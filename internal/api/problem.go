@@ -12,7 +12,7 @@ type Problem struct {
 	OtherErrors []Fault `json:"also,omitempty" doc:"Additional errors that were found in the same request."`
 	RequestID   string  `json:"request_id,omitempty" doc:"The ID of the request. Use it to find the request in the server logs."`
 
-	Preview *AccessPreview `json:"access_preview,omitempty" doc:"An up-to-date preview of the access changes. Set if the new group mappings were rejected because their effect no longer matches the earlier preview."`
+	Preview *AccessPreview `json:"access_preview,omitempty" doc:"An up-to-date preview of the access changes. Returned when new group mappings are rejected because the earlier preview is out of date."`
 }
 
 // Fault is a validation error in one field of a request.

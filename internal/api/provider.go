@@ -11,7 +11,7 @@ type Provider struct {
 	KeysFetched     *time.Time           `json:"keys_fetched_at" label:"keys" none:"never" doc:"When the signing keys were last fetched, accurate to ten minutes."`
 	ConnectionCount int                  `json:"connection_count" label:"connections" doc:"The number of connections to the identity provider across all organizations."`
 	Connections     []ProviderConnection `json:"connections" label:"-" is:"items=20" doc:"Up to 20 connections to the identity provider."`
-	Moves           []Move               `json:"moves" label:"-" is:"items=10" doc:"The endpoints that moved to another host, most recent move first."`
+	Moves           []Move               `json:"moves" label:"-" is:"items=10" doc:"The endpoints whose host has changed, with the most recent change first."`
 }
 
 // ProviderConnection identifies a connection to an identity provider.

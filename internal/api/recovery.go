@@ -8,7 +8,7 @@ type RecoveryOperations struct {
 	ListBackups         Operation[None, Backups]       `call:"GET /backups" may:"operator backups:read" doc:"List the region's stored backups, newest first" is:"refuses=409" more:"Lists the backups in the location specified by backup.to in the node configuration."`
 	CreateBackup        Operation[None, Download]      `call:"POST /backups" may:"operator backups:write" doc:"Create a backup now and store it in the region's backup location" is:"refuses=409 media=application/jsonl" more:"The backup is verified and retained in the same way as a scheduled backup. The response streams a progress line every two seconds. On success, the last line describes the backup. If that line is missing, the backup failed."`
 	PreviewRecovery     Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery/preview" may:"operator region:write" doc:"Preview restoring an organization from a backup" is:"refuses=409 waits" more:"This is a dry run. Each step is applied to a copy of the current data, so the preview also shows which steps would be rejected."`
-	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Restore an organization from a backup" is:"refuses=409 waits" more:"Restores data that has been deleted or manually changed since the backup. Other organizations are not affected. A deleted organization is first restored to the state it was in when it was deleted. Each request runs for up to 10 seconds and returns the number of remaining steps. Repeat the request until no steps remain."`
+	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Restore an organization from a backup" is:"refuses=409 waits" more:"Restores data that has been deleted or manually changed since the backup. Other organizations are not affected. If the organization was deleted, the deletion is undone first. Each request runs for up to 10 seconds and returns the number of remaining steps. Repeat the request until no steps remain."`
 }
 
 // BackupLocationRetry is the Retry-After delay for requests that fail because of a problem with the backup location.
@@ -28,7 +28,7 @@ type Backup struct {
 
 // Recovery selects what to restore, and from which backup.
 type Recovery struct {
-	Backup      string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"backup name, or a time such as 2030-01-31T12:00:00Z (not needed to undo a deletion)" doc:"The name of the backup, or a timestamp. If you pass a timestamp, the last backup taken before that time is used. Omit this field if you only want to undo the organization's deletion."`
+	Backup      string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"backup name, or a time such as 2030-01-31T12:00:00Z (not needed to undo a deletion)" doc:"The backup to restore, specified by name or timestamp. A timestamp selects the last backup taken before that time. Not required to undo the deletion of an organization."`
 	Parts       []string `json:"parts" is:"items=20 enum=settings|brand|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"restore only this part: settings, brand, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"The parts to restore. If empty, all parts are restored."`
 	ExtraIDs    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"ID of an item to restore that would otherwise be skipped" doc:"The IDs of additional items to restore. Use this for items that are not restored by default."`
 	RemoveNewer bool     `json:"exactly" flag:"exactly" usage:"also remove items that were created manually after the backup" doc:"Whether to also remove items that were created manually after the backup."`
@@ -48,7 +48,7 @@ type Recovered struct {
 
 	UndoBackup string   `json:"undo,omitempty" doc:"The backup that was taken before the recovery. To undo the recovery, restore this backup with \"exactly\" set to true and \"also\" set to the IDs in \"undo_also\"."`
 	UndoAlso   []string `json:"undo_also,omitempty" doc:"The IDs of the items that the recovery disabled, revoked or replaced. To undo the recovery, pass these IDs in the \"also\" field."`
-	Doubts     []string `json:"doubts,omitempty" doc:"Warnings that the restored data may be out of date. Set only if no copy of the organization was saved when it was deleted."`
+	Doubts     []string `json:"doubts,omitempty" doc:"Warnings that the restored data may be out of date. Set only when you restore an organization that was deleted without a saved copy."`
 }
 
 // RecoveryStep describes one item that can be restored from a backup. Outcome indicates whether the item was restored.
@@ -57,8 +57,8 @@ type RecoveryStep struct {
 	ID      string `json:"id"`
 	Name    string `json:"name"`
 	Change  string `json:"change" is:"enum=returns|changes|goes" doc:"The type of change. \"returns\" means that the item is re-created. \"changes\" means that the item is reset to its state in the backup. \"goes\" means that the item is removed because it was created after the backup."`
-	Outcome string `json:"outcome" is:"enum=done|chosen|refused|skipped|untried" doc:"The result of the step. \"chosen\" means that the step is applied only if you list its ID in the \"also\" field. \"refused\" means that the item cannot be restored. \"skipped\" means that the item is left unchanged and no data is lost. \"untried\" means that the preview timed out before reaching this step."`
-	Reason  string `json:"why,omitempty" doc:"The reason why the step was rejected, was skipped or requires explicit selection. This field can also list data that the step does not restore."`
+	Outcome string `json:"outcome" is:"enum=done|chosen|refused|skipped|untried" doc:"The result of the step. \"chosen\" means that the step is optional and runs only if you list its ID in the \"also\" field. \"refused\" means that the item cannot be restored. \"skipped\" means that the item is left unchanged and no data is lost. \"untried\" means that the preview timed out before reaching this step."`
+	Reason  string `json:"why,omitempty" doc:"An explanation of why the step was rejected or skipped, or why it must be selected explicitly. The text can also list data that the step does not restore."`
 
 	Fields       []RecoveryField `json:"fields,omitempty" doc:"The fields that the step changes, or would change if it were selected."`
 	WidensAccess bool            `json:"widens,omitempty" doc:"Whether the step expands access or discloses additional data."`

@@ -15,5 +15,5 @@ type References struct {
 // Reference maps a user or team to its ID in the operator's own database.
 type Reference struct {
 	ID          string `json:"id" is:"required length=128 text=word" doc:"The ID of the user or team."`
-	ReferenceID string `json:"reference_id" is:"required length=128 text=word" doc:"The ID of the user or team in your own database. Must be unique among the organization's users or, for a team, among its teams. Set to an empty string to remove the reference ID."`
+	ReferenceID string `json:"reference_id" is:"required length=128 text=word" doc:"The ID of the user or team in your own database. No two users, and no two teams, in an organization can have the same reference ID. Set to an empty string to remove the reference ID."`
 }

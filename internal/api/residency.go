@@ -82,13 +82,13 @@ type Transfer struct {
 	Actor   string    `json:"actor"`
 	Event   string    `json:"event"`
 	Subject string    `json:"subject"`
-	Cluster string    `json:"cluster" doc:"The other cluster involved in the transfer, including that cluster's region."`
+	Cluster string    `json:"cluster" doc:"The other cluster in the transfer, and its region."`
 }
 
 // Keyring reports which data still depends on each encryption key.
 type Keyring struct {
 	Keys    []SealingKey   `json:"keys"`
-	Unknown []string       `json:"unknown" doc:"The nodes and backups for which the encryption keys in use could not be determined."`
+	Unknown []string       `json:"unknown" doc:"The nodes and backups whose encryption keys could not be determined."`
 	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current keyring from their configured file or command."`
 }
 

@@ -8,7 +8,7 @@ import (
 
 // SchemaOperations are the operations on SCIM extension schemas.
 type SchemaOperations struct {
-	PutSchema    Operation[ExtensionSchema, PutSchema] `call:"PUT /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Create or update an extension schema" is:"large refuses=409" more:"Returns 201 for a new schema. For an existing schema, you can add attributes and change descriptions, canonical values, reference types and \"returned\" settings."`
+	PutSchema    Operation[ExtensionSchema, PutSchema] `call:"PUT /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Create or update an extension schema" is:"large refuses=409" more:"Returns 201 for a new schema. For an existing schema, you can add attributes. You can also change descriptions, canonical values, reference types and each attribute's \"returned\" property."`
 	ListSchemas  Operation[None, ExtensionSchemas]     `call:"GET /organizations/:id/schemas" may:"owner directory-sync:read" doc:"List an organization's extension schemas"`
 	GetSchema    Operation[None, ExtensionSchema]      `call:"GET /organizations/:id/schemas/:urn" may:"owner directory-sync:read" doc:"Get an extension schema"`
 	DeleteSchema Operation[None, None]                 `call:"DELETE /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Delete an unused extension schema" is:"refuses=409"`

@@ -4,7 +4,7 @@ import "time"
 
 // SessionOperations are the operations on sessions and the sign-in log.
 type SessionOperations struct {
-	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List successful and refused sign-ins, newest first" is:"refuses=404" more:"Refused sign-ins appear after a few seconds. Entries are kept for one year. The log holds up to 5,000 refused sign-ins. The limit for successful sign-ins is 5,000 plus the number of users and groups, up to 100,000. Erasing a user removes that user's entries."`
+	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List successful and refused sign-ins, newest first" is:"refuses=404" more:"Refused sign-ins appear after a few seconds. Entries are kept for one year. The log holds up to 5,000 refused sign-ins. It also holds 5,000 successful sign-ins plus one for each user and group, up to a maximum of 100,000. Erasing a user removes that user's entries."`
 	SaveSignIns     Operation[SignInQuery, Download]        `call:"GET /organizations/:id/sign-ins.csv" may:"owner logs:read" doc:"Download the sign-in log as CSV" is:"media=text/csv"`
 	PreviewSignIn   Operation[SignInTrial, SignInPreview]   `call:"POST /organizations/:id/sign-in-preview" may:"owner logs:read" doc:"Preview which users would be signed out or locked out by a change" is:"refuses=404|409" more:"This is a dry run and changes nothing."`
 	ListSessions    Operation[SessionQuery, PersonSessions] `call:"GET /organizations/:id/sessions" may:"owner people:read" doc:"List an organization's active sessions" is:"refuses=404"`

@@ -7,7 +7,7 @@ type SignInTrial struct {
 	_ struct{} `is:"partial" doc:"The change to preview. Set exactly one field."`
 
 	RequireSSO bool   `json:"require_sso" flag:"require-sso" usage:"preview the effect of requiring single sign-on in the organization's domains" doc:"Preview the effect of requiring single sign-on for invited users in the organization's domains."`
-	Disable    string `json:"disable_request" is:"length=128 text=word" flag:"disable" usage:"preview disabling the active connection request with this ID" doc:"Preview disabling the active connection request with this ID."`
+	Disable    string `json:"disable_request" is:"length=128 text=word" flag:"disable" usage:"preview disabling the connection associated with this active connection request" doc:"The ID of an active connection request. Previews the effect of disabling its connection."`
 	Connection string `json:"disable_connection" is:"length=128 text=word" flag:"disable-connection" usage:"preview disabling this connection" doc:"Preview disabling the connection with this ID. The connection must be enabled."`
 	Suspended  bool   `json:"suspended" flag:"suspended" usage:"preview suspending the organization" doc:"Preview suspending the organization."`
 	Domain     string `json:"delete_domain" is:"length=253 text=domain" flag:"delete-domain" usage:"preview removing this domain" doc:"Preview removing this verified domain from the organization."`

@@ -7,7 +7,7 @@ import (
 
 // SyncLogOperations are the operations for reading the sync log and for performing dry runs of SCIM requests.
 type SyncLogOperations struct {
-	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists the writes and failures from the last 30 days. Successful reads are not logged. The log holds up to 5,000 failures and 2,000 requests that changed nothing. The limit for changes is 10,000 plus the number of users and groups. When a limit is reached, the oldest entries from the busiest day are dropped first."`
+	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists the writes and failures from the last 30 days. Successful reads are not logged. The log holds up to 5,000 failures and 2,000 requests that changed nothing. It also holds 10,000 changes plus one for each user and group. When a limit is reached, the oldest entries from the busiest day are dropped first."`
 	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Download the sync log as CSV" is:"media=text/csv"`
 	GetSyncRow    Operation[None, SyncRow]            `call:"GET /organizations/:id/sync-log/:row" may:"owner logs:read" doc:"Get a sync log entry, including the stored resource or request body"`
 	ReplaySyncRow Operation[None, ScimRehearsal]      `call:"POST /organizations/:id/sync-log/:row/replay" may:"owner logs:read" doc:"Replay a request from the sync log as a dry run" more:"Fails with 400 if the entry does not record a SCIM request, or if the request body is no longer stored."`
@@ -46,7 +46,7 @@ type SyncCounts struct {
 	Failures     uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
 	LastFailure  *time.Time `json:"last_failure_at"`
 	NotifiedAt   *time.Time `json:"notified_at" doc:"When the owners were last notified."`
-	MissingUntil *time.Time `json:"missing_until" doc:"Entries before this time may be missing because the log was full. Null if no entries are missing."`
+	MissingUntil *time.Time `json:"missing_until" doc:"The time before which entries may be missing because the log was full. Null if no entries are missing."`
 }
 
 // SyncLog is a page of the sync log, newest first.

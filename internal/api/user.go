@@ -7,17 +7,17 @@ import (
 
 // UserOperations are the operations on users and their credentials.
 type UserOperations struct {
-	InviteUser        Operation[NewUser, User]                        `call:"POST /organizations/:id/users" may:"administrator people:write" doc:"Invite a user" is:"made refuses=409" more:"The email address becomes the user name. Invited users are not visible to the organization's identity provider. If the identity provider creates a user with the same name or email address while the invitation is pending, the new user replaces the invited user and inherits the teams and roles."`
+	InviteUser        Operation[NewUser, User]                        `call:"POST /organizations/:id/users" may:"administrator people:write" doc:"Invite a user" is:"made refuses=409" more:"The email address becomes the user name. Invited users are not visible to the organization's identity provider. While the invitation is pending, the identity provider can create a user with the same name or email address. That user replaces the invited user and inherits their teams and roles."`
 	SendInvitation    Operation[InvitationAgain, UserWithGroups]      `call:"POST /organizations/:id/users/:user/invitation" may:"administrator people:write" doc:"Resend an invitation" is:"refuses=409"`
 	ListUsers         Operation[UserQuery, Users]                     `call:"GET /organizations/:id/users" may:"administrator people:read" doc:"List an organization's users"`
 	GetUser           Operation[None, UserWithGroups]                 `call:"GET /organizations/:id/users/:user" may:"administrator people:read" doc:"Get a user, including a deleted user who can still be restored"`
 	UpdateUser        Operation[Patch[UserChange], UserWithGroups]    `call:"PATCH /organizations/:id/users/:user" may:"administrator people:write" doc:"Update a user's name, email address or state" is:"refuses=409" more:"A user who is managed by the identity provider can be updated only while SCIM is disabled. The email address must not belong to another user in the organization."`
-	DeleteUser        Operation[UserDeletion, None]                   `call:"DELETE /organizations/:id/users/:user" may:"administrator people:write" doc:"Delete a manually created user" is:"refuses=409" more:"Unless you also erase the user, the user can be restored for as long as the organization's delete policy allows."`
+	DeleteUser        Operation[UserDeletion, None]                   `call:"DELETE /organizations/:id/users/:user" may:"administrator people:write" doc:"Delete a manually created user" is:"refuses=409" more:"A deleted user can be restored for as long as the organization's delete policy allows. An erased user cannot be restored."`
 	ConvertUsers      Operation[UserConversion, UserConversionResult] `call:"POST /organizations/:id/users/convert" may:"administrator people:write" doc:"Convert manually managed users to SCIM users, or vice versa" is:"large" more:"The conversion is atomic: either all listed users are converted or none are. The root user cannot be converted."`
-	RenameUsers       Operation[UserRenaming, UserRenamingResult]     `call:"POST /organizations/:id/users/rename" may:"administrator people:write" doc:"Change all user names to the users' primary email addresses" is:"refuses=409" more:"The change is atomic: either all users are renamed or none are. The request is rejected if two users would end up with the same name. Use a dry run to find such conflicts. The root user is not renamed. Renaming an owner requires permission to change owners, even in a dry run."`
+	RenameUsers       Operation[UserRenaming, UserRenamingResult]     `call:"POST /organizations/:id/users/rename" may:"administrator people:write" doc:"Change every user name to the user's primary email address" is:"refuses=409" more:"The change is atomic: either all users are renamed or none are. The request is rejected if two users would end up with the same name. Use a dry run to find such conflicts. The root user is not renamed. Renaming an owner requires permission to change owners, even in a dry run."`
 	ListCredentials   Operation[Paging, CredentialsList]              `call:"GET /organizations/:id/credentials" may:"owner people:read" doc:"List the credentials used to sign in without an identity provider" is:"refuses=404"`
-	DeleteCredentials Operation[None, None]                           `call:"DELETE /organizations/:id/credentials/:credentials" may:"owner people:write" doc:"Delete all credentials for an email address" more:"Deletes the passkeys and recovery codes for the email address, ends the associated sessions, and sends a notification email. Use this operation if a device is lost or recovery codes have leaked, and then send a new enrollment link. An invited user can still sign in with a code sent by email."`
-	MailSetup         Operation[SetupMail, None]                      `call:"POST /organizations/:id/setup-mails" may:"owner people:write" doc:"Email an enrollment link for setting up a passkey" is:"refuses=429|503" more:"The recipient must be the root user, a break-glass address or an invited user. The link opens a page where the recipient can add a passkey and get recovery codes. The link can be used only once and expires after 24 hours."`
+	DeleteCredentials Operation[None, None]                           `call:"DELETE /organizations/:id/credentials/:credentials" may:"owner people:write" doc:"Delete all credentials for an email address" more:"Deletes the passkeys and recovery codes for the email address, ends the associated sessions, and sends a notification email. Use this operation if a device is lost or recovery codes have leaked. Afterward, send a new enrollment link. Invited users can still sign in with a code sent by email."`
+	MailSetup         Operation[SetupMail, None]                      `call:"POST /organizations/:id/setup-mails" may:"owner people:write" doc:"Email an enrollment link for setting up a passkey" is:"refuses=429|503" more:"The recipient must be the root user, a break-glass account or an invited user. The link opens a page where the recipient can add a passkey and get recovery codes. The link can be used only once and expires after 24 hours."`
 	ListDeletedUsers  Operation[Paging, DeletedUsers]                 `call:"GET /organizations/:id/deleted-users" may:"administrator people:read" doc:"List the deleted users that can be restored, most recently deleted first"`
 	EraseUser         Operation[None, None]                           `call:"DELETE /organizations/:id/deleted-users/:user" may:"owner people:write" doc:"Erase a deleted user permanently"`
 	RestoreUser       Operation[None, UserWithGroups]                 `call:"POST /organizations/:id/deleted-users/:user/restore" may:"administrator people:write" doc:"Restore a deleted user" is:"refuses=409"`
@@ -30,7 +30,7 @@ type NewUser struct {
 	Teams       []InvitedTeam `json:"teams" is:"items=100" doc:"The teams to add the user to."`
 	Role        string        `json:"role" is:"length=63 text=slug" flag:"role" usage:"role in the organization, such as administrator" doc:"The organization role to assign, in addition to the member role."`
 	Expires     *time.Time    `json:"expires_at,omitempty" flag:"expires" usage:"time until the invitation expires, such as 14d" doc:"When the invitation expires. A user who has not accepted by then is removed. If omitted, the invitation never expires."`
-	Confirm     bool          `json:"confirm" flag:"confirm" usage:"invite the user even if the identity provider deactivated or deleted that user (owners only)" doc:"Whether to invite a user whom the identity provider recently deactivated or deleted. Only owners can set this field."`
+	Confirm     bool          `json:"confirm" flag:"confirm" usage:"send the invitation even if the identity provider deactivated or deleted the user (owners only)" doc:"Whether to invite a user whom the identity provider recently deactivated or deleted. Only owners can set this field."`
 }
 
 // InvitedTeam is a team that an invited user joins.
@@ -56,7 +56,7 @@ type InvitationAgain struct {
 type UserChange struct {
 	Email       string `json:"email" is:"length=254 text=email" flag:"email" usage:"new email address for signing in" doc:"The email address that the user signs in with. Changing this field ends the user's sessions and deletes the credentials for the old email address. A notification is sent to both the old and the new address."`
 	DisplayName string `json:"display_name" is:"required length=200 text=name" flag:"name" usage:"display name of the user"`
-	Active      *bool  `json:"active,omitempty" flag:"active" usage:"whether the user has access: true or false (owners only)" doc:"Whether the user has access. Setting this field to false ends the user's sessions. Only owners can change this field, and not in the same request as the email address."`
+	Active      *bool  `json:"active,omitempty" flag:"active" usage:"whether the user has access: true or false (owners only)" doc:"Whether the user has access. Setting this field to false ends the user's sessions. Only owners can change this field. It cannot be changed in the same request as the email address."`
 }
 
 // User represents a user in an organization, regardless of how the user was created.
@@ -158,7 +158,7 @@ type Renaming struct {
 type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
-	OtherID string `json:"with" doc:"The ID of the other user in the conflict. That user either already has this user name or would receive it first."`
+	OtherID string `json:"with" doc:"The ID of the conflicting user, who already has this user name or would be renamed to it first."`
 }
 
 // UserQuery selects a page of an organization's users.

@@ -45,7 +45,7 @@ type Delivery struct {
 	Time           time.Time `json:"time"`
 	Status         int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
 	DurationMillis int       `json:"duration_ms"`
-	Problem        string    `json:"problem,omitempty" doc:"The error that prevented a response, or the redirect URL if the response was a redirect."`
+	Problem        string    `json:"problem,omitempty" doc:"The error message if no response was received, or the redirect URL if the response was a redirect."`
 }
 
 // CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.

@@ -157,7 +157,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 		}
 		id := deriveKeyID([keySize]byte(key))
 		if id.String() != name {
-			return nil, fmt.Errorf("cannot parse keyring: the key labeled %q actually has ID %q", name, id)
+			return nil, fmt.Errorf("cannot parse keyring: key ID %q does not match its key (expected %q)", name, id)
 		}
 		keys[id] = [keySize]byte(key)
 	}

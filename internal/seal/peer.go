@@ -15,7 +15,7 @@ import (
 )
 
 // RenewAdvice tells the operator how to fix a node whose certificate is not trusted.
-const RenewAdvice = "issue a new certificate with 'domicile pki node --replace', then copy it and the current ca.pem to the node"
+const RenewAdvice = "issue a new certificate with 'domicile pki node --replace', then copy the certificate and the current ca.pem to the node"
 
 // PeerCredentials holds the certificate, private key and CAs that a node uses to connect to the other nodes of its
 // region. The three files are reread for every handshake, so they can be replaced without a restart. PeerCredentials is

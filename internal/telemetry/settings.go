@@ -41,7 +41,7 @@ func ResolveSettings(file FileSettings, getenv func(string) string) Settings {
 	if env.getEnum("OTEL_SDK_DISABLED", "true", "false") == "true" {
 		env.getenv = nil
 		if file.Traces+file.Metrics+file.Logs != "" {
-			env.warn("OTEL_SDK_DISABLED does not stop exports to the collectors set in the configuration file")
+			env.warn("OTEL_SDK_DISABLED does not stop exports to collectors that are listed in the configuration file")
 		}
 	}
 	s := Settings{

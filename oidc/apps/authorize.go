@@ -230,7 +230,7 @@ func (s *Service) requireReauthentication(
 		r.ForceLogin, r.Seq = true, session.Seq
 	case r.isNewSession(session):
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeLoginRequired,
-			"the user did not reauthenticate, or signed in with a different account than requested"))
+			"the user either did not reauthenticate or signed in to an account other than the requested one"))
 	}
 	return s.requireSignIn(r, target)
 }

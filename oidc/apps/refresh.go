@@ -85,7 +85,7 @@ func (s *Service) rotateRefreshToken(
 		return 0, errRevoked
 	case err == nil && result.Modified == 0:
 		return 0, authserver.NewError(authserver.CodeInvalidGrant,
-			"the refresh token has already been used, so its replacements have been revoked as a precaution")
+			"the refresh token has already been used; as a precaution, the refresh tokens that replaced it have been revoked")
 	}
 	return result.Modified, err
 }

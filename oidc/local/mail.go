@@ -68,7 +68,7 @@ func (s *Service) buildChangeNoticeEmail(
 		Facts:  []mail.Fact{{Title: l.Text("Since"), Text: l.FormatTime(move.At.UTC())}},
 		Button: mail.Button{Title: l.Text("Undo this change"), URL: link},
 		TextAfterButton: []string{
-			l.Text("Undoing the change restores your email address and signs the account out everywhere. It also deletes the account’s passkeys and recovery codes, so ask the service operator or another owner for a new enrollment link."),
+			l.Text("Undoing the change restores your email address, signs the account out everywhere, and deletes its passkeys and recovery codes. To sign in again, ask the service operator or another owner for a new enrollment link."),
 		},
 		Reason: l.Text("You received this email because your email address was previously used for this account."),
 	}

@@ -27,7 +27,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}, []string{"outcome"}),
 		moved: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_endpoints_moved_total",
-			Help: "Number of times a discovery document was updated with an endpoint on a different host.",
+			Help: "Number of times an identity provider's discovery document changed the host of an endpoint.",
 		}),
 	}
 	for _, result := range []string{"ok", "failed"} {

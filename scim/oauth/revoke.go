@@ -39,7 +39,7 @@ func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) 
 		return nil
 	case token.Kind == directory.TokenBearer:
 		return authserver.NewError(authserver.CodeUnsupportedToken,
-			"this token was not issued through OAuth; ask an owner to revoke the token")
+			"this token can be revoked only by an owner because it was not issued through OAuth")
 	case token.Client != client.ID || token.Organization != client.Organization:
 		return authserver.NewError(authserver.CodeInvalidGrant, "the token was issued to another client")
 	case token.Kind == directory.TokenRefresh:

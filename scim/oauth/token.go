@@ -172,7 +172,7 @@ func (r tokenRequest) rejectReplay(ctx context.Context, a approval) error {
 		return err
 	}
 	return authserver.NewError(authserver.CodeInvalidGrant,
-		"the authorization code has already been used, so the tokens issued for it have been revoked; request a new approval")
+		"the authorization code has already been used, and the tokens issued for it have been revoked. Request a new approval")
 }
 
 // mintAccessToken generates an access token that expires after AccessTokenTTL.

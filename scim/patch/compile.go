@@ -101,7 +101,7 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 		return nil
 	case urn == c.rt.Core.ID:
 		return schema.NewError(schema.NoTarget, urn,
-			"the %s operation on %s requires an object of attributes as its value", v, urn)
+			"the value of the %s operation on %s must be an object containing attributes", v, urn)
 	}
 	c.steps = append(c.steps, step{verb: remove, path: filter.Path{Ref: schema.Ref{URN: urn}}})
 	return nil

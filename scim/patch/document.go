@@ -210,7 +210,7 @@ func (c *compiler) compileOperation(v any) error {
 	attributes, ok := value.(schema.Object)
 	if !ok {
 		return schema.NewError(schema.InvalidValue, "",
-			"the %s operation has no path, so its value must be an object containing attributes", verb)
+			"the value must be an object containing attributes because the %s operation has no path", verb)
 	}
 	return c.compileWithoutPath(verb, nil, attributes)
 }

@@ -40,7 +40,7 @@ func (c *compiler) compileMembers(s step, value any) error {
 	name := s.path.String()
 	if s.path.Sub != nil {
 		if s.path.Sub.Name != "value" || s.path.Filter != nil && s.verb != remove {
-			return schema.NewError(schema.Mutability, name, "%s cannot be changed; remove the member and add it again", name)
+			return schema.NewError(schema.Mutability, name, "%s cannot be changed; remove the member and add a new one instead", name)
 		}
 		s.path.Sub = nil
 	}
@@ -88,7 +88,7 @@ func (c *compiler) compileMemberFilter(s step) error {
 	if s.verb == remove && !byID {
 		if c.terms += filter.CountTerms(s.path.Filter); c.terms > maxMemberTerms {
 			return &LimitError{
-				Items: "comparisons in member filters, not counting filters that select members by ID", Limit: maxMemberTerms,
+				Items: "comparisons in member filters (filters that select members by ID do not count)", Limit: maxMemberTerms,
 			}
 		}
 		c.steps = append(c.steps, s)

@@ -42,7 +42,7 @@ func ParseExtension(document []byte) (*Schema, error) {
 		return nil, f.err
 	case !isExtensionURN(s.ID):
 		return nil, schemaErrorf("id",
-			"must be a URN of at most %d characters, such as urn:example:scim:schemas:Badge:1.0:User. It can contain only letters, digits and the symbols \"-._~:\"", maxURN)
+			"must be a URN of at most %d characters that contains only letters, digits and the symbols \"-._~:\" (for example, urn:example:scim:schemas:Badge:1.0:User)", maxURN)
 	case isStandardURN(s.ID):
 		return nil, schemaErrorf("id", "%s is reserved by the SCIM standard", s.ID)
 	case len(list) == 0:
@@ -177,13 +177,13 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 	}{
 		{
 			!isAttributeName(a.Name), "name",
-			"must begin with a letter and contain only letters, digits, \"$\", \"-\" and \"_\". The maximum length is " +
+			"must begin with a letter, contain only letters, digits, \"$\", \"-\" and \"_\", and have a length of at most " +
 				strconv.Itoa(maxName),
 		},
 		{sub && isComplex, "type", "a sub-attribute cannot be complex"},
 		{
 			a.Required, "required",
-			"must be false so that identity providers can provision users even if they do not support this schema",
+			"must be false so that identity providers that do not support this schema can still provision users",
 		},
 		{a.Uniqueness != UniqueNone, "uniqueness", "must be \"none\"; only userName and displayName can be unique"},
 		{sub && a.Mutability == WriteOnly, "mutability", "a sub-attribute cannot be writeOnly"},

@@ -115,7 +115,7 @@ func entraCompliantDialect() Dialect {
 	d := entraDialect()
 	d.Name = "entra-compliant"
 	d.Title = "Microsoft Entra ID with aadOptscim062020 in the tenant URL"
-	d.Quirks = "Uses lowercase operation names and JSON booleans. Sends each update with no path, as a single object whose keys are dotted names and URNs. Uses filtered paths to remove members."
+	d.Quirks = "Uses lowercase operation names and JSON booleans. Sends updates with no path; the value is a single object keyed by dotted names and URNs. Uses filtered paths to remove members."
 	d.users.update = patchEntraCompliantUser
 	d.groups.update = updateEntraCompliantGroup
 	return d

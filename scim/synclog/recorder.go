@@ -386,7 +386,7 @@ func newRecorderMetrics(reg prometheus.Registerer) recorderMetrics {
 	m := recorderMetrics{
 		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_recorder_dropped_total",
-			Help: "Number of sync log records dropped because the buffer was full, by record type: use (token usage) or failure.",
+			Help: "Number of sync log records dropped because the buffer was full, by record type (\"use\" for token usage, or \"failure\").",
 		}, []string{"what"}),
 		flushes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_recorder_flushes_total",

@@ -232,7 +232,7 @@ func (r *realmImport) noteMissingMembers() {
 		for _, member := range org.Members {
 			if !users[strings.ToLower(member.Username)] {
 				r.addNote(Source{r.file, member.Username},
-					"this organization member is not in any users file; import all files of the export together")
+					"this organization member is not in any users file; import all exported files together")
 			}
 		}
 	}
@@ -362,12 +362,12 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		}
 		if ids.ProviderPending {
 			r.addNote(source,
-				"the user's identity provider is not imported for "+member.org.Description+
+				"the user's identity provider was not imported for "+member.org.Description+
 					"; the user can sign in once that organization is connected to the identity provider")
 		}
 		if added {
 			r.addNote(source,
-				"the user belongs to several organizations and gets a new sub claim in all but the first; the original value is kept as the reference ID")
+				"the user belongs to several organizations and gets a new sub claim in each one except the first. The original sub claim is kept as the reference ID")
 		}
 		added = true
 	}

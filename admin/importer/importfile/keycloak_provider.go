@@ -142,7 +142,7 @@ func (r *realmImport) allowsJustInTimeProvisioning(p *realmProvider, owner provi
 	case owner.org.requiresManualMembership(p):
 		condition = "Keycloak did not add new users to the organization"
 	case p.ProviderID == "google" && len(domains) == 0:
-		condition = "Keycloak admitted only users of the hosted domain (add that domain to the connection)"
+		condition = "Keycloak allowed only users from the Google Workspace domain (add that domain to the connection)"
 	default:
 		return true
 	}

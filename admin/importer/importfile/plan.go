@@ -201,7 +201,7 @@ func (p *Plan) checkOrganizationConsistency(named api.ImportOrganization) error 
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.matchesName(named.KnownAs) &&
 		valuesConflict(byName.ReferenceID, named.ReferenceID) {
-		return fmt.Errorf("the organization name and ID do not match; %s uses this name with another ID, and %s uses this ID with another name", byName.Location, byID.Location)
+		return fmt.Errorf("the organization name and ID conflict with earlier rows: %s has the same name but a different ID, and %s has the same ID but a different name", byName.Location, byID.Location)
 	}
 	return nil
 }

@@ -168,7 +168,7 @@ func (l *scimLists) addToPlan(p *Plan) error {
 	}
 	o, err := p.defaultOrganization()
 	if err != nil {
-		return errors.New("a SCIM list belongs to a single organization; specify --organization")
+		return errors.New("SCIM lists do not identify their organization; specify --organization")
 	}
 	reference := func(r *scimResource) string {
 		if p.options.SCIMReferences {
@@ -193,7 +193,7 @@ func (l *scimLists) addToPlan(p *Plan) error {
 	l.addMembers(o)
 	if len(l.groups) > 0 && !slices.ContainsFunc(slices.Concat(l.groups, l.users), (*scimResource).hasMembershipAttribute) {
 		p.addNote(Source{Location: l.groups[0].where},
-			"the groups are imported without members because the SCIM lists contain no memberships. Fetch the lists again without the excludedAttributes parameter. Files from 'domicile org export' never include memberships")
+			"the groups are imported without members because the SCIM lists contain no memberships. If you fetched the lists with the excludedAttributes parameter, fetch them again without it. Note that 'domicile org export' never includes memberships")
 	}
 	return errors.Join(l.checkComplete("users", l.users, l.totals[false]), l.checkComplete("groups", l.groups, l.totals[true]))
 }

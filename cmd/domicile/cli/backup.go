@@ -26,7 +26,7 @@ func newBackupCommand() *cobra.Command {
 		newBackupCreateCommand(t), newBackupNowCommand(t), newBackupListCommand(t), newBackupGetCommand(t),
 		newBackupVerifyCommand(t),
 		newShowCommand(resource[api.LastBackup]{target: t, extraRows: backupWarningRows}, "last", api.Do.GetLastBackup,
-			"Show the time, creator and size of the region's last backup"),
+			"Show the creation time, creator and size of the region's last backup"),
 		newBackupProbeCommand(t), newBackupStartOverCommand(t))
 }
 
@@ -34,7 +34,7 @@ func newBackupCommand() *cobra.Command {
 var backupWarnings = map[string]string{
 	api.BackupOnDataVolume:              backup.DataVolumeWarning,
 	string(backup.ReasonUnchecked):      "backups have stopped because the leader cannot check the backup location. Run 'domicile backup probe' on the leader",
-	string(backup.ReasonEarlierBackups): "backups have stopped because the backup location contains backups from an earlier region. Run 'domicile restore' to restore that region, or 'domicile backup start-over' to continue without its data",
+	string(backup.ReasonEarlierBackups): "backups have stopped because the backup location contains data from a previous deployment of this region. Run 'domicile restore' to restore that deployment, or 'domicile backup start-over' to continue without its data",
 }
 
 func backupWarningRows(last *api.LastBackup) (rows [][]string) {

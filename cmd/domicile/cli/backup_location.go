@@ -251,7 +251,7 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 		Use:   "start-over",
 		Short: "Allow a region to start empty, and keep its existing backups forever",
 		Args:  ValidateArgs(cobra.NoArgs),
-		Long:  "Empty nodes do not bootstrap a cluster while the backup location contains backups of that cluster. To recover the\ndata, run 'domicile restore'. Use this command only to continue WITHOUT that data.\n\nThis command marks each backup with a .keep file. Marked backups are never deleted and no longer block\nbootstrapping, so waiting nodes start within seconds. Future backups are not marked, and will block bootstrapping\nif all disks are lost again.",
+		Long:  "Nodes without data refuse to bootstrap a cluster if the backup location contains backups of that cluster. To\nrecover the data, run 'domicile restore'. Use this command only to continue WITHOUT that data.\n\nThis command marks each backup with a .keep file. Marked backups are never deleted and no longer block\nbootstrapping, so waiting nodes start within seconds. Future backups are not marked, and will block bootstrapping\nif all disks are lost again.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -293,7 +293,7 @@ func confirmStartOver(cmd *cobra.Command, l backupLocation, backups []backup.Bac
 	case yes:
 		return nil
 	case !isInteractive(cmd):
-		return UsageErrorf("nothing was changed; add --yes to continue without confirmation")
+		return UsageErrorf("nothing was changed; add --yes to skip the confirmation prompt")
 	}
 	return promptYesNo(cmd, "Start over with an empty region?")
 }

@@ -48,7 +48,7 @@ func (t *target) addFlags(cmd *cobra.Command) {
 	f.StringVar(&t.url, "url", "", "URL of the region, for example https://us.example.com (env DOMICILE_URL)")
 	f.StringVar(&t.tokenFile, "token-file", "", "file that contains the operator token (env DOMICILE_TOKEN_FILE)")
 	f.StringVar(&t.dev, "dev", "",
-		"data `directory` of a running 'domicile dev' environment, to use instead of --url and --token-file")
+		"connect to the 'domicile dev' environment with this data `directory` (replaces --url and --token-file)")
 	f.StringVar(&t.region, "region", "", "region to use with --dev (default: the first region)")
 	t.AddFlag(cmd)
 }

@@ -64,13 +64,13 @@ func readSecret(file string, stdin io.Reader) (seal.Secret, error) {
 func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "set ORGANIZATION",
-		Short:   "Create or replace a connection; unspecified options are set to their defaults",
+		Short:   "Create or replace a connection, using defaults for unspecified options",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile connection set acme --issuer https://login.acme.example --client-id domicile --client-secret-file secret",
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewConnection]())
 	id := cmd.Flags().String("id", "",
-		"ID of the connection to replace (default: match by issuer and client ID, and create a connection if none matches)")
+		"ID of the connection to replace (default: look it up by issuer and client ID, or create a new connection)")
 	disabled := cmd.Flags().Bool("disabled", false, "save the connection, but do not allow sign-in through it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := fields.checkRequired(cmd); err != nil {

@@ -29,7 +29,7 @@ func newConnectionRequestCommand() *cobra.Command {
 		newShowCommand(check, "check", do.CheckConnectionRequest, "Fetch the identity provider's discovery document again"),
 		newConnectionRequestStepCommand(res, "submit", do.SubmitConnectionRequest, "Submit a request for review"),
 		newConnectionRequestStepCommand(res, "withdraw", do.WithdrawConnectionRequest,
-			"Withdraw a request and turn it back into a draft"),
+			"Withdraw a request and return it to draft"),
 		newConnectionRequestReviewCommand(res, "return", do.ReturnConnectionRequest,
 			"Return a request to its author for changes (operator only)"),
 		newConnectionRequestReviewCommand(res, "approve", do.ApproveConnectionRequest, "Approve a request (operator only)"),
@@ -52,7 +52,7 @@ func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cob
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	connection := cmd.Flags().String("connection", "",
-		"ID of the connection to change; unspecified fields keep their values (default: request a new connection)")
+		"ID of an existing connection to change; only the specified fields change (omit to request a new connection)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *connection == "" && fields.checkRequired(cmd) != nil {
 			return UsageErrorf("specify either --connection or both --issuer and --client-id")
@@ -92,7 +92,7 @@ func toJSONMap(body any) (map[string]any, error) {
 func newConnectionRequestEditCommand(res resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   usageLine("edit", api.Do.EditConnectionRequest.Spec),
-		Short: "Update the specified fields of a request, which then becomes a draft again",
+		Short: "Update the specified fields of a request and return it to draft",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())

@@ -14,7 +14,7 @@ func newExplainCommand() *cobra.Command {
 	res := newUserAccessResource(t)
 	cmd := &cobra.Command{
 		Use:     "explain ORGANIZATION ID|NAME|EMAIL [TEAM|ROLE]",
-		Short:   "Explain why a user has their roles and teams, or lacks a specific one",
+		Short:   "Explain why a user has or lacks a role or team membership",
 		Args:    ValidateArgs(cobra.RangeArgs(2, 3)),
 		Example: "domicile explain acme ada@acme.example\ndomicile explain acme ada@acme.example Payments",
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -43,7 +43,7 @@ var skippedInExport = map[string]string{
 	api.Do.SaveAudit.ID:              csvOfLog,
 	api.Do.SaveSignIns.ID:            csvOfLog,
 	api.Do.SaveSyncLog.ID:            csvOfLog,
-	api.Do.ListEvents.ID:             "events are intended for applications and expire after a few days. See the logs for who made each change",
+	api.Do.ListEvents.ID:             "events are meant for applications and expire after a few days; the logs show who made each change",
 	api.Do.GetConnectionSetup.ID:     "describes a connection that does not exist yet",
 	api.Do.CheckConnectionRequest.ID: "queries the identity provider and returns no stored data",
 }

@@ -60,20 +60,20 @@ func newImportCommand() *cobra.Command {
 	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false,
 		"create the organizations named in a CSV file if they do not exist")
 	f.StringArrayVar(&flags.columns, "column", nil,
-		"map a field to a CSV column, as `FIELD=HEADER`; to skip a field or column, give its name with no header (NAME=)")
+		"map a field to a CSV column, as `FIELD=HEADER`; use NAME= to ignore the field or column called NAME")
 	f.BoolVar(&flags.TrustEmails, "trust-emails", false,
 		"treat email addresses as verified even if the files mark them as unverified")
 	f.BoolVar(&flags.LDAPUsers, "ldap-users", false,
 		"also import users that Keycloak copied from LDAP or another user storage provider")
 	f.StringVar(&flags.Realm, "realm", "", "realm to import if the export contains several")
 	f.StringVar(&flags.SCIM.Path, "scim-path", "",
-		"base path at which identity providers call your SCIM endpoint, such as /scim/v2")
+		"base path of your existing SCIM endpoint, such as /scim/v2")
 	f.StringVar(&flags.tokenFile, "scim-token-file", "",
 		"file that contains the organization's SCIM token; only the token's hash is sent")
 	f.StringVar(&flags.SCIM.TokenSHA256, "scim-token-sha256", "",
 		"SHA-256 hash of the organization's SCIM token, in hex or base64")
 	f.BoolVar(&flags.SCIMReferences, "scim-ids-are-yours", false,
-		"also store SCIM IDs as reference IDs (for IDs that come from your own database)")
+		"also store SCIM IDs as reference IDs; use this if the IDs come from your own database")
 	return cmd
 }
 

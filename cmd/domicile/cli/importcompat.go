@@ -59,7 +59,7 @@ func upgradeRequiredReason(person api.ImportPerson) string {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
 		return "the region does not support unverified email addresses yet"
 	case person.ProviderPending:
-		return "the user's identity provider is not connected yet, so the user could bypass it by signing in with an email code"
+		return "the user could bypass single sign-on with an email code because their identity provider is not connected yet"
 	}
 	return ""
 }

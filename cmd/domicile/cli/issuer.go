@@ -22,7 +22,7 @@ func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	c := new(IssuerCheck)
 	c.addFlags(cmd)
 	cmd.Flags().BoolVar(&c.enabled, "check-nodes", false,
-		"with --finish, fail unless every running node has a certificate from the newest CA (implied by --url and --dev)")
+		"make --finish fail unless every running node has a certificate from the newest CA (implied by --url and --dev)")
 	return c
 }
 

@@ -21,7 +21,7 @@ func newKeyCommand() *cobra.Command {
 	cmd := newCommandGroup("key", "Manage API keys and their permissions", t,
 		newShowCommand(res, "create", do.CreateKey, "Create an API key and print it; the key is shown only once",
 			"domicile key create --name Payroll --right people:read --right teams:write --expires-in 90d"),
-		newListCommand(res, "list", do.ListKeys, "List API keys and the browsers that are signed in to the console"),
+		newListCommand(res, "list", do.ListKeys, "List API keys and the console's browser sessions"),
 		newListCommand(descendants, "descendants", do.ListKeyDescendants,
 			"List the API keys and setup links created directly or indirectly by an API key"),
 		newKeyRevokeCommand(descendants))

@@ -17,7 +17,7 @@ func NewKeyringCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate-keyring",
 		Short: "Add a key to a keyring file, activate it, and retire the old key",
-		Long:  "Rotates a region's encryption keys in steps, so that no node ever needs a key that it does not have yet. First, run\nthe command without --activate. This adds a new key and leaves the old one active. Copy the file to every node; nodes\nload it without a restart. Then run the command with --activate KEY and distribute the file again.\nThe flags --reseal, --status and --remove need a running region.",
+		Long:  "Rotates a region's encryption keys in steps, so that every node has the new key before it is used:\n\n  1. Run this command without --activate to add a new key. The old key stays active.\n  2. Copy the keyring file to every node. Nodes load the file without a restart.\n  3. Run this command with --activate KEY, and copy the file to every node again.\n\nThe --reseal, --status and --remove flags require a running region.",
 		Args:  ValidateArgs(cobra.NoArgs),
 	}
 	t, f := new(target), cmd.Flags()
@@ -25,7 +25,7 @@ func NewKeyringCommand() *cobra.Command {
 	file := f.String("file", "keyring.json", "keyring file")
 	activate := f.String("activate", "", "ID of the key to use for encryption from now on")
 	reseal := f.Bool("reseal", false, "re-encrypt the region's stored secrets with the active key")
-	status := f.Bool("status", false, "show which nodes have each key and what data still depends on it")
+	status := f.Bool("status", false, "for each key, show the nodes that have it and the data that depends on it")
 	remove := f.String("remove", "",
 		"ID of the key to remove from the file; fails if any data is still encrypted with that key")
 	cmd.MarkFlagsMutuallyExclusive("activate", "reseal", "status", "remove")

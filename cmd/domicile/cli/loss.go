@@ -24,7 +24,7 @@ func newLossCommand() *cobra.Command {
 
 func newLossGetCommand(t *target) *cobra.Command {
 	o := api.Do.GetLoss.Spec
-	return newOperationCommand("get", o, "Show the access that each user lost, including when, why and by whom it was removed",
+	return newOperationCommand("get", o, "Show which access each user lost, and when, why and by whom it was removed",
 		func(cmd *cobra.Command, args []string, _ any) error {
 			c, path, err := t.resolvePath(cmd, o, args)
 			if err != nil {

@@ -84,7 +84,7 @@ func newMappingTakeOverCommand(res resource[api.Access]) *cobra.Command {
 func newMappingExportCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:     "export ORGANIZATION",
-		Short:   "Export the automatic and manual group mappings in the format that 'domicile mapping apply' reads",
+		Short:   "Export the group mappings as input for 'domicile mapping apply'",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile mapping export acme > acme.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -152,7 +152,7 @@ func addApplyFlags(cmd *cobra.Command) *applyFlags {
 	flags := &applyFlags{convert: addConvertFlag(cmd)}
 	cmd.Flags().BoolVar(&flags.yes, "yes", false, "do not ask for confirmation")
 	cmd.Flags().StringVar(&flags.confirm, "confirm", "",
-		"confirm the new default role; required if the default role is higher than member")
+		"the new default role, repeated as confirmation; required for roles higher than member")
 	return flags
 }
 

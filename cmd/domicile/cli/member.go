@@ -25,7 +25,7 @@ func newMemberCommand() *cobra.Command {
 	allow.Long = "Allows a removed node, specified by name, to rejoin the region. Start the node with an empty data directory."
 	keep := newActionCommand(t, "keep", do.KeepMember, "",
 		"The region now uses the data from node %s. Run 'domicile member list' and replace any excluded nodes.")
-	keep.Long = "Keeps one node's data when the nodes have diverged and no majority agrees. The chosen node becomes the leader, and\nwrites resume. Nodes with different data are excluded and serve no requests. Their data directories are kept\nuntil you replace those nodes."
+	keep.Long = "Chooses which node's data to keep when the nodes' data has diverged and no version has a majority. The chosen\nnode becomes the leader, and writes resume. Nodes with different data are excluded and serve no requests.\nTheir data directories are kept until you replace those nodes."
 	return newCommandGroup("member", "Manage the nodes of a region", t,
 		newListCommand(res, "list", do.ListMembers, "List the region's nodes, as seen by the responding node"), remove,
 		newListRemovedNodesCommand(t), allow, newMemberTransferCommand(t),

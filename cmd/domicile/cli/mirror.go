@@ -90,7 +90,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorFlags) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show how far the tables lag behind the region", Args: ValidateArgs(cobra.NoArgs),
-		Long:    "Shows the lag by querying the database, without contacting the region. A running mirror records every ten seconds\nthat the tables are up to date, even if there are no new events.",
+		Long:    "Shows the lag by querying the database, without contacting the region. Every ten seconds, a running mirror\nrecords that the tables are up to date, even if there are no new events.",
 		Example: "domicile mirror status --to-file postgres-url --max-behind 1m",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			database, err := schema.openDatabase()
@@ -114,7 +114,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorFlags) *cobra.Command {
 				{"behind", "at most " + lag.String()},
 			}})
 			if err == nil && limit > 0 && lag > limit {
-				return fmt.Errorf("the tables may be up to %s behind, which exceeds the limit of %s", lag, limit)
+				return fmt.Errorf("the tables' lag may be as high as %s, which exceeds the limit of %s", lag, limit)
 			}
 			return err
 		},

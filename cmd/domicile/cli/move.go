@@ -21,7 +21,7 @@ func newMoveCommand() *cobra.Command {
 	res := resource[api.MoveStatus]{target: t, table: newMoveStatusTable}
 	return newCommandGroup("move",
 		"Move an organization to another cluster step by step ('domicile org move' runs all the steps for you)", t,
-		newShowCommand(res, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
+		newShowCommand(res, "get", do.GetMove, "Show the status of a move and the remaining tasks"),
 		newMoveDestinationCommand(t),
 		newMoveStepCommand(res, "request", do.RequestMove, "to",
 			"`file` created by running 'domicile move destination' on the destination cluster"),
@@ -120,9 +120,9 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 	}
 	out := cmd.Flags().String("out", "", "output `file`, or - for standard output")
 	since := cmd.Flags().String("since", "",
-		"write only the changes since the archive in `file`, which must be imported into the destination cluster first")
+		"write only the changes since this earlier archive `file`; import that archive into the destination cluster first")
 	copyFor := cmd.Flags().String("copy-for", "",
-		"write a test copy without personal data; `file` is the output of 'domicile move destination' in the target region")
+		"write a test copy without personal data for the cluster described in `file` (see 'domicile move destination')")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var order api.ArchiveOrder
 		if *out == "" {
@@ -177,9 +177,9 @@ const slugUsage = "new slug to use if the organization's slug is already taken i
 func newMoveImportCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "import FILE",
-		Short:   "Upload an archive and, if it is a final archive or a test copy, create the organization",
+		Short:   "Upload an archive, and create the organization from a final archive or test copy",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
-		Long:    "Only a final archive (one written after the organization was frozen) or a test copy creates the organization.\nAn earlier archive is just uploaded and checked. If the command is interrupted, run it again.",
+		Long:    "Uploads and checks an archive. If the archive is a test copy or a final archive (written after the organization\nwas frozen), the command also creates the organization. If the command is interrupted, run it again.",
 		Example: "domicile move import final.archive --receipt acme.receipt",
 	}
 	slug := cmd.Flags().String("slug", "", slugUsage)
@@ -209,7 +209,7 @@ func newMoveImportCommand(t *target) *cobra.Command {
 				func(w io.Writer) error { return printJSON(w, arrival.Receipt) }); err != nil {
 				return fmt.Errorf("the organization was imported, but the receipt could not be written: %w. Run the command again to write the receipt", err)
 			}
-			cmd.PrintErrf("Next, run this against the old cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)
+			cmd.PrintErrf("Next, run this command against the source cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)
 		}
 		return t.printImportResult(cmd, &arrival)
 	}

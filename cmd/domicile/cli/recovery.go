@@ -52,7 +52,7 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 				cmd.PrintErrf("%d steps done, %d left\n", total.Applied, total.Remaining)
 			}
 		})
-	cmd.Long = "Restores items that were manually deleted or changed since the backup, including invited users, teams, group mappings,\nroles and connections. Changes made by the identity provider are kept. An item that was revoked, replaced, disabled or\nwithheld is restored only if you pass its ID with --also. The command shows a preview first.\nTo restore a deleted organization, specify its slug or ID. The command then starts by undoing the deletion.\nIf the command is interrupted, run it again to apply the remaining steps."
+	cmd.Long = "Restores items that were manually deleted or changed since the backup, including invited users, teams, group mappings,\nroles and connections. Changes made by the identity provider are kept. An item that was revoked, replaced, disabled or\nwithheld is restored only if you pass its ID with --also. The command shows a preview first.\nTo restore a deleted organization, specify its slug or ID. The deletion is undone before anything else is restored.\nIf the command is interrupted, run it again to apply the remaining steps."
 	cmd.Example = "domicile org restore acme --from 2026-12-22T20:00:00Z --dry-run\n" +
 		"domicile org restore acme --from us-20261222T200000Z.backup --only teams --only rules\n" +
 		"domicile org restore acme"
@@ -142,7 +142,7 @@ func (t *target) printRestoreSteps(cmd *cobra.Command, r *api.Recovered, doneLab
 	}
 	cmd.PrintErrf("Backup: %s. Users who gain access: %d. Users who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
 	if len(r.Doubts) > 0 {
-		cmd.PrintErrln("The backup may be out of date, and no copy was saved when the organization was deleted. Review these warnings:")
+		cmd.PrintErrln("No copy of the organization was saved when it was deleted, and the backup may be out of date. Review these warnings:")
 	}
 	for _, doubt := range r.Doubts {
 		cmd.PrintErrln("  - " + sanitize(doubt))
@@ -172,7 +172,7 @@ func checkRestoreComplete(r *api.Recovered) error {
 func newRestoreStepsTable(r *api.Recovered, doneLabel string) table {
 	tbl := table{
 		headers:   []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME", "FIELD", "CURRENT", "NEW"},
-		emptyText: "Nothing to restore: the organization is not missing anything from the backup.",
+		emptyText: "Nothing to restore: no items in the backup are missing from the organization.",
 	}
 	outcomes := map[string]string{"done": doneLabel, "chosen": "only with --also", "untried": "not tried"}
 	for _, step := range r.Steps {

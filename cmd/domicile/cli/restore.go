@@ -65,7 +65,7 @@ func newRestoreCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "the node's configuration file")
-	cmd.Flags().StringVar(&from, "from", "", "`name` or time of a backup in the configured backup location, or 'latest'")
+	cmd.Flags().StringVar(&from, "from", "", "backup to restore from the configured backup location: a `name`, a time or 'latest'")
 	cmd.Flags().StringVar(&backup, "backup", "", "backup file to restore")
 	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a stopped node")
 	cmd.Flags().BoolVar(&yes, "yes", false, "skip the confirmation prompt for --from-data")
@@ -106,7 +106,7 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 		return report, err
 	}
 	if doubt != nil && doubt.Serious {
-		return report, fmt.Errorf("backup %s may come from a region that was accidentally started without data, so nothing was restored. Use --from %s to restore an older backup, or --from %[1]s to restore this one anyway", found.Name, doubt.Older.Name)
+		return report, fmt.Errorf("nothing was restored because backup %s may come from a region that was accidentally started without data. Use --from %s to restore an older backup, or --from %[1]s to proceed anyway", found.Name, doubt.Older.Name)
 	}
 	err = l.read(cmd, found.Name, func(r *backupReader) error {
 		summary, err := node.Restore(cmd.Context(), cfg, found.Name, r, newWarningLogger(cmd.ErrOrStderr()))

@@ -56,7 +56,7 @@ func (g *volumeClaimGuard) check(ctx context.Context) error {
 		}
 	}
 	if len(existing) > 0 {
-		return fmt.Errorf("nothing was restored because other nodes still have volume claims (%s) and could keep running the old region. If a rollback triggered this restore, keep the claims and restart the region", strings.Join(existing, ", "))
+		return fmt.Errorf("nothing was restored because other nodes still have volume claims (%s) and could continue to run with their old data. If a rollback triggered this restore, keep the claims and restart the region", strings.Join(existing, ", "))
 	}
 	return nil
 }

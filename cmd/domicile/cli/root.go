@@ -44,9 +44,9 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 	root.AddCommand(others...)
 	addConfirmationPrompts(root)
 	root.Long = root.Short + ".\n\n" +
-		"Exit status: 0 on success, 2 for an invalid command line, and 1 for any other failure. A command line is invalid if,\n" +
-		"for example, it has an unknown flag, lacks a required flag or has too many arguments; nothing is attempted then.\nA node that cannot safely continue exits with 75 (its disk hangs or fails) or 78 (its log contains entries that\n" +
-		"this release must not apply)."
+		"Exit status: 0 on success, 2 for an invalid command line, and 1 for any other failure. Nothing is attempted if the\n" +
+		"command line is invalid, for example because of an unknown flag, a missing required flag or too many arguments.\nA node that cannot safely continue exits with 75 if its disk hangs or fails, or with 78 if its log contains entries\n" +
+		"that this release must not apply."
 	root.SilenceUsage = true
 	root.SilenceErrors = true
 	root.Version = version

@@ -16,7 +16,7 @@ func newSCIMClientCommand() *cobra.Command {
 	}
 	create := withDefaultName(newShowCommand(res, "create", do.CreateScimClient,
 		"Create a client and print its secret, which is shown only once"))
-	create.Long = "Creates an OAuth 2.0 client for an organization's identity provider. Without --redirect-uri, the client uses the\nclient credentials grant. With --redirect-uri, it uses the authorization code grant, and must be approved with a\ncode from 'domicile scim-client approve'."
+	create.Long = "Creates an OAuth 2.0 client for an organization's identity provider. Without --redirect-uri, the client uses the\nclient credentials grant. With --redirect-uri, the client uses the authorization code grant and must be approved\nwith a code from 'domicile scim-client approve'."
 	return newCommandGroup("scim-client", "Manage the OAuth 2.0 clients of an organization's identity provider", t,
 		create,
 		newListCommand(res, "list", do.ListScimClients, "List an organization's clients"),

@@ -148,7 +148,7 @@ func newLinkListCommand(res resource[api.Link]) *cobra.Command {
 func newLinkDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete ORGANIZATION ID|NAME|EMAIL [LINK-ID]",
-		Short: "Unlink one or all of a user's identities so that a new one can be linked at the next sign-in",
+		Short: "Unlink one or all of a user's identities so that the next sign-in can link a new identity",
 		Args:  ValidateArgs(cobra.RangeArgs(2, 3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {

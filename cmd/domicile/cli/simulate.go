@@ -40,7 +40,7 @@ func newSimulateCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "simulate DIALECT --base URL --token-file FILE",
-		Short: "Simulate an identity provider that provisions a test directory, and verify the result",
+		Short: "Simulate an identity provider that provisions test users and groups, and verify the result",
 		Long: `Runs a SCIM client that behaves like the chosen identity provider. It tests the connection, provisions a generated
 test directory, and changes the directory in cycles: it adds, renames, suspends and deletes users, and adds, changes
 and deletes groups. It retries requests the way that identity provider does. Finally, it reads everything back and
@@ -69,11 +69,11 @@ func (f *simulateFlags) addFlags(cmd *cobra.Command) {
 	flags.IntVar(&f.users, "users", 100, "number of users in the initial cycle")
 	flags.IntVar(&f.groups, "groups", 10, "number of groups in the initial cycle")
 	flags.IntVar(&f.cycles, "cycles", 2, "number of incremental cycles after the initial one")
-	flags.Uint64Var(&f.seed, "seed", 1, "random seed; the same seed produces the same directory and the same changes")
+	flags.Uint64Var(&f.seed, "seed", 1, "random seed; the same seed produces the same users, groups and changes")
 	flags.IntVar(&f.concurrency, "concurrency", 0,
 		"number of concurrent requests (the default depends on the identity provider)")
 	flags.Float64Var(&f.rate, "rate", 0, "maximum number of requests per second (default: no limit)")
-	flags.BoolVar(&f.keep, "keep", false, "keep the test directory after the run (the default unless --clean-up is set)")
+	flags.BoolVar(&f.keep, "keep", false, "keep the test users and groups after the run (the default unless --clean-up is set)")
 	flags.BoolVar(&f.cleanUp, "clean-up", false, "delete the test users and groups after the run")
 	flags.BoolVar(&f.list, "list", false, "list the available dialects and their characteristics")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print the progress of each phase, even if the output is not a terminal")
@@ -244,9 +244,9 @@ func (f *simulateFlags) printOverallResult(w io.Writer, r *simulate.Report) erro
 	}
 	switch {
 	case r.CleanedUp:
-		lines = append(lines, "The test directory has been deleted.")
+		lines = append(lines, "The test users and groups have been deleted.")
 	default:
-		lines = append(lines, "The test directory still exists; run the same command with --clean-up to delete it.")
+		lines = append(lines, "The test data still exists; run the same command with --clean-up to delete it.")
 	}
 	return f.output.printMessage(w, "\n"+strings.Join(lines, "\n"))
 }

@@ -73,7 +73,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 	cmd.Flags().StringVar(&after, "after", "",
 		"also verify that the log has not been rewritten since the earlier export in `file`")
 	cmd.Flags().StringVar(&afterCA, "after-ca", "",
-		"CA `file` for the earlier export, if the CA has since been replaced or the organization has moved")
+		"CA `file` for the earlier export; needed if the CA has since been replaced or the organization has moved")
 	return cmd
 }
 
@@ -139,7 +139,7 @@ func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Stateme
 	case errors.Is(err, seal.ErrUnknownAuthority):
 		return s, fmt.Errorf("%s was signed with a certificate from a CA that is not in %s. If the CA has since been replaced, pass the old ca.pem with %s", file, ca, caFlag)
 	case errors.Is(err, seal.ErrRevoked):
-		return s, fmt.Errorf("%s: %w. If you received the file before the certificate was revoked, pass the ca.pem from that time with %s", file, err, caFlag)
+		return s, fmt.Errorf("%s: %w. If you received the file before the certificate was revoked, use %s to specify the ca.pem that was current at the time", file, err, caFlag)
 	}
 	return s, fmt.Errorf("%s: %w", file, err)
 }

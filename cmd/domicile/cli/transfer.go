@@ -33,7 +33,7 @@ func newOrgMoveCommand(t *target) *cobra.Command {
 func newOrgCopyCommand(t *target) *cobra.Command {
 	return newTransferCommand(t, (*orgTransfer).copy, &cobra.Command{
 		Use:     "copy ORGANIZATION",
-		Short:   "Copy an organization to a test region without secrets, webhooks, logs, or users' names and email addresses",
+		Short:   "Copy an organization to a test region, omitting secrets, webhooks, logs, and users' names and email addresses",
 		Example: "domicile org copy acme --to-url https://test.example.com --to-token-file test-token",
 	})
 }
@@ -109,7 +109,7 @@ func (o *orgTransfer) move(ctx context.Context) error {
 	start := time.Now()
 	arrival, err := o.freezeAndCutOver(ctx)
 	if err != nil {
-		return fmt.Errorf("%w\nThe organization may still be frozen. Run this command again to resume the move. If the organization has not reached the destination cluster, you can run 'domicile move unfreeze %s' instead", err, o.id)
+		return fmt.Errorf("%w\nThe organization may still be frozen. Run this command again to resume the move. Alternatively, if the organization has not reached the destination cluster, run 'domicile move unfreeze %s'", err, o.id)
 	}
 	o.cmd.PrintErrf("Move complete; the last step took %.1f s\n", time.Since(start).Seconds())
 	return o.printImportResult(o.cmd, &arrival)

@@ -24,7 +24,7 @@ func newUserCommand() *cobra.Command {
 	}
 	return newCommandGroup("user", "Manage the users of an organization", t,
 		newListCommand(res, "list", do.ListUsers, ""),
-		newShowCommand(res, "get", do.GetUser, "Show a user, even if the user has been deleted"),
+		newShowCommand(res, "get", do.GetUser, "Show an existing or deleted user"),
 		newUserInviteCommand(res),
 		newShowCommand(res, "update", do.UpdateUser, "",
 			"domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
@@ -106,7 +106,7 @@ func newUserConvertCommand(t *target) *cobra.Command {
 func newUserRenameCommand(t *target) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
-		Use: "rename ORGANIZATION", Short: "Atomically change each user name to the user's primary email address",
+		Use: "rename ORGANIZATION", Short: "Atomically replace all user names with the users' primary email addresses",
 		Args: ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			res := resource[api.UserRenamingResult]{target: t, table: newRenameResultTable}

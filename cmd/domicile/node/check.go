@@ -137,7 +137,7 @@ func checkCanJoin(cfg config.Config) error {
 	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
 		return nil
 	}
-	return fmt.Errorf("this node cannot create or join a region because it has no data and peer.seeds lists no other nodes. Add seeds, or change peer.bootstrap_expect from %d to 1 to run a single-node region", cfg.Peer.BootstrapExpect)
+	return fmt.Errorf("this node cannot create or join a region because it has no data and peer.seeds lists no other nodes. Add nodes to peer.seeds, or change peer.bootstrap_expect from %d to 1 to run a single-node region", cfg.Peer.BootstrapExpect)
 }
 
 func hasData(cfg config.Config) bool {
@@ -172,7 +172,7 @@ func (n *node) collectWarnings(now time.Time) []string {
 		for _, address := range []string{region.URL, region.LoginURL} {
 			if u, err := url.Parse(address); err == nil && pair.Leaf.VerifyHostname(u.Hostname()) != nil {
 				found = append(found,
-					fmt.Sprintf("the public certificate is not valid for %s. Browsers will reject the certificate unless this node is behind a proxy that presents its own", u.Hostname()))
+					fmt.Sprintf("the public certificate is not valid for %s. Browsers will refuse to connect unless this node is behind a proxy that has a valid certificate", u.Hostname()))
 				break
 			}
 		}

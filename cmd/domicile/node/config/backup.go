@@ -124,6 +124,6 @@ func (s *S3) validateCredentials(dev bool, errorf func(format string, args ...an
 	case !isOrigin(strings.TrimSuffix(s.RoleEndpoint, "/")):
 		errorf("backup.s3.role_endpoint must be http(s)://host with no path")
 	case s.Role == "web_identity" && !dev && !strings.HasPrefix(s.RoleEndpoint, "https://"):
-		errorf("backup.s3.role_endpoint must be an https URL because it receives the identity token")
+		errorf("backup.s3.role_endpoint must be an https URL because the identity token is sent to this endpoint")
 	}
 }
