@@ -26,7 +26,7 @@ const (
 )
 
 // boltOptions returns the options for opening raft.db. To keep commits fast, the freelist is not written to disk.
-// Instead, it is rebuilt by scanning the file at startup, so raft.db must stay small; see compact.
+// Instead, it is rebuilt by scanning the file at startup, so raft.db must stay small; see compactBoltFile.
 func boltOptions(lockTimeout time.Duration) *bbolt.Options {
 	return &bbolt.Options{
 		Timeout:         lockTimeout,

@@ -175,7 +175,7 @@ func (c *checker) checkAccess(v *View, o *Organization) {
 			settings.Version)
 	}
 	c.assert(settings.Version <= v.seq && len(o.access.history) <= directory.MaxAccessVersions,
-		"the access settings have a future version or too many history entries")
+		"the access settings' version is ahead of the ledger's seq, or their history is too long")
 	groups := 0
 	for group := range o.AllGroups() {
 		if group.Source == directory.SourceSCIM {

@@ -36,7 +36,7 @@ func (v *View) Check() error {
 	c.checkSigningKeys(v)
 	c.checkAuditLog(v, &v.audit)
 	c.assert(v.level >= 1, "invalid level %d", v.level)
-	c.assert(v.settings != nil && v.settings.Version <= v.seq, "the region settings are missing or have a future version")
+	c.assert(v.settings != nil && v.settings.Version <= v.seq, "the region settings are missing, or their version is ahead of the ledger's seq")
 	return c.err
 }
 
@@ -108,7 +108,7 @@ func (c *checker) checkOrganization(v *View, o *Organization) {
 	c.checkLosses(v, o)
 	c.checkNameIndexes(o)
 	c.checkFeed(v, o)
-	c.assert(o.schemasVersion <= v.seq, "the schemas of organization %s have a future version", o.record.ID)
+	c.assert(o.schemasVersion <= v.seq, "the schema version of organization %s is ahead of the ledger's seq", o.record.ID)
 	for schema := range o.Schemas() {
 		c.assert(schema.Version <= o.schemasVersion, "schema %s is newer than the organization's schema version", schema.URN)
 	}

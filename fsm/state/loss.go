@@ -210,7 +210,7 @@ func (c *checker) checkLosses(v *View, o *Organization) {
 			"loss %d has user or membership counts that do not match its records", loss.Seq)
 		delete(people, loss.Seq)
 	}
-	c.assertCount("missing losses that facts refer to", len(people), 0)
+	c.assertCount("losses that are referenced but do not exist", len(people), 0)
 }
 
 func (c *checker) checkLossSteps(o *Organization) {
