@@ -87,7 +87,8 @@ type Timing struct {
 	Cutoff    time.Duration // how long a node serves local views after its state was last confirmed; default 5 s
 	WriteWait time.Duration // maximum time a write waits for a leader and its response; default 5 s
 	ReadWait  time.Duration // maximum time a read waits for confirmation and for the state to catch up; default 5 s
-	DiskStall time.Duration // how long a disk operation may take before the node disconnects from its peers and exits; default 10 s
+	// how long a disk operation may take before the node disconnects from its peers and exits; default 10 s
+	DiskStall time.Duration
 	Promote   time.Duration // how long a new node must keep up with the log before it becomes a voter; default 2 s
 	Drain     time.Duration // maximum time Shutdown waits for writes in flight; default 10 s
 	Leave     time.Duration // how long a removed node keeps serving, so that load balancers can react; default 30 s

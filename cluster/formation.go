@@ -115,9 +115,10 @@ func (m *membership) isRemoved() bool {
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
-// isRemovedAndLeaderless reports whether this node was removed from its cluster and no longer has a leader. A removed node that is
-// still in the Raft configuration does not count as detached until Timing.Leave has passed. Until then, load balancers
-// may still send it requests, and those requests must wait for an election as they would on any other node.
+// isRemovedAndLeaderless reports whether this node was removed from its cluster and no longer has a leader. A removed
+// node that is still in the Raft configuration does not count as detached until Timing.Leave has passed. Until then,
+// load balancers may still send it requests, and those requests must wait for an election as they would on any other
+// node.
 func (m *membership) isRemovedAndLeaderless() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false

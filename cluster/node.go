@@ -204,7 +204,9 @@ func (n *Node) startRaft() error {
 	stateMachine := recordingFSM{
 		notifyingFSM{timedFSM: n.newInstrumentedFSM(), idle: n.transport.idle, sender: n.transport.sender}, n,
 	}
-	guarded := n.transport.GuardConfigurationWrites(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
+	guarded := n.transport.GuardConfigurationWrites(n.storage.Logs, func(err error) {
+		n.onDiskFailure(storage.OpStoreLogs, err)
+	})
 	logs := earlySendLog{LogStore: notifyingLog{LogStore: guarded, idle: n.transport.idle}, sender: n.transport.sender}
 	snapshots := countingSnapshotStore{SnapshotStore: indexedSnapshotStore{n.storage.Snapshots}, installing: &n.installing}
 	votes := n.transport.ObserveVotes(raftfix.NewOrderedVoteStore(n.storage.Stable))

@@ -161,7 +161,8 @@ func (r *request) isDeadlineRejected(result command.Result) bool {
 func (n *Node) renewDeadline(ctx context.Context, r *request) error {
 	const maxRenewals = 2
 	if r.expirations++; r.maybeApplied || r.expirations > maxRenewals {
-		return newUnavailableError(nil, "cannot determine whether the write was applied because the nodes' clocks are out of sync")
+		return newUnavailableError(nil,
+			"cannot determine whether the write was applied because the nodes' clocks are out of sync")
 	}
 	if _, err := n.reads.confirm(ctx); err != nil { // A confirmation updates the clock offset.
 		return newUnavailableError(err, "the write timed out; try again")

@@ -385,7 +385,9 @@ func TestSimulation_nodeRejoinsAfterUncommittedJoin(t *testing.T) {
 		simulate(t, 1, func(w *world) {
 			leader, second, third := w.startThreeNodes()
 			added := w.addMachine()
-			heal := w.faults.add(newDropEntriesFault(func(m message) bool { return m.from == leader.name && m.to != added.name }))
+			heal := w.faults.add(newDropEntriesFault(func(m message) bool {
+				return m.from == leader.name && m.to != added.name
+			}))
 			w.start(added)
 			w.waitUntil("the new node has the entry", time.Second, func() bool {
 				return added.node() != nil && len(added.node().Members()) == 4

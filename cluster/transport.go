@@ -14,7 +14,7 @@ import (
 // transportTimeout is the timeout for all Raft RPCs except snapshot transfers.
 const transportTimeout = 10 * time.Second
 
-// transport is the Raft transport. It adds this package's optimizations to the workarounds in raftfix.
+// transport is the Raft transport. It wraps the raftfix transport and adds this package's optimizations.
 type transport struct {
 	*raftfix.Transport
 	idle           *idleSuppressor

@@ -19,7 +19,9 @@ const anIssuer = "https://idp.example"
 
 // newPutProviderCommand returns a command that stores an identity provider's discovery document or key set. The command
 // includes the hash of the currently stored copy, as if a service had just read it.
-func (l *ledger) newPutProviderCommand(document directory.ProviderDocument, text string, at directory.Time) *command.PutProvider {
+func (l *ledger) newPutProviderCommand(
+	document directory.ProviderDocument, text string, at directory.Time,
+) *command.PutProvider {
 	put := &command.PutProvider{Issuer: anIssuer, Document: document, Text: text, Fetched: at}
 	if p, ok := l.fsm.View().Provider(anIssuer); ok {
 		put.Seen = p.CachedCopy(document).Hash()

@@ -80,7 +80,8 @@ func deleteSchema(tx *txn, o *state.Organization, s *command.DeleteSchema) (comm
 	}
 	if id, inUse := findResourceUsingSchema(o, schema); inUse {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"cannot delete the schema because %s %s still has values for the schema's attributes", strings.ToLower(schema.Resource), id)
+			"cannot delete the schema because %s %s still has values for the schema's attributes",
+			strings.ToLower(schema.Resource), id)
 	}
 	o.DeleteSchema(schema, tx.seq)
 	tx.audit("schema.deleted", s.URN, "")

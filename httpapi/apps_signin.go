@@ -34,8 +34,8 @@ const (
 	postLogoutCookie = "domicile_goodbye"
 )
 
-// handleAuthorizationRequest handles GET /oidc/authorize. It redirects to the application with the authorization response, or to the
-// sign-in page if the user must sign in first.
+// handleAuthorizationRequest handles GET /oidc/authorize. It redirects to the application with the authorization
+// response, or to the sign-in page if the user must sign in first.
 func (srv *server) handleAuthorizationRequest(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {

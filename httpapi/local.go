@@ -76,7 +76,8 @@ func (srv *server) renderLocalSignIn(
 	if target := oidc.SanitizeReturnURL(formValue("return_to")); target != "/" {
 		page.ReturnTo = target
 	}
-	page.BackURL, page.Self = appendReturnTo(pathLogin, page.ReturnTo), srv.addBrandToLink(c, appendReturnTo(p.path, page.ReturnTo))
+	page.BackURL, page.Self = appendReturnTo(pathLogin, page.ReturnTo), srv.addBrandToLink(c,
+		appendReturnTo(p.path, page.ReturnTo))
 	if link := srv.addBrandToLink(c, page.BackURL); !strings.HasPrefix(link, pathLocal+"?") {
 		// The organization has an identity provider, so link back to the organization's sign-in page.
 		page.BackURL = link

@@ -72,7 +72,8 @@ func (srv *server) enrollWithEmailCode(c *gin.Context) error {
 		return err
 	}
 	network, site := limit.NetworkKeys(c.ClientIP())
-	cookie, err := srv.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), srv.browserFromRequest(c))
+	cookie, err := srv.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network),
+		srv.browserFromRequest(c))
 	if err != nil {
 		return srv.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}

@@ -82,7 +82,8 @@ func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 		_, _ = srv.currentUser(c) // called only to select the brand of the signed-out page
 		srv.setBrandCookie(c)
 		var err error
-		idpLogout, err = srv.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, srv.SignIn.LogoutHintCookieName()))
+		idpLogout, err = srv.SignIn.SignOut(c.Request.Context(), session,
+			cookieValue(c.Request, srv.SignIn.LogoutHintCookieName()))
 		if err != nil {
 			return srv.renderUnavailable(c, false)
 		}

@@ -87,7 +87,8 @@ func (srv *server) getOrganizationLoginPage(c *gin.Context) error {
 	}
 	page := srv.newLoginPage(c, "")
 	page.Regions = srv.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
-	page.Organization, page.Slug, page.GenericURL = organization.Name, organization.Slug, appendReturnTo(pathLogin, page.ReturnTo)
+	page.Organization, page.Slug, page.GenericURL = organization.Name, organization.Slug, appendReturnTo(pathLogin,
+		page.ReturnTo)
 	page.Self = appendReturnTo(pathLogin+"/"+organization.Slug, page.ReturnTo)
 	page.LocalURL = srv.localSignInURL(organization.Slug, page.ReturnTo)
 	return srv.render(c, http.StatusOK, page)

@@ -110,8 +110,8 @@ func (s *Service) RecordLogoutCallback(stateParam, cookieValue string) (mismatch
 	return false
 }
 
-// sealLogoutHint encrypts an ID token for the cookie named by LogoutHintCookieName. The value can be decrypted only in this region,
-// and only for this session and issuer. sealLogoutHint returns "" if the token is too long for a cookie.
+// sealLogoutHint encrypts an ID token for the cookie named by LogoutHintCookieName. The value can be decrypted only in
+// this region, and only for this session and issuer. sealLogoutHint returns "" if the token is too long for a cookie.
 func (s *Service) sealLogoutHint(session directory.SessionID, issuer, token string) string {
 	if token == "" {
 		return ""

@@ -57,7 +57,7 @@ func (r *request) findMembers(o *state.Organization, members []schema.Member, ha
 	return found, nil
 }
 
-func recordIDs(members []record) []directory.ResourceID {
+func idsOf(members []record) []directory.ResourceID {
 	ids := make([]directory.ResourceID, len(members))
 	for i := range members {
 		ids[i] = members[i].id
@@ -114,7 +114,7 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 	}
 	var result command.Result
 	if err = v.checkGroupName(&fields, "", len(members)); err == nil {
-		result, err = r.proposeWithMembers(ctx, recordIDs(members), nil,
+		result, err = r.proposeWithMembers(ctx, idsOf(members), nil,
 			func(add, _ []directory.ResourceID, staged directory.ChangeID) (command.Result, error) {
 				return r.propose(ctx, &command.CreateGroup{
 					ID: id, Source: directory.SourceSCIM, GroupFields: fields, Members: add, Staged: staged,

@@ -148,7 +148,7 @@ func (r *request) patchMembers(v *view, current record, m patch.MembersChange, u
 		}
 	}
 	if hasEffect {
-		update.Add, update.Remove = recordIDs(members), remove
+		update.Add, update.Remove = idsOf(members), remove
 	}
 	return nil
 }

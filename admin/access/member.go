@@ -102,7 +102,8 @@ func mergeNextBatch(sources []userSource, after directory.Number) (users []*dire
 		count := 0
 		for user := range source(after) {
 			users = append(users, user)
-			if count++; count == batchSize { // this source may have more users, so the batch must end at the current user or earlier
+			if count++; count == batchSize {
+				// this source may have more users, so the batch must end at the current user or earlier
 				end, more = min(end, user.Number), true
 				break
 			}

@@ -151,7 +151,8 @@ func (r *randomOrg) randomPutAccess() *command.PutAccess {
 	next := directory.AccessSettings{
 		Mode: directory.AccessMode(r.IntN(2)), Waiting: r.IntN(10) == 0, OwnerByGroup: true,
 		Auto: directory.AccessRules{
-			DefaultRole: pickOneOf(r, "", "", directory.RoleAdministrator), TeamRole: pickOneOf(r, "", directory.RoleAdministrator),
+			DefaultRole: pickOneOf(r, "", "", directory.RoleAdministrator),
+			TeamRole:    pickOneOf(r, "", directory.RoleAdministrator),
 		},
 		Manual: directory.AccessRules{DefaultRole: pickOneOf(r, "", "", directory.RoleMember)},
 	}

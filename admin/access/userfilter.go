@@ -46,7 +46,9 @@ func roleHolderSources(o *state.Organization, role directory.RoleID) []userSourc
 	}
 	var sources []userSource
 	add := func(numbers func(n directory.Number) iter.Seq[directory.Number]) {
-		sources = append(sources, func(n directory.Number) iter.Seq[*directory.User] { return iterateActiveUsers(o, numbers(n)) })
+		sources = append(sources, func(n directory.Number) iter.Seq[*directory.User] {
+			return iterateActiveUsers(o, numbers(n))
+		})
 	}
 	for _, mapping := range o.Rules().Settings().ActiveRules().Roles {
 		if group, ok := o.GroupByOrigin(mapping.Group); ok && mapping.Role == role {

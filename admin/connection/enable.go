@@ -45,10 +45,10 @@ func (s *Service) newSetEnabledHandler(enabled bool) api.Method[api.None, api.Co
 	}
 }
 
-// findRequestToEnableOrDisable returns the connection request to update when a connection is enabled or disabled, along with the
-// request's new state. When disabling, it picks the active request. When enabling, it picks the most recently disabled
-// request. It returns nil if there is no such request, which happens if the operator created or disabled the connection
-// directly.
+// findRequestToEnableOrDisable returns the connection request to update when a connection is enabled or disabled, along
+// with the request's new state. When disabling, it picks the active request. When enabling, it picks the most recently
+// disabled request. It returns nil if there is no such request, which happens if the operator created or disabled the
+// connection directly.
 func findRequestToEnableOrDisable(
 	o *state.Organization, next *directory.Connection,
 ) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {

@@ -652,8 +652,8 @@ func findConnectionRequest(o *state.Organization, call api.Call, version uint64)
 	return ResolveRequest(o, request), nil
 }
 
-// secretStateAfterActivation returns the state that the client secret would have if the request were activated. For a new connection,
-// pass a nil *directory.Connection.
+// secretStateAfterActivation returns the state that the client secret would have if the request were activated. For a
+// new connection, pass a nil *directory.Connection.
 func secretStateAfterActivation(request *directory.ConnectionRequest, active *directory.Connection) string {
 	switch {
 	case !request.AuthMethod.NeedsSecret():

@@ -248,7 +248,9 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 			addNote(row,
 				"an account with an unverified email address is linked to %s; if the account belongs to someone else, run 'domicile link delete'",
 				user.UserName)
-		case r.isUnverified() && !user.EmailUnverified: // This also stops a repeated import from relinking accounts after the IdP takes over the user.
+		case r.isUnverified() && !user.EmailUnverified:
+			// Skip unverified addresses. This also prevents a second import from relinking accounts once the IdP
+			// manages the user.
 			addNote(row,
 				"skipped a linked account because its email address is unverified and the existing user may be a different person; "+trustHint)
 		case ok:

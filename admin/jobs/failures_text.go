@@ -71,9 +71,9 @@ func (c emailComposer) formatFailedDeactivations(rows []*directory.SyncRow) []st
 	return text
 }
 
-// findNewestUnreportedFailures returns the most recent unreported failures, newest first. Its second result lists the unreported
-// failures to deactivate users who are still active, one per user, even if those failures are not among the most
-// recent. The search stops once it has found more than maxListedFailures such users.
+// findNewestUnreportedFailures returns the most recent unreported failures, newest first. Its second result lists the
+// unreported failures to deactivate users who are still active, one per user, even if those failures are not among the
+// most recent. The search stops once it has found more than maxListedFailures such users.
 func findNewestUnreportedFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
 	for row := range o.SyncLog() {
 		if unreported == 0 || len(active) > maxListedFailures {
@@ -123,7 +123,10 @@ var adviceTable = [...]advice{
 	{
 		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited, convert their account to one that the identity provider manages.",
 	},
-	{400, "uniqueness", "Another user or group has the same value for an attribute that must be unique. Check for duplicates in the identity provider."},
+	{
+		400, "uniqueness",
+		"Another user or group has the same value for an attribute that must be unique. Check for duplicates in the identity provider.",
+	},
 	{400, "invalidValue", "Correct the value for the person or group in the identity provider, or fix the attribute mapping."},
 	{400, "invalidPath", "The attribute mapping contains an unknown attribute. Remove or correct it in the identity provider."},
 	{400, "noTarget", "The request tried to change a value that does not exist. Run a full sync from the identity provider."},

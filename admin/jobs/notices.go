@@ -12,14 +12,15 @@ import (
 //   - {subject} and {detail}: the message's fields
 //   - {issuer}: the issuer of the message's connection or connection request
 type notice struct {
-	kind         directory.MessageKind
-	detail       string // matches only messages with this detail; empty matches all
-	inRegion     bool   // matches only messages whose subject is the name of this region
-	to           audience
-	subject      string
-	summary      string
-	advice       string   // recommended action for the owner or the operators
-	actorText    string   // text for the user who made the change, instead of the summary and advice; if empty, that user gets no email
+	kind     directory.MessageKind
+	detail   string // matches only messages with this detail; empty matches all
+	inRegion bool   // matches only messages whose subject is the name of this region
+	to       audience
+	subject  string
+	summary  string
+	advice   string // recommended action for the owner or the operators
+	// text for the user who made the change, instead of the summary and advice; if empty, that user gets no email
+	actorText    string
 	listsChanges bool     // the message's detail is a list of changes
 	page         pageLink // link for the owner or the operators
 }
@@ -127,7 +128,7 @@ var notices = [...]notice{
 		advice:  "Approve the request, or return it with a note.",
 	}, {
 		kind: directory.MessageDirectorySync, detail: directory.DetailReturned, to: ownerRecipients, page: directorySyncPage,
-		subject: "Your request for directory sync was returned",
+		subject: "Your request for directory sync was not approved",
 		summary: "The service operator reviewed the request for {organization} and did not approve it.",
 		advice:  "Complete any missing steps, then request directory sync again.",
 	}, {

@@ -64,10 +64,11 @@ type delivery struct {
 	*directory.Message
 	phase deliveryPhase
 	backoff
-	rejected  bool     // the last attempt failed because of a problem with this message, not with the receiver
-	accepted  []string // recipients whose email the mail server accepted
-	failed    []string // recipients whose email was rejected or not acknowledged by the mail server; retried after all deferred emails are sent
-	failedErr error    // error for one of the failed recipients
+	rejected bool     // the last attempt failed because of a problem with this message, not with the receiver
+	accepted []string // recipients whose email the mail server accepted
+	// recipients whose email was rejected or not acknowledged by the mail server; retried after all deferred emails are sent
+	failed    []string
+	failedErr error // error for one of the failed recipients
 }
 
 type deliveryPhase uint8

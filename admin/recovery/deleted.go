@@ -45,10 +45,12 @@ func findTombstone(view *state.View, name string) (*directory.Tombstone, error) 
 	}
 }
 
-// restoreDeletedOrganization recreates a deleted organization from its saved copy, or from the backup if there is no copy. The data is
-// written in parts. If the deadline passes before all parts are written, undelete records how many remain and returns a
-// view without the organization.
-func (r *recovery) restoreDeletedOrganization(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
+// restoreDeletedOrganization recreates a deleted organization from its saved copy, or from the backup if there is no
+// copy. The data is written in parts. If the deadline passes before all parts are written, undelete records how many
+// remain and returns a view without the organization.
+func (r *recovery) restoreDeletedOrganization(
+	ctx, readCtx context.Context, then orgView, now *state.View,
+) (*state.View, error) {
 	id := then.Record().ID
 	if refusal := now.LatestMove(id).CheckWritable(); refusal != nil {
 		return nil, refusal
@@ -99,7 +101,8 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 	return saved, err == nil, err
 }
 
-// recreateOrganization writes a draft organization to the ledger in parts, and then creates the organization with a single command.
+// recreateOrganization writes a draft organization to the ledger in parts, and then creates the organization with a
+// single command.
 func (r *recovery) recreateOrganization(
 	ctx context.Context, fork *state.State, o *state.Organization, now *state.View,
 ) (*state.View, error) {

@@ -215,7 +215,8 @@ func (p *planner) restoreMappings() {
 		return access.Compare(before.Organization, after.Organization,
 			access.CompareOptions{Now: after.region.Timestamp()}).Gain > 0
 	}
-	p.applyStep(s.withFields(func(org orgView) []fieldValue { // The audit log omits the mappings of the access mode that is not in use, so report them here.
+	p.applyStep(s.withFields(func(org orgView) []fieldValue {
+		// The audit log omits the mappings of the access mode that is not in use, so report them here.
 		settings := org.Rules().Settings()
 		if old.Mode == directory.AccessManual {
 			return []fieldValue{hiddenField("auto", fmt.Sprint(settings.Auto))}

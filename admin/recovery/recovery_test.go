@@ -278,7 +278,8 @@ func TestRecover_keepsRevocationsOfDeletedOrganization(t *testing.T) {
 	} {
 		w.MustApply(acme, p)
 	}
-	w.MustApply(acme, &command.DeleteUser{ID: "cat"}) // Without a saved copy of the organization, there is no record that this deletion was manual.
+	// Without a saved copy of the organization, there is no record that this deletion was manual.
+	w.MustApply(acme, &command.DeleteUser{ID: "cat"})
 	revoked := w.describeState()
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.run(w.runRecovery, api.Recovery{Backup: name})

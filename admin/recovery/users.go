@@ -88,7 +88,8 @@ func (p *planner) revertManualUserChanges() {
 		s := newUserStep(changeRemove, current, &command.DeleteUser{
 			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.supportsLevel10(),
 		})
-		if !deleted && current.Source != directory.SourceInvited { // Require opt-in, because the identity provider cannot undo the deletion.
+		if !deleted && current.Source != directory.SourceInvited {
+			// Require opt-in, because the identity provider cannot undo the deletion.
 			s = s.requireOptIn("this user was provisioned by the identity provider")
 		}
 		p.applyStep(s)

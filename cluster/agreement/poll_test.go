@@ -46,7 +46,8 @@ func TestPoll_demotionsPreserveQuorum(t *testing.T) {
 		for p.Verdict() != Confirmed {
 			hadQuorum, demoted := hasQuorum(p), p.NextVoterToDemote(nil)
 			p.Votes = slices.DeleteFunc(p.Votes, func(v Vote) bool { return v.Voter == demoted })
-			if p.Verdict() == Outvoted || hadQuorum && !hasQuorum(p) || p.countVotesFor(p.Own) != newTestPoll(voters).countVotesFor(p.Own) {
+			if p.Verdict() == Outvoted || hadQuorum && !hasQuorum(p) ||
+				p.countVotesFor(p.Own) != newTestPoll(voters).countVotesFor(p.Own) {
 				t.Fatalf("%q: demoting voter %s leaves %v", voters, demoted, p.Votes)
 			}
 		}

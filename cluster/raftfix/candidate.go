@@ -39,9 +39,9 @@ func (t *Transport) allowUnknownCandidate(rpc raft.RPC) {
 
 var errNotVoter = errors.New("this node is not a voter")
 
-// checkSenderIsVoter prevents a non-voter from requesting votes. The sender has to check this, because allowUnknownCandidate disables
-// the check on the receiving side. A late TimeoutNow request can turn even a non-voter into a candidate (raft issue
-// 727).
+// checkSenderIsVoter prevents a non-voter from requesting votes. The sender has to check this, because
+// allowUnknownCandidate disables the check on the receiving side. A late TimeoutNow request can turn even a non-voter
+// into a candidate (raft issue 727).
 func (t *Transport) checkSenderIsVoter(header raft.RPCHeader) error {
 	isSelf := func(s raft.Server) bool { return s.Suffrage == raft.Voter && string(s.ID) == string(header.ID) }
 	if r := t.raft.Load(); r == nil || !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, isSelf) {

@@ -8,8 +8,8 @@ import (
 
 var errStaleTerm = errors.New("this node is no longer the leader for the request's term")
 
-// checkStillLeaderInTerm returns an error unless this node is still the leader in the given term. There is no upstream issue for
-// this bug.
+// checkStillLeaderInTerm returns an error unless this node is still the leader in the given term. There is no upstream
+// issue for this bug.
 //
 // Raft's replication goroutines keep running after the leader steps down. They may then read a later leader's entries
 // and commit index, and send them under the old term. Their heartbeats would also keep followers from electing a new

@@ -83,8 +83,9 @@ func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 		"after a snapshot":             {log(5, 7, 7, 5, 5), 2, 7, 3},
 		"all entries after a snapshot": {log(5, 7, 5, 5), 2, 7, 2},
 		"in order":                     {log(1, 1, 2, 5, 5), 0, 0, 5},
-		"followed by a newer leader":   {log(5, 7, 5, 8), 0, 0, 4}, // the entries may have been committed, so nothing is removed
-		"covered by the snapshot":      {log(5, 7, 5, 5), 9, 9, 4},
+		// the entries may have been committed, so nothing is removed
+		"followed by a newer leader": {log(5, 7, 5, 8), 0, 0, 4},
+		"covered by the snapshot":    {log(5, 7, 5, 5), 9, 9, 4},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

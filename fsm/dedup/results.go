@@ -18,9 +18,10 @@ type Result struct {
 // Rows are never modified, so a view can share the underlying array.
 type Results struct {
 	rows  []Result
-	first int              // total number of rows removed from the head
-	index map[[16]byte]int // maps each request ID to its position, counting removed rows; used only by the writer
-	peak  int              // largest number of rows since index was allocated; the writer tracks this because maps never shrink
+	first int // total number of rows removed from the head
+	// maps each request ID to its row number, which survives the removal of older rows; used only by the writer
+	index map[[16]byte]int
+	peak  int // largest number of rows since index was allocated; the writer tracks this because maps never shrink
 }
 
 // Freeze returns a read-only copy of r for use in a view. Results that are added later do not appear in the copy.

@@ -108,7 +108,7 @@ const (
 // renumbered.
 type ArrivalKind uint8
 
-// Kinds of arrivals.
+// The ways in which an organization can arrive in this cluster.
 const (
 	ArrivalMoved    ArrivalKind = 1
 	ArrivalCopied   ArrivalKind = 2 // a test copy without personal data

@@ -36,7 +36,8 @@ func (v *View) Check() error {
 	c.checkSigningKeys(v)
 	c.checkAuditLog(v, &v.audit)
 	c.assert(v.level >= 1, "invalid level %d", v.level)
-	c.assert(v.settings != nil && v.settings.Version <= v.seq, "the region settings are missing, or their version is ahead of the ledger's seq")
+	c.assert(v.settings != nil && v.settings.Version <= v.seq,
+		"the region settings are missing, or their version is ahead of the ledger's seq")
 	return c.err
 }
 

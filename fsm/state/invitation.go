@@ -23,8 +23,8 @@ func (o *Organization) Invitation(user directory.ResourceID) (*directory.Invitat
 	return Invitations.get(o, &directory.Invitation{User: user})
 }
 
-// UsersWithPendingInvitation iterates over the users who have a pending invitation and whose user name is one of the given email
-// addresses. The addresses must be case-folded.
+// UsersWithPendingInvitation iterates over the users who have a pending invitation and whose user name is one of the
+// given email addresses. The addresses must be case-folded.
 func (o *Organization) UsersWithPendingInvitation(addresses ...string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for _, address := range addresses {

@@ -391,7 +391,8 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 		if o, ok := st.(*Organization); ok && t.organization != nil {
 			c.assert(t.organization(row) == o.record.ID, "a record of frame %d is stored under the wrong organization", t.frame)
 		}
-		c.assert(t.version == nil || t.version(row) <= v.seq, "a record of frame %d has a version that is ahead of the ledger's seq", t.frame)
+		c.assert(t.version == nil || t.version(row) <= v.seq,
+			"a record of frame %d has a version that is ahead of the ledger's seq", t.frame)
 	}
 	for i, idx := range t.indexes {
 		if idx.regionWide {

@@ -61,8 +61,8 @@ func NetworkKeys(ip string) (network, site string) {
 // siteLimitFactor multiplies a single network's rate limit to give the limit for an IPv6 site (a /48 prefix).
 const siteLimitFactor = 16
 
-// applyThrottle calls the check function (take or peek) for the client's network and then for its site. It returns how
-// long to wait.
+// applyThrottle calls the check function (take or peek) for the client's network and then for the larger
+// prefix that contains that network. It returns how long the client must wait.
 func (l *Limiter) applyThrottle(
 	ip string, t *Throttle, check func(key string, cost, burst time.Duration) time.Duration,
 ) time.Duration {

@@ -28,7 +28,8 @@ type attributesPage struct {
 type attributeRow struct {
 	api.Attribute
 	Schema, ShortName string // the two parts of a custom attribute's name
-	WithheldAsCustom  bool   // whether all custom attributes are withheld; if so, this attribute cannot be disclosed individually
+	// whether all custom attributes are withheld; if so, this attribute cannot be disclosed individually
+	WithheldAsCustom bool
 }
 
 func showAttributes(req *Request) (any, error) {

@@ -185,7 +185,8 @@ func (f *mappingForm) loadChoices(req *Request) error {
 			return err
 		}
 		for _, group := range found.Groups {
-			f.Groups.Shown, f.Names[group.ID] = append(f.Groups.Shown, selectOption{group.ID, group.DisplayName}), group.DisplayName
+			f.Groups.Shown, f.Names[group.ID] = append(f.Groups.Shown,
+				selectOption{group.ID, group.DisplayName}), group.DisplayName
 		}
 		f.Groups.Total = found.Total
 		page.PageToken = found.NextPageToken

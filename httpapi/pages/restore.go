@@ -133,7 +133,8 @@ func restoreLoss(req *Request) (Result, error) {
 func newRestoreLossResult(restored *api.LossRestored) Result {
 	if restored.Skipped > 0 {
 		return Result{
-			Text: "Access was restored for everyone except %d people who are deactivated or deleted.", Args: []any{restored.Skipped},
+			Text: "Access was restored for everyone except %d people who are deactivated or deleted.",
+			Args: []any{restored.Skipped},
 		}
 	}
 	return Result{Text: "Access was restored."}

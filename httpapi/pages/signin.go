@@ -365,7 +365,8 @@ func createConnectionRequest(req *Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	request, err := runOpWithForm(req, api.Do.CreateConnectionRequest, mergeConnectionForm(req, data.(connectPageData).InitialValues))
+	request, err := runOpWithForm(req, api.Do.CreateConnectionRequest,
+		mergeConnectionForm(req, data.(connectPageData).InitialValues))
 	if directory.KindOf(err) == directory.KindConflict {
 		requests, _ := loadPendingRequests(req)
 		for _, other := range requests {

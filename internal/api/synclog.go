@@ -46,7 +46,7 @@ type SyncCounts struct {
 	Failures     uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
 	LastFailure  *time.Time `json:"last_failure_at"`
 	NotifiedAt   *time.Time `json:"notified_at" doc:"When the owners were last notified."`
-	MissingUntil *time.Time `json:"missing_until" doc:"The time before which entries may be missing because the log was full. Null if no entries are missing."`
+	MissingUntil *time.Time `json:"missing_until" doc:"Entries older than this time may be missing because the log was full. Null if no entries are missing."`
 }
 
 // SyncLog is a page of the sync log, newest first.

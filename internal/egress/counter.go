@@ -31,8 +31,8 @@ const (
 // DefaultCounter counts the outbound connections of this process. It is global, like net.DefaultResolver.
 var DefaultCounter = NewCounter()
 
-// WithConnectionCounting returns a context that enables connection counting. DefaultCounter counts every connection attempt made
-// with this context, whether or not it succeeds.
+// WithConnectionCounting returns a context that enables connection counting. DefaultCounter counts every connection
+// attempt made with this context, whether or not it succeeds.
 func WithConnectionCounting(ctx context.Context, kind Kind, host string) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, address string, err error) {
 		if !errors.Is(err, ErrRefusedAddress) { // do not count blocked IP addresses, because nothing was sent to them

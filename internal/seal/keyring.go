@@ -80,9 +80,9 @@ func (k *Keyring) Equal(other *Keyring) bool {
 	return a.active == b.active && maps.Equal(a.keys, b.keys)
 }
 
-// WithNewActiveKey returns a keyring with all the keys in k and a new active key. A node that lacks the new key cannot decrypt
-// data that was sealed with it. To rotate safely, first distribute the new keyring with the old key still active (see
-// Activate). Then activate the new key.
+// WithNewActiveKey returns a keyring with all the keys in k and a new active key. A node that lacks the new key cannot
+// decrypt data that was sealed with it. To rotate safely, first distribute the new keyring with the old key still
+// active (see WithActiveKey). Then activate the new key.
 func (k *Keyring) WithNewActiveKey() *Keyring { return addActiveKey(maps.Clone(k.roots.Load().keys)) }
 
 // addActiveKey adds a random key to keys and returns a keyring in which that key is active.

@@ -23,7 +23,8 @@ func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
 	for _, saved := range [][]byte{
 		signed, bytes.TrimSpace(signed), append(bytes.ReplaceAll(signed, []byte("\n"), []byte("\r\n")), "\r\n"...),
 	} {
-		if s, err := node.Authorities().VerifyStatement(saved); err != nil || string(s.Text) != statementText || s.By.Node != "eu-1" {
+		if s, err := node.Authorities().VerifyStatement(saved); err != nil || string(s.Text) != statementText ||
+			s.By.Node != "eu-1" {
 			t.Errorf("%q: %+v, %v", saved, s, err)
 		}
 	}

@@ -199,7 +199,8 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	switch {
 	case err != nil:
 		return AuthorizeResult{}, s.redirectErrorIfPromptNone(r, err)
-	case signedOut && r.resumed: // show the sign-in page, because redirecting to the IdP would loop if the browser drops its session cookie
+	case signedOut && r.resumed:
+		// show the sign-in page, because redirecting to the IdP would loop if the browser drops its session cookie
 		return s.requireSignIn(r, SignInTarget{Hint: r.Hint, UnknownOrganization: r.UnknownOrganization})
 	case signedOut:
 		return s.requireSignIn(r, r.signInTarget(view))

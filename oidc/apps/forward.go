@@ -77,7 +77,8 @@ func (s *Service) VerifySession(ctx context.Context, session string) (identity I
 		verified = strconv.FormatBool(phone.Confirmed)
 	}
 	email := principal.User.Email()
-	if principal.User.EmailUnverified { // omit the email address, because it might be someone else's and no header can mark it as unverified
+	if principal.User.EmailUnverified {
+		// omit the email address, because it might be someone else's and no header can mark it as unverified
 		email = ""
 	}
 	return Identity{

@@ -42,7 +42,9 @@ func (s *fakeSource) newCache() *document[int] {
 
 // assertGetResult calls the given function, and checks the result and the number of fetches. A want value of 0 means that an
 // error is expected.
-func (s *fakeSource) assertGetResult(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
+func (s *fakeSource) assertGetResult(
+	t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32,
+) {
 	t.Helper()
 	before := s.fetches.Load()
 	got, err := get(t.Context())

@@ -490,7 +490,8 @@ func TestRevoke(t *testing.T) {
 	requireOAuthError(t, h.Revoke(t.Context(), newClientRequest(okta)), authserver.CodeInvalidRequest)
 	requireOAuthError(t, h.Revoke(t.Context(), authserver.Request{Form: formValues("token", tokens.Access.Reveal())}),
 		authserver.CodeInvalidClient)
-	requireOAuthError(t, h.Revoke(t.Context(), newClientRequest(okta, "token", bearer.Reveal())), authserver.CodeUnsupportedToken)
+	requireOAuthError(t, h.Revoke(t.Context(), newClientRequest(okta, "token", bearer.Reveal())),
+		authserver.CodeUnsupportedToken)
 	requireOAuthError(t, h.Revoke(t.Context(), newClientRequest(daemon, "token", tokens.Access.Reveal())),
 		authserver.CodeInvalidGrant)
 	requireOAuthError(t, h.Revoke(t.Context(), newClientRequest(outsider, "token", tokens.Refresh.Reveal())),

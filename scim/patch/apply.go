@@ -198,8 +198,8 @@ func (s *step) applyToList(list []any) any {
 	return list
 }
 
-// mergeComplexValue returns a copy of a complex value with the updated sub-attributes applied. A nil entry in the update clears the
-// sub-attribute.
+// mergeComplexValue returns a copy of a complex value with the updated sub-attributes applied. A nil entry in the
+// update clears the sub-attribute.
 //
 // merge keeps "value" and "$ref" consistent. Setting a new "value" drops the old "$ref". Pointing "$ref" to a different
 // resource drops the old "value".

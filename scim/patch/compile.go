@@ -116,7 +116,12 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	if v == add && value == "" && !path.Attr.Linked {
 		v = remove // some IdPs clear an attribute by adding an empty string; this never applies to group members
 	}
-	s := step{verb: v, path: path, hasValue: hasOperationValue(v, path, value), bare: targetsEntireList(path) && isSingleScalar(value)}
+	s := step{
+		verb:     v,
+		path:     path,
+		hasValue: hasOperationValue(v, path, value),
+		bare:     targetsEntireList(path) && isSingleScalar(value),
+	}
 	if v == remove && s.hasValue {
 		s.hasValue = c.tolerate(schema.RemoveByValue, path.String())
 	}

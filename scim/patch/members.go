@@ -40,7 +40,8 @@ func (c *compiler) compileMembers(s step, value any) error {
 	name := s.path.String()
 	if s.path.Sub != nil {
 		if s.path.Sub.Name != "value" || s.path.Filter != nil && s.verb != remove {
-			return schema.NewError(schema.Mutability, name, "%s cannot be changed; remove the member and add a new one instead", name)
+			return schema.NewError(schema.Mutability, name,
+				"%s cannot be changed; remove the member and add a new one instead", name)
 		}
 		s.path.Sub = nil
 	}

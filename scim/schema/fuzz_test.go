@@ -110,7 +110,8 @@ func TestParse_rejectsMaliciousInput(t *testing.T) {
 		for _, d := range []Dialect{Interop(), Strict()} {
 			for _, in := range scimtest.HostileJSON() {
 				done := scimtest.StartCPUTimeCheck(t, in.Name)
-				if _, _, err := Parse(rt, []byte(in.Text), d); scimErrorType(err) != InvalidSyntax && scimErrorType(err) != InvalidValue {
+				if _, _, err := Parse(rt, []byte(in.Text), d); scimErrorType(err) != InvalidSyntax &&
+					scimErrorType(err) != InvalidValue {
 					t.Errorf("%s, %s: %v", rt.Name, in.Name, err)
 				}
 				done()

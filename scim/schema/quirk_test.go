@@ -157,7 +157,8 @@ func TestQuirks_affectParsing(t *testing.T) {
 		schema.TextForObject: {{parseUserBody, userHead + `,"emails":["x"]}`}},
 		schema.JSONText:      {{parseUserBody, userHead + `,"name":"{\"givenName\":\"x\"}"}`}},
 		schema.RootExtensionName: {
-			{parseUserBody, userHead + `,"department":"x"}`}, {patchUser, patchHead + `{"op":"add","value":{"department":"x"}}]}`},
+			{parseUserBody, userHead + `,"department":"x"}`},
+			{patchUser, patchHead + `{"op":"add","value":{"department":"x"}}]}`},
 		},
 		schema.UnquotedLiteral: {
 			{parseFilter, `userName eq J`},
@@ -173,7 +174,8 @@ func TestQuirks_affectParsing(t *testing.T) {
 			{patchUser, `{"schemas":["` + patch.URN + `"],"id":"x","Operations":[{"op":"remove","path":"title"}]}`},
 		},
 		schema.QualifiedKey: {{patchUser, patchHead + `{"op":"replace","value":{"name.givenName":"x"}}]}`},
-			{parseUserBody, userHead + `,"name.givenName":"x"}`}, {parseUserBody, userHead + `,"` + schema.UserURN + `":{"title":"x"}}`}},
+			{parseUserBody, userHead + `,"name.givenName":"x"}`},
+			{parseUserBody, userHead + `,"` + schema.UserURN + `":{"title":"x"}}`}},
 		schema.UpsertOnAdd:     {{patchUser, patchHead + `{"op":"add","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
 		schema.UpsertOnReplace: {{patchUser, patchHead + `{"op":"replace","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
 		schema.RemoveByValue: {

@@ -152,7 +152,9 @@ func oktaDialect() Dialect {
 			listsAll:     true,
 		},
 		groups: &groupBehavior{
-			find:   lookupStrategy{attr: "displayName", operator: "eq", beforeCreate: true, query: pageParams(1, 100), pageSize: 100},
+			find: lookupStrategy{
+				attr: "displayName", operator: "eq", beforeCreate: true, query: pageParams(1, 100), pageSize: 100,
+			},
 			create: newGroupRequestWithEmptyMembers, update: updateOktaGroup, batchSize: 100, listsAll: true,
 		},
 	}

@@ -19,7 +19,9 @@ func newPersonWithAllAttributes() *Person {
 // Every mapping must survive a JSON round trip, and a complete user resource must list its schemas.
 func TestMapping_survivesJSONRoundTrip(t *testing.T) {
 	for _, d := range Dialects() {
-		for _, p := range []*Person{newPersonWithAllAttributes(), {Given: "A", Family: "B", UserName: "a@x.example", ExternalID: "e"}} {
+		for _, p := range []*Person{
+			newPersonWithAllAttributes(), {Given: "A", Family: "B", UserName: "a@x.example", ExternalID: "e"},
+		} {
 			want := personValues(d.users.mapping, p)
 			raw, err := json.Marshal(d.users.buildUserBody(want))
 			if err != nil {

@@ -292,9 +292,9 @@ func (r *Recorder) enqueueRows() {
 	}
 }
 
-// addSuppressedCountToLastRow appends the number of suppressed (over-limit) rows to the detail text of the last buffered row. If
-// the buffer is empty, it does nothing until the next one-second window. It then buffers the last suppressed row and
-// appends the count to that row.
+// addSuppressedCountToLastRow appends the number of suppressed (over-limit) rows to the detail text of the last
+// buffered row. If the buffer is empty, it does nothing until the next one-second window. It then buffers the last
+// suppressed row and appends the count to that row.
 func (r *Recorder) addSuppressedCountToLastRow(f *rowBuffer, second int64) {
 	if f.suppressed == 0 {
 		return

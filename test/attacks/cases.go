@@ -22,8 +22,8 @@ const (
 	oidc       = "oidc"
 )
 
-// maliciousResponseTestRef returns a reference to the sign-in subtests in which the identity provider sends a malicious response.
-// The names of these subtests start with the attack number.
+// maliciousResponseTestRef returns a reference to the sign-in subtests in which the identity provider sends a malicious
+// response. The names of these subtests start with the attack number.
 func maliciousResponseTestRef(number, minCount int) testRef {
 	return testRef{httpapi, fmt.Sprintf("TestAttacks_maliciousProviderResponsesAreRejected/%02d_", number), minCount}
 }

@@ -73,7 +73,8 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			v := parseResults(t, test.lines...).evaluate(replay)
-			if v.String() != test.want || v.isPassing() != strings.HasPrefix(test.want, "ok") || len(v.missing) != test.missing {
+			if v.String() != test.want || v.isPassing() != strings.HasPrefix(test.want, "ok") ||
+				len(v.missing) != test.missing {
 				t.Errorf("%s, missing %q; want %s", v, v.missing, test.want)
 			}
 		})

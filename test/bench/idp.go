@@ -17,9 +17,9 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// fakeIdentityProvider is an OpenID provider. It is minimal so that the benchmark measures Domicile rather than the provider. It does
-// not authenticate users, and each authorization code simply contains the token's claims. The provider records the
-// total time spent in its token endpoint.
+// fakeIdentityProvider is an OpenID provider. It is minimal so that the benchmark measures Domicile rather than the
+// provider. It does not authenticate users, and each authorization code simply contains the token's claims. The
+// provider records the total time spent in its token endpoint.
 type fakeIdentityProvider struct {
 	issuer string
 	keys   []byte

@@ -262,8 +262,9 @@ func killLeaderDuringDNSOutage(ctx context.Context, t *trial) error {
 	return killLeader(ctx, t)
 }
 
-// transferLeadershipToFrozenFollower freezes a follower and requests two leadership transfers. The first transfer targets the frozen
-// follower and must fail. The second may target any node. Clients of the other nodes must not be affected.
+// transferLeadershipToFrozenFollower freezes a follower and requests two leadership transfers. The first transfer
+// targets the frozen follower and must fail. The second may target any node. Clients of the other nodes must not be
+// affected.
 func transferLeadershipToFrozenFollower(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {

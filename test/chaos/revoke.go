@@ -12,9 +12,9 @@ import (
 	"domicile/test/region"
 )
 
-// revokeCertificateAndRestartFollower revokes the certificate of a running follower, and then restarts the follower with an empty disk.
-// The follower keeps using the old CA file, as an attacker would. It must not receive any data until it has a new
-// certificate.
+// revokeCertificateAndRestartFollower revokes the certificate of a running follower, and then restarts the follower
+// with an empty disk. The follower keeps using the old CA file, as an attacker would. It must not receive any data
+// until it has a new certificate.
 func revokeCertificateAndRestartFollower(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {

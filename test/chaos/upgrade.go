@@ -169,7 +169,9 @@ func gomaxprocsCommandPrefix(node int) []string {
 }
 
 // upgradeSteps returns the steps of the upgrade test in order. The leader is upgraded last.
-func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, old, current string, level uint64) []upgradeStep {
+func upgradeSteps(
+	clients *testCluster, users *signInFixture, leader *testNode, old, current string, level uint64,
+) []upgradeStep {
 	r, followers := clients.region, clients.nodesExcept(leader)
 	restartWith := func(tn *testNode, binary string) func(context.Context) error {
 		return func(ctx context.Context) error {
@@ -184,7 +186,8 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		clients.audit(ctx)
 		return ctx.Err()
 	}
-	earlyStatus := http.StatusNoContent // expected status of endQuietMode during the upgrade; it requires level 6, and level 7 added no requests to test
+	// expected status of endQuietMode during the upgrade; it requires level 6, and level 7 added no requests to test
+	earlyStatus := http.StatusNoContent
 	if level < command.Level6 {
 		earlyStatus = http.StatusServiceUnavailable
 	}

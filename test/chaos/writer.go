@@ -124,8 +124,8 @@ func (w *writer) run(ctx context.Context) {
 	}
 }
 
-// performRandomWrite performs one random write. Half of the writes increment a counter, a quarter toggle a membership, and a quarter
-// create or delete a user.
+// performRandomWrite performs one random write. Half of the writes increment a counter, a quarter toggle a membership,
+// and a quarter create or delete a user.
 //
 // Half of the writers are an exception and only increment counters. Other writes may revoke access, which makes them
 // wait for unresponsive nodes, and that delay must not be mistaken for an outage.
@@ -275,7 +275,8 @@ func (w *writer) sendWithRetry(ctx context.Context, wr writeRequest) (response, 
 			}
 		}
 		if time.Since(start) > writeTimeout {
-			w.cluster.recorder.recordViolationf("%s %s of %s was not acknowledged within %s", w.name, wr.kind, wr.key, writeTimeout)
+			w.cluster.recorder.recordViolationf("%s %s of %s was not acknowledged within %s", w.name, wr.kind, wr.key,
+				writeTimeout)
 			return resp, false
 		}
 	}

@@ -70,7 +70,8 @@ func (s *scenario) checkOpsResponse(ctx context.Context, pod, path, text string)
 	if err := s.kube.get(ctx, core+"/pods/"+pod, &found); err != nil || found.Status.PodIP == "" {
 		return errors.Join(fmt.Errorf("%s has no address", pod), err)
 	}
-	_, body, err := region.SendJSONRequest(ctx, s.client, http.MethodGet, "http://"+found.Status.PodIP+":9080"+path, "", "", nil)
+	_, body, err := region.SendJSONRequest(ctx, s.client, http.MethodGet, "http://"+found.Status.PodIP+":9080"+path, "",
+		"", nil)
 	if err == nil && !strings.Contains(string(body), text) {
 		return fmt.Errorf("%s on %s does not contain %q", path, pod, text)
 	}

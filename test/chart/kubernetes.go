@@ -112,7 +112,8 @@ func (k kubernetesClient) post(ctx context.Context, path string, body object) er
 // patchOrDelete either applies a merge patch to an object or deletes the object, depending on the HTTP method. It is
 // not an error if the object no longer exists.
 func (k kubernetesClient) patchOrDelete(ctx context.Context, method, path string, patch any) error {
-	status, body, err := region.SendJSONRequest(ctx, k.Client, method, k.Base+path, k.Token, "application/merge-patch+json", patch)
+	status, body, err := region.SendJSONRequest(ctx, k.Client, method, k.Base+path, k.Token,
+		"application/merge-patch+json", patch)
 	if err == nil && status >= http.StatusMultipleChoices && status != http.StatusNotFound {
 		return fmt.Errorf("%s %s: status %d: %s", method, path, status, body)
 	}

@@ -114,7 +114,8 @@ var client = region.NewClient()
 func createUser(t *testing.T, base, token, userName string) (int, string) {
 	t.Helper()
 	body := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": userName}
-	status, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodPost, base+"/Users", token, "application/scim+json", body)
+	status, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodPost, base+"/Users", token,
+		"application/scim+json", body)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -256,7 +256,8 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	}
 	callSCIM(t, acme, http.MethodDelete, "/Groups/"+group.ID, nil, nil)
 	for _, c := range all {
-		_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, us.URL+"/api/v1/events?after="+c.readCursor(t),
+		_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet,
+			us.URL+"/api/v1/events?after="+c.readCursor(t),
 			us.OperatorToken, "", nil)
 		if err != nil || !strings.Contains(string(raw), `"status":410`) {
 			t.Errorf("%s did not miss events: %.300s, %v", c.name, raw, err)

@@ -41,7 +41,8 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 					"userName": fmt.Sprintf("disk-%d-%d@acme.example", i, n),
 				}
 				node := r.Nodes[(i+n)%3]
-				status, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodPost, f.org.SCIMBaseURL(node)+"/Users",
+				status, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodPost,
+					f.org.SCIMBaseURL(node)+"/Users",
 					f.org.Token, "application/scim+json", body)
 				if err != nil || status != http.StatusCreated {
 					continue // clients of the failing node may lose their connection

@@ -101,7 +101,8 @@ func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) 
 			"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 			"userName": fmt.Sprintf("steady-%d-%d@acme.example", i, n),
 		}
-		status, raw, err := region.SendJSONRequest(context.WithoutCancel(ctx), client, http.MethodPost, f.org.SCIMBaseURL(node)+"/Users",
+		status, raw, err := region.SendJSONRequest(context.WithoutCancel(ctx), client, http.MethodPost,
+			f.org.SCIMBaseURL(node)+"/Users",
 			f.org.Token, "application/scim+json", body)
 		if err != nil || status != http.StatusCreated {
 			t.Errorf("create at %s: status %d, error %v, body %.200s", node.Name, status, err, raw)

@@ -96,7 +96,8 @@ func (p *partitionScenario) run(t *testing.T, leaverID string, newcomer oidctest
 		p.awaitSessionStatus(t, node, fresh, http.StatusOK)
 		p.awaitSessionStatus(t, node, p.endedSession, http.StatusUnauthorized)
 		eventually(t, node.Name+" accepts the new token", func() bool {
-			status, _, err := region.SendJSONRequest(t.Context(), p.Client, http.MethodGet, p.org.SCIMBaseURL(node)+"/Users/"+leaverID,
+			status, _, err := region.SendJSONRequest(t.Context(), p.Client, http.MethodGet,
+				p.org.SCIMBaseURL(node)+"/Users/"+leaverID,
 				created.Token, "", nil)
 			return err == nil && status == http.StatusOK
 		})

@@ -129,7 +129,8 @@ func (t *transition) checkRemovedUsers() {
 	}
 	for id, email := range t.removedEmails {
 		if t.wasExplicitlyRequested(id) ||
-			t.action.operation == "SCIM POST Users" && t.wasExplicitlyRequested(primaryEmail(t.after.findResource("user", id))) {
+			t.action.operation == "SCIM POST Users" &&
+				t.wasExplicitlyRequested(primaryEmail(t.after.findResource("user", id))) {
 			// A SCIM POST can re-create a deleted user.
 			delete(t.removedEmails, id)
 			continue

@@ -220,5 +220,7 @@ func hasMoreAccess(user, other object) bool {
 
 // countUsersWithMoreAccess returns the number of users who have more access in this observation than in the other one.
 func (o *observation) countUsersWithMoreAccess(other *observation) int {
-	return len(o.filterResources("user", func(user object) bool { return hasMoreAccess(user, other.findResource("user", user.id())) }))
+	return len(o.filterResources("user", func(user object) bool {
+		return hasMoreAccess(user, other.findResource("user", user.id()))
+	}))
 }

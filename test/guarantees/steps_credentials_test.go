@@ -81,7 +81,8 @@ var credentialSteps = []stepKind{
 		}
 	}},
 	{1, func(sc *stepContext) {
-		if created := sc.runOperation(do.CreateWebhook.Spec, object{"name": "Hook", "url": sc.receiver.URL}); created.isSuccess() {
+		if created := sc.runOperation(do.CreateWebhook.Spec,
+			object{"name": "Hook", "url": sc.receiver.URL}); created.isSuccess() {
 			sc.recordNewSecret(created.decodeJSON().id(), created.decodeJSON().getString("secret"))
 		}
 	}},

@@ -93,7 +93,9 @@ var peopleSteps = []stepKind{
 	{1, func(sc *stepContext) { sc.runOperation(do.DeleteTeam.Spec, nil, sc.pickManualTeam().id()) }},
 	{4, func(sc *stepContext) {
 		team, user := sc.pickResource("team").id(), sc.pickUser().id()
-		sc.runOperation(do.PutTeamMember.Spec, object{"role": pick(sc, "member", "administrator"), "expires_at": sc.randomExpiry()},
+		sc.runOperation(do.PutTeamMember.Spec, object{
+			"role": pick(sc, "member", "administrator"), "expires_at": sc.randomExpiry(),
+		},
 			team, user)
 		if sc.randomBool(30) {
 			sc.newSubstep().runOperation(do.RemoveTeamMember.Spec, nil, team, user)

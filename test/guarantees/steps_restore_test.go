@@ -166,7 +166,8 @@ func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[
 	}
 	if c.field == "invitation" && c.before != "" && c.after != "" { // Changing the email address resends the invitation.
 		return before.findResource(c.kind,
-			c.id).getObject("invitation")["expires_at"] == after.findResource(c.kind, c.id).getObject("invitation")["expires_at"]
+			c.id).getObject("invitation")["expires_at"] == after.findResource(c.kind,
+			c.id).getObject("invitation")["expires_at"]
 	}
 	switch c.kind {
 	case "session", "link": // Sessions and account links are deleted with their user or connection, and are never restored.

@@ -46,7 +46,8 @@ func (sc *stepContext) updateOrganization(field string, change object) {
 // requestAndReviewConnectionChange requests a change to a connection, and then completes the review of that request.
 func (sc *stepContext) requestAndReviewConnectionChange() {
 	connection := pick(sc, sc.now.resources["connection"]...)
-	created := sc.newSubstep().runOperation(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
+	created := sc.newSubstep().runOperation(do.CreateConnectionRequest.Spec,
+		object{"connection": connection.id(), "max_age": 3600})
 	id := created.decodeJSON().id()
 	version := created.decodeJSON()["version"]
 	advance := func(row api.Spec, body object) bool {

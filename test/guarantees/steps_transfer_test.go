@@ -131,7 +131,9 @@ func (sc *stepContext) importUnverifiedEmail() {
 		},
 	}}
 	before := sc.now
-	sc.withActor(operator).runOperation(do.ImportPart.Spec, object{"organization": object{"known_as": sc.slug}, "people": []object{row}})
+	sc.withActor(operator).runOperation(do.ImportPart.Spec, object{
+		"organization": object{"known_as": sc.slug}, "people": []object{row},
+	})
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		if before.findResource("user", c.id) != nil ||
 			c.kind == "link" && before.findResource("user", sc.now.findResource("link", c.id).getString("user")) != nil {

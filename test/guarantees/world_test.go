@@ -80,8 +80,8 @@ func (p *person) email() string { return p.marker() + "@" + p.domain }
 
 func (p *person) otherEmail() string { return p.marker() + ".new@" + p.domain }
 
-// referenceID returns the person's reference ID. The ID must not contain the person's marker string, because it remains
-// in the user.erased event after an erasure. All organizations use the same reference IDs.
+// referenceID returns the person's reference ID. The ID remains in the user.erased event after an erasure, so it must
+// not contain the person's marker string. All organizations use the same reference IDs.
 func (p *person) referenceID() string { return fmt.Sprint("ref-", p.name, p.generation) }
 
 func (o *organization) domains() []string {

@@ -118,7 +118,8 @@ func resolveURL(t *testing.T, base *url.URL, reference string) string {
 // fillForm fills in the first form of a page, and reports whether the form should be submitted.
 func (u *browserUser) fillForm(body string) (action string, fields url.Values, ok bool) {
 	found := formTag.FindStringSubmatch(body)
-	if found == nil || parseAttributes(found[1])["action"] == "/language" { // skip the language selector, which is on every page
+	if found == nil || parseAttributes(found[1])["action"] == "/language" {
+		// skip the language selector, which is on every page
 		return "", nil, false
 	}
 	fields, submit, pressed := url.Values{}, u.submitAll, false

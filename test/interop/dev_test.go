@@ -84,8 +84,8 @@ func (d *devInstance) userID(t *testing.T, login string) string {
 	return found.Resources[0].ID
 }
 
-// newDemoBrowserUser returns a browserUser with the demo password. The browser sends all requests to the loopback address, so that
-// us.localhost works as it does in a real browser.
+// newDemoBrowserUser returns a browserUser with the demo password. The browser sends all requests to the loopback
+// address, so that us.localhost works as it does in a real browser.
 func (d *devInstance) newDemoBrowserUser(login string) *browserUser {
 	u := newBrowserUser(login)
 	u.fields["password"] = d.IdP.Users[0].Password

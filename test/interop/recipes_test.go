@@ -91,7 +91,8 @@ func TestRecipes(t *testing.T) {
 			"Organization: Acme")
 	})
 
-	ada, alan := d.newDemoBrowserUser("ada"), d.newDemoBrowserUser("alan")
+	ada := d.newDemoBrowserUser("ada")
+	alan := d.newDemoBrowserUser("alan")
 	each("a different address without a reference ID gets a new row", func(t *testing.T, r recipe) {
 		alan.openAndClick(t, r.us, "Sign in").requireText(t, "User 103: alan@acme.example")
 	})

@@ -52,7 +52,8 @@ func TestZitadelProvider_supportsSignIn(t *testing.T) {
 		"issuer": issuer[:len(issuer)-1], "client_id": "domicile", "client_secret": secret,
 	})
 	serve(conn.RedirectURI)
-	status, raw, err := region.SendJSONRequest(t.Context(), us.Client, http.MethodPost, o.SCIMBaseURL(us.Nodes[2])+"/Users", o.Token,
+	status, raw, err := region.SendJSONRequest(t.Context(), us.Client, http.MethodPost,
+		o.SCIMBaseURL(us.Nodes[2])+"/Users", o.Token,
 		"application/scim+json", map[string]any{
 			"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 			"userName": person.Email, "active": true, "emails": []map[string]any{{"value": person.Email, "primary": true}},

@@ -106,7 +106,9 @@ func (a API) Do(ctx context.Context, method, path string, body, out any) error {
 }
 
 // SendJSONRequest sends a JSON request with a bearer token, and returns the status and body of the response.
-func SendJSONRequest(ctx context.Context, client *http.Client, method, url, token, contentType string, body any) (int, []byte, error) {
+func SendJSONRequest(
+	ctx context.Context, client *http.Client, method, url, token, contentType string, body any,
+) (int, []byte, error) {
 	var payload io.Reader
 	if body != nil {
 		raw, err := json.Marshal(body)

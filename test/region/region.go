@@ -166,7 +166,8 @@ func (r *Region) writeKeys(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := RunBinary(ctx, r.Binary, "pki", "node", "--dir", r.PKIFile(""), "--node", node.Name, "--host", host); err != nil {
+		if err := RunBinary(ctx, r.Binary, "pki", "node", "--dir", r.PKIFile(""), "--node", node.Name, "--host",
+			host); err != nil {
 			return err
 		}
 	}

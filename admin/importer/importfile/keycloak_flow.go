@@ -24,8 +24,8 @@ const createUserStep = "idp-create-user-if-unique"
 // passiveSteps are the authenticators that never reject a new user.
 var passiveSteps = []string{"idp-review-profile", "conditional-user-configured", "idp-add-organization-member"}
 
-// explainWhyNewUsersMayBeRejected explains why Keycloak may have rejected some of an identity provider's new users. It returns ""
-// if the export shows that Keycloak admitted all new users.
+// explainWhyNewUsersMayBeRejected explains why Keycloak may have rejected some of an identity provider's new users. It
+// returns "" if the export shows that Keycloak admitted all new users.
 func (r *realm) explainWhyNewUsersMayBeRejected(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
 	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {

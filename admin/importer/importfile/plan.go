@@ -300,7 +300,8 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 			return nil, fmt.Errorf("%s has the same ID but a different email address", other.Location)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive &&
 			(other.SCIMID == "") == (next.SCIMID == ""):
-			other.mergeRestrictions(next) // Apply the row's restrictions, such as an unverified email address, even though the row is rejected.
+			// Apply the row's restrictions, such as an unverified email address, even though the row is rejected.
+			other.mergeRestrictions(next)
 			other.deactivate()
 			return nil, fmt.Errorf("this row and %s describe the same user, but only one of them marks the user as active. Unless the user already exists, the user is imported as inactive", other.Location)
 		default:

@@ -335,7 +335,8 @@ func (c *client) getSCIM(ctx context.Context, organization, path string, out any
 	}
 	if resp.Status != http.StatusOK {
 		apiErr := &apiError{Title: http.StatusText(resp.Status)}
-		_ = json.Unmarshal(resp.Body, apiErr) // Ignore the error, which occurs because SCIM encodes the status as a string. Only the detail is needed.
+		// Ignore the error, which occurs because SCIM encodes the status as a string. Only the detail is needed.
+		_ = json.Unmarshal(resp.Body, apiErr)
 		apiErr.Status = resp.Status
 		return apiErr
 	}

@@ -125,7 +125,8 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 		func() (err error) {
 			data.SignIns, err = fetchUserLogRows(ctx, c, pathFor(do.ListSignIns.Spec), "sign_ins", user,
 				func(r *api.SignInRow) (string, time.Time, bool) {
-					if r.User == "" || r.Method == "break_glass" { // Match these rows by email address. Break-glass accounts act on behalf of the root user.
+					if r.User == "" || r.Method == "break_glass" {
+						// Match these rows by email address. Break-glass accounts act on behalf of the root user.
 						return r.ID, r.At, hasEmail(r.Email)
 					}
 					return r.ID, r.At, r.User == id

@@ -299,7 +299,8 @@ func TestImport_assigningSCIMIDDoesNotReactivateUser(t *testing.T) {
 	provider.call(201, "POST", "/Users", `{"userName":"ann","emails":[{"value":"ann@acme.example"}]}`)
 	provider.call(204, "DELETE", "/Users/"+s.getUser("acme", "ann").ID, "")
 	provider.call(201, "POST", "/Users", `{"userName":"bob","active":false,"emails":[{"value":"bob@acme.example"}]}`)
-	s.run("token", "revoke", "acme", token.ID) // Otherwise the import would reject SCIM users, because this token is active and has been used.
+	// Otherwise the import would reject SCIM users, because this token is active and has been used.
+	s.run("token", "revoke", "acme", token.ID)
 	report := s.runImport(1, writeFile(t, "t.csv", `scim_id,user_name,email,active
 1,ann,,true
 2,lee,ann@acme.example,true

@@ -130,7 +130,9 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 // importConnection sends a connection in a separate request, because creating a connection makes the region contact the
 // identity provider. If the connection is rejected, its linked accounts are not imported either.
 func (r *importRun) importConnection(o *importfile.Organization, c *importfile.Connection) error {
-	out, err := r.sendPart(api.ImportPart{Organization: o.ImportOrganization, Connections: []api.NewConnection{c.NewConnection}})
+	out, err := r.sendPart(api.ImportPart{
+		Organization: o.ImportOrganization, Connections: []api.NewConnection{c.NewConnection},
+	})
 	if err != nil {
 		return err
 	}

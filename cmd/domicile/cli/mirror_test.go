@@ -26,7 +26,8 @@ func TestMirror(t *testing.T) {
 	for name, subtest := range map[string]func(*mirrorFixture){
 		"changes": testMirrorAppliesChanges, "attributes": testMirrorAttributes, "foreign_keys": testMirrorForeignKeys,
 		"whole_states": testMirrorAtomicUpdates,
-		"outages":      testMirrorSurvivesOutages, "one_organization": testMirrorOneOrganization, "moves": testMirrorHandlesOrganizationMove,
+		"outages":      testMirrorSurvivesOutages, "one_organization": testMirrorOneOrganization,
+		"moves":      testMirrorHandlesOrganizationMove,
 		"refusals":   testMirrorErrors,
 		"unverified": testMirrorUnverifiedEmails, "texts": testMirrorUnusualStrings, "status": testMirrorStatus,
 		"manual": testMirrorDocs, "withheld_without_a_key": testMirrorDropsWithheldAttributes,

@@ -209,7 +209,8 @@ func newMoveImportCommand(t *target) *cobra.Command {
 				func(w io.Writer) error { return printJSON(w, arrival.Receipt) }); err != nil {
 				return fmt.Errorf("the organization was imported, but the receipt could not be written: %w. Run the command again to write the receipt", err)
 			}
-			cmd.PrintErrf("Next, run this command against the source cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)
+			cmd.PrintErrf("Next, run this command against the source cluster: domicile move finish %s --receipt %s\n",
+				arrival.ID, file)
 		}
 		return t.printImportResult(cmd, &arrival)
 	}

@@ -62,7 +62,8 @@ func TestConnectionAlgorithmCommand(t *testing.T) {
 	s.assertError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID)
 	s.assertError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID, "--any",
 		"--accept", "ES256")
-	s.assertError(1, "has not used the signing algorithm ES256", "connection", "algorithm", "acme", created.ID, "--accept", "ES256")
+	s.assertError(1, "has not used the signing algorithm ES256", "connection", "algorithm", "acme", created.ID,
+		"--accept", "ES256")
 	if out := collapseSpaces(s.run("connection", "algorithm", "acme", created.ID, "--any")); !strings.Contains(out,
 		"algorithm - algorithm offered - ") {
 		t.Fatalf("unexpected output:\n%s", out)

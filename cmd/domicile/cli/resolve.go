@@ -92,7 +92,9 @@ func callOperation[In, Out any](
 }
 
 // runOperationAndReport runs an operation, and prints the formatted message if it succeeds.
-func (t *target) runOperationAndReport(cmd *cobra.Command, o api.Spec, args []string, in any, format string, values ...any) error {
+func (t *target) runOperationAndReport(
+	cmd *cobra.Command, o api.Spec, args []string, in any, format string, values ...any,
+) error {
 	if err := t.runOperation(cmd, o, args, in, nil); err != nil {
 		return err
 	}

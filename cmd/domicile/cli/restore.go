@@ -65,7 +65,8 @@ func newRestoreCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "the node's configuration file")
-	cmd.Flags().StringVar(&from, "from", "", "backup to restore from the configured backup location: a `name`, a time or 'latest'")
+	cmd.Flags().StringVar(&from, "from", "",
+		"backup to restore from the configured backup location: a `name`, a time or 'latest'")
 	cmd.Flags().StringVar(&backup, "backup", "", "backup file to restore")
 	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a stopped node")
 	cmd.Flags().BoolVar(&yes, "yes", false, "skip the confirmation prompt for --from-data")

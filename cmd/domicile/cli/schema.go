@@ -41,7 +41,8 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 			if urn == "" {
 				return fmt.Errorf("%s has no id field", args[1])
 			}
-			return t.runOperationAndReport(cmd, api.Do.PutSchema.Spec, []string{args[0], urn}, document, "Saved schema %s.", urn)
+			return t.runOperationAndReport(cmd, api.Do.PutSchema.Spec, []string{args[0], urn}, document,
+				"Saved schema %s.", urn)
 		},
 	}
 	cmd.Flags().StringVar(&resource, "resource", "",

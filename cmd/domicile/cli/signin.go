@@ -62,7 +62,8 @@ func newSessionEndCommand(t *target) *cobra.Command {
 				return t.runOperationAndReport(cmd, api.Do.EndUserSessions.Spec, []string{args[0], user}, nil,
 					"Ended all sessions for user %s.", user)
 			case all && !hasSession && user == "":
-				return t.runOperationAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil, "Signed out all users of %s.", args[0])
+				return t.runOperationAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil,
+					"Signed out all users of %s.", args[0])
 			default:
 				return UsageErrorf("specify exactly one of the following: a session, --user ID or --all")
 			}

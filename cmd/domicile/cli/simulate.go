@@ -116,7 +116,8 @@ func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Co
 	}
 	dialect, ok := simulate.FindDialect(args[0])
 	if !ok {
-		return simulate.Config{}, UsageErrorf("unknown dialect %q; run 'domicile simulate --list' to see the available dialects", args[0])
+		return simulate.Config{}, UsageErrorf(
+			"unknown dialect %q; run 'domicile simulate --list' to see the available dialects", args[0])
 	}
 	if f.base == "" || f.token == "" && f.tokenFile == "" {
 		return simulate.Config{}, UsageErrorf("specify --base and either --token-file or --token")
@@ -125,10 +126,12 @@ func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Co
 		return simulate.Config{}, UsageErrorf("--base must be a URL such as https://us.example.com/scim/v2/ORG")
 	}
 	if f.users < 1 || f.groups < 0 || f.cycles < 0 || f.concurrency < 0 || f.rate < 0 {
-		return simulate.Config{}, UsageErrorf("--users must be at least 1, and --groups, --cycles, --concurrency and --rate must not be negative")
+		return simulate.Config{}, UsageErrorf(
+			"--users must be at least 1, and --groups, --cycles, --concurrency and --rate must not be negative")
 	}
 	if f.keep && f.cleanUp || f.token != "" && f.tokenFile != "" {
-		return simulate.Config{}, UsageErrorf("--keep cannot be combined with --clean-up, and --token cannot be combined with --token-file")
+		return simulate.Config{}, UsageErrorf(
+			"--keep cannot be combined with --clean-up, and --token cannot be combined with --token-file")
 	}
 	token := seal.NewSecret(f.token)
 	if f.tokenFile != "" {

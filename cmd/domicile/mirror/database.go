@@ -78,7 +78,8 @@ func (d *Database) update(ctx context.Context, from *State, do func(*transaction
 		// The idle timeout keeps a hung mirror from holding the lock. The statement timeout is disabled, because a
 		// timeout chosen for the application's queries would abort every snapshot load. Constraints are checked
 		// immediately, because a deferred foreign key violation would be reported too late to handle.
-		err := t.execStatement(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL statement_timeout = 0;
+		err := t.execStatement(ctx,
+			fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL statement_timeout = 0;
 			SET CONSTRAINTS ALL IMMEDIATE; SELECT pg_advisory_xact_lock(%d)`, d.lockID()))
 		if err != nil {
 			return err

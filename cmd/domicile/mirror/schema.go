@@ -158,5 +158,6 @@ func (t *transaction) saveSource(ctx context.Context, source *api.EventSource, p
 // savePosition stores the feed position, and records that the tables were up to date as of the given time. If asOf is nil,
 // the current time is used.
 func (t *transaction) savePosition(ctx context.Context, position string, asOf *time.Time) error {
-	return t.execStatement(ctx, `UPDATE domicile.mirror SET position = $1, as_of = greatest(as_of, least($2, now()))`, position, asOf)
+	return t.execStatement(ctx, `UPDATE domicile.mirror SET position = $1, as_of = greatest(as_of, least($2, now()))`,
+		position, asOf)
 }

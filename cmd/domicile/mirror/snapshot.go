@@ -86,8 +86,9 @@ func (s *stagingArea) replaceTables(
 	}
 	s.pending, s.rowCounts = make(map[*table][][]any), make(map[*table]int)
 	for _, t := range tables {
-		err := s.execStatement(ctx, fmt.Sprintf("CREATE TEMPORARY TABLE %s ON COMMIT DROP AS SELECT %s FROM domicile.%s WITH NO DATA",
-			stagingTableName(t), joinColumns(t.columns(), "?", ", "), t.name))
+		err := s.execStatement(ctx,
+			fmt.Sprintf("CREATE TEMPORARY TABLE %s ON COMMIT DROP AS SELECT %s FROM domicile.%s WITH NO DATA",
+				stagingTableName(t), joinColumns(t.columns(), "?", ", "), t.name))
 		if err != nil {
 			return err
 		}

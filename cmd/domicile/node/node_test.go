@@ -279,7 +279,8 @@ func TestCheck_warnsAboutTooFewSeeds(t *testing.T) {
 		`seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 4`)
 	result, err := Check(t.Context(), tn.configPath())
 	if err != nil || len(result.Warnings) != 1 ||
-		!strings.Contains(result.Warnings[0], "bootstrap_expect is 4, but peer.seeds and peer.advertise together list only 3 nodes") {
+		!strings.Contains(result.Warnings[0],
+			"bootstrap_expect is 4, but peer.seeds and peer.advertise together list only 3 nodes") {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
 }

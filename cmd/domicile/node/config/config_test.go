@@ -53,9 +53,11 @@ func TestLoad_acceptsExampleFile(t *testing.T) {
 func TestLoad_reportsInvalidSettings(t *testing.T) {
 	const bucket = `backup: {to: "s3://b", s3: {endpoint: "https://127.0.0.1", `
 	for name, tc := range map[string]struct{ change, want string }{
-		"unknown key":       {"colour: blue\n", "colour"},
-		"wrong type":        {"drain_delay: soon\n", "soon"},
-		"region not listed": {strings.Replace(minimalConfig, "region: us", "region: eu", 1), `must include this node's region, "eu"`},
+		"unknown key": {"colour: blue\n", "colour"},
+		"wrong type":  {"drain_delay: soon\n", "soon"},
+		"region not listed": {
+			strings.Replace(minimalConfig, "region: us", "region: eu", 1), `must include this node's region, "eu"`,
+		},
 		"url with a path": {
 			strings.Replace(minimalConfig, "us.example.com\"", "us.example.com/x\"", 1), "must be http(s)://host",
 		},
