@@ -21,7 +21,7 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 	}
 	for uri, reason := range map[string]string{
 		"https://a.example/cb https://b.example/cb": "multiple URLs",
-		"https://a.example/cb,https://b.example/cb": "multiple URLs", "https://a.example/*": "must match exactly",
+		"https://a.example/cb,https://b.example/cb": "multiple URLs", "https://a.example/*": "contains a wildcard",
 	} {
 		problem := env.wantProblem(adminRequest{
 			method: "POST", path: "/api/v1/applications", body: `{"name":"Shop","redirect_uris":["` + uri + `"]}`,

@@ -172,21 +172,22 @@ func TestSetupLinks_hideBreakGlassStatus(t *testing.T) {
 // reviewed a connection request and sent it back.
 func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
-	const secretWarning, red = "rejects the new", `<span class="dot bad">`
+	const signInWarning, overviewWarning = "rejects the new", "rejected the new"
+	const red = `<span class="dot bad">`
 	e.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
 		"do": {"replace-secret"}, "connection": {string(tn.connection)}, "client_secret": {"wrong"},
 		"replace_newest": {"true"},
 	})
 	for range 2 {
-		tn.checkConsolePage(b, "/sign-in", []string{secretWarning}, nil)
-		tn.checkConsolePage(b, "", []string{secretWarning}, []string{red})
+		tn.checkConsolePage(b, "/sign-in", []string{signInWarning}, nil)
+		tn.checkConsolePage(b, "", []string{overviewWarning}, []string{red})
 	}
 	e.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
 		"do": {"replace-secret"}, "connection": {string(tn.connection)}, "client_secret": {"client secret of acme"},
 		"replace_newest": {"true"},
 	})
-	tn.checkConsolePage(b, "/sign-in", nil, []string{secretWarning})
-	tn.checkConsolePage(b, "", nil, []string{secretWarning})
+	tn.checkConsolePage(b, "/sign-in", nil, []string{signInWarning, overviewWarning})
+	tn.checkConsolePage(b, "", nil, []string{signInWarning, overviewWarning})
 
 	tn.propose(&command.RecordRefusals{Rows: []directory.SignIn{{
 		At: directory.Time(e.ledger.Now().UnixMicro()), Method: directory.SignInProvider,

@@ -145,7 +145,7 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 		"cross-site code request": {
 			http.MethodPost, "/code", "", []string{"Sec-Fetch-Site", "cross-site"}, 403, "cross-origin requests",
 		},
-		"no code yet":      {http.MethodPost, "/confirmation", `{"code":"12345678"}`, nil, 409, "a new one"},
+		"no code yet":      {http.MethodPost, "/confirmation", `{"code":"12345678"}`, nil, 409, "code has expired"},
 		"half a code":      {http.MethodPost, "/confirmation", `{"code":"1234"}`, nil, 400, "8 digits"},
 		"another endpoint": {http.MethodPost, "", number, nil, 405, ""},
 	} {

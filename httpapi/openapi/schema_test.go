@@ -70,7 +70,7 @@ func TestDecode_reportsAllErrors(t *testing.T) {
 	for _, text := range []string{`{"client_id":7,"max_age":`, `{"client_id":7,}`, `{"issuer":{"a":[}}`} {
 		err := schema.Decode([]byte(text), new(api.NewConnection))
 		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Field != "" || len(dirErr.Others) != 0 ||
-			!strings.Contains(dirErr.Detail, "not valid JSON") {
+			!strings.Contains(dirErr.Detail, "contains invalid JSON") {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -121,13 +121,13 @@ func TestPeerCredentials_rejectsOtherClusters(t *testing.T) {
 		outsider testRegion
 		want     string
 	}{
-		"other region":               {eu, `region "eu", cluster "` + eu.identity(t).Cluster},
-		"other cluster, same region": {otherUS, `region "us", cluster "` + otherUS.identity(t).Cluster},
+		"other region":               {eu, `region "eu" (cluster "` + eu.identity(t).Cluster},
+		"other cluster, same region": {otherUS, `region "us" (cluster "` + otherUS.identity(t).Cluster},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			outsider := newPeer(t, t.TempDir(), tt.outsider, "n1")
-			own := `this node belongs to region "us", cluster "` + us.identity(t).Cluster
+			own := `this node belongs to region "us" (cluster "` + us.identity(t).Cluster
 
 			// The node from the other cluster connects to our node and does not verify our certificate.
 			insecureClient := outsider.ClientConfig("")

@@ -165,18 +165,19 @@ func TestReadTokenFile(t *testing.T) {
 
 // If a token file is malformed, ReadTokenFile returns an error that explains the problem.
 func TestReadTokenFile_explainsMalformedFiles(t *testing.T) {
+	const twoLines = "must contain a single line, but has 2 lines"
 	path := filepath.Join(t.TempDir(), "token")
 	for content, want := range map[string]string{
 		testSecret + "\r\n": "", "\u200b" + testSecret + "\u00a0\n": "", "\uFEFF\r\n " + testSecret + "\r\n\r\n": "",
-		testSecret + "\n" + testSecret + "\n": "has 2 lines", testSecret + "\r\n# for us\r\n": "has 2 lines",
-		testSecret + "\u200b" + testSecret: "an invisible character (U+200B)",
+		testSecret + "\n" + testSecret + "\n": twoLines, testSecret + "\r\n# for us\r\n": twoLines,
+		testSecret + "\u200b" + testSecret: "contains an invisible character (U+200B)",
 	} {
 		writeFile(t, path, content, 0o600)
 		got, err := ReadTokenFile(path)
 		if want == "" && (err != nil || got.Reveal() != testSecret) {
 			t.Errorf("%q: got %q, %v", content, got.Reveal(), err)
 		}
-		if want != "" && (err == nil || !strings.Contains(err.Error(), path+" has") || !strings.Contains(err.Error(), want)) {
+		if want != "" && (err == nil || !strings.Contains(err.Error(), path+" "+want)) {
 			t.Errorf("%q: %v, want %s", content, err, want)
 		}
 		if err != nil {

@@ -31,7 +31,7 @@ func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
 	for wantErr, forged := range map[string][]byte{
 		"changed after": bytes.Replace(signed, []byte("Ireland"), []byte("Iceland"), 1),
 		"truncated":     signed[:len(signed)-9],
-		"was added":     append(bytes.Clone(signed), "And in Ohio.\n"...),
+		"or edited":     append(bytes.Clone(signed), "And in Ohio.\n"...),
 		"not trusted":   mustSign(t, newPeer(t, t.TempDir(), newTestRegion(t, "eu"), "eu-1"), time.Now()),
 		"expired":       mustSign(t, node, time.Now().AddDate(5, 0, 0)),
 	} {

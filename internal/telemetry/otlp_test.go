@@ -93,7 +93,7 @@ func TestExport_logsOutageOnce(t *testing.T) {
 	c.setDown(false)
 	exportSpans(3)
 	lines := strings.Split(strings.TrimSpace(log.String()), "\n")
-	if len(lines) != 2 || !strings.Contains(lines[0], "spans not exported") ||
+	if len(lines) != 2 || !strings.Contains(lines[0], "spans could not be exported") ||
 		!strings.Contains(lines[1], "spans exported again") || !strings.Contains(lines[1], "lost=5") {
 		t.Errorf("unexpected log output:\n%s", log.String())
 	}
@@ -142,7 +142,7 @@ func TestExport_sendsMetricsAndLogs(t *testing.T) {
 	}
 	start := time.Now()
 	if err := stopMetrics(t.Context()); err != nil || time.Since(start) > 15*time.Second ||
-		!strings.Contains(output.String(), "metrics not exported") {
+		!strings.Contains(output.String(), "metrics could not be exported") {
 		t.Errorf("without a collector: %v after %s", err, time.Since(start))
 	}
 }

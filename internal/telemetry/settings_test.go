@@ -48,7 +48,7 @@ func TestResolveSettings_selectsCollectorURLs(t *testing.T) {
 		"empty is unset": {variables: baseVariable + tracesVariable, want: [3]string{traces, metrics, logs}},
 		"invalid URL does not fall back": {
 			variables: baseVariable + tracesVariable + "secret@127.0.0.3:4318", want: [3]string{"", metrics, logs},
-			warning: "TRACES_ENDPOINT is ignored",
+			warning: "ignoring OTEL_EXPORTER_OTLP_TRACES_ENDPOINT",
 		},
 		"none and lists": {
 			variables: baseVariable + "LOGS_EXPORTER=NONE METRICS_EXPORTER=console,otlp", want: [3]string{traces, metrics},
@@ -57,15 +57,15 @@ func TestResolveSettings_selectsCollectorURLs(t *testing.T) {
 			variables: baseVariable + "METRICS_EXPORTER=prometheus", want: [3]string{traces, "", logs},
 			warning: `as "none" because`,
 		},
-		"grpc": {variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc", warning: "grpc"},
+		"grpc": {variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc", warning: "gRPC is not supported"},
 		"grpc except for logs": {
 			variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc EXPORTER_OTLP_LOGS_PROTOCOL=http/protobuf",
-			want:      [3]string{2: logs}, warning: "grpc",
+			want:      [3]string{2: logs}, warning: "gRPC is not supported",
 		},
 		"disabled": {variables: baseVariable + "SDK_DISABLED=True"},
 		"only true disables": {
 			variables: baseVariable + "SDK_DISABLED=1", want: [3]string{traces, metrics, logs},
-			warning: "OTEL_SDK_DISABLED is ignored",
+			warning: "ignoring OTEL_SDK_DISABLED",
 		},
 		"always_off": {variables: baseVariable + "TRACES_SAMPLER=always_off", want: [3]string{"", metrics, logs}},
 		"the file wins": {

@@ -197,7 +197,7 @@ func TestTracing_exportsToCollector(t *testing.T) {
 	}
 	status.Store(400)
 	fail("second-failure")
-	if !strings.Contains(logged.String(), "spans not exported") {
+	if !strings.Contains(logged.String(), "spans could not be exported") {
 		t.Errorf("log %q", logged.String())
 	}
 	if err := tracing.Shutdown(t.Context()); err != nil {

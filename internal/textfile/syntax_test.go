@@ -15,7 +15,7 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 		"[1,]":                   `column 4: expected a value; JSON does not allow a trailing comma before a closing bracket`,
 		"{\"ä\" 1}":              `column 6: expected a colon after the key`,
 		"{\n// rules\n\"a\": 1}": `line 2, column 1: expected a key in "double quotes"; JSON does not allow comments`,
-		"```json\n{}\n```":       "line 1, column 1: expected a value; delete the ```",
+		"```json\n{}\n```":       "line 1, column 1: expected a value; remove the Markdown code fence (```)",
 		"{'a': 1}":               `column 2: expected a key in "double quotes"; JSON does not allow single quotes`,
 		"{“a”: 1}":               `column 2: expected a key in "double quotes", but found a typographic quote (“)`,
 		"{\u00a0\"a\": 1}":       `column 2: expected a key in "double quotes", but found a no-break space (U+00A0)`,
@@ -26,8 +26,8 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 		"{\"a\": {\n":            `is not valid JSON: unexpected end of input at line 2, column 1`,
 		" \r\n":                  "is empty",
 		`{"a": [{"b": 1}, {"b": 2, "c": "b"}], "d": {},
-"a": 3}`: `has a duplicate key "a" at line 2, column 4; remove one of them`,
-		"{\"a\":\n\"caf\xe9\"}": "has invalid UTF-8 at line 2, column 5; save it as UTF-8",
+"a": 3}`: `has a duplicate key "a" at line 2, column 4`,
+		"{\"a\":\n\"caf\xe9\"}": "contains invalid UTF-8 at line 2, column 5; save the file as UTF-8",
 	} {
 		if err := CheckJSON([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
@@ -44,11 +44,11 @@ func TestExplainYAMLError_reportsInvisibleCharacters(t *testing.T) {
 	broken := errors.New("broken")
 	for text, want := range map[string]string{
 		"a: b\nlisten:\u00a0x:1":         "broken; line 2 contains a no-break space (U+00A0), but YAML requires a regular space",
-		"a:\r\n \u00a0b: c\r\n":          "broken; line 2 has a no-break space (U+00A0)",
-		"a\u00a0: b":                     "broken; line 1 has a no-break space",
+		"a:\r\n \u00a0b: c\r\n":          "broken; line 2 contains a no-break space (U+00A0)",
+		"a\u00a0: b":                     "broken; line 1 contains a no-break space",
 		"```yaml\na: b\n```":             "broken; delete the ``` in line 1",
-		"a: b\u200b":                     "broken; line 1 has an invisible character (U+200B)",
-		"a:\n  -\u00a0b: c":              "broken; line 2 has a no-break space",
+		"a: b\u200b":                     "broken; line 1 contains an invisible character (U+200B)",
+		"a:\n  -\u00a0b: c":              "broken; line 2 contains a no-break space",
 		"a:\n\tb: c":                     "broken; line 2 contains a tab, but YAML requires a regular space",
 		"a: b\nc: caf\xe9":               "broken; line 2 contains invalid UTF-8 (save the file as UTF-8)",
 		"a:\tb\t\n# \u00a0\nc: x\u00a0y": "broken",
@@ -70,7 +70,8 @@ func TestParseSingleLine(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"a\nb\n": "has 2 lines", "a\u200bb": "has an invisible character (U+200B)", "a\tb": "has a tab", "a\x1bb": "(U+001B)",
+		"a\nb\n": "has 2 lines", "a\u200bb": "contains an invisible character (U+200B)",
+		"a\tb": "contains a tab", "a\x1bb": "(U+001B)",
 	} {
 		if got, err := ParseSingleLine([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q became %q, %v", text, got, err)

@@ -42,7 +42,7 @@ func TestDecode(t *testing.T) {
 		"cut off":     []byte("\xFF\xFEa"),
 		"half a pair": []byte("\xFE\xFF\xD8\x00"), "two first halves": []byte("\xFE\xFF\xD8\x00\xD8\x00"),
 	} {
-		if got, err := Decode(raw); err == nil || !strings.Contains(err.Error(), "save it as UTF-8") {
+		if got, err := Decode(raw); err == nil || !strings.Contains(err.Error(), "save the file as UTF-8") {
 			t.Errorf("%s is read as %q, %v", name, got, err)
 		}
 	}

@@ -148,7 +148,10 @@ func TestLanguage_Translate(t *testing.T) {
 			"“To” must be later than “From”",
 		},
 		{english, message.New("%s %q not found", "role", "x"), `role "x" not found`},
-		{english, message.New("%d user names are already taken by other users: %s", 1, "x"), "1 user name conflicts: x"},
+		{
+			english, message.New("%d user names are already taken by other users: %s", 1, "x"),
+			"1 user name is already taken by another user: x",
+		},
 	} {
 		if got := test.language.Translate(test.message); got != test.want {
 			t.Errorf("%s: Translate(%q) = %q, want %q", test.language.Code, test.message, got, test.want)
