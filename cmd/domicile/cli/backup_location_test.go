@@ -97,7 +97,7 @@ func TestRestore_rejectsLatestBackupFromEmptyRegion(t *testing.T) {
 	n.writeBackup(real, 5)
 	n.writeBackup(empty, 0)
 	n.assertResult(0, empty+` +1 .*`+real+` +6 `, "backup", "list")
-	warning := "warning: " + empty + ".*" + real
+	warning := "warning: backup " + empty + ".*" + real
 	n.assertResult(0, warning, "backup", "verify", "latest")
 	n.assertResult(0, warning, "backup", "get", "latest", "--out", n.path("copy"))
 	n.assertResult(1, "nothing was restored.*--from "+real, "restore", "--from", "latest")

@@ -85,7 +85,7 @@ func TestConfirm_promptsOnTerminal(t *testing.T) {
 	var tokens []struct{ ID string }
 	s.runJSON(&tokens, "token", "list", "acme")
 	if out, err := s.runInteractive("y", "token", "revoke", "acme", tokens[0].ID); err != nil ||
-		!strings.Contains(out, "revoked") {
+		!strings.Contains(out, "Revoked token "+tokens[0].ID) {
 		t.Errorf("%q, %v", out, err)
 	}
 	if out, err := s.runInteractive("Yes", "org", "delete", "acme"); err != nil ||

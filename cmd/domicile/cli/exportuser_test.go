@@ -95,7 +95,7 @@ func TestUserExport_writesPersonalData(t *testing.T) {
 		len(deleted.SignIns) != 2 || len(deleted.SyncLog) != 2 {
 		t.Errorf("export of a deleted user: %v\n%s", err, out)
 	}
-	if !strings.HasPrefix(stderr, "Exported all data about ann@acme.example to -: ") {
+	if !strings.HasPrefix(stderr, "Exported all data about ann@acme.example to - (groups: ") {
 		t.Errorf("stderr = %q", stderr)
 	}
 }

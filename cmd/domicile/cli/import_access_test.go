@@ -118,7 +118,7 @@ func TestImport_unlinksUnverifiedAccountOnSCIMTakeover(t *testing.T) {
 		t.Errorf("the events are %s", events)
 	}
 	r.runImport(1, writeFile(t, "t.csv", "email,role\nann@acme.example,owner\n"), "--organization",
-		"acme").assertFinding(t, "t.csv:2", "as unverified")
+		"acme").assertFinding(t, "t.csv:2", "this unverified email address belongs to a previously imported user")
 
 	var token api.CreatedScimToken
 	r.runJSON(&token, "token", "create", "acme")
@@ -310,6 +310,6 @@ func TestImport_assigningSCIMIDDoesNotReactivateUser(t *testing.T) {
 6,cy-returned,cy@acme.example,true
 `), "--organization", "acme")
 	report.assertCounts(t, "people", map[string]int{"created": 2, "refused": 4})
-	report.assertFinding(t, "t.csv:3", "the identity provider deleted")
+	report.assertFinding(t, "t.csv:3", "was deleted by the identity provider")
 	report.assertFinding(t, "t.csv:4", "the deactivated user bob")
 }

@@ -124,7 +124,7 @@ func TestImport_importsCSVFile(t *testing.T) {
 	applied.assertCounts(t, "people", map[string]int{"created": 4, "refused": 2})
 	applied.assertCounts(t, "teams", map[string]int{"created": 2})
 	applied.assertFinding(t, "users.csv:5", "reformatted by a spreadsheet")
-	applied.assertFinding(t, "users.csv:6", "root user's address")
+	applied.assertFinding(t, "users.csv:6", "belongs to the root user")
 	applied.assertFinding(t, "users.csv:7", "skipped a role")
 	applied.assertFinding(t, "users.csv:8", "organization not found")
 	s.assertTeamMembers("acme", "Sales", "ann@acme.example member", "bob@acme.example member")
@@ -464,7 +464,7 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	idp.call(200, "GET", "/Users", "")
 	token, _ := s.ledgerView().TokenByHash(seal.HashToken(idp.token))
 	s.run("token", "revoke", "acme", string(token.ID), "--yes")
-	s.runImport(1, append(args, "acme")...).assertFinding(t, "--organization", "has been revoked")
+	s.runImport(1, append(args, "acme")...).assertFinding(t, "--organization", "has since been revoked")
 	idp.call(401, "GET", "/Users", "")
 	// Another organization may import the revoked token, so that an import into the wrong organization can be
 	// corrected.
@@ -488,7 +488,7 @@ func TestImport_neverReducesExistingAccess(t *testing.T) {
 	table(0, "id,email,role,team,team_id\n1,ann@acme.example,admin,Ops,7\n2,bob@acme.example,admin,Sales,8\n")
 	table(1, "id,email,role\n2,ann@acme.example,owner\n").assertFinding(t, "t.csv:2",
 		"the row's ID belongs to bob@acme.example")
-	table(1, "id,team,team_id\n2,Sales,7\n").assertFinding(t, "t.csv:2", `the row's ID belongs to team "Ops"`)
+	table(1, "id,team,team_id\n2,Sales,7\n").assertFinding(t, "t.csv:2", `the ID belongs to team "Ops"`)
 	wantRole("1", directory.RoleAdministrator)
 	wantRole("2", directory.RoleAdministrator)
 	s.assertTeamMembers("acme", "Ops", "ann@acme.example member")

@@ -55,9 +55,9 @@ func TestImport_sendsOnlySafeRowsToPreviousRelease(t *testing.T) {
 	report := s.runImport(1, realm)
 	report.assertCounts(t, "people", map[string]int{"created": 1, "refused": 3})
 	report.assertCounts(t, "organizations", map[string]int{"created": 1, "completed": 1, "refused": 1})
-	report.assertFinding(t, "realm.json:#1", "the email address is unverified")
+	report.assertFinding(t, "realm.json:#1", "does not support unverified email addresses")
 	report.assertFinding(t, "realm.json:#3", "an email code")
-	report.assertFinding(t, "realm.json", "organization mallory by name")
+	report.assertFinding(t, "realm.json", "would be mistaken for mallory, which has the same name")
 	s.getUser("acme", "bob@acme.example")
 	s.runImport(1, realm).assertCounts(t, "people", map[string]int{"unchanged": 1, "refused": 3})
 }

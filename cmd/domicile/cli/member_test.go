@@ -100,7 +100,7 @@ func TestCheckIssuers_requiresNewCAOnAllNodes(t *testing.T) {
 		"<nil>":                              {renewed},
 		"has not joined the region yet":      nil,
 		"us-2 has a certificate from CA old": {renewed, {Node: "us-2", State: "up", Issuer: "old"}},
-		"us-2 does not respond":              {renewed, {Node: "us-2", State: "down"}},
+		"us-2 is not responding":             {renewed, {Node: "us-2", State: "down"}},
 		"the certificate of us-2 is unknown": {renewed, {Node: "us-2", State: "up"}},
 	} {
 		if err := checkIssuers(members, "new"); !strings.Contains(fmt.Sprint(err), want) {

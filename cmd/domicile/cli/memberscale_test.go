@@ -154,7 +154,7 @@ func TestMemberScale(t *testing.T) {
 		"stop":                        {scaleFixture{replicas: 5, members: five}, "0", "note 5", ""},
 		"start":                       {scaleFixture{annotated: 5}, "5", "", ""},
 		"start without an annotation": {scaleFixture{}, "3", "", ""},
-		"start with another size":     {scaleFixture{annotated: 7}, "3", "", "start it with 7 replicas"},
+		"start with another size":     {scaleFixture{annotated: 7}, "3", "", "start the region with 7 replicas"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, account, changes := tc.serve(t)

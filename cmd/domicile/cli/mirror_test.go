@@ -131,7 +131,7 @@ func testMirrorAttributes(f *mirrorFixture) {
 	case <-ended:
 	case <-time.After(30 * time.Second):
 	}
-	if err := stop(); err == nil || !strings.Contains(err.Error(), "has taken over") {
+	if err := stop(); err == nil || !strings.Contains(err.Error(), "is being updated by another mirror") {
 		f.t.Errorf("two mirrors with different attributes: %v", err)
 	}
 	f.assertRows(attributes+" WHERE attributes <> '{}'", "")
@@ -294,8 +294,8 @@ func testMirrorOneOrganization(f *mirrorFixture) {
 	own.runMirrorOnceWithoutSnapshot("--of", f.acme)
 	f.runMirrorOnceWithoutSnapshot("--of", "acme")
 	foreign.assertMirrorError(`organization "`+f.acme+`" not found`, "--of", f.acme)
-	f.assertMirrorError("is a copy of organization " + f.acme)
-	f.assertMirrorError("is a copy of organization "+f.acme, "--of", "globex")
+	f.assertMirrorError("already mirrors organization " + f.acme)
+	f.assertMirrorError("already mirrors organization "+f.acme, "--of", "globex")
 	f.assertRows(selectUserNames, "ada; alan")
 
 	f.run("org", "delete", "acme", "--yes")
@@ -320,7 +320,7 @@ func testMirrorHandlesOrganizationMove(f *mirrorFixture) {
 
 	f.assertMirrorError("has moved to https://eu.example.com", "--of", "acme", "--schema", "acme")
 	f.assertRows("SELECT count(*) FROM acme.people", "0")
-	f.withCluster(eu).assertMirrorError("is a copy of organization", "--of", "acme", "--schema", "acme")
+	f.withCluster(eu).assertMirrorError("already mirrors organization", "--of", "acme", "--schema", "acme")
 	f.mustQuery("DELETE FROM acme.mirror")
 	f.withCluster(eu).runMirrorOnce("--of", "acme", "--schema", "acme")
 	f.assertRows("SELECT email FROM acme.people", "ada@acme.example")
@@ -336,13 +336,13 @@ func testMirrorErrors(f *mirrorFixture) {
 	f.mustQuery("CREATE SCHEMA domicile AUTHORIZATION copier")
 	f.runMirrorOnce(copier...)
 
-	f.withCluster(newOtherCluster(f.t, 1)).assertMirrorError("is a copy of region us")
+	f.withCluster(newOtherCluster(f.t, 1)).assertMirrorError("already mirrors region us")
 	f.withCluster(newOtherCluster(f.t, 0)).assertMirrorError("cannot also mirror region us (cluster cluster-2)")
-	f.assertMirrorError("is a copy of region us", "--of", "acme")
+	f.assertMirrorError("already mirrors region us", "--of", "acme")
 	f.assertMirrorError(`"people" already exists`, "--schema", "public")
 	f.assertMirrorError("password authentication failed", to(f.server.URL("copier:wrong", f.database))...)
 	f.assertMirrorError(`"none" does not exist`, to(f.server.URL("postgres", "none"))...)
-	f.assertMirrorError("encoding LATIN1", to(f.server.URL("postgres", "latin"))...)
+	f.assertMirrorError("database encoding is LATIN1", to(f.server.URL("postgres", "latin"))...)
 	for _, url := range []string{
 		"DATABASE_URL=" + f.server.URL("copier:secret", "x"), f.server.URL("copier:secret%zz", "x"),
 		f.server.URL("copier:secret", "x") + "&connect_timeout=soon",
@@ -393,7 +393,7 @@ func testMirrorStatus(f *mirrorFixture) {
 	f.assertError(1, "does not contain a snapshot", status...)
 	f.runMirrorOnce()
 	f.mustQuery("UPDATE domicile.mirror SET as_of = now() - interval '1 hour'")
-	f.assertError(1, "may be up to 1h0m", status...)
+	f.assertError(1, "lag may be as high as 1h0m", status...)
 	f.runMirrorOnceWithoutSnapshot() // there are no new events
 	var state mirror.State
 	if f.runJSON(&state, status...); state.Region != "us" || state.Position == "" || state.Behind > 600 {

@@ -31,7 +31,7 @@ func TestSettingsCommand(t *testing.T) {
 	s.assertError(1, `the plan "basic" does not include SCIM`, "token", "create", "acme")
 	s.run("org", "update", "acme", "--plan", "business")
 	s.run("token", "create", "acme")
-	s.assertError(1, "organization acme still uses", "settings", "set", "--plan", "basic=sign-in")
+	s.assertError(1, "is still assigned to organization acme", "settings", "set", "--plan", "basic=sign-in")
 	s.assertError(2, "--plan must have the form", "settings", "set", "--plan", "basic")
 	s.assertError(2, "--plan must have the form", "settings", "set", "--plan", "basic=mail")
 	s.assertError(1, "new_scim must be", "settings", "set", "--new-scim", "on")
@@ -155,7 +155,7 @@ func TestUserCommand(t *testing.T) {
 	s.run("user", "erase", "acme", ann.ID)
 	s.assertError(1, `deleted user "`+ann.ID+`" not found`, "user", "erase", "acme", ann.ID)
 	s.run("user", "invite", "acme", "bob@acme.example")
-	s.assertError(1, "is taken", "user", "invite", "acme", "BOB@acme.example")
+	s.assertError(1, `userName "BOB@acme.example" is already used`, "user", "invite", "acme", "BOB@acme.example")
 }
 
 func TestUserInvite_addsUserToTeams(t *testing.T) {

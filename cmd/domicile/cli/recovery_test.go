@@ -41,7 +41,7 @@ func TestOrgRestore_failsIfAnyStepIsRejected(t *testing.T) {
 	if out := s.run("org", "restore", "acme", "--from", backupName, "--dry-run"); strings.Count(out, "returns") != teams {
 		t.Errorf("the preview has %d steps", strings.Count(out, "returns"))
 	}
-	s.assertError(1, "steps rejected: 1", "org", "restore", "acme", "--from", backupName, "--yes")
+	s.assertError(1, "could not apply 1 of the steps", "org", "restore", "acme", "--from", backupName, "--yes")
 }
 
 func TestOrgRestore_printsUndoCommand(t *testing.T) {

@@ -28,7 +28,10 @@ func TestSetReferenceIDCommand(t *testing.T) {
 			t.Errorf("%q finds %+v", args, found)
 		}
 	}
-	s.run("user", "set-reference-id", "acme", "ada@acme.example", "")
+	removed := s.run("user", "set-reference-id", "acme", "ada@acme.example", "")
+	if want := "Removed the reference ID of ada@acme.example.\n"; removed != want {
+		t.Errorf("setting an empty reference ID printed %q, want %q", removed, want)
+	}
 	s.run("user", "set-reference-id", "acme", "alan@acme.example", "4711")
 
 	for want, withhold := range map[int]string{2: "manager, title", 0: ""} {

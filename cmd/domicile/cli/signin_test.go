@@ -137,9 +137,9 @@ func TestDomainCommand(t *testing.T) {
 	}
 	s.assertError(1, "public email service", "domain", "claim", "acme", "gmail.com")
 	s.assertError(1, `domain "other.example" not found`, "domain", "verify", "acme", "other.example")
-	wanted := "expected the TXT record " + created.Record.Name + " with the value " + created.Record.Value +
+	wanted := "Expected a TXT record named " + created.Record.Name + " with the value " + created.Record.Value +
 		", but found: "
-	s.assertError(1, "corp.example is not verified (missing): "+wanted+"no record", "domain", "verify", "acme", "corp.example")
+	s.assertError(1, "corp.example is not verified (missing). "+wanted+"no record", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, "v=spf1 -all", "domicile-verification=wrong")
 	s.assertError(1, wanted+"v=spf1 -all | domicile-verification=wrong", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name+".corp.example", created.Record.Value)
@@ -177,7 +177,7 @@ func TestSessionAndLinkCommands(t *testing.T) {
 		t.Fatalf("an empty list is %q", out)
 	}
 	s.run("session", "end", "acme", "--all")
-	s.assertError(1, `session "nothing" not found`, "session", "end", "acme", "nothing")
+	s.assertError(1, `"nothing" is neither a session ID nor`, "session", "end", "acme", "nothing")
 	s.assertError(1, `user "nobody" not found`, "session", "end", "acme", "--user", "nobody")
 	for _, args := range [][]string{{"acme"}, {"acme", "x", "--all"}, {"acme", "--user", "x", "--all"}} {
 		s.assertError(2, "specify exactly one of the following: a session", append([]string{"session", "end"}, args...)...)

@@ -16,7 +16,7 @@ func TestOptionsValidate_rejectsInvalidOptions(t *testing.T) {
 	}{
 		"usual":        {".dev", 7100, ""},
 		"last port":    {".dev", 65236, ""},
-		"one too high": {".dev", 65237, "must be between 1 and 65236, not 65237"},
+		"one too high": {".dev", 65237, "must be between 1 and 65236 (got 65237)"},
 		"far too high": {".dev", 70000, "must be between 1 and 65236"},
 		"zero":         {".dev", 0, "must be between 1 and"},
 		"negative":     {".dev", -7100, "must be between 1 and"},

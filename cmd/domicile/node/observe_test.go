@@ -108,7 +108,7 @@ func TestOTelVariables_invalidValuesCauseWarnings(t *testing.T) {
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "drain_delay", "otel_variables: true\ndrain_delay")
 	if result, err := Check(t.Context(), tn.configPath()); err != nil ||
-		!strings.Contains(strings.Join(result.Warnings, "\n"), "OTEL_EXPORTER_OTLP_ENDPOINT is ignored") {
+		!strings.Contains(strings.Join(result.Warnings, "\n"), "ignoring OTEL_EXPORTER_OTLP_ENDPOINT") {
 		t.Errorf("got %+v, %v", result, err)
 	}
 }

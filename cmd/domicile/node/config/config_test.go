@@ -67,10 +67,10 @@ func TestLoad_reportsInvalidSettings(t *testing.T) {
 		"second document":       {"---\nlisten: 127.0.0.1:1\n", "second document"},
 		"broken document":       {"---\n}\n", "yaml"},
 		"traces without scheme": {"traces: {endpoint: \"collector:4318\"}\n", "traces.endpoint"},
-		"same port twice":       {"listen: 0.0.0.0:9080\n", "listen and ops_listen are the same"},
+		"same port twice":       {"listen: 0.0.0.0:9080\n", "listen and ops_listen cannot use the same listen address"},
 		"one port, no host": {
 			strings.Replace(minimalConfig, "advertise:", `listen: ":8080", advertise:`, 1),
-			"listen and peer.listen are the same",
+			"listen and peer.listen cannot use the same listen address",
 		},
 		"two regions, one id": {
 			strings.Replace(minimalConfig, "regions: [", `regions: [{id: us, url: "https://eu.example.com"}, `, 1),
@@ -96,7 +96,7 @@ func TestLoad_reportsInvalidSettings(t *testing.T) {
 		},
 		"too many operators": {
 			"mail: {smtp: \"m:25\", from: a@example.com, operators: [" + strings.Repeat("a@example.com, ", 21) + "]}\n",
-			"more than 20",
+			"mail.operators must list at most 20",
 		},
 		"operators alone":  {"mail: {operators: [a@example.com]}\n", "without mail.smtp"},
 		"unknown TLS mode": {"mail: {smtp: \"m:25\", from: a@example.com, tls: ssl}\n", "mail.tls must be"},
