@@ -148,7 +148,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError(t, config, backup, "Add the key "+c.Keyring.ActiveID())
 	damaged := bytes.Clone(backup)
 	damaged[len(damaged)/2] ^= 1
-	wantError(t, newDirConfig(), damaged, "not authentic")
+	wantError(t, newDirConfig(), damaged, "sealed data failed authentication")
 	wantError(t, newDirConfig(), backup[:len(backup)-1], "")
 	config = newDirConfig()
 	wantError(t, config, nil, "truncated")

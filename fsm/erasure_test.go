@@ -503,8 +503,8 @@ func TestRetry_redactsValuesInCachedError(t *testing.T) {
 		ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true),
 	})
 	first, retry := l.send(c)[0], l.send(c)[0]
-	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` ||
-		retry.Error.Detail != `userName "…" is taken by user user-0` ||
+	if first.Error.Detail != `userName "user.0@acme.example" is already used by user user-0` ||
+		retry.Error.Detail != `userName "…" is already used by user user-0` ||
 		retry.Seq != first.Seq || retry.Error.Kind != first.Error.Kind || retry.Error.Field != first.Error.Field {
 		t.Errorf("first %+v, retry %+v", first.Error, retry.Error)
 	}

@@ -177,7 +177,8 @@ func TestRenameUsers_rejectsNameCollisions(t *testing.T) {
 	}
 	r := l.send(l.newCommand("acme", &command.RenameUsers{}))[0]
 	if r.Error == nil || r.Error.Kind != directory.KindConflict || strings.Count(r.Error.Detail, "keeper@") != 5 ||
-		!strings.Contains(r.Error.Detail, "7 user names conflict") || !strings.Contains(r.Error.Detail, "and 2 more") {
+		!strings.Contains(r.Error.Detail, "7 user names are already taken") ||
+		!strings.Contains(r.Error.Detail, "and 2 more") {
 		t.Errorf("result %+v", r)
 	}
 	n := 0

@@ -180,7 +180,7 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	if got := f.counterValue("domicile_signin_refusals_recorded_total"); got != 2 {
 		t.Errorf("%v refusals counted", got)
 	}
-	if !strings.Contains(f.logs.String(), "dropped refused sign-ins") {
+	if !strings.Contains(f.logs.String(), "refused sign-ins to the sign-in log; dropping the entries") {
 		t.Error("the dropped refusals were not logged")
 	}
 	f = newFlow(t, 1)

@@ -106,7 +106,7 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 		detail string
 	}{
 		{func(*command.OrganizationFields) {}, 0, 0, ""},
-		{func(f *command.OrganizationFields) { f.Plan = "free" }, 403, 0, `plan "free"`},
+		{func(f *command.OrganizationFields) { f.Plan = "free" }, 403, 0, `"free" plan`},
 		{func(f *command.OrganizationFields) { f.SCIMPaused = true }, 503, 300, "paused"},
 		{func(f *command.OrganizationFields) { f.SCIM, f.SCIMPaused = directory.SCIMOff, true }, 404, 0, "status: off"},
 		{func(f *command.OrganizationFields) { f.SCIM = directory.SCIMRequested }, 404, 0, "status: requested"},

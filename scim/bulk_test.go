@@ -123,7 +123,7 @@ func TestBulk_rejectsInvalidRequests(t *testing.T) {
 		"not an object": {fmt.Sprintf(`{"schemas":[%q],"Operations":[1]}`, scim.BulkRequestURN), 400, "object"},
 		"twice": {
 			fmt.Sprintf(`{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN, bulkPostJSON("Users", "1", "{}"),
-				bulkPostJSON("Users", "1", "{}")), 400, "twice",
+				bulkPostJSON("Users", "1", "{}")), 400, `duplicate bulkId "1"`,
 		},
 		"invalid failOnErrors": {
 			fmt.Sprintf(`{"schemas":[%q],"failOnErrors":"many","Operations":[{}]}`, scim.BulkRequestURN), 400, "failOnErrors",

@@ -89,14 +89,14 @@ var scenarios = []struct {
 	{"only the identity provider can rename or delete derived teams, and team names cannot be reused", `
 		the provider makes group Sales of Ada
 		an owner makes team Payments
-		nobody may rename team Sales: identity provider group "Sales"; rename that group
-		nobody may delete team Sales: comes from the identity provider group "Sales"
-		nobody may make another team Sales: a team created from a group is already named
-		nobody may make another team Payments: is already named "Payments"
+		nobody may rename team Sales: identity provider's group "Sales"; rename the group instead
+		nobody may delete team Sales: was created from the identity provider's group "Sales"
+		nobody may make another team Sales: a team named "Sales" has already been created from a group
+		nobody may make another team Payments: already has the name "Payments"
 		groups lead to teams by hand
 		group Sales leads to team Payments
 		all groups make teams
-		nobody may delete team Payments: groups are mapped to this team in manual mode`,
+		nobody may delete team Payments: still used by the group mappings for manual mode`,
 		"Ada: member of Sales"},
 	{"only direct members of a group count", `
 		the provider makes group Berlin of Ada

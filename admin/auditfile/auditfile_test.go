@@ -57,13 +57,13 @@ func TestHash_golden(t *testing.T) {
 func TestVerify_detectsTampering(t *testing.T) {
 	r := newChain("operator")
 	for want, file := range map[string][]byte{
-		"line 2 was changed":      bytes.Replace(mustEncode(t, r...), []byte("operator"), []byte("somebody"), 1),
-		"line 4 was changed":      bytes.Replace(mustEncode(t, r...), []byte("team-2"), []byte("team-9"), 1),
-		"line 3 was changed":      mustEncode(t, r[0], &directory.AuditRow{Event: "slipped.in"}, r[1]),
-		"line 3 does not follow":  mustEncode(t, r[0], r[2]),
-		"line 4 does not follow":  mustEncode(t, r[0], r[1], r[1]),
-		"line 3 is damaged":       append(mustEncode(t, r[0]), '{'),
-		"not an audit log export": nil,
+		"line 2 was changed":           bytes.Replace(mustEncode(t, r...), []byte("operator"), []byte("somebody"), 1),
+		"line 4 was changed":           bytes.Replace(mustEncode(t, r...), []byte("team-2"), []byte("team-9"), 1),
+		"line 3 was changed":           mustEncode(t, r[0], &directory.AuditRow{Event: "slipped.in"}, r[1]),
+		"line 3 breaks the hash chain": mustEncode(t, r[0], r[2]),
+		"line 4 breaks the hash chain": mustEncode(t, r[0], r[1], r[1]),
+		"line 3 is damaged":            append(mustEncode(t, r[0]), '{'),
+		"not an audit log export":      nil,
 	} {
 		if _, err := Verify(file); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

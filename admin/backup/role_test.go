@@ -137,12 +137,12 @@ func TestRole_errorsExplainCause(t *testing.T) {
 		"no such file": {
 			WebIdentity, map[string]string{envTokenFile: token + ".missing", envRoleARN: "role"}, false,
 		},
-		envTokenFile + " is set":        {Container, map[string]string{envTokenFile: token, envRelativeURI: "/task"}, false},
-		envRelativeURI + " must be a p": {Container, nil, false},
-		"both specify the endpoint":     {Container, map[string]string{envFullURI: i.URL}, false},
-		envFullURI + " is set":          {Instance, map[string]string{envFullURI: i.URL, envContainerToken: "token"}, false},
-		"403 Forbidden":                 {Container, map[string]string{envRelativeURI: "/task"}, true},
-		"contains no access keys":       {Container, map[string]string{envRelativeURI: "/nothing"}, true},
+		envTokenFile + " must not be set": {Container, map[string]string{envTokenFile: token, envRelativeURI: "/task"}, false},
+		envRelativeURI + " must be a p":   {Container, nil, false},
+		"both specify the endpoint":       {Container, map[string]string{envFullURI: i.URL}, false},
+		envFullURI + " must not be set":   {Instance, map[string]string{envFullURI: i.URL, envContainerToken: "token"}, false},
+		"403 Forbidden":                   {Container, map[string]string{envRelativeURI: "/task"}, true},
+		"contains no access keys":         {Container, map[string]string{envRelativeURI: "/nothing"}, true},
 	} {
 		setEnv(t, test.env)
 		i.requests.Store(0)

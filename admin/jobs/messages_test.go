@@ -83,7 +83,7 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		{directory.MessageSuspended, "", "", owner, []string{"All users were signed out"}},
 		{directory.MessageSuspended, "", "resumed", owner, []string{"lifted the suspension"}},
 		{directory.MessageSecret, "idp", "2026-12-01T12:00:00Z", owner, []string{
-			"with https://idp.example expires on Dec 1, 2026, 12:00 PM UTC."}},
+			"to https://idp.example expires on Dec 1, 2026, 12:00 PM UTC."}},
 		{directory.MessageBreakGlass, "ana@acme.example", "", ownerAndBreakGlass, []string{"ana@acme.example signed in"}},
 		{directory.MessageBreakGlassList, "", "", ownerAndBreakGlass, []string{"the list of email addresses"}},
 		{directory.MessageBreakGlassList, "", "bo@acme.example, old@acme.example", []string{

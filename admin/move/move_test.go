@@ -266,7 +266,7 @@ func TestMove_transfersOrganizationToAnotherRegion(t *testing.T) {
 func TestMove_isReportedInBothEventFeeds(t *testing.T) {
 	for extraUsers, want := range map[int]string{
 		0:      "organization.created connection.created user.created group.created team.created group.member.added role.changed team.member.added",
-		10_000: "read a snapshot",
+		10_000: "Fetch a snapshot",
 	} {
 		one := newSourceCluster(t, extraUsers)
 		two := newCluster(t, "us", "two")
@@ -317,7 +317,7 @@ func TestMove_requiresOwnerConsent(t *testing.T) {
 	must(us.cancelMove(ctx, owner, none))
 	wantError(t, "must consent to the move first")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
 	us.createFinalArchive(eu)
-	wantError(t, "frozen")(us.cancelMove(ctx, owner, none))
+	wantError(t, "only the operator can unfreeze")(us.cancelMove(ctx, owner, none))
 	wantError(t, "no move to")(us.giveConsent(ctx, owner, api.MoveConsent{Region: "eu"}))
 }
 
@@ -414,20 +414,22 @@ func TestArchive_rejectsInvalidOrConflictingImports(t *testing.T) {
 		c.log.MustApply("other", &command.CreateOrganization{OrganizationFields: fields})
 	}
 	for want, change := range map[string]func(*cluster, *api.Envelope){
-		"damaged":            func(_ *cluster, e *api.Envelope) { e.Data = e.Data[:len(e.Data)-8] },
-		"was modified":       func(_ *cluster, e *api.Envelope) { e.Organization = "other" },
-		"newer release":      func(_ *cluster, e *api.Envelope) { e.Format++ },
-		"not the part":       func(_ *cluster, e *api.Envelope) { e.Format = 0 },
-		"created for us/two": func(c *cluster, _ *api.Envelope) { c.Identity.Cluster = "three" },
-		"not in the keyring": func(c *cluster, _ *api.Envelope) { c.Keyring = seal.GenerateKeyring() },
-		"more than a week":   func(c *cluster, _ *api.Envelope) { c.log.Advance(8 * 24 * time.Hour) },
+		"damaged":             func(_ *cluster, e *api.Envelope) { e.Data = e.Data[:len(e.Data)-8] },
+		"was modified":        func(_ *cluster, e *api.Envelope) { e.Organization = "other" },
+		"newer release":       func(_ *cluster, e *api.Envelope) { e.Format++ },
+		"not an archive part": func(_ *cluster, e *api.Envelope) { e.Format = 0 },
+		"created for us/two":  func(c *cluster, _ *api.Envelope) { c.Identity.Cluster = "three" },
+		"not in the keyring":  func(c *cluster, _ *api.Envelope) { c.Keyring = seal.GenerateKeyring() },
+		"more than a week":    func(c *cluster, _ *api.Envelope) { c.log.Advance(8 * 24 * time.Hour) },
 		`short name "acme" is already used`: func(c *cluster, _ *api.Envelope) {
 			createOther(c, command.OrganizationFields{Slug: acme})
 		},
 		`domain "acme.example"`: func(c *cluster, _ *api.Envelope) {
 			createOther(c, command.OrganizationFields{Domains: []string{"acme.example"}})
 		},
-		`the role "billing"`: func(c *cluster, _ *api.Envelope) { c.log.MustApply("", &command.DeleteRole{ID: "billing"}) },
+		`role "billing" does not exist`: func(c *cluster, _ *api.Envelope) {
+			c.log.MustApply("", &command.DeleteRole{ID: "billing"})
+		},
 		"connections already belongs to another organization": func(c *cluster, _ *api.Envelope) {
 			createOther(c, command.OrganizationFields{})
 			c.log.MustApply("other", &command.PutConnection{ID: "theirs", Issuer: "https://real.example", ClientID: "client"})

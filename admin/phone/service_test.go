@@ -167,11 +167,11 @@ func TestConfirm_rejectsInvalidCodes(t *testing.T) {
 	}{
 		"no code":             {"ada", challenge, "", directory.KindInvalid, "8 digits"},
 		"letters":             {"ada", challenge, "1234567a", directory.KindInvalid, "8 digits"},
-		"without a challenge": {"ada", "", code, directory.KindConflict, "the authorization code has expired"},
+		"without a challenge": {"ada", "", code, directory.KindConflict, "the code has expired"},
 		"a broken challenge": {
-			"ada", challenge[:len(challenge)-2], code, directory.KindConflict, "the authorization code has expired",
+			"ada", challenge[:len(challenge)-2], code, directory.KindConflict, "the code has expired",
 		},
-		"another user's code": {"alan", challenge, code, directory.KindConflict, "the authorization code has expired"},
+		"another user's code": {"alan", challenge, code, directory.KindConflict, "the code has expired"},
 	} {
 		_, err := h.confirm(test.user, test.challenge, test.code)
 		wantError(t, name, err, test.kind, test.part)
@@ -187,7 +187,7 @@ func TestConfirm_rejectsInvalidCodes(t *testing.T) {
 	wantError(t, "number changed after the code was sent", err, directory.KindConflict, "changed since")
 	h.Advance(phone.CodeTTL)
 	_, err = h.confirm("ada", challenge, code)
-	wantError(t, "too late", err, directory.KindConflict, "the authorization code has expired")
+	wantError(t, "too late", err, directory.KindConflict, "the code has expired")
 }
 
 func TestConfirm_limitsAttempts(t *testing.T) {

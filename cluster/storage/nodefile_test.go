@@ -59,7 +59,8 @@ func TestLoadNodeFile_rejectsInvalidDirectories(t *testing.T) {
 		},
 		"another node": {ownDir, node, []string{`belongs to node "eu-1"`, `node "eu-2"`, "its own data directory"}},
 		"newer format": {
-			dirWithFile(nodeFile, `{"format":2,"region":"eu"}`), testIdentity, []string{"format 2", "a newer one"},
+			dirWithFile(nodeFile, `{"format":2,"region":"eu"}`), testIdentity,
+			[]string{"format version 2", "a newer one"},
 		},
 		"damaged": {dirWithFile(nodeFile, `{"format":1,`), testIdentity, []string{"damaged", "rejoin the cluster"}},
 		"empty":   {dirWithFile(nodeFile, ``), testIdentity, []string{"damaged"}},

@@ -215,9 +215,13 @@ func TestCheckCompatible(t *testing.T) {
 		if next == badge {
 			t.Fatalf("the badge schema does not contain %s", test.from)
 		}
+		wantDetail := test.path
+		if test.path == "id" {
+			wantDetail = "schema ID"
+		}
 		err := schema.CheckCompatible(old, mustParseExtension(t, next))
 		if path, detail := errorPathAndDetail(err); path != test.path && err != nil ||
-			(err == nil) != (test.path == "") || !strings.Contains(detail, test.path) {
+			(err == nil) != (test.path == "") || !strings.Contains(detail, wantDetail) {
 			t.Errorf("%s -> %s: %v", test.from, test.to, err)
 		}
 	}

@@ -176,7 +176,7 @@ func TestParse_rejectsInvalidResources(t *testing.T) {
 		{"list in a list", `{"userName":"u","emails":[[{"value":"x"}]]}`, "", ""},
 		{
 			"invalid boolean", `{"userName":"u","active":"perhaps"}`, InvalidValue,
-			`active must be true or false, but is "perhaps"`,
+			`active must be true or false, not "perhaps"`,
 		},
 		{"number for boolean", `{"userName":"u","active":1}`, InvalidValue, "the number 1"},
 		{

@@ -174,9 +174,9 @@ var cases = [...]attack{
 		{connection, "TestAttack44_preventsSecretReuseInRequest", 3},
 	}},
 	45: {"return URLs that leave the origin", []testRef{
-		{oidc, "TestAttack45_returnTo", 1},
+		{oidc, "TestAttack45_sanitizesReturnURL", 1},
 		{oidc, "TestAttack45_preventsOpenRedirects", 1},
-		{httpapi, "TestAttack45_returnTo", 1},
+		{httpapi, "TestAttack45_preventsOpenRedirectAfterSignIn", 1},
 		{httpapi, "TestAttack45_preventsOpenRedirectsViaReturnURL", 9},
 		{httpapi, "TestAttack45_applicationURIsMustMatchExactly", 1},
 	}},

@@ -60,7 +60,7 @@ var steps = []step{
 		wantErr: "open /typo.svg",
 	},
 	{name: "5 → 0", helm: upgrade + "replicas=0"},
-	{name: "0 → 3 is rejected", helm: upgrade + "replicas=3", wantErr: "start it with 5 replicas"},
+	{name: "0 → 3 is rejected", helm: upgrade + "replicas=3", wantErr: "start the region with 5 replicas"},
 	{name: "0 → 5", helm: upgrade + "replicas=5", nodes: 5},
 	{name: "uninstall", helm: "uninstall us"},
 	{name: "install again, without TLS", helm: install + " --set replicas=5", nodes: 5},

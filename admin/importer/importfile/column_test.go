@@ -203,7 +203,7 @@ func TestRead_rejectsNonSCIMJSON(t *testing.T) {
 		`[{"id":"1","displayName":"Ann","mail":"ann@acme.example","accountEnabled":false}]`,
 		`{"totalResults":1,"users":[{"id":"1"}]}`,
 	} {
-		if _, err := tryRead(acme, content); err == nil || !strings.Contains(err.Error(), "neither") {
+		if _, err := tryRead(acme, content); err == nil || !strings.Contains(err.Error(), "not a Keycloak realm") {
 			t.Errorf("%s: %v", content, err)
 		}
 	}

@@ -121,7 +121,7 @@ func TestTable_createsNoTeamsFromSpreadsheetErrors(t *testing.T) {
 func TestTable_reportsMissingMappedColumn(t *testing.T) {
 	options := Options{Organization: "acme", Columns: map[string]string{"email": "Contact"}}
 	if _, err := tryRead(options, "id,email,team\n1,a@a.example,A\n"); err == nil ||
-		!strings.Contains(err.Error(), "--column email=Contact: no table") {
+		!strings.Contains(err.Error(), "--column email=Contact: column not found in any table") {
 		t.Error(err)
 	}
 	mustRead(t, options, "id,contact\n1,a@a.example\n", "id,team\n1,A\n")
@@ -150,8 +150,8 @@ func TestRead_rejectsInvalidFiles(t *testing.T) {
 		`{"realm":"a",`:                       "f: ",
 		`{"realm":"a","users":7}`:             "must not be a JSON number",
 		`[{"realm":"a"},{"realm":"b"}]`:       "--realm",
-		`{"users":[]}`:                        "neither",
-		`{"totalResults":2,"Resources":[{"id":"1","userName":"a"}]}`: "1 users of 2",
+		`{"users":[]}`:                        "not a Keycloak realm",
+		`{"totalResults":2,"Resources":[{"id":"1","userName":"a"}]}`: "only 1 users, but totalResults is 2",
 	} {
 		if _, err := tryRead(acme, content); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", content, err, want)
