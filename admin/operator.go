@@ -60,7 +60,8 @@ func (s *Service) resolveDivergence(ctx context.Context, call api.Call, _ api.No
 }
 
 // transferLeadership transfers leadership to the node with the given ID or name. If neither is given, it picks any other
-// node. The error is KindNotFound if the node is unknown, and KindConflict if no node can take over.
+// node. The error is KindNotFound if the node is unknown, and KindConflict if the node is not a voter or there is no
+// other voter.
 func (s *Service) transferLeadership(ctx context.Context, _ api.Call, in api.LeaderTransfer) (api.None, error) {
 	if in.To == nil {
 		return api.None{}, s.deps.Operator.HandOver(ctx, "")

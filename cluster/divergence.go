@@ -38,7 +38,7 @@ type divergenceTracker struct {
 	history      agreement.History
 	pollRequests chan struct{} // capacity 1; triggers a poll of the running checksum
 
-	differsFromLeader atomic.Bool // true if the last checksum comparison with the leader failed; reads are then rejected
+	differsFromLeader atomic.Bool // true if the checksum last differed from the leader's; reads are then rejected
 	// The next two fields hold the log index at which no majority of voters agreed on the data, or 0 if there is none.
 	disputedAt   atomic.Uint64 // index at which the running checksums differ; writes are rejected while nonzero
 	mismatchedAt atomic.Uint64 // index at which the full-state digests differ; only raises an alert
@@ -139,7 +139,7 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 			own.Index = n.findDivergenceIndex(ctx, own.Index, poll.DifferingVoters())
 		}
 		if n.setDisagreementIndex(s, own.Index) {
-			n.logger.Error("the nodes' data has diverged, and no version has a majority. Start any voters that are down, or run 'domicile member keep' to choose which data to keep",
+			n.logger.Error("nodes hold different data, and no version has a majority. Start any voters that are down, or run 'domicile member keep' to choose which data to keep",
 				"compared", subjectNames[s], "entry", own.Index, "differing", differing, "writes_stopped", s == subjectEntries)
 		}
 	case agreement.Confirmed:

@@ -115,10 +115,9 @@ func (m *membership) isRemoved() bool {
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
-// isRemovedAndLeaderless reports whether this node was removed from its cluster and no longer has a leader. A removed
-// node that is still in the Raft configuration does not count as detached until Timing.Leave has passed. Until then,
-// load balancers may still send it requests, and those requests must wait for an election as they would on any other
-// node.
+// isRemovedAndLeaderless reports whether this node was removed from its cluster and no longer has a leader. If the
+// removed node is still in the Raft configuration, the result is false until Timing.Leave has passed. Until then, load
+// balancers may still send it requests, and those requests must wait for an election as they would on any other node.
 func (m *membership) isRemovedAndLeaderless() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
@@ -277,8 +276,9 @@ func (m *membership) sendHello(ctx context.Context, host string) (helloResponse,
 }
 
 // bootstrap bootstraps Raft once every seed has confirmed that it has no data. This keeps wiped nodes from creating a
-// second cluster when the original cluster is down or has been restored from a backup. Only seeds may bootstrap, and
-// they all write the same configuration, so it does not matter which one goes first.
+// second cluster when the original cluster is down or has been restored from a backup. Only the founders (see
+// Config.BootstrapExpect) may bootstrap, and they all write the same configuration, so it does not matter which one
+// goes first.
 func (m *membership) bootstrap(ctx context.Context, responses map[string]helloResponse) error {
 	founders := m.bootstrapAddresses()
 	if !slices.Contains(founders, m.self.Host) {

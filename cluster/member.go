@@ -44,8 +44,8 @@ type membership struct {
 	stable       raft.StableStore
 	leadership   *leadership
 	removals     *removalRecords
-	// disputedAt returns the log index at which the voters' data differs, or 0 if they agree. No node is promoted while
-	// they disagree, because a new voter would always side with the leader.
+	// disputedAt returns the log index at which no majority of voters agrees on the running checksum, or 0 if there is
+	// none. No node is promoted during such a dispute, because a new voter would always side with the leader.
 	disputedAt func() uint64
 	logger     *slog.Logger
 

@@ -45,7 +45,7 @@ func newMetrics(n *Node) *metrics {
 		batchCommands: histogram("batch_commands", "Number of commands per log entry.",
 			[]float64{1, 2, 4, 8, 16, 32, 64, 128, 256}),
 		queueFull:        counter("queue_full_total", "Number of writes rejected because the leader's queue was full."),
-		retries:          counter("retries_total", "Number of writes retried after a leader change or a lost response."),
+		retries:          counter("retries_total", "Number of write retries after a leader change or a lost response."),
 		forwardedIn:      counter("forwarded_in_total", "Number of writes received from other nodes."),
 		forwardedOut:     counter("forwarded_out_total", "Number of writes forwarded to the leader, including retries."),
 		readIndexSeconds: histogram("read_index_seconds", "Time taken to confirm that a read is up to date.", seconds),

@@ -246,8 +246,8 @@ func (tx *txn) convertGroupAccessToGrants(o *state.Organization, user *directory
 	}
 }
 
-// dropConvertedGrants removes the grants that convertGroupAccessToGrants created for a user. It is called once the user's
-// groups provide the same access again.
+// dropConvertedGrants removes the grants that convertGroupAccessToGrants created for a user. It removes a grant only if
+// the user's groups provide that access again.
 func (tx *txn) dropConvertedGrants(o *state.Organization, user *directory.User) {
 	for _, grant := range tx.grantsFromGroups(o, user) {
 		if old, ok := o.Grant(grant); ok {

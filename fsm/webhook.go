@@ -37,8 +37,8 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		next.WebhookProgress = old.WebhookProgress
 		next.Resume = 0 // retry immediately, so that the caller sees whether the change works
 		if old.Gone != 0 && !next.Paused {
-			// The webhook is being resumed. Reset its failure state, so that a new alert is sent if the event keeps
-			// failing.
+			// The webhook is being resumed. Reset its failure state, so that the event gets a full retry period and a
+			// new alert is sent if it keeps failing.
 			next.Gone = 0
 			next.Failing = 0
 			next.Notified = false

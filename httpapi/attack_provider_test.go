@@ -145,8 +145,8 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	}
 }
 
-// If an identity provider that uses the shared redirect URI has advertised the iss parameter, the parameter must remain
-// required even after it is no longer advertised.
+// If an identity provider that uses the shared redirect URI advertised the iss parameter when it was connected, the
+// parameter must remain required even after it is no longer advertised.
 func TestAttack16_issuerParameterRemainsRequired(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

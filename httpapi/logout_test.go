@@ -132,7 +132,7 @@ func TestAnonymousLogout_succeedsDuringLedgerOutage(t *testing.T) {
 	}
 }
 
-// The subtests are named after modules in the OpenID Foundation's test plan for back-channel logout.
+// The subtests are named after modules in the OpenID Foundation's back-channel logout test plan for relying parties.
 func TestOIDF_passesBackchannelLogoutPlan(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {

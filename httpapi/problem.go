@@ -39,7 +39,8 @@ func (httpErr *httpError) Unwrap() error { return httpErr.cause }
 
 // translate returns the detail as a sentence in the reader's language.
 func (httpErr *httpError) translate(l *ui.Language) string {
-	if httpErr.message.String() != httpErr.detail { // the message is missing or out of date, so it cannot be translated
+	if httpErr.message.String() != httpErr.detail {
+		// the message is missing or out of date, so translate the detail text instead
 		return ui.ToSentence(l.TranslateText(httpErr.detail))
 	}
 	return ui.ToSentence(l.Translate(httpErr.message))

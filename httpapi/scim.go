@@ -118,7 +118,7 @@ func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 	}
 	if wait := s.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
 		return actor, rateLimitError(wait,
-			"the organization has exceeded its rate limit; retry after the delay in the Retry-After header")
+			"the organization has exceeded its rate limit, so the request was not processed; retry after the number of seconds in the Retry-After header")
 	}
 	return actor, nil
 }

@@ -143,7 +143,7 @@ func (srv *server) startSignIn(c *gin.Context) error {
 
 // switchRegion redirects the browser to another region's sign-in page. If returnTo refers to an application's pending
 // request, the redirect goes to the application instead, so that it can restart the sign-in. The email address is
-// passed along, because the user would enter it in the other region anyway.
+// passed only to the sign-in page, where the user would enter it anyway.
 func (srv *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
 	for _, region := range srv.Regions {
 		if region.ID != id {

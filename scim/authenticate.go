@@ -42,9 +42,9 @@ type Actor struct {
 // not active, 403 if the organization's plan does not include SCIM, or 503 while SCIM is paused. The error has
 // KindUnavailable if this node cannot serve requests.
 //
-// Tokens are looked up in the node's local view. If that view does not accept a well-formed token, Authenticate also
-// checks a confirmed view, because another node may have just created the token. Some identity providers stop
-// provisioning after a rejection.
+// Tokens are looked up in the node's local view. If that view does not accept a token in Domicile's own format,
+// Authenticate also checks a confirmed view, because another node may have just created the token. Some identity
+// providers stop provisioning after a rejection.
 func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID, c Caller) (Actor, error) {
 	bearer, ok := parseBearer(c.Authorization)
 	if !ok {

@@ -36,8 +36,8 @@ func (t *resourceTypes) toGroupFields(o schema.Object) (command.GroupFields, err
 }
 
 // findMembers looks up the members that a client sent, and returns them in creation order. Unknown members are normally
-// an error. For some SCIM clients, they are skipped if the request has at least one valid member, so that one outdated
-// ID does not block the other changes. Set hasOtherMembers if a valid member appears elsewhere in the request.
+// an error. If the dialect allows it and the request has at least one valid member, they are skipped, so that one
+// outdated ID does not block the other changes. Set hasOtherMembers if a valid member appears elsewhere in the request.
 func (r *request) findMembers(o *state.Organization, members []schema.Member, hasOtherMembers bool) ([]record, error) {
 	found := make([]record, 0, len(members))
 	var unknown []string // holds at most maxUnknownListed+1 IDs

@@ -168,8 +168,8 @@ func TestStaging_failsOnNameConflictOrFullQueue(t *testing.T) {
 	env.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":`+memberValuesJSON(users[:directory.MaxStagedIDs])+`}`)
 }
 
-// BenchmarkLargeGroup creates, patches, replaces and deletes a group, using one request for each step. The group has as
-// many members as identity providers support.
+// BenchmarkLargeGroup creates, patches, replaces and deletes a group, using one request for each step. The group is as
+// large as the largest groups at identity providers.
 func BenchmarkLargeGroup(b *testing.B) {
 	const size = 100_000
 	env := newTestEnv(b)

@@ -11,7 +11,7 @@ func appendUint(out []byte, n uint64) []byte { return strconv.AppendUint(out, n,
 const (
 	// timeLength is the number of bytes that appendTime appends.
 	timeLength = len("2026-01-31T12:00:00.000Z")
-	// maxTime is the end of the year 9999. All ledger timestamps lie between the Unix epoch and maxTime.
+	// maxTime is the end of the year 9999. The leader's timestamps lie between the Unix epoch and maxTime.
 	maxTime directory.Time = 253402300799999999
 )
 

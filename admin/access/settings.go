@@ -196,8 +196,8 @@ func removeDuplicates[T comparable](list []T) []T {
 	})
 }
 
-// checkNameMatches records an error if a mapping's ID and name refer to different groups or teams. The ID takes
-// precedence, so without this check, editing only the name would silently have no effect.
+// checkNameMatches records an error if the name in a mapping is not the name of the group or team with the mapping's
+// ID. The ID takes precedence, so without this check, editing only the name would silently have no effect.
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
 	if name != "" && givenName != "" &&
 		directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {

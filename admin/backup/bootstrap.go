@@ -56,7 +56,7 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		g.lastResult = nil
 	case g.lastResult == nil && !g.warned && ctx.Err() == nil:
 		g.warned = true
-		g.Logger.Warn("cannot check the backup location for an earlier region's backups; if this region is new, no backups are created until the check succeeds", "error", err)
+		g.Logger.Warn("cannot check the backup location for an earlier region's backups; if this region is new, no backups are created or deleted until the check succeeds", "error", err)
 	}
 	return g.lastResult
 }

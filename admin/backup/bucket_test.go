@@ -80,10 +80,10 @@ func TestBucket_errorsExplainCause(t *testing.T) {
 	hangUp := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer hangUp.Close()
 	for want, change := range map[string]func(*BucketConfig){
-		"the bucket does not exist": func(c *BucketConfig) { c.Name = "another" },
-		"rejected the credentials":  func(c *BucketConfig) { c.AccessKey = "another" },
-		"do not have permission":    func(c *BucketConfig) { c.Endpoint = denying.URL },
-		"host cannot be reached":    func(c *BucketConfig) { c.Endpoint = hangUp.URL },
+		"the bucket does not exist":  func(c *BucketConfig) { c.Name = "another" },
+		"rejected the credentials":   func(c *BucketConfig) { c.AccessKey = "another" },
+		"lack a required permission": func(c *BucketConfig) { c.Endpoint = denying.URL },
+		"host cannot be reached":     func(c *BucketConfig) { c.Endpoint = hangUp.URL },
 		"backup.s3.allow_private": func(c *BucketConfig) {
 			c.Transport = egress.New(egress.Config{AllowHTTP: true}).HTTPClient().Transport
 		},

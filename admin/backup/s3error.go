@@ -20,7 +20,7 @@ var errArchived = errors.New("the backup is in an archive storage class; restore
 // s3ErrorHints explains the S3 error codes that a misconfiguration can cause.
 var s3ErrorHints = map[string]string{
 	minio.NoSuchBucket:             "the bucket does not exist; check backup.to and backup.s3.endpoint",
-	minio.AccessDenied:             "the credentials do not have permission to access the bucket",
+	minio.AccessDenied:             "the credentials lack a required permission for the bucket",
 	"InvalidAccessKeyId":           invalidCredentials,
 	"SignatureDoesNotMatch":        invalidCredentials,
 	"AuthorizationHeaderMalformed": "the bucket is in another region; check backup.s3.location",

@@ -475,8 +475,8 @@ func sortedConnections(o *state.Organization) []*directory.Connection {
 	})
 }
 
-// connectionDisplayName returns a connection's display name. The connection need not exist yet. The name is unique among both
-// existing and requested connections.
+// connectionDisplayName returns a connection's display name. The connection need not exist yet. A generated name is
+// unique among both existing and requested connections.
 func connectionDisplayName(o *state.Organization, c *directory.Connection) string {
 	all := sortedConnections(o)
 	for request := range o.ConnectionRequests() {

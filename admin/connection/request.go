@@ -167,8 +167,8 @@ func (s *Service) createConnectionRequest(
 }
 
 // editConnectionRequest changes a request and resets it to a draft. As with PutConnection, an existing client secret is
-// kept only if the issuer and client ID stay the same. An edit that changes the issuer or client ID must include a new
-// secret.
+// kept only if the issuer and client ID stay the same. If a secret is stored and still needed, an edit that changes the
+// issuer or client ID must include a new one.
 //
 // The errors are the same as for createConnectionRequest. In addition, the error is KindConflict if the request has
 // ever been activated, and KindStale if the given version is outdated.
@@ -471,7 +471,7 @@ func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionReques
 
 // trustedNote is prepended to the note when a request is approved with trust_shared_callback. It comes first so that
 // the audit log always records it, even if the rest of the note is long.
-const trustedNote = "Approved for the shared redirect URI, although the identity provider does not identify itself in its responses."
+const trustedNote = "Approved for the shared redirect URI, although the provider does not identify itself in responses."
 
 // buildStepNote returns the note to store with a workflow step. If an approval requires trust_shared_callback, the note
 // records that the operator set this flag.

@@ -17,8 +17,8 @@ func FoldDomain(domain string) string {
 	return toASCIIDomain(directory.LowerASCII(strings.TrimSpace(domain)))
 }
 
-// toASCIIDomain returns the ASCII (IDNA) form of an internationalized domain name such as bücher.example. A name that
-// uses look-alikes of ASCII characters is returned unchanged.
+// toASCIIDomain returns the ASCII (IDNA) form of an internationalized domain name such as bücher.example. A name is
+// returned unchanged if IDNA would merely map a label to plain ASCII, as it does for full-width letters.
 func toASCIIDomain(name string) string {
 	ascii, err := idna.Lookup.ToASCII(name)
 	labels := strings.Split(ascii, ".")

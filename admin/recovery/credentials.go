@@ -81,8 +81,8 @@ func (p *planner) newTokenStep(change string, token *directory.Token, payload co
 }
 
 // findKeysWithRevokedCreator returns the API keys and setup links that were created, directly or indirectly, by a
-// region API key that has since been revoked. The revocation missed these keys because their organization was already
-// deleted.
+// region API key that was revoked after the organization was deleted. A cascading revocation could not reach these
+// keys, because their organization no longer existed.
 func findKeysWithRevokedCreator(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
 	deleted := now.Tombstone(id).Deleted
 	revoked := make(map[string]bool)

@@ -214,7 +214,7 @@ func TestRecover_keepsSecurityChangesIfCopyIsMissing(t *testing.T) {
 			w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "token", "withheld_attributes:title")
 			for _, want := range []string{
 				"group memberships", "connection https://login.example/1", "webhook App", "added after the backup (1 in total)",
-				"may have started to manage them (1 in total)", "users are restored as deactivated",
+				"may have started to manage them", "(1 in total) are restored as deactivated",
 			} {
 				if !strings.Contains(strings.Join(done.Doubts, "\n"), want) {
 					t.Errorf("no warning about %q in %q", want, done.Doubts)

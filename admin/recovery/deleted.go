@@ -46,8 +46,8 @@ func findTombstone(view *state.View, name string) (*directory.Tombstone, error) 
 }
 
 // restoreDeletedOrganization recreates a deleted organization from its saved copy, or from the backup if there is no
-// copy. The data is written in parts. If the deadline passes before all parts are written, undelete records how many
-// remain and returns a view without the organization.
+// copy. The data is written in parts. If the deadline passes before all parts are written, it records how many remain
+// and returns a view without the organization.
 func (r *recovery) restoreDeletedOrganization(
 	ctx, readCtx context.Context, then orgView, now *state.View,
 ) (*state.View, error) {

@@ -72,7 +72,7 @@ func (r *recovery) run(ctx context.Context) error {
 	if view.LatestMove(then.Record().ID).State == directory.MoveFrozen {
 		// Return a long Retry-After so that the CLI fails immediately instead of retrying.
 		return directory.Unavailable(api.BackupLocationRetry, nil,
-			"the organization is frozen while it moves to another region; finish or cancel the move first")
+			"the organization is frozen while it moves to another cluster; finish or cancel the move first")
 	}
 	if o, exists := view.Organization(then.Record().ID); exists {
 		err = checkSameOrigin(then.Organization, o)

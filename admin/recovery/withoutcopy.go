@@ -106,7 +106,7 @@ func (d *draft) reconcileUsers() {
 		d.warnf("users added after the backup (%d in total) are not restored", added)
 	}
 	if doubted > 0 {
-		d.warnf("users are restored as deactivated if, since the backup, their email address may have changed or the identity provider may have started to manage them (%d in total)", doubted)
+		d.warnf("some users (%d in total) are restored as deactivated. Since the backup, their email address may have changed, or the identity provider may have started to manage them", doubted)
 	}
 }
 

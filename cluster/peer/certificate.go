@@ -30,7 +30,8 @@ type dialFailure struct {
 }
 
 // CertificateError returns an error if this node or a recently dialed peer has a certificate problem. The error
-// explains how to fix the problem. Problems older than the given duration are ignored. CertificateError never blocks.
+// explains how to fix the problem. Failed dials older than the given duration are ignored. CertificateError never
+// blocks.
 func (l *Link) CertificateError(within time.Duration) error {
 	own := l.config.Credentials.Certificate()
 	s := &l.certificates

@@ -89,7 +89,7 @@ func (*FreezeOrganization) fields(wire.Fields) {}
 type StepProvisioning struct {
 	From directory.ProvisioningState // must match the current state
 	To   directory.ProvisioningState
-	Note string // the operator's comment; empty if an owner withdraws the request
+	Note string // the operator's comment; it distinguishes a returned request from a withdrawn one
 }
 
 func (*StepProvisioning) Kind() Kind { return KindStepProvisioning }

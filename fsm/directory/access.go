@@ -125,8 +125,8 @@ func (a *accessBuilder) addTeam(id TeamID, name string, reason Reason) {
 	a.Teams = append(a.Teams, TeamAccess{ID: id, Name: name, Role: reason.Role, Reasons: a.reasonBuf[n : n+1 : n+1]})
 }
 
-// addStoredTeam adds a membership in a team that is stored in the ledger. If the team was created automatically for a
-// group, the group's name is used as the team name.
+// addStoredTeam adds a membership in a team that is stored in the ledger. While the team is also a group's automatic
+// team, the group's name is used as the team name.
 func (a *accessBuilder) addStoredTeam(id TeamID, reason Reason) {
 	team, ok := a.facts.StoredTeam(id)
 	if !ok {

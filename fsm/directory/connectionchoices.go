@@ -15,7 +15,7 @@ type ConnectionRequestChoices struct {
 	SecretExpires Time
 	ConnectionSettings
 	Domains    []string // email domains that use the connection; they must be verified
-	BreakGlass []string // case-folded email addresses; each must be in a requested domain or one of the organization's domains
+	BreakGlass []string // case-folded email addresses in Domains, the organization's domains or their subdomains
 	Phone      PhonePolicy
 
 	DirectorySync bool // whether to also request SCIM provisioning; it is approved on the request's first activation
@@ -158,9 +158,9 @@ func (c *ConnectionRequestChoices) ValidateForLedger() error {
 	return c.ToConnection().validateForLedger()
 }
 
-// ValidateBreakGlass checks that each break-glass address is in a requested domain or in one of the organization's
-// domains. If the request does not change the addresses, they are accepted even if their domains have since been
-// removed or are no longer verified.
+// ValidateBreakGlass checks that each break-glass address is in a requested domain, in one of the organization's
+// domains, or in a subdomain of either. If the request does not change the addresses, they are accepted even if their
+// domains have since been removed or are no longer verified.
 func (c *ConnectionRequestChoices) ValidateBreakGlass(organization *Organization) error {
 	if slices.Equal(c.BreakGlass, organization.BreakGlass) {
 		return nil

@@ -64,7 +64,7 @@ type LossStep struct {
 	NewGroupName string // the group's new name, for LossRenamed
 	Filter       string // the filter that now excludes the group
 
-	Team     TeamID // the team that was lost (see LostAccess); empty if an organization role was lost
+	Team     TeamID // set only for LostAccess: the team that was lost, or empty for an organization role
 	TeamName string
 	TeamKey  string // case-folded TeamName
 	Role     RoleID

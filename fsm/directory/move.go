@@ -21,7 +21,7 @@ const (
 	MoveNone      MoveState = 0
 	MoveRequested MoveState = 1
 	MoveConsented MoveState = 2 // archives can be created
-	MoveFrozen    MoveState = 3 // writes are rejected, so an archive created in this state is up to date
+	MoveFrozen    MoveState = 3 // writes are rejected, so an archive created in this state is final
 	MoveLeft      MoveState = 4
 	MoveArrived   MoveState = 5
 )

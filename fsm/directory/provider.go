@@ -7,7 +7,7 @@ import (
 )
 
 // Provider caches an issuer's discovery document and public keys. The cache lets a newly started node sign users in
-// even if the issuer is unreachable. It also saves each node from fetching the documents separately.
+// even if these documents cannot be fetched. It also saves each node from fetching the documents separately.
 type Provider struct {
 	Issuer   string
 	Metadata ProviderCopy

@@ -3,7 +3,7 @@ package directory
 import "strings"
 
 // RootAddressReserved is the error message for an attempt to give the root user's email address to another user.
-const RootAddressReserved = "this email address belongs to the root user. To use it for another account, first change the root user's email address at /account/keys, or ask the operator to run 'domicile org update --root-email'"
+const RootAddressReserved = "this email address belongs to the root user. Before another account can use it, the root user must change their email address at /account/keys, or the operator must run 'domicile org update --root-email'"
 
 // IsRootAddressConflict reports whether the row records a request that failed with the RootAddressReserved message. It
 // also matches an older wording of the message, which the ledger still stores.

@@ -71,8 +71,8 @@ func EmitExpired(s *state.State) {
 // measured as the total number of users, groups and memberships.
 const maxArrivalSize = 10_000
 
-// EmitArrival writes the events for an organization that was loaded from an archive. If the organization is too large,
-// EmitArrival records a gap in the feed instead. The gap tells readers to fetch a new snapshot.
+// EmitArrival writes the events for an organization that was loaded from an archive. The events of a large organization
+// would not fit in the feed, so EmitArrival records a gap instead. The gap tells readers to fetch a new snapshot.
 func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 	e := emitter{organization: o}
 	if o.Size() <= maxArrivalSize {

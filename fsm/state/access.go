@@ -138,7 +138,8 @@ func (o *Organization) removeTeam(team *directory.Team) {
 }
 
 // DeleteTeamIfUnused deletes the stored record of a group's automatic team, unless the team has manually added members
-// or a group mapping refers to it. Role overrides are kept, because they still apply to the group's members.
+// or a group mapping of Manual mode refers to it. Role overrides are kept, because they still apply to the group's
+// members.
 func (o *Organization) DeleteTeamIfUnused(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	group, ok := o.GroupByAutoTeamID(id)

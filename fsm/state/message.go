@@ -84,8 +84,8 @@ func (s *State) dropOrganizationMessages(id directory.OrganizationID) {
 	messages.deleteFunc(s, func(m *directory.Message) bool { return m.Organization == id && m.Kind != directory.MessageLogout })
 }
 
-// sweepMessages deletes expired messages. It keeps the messages that the current command added, so that their IDs are
-// not reused.
+// sweepMessages deletes expired messages. It keeps the messages that have the latest command's seq, so that their IDs
+// are not reused.
 func (s *State) sweepMessages() {
 	for range maxSweep {
 		message, ok := messages.first(s)

@@ -61,9 +61,9 @@ func NewRecords[T any](keysOf func(*T) RecordKeys) Records[T] {
 	}
 }
 
-// hashID returns the FNV-1a hash of an ID. Clients cannot choose colliding IDs, because the server generates all IDs
-// except imported ones. The lowest bit is always set, so hash-1 is never a valid hash and can be used as the starting
-// point of a scan.
+// hashID returns the FNV-1a hash of an ID. The server generates all IDs except imported ones, so only an import can
+// choose IDs that collide. The lowest bit is always set, so hash-1 is never a valid hash and can be used as the
+// starting point of a scan.
 func hashID(id directory.ResourceID) uint64 {
 	hash := uint64(14695981039346656037)
 	for i := range len(id) {

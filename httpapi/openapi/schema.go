@@ -165,7 +165,7 @@ func (checker *validator) validateValue(s *Schema, field string) error {
 		checker.replaceValue(before, token)
 	}
 	if kind := jsonType(token); !slices.Contains(s.Type, kind) && !(kind == "integer" && slices.Contains(s.Type, "number")) {
-		checker.addError(field, "%s must be %s, not %s", fieldLabel(field), strings.Join(s.Type, " or "), kind)
+		checker.addError(field, "%s must be of type %s, not %s", fieldLabel(field), strings.Join(s.Type, " or "), kind)
 		return checker.skipValue(token)
 	}
 	switch token := token.(type) {
@@ -280,7 +280,7 @@ func (checker *validator) validateStringList(s *Schema, field string) error {
 		str, isString := token.(string)
 		if !isString {
 			item := fmt.Sprintf("%s[%d]", field, i)
-			checker.addError(item, "%s must be %s, not %s", item, "string", jsonType(token))
+			checker.addError(item, "%s must be of type %s, not %s", item, "string", jsonType(token))
 			if err := checker.skipValue(token); err != nil {
 				return err
 			}

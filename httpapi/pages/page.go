@@ -168,7 +168,7 @@ func (req *Request) collectResourceIDs(fields []string) []string {
 	return ids
 }
 
-// filterEditedFields returns a copy of the form values that contains only the fields that the user edited.
+// filterEditedFields returns a copy of the form values without the fields in req.Untouched.
 func (req *Request) filterEditedFields(values url.Values) url.Values {
 	edited := maps.Clone(values)
 	for _, field := range req.Untouched {

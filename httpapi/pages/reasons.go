@@ -55,7 +55,7 @@ var signInChecks = []struct {
 		"newcomer_taken":    "Another person already has this user name or email address.",
 		"newcomer_email":    "Your identity provider did not confirm that the email address is verified.",
 		"newcomer_domain":   "The email address does not belong to any of this connection’s verified domains.",
-		"newcomer_reserved": "This email address belongs to a break-glass account or the root user. These accounts cannot sign in through the identity provider. You can change the root user’s email address at /account/keys, or ask the operator to change it.",
+		"newcomer_reserved": "This email address belongs to a break-glass account or the root user. These accounts cannot sign in through the identity provider. The root user can change their email address at /account/keys, or ask the operator to change it.",
 		"userinfo":          "Your identity provider did not send the person’s email address. Configure the identity provider to include the address in the ID token.",
 		"userinfo_subject":  "Your identity provider sent data about two different people.",
 	}},

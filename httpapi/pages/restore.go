@@ -108,7 +108,7 @@ func restoreLossForAllUsers(req *Request) (Result, error) {
 	return restoreLoss(req)
 }
 
-// restoreLossStep restores the access that was removed by one of the changes in a loss record.
+// restoreLossStep restores the access that was removed in one step of a loss (see api.LossStep).
 func restoreLossStep(req *Request) (Result, error) {
 	var in api.LossRestoration
 	for name, field := range map[string]**time.Time{"since": &in.Since, "until": &in.Until} {

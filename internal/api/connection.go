@@ -93,7 +93,7 @@ type Connections struct {
 type NewSecret struct {
 	Secret        Secret     `json:"client_secret" is:"required length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file containing the new client secret, or - for standard input (required)"`
 	Expires       *time.Time `json:"expires_at" flag:"expires-in" usage:"time until the new secret expires, such as 365d" doc:"The time at which the client secret or certificate expires at the identity provider. Reminders are emailed 30 days, 14 days, 7 days and 1 day in advance."`
-	ReplaceNewest bool       `json:"replace_newest" flag:"replace-newest" usage:"if a rotation is in progress, replace the newer secret instead of the older one" doc:"Whether to replace the newer secret instead of the older one if a rotation is already in progress. Use this if you entered the wrong secret."`
+	ReplaceNewest bool       `json:"replace_newest" flag:"replace-newest" usage:"if a rotation is in progress, replace the newer secret and keep the older one" doc:"Whether to replace the newer secret and keep the older one if a rotation is already in progress. If false, sending another secret during a rotation fails with 409. Use this if you entered the wrong secret."`
 }
 
 // AlgorithmChoice is a request to restrict a connection to one signing algorithm.

@@ -8,7 +8,7 @@ type DomainOperations struct {
 	ListDomains  Operation[None, Domains]      `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains, including unverified ones"`
 	GetDomain    Operation[None, Domain]       `call:"GET /organizations/:id/domains/:name" may:"break-glass domains:read" doc:"Get a domain, whether or not it is verified"`
 	DeleteDomain Operation[None, None]         `call:"DELETE /organizations/:id/domains/:name" may:"break-glass domains:write" doc:"Remove a domain" is:"refuses=409"`
-	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is rechecked every week. After three failed checks over at least seven days, the domain's state changes to \"lost\"."`
+	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is rechecked every week. If three checks over at least seven days find no record, the domain's state changes to \"lost\"."`
 	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up the organization and connection for an email domain" more:"Looking up an unknown domain does not return an error. Unverified claims are ignored, and subdomains are treated as separate domains. Only this region is searched."`
 }
 
@@ -43,7 +43,7 @@ type DomainRecord struct {
 type DomainLook struct {
 	_ struct{} `doc:"The result of the DNS check performed during this request."`
 
-	Outcome      string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. 'found' means that every resolver that responded returned the record. 'missing' means that no resolver returned it. 'unclear' means that the resolvers disagreed or did not respond, so the result is ignored."`
+	Outcome      string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. 'found' means that every resolver that responded returned the record. 'missing' means that no resolver returned it. 'unclear' means that the resolvers disagreed or none responded, so the result is ignored."`
 	Resolvers    []DomainSighting `json:"resolvers" label:"-"`
 	FoundAt      string           `json:"found_at,omitempty" label:"-" doc:"The DNS name at which the record was found, if it differs from the expected name."`
 	RelativeName string           `json:"enter,omitempty" label:"-" doc:"The record name to enter if your DNS provider appends the domain automatically. Set only when found_at is set."`

@@ -39,7 +39,7 @@ type Event struct {
 // EventCause identifies who caused an event.
 type EventCause struct {
 	Actor   string `json:"actor" doc:"The actor that caused the event, in the format used by the audit log."`
-	Request string `json:"request_id,omitempty" doc:"The X-Request-Id of the request that caused the event. Set only for requests from the identity provider."`
+	Request string `json:"request_id,omitempty" doc:"The X-Request-Id of the request that caused the event. Set for SCIM requests and for administrative actions that are recorded in the sync log."`
 }
 
 // EventUser is a user as it appears in events.

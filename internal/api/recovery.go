@@ -28,7 +28,7 @@ type Backup struct {
 
 // Recovery selects what to restore, and from which backup.
 type Recovery struct {
-	Backup      string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"backup name, or a time such as 2030-01-31T12:00:00Z (not needed to undo a deletion)" doc:"The backup to restore, specified by name or timestamp. A timestamp selects the last backup taken before that time. Not required to undo the deletion of an organization."`
+	Backup      string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"backup name, or a time such as 2030-01-31T12:00:00Z to use the last backup before that time; omit to only undo a deletion" doc:"The backup to restore, specified by name or timestamp. A timestamp selects the last backup taken before that time. Omit this field to only undo the deletion of an organization from its saved copy."`
 	Parts       []string `json:"parts" is:"items=20 enum=settings|brand|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"restore only this part: settings, brand, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"The parts to restore. If empty, all parts are restored."`
 	ExtraIDs    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"ID of an item to restore that would otherwise be skipped" doc:"The IDs of additional items to restore. Use this for items that are not restored by default."`
 	RemoveNewer bool     `json:"exactly" flag:"exactly" usage:"also remove items that were created manually after the backup" doc:"Whether to also remove items that were created manually after the backup."`
@@ -48,7 +48,7 @@ type Recovered struct {
 
 	UndoBackup string   `json:"undo,omitempty" doc:"The backup that was taken before the recovery. To undo the recovery, restore this backup with \"exactly\" set to true and \"also\" set to the IDs in \"undo_also\"."`
 	UndoAlso   []string `json:"undo_also,omitempty" doc:"The IDs of the items that the recovery disabled, revoked or replaced. To undo the recovery, pass these IDs in the \"also\" field."`
-	Doubts     []string `json:"doubts,omitempty" doc:"Warnings that the restored data may be out of date. Set only when you restore an organization that was deleted without a saved copy."`
+	Doubts     []string `json:"doubts,omitempty" doc:"Warnings that the restored data may be out of date. Set only when you restore a deleted organization whose copy was never saved or has expired."`
 }
 
 // RecoveryStep describes one item that can be restored from a backup. Outcome indicates whether the item was restored.

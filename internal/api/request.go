@@ -17,7 +17,7 @@ type RequestOperations struct {
 	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. Set the \"version\" field to the version that you reviewed. You can approve a request before its domains are verified, but a domain is not used for sign-in until it is verified."`
 	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Applies the requested changes immediately. In addition to the connection, the changes can affect the organization's break-glass addresses and phone policy."`
 	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable the connection associated with a request" is:"refuses=403|409|412" more:"The request must be in the active state. Disabling a connection ends all sessions that were created through that connection."`
-	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection that a request created" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
+	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection associated with a request" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
 	ReviewConnectionRequests  Operation[ConnectionRequestQuery, ConnectionRequests]      `call:"GET /connection-requests" may:"operator sign-in:read" doc:"List the connection requests of all organizations"`
 }
 
@@ -29,14 +29,14 @@ type RequestFields struct {
 	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address of a break-glass account for emergency access; must be in one of the organization's domains" doc:"The email addresses of the break-glass accounts, which provide emergency access if the identity provider is unavailable. These accounts can access only the sign-in settings. Each email address must belong to one of the organization's domains or to a subdomain."`
 	Phone        PhonePolicy `json:"phone"`
 
-	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, domains are not checked until the request is activated."`
+	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, this conflict is checked only when the request is submitted, approved or activated."`
 
 	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM provisioning" doc:"Whether to also request SCIM provisioning. If true, approving the connection request also approves SCIM. An owner can activate SCIM once the connection is active."`
 }
 
 // NewConnectionRequest is the input for creating a draft connection request.
 type NewConnectionRequest struct {
-	_ struct{} `doc:"A new connection request. Activating the request applies only the fields that you changed."`
+	_ struct{} `doc:"A new connection request. Fields that are omitted or equal to the active settings are not changed when the request is activated."`
 
 	RequestFields
 	Connection string `json:"connection" is:"length=128 text=word" doc:"The ID of the connection to change. To request a new connection, omit this field and set issuer and client_id."`
@@ -44,7 +44,7 @@ type NewConnectionRequest struct {
 
 // ConnectionRequestEdit is the input for updating a connection request.
 type ConnectionRequestEdit struct {
-	_ struct{} `doc:"An update to a connection request. Updating a request moves it back to the draft state. Activating the request applies only the fields that you changed."`
+	_ struct{} `doc:"An update to a connection request. Updating a request moves it back to the draft state. Fields that are omitted or equal to the active settings are not changed when the request is activated."`
 
 	RequestFields
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version of the connection request that you last read. If this version is outdated, the update fails with 412. If omitted or 0, the version is not checked."`
@@ -119,7 +119,7 @@ type ConnectionRequestApproval struct {
 
 // ConnectionRequestQuery selects a page of connection requests across all organizations.
 type ConnectionRequestQuery struct {
-	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"list requests in this state across all organizations: draft, submitted, changes_requested, approved, active or disabled" doc:"Only return requests in this state."`
+	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"only requests in this state (ignored if you specify an organization): draft, submitted, changes_requested, approved, active or disabled" doc:"Only return requests in this state."`
 	Paging
 }
 

@@ -49,7 +49,7 @@ type NodeReport struct {
 	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The node's warning codes for scheduled backups. These are the same codes that getLastBackup returns."`
 }
 
-// Allowed lists the destinations that a node is configured to contact for one kind of outbound connection.
+// Allowed lists the destinations that a node is allowed to contact for one kind of outbound connection.
 type Allowed struct {
 	Kind string `json:"kind"`
 	Gets string `json:"gets" doc:"A description of the data that is sent over this kind of connection."`

@@ -11,7 +11,7 @@ type SchemaOperations struct {
 	PutSchema    Operation[ExtensionSchema, PutSchema] `call:"PUT /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Create or update an extension schema" is:"large refuses=409" more:"Returns 201 for a new schema. For an existing schema, you can add attributes. You can also change descriptions, canonical values, reference types and each attribute's \"returned\" property."`
 	ListSchemas  Operation[None, ExtensionSchemas]     `call:"GET /organizations/:id/schemas" may:"owner directory-sync:read" doc:"List an organization's extension schemas"`
 	GetSchema    Operation[None, ExtensionSchema]      `call:"GET /organizations/:id/schemas/:urn" may:"owner directory-sync:read" doc:"Get an extension schema"`
-	DeleteSchema Operation[None, None]                 `call:"DELETE /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Delete an unused extension schema" is:"refuses=409"`
+	DeleteSchema Operation[None, None]                 `call:"DELETE /organizations/:id/schemas/:urn" may:"owner directory-sync:write" doc:"Delete an extension schema that no user or group has values for" is:"refuses=409"`
 }
 
 // ExtensionSchema is a schema as defined in RFC 7643 §7, with additional fields that are specific to this API.

@@ -64,7 +64,7 @@ type TeamMembers struct {
 // Given is a request to manually assign a role in a team.
 type Given struct {
 	Role     string     `json:"role" is:"length=63 text=slug" flag:"role" usage:"role in the team: member or administrator" doc:"The user's role in the team: member or administrator. Defaults to member."`
-	Override bool       `json:"override" flag:"override" usage:"apply this role even if group mappings grant a higher one" doc:"Whether this role overrides the user's other roles in the team, even higher ones. The override lasts only while the user also belongs to the team through another source, such as a group."`
+	Override bool       `json:"override" flag:"override" usage:"apply this role even if group mappings grant a higher one, for as long as the user is in the team" doc:"Whether this role overrides the user's other roles in the team, even higher ones. The override lasts only while the user also belongs to the team through another source, such as a group."`
 	Expires  *time.Time `json:"expires_at,omitempty" flag:"expires" usage:"time until the assignment expires, such as 30d" doc:"When the assignment expires. If omitted, it never expires."`
 }
 

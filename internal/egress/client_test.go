@@ -102,7 +102,7 @@ func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
 			tt.cfg.Resolver = resolver
 			c := newTestClient(t, tt.cfg)
 			var v any
-			// Only validate the URL, because the test must not send requests to servers that it did not start.
+			// Validate every URL, but send requests only to the server that this test started.
 			err := c.ValidateURL(t.Context(), tt.url)
 			if strings.Contains(tt.url, port) || err == nil {
 				err = c.GetJSON(t.Context(), tt.url, 0, &v)

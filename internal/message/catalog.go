@@ -35,7 +35,7 @@ func NewCatalog(formats []string) *Catalog {
 const maxParseLength = 2048
 
 // Parse finds the format and arguments that produce exactly the given text. If several formats match, the one with the
-// most literal text wins.
+// most literal text wins. Text longer than 2,048 bytes matches no format.
 func (c *Catalog) Parse(text string) (Message, bool) {
 	if len(text) > maxParseLength {
 		return Message{}, false

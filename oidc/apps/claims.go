@@ -59,7 +59,7 @@ type Claims struct {
 	// AttributesTruncated is true if some attributes were omitted. The UserInfo endpoint returns all of them.
 	AttributesTruncated bool   `json:"attributes_truncated,omitempty"`
 	Email               string `json:"email,omitempty"`
-	// true if the email address is in one of the organization's domains
+	// true if the email address is in one of the organization's domains, unless the user's EmailUnverified is set
 	EmailVerified *bool  `json:"email_verified,omitempty"`
 	Phone         string `json:"phone_number,omitempty"` // in ITU-T E.164 format
 	// true if the user entered a verification code that was sent to the number

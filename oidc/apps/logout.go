@@ -12,8 +12,8 @@ import (
 
 // LogoutResult tells the caller how to proceed with an application's logout request.
 type LogoutResult struct {
-	// NeedsConfirmation reports whether the user must confirm the logout. Confirmation is required unless the request
-	// includes an ID token for the browser's current session.
+	// NeedsConfirmation reports whether the user must confirm the logout. Confirmation is required if there is a
+	// session to end, unless the request includes an ID token for the browser's current session.
 	NeedsConfirmation bool
 	// OtherSession reports whether the logout targets another browser's session. This browser's own session, if any,
 	// must stay open.

@@ -14,8 +14,8 @@ const (
 )
 
 // recordFailure adds a failed step to an organization's sign-in log if the email address has an account in that
-// organization. Nothing is recorded for unknown email addresses. The entry is written only to memory, so the response
-// time does not reveal whether the account exists.
+// organization. Nothing is recorded for unknown email addresses. The only timing difference between the two cases is
+// the time to add a row in memory.
 func (s *Service) recordFailure(
 	ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, browser *Browser,
 ) {

@@ -32,9 +32,9 @@ type rawDocument struct {
 }
 
 // document caches a discovery document or key set. If the ledger has a newer copy than this node, the ledger's copy is
-// used. Otherwise the document is fetched on demand, by one caller at a time. While the identity provider is down, a
-// stale copy is served from this node or from the ledger. A failure is cached briefly, so that all callers waiting for
-// the same fetch get the same error.
+// used. If neither copy is fresh, the document is fetched on demand, by one caller at a time. While the identity
+// provider is down, a stale copy is served from this node or from the ledger. A failure is cached briefly, so that all
+// callers waiting for the same fetch get the same error.
 type document[T any] struct {
 	source[T]
 	now        func() time.Time

@@ -185,7 +185,7 @@ func (r tokenRequest) mintAccessToken() (seal.Secret, command.NewToken) {
 // hintLength is the number of trailing characters of a token that are shown in token lists.
 const hintLength = 4
 
-// mintToken generates a non-expiring token for the client.
+// mintToken generates a token for the client. The token does not expire unless the caller sets its expiry.
 func (r tokenRequest) mintToken(kind directory.TokenKind) (seal.Secret, command.NewToken) {
 	secret, hash := seal.MintToken("dom_" + r.Region.ID + "_")
 	text := secret.Reveal()

@@ -201,8 +201,8 @@ func (s *step) applyToList(list []any) any {
 // mergeComplexValue returns a copy of a complex value with the updated sub-attributes applied. A nil entry in the
 // update clears the sub-attribute.
 //
-// merge keeps "value" and "$ref" consistent. Setting a new "value" drops the old "$ref". Pointing "$ref" to a different
-// resource drops the old "value".
+// mergeComplexValue keeps "value" and "$ref" consistent. Setting a new "value" drops the old "$ref". Pointing "$ref" to
+// a different resource drops the old "value".
 func mergeComplexValue(old, update schema.Object) schema.Object {
 	merged := make(schema.Object, len(old)+len(update))
 	for k, v := range old {

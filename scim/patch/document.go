@@ -55,7 +55,7 @@ type step struct {
 	path filter.Path
 	// hasValue is true if the operation specifies a value to add, set or remove.
 	hasValue bool
-	// The bare field is true if the client sent a single string or number where a list of objects was expected.
+	// The bare field is true if the client sent a single string or number for a list, without labels such as "type".
 	bare bool
 	// value is in canonical form, or nil if there is no value. In a complex value, a nil entry clears that
 	// sub-attribute.

@@ -189,7 +189,7 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 		{sub && a.Mutability == WriteOnly, "mutability", "a sub-attribute cannot be writeOnly"},
 		{
 			a.Mutability != WriteOnly && a.Returned == ReturnedNever, "returned",
-			"cannot be \"never\" unless the attribute is writeOnly",
+			"cannot be \"never\" unless the attribute is writeOnly, in which case its values are not stored",
 		},
 		{a.Mutability == WriteOnly && a.Returned != ReturnedNever, "returned", "must be \"never\" for a writeOnly attribute"},
 		{

@@ -196,7 +196,7 @@ func (s *session) refreshGroup(ctx context.Context, key int) error {
 	members := s.memberPersonKeys(r)
 	if k.confirmed && !maps.Equal(members, k.members) {
 		s.findings.add(KindMismatch, t.Name,
-			"had unexpected members before an update")
+			"has different members before an update than the server acknowledged")
 	}
 	k.members = members
 	return nil

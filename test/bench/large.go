@@ -68,8 +68,8 @@ var largeRows = []largeDirectoryBenchmark{
 
 func (p *benchmarkTarget) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
 
-// newFilterWorkload returns a workload whose clients search for one user after another. Any %s in the filter is replaced
-// with the user's name.
+// newFilterWorkload returns a workload whose clients search for one user after another. The first %s in the filter, if
+// any, is replaced with the user's name.
 func newFilterWorkload(filter string) workload {
 	return func(p *benchmarkTarget, count int) []client {
 		return p.newReadClients("filter", count, func(n int) string {

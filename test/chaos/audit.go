@@ -151,8 +151,7 @@ func (i *inventory) compareWithModel(org *orgModel) []string {
 
 // alarms lists the messages that a node logs when it detects that its data has diverged, even briefly.
 var alarms = []string{
-	"the nodes' data has diverged, and no version has a majority",
-	"nodes hold different data", // the previous message in older releases, and the error for a blocked write
+	"nodes hold different data",
 	"this node is excluded",
 	"data differs from its leader",
 }

@@ -173,8 +173,8 @@ func (r *recorder) writeHistory(o *completedRequest, fault faultKind) {
 // span is a time interval.
 type span struct{ from, to time.Time }
 
-// longestGap returns the longest interval between consecutive acknowledgments. It considers only intervals that overlap
-// the given span. Acknowledgments from faulted nodes count only if includeFaulted is true.
+// longestGap returns the longest interval without an acknowledgment. It considers only intervals that overlap the given
+// span. Acknowledgments from faulted nodes count only if includeFaulted is true.
 func longestGap(acks []ack, during span, includeFaulted bool) time.Duration {
 	last, longest := time.Time{}, time.Duration(0)
 	for _, a := range acks {

@@ -234,8 +234,7 @@ type writeRequest struct {
 	register     *register
 	method, path string
 	body         []byte
-	// retryStatus, if nonzero, is a status that counts as success on a retry, because it shows that an earlier attempt
-	// took effect.
+	// retryStatus, if nonzero, is a status that counts as success if an earlier attempt may have been applied.
 	retryStatus int
 }
 

@@ -112,7 +112,7 @@ func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) 
 	}
 }
 
-// A node with another cluster's data directory or certificate refuses to join, and logs the reason.
+// A node with another cluster's data directory or certificate cannot join, and logs the reason.
 func TestForeignNodes_areRejected(t *testing.T) {
 	us := startRegion(t, nil)
 	eu := startRegion(t, func(o *region.Options) { o.ID = "eu" })

@@ -152,8 +152,8 @@ func (t *transition) checkRemovedUsers() {
 				mustEncodeJSON(successors))
 		}
 		if t.deletedWithoutCopy && t.after.findResource("user", id) == nil && t.after.findResource("deleted user", id) == nil {
-			// Stop tracking this user, whom the region cannot know about. The user was created after the last backup,
-			// and the organization was later deleted without saving a copy.
+			// Stop tracking this user, whom the region cannot know about. The user was created and removed after the
+			// backup was taken, and the organization was deleted without saving a copy.
 			delete(t.removedEmails, id)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// InjectDiskErrors makes every second fdatasync call in each of the node's threads fail. Because bbolt syncs twice per
-// transaction, the transaction usually reaches the disk even though the node sees an error. The errors are injected by
-// strace, which must be installed. The strace process exits when the node does.
+// InjectDiskErrors makes every second fdatasync call in each of the node's threads fail with an I/O error. Because
+// bbolt syncs twice per transaction, the transaction usually reaches the disk even though the node sees an error. The
+// errors are injected by strace, which must be installed. The strace process exits when the node does.
 func (n *Node) InjectDiskErrors() error {
 	cmd := exec.Command("strace", "-f", "-p", strconv.Itoa(n.PID()), "-o", "/dev/null", "-e", "trace=fdatasync",
 		"-e", "inject=fdatasync:error=EIO:when=2+2")

@@ -69,8 +69,8 @@ func parseFlag(cell string) (set, ok bool) {
 	return set, set
 }
 
-// isFlagSet reports whether any column that is mapped to the field holds a true value. The field must be "disabled" or
-// "deleted".
+// isFlagSet reports whether any column that is mapped to the field holds a true value, a timestamp or one of
+// inactiveWords. The field must be "disabled" or "deleted".
 func (r *row) isFlagSet(field string) (bool, error) {
 	found := false
 	for cell := range r.values(field) {

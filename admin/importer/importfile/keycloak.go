@@ -243,7 +243,7 @@ func (r *realmImport) noteOmissions() {
 	source := Source{r.file, r.Realm}
 	if !slices.ContainsFunc(r.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
 		r.addNote(source,
-			"the export contains no users because Keycloak's admin console omits users; export the realm with 'kc.sh export' instead")
+			"the export contains no users. Keycloak's admin console omits users, so export the realm with 'kc.sh export'")
 	}
 	if n := len(r.FederatedUsers); n > 0 {
 		r.addNote(source,

@@ -151,7 +151,7 @@ func TestRead_rejectsInvalidFiles(t *testing.T) {
 		`{"realm":"a","users":7}`:             "must not be a JSON number",
 		`[{"realm":"a"},{"realm":"b"}]`:       "--realm",
 		`{"users":[]}`:                        "not a Keycloak realm",
-		`{"totalResults":2,"Resources":[{"id":"1","userName":"a"}]}`: "only 1 users, but totalResults is 2",
+		`{"totalResults":2,"Resources":[{"id":"1","userName":"a"}]}`: "only 1 of the users, but totalResults is 2",
 	} {
 		if _, err := tryRead(acme, content); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", content, err, want)

@@ -206,7 +206,7 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 		ids[r.ID] = true
 	}
 	if len(ids)+len(l.unreadable) < total {
-		return fmt.Errorf("the SCIM lists contain only %d %s, but totalResults is %d; include the remaining pages", len(ids),
+		return fmt.Errorf("the SCIM lists contain only %d of the %s, but totalResults is %d; include the remaining pages", len(ids),
 			kind, total)
 	}
 	return nil

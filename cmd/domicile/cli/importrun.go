@@ -61,7 +61,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 }
 
 // sendPart sends one part of the import. A part without teams or users represents a single row, so if the API finds such a
-// part invalid, send marks the row as rejected instead of returning an error.
+// part invalid, sendPart marks the row as rejected instead of returning an error.
 func (r *importRun) sendPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
 	if out, err = r.postPart(part); isUnsupportedFieldError(err) {

@@ -26,7 +26,7 @@ func newKeyCommand() *cobra.Command {
 			"List the API keys and setup links created directly or indirectly by an API key"),
 		newKeyRevokeCommand(descendants))
 	cmd.PersistentFlags().StringVar(&t.owner, "of", "",
-		"organization that the API key belongs to (default: the region)")
+		"organization that the API key belongs to; the key acts as an owner there (default: the region)")
 	return cmd
 }
 

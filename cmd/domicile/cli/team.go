@@ -58,7 +58,7 @@ func resolveTeam(ctx context.Context, c *client, path, name string) (string, err
 	return requireSingleMatch(found, name, func(t api.Team) (id, label string) { return t.ID, t.Source })
 }
 
-// equalNames reports whether two names are equal, ignoring case and differences in spacing.
+// equalNames reports whether two names are equal, ignoring case, after text.ParseName has normalized both.
 func equalNames(a, b string) bool {
 	a, _ = text.ParseName(a)
 	b, _ = text.ParseName(b)

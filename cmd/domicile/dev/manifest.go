@@ -190,16 +190,16 @@ func (m *Manifest) printSummary(w io.Writer, dir string) {
 
     bin/domicile explain %s %s --dev %s
 
-  See what changes, as applications hear of it:
+  Watch the events that applications receive:
 
     bin/domicile events tail --dev %s
 
-  Try a failure, then mend it (it stays dead until told):
+  Kill a node, then restart it (it does not restart automatically):
 
     kill -9 %d
     bin/domicile dev restart %s --data %s
 
-  All of this, with secrets, is in %s. Ctrl-C stops everything and keeps the data.
+  These details, including the secrets, are in %s. Ctrl-C stops everything and keeps the data.
 
 `, o.SCIM.Base, o.SCIM.Token, o.Slug, m.IdP.Users[0].Email, dir, dir, m.Regions[0].Nodes[0].PID,
 		m.Regions[0].Nodes[0].ID, dir, manifestPath(dir))

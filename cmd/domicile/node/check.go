@@ -37,7 +37,7 @@ func Check(ctx context.Context, file string) (CheckResult, error) {
 		return CheckResult{}, err
 	}
 	if _, err := os.Lstat(cfg.Traces.File); errors.Is(err, fs.ErrNotExist) && cfg.Traces.File != "" {
-		defer os.Remove(cfg.Traces.File) // the assemble function creates this file
+		defer os.Remove(cfg.Traces.File) // assembleNode creates this file
 	}
 	export := telemetrySettings(cfg)
 	export.Logs = "" // do not export logs during a check

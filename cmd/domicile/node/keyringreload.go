@@ -173,7 +173,7 @@ func checkCanActivateKey(nodes []api.NodeReport, self, key string) error {
 		}
 	}
 	if len(lacking) > 0 {
-		return fmt.Errorf("cannot activate key %s because it is missing on %s. Add the key to every node's keyring first",
+		return fmt.Errorf("cannot activate key %s because it is missing on %s. First add the key to every node's keyring, with the old key still active",
 			key, strings.Join(lacking, ", "))
 	}
 	if len(unreachable) > 0 {

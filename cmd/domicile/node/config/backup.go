@@ -20,8 +20,8 @@ type Backup struct {
 	S3    S3            `yaml:"s3,omitempty"` // required if To is a bucket
 }
 
-// Retention is the retention policy for backups. Hours sets how long every backup is kept. Days and Weeks set how long
-// daily and weekly backups are kept.
+// Retention is the retention policy for backups. It keeps all backups from the last Hours hours, and one backup for
+// each of the last Days days and Weeks weeks.
 //
 // If all fields are zero, the defaults are 48 hours, 30 days and 12 weeks.
 type Retention struct {
