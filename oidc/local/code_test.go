@@ -194,7 +194,12 @@ func TestEmailCode_prefersLatestInvitation(t *testing.T) {
 	h := newHarness(t)
 	h.Advance(time.Minute)
 	h.inviteUser(globex, guestAddress)
-	for organization, want := range map[string]directory.OrganizationID{"": globex, "acme": acme} {
+	// The order matters, because signing in accepts an invitation, and an accepted invitation takes precedence.
+	for _, test := range []struct {
+		organization string
+		want         directory.OrganizationID
+	}{{"", globex}, {"acme", acme}} {
+		organization, want := test.organization, test.want
 		cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: organization})
 		if err != nil {
 			t.Fatal(err)
