@@ -23,6 +23,30 @@ func RejectDuplicateParams(values url.Values) error {
 	return nil
 }
 
+// SelectParams returns the parameters with the given names. As RFC 6749 §3.1 and §3.2 require, it treats a parameter
+// without a value as absent, ignores unknown parameters, and rejects a known parameter that is repeated.
+func SelectParams(values url.Values, names ...string) (url.Values, error) {
+	selected := make(url.Values, len(names))
+	for _, name := range names {
+		for _, value := range values[name] {
+			if value != "" {
+				selected.Add(name, value)
+			}
+		}
+	}
+	return selected, RejectDuplicateParams(selected)
+}
+
+// RequireParams returns an invalid_request error for the first of the named parameters that has no value.
+func RequireParams(values url.Values, names ...string) error {
+	for _, name := range names {
+		if values.Get(name) == "" {
+			return NewError(CodeInvalidRequest, "%s is required", name)
+		}
+	}
+	return nil
+}
+
 // ClientCredentials returns the unverified client ID and secret. A client may use either client_secret_basic or
 // client_secret_post (RFC 6749 §2.3.1), but not both. A public client has no secret.
 func (r *Request) ClientCredentials() (id, secret string, err error) {
@@ -35,7 +59,7 @@ func (r *Request) ClientCredentials() (id, secret string, err error) {
 	case !ok:
 		return "", "", NewError(CodeInvalidClient,
 			"the Authorization header must use the Basic scheme with the base64-encoded client ID and secret")
-	case r.Form.Has("client_secret"):
+	case r.Form.Get("client_secret") != "":
 		return "", "", NewError(CodeInvalidRequest,
 			"the client secret must be sent in either the Authorization header or the client_secret parameter, but not both")
 	case formID != "" && formID != id:

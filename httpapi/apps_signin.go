@@ -43,7 +43,8 @@ func (srv *server) handleAuthorizationRequest(c *gin.Context) error {
 			Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed",
 		})
 	}
-	if pending := values.Get(fieldResume); pending != "" {
+	// An application's request always has a client_id. In such a request, resume is just an unknown parameter.
+	if pending := values.Get(fieldResume); pending != "" && values.Get("client_id") == "" {
 		return srv.resumeAuthorization(c, pending, values.Has(fieldAbandon))
 	}
 	next, err := srv.Apps.Authorize(c.Request.Context(), srv.sessionToken(c.Request), values)

@@ -53,8 +53,9 @@ func (s *Service) Authorize(ctx context.Context, session string, values url.Valu
 }
 
 func (s *Service) processAuthorization(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
-	if authErr := authserver.RejectDuplicateParams(values); authErr != nil {
-		return AuthorizeResult{}, authErr
+	values, err := authserver.SelectParams(values, authorizeParams...)
+	if err != nil {
+		return AuthorizeResult{}, err
 	}
 	id := directory.ApplicationID(values.Get("client_id"))
 	redirect := values.Get("redirect_uri")

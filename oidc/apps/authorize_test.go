@@ -70,7 +70,7 @@ func TestAuthorize_rejectsUnregisteredRedirectURIs(t *testing.T) {
 	}
 	_, err := h.Authorize(t.Context(), cookie, authorizeParams("client_id", "nobody"))
 	assertOAuthError(t, err, authserver.CodeInvalidClient, false)
-	for _, name := range []string{"redirect_uri", "client_id", "state", "nonce", "whatever"} {
+	for _, name := range []string{"redirect_uri", "client_id", "state", "nonce"} {
 		values := authorizeParams()
 		values[name] = append(values[name], "again", "again")
 		_, err := h.Authorize(t.Context(), cookie, values)
@@ -96,7 +96,7 @@ func TestAuthorize_redirectsErrorsToApplication(t *testing.T) {
 		"challenge not base64":  {authserver.CodeInvalidRequest, []string{"code_challenge", strings.Repeat("=", 43)}},
 		"implicit":              {authserver.CodeUnsupportedResponse, []string{"response_type", "id_token"}},
 		"hybrid":                {authserver.CodeUnsupportedResponse, []string{"response_type", "code id_token"}},
-		"no type":               {authserver.CodeUnsupportedResponse, []string{"response_type", ""}},
+		"no type":               {authserver.CodeInvalidRequest, []string{"response_type", ""}},
 		"fragment":              {authserver.CodeInvalidRequest, []string{"response_mode", "fragment"}},
 		"form_post":             {authserver.CodeInvalidRequest, []string{"response_mode", "form_post"}},
 		"no openid":             {authserver.CodeInvalidScope, []string{"scope", "profile email"}},

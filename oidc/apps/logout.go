@@ -64,8 +64,9 @@ func (r *postLogoutRedirect) location() string {
 // empty.
 func (s *Service) Logout(ctx context.Context, session string, values url.Values) (res LogoutResult, err error) {
 	defer s.countRequest("logout", &err)
-	if authErr := authserver.RejectDuplicateParams(values); authErr != nil {
-		return LogoutResult{}, authErr
+	values, err = authserver.SelectParams(values, "id_token_hint", "client_id", "post_logout_redirect_uri", "state")
+	if err != nil {
+		return LogoutResult{}, err
 	}
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -165,7 +166,13 @@ func (s *Service) setPostLogoutRedirect(
 	if redirect == "" {
 		return nil
 	}
-	if !known || !application.IsRegisteredURI(application.LogoutURIs, redirect) {
+	switch {
+	case id == "":
+		return authserver.NewError(authserver.CodeInvalidRequest,
+			"post_logout_redirect_uri requires client_id or a valid id_token_hint to identify the application")
+	case !known:
+		return authserver.NewError(authserver.CodeInvalidRequest, "no application with this client_id exists in this region")
+	case !application.IsRegisteredURI(application.LogoutURIs, redirect):
 		return authserver.NewError(authserver.CodeInvalidRequest,
 			"post_logout_redirect_uri is not registered for this application")
 	}

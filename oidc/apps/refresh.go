@@ -39,6 +39,9 @@ func (s *Service) handleRefreshGrant(
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"this application is not registered for refresh tokens")
 	}
+	if err := authserver.RequireParams(r.Form, "refresh_token"); err != nil {
+		return Tokens{}, err
+	}
 	if err := openJSON(s.refreshes, r.Form.Get("refresh_token"), string(a.ID), &t); err != nil {
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"the refresh token is invalid or was issued to another client")

@@ -28,6 +28,12 @@ const (
 	maxMaxAge    = 10 * 365 * 24 * 3600
 )
 
+// authorizeParams lists the parameters of an authorization request that have an effect.
+var authorizeParams = []string{
+	"client_id", "redirect_uri", "response_type", "response_mode", "scope", "state", "nonce", "code_challenge",
+	"code_challenge_method", "prompt", "max_age", "id_token_hint", "login_hint", "organization", "request", "request_uri",
+}
+
 // request is an authorization request (OpenID Connect Core §3.1.2.1) whose redirect URI has been validated. The browser
 // carries it in encrypted form while the user signs in.
 type request struct {
@@ -106,6 +112,8 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 		return authserver.NewError(authserver.CodeNoRequestObject, "request objects are not supported")
 	case values.Has("request_uri"):
 		return authserver.NewError(authserver.CodeNoRequestURI, "request_uri is not supported")
+	case !values.Has("response_type"):
+		return authserver.NewError(authserver.CodeInvalidRequest, "response_type is required")
 	case values.Get("response_type") != "code":
 		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be \"code\"")
 	case values.Has("response_mode") && values.Get("response_mode") != "query":

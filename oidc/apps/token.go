@@ -48,8 +48,10 @@ func (s *Service) openAccessToken(token string) (t accessToken, ok bool) {
 // field is empty.
 func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	defer s.countRequest("token", &err)
-	if authErr := authserver.RejectDuplicateParams(r.Form); authErr != nil {
-		return Tokens{}, authErr
+	r.Form, err = authserver.SelectParams(r.Form,
+		"grant_type", "client_id", "client_secret", "code", "redirect_uri", "code_verifier", "refresh_token", "scope")
+	if err != nil {
+		return Tokens{}, err
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -57,6 +59,9 @@ func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens
 	}
 	application, err := authenticateClient(view, &r)
 	if err != nil {
+		return Tokens{}, err
+	}
+	if err := authserver.RequireParams(r.Form, "grant_type"); err != nil {
 		return Tokens{}, err
 	}
 	switch r.Form.Get("grant_type") {
@@ -73,6 +78,10 @@ func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens
 func (s *Service) redeemCode(
 	ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request,
 ) (Tokens, error) {
+	// Requiring a verifier also rejects a code whose challenge is the hash of the empty string, which anyone can answer.
+	if err := authserver.RequireParams(r.Form, "code", "redirect_uri", "code_verifier"); err != nil {
+		return Tokens{}, err
+	}
 	var c authCode
 	if err := openJSON(s.codes, r.Form.Get("code"), string(a.ID), &c); err != nil || s.now() >= c.Expires {
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,

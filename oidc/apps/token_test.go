@@ -214,16 +214,16 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 		authorization string
 		pairs         []string
 	}{
-		"no verifier": {authserver.CodeInvalidGrant, "", []string{"code_verifier", ""}},
+		"no verifier": {authserver.CodeInvalidRequest, "", []string{"code_verifier", ""}},
 		"other verifier": {
 			authserver.CodeInvalidGrant, "", []string{"code_verifier", strings.Repeat("v", 43)},
 		},
 		"challenge as verifier": {authserver.CodeInvalidGrant, "", []string{"code_verifier", s256}},
-		"no redirect_uri":       {authserver.CodeInvalidGrant, "", []string{"redirect_uri", ""}},
+		"no redirect_uri":       {authserver.CodeInvalidRequest, "", []string{"redirect_uri", ""}},
 		"other redirect_uri": {
 			authserver.CodeInvalidGrant, "", []string{"redirect_uri", "https://billing.example/other"},
 		},
-		"no code":              {authserver.CodeInvalidGrant, "", []string{"code", ""}},
+		"no code":              {authserver.CodeInvalidRequest, "", []string{"code", ""}},
 		"access token as code": {authserver.CodeInvalidGrant, "", []string{"code", tokens.Access.Reveal()}},
 		"huge code": {
 			authserver.CodeInvalidGrant, "", []string{"code", strings.Repeat("A", 60_000)},
@@ -231,7 +231,7 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 		"other client": {
 			authserver.CodeInvalidGrant, "", []string{"client_id", string(spa), "client_secret", ""},
 		},
-		"no grant": {authserver.CodeUnsupportedGrant, "", []string{"grant_type", ""}},
+		"no grant": {authserver.CodeInvalidRequest, "", []string{"grant_type", ""}},
 		"password": {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "password"}},
 		"client credentials": {
 			authserver.CodeUnsupportedGrant, "", []string{"grant_type", "client_credentials"},
