@@ -28,6 +28,7 @@ func (srv *server) appRoutes() []route {
 	}
 	routes := []route{
 		{http.MethodGet, apps.PathMetadata, classApps, srv.withCORS(srv.getOIDCMetadata), nil},
+		{http.MethodGet, apps.PathOAuthMetadata, classApps, srv.withCORS(srv.getOIDCMetadata), nil},
 		{http.MethodGet, apps.PathKeys, classApps, srv.withCORS(srv.getJWKS), nil},
 		{http.MethodGet, apps.PathAuthorize, classSignIn, srv.withThrottle(limit.Client, srv.handleAuthorizationRequest), nil},
 		{http.MethodPost, apps.PathAuthorize, classSignIn, srv.redirectPostToGet(apps.PathAuthorize), nil},
@@ -66,7 +67,7 @@ func (srv *server) handlePreflight(c *gin.Context) error {
 // A signing key is published an hour before its first use, so max-age must be well below one hour.
 const keysCacheControl = "public, max-age=300"
 
-// getOIDCMetadata handles GET /oidc/.well-known/openid-configuration.
+// getOIDCMetadata serves the discovery document, at the paths of both OpenID Connect Discovery and RFC 8414.
 func (srv *server) getOIDCMetadata(c *gin.Context) error {
 	c.Writer.Header().Set("Cache-Control", keysCacheControl)
 	return openapi.Respond(c, http.StatusOK, srv.Apps.Metadata())
@@ -111,16 +112,30 @@ func (srv *server) issueAppTokens(c *gin.Context) error {
 // getUserinfo handles GET and POST /oidc/userinfo (OpenID Connect Core §5.3). It responds with 401 if the session has
 // ended, and with 503 if this node cannot check the session.
 func (srv *server) getUserinfo(c *gin.Context) error {
-	token, ok := bearerToken(c.Request)
-	if !ok {
-		return directory.Errorf(directory.KindUnauthenticated, "",
-			"an access token is required; send it in the header 'Authorization: Bearer <token>'")
+	token, err := readAccessToken(c)
+	if err != nil {
+		return err
 	}
 	claims, err := srv.Apps.UserInfo(c.Request.Context(), token)
 	if err != nil {
 		return err
 	}
 	return openapi.Respond(c, http.StatusOK, claims)
+}
+
+// readAccessToken returns the token from the Authorization header or, if the header is missing, from a posted form
+// (RFC 6750 §2.1, §2.2). A token in the URL is ignored, because URLs end up in logs.
+func readAccessToken(c *gin.Context) (string, error) {
+	if token, ok := bearerToken(c.Request); ok {
+		return token, nil
+	}
+	if c.Request.Method == http.MethodPost && c.Request.ParseForm() == nil {
+		if tokens := c.Request.PostForm["access_token"]; len(tokens) == 1 && tokens[0] != "" {
+			return tokens[0], nil
+		}
+	}
+	return "", directory.Errorf(directory.KindUnauthenticated, "",
+		"an access token is required; send it in the header 'Authorization: Bearer <token>'")
 }
 
 // setReferenceID handles POST /oidc/reference-id.

@@ -73,3 +73,24 @@ func TestLogout_namesMissingClient(t *testing.T) {
 		}
 	}
 }
+
+func TestUserinfo_acceptsTokenInPostedForm(t *testing.T) {
+	env := newAppEnv(t, false)
+	access, _ := env.redeemCode(env.obtainCode(env.newSignedInBrowser(appUserEmail)))
+	a := env.sendBackendRequest(http.MethodPost, apps.PathUserinfo, url.Values{"access_token": {access}})
+	if a.status != http.StatusOK || !strings.Contains(a.body, appUserEmail) {
+		t.Errorf("%d %s", a.status, a.body)
+	}
+	inURL := apps.PathUserinfo + "?access_token=" + access
+	for name, a := range map[string]reply{
+		"GET with the token in the URL":  env.sendBackendRequest(http.MethodGet, inURL, nil),
+		"POST with the token in the URL": env.sendBackendRequest(http.MethodPost, inURL, url.Values{}),
+		"invalid token":                  env.sendBackendRequest(http.MethodPost, apps.PathUserinfo, url.Values{"access_token": {"x"}}),
+		"repeated token": env.sendBackendRequest(http.MethodPost, apps.PathUserinfo,
+			url.Values{"access_token": {access, access}}),
+	} {
+		if a.status != http.StatusUnauthorized {
+			t.Errorf("%s: status %d", name, a.status)
+		}
+	}
+}

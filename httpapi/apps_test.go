@@ -427,3 +427,12 @@ func TestAttack57_keepsSensitiveDataOutOfLogs(t *testing.T) {
 		}
 	}
 }
+
+func TestApps_servesDiscoveryDocumentAtOAuthPath(t *testing.T) {
+	env := newAppEnv(t, false)
+	want := env.sendBackendRequest(http.MethodGet, apps.PathMetadata, nil)
+	got := env.sendBackendRequest(http.MethodGet, "/.well-known/oauth-authorization-server/oidc", nil)
+	if got.status != http.StatusOK || got.body != want.body || got.header.Get("Access-Control-Allow-Origin") != "*" {
+		t.Errorf("%d %v %s", got.status, got.header, got.body)
+	}
+}

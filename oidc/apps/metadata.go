@@ -13,14 +13,15 @@ import (
 // Endpoint paths. Browser-facing paths are relative to the origin of the sign-in page. All other paths are relative to
 // the region's URL.
 const (
-	PathMetadata  = directory.PathIssuer + "/.well-known/openid-configuration"
-	PathKeys      = directory.PathIssuer + "/jwks"
-	PathAuthorize = directory.PathIssuer + "/authorize"
-	PathToken     = directory.PathIssuer + "/token"
-	PathUserinfo  = directory.PathIssuer + "/userinfo"
-	PathLogout    = directory.PathIssuer + "/logout"
-	PathVerify    = "/auth/verify"
-	PathStart     = "/auth/start"
+	PathMetadata      = directory.PathIssuer + "/.well-known/openid-configuration"
+	PathOAuthMetadata = "/.well-known/oauth-authorization-server" + directory.PathIssuer // RFC 8414 §3.1
+	PathKeys          = directory.PathIssuer + "/jwks"
+	PathAuthorize     = directory.PathIssuer + "/authorize"
+	PathToken         = directory.PathIssuer + "/token"
+	PathUserinfo      = directory.PathIssuer + "/userinfo"
+	PathLogout        = directory.PathIssuer + "/logout"
+	PathVerify        = "/auth/verify"
+	PathStart         = "/auth/start"
 )
 
 // Metadata describes the provider (OpenID Connect Discovery §3, RP-Initiated Logout §2.1, Back-Channel Logout §2.1).
