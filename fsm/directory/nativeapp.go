@@ -22,7 +22,12 @@ var browserSchemes = []string{
 // existing applications use a single word as their scheme.
 func (a *Application) validateAppRedirect(field, uri string) error {
 	parsed, err := url.Parse(uri)
+	scheme, _, hasScheme := strings.Cut(uri, ":/")
 	switch {
+	case hasScheme && strings.Contains(scheme, "_"):
+		// An Android package name can contain underscores, but a scheme cannot (RFC 3986 §3.1).
+		return Errorf(KindInvalid, field,
+			"redirect URI %q has an underscore in its scheme; use only letters, digits, dots, hyphens and plus signs", uri)
 	case err != nil || slices.Contains([]string{"", "http", "https"}, parsed.Scheme):
 		return validateRedirectURI(field, uri)
 	case slices.Contains(browserSchemes, parsed.Scheme) || parsed.Opaque != "" || parsed.User != nil ||
@@ -38,18 +43,18 @@ func (a *Application) validateAppRedirect(field, uri string) error {
 
 // loopbackURIPattern matches a loopback redirect URI (RFC 8252 §7.3). Its three groups capture the scheme and host, the
 // port, and the remainder.
-var loopbackURIPattern = regexp.MustCompile(`^(http://(?:127\.0\.0\.1|\[::1\]))(?::([1-9][0-9]*))?([/?].*)?$`)
+var loopbackURIPattern = regexp.MustCompile(`^(http://(?:127\.0\.0\.1|\[::1\]|localhost))(?::([1-9][0-9]*))?([/?].*)?$`)
 
 // IsRegisteredURI reports whether uri exactly matches one of the registered URIs (RFC 9700 §2.1). The only exception is
-// that a public application can use any port on a loopback IP literal. The operating system assigns that port, so it is
-// not known in advance.
+// that a public application can use any port on localhost or a loopback IP address. The operating system assigns that
+// port, so it is not known in advance.
 func (a *Application) IsRegisteredURI(registered []string, uri string) bool {
 	return slices.ContainsFunc(registered, func(known string) bool {
 		return known == uri || a.IsPublic() && stripLoopbackPort(known) == stripLoopbackPort(uri)
 	})
 }
 
-// stripLoopbackPort removes the port from a URI whose host is a loopback IP literal. It returns other URIs unchanged.
+// stripLoopbackPort removes the port from a URI that matches loopbackURIPattern. It returns other URIs unchanged.
 func stripLoopbackPort(uri string) string {
 	parts := loopbackURIPattern.FindStringSubmatch(uri)
 	if parts == nil {

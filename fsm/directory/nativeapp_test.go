@@ -2,6 +2,7 @@ package directory_test
 
 import (
 	"net/url"
+	"strings"
 	"testing"
 
 	"domicile/fsm/directory"
@@ -29,6 +30,15 @@ func TestApplication_validatesPrivateUseSchemes(t *testing.T) {
 	}
 }
 
+func TestApplication_reportsUnderscoreInScheme(t *testing.T) {
+	for uri, want := range map[string]bool{"com.example.my_app:/callback": true, "com.example.app:/my_callback": false} {
+		a := directory.Application{ApplicationFields: directory.ApplicationFields{Name: "App", RedirectURIs: []string{uri}}}
+		if err := a.Validate(); (err != nil) != want || want && !strings.Contains(err.Error(), "underscore in its scheme") {
+			t.Errorf("%s: %v", uri, err)
+		}
+	}
+}
+
 var nativeURIs = []string{
 	"http://127.0.0.1/cb", "http://[::1]:8080/cb?x=1", "http://localhost:3000/cb", "https://app.example/cb",
 	"com.example.app:/cb",
@@ -44,7 +54,9 @@ func TestApplication_IsRegisteredURI(t *testing.T) {
 		"https://127.0.0.1:1/cb":    false,
 		"http://127.0.0.1:65536/cb": false, "http://127.0.0.1:0/cb": false, "http://127.0.0.1:/cb": false,
 		"http://127.0.0.1:1@app.example/cb": false,
-		"http://127.0.0.1:1.app.example/cb": false, "http://127.0.0.1:1/cb\n": false, "http://localhost:3001/cb": false,
+		"http://127.0.0.1:1.app.example/cb": false, "http://127.0.0.1:1/cb\n": false,
+		"http://localhost:3001/cb": true, "http://localhost/cb": true, "http://localhost.app.example/cb": false,
+		"http://localhost:1@app.example/cb": false, "http://app.localhost:3000/cb": false,
 		"https://app.example:8443/cb": false,
 		"com.example.app://cb":        false, "": false,
 	} {
