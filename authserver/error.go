@@ -3,6 +3,7 @@ package authserver
 import (
 	"errors"
 	"fmt"
+	"net/url"
 	"strings"
 
 	"domicile/fsm/directory"
@@ -38,6 +39,8 @@ type Error struct {
 	// Redirect is the URL to which the browser is redirected to deliver the error to the client. It is set only if the
 	// redirect URI is known to belong to the client. Otherwise the error must be shown to the user (RFC 6749 §4.1.2.1).
 	Redirect string
+	// Form holds the error's parameters if the browser must post them to Redirect. It is nil for a plain redirect.
+	Form url.Values
 }
 
 // Error implements error.

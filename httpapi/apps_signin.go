@@ -2,10 +2,8 @@ package httpapi
 
 import (
 	"errors"
-	"maps"
 	"net/http"
 	"net/url"
-	"slices"
 
 	"github.com/gin-gonic/gin"
 
@@ -68,7 +66,7 @@ func (srv *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResu
 	case err != nil:
 		return srv.handleAppError(c, err)
 	case next.Location != "":
-		return redirectToExternalURL(c, next.Location)
+		return srv.sendAuthorizationResponse(c, next.Location, next.Form)
 	case next.AccountChoice != nil:
 		return srv.renderAccountChooser(c, next)
 	}
@@ -131,7 +129,7 @@ func (srv *server) handleAppError(c *gin.Context, err error) error {
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(authErr.Code))
 	if authErr.Redirect != "" {
-		return redirectToExternalURL(c, authErr.Redirect)
+		return srv.sendAuthorizationResponse(c, authErr.Redirect, authErr.Form)
 	}
 	return srv.render(c, http.StatusBadRequest, ui.Message{
 		Frame:     srv.frame("Cannot continue"),
@@ -179,9 +177,7 @@ func (srv *server) getAppLogout(c *gin.Context) error {
 		return srv.renderUnavailable(c, true)
 	}
 	page.BackURL = app.URL
-	for _, name := range slices.Sorted(maps.Keys(logout.Parameters)) {
-		page.Hidden = append(page.Hidden, ui.Field{Name: name, Value: logout.Parameters.Get(name)})
-	}
+	page.Hidden = append(page.Hidden, hiddenFields(logout.Parameters)...)
 	return srv.render(c, http.StatusOK, page)
 }
 

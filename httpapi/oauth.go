@@ -2,10 +2,8 @@ package httpapi
 
 import (
 	"errors"
-	"maps"
 	"mime"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/gin-gonic/gin"
@@ -136,9 +134,7 @@ func (srv *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.OAu
 	page := ui.OAuthConsent{
 		Frame: srv.frame("Connect"), Client: q.Client, Organization: q.Organization, Host: q.Redirect.Host, Notice: notice,
 	}
-	for _, name := range slices.Sorted(maps.Keys(q.Parameters)) {
-		page.Hidden = append(page.Hidden, ui.Field{Name: name, Value: q.Parameters.Get(name)})
-	}
+	page.Hidden = hiddenFields(q.Parameters)
 	return page
 }
 

@@ -57,16 +57,21 @@ func (srv *server) frame(title string) ui.Frame {
 	return ui.Frame{Title: title, Region: srv.Region.Name, Brand: srv.Brand(), Dev: srv.Dev}
 }
 
-// render writes an HTML page as the response.
+// render writes an HTML page as the response, with the security headers for that page.
 func (srv *server) render(c *gin.Context, status int, page ui.Page) error {
+	h := c.Writer.Header()
+	h.Set("Content-Security-Policy", srv.pageCSP(c, page))
+	h.Set("Cross-Origin-Opener-Policy", "same-origin")
+	return srv.writePage(c, status, page)
+}
+
+// writePage writes an HTML page as the response. The caller sets the security headers.
+func (srv *server) writePage(c *gin.Context, status int, page ui.Page) error {
 	var body bytes.Buffer
 	if err := srv.pages.Render(&body, srv.preferredLanguage(c), srv.applyBrand(c, page)); err != nil {
 		return err
 	}
-	h := c.Writer.Header()
-	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy", srv.pageCSP(c, page))
-	h.Set("Cross-Origin-Opener-Policy", "same-origin")
+	c.Writer.Header().Set("Content-Type", "text/html; charset=utf-8")
 	c.Writer.WriteHeader(status)
 	_, _ = c.Writer.Write(body.Bytes()) // fails only if the client disconnected
 	return nil

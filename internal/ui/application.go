@@ -30,3 +30,13 @@ type AccountChooser struct {
 }
 
 func (AccountChooser) template() string { return "who.html" }
+
+// FormPost is the page that posts an authorization response to an application. It submits itself if JavaScript is
+// enabled.
+type FormPost struct {
+	Frame
+	Action string // the application's redirect URI
+	Hidden []Field
+}
+
+func (FormPost) template() string { return "formpost.html" }

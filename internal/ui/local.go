@@ -109,11 +109,10 @@ func (RecoveryCodes) template() string     { return "codes.html" }
 func (ManageCredentials) template() string { return "keys.html" }
 func (RevertEmailChange) template() string { return "takeback.html" }
 
-// UsesScript reports whether a page loads JavaScript. This is true for console pages, pages that request a passkey, and
-// pages that let the user copy recovery codes.
+// UsesScript reports whether a page loads JavaScript.
 func UsesScript(page Page) bool {
 	switch page := page.(type) {
-	case Console, RecoveryCodes:
+	case Console, RecoveryCodes, FormPost:
 		return true
 	case LocalSignIn:
 		return page.Options != ""

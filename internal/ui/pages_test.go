@@ -40,6 +40,7 @@ func samplePages() map[string]Page {
 		"calm": Message{
 			Frame: frame, Tone: ToneCalm, Heading: evil, Text: evil, Action: evil, Link: "/login",
 		},
+		"form post": FormPost{Frame: frame, Action: evil, Hidden: []Field{{evil, evil}}},
 		"leave": ApplicationSignOut{
 			Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}},
 		},

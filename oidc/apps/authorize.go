@@ -15,6 +15,8 @@ type AuthorizeResult struct {
 	// Location is the application's redirect URI with the authorization response. It is empty if the user must sign in
 	// first.
 	Location string
+	// Form holds the authorization response if the browser must post it to Location. It is nil for a plain redirect.
+	Form url.Values
 	// Request is the encrypted authorization request. It is set if the user must sign in. The caller stores it and
 	// passes it to ResumeAuthorization after the sign-in, however long that takes. Use InspectRequest to read the
 	// sign-in requirements.
@@ -122,7 +124,7 @@ func (s *Service) resumeAuthorization(ctx context.Context, session, sealed strin
 		return AuthorizeResult{}, err
 	}
 	if application, ok := view.Application(r.Application); ok && application.InitiateURI != "" {
-		result.Location = s.applicationURL(application)
+		result = AuthorizeResult{Location: s.applicationURL(application)}
 	}
 	return result, nil
 }
@@ -214,8 +216,7 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	if !r.isSatisfiedBy(principal) {
 		return s.requireReauthentication(r, principal.Session, r.reauthTarget(view, principal))
 	}
-	location, err := s.issueCode(r, principal)
-	return AuthorizeResult{Location: location}, err
+	return s.issueCode(r, principal)
 }
 
 // requireReauthentication starts a new sign-in because the current session does not satisfy the request. If the user
@@ -265,8 +266,8 @@ func (s *Service) sealRequest(r *request) (string, error) {
 // leaves room for the cookie's name or the rest of the URL.
 const maxPendingSize = maxSealed - 300
 
-// issueCode creates an authorization code and returns the redirect URL that delivers it.
-func (s *Service) issueCode(r *request, principal Principal) (string, error) {
+// issueCode creates an authorization code and returns the response that delivers it.
+func (s *Service) issueCode(r *request, principal Principal) (AuthorizeResult, error) {
 	sum := sha256.Sum256([]byte(r.Redirect))
 	text, err := sealJSON(s.codes, authCode{
 		ID:        s.NewID(),
@@ -278,9 +279,10 @@ func (s *Service) issueCode(r *request, principal Principal) (string, error) {
 		Expires:   s.timeFromNow(CodeLifetime),
 	}, string(r.Application))
 	if err != nil {
-		return "", err
+		return AuthorizeResult{}, err
 	}
-	return s.buildResponseURL(r, url.Values{"code": {text}}), nil
+	location, form := s.buildResponse(r, url.Values{"code": {text}})
+	return AuthorizeResult{Location: location, Form: form}, nil
 }
 
 func (s *Service) countAuthorization(request string, result AuthorizeResult, err error) {

@@ -98,7 +98,6 @@ func TestAuthorize_redirectsErrorsToApplication(t *testing.T) {
 		"hybrid":                {authserver.CodeUnsupportedResponse, []string{"response_type", "code id_token"}},
 		"no type":               {authserver.CodeInvalidRequest, []string{"response_type", ""}},
 		"fragment":              {authserver.CodeInvalidRequest, []string{"response_mode", "fragment"}},
-		"form_post":             {authserver.CodeInvalidRequest, []string{"response_mode", "form_post"}},
 		"no openid":             {authserver.CodeInvalidScope, []string{"scope", "profile email"}},
 		"no scope":              {authserver.CodeInvalidScope, []string{"scope", ""}},
 		"prompt none and login": {authserver.CodeInvalidRequest, []string{"prompt", "none login"}},

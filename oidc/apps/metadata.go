@@ -61,7 +61,7 @@ func (s *Service) Metadata() Metadata {
 		KeysURI:               s.Region.URL + PathKeys,
 		Scopes:                allScopes,
 		ResponseTypes:         []string{"code"},
-		ResponseModes:         []string{"query"},
+		ResponseModes:         []string{modeQuery, modeFormPost},
 		GrantTypes:            []string{grantCode, grantRefresh},
 		SubjectTypes:          []string{"public"},
 		Algorithms:            []string{directory.AlgorithmEC, directory.AlgorithmRSA},

@@ -43,6 +43,7 @@ type request struct {
 	Nonce         string                  `json:"nonce,omitempty"`
 	Challenge     string                  `json:"pkce"`
 	Scopes        []string                `json:"scopes"`
+	FormPost      bool                    `json:"post,omitempty"`   // response_mode=form_post
 	Silent        bool                    `json:"silent,omitempty"` // prompt=none
 	ForceLogin    bool                    `json:"again,omitempty"`  // prompt=login or its equivalent, max_age=0
 	SelectAccount bool                    `json:"choose,omitempty"` // prompt=select_account
@@ -82,13 +83,15 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 		Nonce: values.Get("nonce"), Challenge: values.Get("code_challenge"),
 		Received: s.now(), Seq: view.Seq(), Expires: s.timeFromNow(RequestLifetime),
 	}
+	// Parse the response mode first, because it also applies to error responses.
+	modeErr := r.parseResponseMode(values.Get("response_mode"))
 	if state := values.Get("state"); len(state) <= maxState {
 		r.State = state
 	} else {
 		return r, authserver.NewError(authserver.CodeInvalidRequest, "state must be at most %d characters", maxState)
 	}
 	for _, authErr := range []*authserver.Error{
-		r.validateParams(values), r.parseScopes(values.Get("scope")), r.parsePrompt(values.Get("prompt")),
+		r.validateParams(values), modeErr, r.parseScopes(values.Get("scope")), r.parsePrompt(values.Get("prompt")),
 		r.parseMaxAge(values),
 	} {
 		if authErr != nil {
@@ -116,8 +119,6 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 		return authserver.NewError(authserver.CodeInvalidRequest, "response_type is required")
 	case values.Get("response_type") != "code":
 		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be \"code\"")
-	case values.Has("response_mode") && values.Get("response_mode") != "query":
-		return authserver.NewError(authserver.CodeInvalidRequest, "response_mode must be \"query\"")
 	case len(r.Nonce) > maxNonce:
 		return authserver.NewError(authserver.CodeInvalidRequest, "nonce must be at most %d characters", maxNonce)
 	}
@@ -212,33 +213,4 @@ func (r *request) isSatisfiedBy(principal Principal) bool {
 		return false
 	}
 	return r.MaxAge == 0 || authed >= r.Received-directory.Time(r.MaxAge)*1_000_000-slack
-}
-
-// buildResponseURL returns the URL of an authorization response. It echoes the application's state and identifies the issuer
-// (RFC 9207 §2).
-func (s *Service) buildResponseURL(r *request, values url.Values) string {
-	if r.State != "" {
-		values.Set("state", r.State)
-	}
-	values.Set("iss", s.issuer)
-	return withQuery(r.Redirect, values)
-}
-
-// withQuery appends query parameters to a registered URI. Registered URIs never have a fragment.
-func withQuery(uri string, values url.Values) string {
-	switch {
-	case len(values) == 0:
-		return uri
-	case strings.HasSuffix(uri, "?"):
-		return uri + values.Encode()
-	case strings.Contains(uri, "?"):
-		return uri + "&" + values.Encode()
-	}
-	return uri + "?" + values.Encode()
-}
-
-// withErrorRedirect sets e.Redirect to the URL that delivers the error to the application, and returns e.
-func (s *Service) withErrorRedirect(r *request, e *authserver.Error) *authserver.Error {
-	e.Redirect = s.buildResponseURL(r, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
-	return e
 }
