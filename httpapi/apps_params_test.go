@@ -32,7 +32,7 @@ func TestToken_ignoresEmptyAndUnknownParameters(t *testing.T) {
 	env := newAppEnv(t, false)
 	form := tokenRequestForm(env.obtainCode(env.newSignedInBrowser(appUserEmail)))
 	form["client_id"], form["client_secret"], form["unknown"] = []string{""}, []string{""}, []string{"1", "2"}
-	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("shop:"+shopSecret))
+	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("shop:"+url.QueryEscape(shopSecret)))
 	if a := env.sendBackendRequest(http.MethodPost, apps.PathToken, form, "Authorization", basic); a.status != http.StatusOK {
 		t.Errorf("%d %s", a.status, a.body)
 	}

@@ -157,7 +157,7 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 	}{
 		"replay": {tokenRequestForm(env.newRedeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
 		"no verifier": {
-			tokenRequestForm(env.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant,
+			tokenRequestForm(env.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidRequest,
 		},
 		"wrong verifier": {
 			tokenRequestForm(env.obtainCode(b), "code_verifier", shopChallenge),

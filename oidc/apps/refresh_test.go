@@ -253,7 +253,7 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 		want    authserver.Code
 		request authserver.Request
 	}{
-		"none": {authserver.CodeInvalidGrant, newRefreshRequest(spa, seal.Secret{})},
+		"none": {authserver.CodeInvalidRequest, newRefreshRequest(spa, seal.Secret{})},
 		"cut":  {authserver.CodeInvalidGrant, newRefreshRequest(spa, seal.NewSecret(public.Reveal()[:100]))},
 		"long": {
 			authserver.CodeInvalidGrant, newRefreshRequest(spa, seal.NewSecret(strings.Repeat("A", 60_000))),
