@@ -293,6 +293,9 @@ func applicationAuditValues(a *directory.Application) []auditValue {
 		stringValue("id_token_signed_response_alg", a.Algorithm),
 		boolValue("refresh_tokens", a.RefreshTokens),
 		listValue("attributes", a.Attributes),
+		boolValue("pkce_optional", a.PKCEOptional),
+		boolValue("groups_claim", a.GroupsClaim),
+		boolValue("omit_teams", a.OmitTeams),
 	}
 }
 

@@ -153,6 +153,7 @@ var replays = []replay{
 		"replay_10_permissions", true,
 		[]string{"raise_level_10", "create_organization", "create_key_4", "create_user_protecting_owners"},
 	},
+	{"replay_11", false, []string{"raise_level_11", "put_application_5", "put_application_6"}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

@@ -22,6 +22,8 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		switch {
 		case slices.Contains(level1Samples, p) || p.Kind() == command.KindRaiseLevel:
 			want = 1
+		case slices.Contains(level11Samples, p):
+			want = command.Level11
 		case slices.Contains(level10Samples, p):
 			want = command.Level10
 		case slices.Contains(level9Samples, p):
@@ -95,7 +97,9 @@ func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 			t.Errorf("kind %s has level %d, want %d; nodes of an older release halt on unknown kinds", kind, kind.Level(), want)
 		}
 	}
-	if got := findLaterMethodCalls(t); !slices.Equal(got, releasedLevels.appends) {
+	unreleased := fmt.Sprintf(" Level%d", len(releasedLevels.lastKind)+1)
+	got := slices.DeleteFunc(findLaterMethodCalls(t), func(call string) bool { return strings.HasSuffix(call, unreleased) })
+	if !slices.Equal(got, releasedLevels.appends) {
 		t.Errorf("fields are appended at released levels by %q, want %q; new fields need an unreleased level", got,
 			releasedLevels.appends)
 	}

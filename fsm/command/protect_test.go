@@ -13,7 +13,7 @@ func TestProtectOwners_requiresLevel10(t *testing.T) {
 		c.ProtectOwners = true
 		encoded, level := c.EncodeWithLevel()
 		decoded, err := command.Decode(string(encoded))
-		if level != command.Level10 || err != nil || !reflect.DeepEqual(decoded, c) {
+		if level < command.Level10 || err != nil || !reflect.DeepEqual(decoded, c) {
 			t.Errorf("%s needs level %d and decodes as %+v, %v", sampleName(p), level, decoded, err)
 		}
 		if sampleName(p) == "create_user" {

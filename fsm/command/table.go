@@ -20,10 +20,11 @@ const (
 	Level8  = wire.Level8
 	Level9  = wire.Level9
 	Level10 = wire.Level10
+	Level11 = wire.Level11
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level10
+const MaxLevel = Level11
 
 // kindInfo describes a command kind.
 type kindInfo struct {

@@ -25,6 +25,9 @@ type ApplicationFields struct {
 	Algorithm     string   // signing algorithm for ID and logout tokens: AlgorithmRSA, or empty for AlgorithmEC
 	RefreshTokens bool     // whether the application receives refresh tokens
 	Attributes    []string // user attributes that the application receives in addition to the standard claims
+	PKCEOptional  bool     // whether authorization requests may omit PKCE; see RequiresPKCE
+	GroupsClaim   bool     // whether the application receives the groups claim
+	OmitTeams     bool     // whether ID tokens omit the teams claim
 }
 
 // Signing algorithms that an application can use (RFC 7518 §3.1).
@@ -42,6 +45,10 @@ const (
 
 // IsPublic reports whether the application is a public client, which has no secret.
 func (a *Application) IsPublic() bool { return a.SecretHash == Hash{} }
+
+// RequiresPKCE reports whether every authorization request must use PKCE. A public client has no other way to prove that
+// a code is its own (RFC 9700 §2.1.1).
+func (a *Application) RequiresPKCE() bool { return a.IsPublic() || !a.PKCEOptional }
 
 // IsRotating reports whether the previous secret is still valid alongside the current one.
 func (a *Application) IsRotating() bool { return a.PreviousHash != Hash{} }
@@ -74,6 +81,9 @@ func (a *Application) Validate() error {
 		if err := validateRedirectURI(entry.field, entry.uri); err != nil {
 			return err
 		}
+	}
+	if a.PKCEOptional && a.IsPublic() {
+		return Errorf(KindInvalid, "pkce_optional", "PKCE can be optional only for an application that has a client secret")
 	}
 	if a.Default && a.InitiateURI == "" {
 		return Errorf(KindInvalid, "initiate_login_uri", "the default application must have an initiate_login_uri")

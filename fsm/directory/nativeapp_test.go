@@ -39,6 +39,17 @@ func TestApplication_reportsUnderscoreInScheme(t *testing.T) {
 	}
 }
 
+func TestApplication_rejectsOptionalPKCEWithoutSecret(t *testing.T) {
+	a := directory.Application{ApplicationFields: directory.ApplicationFields{
+		Name: "App", RedirectURIs: []string{"https://app.example/cb"}, PKCEOptional: true,
+	}}
+	assertErrorKind(t, "public application", a.Validate(), directory.KindInvalid, "pkce_optional")
+	a.SecretHash = directory.Hash{1}
+	if err := a.Validate(); err != nil {
+		t.Error(err)
+	}
+}
+
 var nativeURIs = []string{
 	"http://127.0.0.1/cb", "http://[::1]:8080/cb?x=1", "http://localhost:3000/cb", "https://app.example/cb",
 	"com.example.app:/cb",

@@ -24,6 +24,11 @@ func Application(f wire.Fields, a *directory.Application) {
 			wire.Text(f, &a.Algorithm)
 			f.Bool(&a.RefreshTokens)
 			wire.TextList(f, &a.Attributes)
+			f.Later(wire.Level11, func(f wire.Fields) {
+				f.Bool(&a.PKCEOptional)
+				f.Bool(&a.GroupsClaim)
+				f.Bool(&a.OmitTeams)
+			})
 		})
 	})
 }

@@ -25,6 +25,9 @@ type ApplicationFields struct {
 	Algorithm      string   `json:"id_token_signed_response_alg,omitempty" label:"id token algorithm" is:"enum=ES256|RS256" flag:"id-token-algorithm" usage:"algorithm for signing ID tokens and logout tokens (default ES256)" doc:"The algorithm for signing the application's ID tokens and logout tokens. Defaults to ES256."`
 	RefreshTokens  bool     `json:"refresh_tokens" flag:"refresh-tokens" usage:"issue refresh tokens, which expire with the session (--refresh-tokens=false to disable)" doc:"Whether the application receives refresh tokens, which expire with the user's session. A public application receives a new refresh token each time it uses one."`
 	Attributes     []string `json:"attributes" is:"items=100 length=400 text=word" flag:"attribute" usage:"user attribute that the application receives, such as title or department" doc:"The user attributes that the application receives in the attributes claim."`
+	PKCEOptional   bool     `json:"pkce_optional" label:"pkce optional" flag:"pkce-optional" usage:"accept authorization requests without PKCE, for a client that does not support it; requires a client secret" doc:"Whether authorization requests may omit PKCE. A challenge that is sent is always verified. Public applications must always use PKCE."`
+	GroupsClaim    bool     `json:"groups_claim" flag:"groups-claim" usage:"add a groups claim that lists the user's roles and teams as strings" doc:"Whether ID tokens and userinfo responses contain the groups claim, which lists the user's roles and teams as strings."`
+	OmitTeams      bool     `json:"omit_teams" flag:"omit-teams" usage:"omit the teams claim from ID tokens to keep them small" doc:"Whether ID tokens omit the teams claim, for clients that store the token in a cookie. Userinfo responses still contain the claim."`
 }
 
 // NewApplication is a request to register an application.

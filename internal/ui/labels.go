@@ -130,6 +130,9 @@ var labels = map[string]string{
 	"redirect_uris":             "Redirect URIs",
 	"post_logout_redirect_uris": "Post-logout redirect URIs",
 	"backchannel_logout_uri":    "Back-channel logout URI",
+	"pkce_optional":             "Allow sign-in without PKCE",
+	"groups_claim":              "Send the groups claim",
+	"omit_teams":                "Omit the teams claim from ID tokens",
 	"default":                   "Default application",
 	"directory_sync":            "Also request directory sync",
 }

@@ -39,7 +39,7 @@ type authCode struct {
 	ID        string         `json:"id"`
 	Session   []byte         `json:"s"` // hash of the session cookie
 	Redirect  []byte         `json:"r"` // SHA-256 of the redirect URI that the code was sent to
-	Challenge string         `json:"c"` // S256 PKCE challenge (RFC 7636 §4.2)
+	Challenge string         `json:"c"` // S256 PKCE challenge (RFC 7636 §4.2); empty if the request had none
 	Nonce     string         `json:"n,omitempty"`
 	Scopes    []string       `json:"p"`
 	Expires   directory.Time `json:"exp"`

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -68,11 +69,13 @@ type Claims struct {
 	Role          directory.RoleID `json:"organization_role"`
 	// the user's additional roles, which are defined by the region
 	Roles          []directory.RoleID `json:"organization_roles,omitempty"`
-	Teams          []teamClaim        `json:"teams"`
+	Teams          []teamClaim        `json:"teams,omitzero"`            // nil only in the ID tokens of an application with OmitTeams
 	TeamsTruncated bool               `json:"teams_truncated,omitempty"` // the user has more teams than are listed
 	// TeamsURL is the URL from which the application can fetch a longer list of teams, using the access token. It is
 	// set only if the list is truncated.
 	TeamsURL      string              `json:"teams_endpoint,omitempty"`
+	Groups        []string            `json:"groups,omitempty"`         // see buildGroupsClaim
+	GroupsOmitted bool                `json:"groups_omitted,omitempty"` // whether the groups claim is missing because it is too long
 	Session       directory.SessionID `json:"sid"`
 	AuthTime      int64               `json:"auth_time"` // Unix seconds, like all timestamps here
 	Methods       []string            `json:"amr,omitempty"`
@@ -137,6 +140,11 @@ func (s *Service) buildClaims(
 	if len(c.Teams) < len(access.Teams) {
 		c.TeamsTruncated, c.TeamsURL = true, s.Region.URL+PathUserinfo
 	}
+	if a.GroupsClaim {
+		if c.GroupsOmitted = len(access.Teams) > maxUserinfoTeams; !c.GroupsOmitted {
+			c.Groups = buildGroupsClaim(principal.Organization.ID, &access)
+		}
+	}
 	if slices.Contains(scopes, scopeProfile) {
 		c.Name = cmp.Or(principal.User.DisplayName, principal.User.UserName)
 		c.UserName = principal.User.UserName
@@ -155,8 +163,15 @@ func (s *Service) buildClaims(
 	return c
 }
 
-// trimForIDToken drops the attributes that do not fit in an ID token.
-func (c Claims) trimForIDToken() Claims {
+// trimForIDToken drops the claims that do not fit in an ID token, and those that the application does not want in one.
+func (c Claims) trimForIDToken(a *directory.Application) Claims {
+	if a.OmitTeams {
+		c.Teams, c.TeamsTruncated, c.TeamsURL = nil, false, ""
+	}
+	// Clients treat the groups claim as complete, so omit it rather than shorten it.
+	if len(strings.Join(c.Groups, `","`)) > maxGroupsBytes {
+		c.Groups, c.GroupsOmitted = nil, true
+	}
 	room := maxAttributeBytes
 	for _, name := range slices.Sorted(maps.Keys(c.Attributes)) {
 		if size := len(name) + len(c.Attributes[name]); size <= room {

@@ -1,8 +1,6 @@
 package apps
 
 import (
-	"crypto/sha256"
-	"encoding/base64"
 	"net/url"
 	"slices"
 	"strconv"
@@ -14,11 +12,9 @@ import (
 )
 
 const (
-	methodS256    = "S256"
-	challengeSize = sha256.Size
-	promptNone    = "none"
-	promptLogin   = "login"
-	promptSelect  = "select_account"
+	promptNone   = "none"
+	promptLogin  = "login"
+	promptSelect = "select_account"
 
 	// Limits on the parameters that are echoed to the application or stored during sign-in. All of these parameters
 	// together must fit in one cookie.
@@ -83,6 +79,7 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 		Nonce: values.Get("nonce"), Challenge: values.Get("code_challenge"),
 		Received: s.now(), Seq: view.Seq(), Expires: s.timeFromNow(RequestLifetime),
 	}
+	application, _ := view.Application(r.Application)
 	// Parse the response mode first, because it also applies to error responses.
 	modeErr := r.parseResponseMode(values.Get("response_mode"))
 	if state := values.Get("state"); len(state) <= maxState {
@@ -91,8 +88,8 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 		return r, authserver.NewError(authserver.CodeInvalidRequest, "state must be at most %d characters", maxState)
 	}
 	for _, authErr := range []*authserver.Error{
-		r.validateParams(values), modeErr, r.parseScopes(values.Get("scope")), r.parsePrompt(values.Get("prompt")),
-		r.parseMaxAge(values),
+		r.validateParams(values), modeErr, validateChallenge(application, values), r.parseScopes(values.Get("scope")),
+		r.parsePrompt(values.Get("prompt")), r.parseMaxAge(values),
 	} {
 		if authErr != nil {
 			return r, authErr
@@ -121,16 +118,6 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be \"code\"")
 	case len(r.Nonce) > maxNonce:
 		return authserver.NewError(authserver.CodeInvalidRequest, "nonce must be at most %d characters", maxNonce)
-	}
-	// PKCE is required for every application (RFC 9700 §2.1.1), and the method must be S256. The default method,
-	// "plain", offers no protection because the challenge is the verifier itself (RFC 7636 §4.3).
-	if r.Challenge == "" || values.Get("code_challenge_method") != methodS256 {
-		return authserver.NewError(authserver.CodeInvalidRequest,
-			"code_challenge is required, and code_challenge_method must be S256")
-	}
-	if raw, err := base64.RawURLEncoding.Strict().DecodeString(r.Challenge); err != nil || len(raw) != challengeSize {
-		return authserver.NewError(authserver.CodeInvalidRequest,
-			"code_challenge must be a base64url-encoded SHA-256 hash (43 characters)")
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
-	"encoding/base64"
 	"slices"
 
 	"domicile/authserver"
@@ -78,8 +77,7 @@ func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens
 func (s *Service) redeemCode(
 	ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request,
 ) (Tokens, error) {
-	// Requiring a verifier also rejects a code whose challenge is the hash of the empty string, which anyone can answer.
-	if err := authserver.RequireParams(r.Form, "code", "redirect_uri", "code_verifier"); err != nil {
+	if err := authserver.RequireParams(r.Form, "code", "redirect_uri"); err != nil {
 		return Tokens{}, err
 	}
 	var c authCode
@@ -87,7 +85,7 @@ func (s *Service) redeemCode(
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"the authorization code is invalid, has expired, or was issued to another client")
 	}
-	if authErr := verifyCodeBinding(r, &c); authErr != nil {
+	if authErr := verifyCodeBinding(a, r, &c); authErr != nil {
 		return Tokens{}, authErr
 	}
 	principal, o, ok := s.lookupPrincipal(view, directory.Hash(c.Session))
@@ -120,18 +118,12 @@ func newSessionEndedError() *authserver.Error {
 
 // verifyCodeBinding checks that a token request comes from the client that received the code. The redirect URI must be
 // the same (RFC 6749 §4.1.3), and the PKCE verifier must match the challenge (RFC 7636 §4.6).
-func verifyCodeBinding(r *authserver.Request, c *authCode) *authserver.Error {
+func verifyCodeBinding(a *directory.Application, r *authserver.Request, c *authCode) *authserver.Error {
 	redirect := sha256.Sum256([]byte(r.Form.Get("redirect_uri")))
 	if subtle.ConstantTimeCompare(redirect[:], c.Redirect) != 1 {
 		return authserver.NewError(authserver.CodeInvalidGrant, "redirect_uri does not match the authorization request")
 	}
-	verifier := sha256.Sum256([]byte(r.Form.Get("code_verifier")))
-	challenge := base64.RawURLEncoding.EncodeToString(verifier[:])
-	if subtle.ConstantTimeCompare([]byte(challenge), []byte(c.Challenge)) != 1 {
-		return authserver.NewError(authserver.CodeInvalidGrant,
-			"code_verifier does not match the code_challenge of the authorization request")
-	}
-	return nil
+	return verifyChallenge(a, c.Challenge, r.Form.Get("code_verifier"))
 }
 
 // addApplicationToSession consumes the authorization code and registers the application to be notified when the session
@@ -182,7 +174,7 @@ func (s *Service) mintTokens(
 		return Tokens{}, err
 	}
 	signed, err := s.sign(view, a, typeIDToken, idToken{
-		Claims: s.buildClaims(o, principal, a, t.scopes, maxTeams).trimForIDToken(), Issuer: s.issuer, Audience: a.ID,
+		Claims: s.buildClaims(o, principal, a, t.scopes, maxTeams).trimForIDToken(a), Issuer: s.issuer, Audience: a.ID,
 		Issued: unixSeconds(t.issued), Expires: unixSeconds(expires), Nonce: t.nonce, AccessHash: accessTokenHash(text),
 	})
 	if err != nil {
