@@ -67,7 +67,7 @@ run: build ## run two regions, a demo identity provider and a mail sink locally 
 .PHONY: test
 # Suites that run real processes mostly wait, so they start first and overlap with the others. lint has already run vet.
 test: export GOGC := 300
-test: browser strace jq promtool postgresql build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes (about 6 minutes)
+test: browser strace jq promtool postgresql pgbouncer build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes (about 6 minutes)
 	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 20m -vet=off -p 4 ./test/e2e ./test/dev ./cluster ./...
 
 .PHONY: race
@@ -111,6 +111,15 @@ postgresql: ## install Debian's PostgreSQL if missing (to test domicile mirror)
 	  conf=/etc/postgresql-common/createcluster.d/domicile.conf; trap 'rm -f "$$conf"' EXIT; \
 	  mkdir -p "$${conf%/*}"; echo 'create_main_cluster = off' >"$$conf"; \
 	  apt-get update -qq; DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends postgresql; }
+
+# Installing the package would start and enable a server, so only its libraries are installed, and the program is unpacked.
+.PHONY: pgbouncer
+pgbouncer: ## install Debian's PgBouncer if missing (to test domicile mirror)
+	@command -v pgbouncer >/dev/null || test -x /usr/sbin/pgbouncer || { set -e; apt-get update -qq; \
+	  dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; chown _apt "$$dir"; cd "$$dir"; apt-get download -qq pgbouncer; \
+	  libraries=$$(dpkg-deb -f pgbouncer_*.deb Depends | tr , '\n' | grep '^ *lib' | paste -sd,); \
+	  DEBIAN_FRONTEND=noninteractive apt-get satisfy -y -qq --no-install-recommends "$$libraries"; \
+	  dpkg-deb -x pgbouncer_*.deb files; install files/usr/sbin/pgbouncer /usr/local/bin/; }
 
 .PHONY: screenshots
 screenshots: build browser ## save a screenshot of every page to bin/screens (needs a running make run)

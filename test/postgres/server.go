@@ -26,6 +26,9 @@ type Server struct {
 // nobodyID is the user and group ID that the server uses when the tests run as root. PostgreSQL refuses to run as root.
 const nobodyID = 65534
 
+// serverPort is PostgreSQL's default port. It only determines the name of the socket.
+const serverPort = 5432
+
 // New creates and starts a server.
 func New(ctx context.Context) (*Server, error) {
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
@@ -47,7 +50,7 @@ func New(ctx context.Context) (*Server, error) {
 }
 
 func (s *Server) create(ctx context.Context) error {
-	initdb := s.command("initdb", "--pgdata=data", "--username=postgres", "--auth=trust", "--encoding=UTF8",
+	initdb := s.command(filepath.Join(s.bin, "initdb"), "--pgdata=data", "--username=postgres", "--auth=trust", "--encoding=UTF8",
 		"--locale=C", "--no-sync")
 	if initdb.SysProcAttr.Credential != nil {
 		if err := os.Chown(s.dir, nobodyID, nobodyID); err != nil {
@@ -64,9 +67,9 @@ func (s *Server) create(ctx context.Context) error {
 	return s.Start(ctx)
 }
 
-// command returns a command that runs a PostgreSQL program as a user other than root.
-func (s *Server) command(name string, args ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(s.bin, name), args...)
+// command returns a command that runs a program in the server's directory, as a user other than root.
+func (s *Server) command(path string, args ...string) *exec.Cmd {
+	cmd := exec.Command(path, args...)
 	cmd.Dir = s.dir
 	cmd.Env = []string{"LC_ALL=C"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
@@ -85,8 +88,10 @@ func (s *Server) command(name string, args ...string) *exec.Cmd {
 }
 
 // URL returns the connection URL for a user and a database. To include a password, pass the user as "name:password".
-func (s *Server) URL(user, database string) string {
-	return "postgres://" + user + "@/" + database + "?port=5432&sslmode=disable&host=" + url.QueryEscape(s.dir)
+func (s *Server) URL(user, database string) string { return s.urlWithPort(user, database, serverPort) }
+
+func (s *Server) urlWithPort(user, database string, port int) string {
+	return fmt.Sprintf("postgres://%s@/%s?port=%d&sslmode=disable&host=%s", user, database, port, url.QueryEscape(s.dir))
 }
 
 // Start starts the server and waits until it accepts connections.
@@ -123,8 +128,8 @@ func (s *Server) startProcess() error {
 	}
 	defer log.Close()
 	// Turning off fsync is safe, because tests kill only processes and the operating system keeps running.
-	cmd := s.command("postgres", "-D", "data", "-k", s.dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c",
-		"dynamic_shared_memory_type=mmap")
+	cmd := s.command(filepath.Join(s.bin, "postgres"), "-D", "data", "-k", s.dir, "-c", "listen_addresses=",
+		"-c", "fsync=off", "-c", "dynamic_shared_memory_type=mmap")
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		return err
