@@ -44,7 +44,23 @@ func NewDatabase(url seal.Secret, schema string) (*Database, error) {
 	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 10*time.Second)
 	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], "domicile mirror")
 	config.RuntimeParams["client_encoding"] = "UTF8"
+	config.DefaultQueryExecMode = queryMode(config)
 	return &Database{config: config, schema: schema}, nil
+}
+
+// queryMode returns the mode that the URL selects, or else a mode that works behind a pooler in transaction mode. The
+// driver's default does not: its named prepared statements outlive the transaction, in a session that other clients share.
+func queryMode(config *pgx.ConnConfig) pgx.QueryExecMode {
+	// pgx removes the parameter when it parses the URL, but pgconn keeps it.
+	if raw, err := pgconn.ParseConfig(config.ConnString()); err == nil && raw.RuntimeParams["default_query_exec_mode"] != "" {
+		return config.DefaultQueryExecMode
+	}
+	// Both modes get the parameter types from the server, using the unnamed statement. That takes a separate round trip,
+	// which reaches the same session because every query runs in a transaction.
+	if config.DescriptionCacheCapacity <= 0 {
+		return pgx.QueryExecModeDescribeExec
+	}
+	return pgx.QueryExecModeCacheDescribe
 }
 
 // Close closes the connection, if one is open.

@@ -4,4 +4,6 @@
 // A mirror stores all of its state in the database schema. Each transaction locks the schema, checks that the stored
 // feed position has not changed, and stores the new position together with its changes. A mirror can therefore be
 // killed at any time, and several mirrors can run at once.
+//
+// A mirror keeps no state in the database session between transactions, so it can connect through a pooler.
 package mirror
