@@ -98,6 +98,12 @@ func (m *Mirror) follow(ctx context.Context) error {
 	if err := m.resolveSource(ctx); err != nil {
 		return err
 	}
+	if m.state.version > 0 {
+		// Only a migration needs the replica identity, so a failure must not delay changes.
+		if err := m.Database.repairReplicaIdentity(ctx); err != nil && ctx.Err() == nil {
+			m.Log.Warn("cannot add a replica identity to the table mirror_version; continuing without it", "error", err)
+		}
+	}
 	for m.following = false; ; {
 		caughtUp, err := m.syncOnce(ctx)
 		if err != nil && !errors.Is(err, errConcurrentUpdate) {

@@ -144,7 +144,37 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 			return err
 		}
 	}
+	if err := t.ensureReplicaIdentity(ctx); err != nil {
+		return err
+	}
 	return t.execStatement(ctx, `UPDATE domicile.mirror_version SET version = $1`, len(migrations))
+}
+
+// ensureReplicaIdentity gives mirror_version, the only table without a primary key, a replica identity. Without one,
+// PostgreSQL rejects updates to the table if a publication includes it.
+//
+// This is not a migration, because a new version would force a snapshot, and earlier releases would reject the schema.
+func (t *transaction) ensureReplicaIdentity(ctx context.Context) error {
+	var missing bool
+	err := t.QueryRow(ctx, t.substituteSchema(`SELECT relreplident <> 'f' AND pg_get_replica_identity_index(oid) IS NULL
+		FROM pg_class WHERE oid = 'domicile.mirror_version'::regclass`)).Scan(&missing)
+	if err != nil || !missing {
+		return err
+	}
+	return t.execStatement(ctx, `ALTER TABLE domicile.mirror_version REPLICA IDENTITY FULL`)
+}
+
+// repairReplicaIdentity adds the replica identity to a schema that an earlier release created. It waits only briefly for
+// the table's lock, which a backup can hold for hours.
+func (d *Database) repairReplicaIdentity(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	return d.inTransaction(ctx, func(t *transaction) error {
+		if err := t.execStatement(ctx, `SET LOCAL lock_timeout = '1s'`); err != nil {
+			return err
+		}
+		return t.ensureReplicaIdentity(ctx)
+	})
 }
 
 // saveSource stores the source and the feed position. It also records that the tables were up to date when the
