@@ -91,11 +91,13 @@ var errConcurrentUpdate = errors.New("the schema was updated concurrently by ano
 // errConcurrentUpdate if the stored state no longer matches the expected state.
 func (d *Database) update(ctx context.Context, from *State, do func(*transaction) error) error {
 	return d.inTransaction(ctx, func(t *transaction) error {
-		// The idle timeout keeps a hung mirror from holding the lock. The statement timeout is disabled, because a
-		// timeout chosen for the application's queries would abort every snapshot load. Constraints are checked
-		// immediately, because a deferred foreign key violation would be reported too late to handle.
+		// The idle timeout keeps a hung mirror from holding the lock. The statement and transaction timeouts are
+		// disabled, because a timeout chosen for the application's queries would abort every snapshot load. The
+		// transaction timeout exists only since PostgreSQL 17. Constraints are checked immediately, because a deferred
+		// foreign key violation would be reported too late to handle.
 		err := t.execStatement(ctx,
 			fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL statement_timeout = 0;
+			SELECT set_config('transaction_timeout', '0', true) WHERE current_setting('transaction_timeout', true) IS NOT NULL;
 			SET CONSTRAINTS ALL IMMEDIATE; SELECT pg_advisory_xact_lock(%d)`, d.lockID()))
 		if err != nil {
 			return err
