@@ -31,6 +31,9 @@ func TestMirror(t *testing.T) {
 		"refusals":   testMirrorErrors,
 		"unverified": testMirrorUnverifiedEmails, "texts": testMirrorUnusualStrings, "status": testMirrorStatus,
 		"manual": testMirrorDocs, "withheld_without_a_key": testMirrorDropsWithheldAttributes,
+		"pooler": testMirrorBehindPgBouncer, "query_modes": testMirrorQueryModes,
+		"publication": testMirrorInPublishedDatabase, "replica_identity": testMirrorRepairsReplicaIdentity,
+		"transaction_timeout": testMirrorDisablesTransactionTimeout,
 	} {
 		t.Run(name, func(t *testing.T) { subtest(newMirrorFixture(t, server, name)) })
 	}
