@@ -17,6 +17,7 @@ LDFLAGS := $(if $(DEBUG),,-w) -X domicile/internal/release.commit=$(COMMIT)
 # PREFIX is where `make install` installs. DESTDIR is the staging directory for packages.
 PREFIX ?= /usr/local
 DESTDIR ?=
+UNITS := domicile.service domicile-mirror.service
 STATICCHECK := $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 .PHONY: help
@@ -31,7 +32,7 @@ build: ## build bin/domicile
 	$(GO) build -ldflags "$(LDFLAGS)" -o $(BIN) ./cmd/domicile
 
 .PHONY: install
-install: ## install the binary, its systemd unit and the manual: PREFIX=/usr/local, DESTDIR=
+install: ## install the binary, its systemd units and the manual: PREFIX=/usr/local, DESTDIR=
 	@if command -v $(GO) >/dev/null; then $(MAKE) --no-print-directory build; \
 	  else test -x $(BIN) || { echo "there is no $(GO) in PATH: run make build first"; exit 1; }; fi
 	@$(MAKE) --no-print-directory install-files
@@ -41,12 +42,12 @@ install: ## install the binary, its systemd unit and the manual: PREFIX=/usr/loc
 install-files:
 	install -d $(addprefix $(DESTDIR)$(PREFIX)/,bin lib/systemd/system lib/sysusers.d share/domicile share/doc/domicile/deploy)
 	install -m 755 $(BIN) $(DESTDIR)$(PREFIX)/bin/domicile
-	umask 022; sed 's|/usr/bin/|$(PREFIX)/bin/|; s|/usr/share/|$(PREFIX)/share/|' deploy/domicile.service \
-	  >$(DESTDIR)$(PREFIX)/lib/systemd/system/domicile.service
+	set -e; umask 022; for unit in $(UNITS); do \
+	  sed 's|/usr/bin/|$(PREFIX)/bin/|; s|/usr/share/|$(PREFIX)/share/|' deploy/$$unit >$(DESTDIR)$(PREFIX)/lib/systemd/system/$$unit; done
 	install -m 644 deploy/package/domicile.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/domicile.conf
 	install -m 644 deploy/domicile.yaml $(DESTDIR)$(PREFIX)/share/domicile/domicile.yaml
 	cp -R README.md ARCHITECTURE.md CHANGELOG.md docs $(DESTDIR)$(PREFIX)/share/doc/domicile/
-	tar -c --exclude-from=deploy/examples/.gitignore $(addprefix deploy/,domicile.yaml domicile.service examples prometheus grafana) | \
+	tar -c --exclude-from=deploy/examples/.gitignore $(addprefix deploy/,domicile.yaml $(UNITS) examples prometheus grafana) | \
 	  tar -xm --no-same-owner -C $(DESTDIR)$(PREFIX)/share/doc/domicile
 	chmod -R u=rwX,go=rX $(DESTDIR)$(PREFIX)/share/doc/domicile
 

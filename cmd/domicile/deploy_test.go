@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -37,12 +38,12 @@ func checkCommandLine(t *testing.T, line string) {
 	}
 }
 
-// The systemd unit must run valid commands as an unprivileged user, and its stop timeout must leave enough time to
-// drain requests.
-func TestDeploy_systemdUnitIsValid(t *testing.T) {
+// readUnit returns the settings of a systemd unit, with keys such as "Service.User".
+func readUnit(t *testing.T, name string) map[string]string {
+	t.Helper()
 	settings := map[string]string{}
 	section := ""
-	for _, line := range strings.Split(readDeployFile(t, "domicile.service"), "\n") {
+	for _, line := range strings.Split(readDeployFile(t, name), "\n") {
 		line = strings.TrimSpace(line)
 		switch {
 		case line == "" || strings.HasPrefix(line, "#"):
@@ -56,6 +57,29 @@ func TestDeploy_systemdUnitIsValid(t *testing.T) {
 			settings[section+"."+key] = value
 		}
 	}
+	return settings
+}
+
+// The mirror's unit must run a valid command as its own user, and the manual must name every file that the unit reads.
+func TestDeploy_mirrorUnitIsValid(t *testing.T) {
+	const unit = "domicile-mirror.service"
+	settings := readUnit(t, unit)
+	checkCommandLine(t, settings["Service.ExecStart"])
+	if settings["Service.DynamicUser"] != "yes" || settings["Service.User"] != "" {
+		t.Error("the mirror does not have its own user")
+	}
+	manual := readDeployFile(t, "../docs/mirror.md")
+	for _, path := range regexp.MustCompile(`/etc/\S+`).FindAllString(readDeployFile(t, unit), -1) {
+		if !strings.Contains(manual, path) {
+			t.Errorf("the manual does not mention %s", path)
+		}
+	}
+}
+
+// The node's unit must run valid commands as an unprivileged user, and its stop timeout must leave enough time to
+// drain requests.
+func TestDeploy_systemdUnitIsValid(t *testing.T) {
+	settings := readUnit(t, "domicile.service")
 	checkCommandLine(t, settings["Service.ExecStart"])
 	checkCommandLine(t, settings["Service.ExecStartPre"])
 	for key, want := range map[string]string{

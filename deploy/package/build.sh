@@ -1,5 +1,5 @@
 #!/bin/bash
-# Builds a Debian package and an archive with the binary, the systemd unit and its user, the example configuration, the manual and the
+# Builds a Debian package and an archive with the binary, the systemd units, the node's user, the example configuration, the manual and the
 # licenses. The output is reproducible for a given commit and Go release. `make package` calls this script, and sets ARCH (a GOARCH value),
 # BIN and OUT.
 set -euo pipefail

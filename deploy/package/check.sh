@@ -40,7 +40,7 @@ make --silent package >/dev/null
 dpkg_in --install "$deb"
 runs "$root/usr/bin/domicile"
 credits "$root/usr"
-for path in etc/domicile/domicile.yaml usr/lib/systemd/system/domicile.service usr/lib/sysusers.d/domicile.conf usr/share/doc/domicile/docs/operations.md; do
+for path in etc/domicile/domicile.yaml usr/lib/systemd/system/domicile{,-mirror}.service usr/lib/sysusers.d/domicile.conf usr/share/doc/domicile/docs/operations.md; do
     [ -f "$root/$path" ] || fail "/$path is missing"
 done
 ! find "$root/usr" -name '*.key' -o -name keyring.json | grep . || fail "the package contains keys"
@@ -59,7 +59,9 @@ mkdir "$root/local"
 tar -xzf "$archive" --strip-components=1 -C "$root/local"
 runs "$root/local/bin/domicile"
 credits "$root/local"
-grep -q "^ExecStart=/usr/local/bin/domicile " "$root/local/lib/systemd/system/domicile.service" || fail "the archive's unit starts another binary"
+for unit in domicile domicile-mirror; do
+    grep -q "^ExecStart=/usr/local/bin/domicile " "$root/local/lib/systemd/system/$unit.service" || fail "the archive's $unit.service starts another binary"
+done
 
 # Build a program from fake modules, served by a file-based module proxy. Only the module with an open source license may pass.
 parts=$PWD/deploy/package/parts.sh
