@@ -6,8 +6,6 @@ import (
 	"html"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
-	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -20,12 +18,6 @@ func TestBrowser_postsAuthorizationResponse(t *testing.T) {
 	mux := http.NewServeMux()
 	app := httptest.NewServer(mux)
 	t.Cleanup(app.Close)
-	// The application is on the region's host, so that the browser sends the session cookie from an iframe.
-	region, err := url.Parse(us.LoginURL)
-	if err != nil {
-		t.Fatal(err)
-	}
-	appURL := strings.Replace(app.URL, "127.0.0.1", region.Hostname(), 1)
 
 	var created struct {
 		ID     string `json:"id"`
@@ -33,10 +25,10 @@ func TestBrowser_postsAuthorizationResponse(t *testing.T) {
 		Issuer string `json:"issuer"`
 	}
 	callAsOperator(t, us, http.MethodPost, "/applications",
-		map[string]any{"name": "Form post", "redirect_uris": []string{appURL + "/callback"}}, &created)
+		map[string]any{"name": "Form post", "redirect_uris": []string{app.URL + "/callback"}}, &created)
 	defer callAsOperator(t, us, http.MethodDelete, "/applications/"+created.ID, nil, nil)
 	config := oauth2.Config{
-		ClientID: created.ID, ClientSecret: created.Secret, RedirectURL: appURL + "/callback", Scopes: []string{"openid"},
+		ClientID: created.ID, ClientSecret: created.Secret, RedirectURL: app.URL + "/callback", Scopes: []string{"openid"},
 		Endpoint: oauth2.Endpoint{AuthURL: homeURL(us) + "/oidc/authorize", TokenURL: created.Issuer + "/token"},
 	}
 	verifier := oauth2.GenerateVerifier()
@@ -44,14 +36,17 @@ func TestBrowser_postsAuthorizationResponse(t *testing.T) {
 		return config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier), oauth2.SetAuthURLParam("response_mode", "form_post"))
 	}
 	mux.HandleFunc("POST /callback", func(w http.ResponseWriter, r *http.Request) {
-		ctx := context.WithValue(r.Context(), oauth2.HTTPClient, client)
-		if _, err := config.Exchange(ctx, r.PostFormValue("code"), oauth2.VerifierOption(verifier)); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
+		outcome := r.PostFormValue("error")
+		if outcome == "" {
+			outcome = "tokens"
+			ctx := context.WithValue(r.Context(), oauth2.HTTPClient, client)
+			if _, err := config.Exchange(ctx, r.PostFormValue("code"), oauth2.VerifierOption(verifier)); err != nil {
+				outcome = err.Error()
+			}
 		}
-		w.Header().Set("Content-Type", "text/html")
-		fmt.Fprintf(w, `<p>received %s from %s</p><script>parent.document.body.textContent = document.body.innerText</script>`,
-			html.EscapeString(r.PostFormValue("state")), html.EscapeString(r.Header.Get("Origin")))
+		text := fmt.Sprintf("%s: %s from %s", r.PostFormValue("state"), outcome, r.Header.Get("Origin"))
+		fmt.Fprintf(w, `<html><p>%s</p><script>parent.document.body.textContent = document.body.innerText</script></html>`,
+			html.EscapeString(text))
 	})
 	mux.HandleFunc("GET /renew", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `<html><iframe src="%s"></iframe></html>`, html.EscapeString(authorizeURL("renewal")+"&prompt=none"))
@@ -63,15 +58,16 @@ func TestBrowser_postsAuthorizationResponse(t *testing.T) {
 	submitEmail(t, browser, "alan@acme.example")
 	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
 	submitIdPCredentials(t, browser, demoUser(t, "alan@acme.example"))
-	awaitText(t, browser, appURL+"/callback", "received first from "+homeURL(us))
+	awaitText(t, browser, app.URL+"/callback", "first: tokens from "+homeURL(us))
 
-	runStep(t, browser, "renew the session in an iframe", chromedp.Navigate(appURL+"/renew"))
-	awaitText(t, browser, appURL+"/renew", "received renewal")
+	// The application is on another site, so the browser omits the session cookie from the iframe.
+	runStep(t, browser, "try to renew the session in an iframe", chromedp.Navigate(app.URL+"/renew"))
+	awaitText(t, browser, app.URL+"/renew", "renewal: login_required")
 
 	disableJavaScript(t, browser)
 	runStep(t, browser, "sign in without JavaScript", chromedp.Navigate(authorizeURL("manual")))
 	awaitText(t, browser, homeURL(us), "Returning to the application")
 	takeScreenshots(t, browser, "form-post")
 	runStep(t, browser, "continue", chromedp.Click("#response button"))
-	awaitText(t, browser, appURL+"/callback", "received manual")
+	awaitText(t, browser, app.URL+"/callback", "manual: tokens")
 }
