@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"slices"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -44,6 +45,24 @@ func deleteApplication(tx *txn, a *command.DeleteApplication) (command.Result, *
 	state.Applications.Delete(tx.state, application)
 	tx.auditManual("application.deleted", string(a.ID), "", auditDiff(tx, application, nil, applicationAuditValues)...)
 	return tx.resultForChange(application.Created), nil
+}
+
+func revokeAppTokens(tx *txn, o *state.Organization, r *command.RevokeAppTokens) (command.Result, *directory.Error) {
+	cutoff := directory.TokenCutoff{Application: r.Application, Before: min(r.Before, tx.seq)} // future tokens stay valid
+	session, ok := tx.state.Session(r.Session)
+	if !ok || session.Organization != tx.organizationID || cutoff.Before == 0 ||
+		session.AreTokensRevoked(r.Application, cutoff.Before-1) {
+		return command.Result{}, nil
+	}
+	next := *session
+	// Drop the cutoffs of deleted applications, so that the list is no longer than the list of applications.
+	next.Cutoffs = slices.DeleteFunc(slices.Clone(session.Cutoffs), func(c directory.TokenCutoff) bool {
+		_, exists := tx.state.Application(c.Application)
+		return !exists || c.Application == r.Application
+	})
+	next.Cutoffs = append(next.Cutoffs, cutoff)
+	state.Sessions.Put(o, &next)
+	return tx.resultForChange(session.Created), nil
 }
 
 func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *directory.Error) {

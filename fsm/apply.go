@@ -105,6 +105,7 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindOpenLocalSession:        orgHandler(openLocalSession),
 	command.KindDeleteLink:              orgHandler(deleteAccountLink),
 	command.KindJoinSession:             orgHandler(addApplicationToSession),
+	command.KindRevokeAppTokens:         orgHandler(revokeAppTokens),
 	command.KindRotateRefresh:           orgHandler(rotateRefreshToken),
 	command.KindAckMessages:             typedHandler(ackMessages),
 	command.KindRemindSecret:            orgHandler(queueSecretExpiryReminder),

@@ -154,6 +154,10 @@ var replays = []replay{
 		[]string{"raise_level_10", "create_organization", "create_key_4", "create_user_protecting_owners"},
 	},
 	{"replay_11", false, []string{"raise_level_11", "put_application_5", "put_application_6"}},
+	{"replay_11_revocation", false, []string{
+		"raise_level_11", "create_organization", "update_organization", "create_user", "put_connection_2",
+		"put_application_4", "open_session_2", "join_session_2", "revoke_app_tokens",
+	}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

@@ -34,6 +34,8 @@ func (srv *server) appRoutes() []route {
 		{http.MethodPost, apps.PathAuthorize, classSignIn, srv.redirectPostToGet(apps.PathAuthorize), nil},
 		{http.MethodPost, apps.PathToken, classApps, srv.withThrottle(limit.Client, srv.withCORS(srv.issueAppTokens)), nil},
 		{http.MethodOptions, apps.PathToken, classApps, srv.handlePreflight, nil},
+		{http.MethodPost, apps.PathRevoke, classApps, srv.withThrottle(limit.Client, srv.withCORS(srv.revokeAppToken)), nil},
+		{http.MethodOptions, apps.PathRevoke, classApps, srv.handlePreflight, nil},
 		{http.MethodPost, apps.PathReferenceID, classApps, srv.withThrottle(limit.Client, srv.setReferenceID), nil},
 		{http.MethodGet, apps.PathUserinfo, classApps, srv.withCORS(srv.getUserinfo), nil},
 		{http.MethodPost, apps.PathUserinfo, classApps, srv.withCORS(srv.getUserinfo), nil},
@@ -107,6 +109,20 @@ func (srv *server) issueAppTokens(c *gin.Context) error {
 		AccessToken: tokens.Access.Reveal(), TokenType: "Bearer", ExpiresIn: tokens.Expires, IDToken: tokens.ID.Reveal(),
 		Scope: strings.Join(tokens.Scopes, " "), Refresh: tokens.Refresh.Reveal(),
 	})
+}
+
+// revokeAppToken handles POST /oidc/revoke (RFC 7009 §2.2). The response is empty, whether or not the token was valid.
+func (srv *server) revokeAppToken(c *gin.Context) error {
+	request, err := parseOAuthRequest(c)
+	if err == nil {
+		err = srv.Apps.Revoke(c.Request.Context(), request)
+	}
+	if err != nil {
+		return err
+	}
+	c.Writer.WriteHeader(http.StatusOK)
+	c.Writer.WriteHeaderNow()
+	return nil
 }
 
 // getUserinfo handles GET and POST /oidc/userinfo (OpenID Connect Core §5.3). It responds with 401 if the session has

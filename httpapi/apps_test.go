@@ -99,6 +99,7 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 	}
 	for _, field := range []string{
 		"authorization_endpoint", "token_endpoint", "userinfo_endpoint", "end_session_endpoint", "jwks_uri",
+		"revocation_endpoint",
 	} {
 		address, _ := doc[field].(string)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
@@ -107,7 +108,7 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 			}
 		}
 	}
-	for _, path := range []string{apps.PathToken, apps.PathUserinfo} {
+	for _, path := range []string{apps.PathToken, apps.PathUserinfo, apps.PathRevoke} {
 		a := env.sendBackendRequest(http.MethodOptions, path, nil, "Origin", "https://spa.example",
 			"Access-Control-Request-Method", "POST")
 		if a.status != http.StatusNoContent || a.header.Get("Access-Control-Allow-Headers") == "" ||
@@ -434,5 +435,29 @@ func TestApps_servesDiscoveryDocumentAtOAuthPath(t *testing.T) {
 	got := env.sendBackendRequest(http.MethodGet, "/.well-known/oauth-authorization-server/oidc", nil)
 	if got.status != http.StatusOK || got.body != want.body || got.header.Get("Access-Control-Allow-Origin") != "*" {
 		t.Errorf("%d %v %s", got.status, got.header, got.body)
+	}
+}
+
+func TestApps_revokedTokenIsRejected(t *testing.T) {
+	env := newAppEnv(t, false)
+	access, _ := env.redeemCode(env.obtainCode(env.newSignedInBrowser(appUserEmail)))
+	for _, test := range []struct {
+		secret, token    string
+		revoke, userinfo int
+	}{
+		{"wrong", access, http.StatusUnauthorized, http.StatusOK},
+		{shopSecret, "", http.StatusBadRequest, http.StatusOK},
+		{shopSecret, strings.Repeat("A", 100_000), http.StatusRequestEntityTooLarge, http.StatusOK},
+		{shopSecret, "unknown", http.StatusOK, http.StatusOK},
+		{shopSecret, access, http.StatusOK, http.StatusUnauthorized},
+		{shopSecret, access, http.StatusOK, http.StatusUnauthorized},
+	} {
+		form := url.Values{"client_id": {"shop"}, "client_secret": {test.secret}, "token": {test.token}}
+		revoke := env.sendBackendRequest(http.MethodPost, apps.PathRevoke, form)
+		userinfo := env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+		if revoke.status != test.revoke || userinfo.status != test.userinfo {
+			t.Errorf("token %.20q: status %d, then %d from userinfo; want %d and %d", test.token, revoke.status,
+				userinfo.status, test.revoke, test.userinfo)
+		}
 	}
 }

@@ -155,6 +155,8 @@ var table = [...]kindInfo{
 	KindKeepNode: {"keep_node", wire.Level9, neverRevokes, newPayload[KeepNode]},
 
 	KindFreezeOrganization: {"freeze_organization", wire.Level10, neverRevokes, newPayload[FreezeOrganization]},
+
+	KindRevokeAppTokens: {"revoke_app_tokens", wire.Level11, alwaysRevokes, newPayload[RevokeAppTokens]},
 }
 
 // AllKinds returns all known kinds.

@@ -49,6 +49,7 @@ type Session struct {
 	Applications []ApplicationID // applications to notify when the session ends, in order of first use
 	Seq          uint64          // seq of the command that opened the session
 	Chains       []RefreshChain  // refresh chains of public applications, most recently used first
+	Cutoffs      []TokenCutoff   // at most one per application
 }
 
 // Limits on a session's fields. Larger values are truncated.

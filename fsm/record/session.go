@@ -28,7 +28,10 @@ func Session(f wire.Fields, s *directory.Session) {
 		wire.Text(f, &s.Address)
 		wire.TextList(f, &s.Applications)
 		wire.Uint(f, &s.Seq)
-		f.Later(wire.Level8, func(f wire.Fields) { wire.List(f, &s.Chains, refreshChain) })
+		f.Later(wire.Level8, func(f wire.Fields) {
+			wire.List(f, &s.Chains, refreshChain)
+			f.Later(wire.Level11, func(f wire.Fields) { wire.List(f, &s.Cutoffs, tokenCutoff) })
+		})
 	})
 }
 
@@ -37,4 +40,9 @@ func refreshChain(f wire.Fields, c *directory.RefreshChain) {
 	wire.Text(f, &c.Application)
 	wire.Uint(f, &c.TokenIndex)
 	wire.List(f, &c.Used, wire.Int[directory.Time])
+}
+
+func tokenCutoff(f wire.Fields, c *directory.TokenCutoff) {
+	wire.Text(f, &c.Application)
+	wire.Uint(f, &c.Before)
 }

@@ -18,6 +18,7 @@ const (
 	PathKeys          = directory.PathIssuer + "/jwks"
 	PathAuthorize     = directory.PathIssuer + "/authorize"
 	PathToken         = directory.PathIssuer + "/token"
+	PathRevoke        = directory.PathIssuer + "/revoke"
 	PathUserinfo      = directory.PathIssuer + "/userinfo"
 	PathLogout        = directory.PathIssuer + "/logout"
 	PathVerify        = "/auth/verify"
@@ -29,6 +30,7 @@ type Metadata struct {
 	Issuer                string   `json:"issuer"`
 	AuthorizationEndpoint string   `json:"authorization_endpoint"`
 	TokenEndpoint         string   `json:"token_endpoint"`
+	RevocationEndpoint    string   `json:"revocation_endpoint"`
 	UserinfoEndpoint      string   `json:"userinfo_endpoint"`
 	EndSessionEndpoint    string   `json:"end_session_endpoint"`
 	KeysURI               string   `json:"jwks_uri"`
@@ -39,6 +41,7 @@ type Metadata struct {
 	SubjectTypes          []string `json:"subject_types_supported"`
 	Algorithms            []string `json:"id_token_signing_alg_values_supported"`
 	AuthMethods           []string `json:"token_endpoint_auth_methods_supported"`
+	RevocationAuthMethods []string `json:"revocation_endpoint_auth_methods_supported"`
 	ChallengeMethods      []string `json:"code_challenge_methods_supported"`
 	Prompts               []string `json:"prompt_values_supported"`
 	Claims                []string `json:"claims_supported"`
@@ -52,10 +55,12 @@ type Metadata struct {
 
 // Metadata returns the provider's discovery document.
 func (s *Service) Metadata() Metadata {
+	authMethods := []string{"client_secret_basic", "client_secret_post", "none"}
 	return Metadata{
 		Issuer:                s.issuer,
 		AuthorizationEndpoint: s.origin + PathAuthorize,
 		TokenEndpoint:         s.Region.URL + PathToken,
+		RevocationEndpoint:    s.Region.URL + PathRevoke,
 		UserinfoEndpoint:      s.Region.URL + PathUserinfo,
 		EndSessionEndpoint:    s.origin + PathLogout,
 		KeysURI:               s.Region.URL + PathKeys,
@@ -65,7 +70,8 @@ func (s *Service) Metadata() Metadata {
 		GrantTypes:            []string{grantCode, grantRefresh},
 		SubjectTypes:          []string{"public"},
 		Algorithms:            []string{directory.AlgorithmEC, directory.AlgorithmRSA},
-		AuthMethods:           []string{"client_secret_basic", "client_secret_post", "none"},
+		AuthMethods:           authMethods,
+		RevocationAuthMethods: authMethods,
 		ChallengeMethods:      []string{methodS256},
 		Prompts:               []string{promptNone, promptLogin, promptSelect},
 		Claims:                claimNames(),

@@ -40,11 +40,11 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 	t, valid := s.openAccessToken(r.Form.Get("access_token"))
 	var principal Principal
 	if valid {
-		principal, _, valid = s.lookupPrincipal(view, directory.Hash(t.Session))
+		principal, _, valid = s.lookupTokenPrincipal(view, t.Session, t.Application, t.Seq)
 	}
 	if !valid || t.Application != application.ID {
 		return authserver.NewError(authserver.CodeInvalidGrant,
-			"access_token has expired, was issued to another client, or belongs to a session that has ended")
+			"access_token has expired, was revoked, was issued to another client, or belongs to a session that has ended")
 	}
 	reference := directory.Reference{
 		Kind: directory.ReferenceUser, ID: string(principal.User.ID), Value: r.Form.Get("reference_id"),

@@ -50,11 +50,12 @@ func (s *Service) handleRefreshGrant(
 	if err != nil {
 		return Tokens{}, err
 	}
-	principal, o, ok := s.lookupPrincipal(view, directory.Hash(t.Session))
+	principal, o, ok := s.lookupTokenPrincipal(view, t.Session, a.ID, t.Chain)
 	if !ok {
-		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the session for this refresh token has ended")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
+			"the refresh token was revoked, or its session has ended")
 	}
-	params := tokenParams{scopes: scopes, issued: s.now(), seal: s.tokens.Seal}
+	params := tokenParams{scopes: scopes, seq: t.Chain, issued: s.now(), seal: s.tokens.Seal}
 	if a.IsPublic() {
 		if params.issued, err = s.rotateRefreshToken(ctx, a, principal.Session, t); err != nil {
 			return Tokens{}, err

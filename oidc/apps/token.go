@@ -34,6 +34,7 @@ type accessToken struct {
 	Application directory.ApplicationID `json:"a"`
 	Scopes      []string                `json:"p"`
 	Expires     directory.Time          `json:"exp"`
+	Seq         uint64                  `json:"q"` // seq of the command that consumed the authorization code; see directory.TokenCutoff
 }
 
 // openAccessToken decrypts an access token and reports whether it is valid and unexpired. It does not check the
@@ -95,14 +96,17 @@ func (s *Service) redeemCode(
 	if !a.RefreshTokens {
 		c.Scopes = slices.DeleteFunc(c.Scopes, func(scope string) bool { return scope == scopeOffline })
 	}
-	// Create the tokens first, so that an internal failure does not consume the code.
-	tokens, err := s.mintTokens(view, o, principal, a, tokenParams{
-		scopes: c.Scopes, nonce: c.Nonce, issued: s.now(), seal: s.tokens.Seal,
-	})
+	// Load the signing key first, so that a missing or unreadable key does not consume the code.
+	if _, _, err := s.loadActiveSigningKey(view, a.SigningKeyUse()); err != nil {
+		return Tokens{}, err
+	}
+	seq, err := s.addApplicationToSession(ctx, view, a, principal.Session, &c)
 	if err != nil {
 		return Tokens{}, err
 	}
-	seq, err := s.addApplicationToSession(ctx, a, principal.Session, &c)
+	tokens, err := s.mintTokens(view, o, principal, a, tokenParams{
+		scopes: c.Scopes, nonce: c.Nonce, seq: seq, issued: s.now(), seal: s.tokens.Seal,
+	})
 	if err != nil {
 		return Tokens{}, err
 	}
@@ -129,7 +133,7 @@ func verifyCodeBinding(a *directory.Application, r *authserver.Request, c *authC
 // addApplicationToSession consumes the authorization code and registers the application to be notified when the session
 // ends. It returns the command's sequence number in the ledger.
 func (s *Service) addApplicationToSession(
-	ctx context.Context, a *directory.Application, session *directory.Session, c *authCode,
+	ctx context.Context, view *state.View, a *directory.Application, session *directory.Session, c *authCode,
 ) (uint64, error) {
 	result, err := s.proposeAsApplication(ctx, a, session, &command.JoinSession{
 		Session: session.Hash, Application: a.ID, CodeExpiry: c.Expires,
@@ -137,6 +141,13 @@ func (s *Service) addApplicationToSession(
 	})
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
+		// Either use of the code may be an attacker's, so revoke the tokens of the first one (RFC 6749 §4.1.2). Its seq
+		// is not stored, but precedes that of this command.
+		if view.Level() >= command.Level11 {
+			if err := s.revokeTokensUpTo(ctx, a, session, result.Seq); err != nil {
+				return 0, err
+			}
+		}
 		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the authorization code has already been used")
 	case directory.KindUnauthenticated, directory.KindNotFound:
 		return 0, newSessionEndedError()
@@ -158,6 +169,7 @@ func (s *Service) proposeAsApplication(
 type tokenParams struct {
 	scopes []string
 	nonce  string
+	seq    uint64 // see accessToken.Seq
 	issued directory.Time
 	seal   sealFunc // encrypts the access token
 }
@@ -168,7 +180,7 @@ func (s *Service) mintTokens(
 ) (Tokens, error) {
 	expires := min(t.issued+directory.Time(TokenLifetime.Microseconds()), principal.Session.Expires)
 	text, err := sealJSONWith(t.seal, accessToken{
-		Session: principal.Session.Hash[:], Application: a.ID, Scopes: t.scopes, Expires: expires,
+		Session: principal.Session.Hash[:], Application: a.ID, Scopes: t.scopes, Expires: expires, Seq: t.seq,
 	}, "")
 	if err != nil {
 		return Tokens{}, err
@@ -182,6 +194,15 @@ func (s *Service) mintTokens(
 	}
 	expiresIn := unixSeconds(expires - max(t.issued, s.now()) + 999_999) // round up to whole seconds
 	return Tokens{Access: seal.NewSecret(text), ID: seal.NewSecret(signed), Expires: expiresIn, Scopes: t.scopes}, nil
+}
+
+// lookupTokenPrincipal is like lookupPrincipal, but also returns false if the application's tokens with the given seq
+// have been revoked.
+func (s *Service) lookupTokenPrincipal(
+	view *state.View, session []byte, id directory.ApplicationID, seq uint64,
+) (Principal, *state.Organization, bool) {
+	principal, o, ok := s.lookupPrincipal(view, directory.Hash(session))
+	return principal, o, ok && !principal.Session.AreTokensRevoked(id, seq)
 }
 
 // lookupPrincipal returns the principal and organization for a session cookie hash. It returns false if the session

@@ -24,7 +24,7 @@ func (s *Service) UserInfo(ctx context.Context, token string) (claims Claims, er
 	var application *directory.Application
 	_, ok, err = s.findMatchingView(ctx, func(view *state.View) (found bool) {
 		if application, found = view.Application(t.Application); found {
-			principal, o, found = s.lookupPrincipal(view, directory.Hash(t.Session))
+			principal, o, found = s.lookupTokenPrincipal(view, t.Session, t.Application, t.Seq)
 		}
 		return found
 	})
@@ -32,7 +32,7 @@ func (s *Service) UserInfo(ctx context.Context, token string) (claims Claims, er
 	case err != nil:
 		return Claims{}, err
 	case !ok:
-		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the session for this access token has ended")
+		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the access token was revoked, or its session has ended")
 	}
 	return s.buildClaims(o, principal, application, t.Scopes, maxUserinfoTeams), nil
 }

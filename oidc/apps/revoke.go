@@ -1,0 +1,67 @@
+package apps
+
+import (
+	"context"
+
+	"domicile/authserver"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// Revoke handles a revocation request (RFC 7009 §2.1). It revokes all tokens from the same authorization code as the given
+// token, and those that the application received earlier in the same session. The session stays active.
+//
+// An invalid token is not an error (RFC 7009 §2.2), and neither is another application's token. Revoke fails with either a
+// *directory.Error or an *authserver.Error whose Redirect field is empty.
+func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) {
+	defer s.countRequest("revoke", &err)
+	if r.Form, err = authserver.SelectParams(r.Form, "client_id", "client_secret", "token"); err != nil {
+		return err
+	}
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return err
+	}
+	application, err := authenticateClient(view, &r)
+	if err != nil {
+		return err
+	}
+	if err := authserver.RequireParams(r.Form, "token"); err != nil {
+		return err
+	}
+	hash, seq, ok := s.openAnyToken(application, r.Form.Get("token"))
+	if !ok {
+		return nil
+	}
+	// Do not use lookupPrincipal, because the tokens of a suspended organization would work again after the suspension.
+	session, ok := view.Session(directory.Hash(hash))
+	if !ok || session.AreTokensRevoked(application.ID, seq) {
+		return nil
+	}
+	return s.revokeTokensUpTo(ctx, application, session, seq)
+}
+
+// openAnyToken decrypts one of the application's refresh tokens or access tokens. It accepts an expired access token,
+// because a client that signs out may have no newer one.
+func (s *Service) openAnyToken(a *directory.Application, token string) (session []byte, seq uint64, ok bool) {
+	var refresh refreshToken
+	if openJSON(s.refreshes, token, string(a.ID), &refresh) == nil {
+		return refresh.Session, refresh.Chain, true
+	}
+	var access accessToken
+	ok = openJSON(s.tokens, token, "", &access) == nil && access.Application == a.ID
+	return access.Session, access.Seq, ok
+}
+
+// revokeTokensUpTo revokes the application's tokens in a session, up to and including those with the given seq. When it
+// returns, no node accepts these tokens.
+func (s *Service) revokeTokensUpTo(ctx context.Context, a *directory.Application, session *directory.Session, seq uint64) error {
+	_, err := s.proposeAsApplication(ctx, a, session, &command.RevokeAppTokens{
+		Session: session.Hash, TokenCutoff: directory.TokenCutoff{Application: a.ID, Before: seq + 1},
+	})
+	if kind := directory.KindOf(err); kind == directory.KindNotFound || kind == directory.KindMoved {
+		return nil // the session has left this cluster with its organization
+	}
+	return err
+}
