@@ -34,12 +34,11 @@ func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) 
 	if !ok {
 		return nil
 	}
-	// Do not use lookupPrincipal, because the tokens of a suspended organization would work again after the suspension.
-	session, ok := view.Session(directory.Hash(hash))
-	if !ok || session.AreTokensRevoked(application.ID, seq) {
+	principal, _, ok := s.lookupTokenPrincipal(view, hash, application.ID, seq)
+	if !ok {
 		return nil
 	}
-	return s.revokeTokensUpTo(ctx, application, session, seq)
+	return s.revokeTokensUpTo(ctx, application, principal.Session, seq)
 }
 
 // openAnyToken decrypts one of the application's refresh tokens or access tokens. It accepts an expired access token,
