@@ -64,6 +64,8 @@ idp:
 applications:
   allow_private: []
   allow_ports: []
+  # Token requests per second from each application that has a client secret; -1 removes the limit.
+  # request_rate: 10000
 
 # DNS resolvers for domain verification (TXT records). All are queried, and those that respond must agree. Default: the system resolver.
 dns:

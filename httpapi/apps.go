@@ -7,6 +7,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
 	"domicile/httpapi/openapi"
@@ -32,11 +33,11 @@ func (srv *server) appRoutes() []route {
 		{http.MethodGet, apps.PathKeys, classApps, srv.withCORS(srv.getJWKS), nil},
 		{http.MethodGet, apps.PathAuthorize, classSignIn, srv.withThrottle(limit.Client, srv.handleAuthorizationRequest), nil},
 		{http.MethodPost, apps.PathAuthorize, classSignIn, srv.redirectPostToGet(apps.PathAuthorize), nil},
-		{http.MethodPost, apps.PathToken, classApps, srv.withThrottle(limit.Client, srv.withCORS(srv.issueAppTokens)), nil},
+		{http.MethodPost, apps.PathToken, classApps, srv.withCORS(srv.withClientRequest(srv.issueAppTokens)), nil},
 		{http.MethodOptions, apps.PathToken, classApps, srv.handlePreflight, nil},
-		{http.MethodPost, apps.PathRevoke, classApps, srv.withThrottle(limit.Client, srv.withCORS(srv.revokeAppToken)), nil},
+		{http.MethodPost, apps.PathRevoke, classApps, srv.withCORS(srv.withClientRequest(srv.revokeAppToken)), nil},
 		{http.MethodOptions, apps.PathRevoke, classApps, srv.handlePreflight, nil},
-		{http.MethodPost, apps.PathReferenceID, classApps, srv.withThrottle(limit.Client, srv.setReferenceID), nil},
+		{http.MethodPost, apps.PathReferenceID, classApps, srv.withClientRequest(srv.setReferenceID), nil},
 		{http.MethodGet, apps.PathUserinfo, classApps, srv.withCORS(srv.getUserinfo), nil},
 		{http.MethodPost, apps.PathUserinfo, classApps, srv.withCORS(srv.getUserinfo), nil},
 		{http.MethodOptions, apps.PathUserinfo, classApps, srv.handlePreflight, nil},
@@ -45,6 +46,26 @@ func (srv *server) appRoutes() []route {
 		{http.MethodGet, apps.PathStart, classSignIn, srv.withThrottle(limit.Client, srv.startProxySignIn), nil},
 	}
 	return append(routes, srv.forwardAuthRoutes()...)
+}
+
+// withClientRequest parses the form that an application posted, and applies a rate limit. A request with a valid client
+// secret counts against the application, because one server may send the requests for all users. Any other request counts
+// against the client's network.
+func (srv *server) withClientRequest(next func(*gin.Context, authserver.Request) error) handler {
+	return func(c *gin.Context) error {
+		request, err := parseOAuthRequest(c)
+		if err != nil {
+			return srv.withThrottle(limit.Client, func(*gin.Context) error { return err })(c)
+		}
+		id, ok := srv.Apps.IdentifyClient(c.Request.Context(), request)
+		if !ok {
+			return srv.withThrottle(limit.Client, func(c *gin.Context) error { return next(c, request) })(c)
+		}
+		if wait := srv.Limiter.ChargeApplication(string(id), srv.AppRequestRate); wait > 0 {
+			return rateLimitError(wait, "the application has exceeded its rate limit; retry, or raise applications.request_rate")
+		}
+		return next(c, request)
+	}
 }
 
 // withCORS allows scripts from any origin to read the response. This is safe because the response depends only on what
@@ -96,11 +117,7 @@ type oidcTokenResponse struct {
 }
 
 // issueAppTokens handles POST /oidc/token.
-func (srv *server) issueAppTokens(c *gin.Context) error {
-	request, err := parseOAuthRequest(c)
-	if err != nil {
-		return err
-	}
+func (srv *server) issueAppTokens(c *gin.Context, request authserver.Request) error {
 	tokens, err := srv.Apps.IssueTokens(c.Request.Context(), request)
 	if err != nil {
 		return err
@@ -112,12 +129,8 @@ func (srv *server) issueAppTokens(c *gin.Context) error {
 }
 
 // revokeAppToken handles POST /oidc/revoke (RFC 7009 §2.2). The response is empty, whether or not the token was valid.
-func (srv *server) revokeAppToken(c *gin.Context) error {
-	request, err := parseOAuthRequest(c)
-	if err == nil {
-		err = srv.Apps.Revoke(c.Request.Context(), request)
-	}
-	if err != nil {
+func (srv *server) revokeAppToken(c *gin.Context, request authserver.Request) error {
+	if err := srv.Apps.Revoke(c.Request.Context(), request); err != nil {
 		return err
 	}
 	c.Writer.WriteHeader(http.StatusOK)
@@ -155,12 +168,8 @@ func readAccessToken(c *gin.Context) (string, error) {
 }
 
 // setReferenceID handles POST /oidc/reference-id.
-func (srv *server) setReferenceID(c *gin.Context) error {
-	request, err := parseOAuthRequest(c)
-	if err == nil {
-		err = srv.Apps.SetReferenceID(c.Request.Context(), request)
-	}
-	if err != nil {
+func (srv *server) setReferenceID(c *gin.Context, request authserver.Request) error {
+	if err := srv.Apps.SetReferenceID(c.Request.Context(), request); err != nil {
 		return err
 	}
 	return openapi.RespondNoContent(c)

@@ -40,6 +40,8 @@ type Deps struct {
 	Local   *local.Service // nil disables sign-in without an identity provider
 	Phone   *phone.Service // nil disables changes to phone numbers
 	Limiter *limit.Limiter // nil disables rate limiting
+	// AppRequestRate is the rate limit for each application that has a client secret; see Limiter.ChargeApplication.
+	AppRequestRate int
 
 	Region  directory.Region   // the region of this node
 	Regions []directory.Region // the regions that the sign-in page offers

@@ -39,7 +39,7 @@ func New(now func() time.Time, reg prometheus.Registerer) *Limiter {
 		}),
 		throttled: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_limited_total",
-			Help: "Number of requests rejected with status 429 because of a per-network or per-organization rate limit, by request type.",
+			Help: "Number of requests rejected with status 429 because of a rate limit per network, organization or application, by request type.",
 		}, []string{"what"}),
 	}
 	reg.MustRegister(l.limited, l.throttled)

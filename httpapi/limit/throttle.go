@@ -1,6 +1,7 @@
 package limit
 
 import (
+	"cmp"
 	"net/netip"
 	"time"
 )
@@ -109,6 +110,24 @@ func (l *Limiter) ChargeOutgoing(organization string) time.Duration {
 	wait := l.take(Outgoing.name+" "+organization, Outgoing.interval, Outgoing.interval*time.Duration(Outgoing.burst))
 	if wait > 0 {
 		l.throttled.WithLabelValues(Outgoing.name).Inc()
+	}
+	return wait
+}
+
+// defaultApplicationRate is the default limit for one application, in requests per second. It is high because an
+// application may refresh its tokens on every request that it serves.
+const defaultApplicationRate = 10_000
+
+// ChargeApplication counts a request from an authenticated application. The rate is in requests per second; 0 selects the
+// default, and a negative rate removes the limit. It returns how long to wait, or 0 if the request is allowed.
+func (l *Limiter) ChargeApplication(id string, rate int) time.Duration {
+	if l == nil || rate < 0 {
+		return 0
+	}
+	const name = "application"
+	wait := l.take(name+" "+id, time.Second/time.Duration(cmp.Or(rate, defaultApplicationRate)), burstTime)
+	if wait > 0 {
+		l.throttled.WithLabelValues(name).Inc()
 	}
 	return wait
 }

@@ -1,6 +1,8 @@
 package apps
 
 import (
+	"context"
+
 	"domicile/authserver"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -31,4 +33,18 @@ func isValidSecret(a *directory.Application, secret string) bool {
 	matchesCurrent := seal.EqualHash(a.SecretHash, hash)
 	matchesPrevious := a.IsRotating() && seal.EqualHash(a.PreviousHash, hash)
 	return secret != "" && (matchesCurrent || matchesPrevious)
+}
+
+// IdentifyClient returns the ID of the application whose client secret is in r. It returns false for a public client,
+// because anyone can send its ID. The result is only for rate limiting, because this node's view may be out of date.
+func (s *Service) IdentifyClient(ctx context.Context, r authserver.Request) (directory.ApplicationID, bool) {
+	view, err := s.Viewer.View(ctx, state.Local())
+	if err != nil {
+		return "", false
+	}
+	application, err := authenticateClient(view, &r)
+	if err != nil || application.IsPublic() {
+		return "", false
+	}
+	return application.ID, true
 }

@@ -62,6 +62,7 @@ func newServices(
 		DNS:                  resolver,
 		OperatorToken:        k.live.operatorTokenHash,
 		TrustedProxies:       cfg.TrustedProxies,
+		AppRequestRate:       cfg.Applications.RequestRate,
 		ClientHeader:         cfg.ClientHeader,
 		Ready:                node.CheckReady,
 		Dev:                  cfg.Dev,

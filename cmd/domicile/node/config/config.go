@@ -70,8 +70,7 @@ type Config struct {
 	Peer Peer `yaml:"peer"`
 	// IdP restricts outbound requests to the organizations' identity providers.
 	IdP IdP `yaml:"idp"`
-	// Applications restricts outbound requests to the operator's own applications. The node notifies these applications
-	// when a session ends.
+	// Applications restricts requests to and from the operator's own applications.
 	Applications Applications `yaml:"applications,omitempty"`
 	// DNS configures the resolvers that are used to verify domains.
 	DNS DNS `yaml:"dns,omitempty"`
@@ -147,11 +146,14 @@ func (d *DNS) validate(errorf func(format string, args ...any)) {
 	}
 }
 
-// Applications restricts outbound requests to the operator's own applications. Private networks are blocked unless they
-// are listed.
+// Applications restricts requests to and from the operator's own applications. Outbound requests to private networks are
+// blocked unless the networks are listed.
 type Applications struct {
 	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the applications; none by default
 	AllowPorts   []uint16       `yaml:"allow_ports"`   // ports that are allowed in addition to 443
+	// RequestRate limits the token requests per second of each application that has a client secret. 0 selects the
+	// default, and -1 removes the limit.
+	RequestRate int `yaml:"request_rate,omitempty"`
 }
 
 // Mail configures outgoing email, such as the notification that directory sync has failed. It must be the same on every
@@ -322,6 +324,9 @@ func (c *Config) validate() error {
 		if required.value == "" {
 			errorf("%s is required", required.key)
 		}
+	}
+	if c.Applications.RequestRate < -1 {
+		errorf("applications.request_rate must be a number of requests per second, or -1 for no limit")
 	}
 	if (c.KeyringFile == "") == (len(c.KeyringCommand) == 0) {
 		errorf("exactly one of keyring_file and keyring_command is required")

@@ -53,8 +53,9 @@ func TestLoad_acceptsExampleFile(t *testing.T) {
 func TestLoad_reportsInvalidSettings(t *testing.T) {
 	const bucket = `backup: {to: "s3://b", s3: {endpoint: "https://127.0.0.1", `
 	for name, tc := range map[string]struct{ change, want string }{
-		"unknown key": {"colour: blue\n", "colour"},
-		"wrong type":  {"drain_delay: soon\n", "soon"},
+		"unknown key":   {"colour: blue\n", "colour"},
+		"negative rate": {"applications: {request_rate: -2}\n", "applications.request_rate must be"},
+		"wrong type":    {"drain_delay: soon\n", "soon"},
 		"region not listed": {
 			strings.Replace(minimalConfig, "region: us", "region: eu", 1), `must include this node's region, "eu"`,
 		},

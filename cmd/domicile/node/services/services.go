@@ -65,6 +65,7 @@ type Parts struct {
 	OperatorToken  func() [32]byte // returns the hash of the operator token; if nil, no token is valid
 	TrustedProxies []netip.Prefix
 	ClientHeader   string
+	AppRequestRate int          // see httpapi.Deps
 	Ready          func() error // if nil, the node is always ready
 	Dev            bool
 
@@ -216,6 +217,7 @@ func (s *Services) newHTTPDeps(
 		Brand:                p.Brand,
 		OperatorTokenHash:    p.OperatorToken,
 		TrustedProxies:       p.TrustedProxies,
+		AppRequestRate:       p.AppRequestRate,
 		ClientHeader:         p.ClientHeader,
 		Dev:                  p.Dev,
 		Ready:                p.Ready,
