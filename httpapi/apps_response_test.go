@@ -46,6 +46,20 @@ func TestFormPost_deliversCode(t *testing.T) {
 	}
 }
 
+func TestFormPost_resumesAfterSignInFromAnotherTab(t *testing.T) {
+	env := newAppEnv(t, false)
+	returnTo := env.startPendingRequest(env.newBrowser(), "response_mode", "form_post")
+	b := env.newSignedInBrowser(appUserEmail)
+	for name, a := range map[string]reply{
+		"reload": env.get(b, "/login?return_to="+url.QueryEscape(returnTo)),
+		"submit": env.do(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}, "return_to": {returnTo}}),
+	} {
+		if params := postedParams(t, a, shopCallback); params.Get("code") == "" || params.Get("state") != "the state" {
+			t.Errorf("%s: the application receives %v", name, params)
+		}
+	}
+}
+
 func TestFormPost_deliversErrors(t *testing.T) {
 	env := newAppEnv(t, false)
 	for want, pairs := range map[string][]string{

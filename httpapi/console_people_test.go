@@ -160,3 +160,15 @@ func TestConsole_invitesUserToTeam(t *testing.T) {
 		t.Errorf("the list does not show the role\n%s", list)
 	}
 }
+
+func TestTeamPage_showsGroupsClaimEntries(t *testing.T) {
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.setUpConsoleUsers()
+	page := env.do(adminRequest{method: "GET", path: "/console/acme/teams/" + f.params["team"], session: f.owner}).body
+	for _, entry := range []string{"team-id:" + f.params["team"], "team-id:" + f.params["team"] + ":administrator", "team:Payments"} {
+		if want := `data-copy="` + string(f.id) + ":" + entry + `"`; !strings.Contains(page, want) {
+			t.Errorf("the page does not contain %s", want)
+		}
+	}
+}

@@ -125,6 +125,11 @@ func TestRegionForms_saveOnlyValidInput(t *testing.T) {
 			"/region/applications", []string{"do=create", "name=Shop", "redirect_uris=ftp%3A%2F%2Fshop.example%2F"},
 			http.StatusBadRequest, `role="alert"`,
 		},
+		{
+			"/region/applications",
+			[]string{"do=create", "name=App", "redirect_uris=https%3A%2F%2Fapp.example%2F", "public=true", "pkce_optional=true"},
+			http.StatusBadRequest, "only for an application that has a client secret",
+		},
 		{"/region/roles", []string{"do=create", "id=billing", "name=Billing"}, http.StatusOK, "Billing"},
 		{"/region/roles", []string{"do=delete", "id=nothing"}, http.StatusNotFound, `role="alert"`},
 		{"/region/keys", []string{"do=create", "name=Robot", "rights=", "rights=people%3Aread"}, http.StatusOK, "dom_us_key_"},

@@ -216,7 +216,7 @@ func (srv *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
 		next, err := srv.Apps.ResumeAuthorization(c.Request.Context(), session, srv.resolveResumeParam(c, pending))
-		return err == nil && next.Location != "" && redirectToExternalURL(c, next.Location) == nil
+		return err == nil && next.Location != "" && srv.sendAuthorizationResponse(c, next.Location, next.Form) == nil
 	}
 	return strings.HasPrefix(returnTo, apps.PathStart+"?") && srv.isSignedIn(c) &&
 		redirect(c, oidc.SanitizeReturnURL(returnTo)) == nil

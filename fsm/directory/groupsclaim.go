@@ -13,13 +13,15 @@ func GroupsClaimForRole(organization OrganizationID, role RoleID) string {
 	return string(organization) + ":role:" + escapeGroupsClaim(string(role))
 }
 
-// GroupsClaimForTeam returns the entry of the groups claim for users who have at least the given role in a team.
-func GroupsClaimForTeam(organization OrganizationID, name string, role RoleID) string {
-	entry := string(organization) + ":team:" + escapeGroupsClaim(name)
+// GroupsClaimForTeam returns the entries of the groups claim for users who have at least the given role in a team. The
+// entry with the name is easier to read, but another team of the organization can take the name.
+func GroupsClaimForTeam(organization OrganizationID, id TeamID, name string, role RoleID) (byID, byName string) {
+	suffix := ""
 	if role != RoleMember {
-		entry += ":" + string(role)
+		suffix = ":" + string(role)
 	}
-	return entry
+	return string(organization) + ":team-id:" + escapeGroupsClaim(string(id)) + suffix,
+		string(organization) + ":team:" + escapeGroupsClaim(name) + suffix
 }
 
 // escapeGroupsClaim percent-encodes all but the unreserved characters of RFC 3986 §2.3. Clients join and split entries

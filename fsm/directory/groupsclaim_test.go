@@ -17,7 +17,7 @@ func FuzzGroupsClaimForTeam(f *testing.F) {
 	}
 	entry := regexp.MustCompile(`^acme:team:([A-Za-z0-9._~%-]*)$`)
 	f.Fuzz(func(t *testing.T, name string) {
-		got := directory.GroupsClaimForTeam("acme", name, directory.RoleMember)
+		_, got := directory.GroupsClaimForTeam("acme", "team-1", name, directory.RoleMember)
 		match := entry.FindStringSubmatch(got)
 		if match == nil {
 			t.Fatalf("%q has the entry %q", name, got)

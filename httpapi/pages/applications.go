@@ -25,11 +25,11 @@ var applicationPages = []Page{
 	},
 }
 
-// applicationList is the data for the applications page. The embedded ApplicationFields is always empty, and only
+// applicationList is the data for the applications page. The embedded NewApplication is always empty, and only
 // supplies the initial values of the form for creating an application.
 type applicationList struct {
 	api.Applications
-	api.ApplicationFields
+	api.NewApplication
 }
 
 func showApplications(req *Request) (any, error) {

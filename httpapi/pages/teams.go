@@ -48,8 +48,8 @@ type teamData struct {
 	People    []teamMember
 	Next      string
 	CanSeeAll bool // the caller may see all users and teams, not only this team
-	// MemberEntry and AdministratorEntry are the team's entries in the groups claim.
-	MemberEntry, AdministratorEntry string
+	// These are the team's entries in the groups claim.
+	MemberEntry, AdministratorEntry, NameEntry string
 }
 
 // teamMember is a team member, with flags that record the source of the membership. The flags determine what can be
@@ -72,9 +72,9 @@ func showTeam(req *Request) (any, error) {
 	data := teamData{
 		Team: found, Next: req.nextPageURL("/teams/"+req.ID, members.NextPage), CanSeeAll: api.Do.ListTeams.Allows(req.Caller),
 	}
-	organization := directory.OrganizationID(req.Organization.ID)
-	data.MemberEntry = directory.GroupsClaimForTeam(organization, found.Name, directory.RoleMember)
-	data.AdministratorEntry = directory.GroupsClaimForTeam(organization, found.Name, directory.RoleAdministrator)
+	organization, id := directory.OrganizationID(req.Organization.ID), directory.TeamID(found.ID)
+	data.MemberEntry, data.NameEntry = directory.GroupsClaimForTeam(organization, id, found.Name, directory.RoleMember)
+	data.AdministratorEntry, _ = directory.GroupsClaimForTeam(organization, id, found.Name, directory.RoleAdministrator)
 	for _, m := range members.Members {
 		isFromGroup := func(r api.Reason) bool { return r.Group != nil }
 		isManual := func(r api.Reason) bool { return r.Kind == "grant" || r.Kind == "override" }

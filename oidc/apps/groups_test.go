@@ -31,7 +31,9 @@ func TestGroupsClaim_listsRolesAndTeams(t *testing.T) {
 		t.Errorf("an application without the setting receives %v and %v", idToken["groups"], info.Groups)
 	}
 	h.updateApplication(billing, func(f *directory.ApplicationFields) { f.GroupsClaim = true })
-	want := []string{"acme:role:member", "acme:team:Sales%2C%20EMEA"}
+	_, info := h.obtainClaims(cookie)
+	sales := "acme:team-id:" + string(info.Teams[0].ID)
+	want := []string{"acme:role:member", sales, "acme:team:Sales%2C%20EMEA"}
 	if idToken, info := h.obtainClaims(cookie); fmt.Sprint(idToken["groups"]) != fmt.Sprint(want) || !slices.Equal(info.Groups, want) {
 		t.Errorf("got %v and %v, want %v", idToken["groups"], info.Groups, want)
 	}
@@ -45,7 +47,9 @@ func TestGroupsClaim_listsRolesAndTeams(t *testing.T) {
 	want = []string{
 		"acme:role:administrator", "acme:role:billing", "acme:role:member", "acme:role:owner",
 		"acme:team:Ops", "acme:team:Ops:administrator", "acme:team:Sales%2C%20EMEA",
+		"acme:team-id:ops", "acme:team-id:ops:administrator", sales,
 	}
+	slices.Sort(want)
 	if _, info := h.obtainClaims(cookie); !slices.Equal(info.Groups, want) {
 		t.Errorf("got %v, want %v", info.Groups, want)
 	}
@@ -58,13 +62,13 @@ func TestGroupsClaim_isCompleteOrOmitted(t *testing.T) {
 	for _, test := range []struct {
 		teams                 int
 		inIDToken, inUserinfo bool
-	}{{60, true, true}, {100, false, true}, {1000, false, true}, {1001, false, false}} {
+	}{{10, true, true}, {100, false, true}, {1000, false, true}, {1001, false, false}} {
 		for ; teams < test.teams; teams++ {
 			h.addGroup(directory.ResourceID(fmt.Sprint("g", teams)), fmt.Sprint("team-", teams), rosa)
 		}
 		idToken, info := h.obtainClaims(cookie)
 		check := func(where string, want bool, entries int, omitted bool) {
-			if omitted == want || want && entries != teams+1 || !want && entries != 0 {
+			if omitted == want || want && entries != 2*teams+1 || !want && entries != 0 {
 				t.Errorf("%d teams: %s has %d entries, omitted: %t", teams, where, entries, omitted)
 			}
 		}
