@@ -50,9 +50,12 @@ func deleteApplication(tx *txn, a *command.DeleteApplication) (command.Result, *
 func revokeAppTokens(tx *txn, o *state.Organization, r *command.RevokeAppTokens) (command.Result, *directory.Error) {
 	cutoff := directory.TokenCutoff{Application: r.Application, Before: min(r.Before, tx.seq)} // future tokens stay valid
 	session, ok := tx.state.Session(r.Session)
-	if !ok || session.Organization != tx.organizationID || cutoff.Before == 0 ||
-		session.AreTokensRevoked(r.Application, cutoff.Before-1) {
+	if !ok || session.Organization != tx.organizationID || cutoff.Before == 0 {
 		return command.Result{}, nil
+	}
+	if session.AreTokensRevoked(r.Application, cutoff.Before-1) {
+		// Report a change, so that a retry also waits until every node enforces the revocation.
+		return tx.resultForChange(session.Created), nil
 	}
 	next := *session
 	// Drop the cutoffs of deleted applications, so that the list is no longer than the list of applications.

@@ -262,7 +262,7 @@ func addApplicationToSession(tx *txn, o *state.Organization, j *command.JoinSess
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "application %q not found", j.Application)
 	}
-	tx.state.MarkTransactionUsed(j.Code, j.CodeExpiry)
+	tx.state.MarkCodeUsed(j.Code, j.CodeExpiry, tx.seq)
 	if !slices.Contains(session.Applications, j.Application) {
 		next := *session
 		next.Applications = append(slices.Clone(session.Applications), application.ID)

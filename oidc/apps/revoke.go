@@ -34,11 +34,36 @@ func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) 
 	if !ok {
 		return nil
 	}
-	principal, _, ok := s.lookupTokenPrincipal(view, hash, application.ID, seq)
-	if !ok {
+	// Continue even if the token is already revoked, because that revocation may not have reached every node yet.
+	principal, _, ok := s.lookupPrincipal(view, directory.Hash(hash))
+	switch {
+	case !ok:
 		return nil
+	case seq > view.Seq():
+		// The region was restored from a backup that predates the token. A cutoff at this seq would also revoke the
+		// session's next tokens, so end the session instead.
+		_, err := s.proposeAsApplication(ctx, application, principal.Session, &command.CloseSession{Hash: principal.Session.Hash})
+		return err
+	case seq == 0 && !principal.Session.AreTokensRevoked(application.ID, 0):
+		seq = view.Seq() // an access token from v0.15 or earlier has no seq, so revoke all of the application's tokens
 	}
 	return s.revokeTokensUpTo(ctx, application, principal.Session, seq)
+}
+
+// revokeTokensOfCode revokes the tokens from the first use of an authorization code that is being used again. Either use
+// may be an attacker's (RFC 6749 §4.1.2).
+func (s *Service) revokeTokensOfCode(
+	ctx context.Context, a *directory.Application, session *directory.Session, code directory.Hash,
+) error {
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return err
+	}
+	seq := view.CodeUsedAt(code)
+	if seq == 0 {
+		return nil
+	}
+	return s.revokeTokensUpTo(ctx, a, session, seq)
 }
 
 // openAnyToken decrypts one of the application's refresh tokens or access tokens. It accepts an expired access token,

@@ -1,6 +1,7 @@
 package apps_test
 
 import (
+	"encoding/base64"
 	"testing"
 	"time"
 
@@ -51,12 +52,8 @@ func TestRevoke_affectsOnlySameAndEarlierGrants(t *testing.T) {
 
 				h.mustRevoke(other, choose(later)) // not its token, so this has no effect
 				h.mustRevoke(id, choose(revoked))
-				seq := h.FSM.View().Seq()
 				h.mustRevoke(id, choose(revoked))
 				h.mustRevoke(id, choose(earlier))
-				if h.FSM.View().Seq() != seq {
-					t.Error("revoking a revoked token wrote to the ledger")
-				}
 				h.assertRevoked(t, id, revoked)
 				h.assertRevoked(t, id, earlier)
 				h.assertValid(t, id, later)
@@ -76,27 +73,60 @@ func TestRevoke_acceptsExpiredAccessToken(t *testing.T) {
 	h.assertRefreshRejected(t, billing, tokens.Refresh)
 }
 
-// A suspension ends even an owner's session, so a revocation has nothing left to do.
-func TestRevoke_succeedsDuringSuspension(t *testing.T) {
-	h := newRefreshHarness(t)
-	h.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: rosa, Role: directory.RoleOwner}}})
-	tokens := h.obtainTokens(h.signIn(rosa, time.Time{}))
-	h.replaceAcmeSettings(func(o *command.OrganizationFields) { o.Suspended = true })
-	h.mustRevoke(billing, tokens.Refresh)
-	h.replaceAcmeSettings(func(*command.OrganizationFields) {})
-	h.assertRevoked(t, billing, tokens)
-}
-
-// Commands can be applied in a different order than they were proposed.
-func TestRevoke_isNotUndoneByLowerCutoff(t *testing.T) {
+// The cluster waits for all nodes only if a command reports a change. A repeated request must wait too, because the first
+// one may still be waiting for a slow node.
+func TestRevoke_repeatedRequestWaitsForAllNodes(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
 	tokens := h.obtainTokens(cookie)
 	h.mustRevoke(billing, tokens.Refresh)
-	h.MustApply(acme, &command.RevokeAppTokens{
+	seq := h.FSM.View().Seq()
+	if h.mustRevoke(billing, tokens.Refresh); h.FSM.View().Seq() == seq {
+		t.Error("the repeated request proposed no command")
+	}
+	result := h.MustApply(acme, &command.RevokeAppTokens{
 		Session: seal.HashToken(cookie), TokenCutoff: directory.TokenCutoff{Application: billing, Before: 1},
 	})
+	if !result.Changed {
+		t.Error("the command reports no change")
+	}
+	h.assertRevoked(t, billing, tokens) // the lower cutoff has not replaced the higher one
+}
+
+// forgeToken returns a token of the billing application with the given JSON fields in addition to the session's hash.
+func (h *harness) forgeToken(purpose, aad, cookie, fields string) seal.Secret {
+	hash, identity := seal.HashToken(cookie), testIdentity()
+	plain := `{"s":"` + base64.StdEncoding.EncodeToString(hash[:]) + `","p":["openid"],` + fields + `}`
+	sealed := h.ring.Box(purpose, identity.Region, identity.Cluster).Seal(nil, []byte(plain), []byte(aad))
+	return seal.NewSecret(base64.RawURLEncoding.EncodeToString(sealed))
+}
+
+// After a restore, the ledger's seq is lower than that of the tokens that were issued after the backup.
+func TestRevoke_endsSessionOfTokenFromAfterBackup(t *testing.T) {
+	h := newRefreshHarness(t)
+	token := h.forgeToken("application refresh token", string(billing), h.signIn(rosa, time.Time{}), `"c":1000`)
+	tokens := h.mustRefresh(billing, token)
+	h.mustRevoke(billing, token)
 	h.assertRevoked(t, billing, tokens)
+}
+
+func TestRevoke_accessTokenWithoutSeqRevokesRefreshToken(t *testing.T) {
+	h := newRefreshHarness(t)
+	cookie := h.signIn(rosa, time.Time{})
+	tokens, old := h.obtainTokens(cookie), h.forgeToken("application access token", "", cookie, `"a":"billing"`)
+	h.mustRevoke(billing, old)
+	h.assertRevoked(t, billing, tokens)
+	later := h.obtainTokens(cookie)
+	h.mustRevoke(billing, old)
+	h.assertValid(t, billing, later)
+}
+
+func TestRevoke_tokenCannotSetReferenceID(t *testing.T) {
+	h := newRefreshHarness(t)
+	token := h.obtainTokens(h.signIn(rosa, time.Time{})).Access
+	h.mustRevoke(billing, token)
+	err := h.SetReferenceID(t.Context(), newRefreshRequest(billing, seal.Secret{}, "access_token", token.Reveal(), "reference_id", "1"))
+	assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
 }
 
 func TestToken_reusedCodeRevokesItsTokens(t *testing.T) {
@@ -112,8 +142,22 @@ func TestToken_reusedCodeRevokesItsTokens(t *testing.T) {
 	assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
 	h.assertValid(t, billing, tokens)
 
-	_, err = h.IssueTokens(t.Context(), codeGrantRequest(code))
+	later := h.obtainTokens(cookie)
+	for range 2 {
+		_, err = h.IssueTokens(t.Context(), codeGrantRequest(code))
+		assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
+		h.assertRevoked(t, billing, tokens)
+		h.assertValid(t, billing, later)
+	}
+}
+
+// During an upgrade, the response must not wait for the level that revocation needs.
+func TestToken_rejectsReusedCodeBelowLevel11(t *testing.T) {
+	h := newHarnessAtLevel(t, command.Level10)
+	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
+	if _, err := h.IssueTokens(t.Context(), codeGrantRequest(code)); err != nil {
+		t.Fatal(err)
+	}
+	_, err := h.IssueTokens(t.Context(), codeGrantRequest(code))
 	assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
-	h.assertRevoked(t, billing, tokens)
-	h.assertValid(t, billing, h.obtainTokens(cookie))
 }

@@ -100,7 +100,7 @@ func (s *Service) redeemCode(
 	if _, _, err := s.loadActiveSigningKey(view, a.SigningKeyUse()); err != nil {
 		return Tokens{}, err
 	}
-	seq, err := s.addApplicationToSession(ctx, view, a, principal.Session, &c)
+	seq, err := s.addApplicationToSession(ctx, a, principal.Session, &c)
 	if err != nil {
 		return Tokens{}, err
 	}
@@ -133,20 +133,17 @@ func verifyCodeBinding(a *directory.Application, r *authserver.Request, c *authC
 // addApplicationToSession consumes the authorization code and registers the application to be notified when the session
 // ends. It returns the command's sequence number in the ledger.
 func (s *Service) addApplicationToSession(
-	ctx context.Context, view *state.View, a *directory.Application, session *directory.Session, c *authCode,
+	ctx context.Context, a *directory.Application, session *directory.Session, c *authCode,
 ) (uint64, error) {
+	code := directory.Hash(sha256.Sum256([]byte("application code " + c.ID)))
 	result, err := s.proposeAsApplication(ctx, a, session, &command.JoinSession{
 		Session: session.Hash, Application: a.ID, CodeExpiry: c.Expires,
-		Code: sha256.Sum256([]byte("application code " + c.ID)), Chain: a.RefreshTokens && a.IsPublic(),
+		Code: code, Chain: a.RefreshTokens && a.IsPublic(),
 	})
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
-		// Either use of the code may be an attacker's, so revoke the tokens of the first one (RFC 6749 §4.1.2). Its seq
-		// is not stored, but precedes that of this command.
-		if view.Level() >= command.Level11 {
-			if err := s.revokeTokensUpTo(ctx, a, session, result.Seq); err != nil {
-				return 0, err
-			}
+		if err := s.revokeTokensOfCode(ctx, a, session, code); err != nil {
+			return 0, err
 		}
 		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the authorization code has already been used")
 	case directory.KindUnauthenticated, directory.KindNotFound:
