@@ -62,7 +62,8 @@ func (srv *server) withClientRequest(next func(*gin.Context, authserver.Request)
 			return srv.withThrottle(limit.Client, func(c *gin.Context) error { return next(c, request) })(c)
 		}
 		if wait := srv.Limiter.ChargeApplication(string(id), srv.AppRequestRate); wait > 0 {
-			return rateLimitError(wait, "the application has exceeded its rate limit; retry, or raise applications.request_rate")
+			return rateLimitError(wait,
+				"the application has exceeded its rate limit; retry, or raise applications.request_rate")
 		}
 		return next(c, request)
 	}

@@ -52,7 +52,8 @@ func TestToken_limitsEachApplicationSeparately(t *testing.T) {
 	for rate, want := range map[int]int{5: 10, -1: 30} {
 		env := newRateLimitedAppEnv(t, rate)
 		env.countAdmitted(30, "shop", "wrong") // must not use up the application's limit
-		shop, blog := env.countAdmitted(30, "shop", shopSecret), env.countAdmitted(30, "blog", "blog secret")
+		shop := env.countAdmitted(30, "shop", shopSecret)
+		blog := env.countAdmitted(30, "blog", "blog secret")
 		if shop != want || blog != want {
 			t.Errorf("rate %d: %d and %d requests were admitted, want %d each", rate, shop, blog, want)
 		}

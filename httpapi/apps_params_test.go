@@ -85,7 +85,8 @@ func TestUserinfo_acceptsTokenInPostedForm(t *testing.T) {
 	for name, a := range map[string]reply{
 		"GET with the token in the URL":  env.sendBackendRequest(http.MethodGet, inURL, nil),
 		"POST with the token in the URL": env.sendBackendRequest(http.MethodPost, inURL, url.Values{}),
-		"invalid token":                  env.sendBackendRequest(http.MethodPost, apps.PathUserinfo, url.Values{"access_token": {"x"}}),
+		"invalid token": env.sendBackendRequest(http.MethodPost, apps.PathUserinfo,
+			url.Values{"access_token": {"x"}}),
 		"repeated token": env.sendBackendRequest(http.MethodPost, apps.PathUserinfo,
 			url.Values{"access_token": {access, access}}),
 	} {

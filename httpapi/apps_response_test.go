@@ -41,7 +41,8 @@ func TestFormPost_deliversCode(t *testing.T) {
 	if a.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("the page may be cached: %v", a.header)
 	}
-	if a := env.sendBackendRequest(http.MethodPost, apps.PathToken, tokenRequestForm(params.Get("code"))); a.status != http.StatusOK {
+	if a := env.sendBackendRequest(http.MethodPost, apps.PathToken,
+		tokenRequestForm(params.Get("code"))); a.status != http.StatusOK {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 }

@@ -166,7 +166,9 @@ func TestTeamPage_showsGroupsClaimEntries(t *testing.T) {
 	f := env.newOrgFixture("acme")
 	f.setUpConsoleUsers()
 	page := env.do(adminRequest{method: "GET", path: "/console/acme/teams/" + f.params["team"], session: f.owner}).body
-	for _, entry := range []string{"team-id:" + f.params["team"], "team-id:" + f.params["team"] + ":administrator", "team:Payments"} {
+	for _, entry := range []string{
+		"team-id:" + f.params["team"], "team-id:" + f.params["team"] + ":administrator", "team:Payments",
+	} {
 		if want := `data-copy="` + string(f.id) + ":" + entry + `"`; !strings.Contains(page, want) {
 			t.Errorf("the page does not contain %s", want)
 		}

@@ -127,7 +127,9 @@ func TestRegionForms_saveOnlyValidInput(t *testing.T) {
 		},
 		{
 			"/region/applications",
-			[]string{"do=create", "name=App", "redirect_uris=https%3A%2F%2Fapp.example%2F", "public=true", "pkce_optional=true"},
+			[]string{
+				"do=create", "name=App", "redirect_uris=https%3A%2F%2Fapp.example%2F", "public=true", "pkce_optional=true",
+			},
 			http.StatusBadRequest, "only for an application that has a client secret",
 		},
 		{"/region/roles", []string{"do=create", "id=billing", "name=Billing"}, http.StatusOK, "Billing"},

@@ -14,5 +14,7 @@ var level11Samples = []command.Payload{
 	&command.PutApplication{ID: "application-2", ApplicationFields: directory.ApplicationFields{
 		Name: "Wiki", RedirectURIs: []string{"https://wiki.example/callback"}, GroupsClaim: true, OmitTeams: true,
 	}},
-	&command.RevokeAppTokens{Session: sampleHash(12), TokenCutoff: directory.TokenCutoff{Application: "application-1", Before: 9}},
+	&command.RevokeAppTokens{
+		Session: sampleHash(12), TokenCutoff: directory.TokenCutoff{Application: "application-1", Before: 9},
+	},
 }

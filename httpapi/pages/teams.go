@@ -72,7 +72,8 @@ func showTeam(req *Request) (any, error) {
 	data := teamData{
 		Team: found, Next: req.nextPageURL("/teams/"+req.ID, members.NextPage), CanSeeAll: api.Do.ListTeams.Allows(req.Caller),
 	}
-	organization, id := directory.OrganizationID(req.Organization.ID), directory.TeamID(found.ID)
+	organization := directory.OrganizationID(req.Organization.ID)
+	id := directory.TeamID(found.ID)
 	data.MemberEntry, data.NameEntry = directory.GroupsClaimForTeam(organization, id, found.Name, directory.RoleMember)
 	data.AdministratorEntry, _ = directory.GroupsClaimForTeam(organization, id, found.Name, directory.RoleAdministrator)
 	for _, m := range members.Members {

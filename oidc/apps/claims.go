@@ -68,14 +68,16 @@ type Claims struct {
 	Organization  organizationInfo `json:"organization"`
 	Role          directory.RoleID `json:"organization_role"`
 	// the user's additional roles, which are defined by the region
-	Roles          []directory.RoleID `json:"organization_roles,omitempty"`
-	Teams          []teamClaim        `json:"teams,omitzero"`            // nil only in the ID tokens of an application with OmitTeams
-	TeamsTruncated bool               `json:"teams_truncated,omitempty"` // the user has more teams than are listed
+	Roles []directory.RoleID `json:"organization_roles,omitempty"`
+	// nil only in the ID tokens of an application with OmitTeams
+	Teams          []teamClaim `json:"teams,omitzero"`
+	TeamsTruncated bool        `json:"teams_truncated,omitempty"` // the user has more teams than are listed
 	// TeamsURL is the URL from which the application can fetch a longer list of teams, using the access token. It is
 	// set only if the list is truncated.
-	TeamsURL      string              `json:"teams_endpoint,omitempty"`
-	Groups        []string            `json:"groups,omitempty"`         // see buildGroupsClaim
-	GroupsOmitted bool                `json:"groups_omitted,omitempty"` // whether the groups claim is missing because it is too long
+	TeamsURL string   `json:"teams_endpoint,omitempty"`
+	Groups   []string `json:"groups,omitempty"` // see buildGroupsClaim
+	// whether the groups claim is missing because it is too long
+	GroupsOmitted bool                `json:"groups_omitted,omitempty"`
 	Session       directory.SessionID `json:"sid"`
 	AuthTime      int64               `json:"auth_time"` // Unix seconds, like all timestamps here
 	Methods       []string            `json:"amr,omitempty"`
@@ -166,7 +168,9 @@ func (s *Service) buildClaims(
 // trimForIDToken drops the claims that do not fit in an ID token, and those that the application does not want in one.
 func (c Claims) trimForIDToken(a *directory.Application) Claims {
 	if a.OmitTeams {
-		c.Teams, c.TeamsTruncated, c.TeamsURL = nil, false, ""
+		c.Teams = nil
+		c.TeamsTruncated = false
+		c.TeamsURL = ""
 	}
 	// Clients treat the groups claim as complete, so omit it rather than shorten it.
 	if len(strings.Join(c.Groups, `","`)) > maxGroupsBytes {

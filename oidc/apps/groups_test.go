@@ -34,7 +34,8 @@ func TestGroupsClaim_listsRolesAndTeams(t *testing.T) {
 	_, info := h.obtainClaims(cookie)
 	sales := "acme:team-id:" + string(info.Teams[0].ID)
 	want := []string{"acme:role:member", sales, "acme:team:Sales%2C%20EMEA"}
-	if idToken, info := h.obtainClaims(cookie); fmt.Sprint(idToken["groups"]) != fmt.Sprint(want) || !slices.Equal(info.Groups, want) {
+	if idToken, info := h.obtainClaims(cookie); fmt.Sprint(idToken["groups"]) != fmt.Sprint(want) ||
+		!slices.Equal(info.Groups, want) {
 		t.Errorf("got %v and %v, want %v", idToken["groups"], info.Groups, want)
 	}
 

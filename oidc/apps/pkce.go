@@ -16,7 +16,8 @@ const methodS256 = "S256"
 
 // validateChallenge checks the PKCE parameters of an authorization request.
 func validateChallenge(a *directory.Application, values url.Values) *authserver.Error {
-	challenge, method := values.Get("code_challenge"), values.Get("code_challenge_method")
+	challenge := values.Get("code_challenge")
+	method := values.Get("code_challenge_method")
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(challenge)
 	switch {
 	case challenge == "" && (a.IsPublic() || method != ""):

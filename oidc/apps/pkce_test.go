@@ -20,7 +20,8 @@ func TestPKCE_canBeOptionalForConfidentialClient(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
 	_, err := h.Authorize(t.Context(), cookie, authorizeParams(withoutPKCE...))
-	if authErr := assertOAuthError(t, err, authserver.CodeInvalidRequest, true); !strings.Contains(authErr.Detail, "pkce_optional") {
+	if authErr := assertOAuthError(t, err, authserver.CodeInvalidRequest, true); !strings.Contains(authErr.Detail,
+		"pkce_optional") {
 		t.Errorf("the error does not name the setting: %v", err)
 	}
 	h.setPKCEOptional(billing, true)
@@ -60,7 +61,9 @@ func TestPKCE_cannotBeDowngraded(t *testing.T) {
 			assertOAuthError(t, err, test.want, false)
 		})
 	}
-	for _, pairs := range [][]string{{"code_challenge", ""}, {"code_challenge_method", ""}, {"code_challenge_method", "plain"}} {
+	for _, pairs := range [][]string{
+		{"code_challenge", ""}, {"code_challenge_method", ""}, {"code_challenge_method", "plain"},
+	} {
 		_, err := h.Authorize(t.Context(), cookie, authorizeParams(pairs...))
 		assertOAuthError(t, err, authserver.CodeInvalidRequest, true)
 	}

@@ -42,7 +42,8 @@ func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) 
 	case seq > view.Seq():
 		// The region was restored from a backup that predates the token. A cutoff at this seq would also revoke the
 		// session's next tokens, so end the session instead.
-		_, err := s.proposeAsApplication(ctx, application, principal.Session, &command.CloseSession{Hash: principal.Session.Hash})
+		_, err := s.proposeAsApplication(ctx, application, principal.Session,
+			&command.CloseSession{Hash: principal.Session.Hash})
 		return err
 	case seq == 0 && !principal.Session.AreTokensRevoked(application.ID, 0):
 		seq = view.Seq() // an access token from v0.15 or earlier has no seq, so revoke all of the application's tokens
@@ -80,7 +81,9 @@ func (s *Service) openAnyToken(a *directory.Application, token string) (session 
 
 // revokeTokensUpTo revokes the application's tokens in a session, up to and including those with the given seq. When it
 // returns, no node accepts these tokens.
-func (s *Service) revokeTokensUpTo(ctx context.Context, a *directory.Application, session *directory.Session, seq uint64) error {
+func (s *Service) revokeTokensUpTo(
+	ctx context.Context, a *directory.Application, session *directory.Session, seq uint64,
+) error {
 	_, err := s.proposeAsApplication(ctx, a, session, &command.RevokeAppTokens{
 		Session: session.Hash, TokenCutoff: directory.TokenCutoff{Application: a.ID, Before: seq + 1},
 	})

@@ -47,8 +47,11 @@ func TestRevoke_affectsOnlySameAndEarlierGrants(t *testing.T) {
 				}
 				other := map[directory.ApplicationID]directory.ApplicationID{billing: spa, spa: billing}[id]
 				cookie := h.signIn(rosa, time.Time{})
-				otherApplication, otherSession := obtain(other, cookie), obtain(id, h.signIn(rosa, time.Time{}))
-				earlier, revoked, later := obtain(id, cookie), obtain(id, cookie), obtain(id, cookie)
+				otherApplication := obtain(other, cookie)
+				otherSession := obtain(id, h.signIn(rosa, time.Time{}))
+				earlier := obtain(id, cookie)
+				revoked := obtain(id, cookie)
+				later := obtain(id, cookie)
 
 				h.mustRevoke(other, choose(later)) // not its token, so this has no effect
 				h.mustRevoke(id, choose(revoked))
@@ -113,7 +116,8 @@ func TestRevoke_endsSessionOfTokenFromAfterBackup(t *testing.T) {
 func TestRevoke_accessTokenWithoutSeqRevokesRefreshToken(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
-	tokens, old := h.obtainTokens(cookie), h.forgeToken("application access token", "", cookie, `"a":"billing"`)
+	tokens := h.obtainTokens(cookie)
+	old := h.forgeToken("application access token", "", cookie, `"a":"billing"`)
 	h.mustRevoke(billing, old)
 	h.assertRevoked(t, billing, tokens)
 	later := h.obtainTokens(cookie)
@@ -125,7 +129,8 @@ func TestRevoke_tokenCannotSetReferenceID(t *testing.T) {
 	h := newRefreshHarness(t)
 	token := h.obtainTokens(h.signIn(rosa, time.Time{})).Access
 	h.mustRevoke(billing, token)
-	err := h.SetReferenceID(t.Context(), newRefreshRequest(billing, seal.Secret{}, "access_token", token.Reveal(), "reference_id", "1"))
+	err := h.SetReferenceID(t.Context(),
+		newRefreshRequest(billing, seal.Secret{}, "access_token", token.Reveal(), "reference_id", "1"))
 	assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
 }
 

@@ -34,7 +34,8 @@ type accessToken struct {
 	Application directory.ApplicationID `json:"a"`
 	Scopes      []string                `json:"p"`
 	Expires     directory.Time          `json:"exp"`
-	Seq         uint64                  `json:"q"` // seq of the command that consumed the authorization code; see directory.TokenCutoff
+	// seq of the command that consumed the authorization code; see directory.TokenCutoff
+	Seq uint64 `json:"q"`
 }
 
 // openAccessToken decrypts an access token and reports whether it is valid and unexpired. It does not check the

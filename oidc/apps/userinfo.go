@@ -32,7 +32,8 @@ func (s *Service) UserInfo(ctx context.Context, token string) (claims Claims, er
 	case err != nil:
 		return Claims{}, err
 	case !ok:
-		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the access token was revoked, or its session has ended")
+		return Claims{}, authserver.NewError(authserver.CodeInvalidToken,
+			"the access token was revoked, or its session has ended")
 	}
 	return s.buildClaims(o, principal, application, t.Scopes, maxUserinfoTeams), nil
 }

@@ -33,7 +33,8 @@ func TestBrowser_postsAuthorizationResponse(t *testing.T) {
 	}
 	verifier := oauth2.GenerateVerifier()
 	authorizeURL := func(state string) string {
-		return config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier), oauth2.SetAuthURLParam("response_mode", "form_post"))
+		return config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier),
+			oauth2.SetAuthURLParam("response_mode", "form_post"))
 	}
 	mux.HandleFunc("POST /callback", func(w http.ResponseWriter, r *http.Request) {
 		outcome := r.PostFormValue("error")

@@ -50,7 +50,8 @@ func New(ctx context.Context) (*Server, error) {
 }
 
 func (s *Server) create(ctx context.Context) error {
-	initdb := s.command(filepath.Join(s.bin, "initdb"), "--pgdata=data", "--username=postgres", "--auth=trust", "--encoding=UTF8",
+	initdb := s.command(filepath.Join(s.bin, "initdb"), "--pgdata=data", "--username=postgres", "--auth=trust",
+		"--encoding=UTF8",
 		"--locale=C", "--no-sync")
 	if initdb.SysProcAttr.Credential != nil {
 		if err := os.Chown(s.dir, nobodyID, nobodyID); err != nil {
