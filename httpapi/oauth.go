@@ -1,9 +1,13 @@
 package httpapi
 
 import (
+	"bytes"
 	"errors"
+	"io"
 	"mime"
 	"net/http"
+	"net/url"
+	"sync"
 	"time"
 
 	"github.com/gin-gonic/gin"
@@ -87,13 +91,28 @@ func parseOAuthRequest(c *gin.Context) (authserver.Request, error) {
 	if media, _, err := mime.ParseMediaType(c.GetHeader("Content-Type")); err != nil || media != form {
 		return authserver.Request{}, directory.Errorf(directory.KindInvalid, "", "the Content-Type must be %s", form)
 	}
-	if err := c.Request.ParseForm(); err != nil {
+	values, err := readOAuthForm(c.Request.Body)
+	if err != nil {
 		if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
 			return authserver.Request{}, err
 		}
 		return authserver.Request{}, directory.Errorf(directory.KindInvalid, "", "the form data is malformed")
 	}
-	return authserver.Request{Authorization: c.GetHeader("Authorization"), Form: c.Request.PostForm}, nil
+	return authserver.Request{Authorization: c.GetHeader("Authorization"), Form: values}, nil
+}
+
+var oauthFormBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// readOAuthForm parses a request body whose size the route has limited. It allocates less than Request.ParseForm, which matters
+// because an API may introspect a token for each of its own requests.
+func readOAuthForm(body io.Reader) (url.Values, error) {
+	buffer := oauthFormBuffers.Get().(*bytes.Buffer)
+	defer oauthFormBuffers.Put(buffer)
+	buffer.Reset()
+	if _, err := buffer.ReadFrom(body); err != nil {
+		return nil, err
+	}
+	return url.ParseQuery(buffer.String())
 }
 
 // getConsentPage handles GET /oauth/authorize, the page on which an owner approves a client.

@@ -4,13 +4,11 @@ import (
 	"crypto"
 	"encoding/json"
 	"fmt"
-	"io"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/cryptosigner"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -81,33 +79,6 @@ func (s *Service) sign(view *state.View, use directory.KeyUse, typ string, claim
 		return "", &directory.Error{Kind: directory.KindInternal, Err: fmt.Errorf("sign: %w", err)}
 	}
 	return text, nil
-}
-
-// deterministicSigner always produces the same signature for the same input (RFC 6979), so that any node can reproduce
-// a token response.
-type deterministicSigner struct{ crypto.Signer }
-
-func (s deterministicSigner) Sign(_ io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
-	return s.Signer.Sign(nil, digest, options)
-}
-
-func signJWT(key crypto.Signer, algorithm, kid, typ string, claims any) (string, error) {
-	payload, err := json.Marshal(claims)
-	if err != nil {
-		return "", err
-	}
-	options := new(jose.SignerOptions).WithType(jose.ContentType(typ)).WithHeader(jose.HeaderKey("kid"), kid)
-	signer, err := jose.NewSigner(jose.SigningKey{
-		Algorithm: jose.SignatureAlgorithm(algorithm), Key: cryptosigner.Opaque(deterministicSigner{key}),
-	}, options)
-	if err != nil {
-		return "", err
-	}
-	signed, err := signer.Sign(payload)
-	if err != nil {
-		return "", err
-	}
-	return signed.CompactSerialize()
 }
 
 // idTokenHint holds the claims of an id_token_hint, which may have expired.
