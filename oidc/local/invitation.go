@@ -17,10 +17,14 @@ func (s *Service) InvitationURL(o *state.Organization, email string, invitation 
 		query.Set("return_to", path)
 	}
 	page := s.deps.Region.LoginURL + "/" + o.Record().Slug
-	if !o.RequiresSSO(email) {
+	own, _ := o.ConnectionForDomain(directory.EmailDomain(email))
+	switch fallback, _ := o.ConnectionForDomain(""); {
+	case !o.RequiresSSO(email):
 		page = s.origin + InvitedPath
 		query.Set("organization", o.Record().Slug)
 		query.Set("login_hint", email)
+	case own != fallback:
+		query.Set("login_hint", email) // Without the address, the page leads to another of the organization's providers.
 	}
 	if len(query) == 0 {
 		return page

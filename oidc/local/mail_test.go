@@ -29,6 +29,27 @@ func TestEnrollmentEmail_linksToSSOWhenRequired(t *testing.T) {
 	}
 }
 
+func TestEnrollmentEmail_selectsConnectionOfInvitedDomain(t *testing.T) {
+	h := newHarness(t)
+	h.addConnection()
+	h.updateAcme(func(f *command.OrganizationFields) {
+		f.SignIn.RequireSSO, f.Domains = true, []string{"acme.example", "branch.example"}
+	})
+	h.Advance(time.Minute)
+	h.MustApply(acme, &command.PutConnection{
+		ID: "branch", Issuer: "https://idp.branch.example", ClientID: "client", Domains: []string{"branch.example"},
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}, Enabled: true,
+	})
+	h.inviteUser(acme, "ina@branch.example")
+	if err := h.sendEnrollmentEmail(t.Context(), acme, "ina@branch.example", "operator"); err != nil {
+		t.Fatal(err)
+	}
+	want := h.deps.Region.LoginURL + "/acme?login_hint=ina%40branch.example"
+	if emails := h.takeEmails(); len(emails) != 1 || emails[0].Button.URL != want {
+		t.Errorf("got the emails %+v, want a link to %s", emails, want)
+	}
+}
+
 // An invitation names the inviter, the role and the teams. A user-supplied name cannot inject lines into the email.
 func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 	h := newHarness(t)
