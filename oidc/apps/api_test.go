@@ -261,6 +261,19 @@ func TestAccessToken_repeatedRefreshOfPublicClientReturnsSameJWT(t *testing.T) {
 	}
 }
 
+func TestAccessToken_repeatedRefreshReplacesExpiredJWT(t *testing.T) {
+	h := newAPIHarness(t)
+	h.updateAPI(invoices, func(a *directory.APIFields) { a.Lifetime = directory.Time((30 * time.Second).Microseconds()) })
+	token := h.obtainRefreshToken(spa, h.signIn(rosa, time.Time{}))
+	first := h.mustRefresh(spa, token, "resource", invoicesURI)
+	h.Advance(45 * time.Second)
+	second := h.mustRefresh(spa, token, "resource", invoicesURI)
+	if second.Expires != 30 || second.Refresh.Reveal() != first.Refresh.Reveal() {
+		t.Errorf("the response expires in %d s; want 30 s and the same refresh token", second.Expires)
+	}
+	h.assertActive(invoices, second.Access, true)
+}
+
 func introspectionRequest(id directory.APIID, token string) authserver.Request {
 	return authserver.Request{Form: url.Values{
 		"client_id": {string(id)}, "client_secret": {"secret of " + string(id)}, "token": {token},

@@ -37,6 +37,10 @@ func (s *Service) prepareTokens(
 func (s *Service) mintTokens(
 	view *state.View, o *state.Organization, principal Principal, a *directory.Application, p tokenParams,
 ) (Tokens, error) {
+	// A repeated refresh reproduces the first response, but an API's tokens can expire sooner than directory.RefreshGrace.
+	if now := s.now(); p.api != nil && jwtExpiry(p.issued, p.api, principal.Session) <= now {
+		p.issued = now
+	}
 	claims := s.buildClaims(o, principal, a, p.scopes, maxTeams).trimForIDToken(a)
 	idExpires := min(p.issued+directory.Time(TokenLifetime.Microseconds()), principal.Session.Expires)
 	t := &accessToken{
