@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"golang.org/x/net/idna"
 	"golang.org/x/net/publicsuffix"
@@ -233,9 +234,9 @@ func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (
 	return api.None{}, err
 }
 
-// RecheckDomains repeats the DNS check for the verified domains that are due, a few at a time. It runs as a job on the
-// leader. It returns errors from the ledger, but not from DNS. If the result for a domain is inconclusive, the next
-// call checks that domain again.
+// RecheckDomains repeats the DNS check for the verified domains that are due, and for those that block an automatic
+// activation, a few at a time. It runs as a job on the leader. It returns errors from the ledger, but not from DNS. If the
+// result for a domain is inconclusive, the next call checks that domain again.
 func (s *Service) RecheckDomains(ctx context.Context) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -246,7 +247,7 @@ func (s *Service) RecheckDomains(ctx context.Context) error {
 	group.SetLimit(maxConcurrentRechecks)
 	for o := range view.Organizations() {
 		for domain := range o.Domains() {
-			if ctx.Err() == nil && domain.IsCheckDue(now) &&
+			if ctx.Err() == nil && (domain.IsCheckDue(now) || blocksAutoActivation(view, o, domain, now)) &&
 				view.LatestMove(domain.Organization).State != directory.MoveFrozen {
 				group.Go(func() error {
 					call := api.Call{Caller: api.Caller{Actor: recheckActor}, Organization: string(domain.Organization)}
@@ -257,6 +258,24 @@ func (s *Service) RecheckDomains(ctx context.Context) error {
 		}
 	}
 	return group.Wait()
+}
+
+// maxDomainWait limits how long after a request's submission its domains are checked in the background.
+const maxDomainWait = directory.Time(7 * 24 * time.Hour / time.Microsecond)
+
+// blocksAutoActivation reports whether a recently submitted request that needs no review is waiting for the domain. Its
+// author has usually left by the time the DNS record appears.
+func blocksAutoActivation(view *state.View, o *state.Organization, domain *directory.Domain, now directory.Time) bool {
+	if domain.State != directory.DomainPending || slices.Contains(o.Record().Domains, domain.Name) {
+		return false
+	}
+	for r := range o.ConnectionRequests() {
+		if r.State == directory.ConnectionRequestSubmitted && now < r.Modified+maxDomainWait &&
+			slices.Contains(r.Domains, domain.Name) && view.ReviewReason(o, r) == directory.ReviewNotNeeded {
+			return true
+		}
+	}
+	return false
 }
 
 // ignorePerDomainError drops errors that affect only one domain, such as a claim that was deleted in the meantime. It

@@ -172,6 +172,51 @@ func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 	}
 }
 
+func TestRecheckDomains_completesAutomaticActivation(t *testing.T) {
+	for name, test := range map[string]struct {
+		autoActivate bool
+		delay        time.Duration
+		want         bool
+	}{
+		"record appears later": {true, 6 * day, true},
+		"abandoned request":    {true, 8 * day, false},
+		"setting off":          {false, time.Hour, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHarness(t)
+			settings := h.Ledger.FSM.View().Settings()
+			fields := command.SettingsFields(settings.SettingsFields)
+			fields.AutoActivate = test.autoActivate
+			h.Ledger.MustApply("", &command.PutSettings{ExpectVersion: settings.Version, SettingsFields: fields})
+			org := h.CreateOrganization(t, "acme")
+			id, record := directory.OrganizationID(org), h.ClaimDomain(t, org, "acme.example").Record
+			draft := h.Ledger.MustApply(id, &command.PutConnectionRequest{
+				ID: "request", Connection: "first", ConnectionRequestChoices: directory.ConnectionRequestChoices{
+					Issuer: "https://idp.example", ClientID: "client", Domains: []string{"acme.example"},
+					ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
+				},
+			})
+			h.Ledger.MustApply(id, &command.RecordTestSignIn{ID: "request", ExpectVersion: draft.Version})
+			h.Ledger.MustApply(id, &command.StepConnectionRequest{
+				ID: "request", ExpectVersion: draft.Version, To: directory.ConnectionRequestSubmitted,
+			})
+			recheck := func(want bool) {
+				t.Helper()
+				err := h.RecheckDomains(t.Context())
+				o := h.StoredOrganization(org)
+				verified := slices.Contains(o.Record().Domains, "acme.example")
+				if err != nil || verified != want || o.HasEnabledConnection() != want {
+					t.Fatalf("verified: %t, connected: %t, error: %v; want %t", verified, o.HasEnabledConnection(), err, want)
+				}
+			}
+			recheck(false)
+			h.Ledger.Advance(test.delay)
+			h.DNS.SetTXT(record.Name, record.Value)
+			recheck(test.want)
+		})
+	}
+}
+
 func TestRecheckDomains_detectsRemovedRecord(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
