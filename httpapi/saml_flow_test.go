@@ -192,3 +192,23 @@ func TestSAML_logoutAndSuspensionEndAccess(t *testing.T) {
 	o.call("POST", "/connections/"+o.connection.ID+"/disable", "", nil)
 	o.wantRefusal(b, o.answerSAML(b, request), oidc.ReasonConnectionChanged)
 }
+
+func TestSAML_retryReplacesTheBrowsersSession(t *testing.T) {
+	t.Parallel()
+	o := newSAMLOrg(t, `"max_age":60`)
+	for name, causeRetry := range map[string]func(*samltest.Response){
+		"old authentication": func(r *samltest.Response) { r.Authenticated = r.Issued.Add(-time.Hour) },
+		"late response":      func(*samltest.Response) { o.ledger.Clock.Advance(11 * time.Minute) },
+	} {
+		o.run(name, func(*testing.T) {
+			b, _ := o.newFilteringBrowser(o.keepsCrossSiteCookies)
+			o.answerSAML(b, o.startSAML(b))
+			previous := o.newBrowser()
+			previous.SetCookies(o.serverURL(), b.Cookies(o.serverURL()))
+			o.wantSignedIn(previous, true)
+			o.answerSAML(b, o.parseSAMLRedirect(o.answerSAML(b, o.startSAML(b), causeRetry)))
+			o.wantSignedIn(b, true)
+			o.wantSignedIn(previous, false)
+		})
+	}
+}

@@ -54,13 +54,15 @@ func (s *Service) FinishSignIn(ctx context.Context, callback Callback) (SignInRe
 	if refusal != nil && refusal.Reason == ReasonSAMLReauthenticate { // the sign-in continues, so nothing is logged
 		refusal.Retry = &StartRequest{
 			Connection: refusal.Connection, ReturnTo: refusal.ReturnTo, Requirements: AuthRequirements{ForceLogin: true},
-			retries: s.countPendingRetries(callback),
+			retries: s.countPendingRetries(callback), session: refusal.session,
 		}
 		return SignInResult{}, refusal
 	}
 	s.deps.Metrics.signins.WithLabelValues(outcomeLabel(refusal)).Inc()
 	if refusal != nil {
-		s.addRetryInfo(callback, refusal)
+		if s.addRetryInfo(callback, refusal); refusal.Retry != nil {
+			refusal.Retry.session = refusal.session
+		}
 		s.logRefusal(ctx, "sign-in refused", refusal, cmp.Or(refusal.Connection, callback.Connection))
 		s.recordRefusal(ctx, refusal, callback.Connection, directory.SignIn{
 			Method: directory.SignInProvider, Agent: BrowserFamily(callback.UserAgent), Address: callback.Address,
@@ -96,6 +98,7 @@ func (s *Service) processCallback(ctx context.Context, callback Callback) (SignI
 	result, refusal := s.finishTransaction(ctx, callback, t)
 	if refusal != nil {
 		refusal.Connection, refusal.ReturnTo, refusal.CodeUsed = t.Connection, t.ReturnTo, s.usedCodes.contains(t.ID)
+		refusal.session = t.Session
 		return SignInResult{}, refusal.withConnection(t.Connection)
 	}
 	// Ignore errors, because the cookie is about to be overwritten and the old session will expire.
@@ -204,7 +207,7 @@ func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 	}
 	if t.isExpired(s.deps.Now()) {
 		refusal := newRefusal(ReasonTransactionExpired, nil).withConnection(t.Connection)
-		refusal.ReturnTo = t.ReturnTo
+		refusal.ReturnTo, refusal.session = t.ReturnTo, t.Session
 		return nil, refusal
 	}
 	if subtle.ConstantTimeCompare([]byte(t.State), []byte(stateParam)) != 1 {

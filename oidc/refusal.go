@@ -229,6 +229,7 @@ type Refusal struct {
 	// prompting the user.
 	Retry *StartRequest
 
+	session       directory.Hash         // transaction.Session, for Retry
 	logConnection directory.ConnectionID // connection for the sign-in log, if known for certain
 	logUser       directory.ResourceID   // matched user, for the sign-in log
 	logEmail      string                 // email address sent by the IdP, for the sign-in log

@@ -1,6 +1,7 @@
 package oidc
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -38,7 +39,8 @@ type StartRequest struct {
 	UserAgent        string           // User-Agent header; the browser family is recorded with a refusal
 	Address          string           // client IP address; recorded with a refusal
 
-	retries int // number of automatic retries, including this one
+	retries int            // number of automatic retries, including this one
+	session directory.Hash // transaction.Session of the sign-in that is retried, whose callback may lack the session cookie
 }
 
 // Redirect holds the URL to send the browser to, and the cookie that tracks the sign-in. The caller must set the cookie
@@ -101,7 +103,7 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 		return Redirect{}, refusal.withConnection(connection.ID)
 	}
 	if redirect.CrossSite {
-		t.Session = s.sessionToReplace(ctx, req.Cookies)
+		t.Session = cmp.Or(s.sessionToReplace(ctx, req.Cookies), req.session)
 	}
 	name := s.transactionCookieName(t.State)
 	value, err := s.sealTransaction(name, t)
