@@ -212,3 +212,22 @@ func TestSAML_retryReplacesTheBrowsersSession(t *testing.T) {
 		})
 	}
 }
+
+func TestSAML_secondTabReplacesTheSessionOfTheFirst(t *testing.T) {
+	t.Parallel()
+	o := newSAMLOrg(t, "")
+	isLax := map[string]bool{}
+	b, _ := o.newFilteringBrowser(func(r *http.Request, c *http.Cookie) bool {
+		return o.isSameSite(r, c) || o.keepsCrossSiteCookies(r, c) && !isLax[c.Name]
+	})
+	first, second := o.startSAML(b), o.startSAML(b)
+	for _, cookie := range (&http.Response{Header: o.answerSAML(b, first).header}).Cookies() {
+		isLax[cookie.Name] = cookie.SameSite == http.SameSiteLaxMode
+	}
+	previous := o.newBrowser()
+	previous.SetCookies(o.serverURL(), b.Cookies(o.serverURL()))
+	o.wantSignedIn(previous, true)
+	o.answerSAML(b, second)
+	o.wantSignedIn(b, true)
+	o.wantSignedIn(previous, false)
+}

@@ -269,6 +269,11 @@ func (srv *server) completeCallback(c *gin.Context, callback oidc.Callback) erro
 		return srv.handleFailedCallback(c, err, callback.Connection)
 	}
 	srv.deleteCookie(c, done.TransactionCookie)
+	// A sign-in in another tab must see the new session in order to replace it. Once its cookie has SameSite=Lax, its response is
+	// posted again with all cookies; see consumeSAMLResponse.
+	for _, cookie := range srv.SignIn.FindPendingSAMLCookies(callback) {
+		srv.setCookie(c, cookie.Name, cookie.Value, oidc.SAMLCookieLifetime)
+	}
 	srv.deleteCookiesIfSet(c, srv.linkCookieName(), srv.choiceCookieName())
 	srv.setCookie(c, srv.SignIn.SessionCookieName(), done.SessionToken.Reveal(), done.Lifetime)
 	srv.setLogoutHint(c, done)

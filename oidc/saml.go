@@ -25,6 +25,9 @@ const (
 // SAMLResponseField is the name of the form field that holds a SAML response.
 const SAMLResponseField = "SAMLResponse"
 
+// SAMLCookieLifetime is longer than a transaction, so that a late response can start a new sign-in with the same return URL.
+const SAMLCookieLifetime = 6 * transactionLifetime
+
 // newServiceProvider returns our side of a SAML connection.
 func (s *Service) newServiceProvider(c *directory.Connection) (*saml.ServiceProvider, error) {
 	sp := &saml.ServiceProvider{
@@ -68,8 +71,7 @@ func (s *Service) buildSAMLRequest(connection *directory.Connection, t *transact
 	if err != nil {
 		return Redirect{}, newRefusal(ReasonInternal, err)
 	}
-	// The cookie outlives the transaction, so that a late response can start a new sign-in with the same return URL.
-	return Redirect{URL: location, Form: form, CrossSite: true, MaxAge: 6 * transactionLifetime}, nil
+	return Redirect{URL: location, Form: form, CrossSite: true, MaxAge: SAMLCookieLifetime}, nil
 }
 
 // samlCallback holds a decoded SAML response, or the reason why it cannot be used.

@@ -127,3 +127,18 @@ func (s *Service) SelectCookiesToDelete(cookies []*http.Cookie, newSize int) []s
 	}
 	return drop
 }
+
+// FindPendingSAMLCookies returns the cookies of the browser's other SAML sign-ins. Their lifetime is SAMLCookieLifetime.
+func (s *Service) FindPendingSAMLCookies(callback Callback) (pending []*http.Cookie) {
+	own := s.TransactionCookieName(callback.Values)
+	for _, cookie := range callback.Cookies {
+		if cookie.Name == own || !strings.HasPrefix(cookie.Name, s.cookieName(transactionPrefix)) {
+			continue
+		}
+		t, err := s.openTransaction(cookie.Name, cookie.Value)
+		if err == nil && t.RedirectURI == s.deps.Region.SAMLACSURL(t.Connection) {
+			pending = append(pending, cookie)
+		}
+	}
+	return pending
+}
