@@ -117,3 +117,15 @@ func TestSAML_addressCountsOnlyInTheConnectionsDomains(t *testing.T) {
 	user := o.putSCIMUser("", true, "ada@acme.example", "ada@acme.example")
 	o.wantSignInAs(user, "ada@corp.example", "email", "ada@acme.example")
 }
+
+func TestSAML_userNameInAnotherCaseKeepsItsLink(t *testing.T) {
+	t.Parallel()
+	o := newSAMLOrg(t, "")
+	first, user := o.signInAs("JDoe", "email", "jo@acme.example")
+	o.wantSignInAs(user, "jdoe", "email", "jo@acme.example")
+	o.wantSignedIn(first, true)
+	o.wantSignInAs(string(oidc.ReasonLinkConflict), "jdoe2", "email", "jo@acme.example")
+	if b, got := o.signInAs("JDOE", "email", "jay@acme.example"); got == user || o.sessionUserID(b) == "" {
+		t.Errorf("an account with another address got %s, want a new user", got)
+	}
+}

@@ -41,6 +41,7 @@ func (s *Service) findOrCreateUser(
 		if !ok {
 			return resolvedUser{}, newRefusal(ReasonConnectionChanged, nil)
 		}
+		keepLinkInOtherCase(o, connection, id)
 		if outdated := findOutdatedLinks(o, connection, id); len(outdated) > 0 {
 			if refusal := s.deleteLinks(ctx, connection, outdated); refusal != nil {
 				return resolvedUser{}, refusal

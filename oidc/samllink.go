@@ -83,3 +83,20 @@ func keepLinkByNameID(o *state.Organization, connection *directory.Connection, i
 		id.subject = id.nameSubject
 	}
 }
+
+// keepLinkInOtherCase lets a user keep a link if only the case of a user name in the NameID has changed. The email address must
+// confirm the user, because an opaque NameID is case-sensitive.
+func keepLinkInOtherCase(o *state.Organization, connection *directory.Connection, id *identity) {
+	if id.reassignable == "" || !strings.HasPrefix(id.subject, nameSubjectPrefix) {
+		return
+	}
+	user, found := findByEmail(o, connection, id)
+	if _, linked := o.Link(connection.ID, id.issuer, id.subject); linked || !found || user.Email() != foldASCII(id.email) {
+		return
+	}
+	for link := range o.LinksOf(user.ID) {
+		if link.Connection == connection.ID && foldASCII(link.Subject) == foldASCII(id.subject) {
+			id.subject, id.nameSubject = link.Subject, link.Subject
+		}
+	}
+}
