@@ -187,6 +187,10 @@ func (s *Service) updateSAMLMetadata(ctx context.Context, call api.Call, in api.
 		return api.Connection{}, directory.Errorf(directory.KindForbidden, "",
 			"the API key must have the owners:write permission, because a certificate can sign in as any user")
 	}
+	if in.Metadata != "" && in.Certificates != "" { // the certificates would be ignored
+		return api.Connection{}, directory.Errorf(directory.KindInvalid, "certificates",
+			"specify either the metadata or the certificates, not both")
+	}
 	var discovery *api.Discovery
 	_, err := s.updateConnection(ctx, call, func(_ *state.Organization, next *directory.Connection) (err error) {
 		if !next.IsSAML() {

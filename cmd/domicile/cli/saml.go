@@ -36,6 +36,9 @@ func readDocument(file string, stdin io.Reader) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", file, err)
 	}
+	if text == "" { // the API would take it for an omitted field, and keep the current certificates
+		return "", fmt.Errorf("%s is empty. Download it from your identity provider again", file)
+	}
 	return text, nil
 }
 

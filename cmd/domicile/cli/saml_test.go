@@ -128,3 +128,16 @@ func TestConnectionRequestCommand_editsSAMLRequest(t *testing.T) {
 		t.Fatalf("switching to SAML gave %+v", next)
 	}
 }
+
+func TestConnectionCommand_rejectsSAMLFilesThatWouldBeIgnored(t *testing.T) {
+	s, idp := newShell(t), startSAMLProvider(t)
+	s.run("org", "create", "acme")
+	var c api.Connection
+	s.runJSON(&c, "connection", "set", "acme", "--saml-metadata-url", idp.Settings().URL+samltest.PathMetadata)
+	empty := writeFile(t, "empty.xml", "")
+	s.assertError(1, "is empty", "connection", "update-metadata", "acme", c.ID, "--metadata-file", empty)
+	s.assertError(1, "is empty", "request", "create", "acme", "--connection", c.ID, "--saml-metadata-file", empty)
+	s.assertError(1, "not both", "connection", "update-metadata", "acme", c.ID,
+		"--metadata-file", writeFile(t, "metadata.xml", string(idp.Metadata())),
+		"--certificate-file", writeFile(t, "new.cer", string(samltest.OtherKey().Certificate)))
+}
