@@ -109,15 +109,14 @@ func (t *target) findConnectionID(cmd *cobra.Command, organization []string, bod
 	resp, err := callOperation(t, cmd, api.Do.ListConnections, organization, nil)
 	for _, k := range resp.Connections {
 		issuer, _ := body["issuer"].(string)
-		wanted, _ := body["saml"].(map[string]any)
-		if k.SAML != nil && matchesSAMLProvider(k.SAML, wanted) {
-			return k.ID, nil
-		}
 		if strings.TrimSuffix(k.Issuer, "/") == strings.TrimSuffix(issuer, "/") && k.ClientID == body["client_id"] {
 			return k.ID, nil
 		}
 	}
-	return "", err
+	if err != nil {
+		return "", err
+	}
+	return findSAMLConnectionID(cmd, resp.Connections, body)
 }
 
 func newConnectionAlgorithmCommand(res resource[api.Connection]) *cobra.Command {

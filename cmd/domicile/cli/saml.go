@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -42,12 +43,53 @@ func readDocument(file string, stdin io.Reader) (string, error) {
 	return text, nil
 }
 
-func matchesSAMLProvider(existing *api.SAMLRegistration, wanted map[string]any) bool {
-	if metadata, ok := wanted["metadata"].(string); ok {
-		provider, err := saml.ParseMetadata([]byte(metadata))
-		return err == nil && provider.EntityID == existing.EntityID
+// findSAMLConnectionID returns the ID of the connection with the metadata URL or entity ID in a request body, or "" if there is
+// none. All applications of an Entra ID tenant have the same entity ID, so a doubtful match is an error: replacing the wrong
+// connection would lock out its users.
+func findSAMLConnectionID(cmd *cobra.Command, all []api.Connection, body map[string]any) (string, error) {
+	wanted, _ := body["saml"].(map[string]any)
+	provider := parseSAMLProvider(wanted)
+	var matches []api.Connection
+	for _, c := range all {
+		if c.SAML != nil && (c.SAML.EntityID == provider.EntityID ||
+			c.SAML.MetadataURL != "" && c.SAML.MetadataURL == wanted["metadata_url"]) {
+			matches = append(matches, c)
+		}
 	}
-	return existing.MetadataURL != "" && wanted["metadata_url"] == existing.MetadataURL || wanted["entity_id"] == existing.EntityID
+	domains, _ := body["domains"].([]string)
+	switch {
+	case len(matches) > 1:
+		return "", UsageErrorf("%d connections use this identity provider; specify the one to replace with --id", len(matches))
+	case len(matches) == 1 && isOtherApplication(&matches[0], provider.Certificates, domains):
+		return "", UsageErrorf("connection %s has this entity ID, but other certificates and domains. "+
+			"To replace it, use --id. To add a connection, use --saml-metadata-url or 'domicile request create'", matches[0].ID)
+	case len(matches) == 1:
+		return matches[0].ID, nil
+	case wanted["metadata_url"] != nil && slices.ContainsFunc(all, func(c api.Connection) bool { return c.SAML != nil }):
+		cmd.PrintErrln("No connection has this metadata URL, so a new one is created. To change an existing connection, use --id.")
+	}
+	return "", nil
+}
+
+// parseSAMLProvider returns the entity ID and the certificates in a request's SAML settings. It leaves errors to the API.
+func parseSAMLProvider(settings map[string]any) (p saml.Provider) {
+	if metadata, ok := settings["metadata"].(string); ok {
+		p, _ = saml.ParseMetadata([]byte(metadata))
+		return p
+	}
+	certificates, _ := settings["certificates"].(string)
+	p.EntityID, _ = settings["entity_id"].(string)
+	p.Certificates, _ = saml.ParseCertificates([]string{certificates})
+	return p
+}
+
+// isOtherApplication reports whether certificates and domains are given, and the connection has none of them.
+func isOtherApplication(c *api.Connection, certificates, domains []string) bool {
+	isDisjoint := func(given, current []string) bool {
+		return len(given) > 0 && !slices.ContainsFunc(given, func(value string) bool { return slices.Contains(current, value) })
+	}
+	trusted, _ := saml.ParseCertificates([]string{string(c.SAML.Certificates)})
+	return isDisjoint(certificates, trusted) && isDisjoint(domains, c.Domains)
 }
 
 // dropReplacedSAMLProvider clears the prefilled values that would take precedence over the identity provider that the flags

@@ -141,3 +141,23 @@ func TestConnectionCommand_rejectsSAMLFilesThatWouldBeIgnored(t *testing.T) {
 		"--metadata-file", writeFile(t, "metadata.xml", string(idp.Metadata())),
 		"--certificate-file", writeFile(t, "new.cer", string(samltest.OtherKey().Certificate)))
 }
+
+func TestConnectionSet_doesNotReplaceAnotherApplicationOfTheSameProvider(t *testing.T) {
+	s, idp := newShell(t), startSAMLProvider(t)
+	s.run("org", "create", "acme", "--domain", "acme.example,sister.example")
+	setFromFile := func(flags ...string) []string {
+		file := writeFile(t, "metadata.xml", string(idp.Metadata()))
+		return append([]string{"connection", "set", "acme", "--saml-metadata-file", file}, flags...)
+	}
+	var first, renewed api.Connection
+	s.runJSON(&first, setFromFile("--domain", "acme.example")...)
+	idp.Change(func(s *samltest.Settings) { s.Keys = []*samltest.Key{samltest.OtherKey()} })
+	s.assertError(2, "other certificates and domains", setFromFile("--domain", "sister.example")...)
+	if s.runJSON(&renewed, setFromFile("--domain", "acme.example")...); renewed.ID != first.ID {
+		t.Error("a new certificate for the same domain created a connection")
+	}
+	requireRows(t, s.run("connection", "set", "acme", "--saml-metadata-url", idp.Settings().URL+samltest.PathMetadata,
+		"--domain", "sister.example"), "a new one is created")
+	s.assertError(2, "2 connections", setFromFile("--domain", "sister.example")...)
+	s.run(setFromFile("--domain", "acme.example", "--id", first.ID)...)
+}
