@@ -22,6 +22,20 @@ type accessToken struct {
 	Expires     directory.Time            `json:"exp"`
 	// seq of the command that consumed the authorization code (see directory.TokenCutoff), or that created the machine client
 	Seq uint64 `json:"q"`
+	// InChain is set for a JWT that comes with a rotating refresh token. A JWT can last an hour, so it ends with that token's
+	// chain, whose ID is Seq.
+	InChain bool `json:"c,omitempty"`
+}
+
+// lookupAccessTokenPrincipal is like lookupTokenPrincipal, but also returns false if the token's refresh chain has ended.
+func (s *Service) lookupAccessTokenPrincipal(
+	view *state.View, t *accessToken, a *directory.Application,
+) (Principal, *state.Organization, bool) {
+	principal, o, ok := s.lookupTokenPrincipal(view, t.Session, a, t.Seq)
+	if ok && t.InChain {
+		_, ok = principal.Session.FindRefreshChain(a.ID, t.Seq)
+	}
+	return principal, o, ok
 }
 
 // aadInJWT is the associated data of an accessToken in a JWT. It prevents the claim from being used as an opaque token.

@@ -274,6 +274,24 @@ func TestAccessToken_repeatedRefreshReplacesExpiredJWT(t *testing.T) {
 	h.assertActive(invoices, second.Access, true)
 }
 
+func TestAccessToken_endsWhenItsRefreshTokenIsReused(t *testing.T) {
+	h := newAPIHarness(t)
+	cookie := h.signIn(rosa, time.Time{})
+	otherTab := h.mustRefresh(spa, h.obtainRefreshToken(spa, cookie), "resource", invoicesURI)
+	token := h.obtainRefreshToken(spa, cookie)
+	stolen := h.mustRefresh(spa, token, "resource", invoicesURI)
+	h.Advance(70 * time.Second)
+	h.assertActive(invoices, stolen.Access, true)
+	if _, err := h.IssueTokens(t.Context(), newRefreshRequest(spa, token)); err == nil {
+		t.Fatal("the refresh token was accepted again")
+	}
+	h.assertActive(invoices, stolen.Access, false)
+	if _, err := h.UserInfo(t.Context(), stolen.Access.Reveal()); err == nil {
+		t.Error("userinfo accepts the access token")
+	}
+	h.assertActive(invoices, otherTab.Access, true)
+}
+
 func introspectionRequest(id directory.APIID, token string) authserver.Request {
 	return authserver.Request{Form: url.Values{
 		"client_id": {string(id)}, "client_secret": {"secret of " + string(id)}, "token": {token},

@@ -69,7 +69,7 @@ func (s *Service) lookupAPIClaims(view *state.View, t *accessToken, api *directo
 	if !ok {
 		return APIClaims{}, false
 	}
-	principal, o, ok := s.lookupTokenPrincipal(view, t.Session, a, t.Seq)
+	principal, o, ok := s.lookupAccessTokenPrincipal(view, t, a)
 	if !ok {
 		return APIClaims{}, false
 	}

@@ -52,6 +52,7 @@ func (s *Service) mintTokens(
 		access, err = sealJSONWith(p.seal, t, "")
 	} else {
 		t.API, t.Expires = p.api.ID, jwtExpiry(p.issued, p.api, principal.Session)
+		t.InChain = a.RefreshTokens && a.IsPublic()
 		// Omit the teams, which could make the token too large for a header.
 		access, err = s.signAccessToken(view, p.api, t, s.buildUserAPIClaims(t, p.api, principal, claims.withoutTeams()), p.seal)
 	}

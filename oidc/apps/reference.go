@@ -40,7 +40,7 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 	t, valid := s.openAccessToken(view, r.Form.Get("access_token"))
 	var principal Principal
 	if valid = valid && t.Application == application.ID; valid {
-		principal, _, valid = s.lookupTokenPrincipal(view, t.Session, application, t.Seq)
+		principal, _, valid = s.lookupAccessTokenPrincipal(view, &t, application)
 	}
 	if !valid {
 		return authserver.NewError(authserver.CodeInvalidGrant,

@@ -28,7 +28,7 @@ func (s *Service) UserInfo(ctx context.Context, token string) (claims Claims, er
 	var application *directory.Application
 	_, ok, err = s.findMatchingView(ctx, func(view *state.View) (found bool) {
 		if application, found = view.Application(t.Application); found {
-			principal, o, found = s.lookupTokenPrincipal(view, t.Session, application, t.Seq)
+			principal, o, found = s.lookupAccessTokenPrincipal(view, &t, application)
 		}
 		return found
 	})
