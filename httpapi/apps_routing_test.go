@@ -406,3 +406,10 @@ func TestMovedOrganization_showsLinkToNewRegion(t *testing.T) {
 		}
 	}
 }
+
+func TestOrganizationLoginPage_keepsAddressWhenLanguageChanges(t *testing.T) {
+	t.Parallel()
+	env := newAppEnv(t, false)
+	const path = "/login/acme?login_hint=bob%40sub.example"
+	env.wantPageContaining(env.get(env.newBrowser(), path), `value="`+path+`"`)
+}

@@ -102,7 +102,11 @@ func (srv *server) getOrganizationLoginPage(c *gin.Context) error {
 	page.Regions = srv.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
 	page.Organization, page.Slug, page.GenericURL = organization.Name, organization.Slug, appendReturnTo(pathLogin,
 		page.ReturnTo)
-	page.Self = appendReturnTo(pathLogin+"/"+organization.Slug, page.ReturnTo)
+	query := url.Values{"return_to": {page.ReturnTo}}
+	if page.Email != "" { // The address selects the identity provider, and this page has no field to enter it again.
+		query.Set(fieldHint, page.Email)
+	}
+	page.Self = pathLogin + "/" + organization.Slug + buildSafeQuery(query)
 	page.LocalURL = srv.localSignInURL(organization.Slug, page.ReturnTo)
 	return srv.render(c, http.StatusOK, page)
 }
