@@ -52,11 +52,26 @@ func ContainsSpelling(text, part string) bool {
 	return strings.Contains(text, part) || !IsASCII(text) && strings.Contains(ExpandSpellings(text), part)
 }
 
+// These limits bound the cost of a search, which compares each word with each row of a list or log.
+const (
+	maxSearchWords      = 8
+	maxSplitSearchBytes = 256
+)
+
 // SearchWords iterates over the words of a search query. A comma after a word is dropped, because directories often
-// write names as "Berg, Nina".
+// write names as "Berg, Nina". Text beyond the limits is not split, so it must occur as it was typed.
 func SearchWords(query string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for word := range strings.FieldsSeq(query) {
+		if len(query) > maxSplitSearchBytes {
+			yield(query)
+			return
+		}
+		for n, rest := 1, strings.TrimSpace(query); rest != ""; n++ {
+			word := rest
+			if end := strings.IndexFunc(rest, unicode.IsSpace); end >= 0 && n < maxSearchWords {
+				word = rest[:end]
+			}
+			rest = strings.TrimSpace(rest[len(word):])
 			if !yield(cmp.Or(strings.TrimRight(word, ","), word)) {
 				return
 			}

@@ -1,6 +1,10 @@
 package directory
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
+)
 
 func TestContainsSpelling(t *testing.T) {
 	for _, c := range []struct {
@@ -16,6 +20,20 @@ func TestContainsSpelling(t *testing.T) {
 	} {
 		if got := ContainsSpelling(Fold(c.text), Fold(c.part)); got != c.want {
 			t.Errorf("ContainsSpelling(%q, %q) = %v", c.text, c.part, got)
+		}
+	}
+}
+
+func TestSearchWords_doesNotSplitBeyondItsLimits(t *testing.T) {
+	long := strings.Repeat("z ", 9000) + "q"
+	for query, want := range map[string]string{
+		" ":                   "",
+		" berg,\u00a0 nina ":  "berg|nina",
+		"a b c d e f g h i j": "a|b|c|d|e|f|g|h i j",
+		long:                  long,
+	} {
+		if got := strings.Join(slices.Collect(SearchWords(query)), "|"); got != want {
+			t.Errorf("the words of %.40q are %.40q", query, got)
 		}
 	}
 }
