@@ -40,3 +40,21 @@ func TestSingleSignOnPage_runsActionsWithoutWaitingForTheProvider(t *testing.T) 
 		t.Errorf("status %d after %d token requests", got.status, n)
 	}
 }
+
+func TestConsole_limitsItsChecksOfAConnectionWithTwoSecrets(t *testing.T) {
+	const visits, secrets = 60, 2
+	tn, b := newUnusedConnection(t, true)
+	tn.fillIn(b, "/sign-in", "replace-secret", "client_secret", "another secret")
+	before := tn.provider.CountRequests(oidctest.EndpointToken)
+	tn.env.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{"do": {"stop-requiring"}})
+	if n := tn.provider.CountRequests(oidctest.EndpointToken) - before; n != 0 {
+		t.Errorf("an action waited for %d token requests", n)
+	}
+	for range visits / 2 {
+		tn.checkConsolePage(b, "", nil, nil)
+		tn.checkConsolePage(b, "/sign-in", nil, nil)
+	}
+	if n := tn.provider.CountRequests(oidctest.EndpointToken) - before; n == 0 || n >= visits*secrets {
+		t.Errorf("%d visits caused %d token requests", visits, n)
+	}
+}

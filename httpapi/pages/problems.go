@@ -31,6 +31,7 @@ func findOrganizationProblems(req *Request) ([]attentionItem, error) {
 	if err != nil {
 		return nil, err
 	}
+	checkClients(req, connections, func(c *connectionDetails) bool { return c.Rotating })
 	l := &attentionList{req: req}
 	for i := range connections {
 		l.checkConnection(&connections[i], health.FailingConnections)

@@ -160,11 +160,6 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 	}
 	var result []connectionDetails
 	for _, c := range connections.Connections {
-		if c.Rotating && c.SAML == nil { // GetConnection checks whether the identity provider accepts the new secret
-			if c, err = runOp(req, api.Do.GetConnection, api.None{}, c.ID); err != nil {
-				return nil, err
-			}
-		}
 		details := connectionDetails{
 			Connection:   c,
 			Provider:     providerForRegistration(&c.Registration),
@@ -191,7 +186,7 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 const clientCheckTimeout = 5 * time.Second
 
 // checkSuspectClients sets ClientRefused on the connections whose identity provider rejects the client. To spare working
-// providers, it checks only connections that are unused, or whose secret was rejected after their last sign-in.
+// providers, it checks only connections that are unused or rotating, or whose secret was rejected after their last sign-in.
 func checkSuspectClients(req *Request, connections []connectionDetails) error {
 	if req.AllowProbe == nil {
 		return nil
@@ -204,31 +199,36 @@ func checkSuspectClients(req *Request, connections []connectionDetails) error {
 			return err
 		}
 	}
+	checkClients(req, connections, func(c *connectionDetails) bool {
+		wasRejected := slices.ContainsFunc(refusals.Rows, func(row api.SignInRow) bool {
+			return row.Connection == c.ID && (row.Exact == "client_secret_refused" || row.Exact == "client_secret_expired") &&
+				(c.LastSignIn == nil || !row.At.Before(*c.LastSignIn))
+		})
+		// A break-glass session cannot read the log, and exists to repair this very fault.
+		return c.Rotating || c.Enabled && (c.Unused() || wasRejected || req.Caller.Authority == api.BreakGlass)
+	})
+	return nil
+}
+
+// checkClients asks the identity providers of the selected connections whether they accept the client, and sets Refused and
+// ClientRefused. A check that fails counts as no rejection, because the page is still needed when the identity provider is down.
+func checkClients(req *Request, connections []connectionDetails, isSelected func(*connectionDetails) bool) {
+	if req.AllowProbe == nil {
+		return
+	}
 	limited := *req
 	var cancel context.CancelFunc
 	limited.Context, cancel = context.WithTimeout(req.Context, clientCheckTimeout)
 	defer cancel()
 	for i := range connections {
 		c := &connections[i]
-		wasRejected := slices.ContainsFunc(refusals.Rows, func(row api.SignInRow) bool {
-			return row.Connection == c.ID && (row.Exact == "client_secret_refused" || row.Exact == "client_secret_expired") &&
-				(c.LastSignIn == nil || !row.At.Before(*c.LastSignIn))
-		})
-		// A break-glass session cannot read the log, and exists to repair this very fault.
-		isSuspect := c.Unused() || wasRejected || req.Caller.Authority == api.BreakGlass
-		// SAML has no client, and loadConnections has checked the connections that are rotating.
-		if c.Enabled && c.SAML == nil && !c.Rotating && isSuspect && req.AllowProbe() {
-			c.ClientRefused = isClientRefused(&limited, c.ID)
+		if c.SAML != nil || !isSelected(c) || !req.AllowProbe() { // SAML has no client
+			continue
+		}
+		if checked, err := runOp(&limited, api.Do.CheckConnection, api.None{}, c.ID); err == nil {
+			c.Refused, c.ClientRefused = checked.Refused, checked.ClientRefused
 		}
 	}
-	return nil
-}
-
-// isClientRefused reports whether the identity provider rejects a connection's client. A check that fails counts as no
-// rejection, because the page is still needed when the identity provider is down.
-func isClientRefused(req *Request, connection string) bool {
-	checked, err := runOp(req, api.Do.CheckConnection, api.None{}, connection)
-	return err == nil && checked.ClientRefused
 }
 
 // findOverridingConnectionName returns the name of the connection that takes precedence over the given one, or "" if there is
