@@ -42,3 +42,10 @@ func TestConnectionForm_changesAuthMethodAfterTheExpiryDate(t *testing.T) {
 		}
 	}
 }
+
+func TestOverview_reportsConnectionWhoseSecretsAreBothRejected(t *testing.T) {
+	_, tn, b := newTenantWithOwner(t)
+	tn.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.TokenClient}})
+	tn.fillIn(b, "/sign-in", "replace-secret", "client_secret", "wrong too")
+	tn.checkConsolePage(b, "", []string{">Urgent<", "rejected the client secret"}, nil)
+}

@@ -56,6 +56,9 @@ func (l *attentionList) checkConnection(c *connectionDetails, failing []api.Fail
 	case i >= 0:
 		l.add(urgent, "Sign-ins through %s are failing.", c.Name).link("Review the connection", pageURL).
 			Detail = l.req.Language.Text(explainRefusal(failing[i].Reason))
+	case c.Enabled && c.ClientRefused:
+		l.add(urgent, "Sign-ins through %s are failing.", c.Name).link("Review the connection", pageURL).
+			Detail = l.req.Language.Text(explainRefusal("client_secret_refused"))
 	case c.Unused():
 		l.add(reminder, "No one has signed in through %s yet. Test the connection.", c.Name).
 			link("Review the connection", pageURL).DismissKey = l.req.dismissKey("unused " + c.ID)
