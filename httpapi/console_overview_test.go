@@ -225,6 +225,20 @@ func TestOverview_checklistDisappearsOnceBreakGlassCanSignIn(t *testing.T) {
 	wantTexts(t, f.overview(), "!Continue setup", "Nothing needs attention.")
 }
 
+func TestOverview_checksBreakGlassAccountAmongManyCredentials(t *testing.T) {
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	for i := range 201 {
+		address := fmt.Sprintf("a%d@acme.example", i)
+		f.createResource("/users", fmt.Sprintf(`{"email":%q}`, address))
+		f.propose(&command.PutRecovery{Email: address, Handle: fmt.Sprint("handle", i), Hashes: []directory.Hash{{2, byte(i)}}})
+	}
+	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"break_glass":["new@acme.example"]}`})
+	wantMainText(t, f.openPage("/setup/break-glass"), "sign-in not set up yet", "!account is ready")
+	f.propose(&command.PutRecovery{Email: "new@acme.example", Handle: "new", Hashes: []directory.Hash{{1}}})
+	wantMainText(t, f.openPage("/setup/break-glass"), "!sign-in not set up yet", "account is ready")
+}
+
 // BenchmarkOverview opens the overview of an organization with 100,000 users, a full sync log with recent failures, and
 // activity in every series on each of the last 30 days.
 func BenchmarkOverview(b *testing.B) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"domicile/admin/paging"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/idp"
@@ -91,11 +92,18 @@ func loadBreakGlassAddresses(req *Request, addresses []string) ([]breakGlassAddr
 	}
 	list, err := runOp(req, api.Do.ListCredentials, api.Paging{PageSize: 200})
 	for i := range all {
-		index := slices.IndexFunc(list.Credentials, func(c api.Credentials) bool { return c.Email == all[i].Email })
-		if index >= 0 || list.NextPageToken == "" {
-			all[i].CredentialsKnown, all[i].HasCredentials = true, index >= 0 &&
-				len(list.Credentials[index].Passkeys)+list.Credentials[index].Recovery > 0
+		if err != nil {
+			return nil, err
 		}
+		page, address := list, all[i].Email
+		isOwn := func(c api.Credentials) bool { return c.Email == address }
+		if page.NextPageToken != "" && address != "" && !slices.ContainsFunc(page.Credentials, isOwn) {
+			// The list is sorted by address, so skip to just before this one.
+			start := paging.NextPageAfter(address[:len(address)-1])
+			page, err = runOp(req, api.Do.ListCredentials, api.Paging{PageToken: start.NextPageToken})
+		}
+		found := findFirstMatch(page.Credentials, isOwn)
+		all[i].CredentialsKnown, all[i].HasCredentials = true, found != nil && len(found.Passkeys)+found.Recovery > 0
 	}
 	return all, err
 }
