@@ -239,6 +239,31 @@ func TestOverview_checksBreakGlassAccountAmongManyCredentials(t *testing.T) {
 	wantMainText(t, f.openPage("/setup/break-glass"), "!sign-in not set up yet", "account is ready")
 }
 
+func TestOverview_reportsMissingDNSRecordAndLostDomain(t *testing.T) {
+	f := newAdminEnv(t).newOrgFixture("acme")
+	f.propose(&command.PutDomain{Name: "second.example", Challenge: "c"})
+	f.propose(&command.CheckDomain{Name: "second.example", Challenge: "c", Found: true})
+	wantTexts(t, f.overview(), "!second.example")
+	f.propose(&command.CheckDomain{Name: "second.example", Challenge: "c"})
+	wantTexts(t, f.overview(), "The DNS record of second.example is missing.")
+	for range 2 {
+		f.env.ledger.Clock.Advance(4 * 24 * time.Hour)
+		f.propose(&command.CheckDomain{Name: "second.example", Challenge: "c"})
+	}
+	f.owner, _ = f.openLocalSession("root@acme.example", "")
+	wantTexts(t, f.overview(), "second.example is no longer verified", "!is missing")
+}
+
+func TestOverview_warnsBeforeUsedSCIMTokenExpires(t *testing.T) {
+	f := newAdminEnv(t).newOrgFixture("acme")
+	expiry := f.env.ledger.Now().Add(48 * time.Hour).Format(time.RFC3339)
+	id := f.createResource("/scim-tokens", `{"name":"Okta","expires_at":"`+expiry+`"}`)
+	wantTexts(t, f.overview(), "!expires soon")
+	f.propose(&command.TouchTokens{Uses: []command.TokenUse{{Organization: f.id, ID: directory.TokenID(id), At: 1}}})
+	wantTexts(t, f.overview(), "The SCIM token “Okta” expires soon.")
+	wantTexts(t, f.dismiss("expires soon"), "!expires soon")
+}
+
 // BenchmarkOverview opens the overview of an organization with 100,000 users, a full sync log with recent failures, and
 // activity in every series on each of the last 30 days.
 func BenchmarkOverview(b *testing.B) {

@@ -42,7 +42,7 @@ func findOrganizationProblems(req *Request) ([]attentionItem, error) {
 	if slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
 		err = l.checkLockout(&organization)
 	}
-	err = cmp.Or(err, l.checkLosses(), l.checkWebhooks(), l.checkMove(), l.checkConnectionRequests())
+	err = cmp.Or(err, l.checkDomains(), l.checkSCIMTokens(), l.checkLosses(), l.checkWebhooks(), l.checkMove(), l.checkConnectionRequests())
 	return l.sorted(), err
 }
 
@@ -186,6 +186,38 @@ func breakGlassURL(req *Request, addresses []string) string {
 		return req.URL("/sign-in")
 	}
 	return req.URL("/settings") + "#break_glass"
+}
+
+// checkDomains adds the domains whose DNS record has disappeared.
+func (l *attentionList) checkDomains() error {
+	domains, err := loadVisibleDomains(l.req)
+	for _, d := range domains {
+		switch {
+		case d.State == "lost" && !d.Belongs:
+			l.add(urgent, "The domain %s is no longer verified. Its new users cannot use single sign-on.", d.Name).
+				link("Review the domain", l.req.URL("/domains"))
+		case d.State == "verified" && d.MissingSince != nil:
+			l.add(warning, "The DNS record of %s is missing.", d.Name).link("Review the domain", l.req.URL("/domains")).
+				Detail = l.req.Language.Text("Restore it, or you will lose the domain after a week.")
+		}
+	}
+	return err
+}
+
+// checkSCIMTokens adds the used tokens that expire soon. Requests with an expired token are not logged, so no later item
+// would show that directory sync has stopped.
+func (l *attentionList) checkSCIMTokens() error {
+	if !api.Do.ListScimTokens.Allows(l.req.Caller) {
+		return nil
+	}
+	tokens, err := runOp(l.req, api.Do.ListScimTokens, api.None{})
+	for _, token := range tokens.Tokens {
+		if token.Kind == "bearer" && token.LastUsed != nil && expiresSoon(token.Expires) {
+			l.add(warning, "The SCIM token “%s” expires soon. Replace it, or directory sync will stop.", token.Name).
+				link("Open directory sync", l.req.URL("/directory-sync")).DismissKey = l.req.dismissKey("token " + token.ID)
+		}
+	}
+	return err
 }
 
 // checkLosses adds the recent losses of access that exceeded the alert thresholds and have not been restored.
