@@ -192,7 +192,8 @@ func findUnresolvedSyncFailures(o *state.Organization, since directory.Time) (fa
 }
 
 // findRecentSyncSuccesses returns the time of the last successful request for each subject in the newest rows of the log.
-// A failure without a subject is resolved by any later success, and a failed deactivation by any later change of status.
+// A failure without a subject is resolved by any later success of the identity provider, and a failed deactivation by any
+// later change of status.
 func findRecentSyncSuccesses(o *state.Organization) map[syncSubject]directory.Time {
 	last := make(map[syncSubject]directory.Time)
 	examined := 0
@@ -204,7 +205,9 @@ func findRecentSyncSuccesses(o *state.Organization) map[syncSubject]directory.Ti
 			continue
 		}
 		for _, subject := range []syncSubject{{}, subjectOf(row), {row.Resource, directory.Fold(row.Name)}} {
-			last[subject] = max(last[subject], row.At)
+			if subject != (syncSubject{}) || directory.IsProviderActor(row.Actor) {
+				last[subject] = max(last[subject], row.At)
+			}
 		}
 		if slices.Contains(row.Changes, "active") {
 			subject := syncSubject{directory.NotDeactivated, string(row.ID)}

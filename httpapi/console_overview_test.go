@@ -264,6 +264,15 @@ func TestOverview_warnsBeforeUsedSCIMTokenExpires(t *testing.T) {
 	wantTexts(t, f.dismiss("expires soon"), "!expires soon")
 }
 
+func TestOverview_manualChangeDoesNotResolveFailedSyncRequest(t *testing.T) {
+	f := newAdminEnv(t).newOrgFixture("acme")
+	f.logSyncFailure("", "", "no")
+	f.createResource("/users", `{"email":"ivy@acme.example"}`)
+	wantTexts(t, f.overview(), "A sync request failed.")
+	f.provisionUser("nina")
+	wantTexts(t, f.overview(), "!A sync request failed.")
+}
+
 // BenchmarkOverview opens the overview of an organization with 100,000 users, a full sync log with recent failures, and
 // activity in every series on each of the last 30 days.
 func BenchmarkOverview(b *testing.B) {
