@@ -80,3 +80,14 @@ func TestSetup_givesAdministratorsOnlyTheGroupStep(t *testing.T) {
 		}
 	}
 }
+
+func TestSetupLink_ignoresDraftLeftByDoubleClick(t *testing.T) {
+	tn := newUnconnectedTenant(t)
+	guest := tn.openSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
+	tn.saveCredentials(guest, "", "domains", "acme.example")
+	tn.advanceRequest(directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
+	first := directory.ConnectionRequestID(tn.onlyRequest().ID)
+	wantTexts(t, tn.saveCredentials(guest, "?request=new", "domains", "acme.example").body, "The credentials were saved.")
+	tn.propose(&command.StepConnectionRequest{ID: first, To: directory.ConnectionRequestActive})
+	tn.checkConsolePage(guest, "/setup", []string{"5 of 5 steps done."}, nil)
+}

@@ -93,7 +93,9 @@ func (s *setupState) loadConnection(req *Request, requestID string) error {
 		return r.State != "active" && r.State != "disabled" && connectionOf(r) == nil
 	}
 	selected := findFirstMatch(requests.Requests, func(r api.ConnectionRequest) bool { return r.ID == requestID })
-	pending := findFirstMatch(requests.Requests, isForNewConnection)
+	pending := findFirstMatch(requests.Requests, func(r api.ConnectionRequest) bool {
+		return isForNewConnection(r) && !isLeftoverDraft(&r, connections.Connections)
+	})
 	enabled := findFirstMatch(connections.Connections, func(c api.Connection) bool { return c.Enabled })
 	switch {
 	case selected != nil && isForNewConnection(*selected):
@@ -111,6 +113,20 @@ func (s *setupState) loadConnection(req *Request, requestID string) error {
 		s.Provider = providerForRegistration(s.Registration())
 	}
 	return nil
+}
+
+// isLeftoverDraft reports whether a draft's application has since been connected through another request. A double click
+// leaves such a draft behind if the caller may not delete requests.
+func isLeftoverDraft(r *api.ConnectionRequest, connections []api.Connection) bool {
+	return r.State == "draft" && slices.ContainsFunc(connections, func(c api.Connection) bool {
+		if r.Modified.After(c.Created) {
+			return false
+		}
+		if r.SAML != nil {
+			return c.SAML != nil && c.SAML.EntityID == r.SAML.EntityID
+		}
+		return c.Issuer == r.Issuer && c.ClientID == r.ClientID
+	})
 }
 
 // findFirstMatch returns a pointer to the first element that matches, or nil if none does.
