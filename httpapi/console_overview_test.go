@@ -273,6 +273,12 @@ func TestOverview_manualChangeDoesNotResolveFailedSyncRequest(t *testing.T) {
 	wantTexts(t, f.overview(), "!A sync request failed.")
 }
 
+func TestOverview_linksCountsToFilteredLists(t *testing.T) {
+	f := newAdminEnv(t).newOrgFixture("acme")
+	wantTexts(t, f.overview(), "/people?status=deactivated")
+	wantMainText(t, f.openPage("/people?active=false"), "No users found.", "!There are no users yet")
+}
+
 // BenchmarkOverview opens the overview of an organization with 100,000 users, a full sync log with recent failures, and
 // activity in every series on each of the last 30 days.
 func BenchmarkOverview(b *testing.B) {

@@ -93,7 +93,7 @@ func (l peopleList) LongerURL() string {
 
 // HasFilters reports whether some users may be filtered out.
 func (l peopleList) HasFilters() bool {
-	return l.Filter("search")+l.Filter("status")+l.Filter("role")+l.Filter("source")+l.Filter("team") != ""
+	return l.Filter("search")+l.Filter("status")+l.Filter("active")+l.Filter("role")+l.Filter("source")+l.Filter("team") != ""
 }
 
 // Filter returns the value of a search filter.
