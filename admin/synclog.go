@@ -166,7 +166,7 @@ func findProviderName(o *state.Organization) (name string) {
 	return name
 }
 
-// newSyncRowFilter returns a predicate that filters sync log rows by the query's outcome, user and group.
+// newSyncRowFilter returns a predicate that filters sync log rows by the query's outcome, change, user and group.
 func newSyncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
 	var filters []func(*directory.SyncRow) bool
 	if q.User != "" {
@@ -180,10 +180,24 @@ func newSyncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.S
 		filters = append(filters, newGroupRowFilter(o, q.Group))
 	}
 	return func(row *directory.SyncRow) bool {
-		return (q.Outcome == "" || syncOutcome(row) == q.Outcome) &&
+		return (q.Outcome == "" || syncOutcome(row) == q.Outcome) && (q.Change == "" || classifyChange(row) == q.Change) &&
 			(len(filters) == 0 ||
 				slices.ContainsFunc(filters, func(matches func(*directory.SyncRow) bool) bool { return matches(row) }))
 	}
+}
+
+// classifyChange returns the kind of a change by the identity provider, or "" for any other row. It follows the daily counts,
+// except that a row does not record whether a deleted user was still active.
+func classifyChange(row *directory.SyncRow) string {
+	switch _, transition := row.SplitChanges(); {
+	case row.Failed() || !row.Changed || !directory.IsProviderActor(row.Actor):
+		return ""
+	case transition == directory.SyncDeactivated || row.Method == directory.SyncDelete && row.Resource == "User":
+		return "deactivated"
+	case row.Method == directory.SyncPost:
+		return "created"
+	}
+	return "updated"
 }
 
 // newGroupRowFilter returns a predicate that matches the rows that refer to the group with the given ID or name. If no row

@@ -94,6 +94,7 @@ func TestOverview_showsCountsAndChartsThatLinkToLogs(t *testing.T) {
 	}
 	for label, texts := range map[string][]string{
 		"Failed: 1": {"broken", "!leaver"}, "Created: 3": {"leaver", "!broken"}, "Successful: ": {"root@acme.example"},
+		"Deactivated: 1": {"leaver", "!Sales", "!broken"},
 	} {
 		bar := regexp.MustCompile(`<a href="([^"]+)" tabindex="-1"><rect[^>]*><title>[^<]*` + label).FindStringSubmatch(page)
 		if bar == nil || !strings.Contains(bar[1], "T00:00:00Z") {

@@ -20,20 +20,20 @@ type chartKind struct {
 // chartSeries is one of the numbers that are stacked in a bar.
 type chartSeries struct {
 	Title, Class string
-	outcome      string // the log's filter for the entries behind the number
+	filter       string // the log's filter for the entries behind the number
 	value        func(*api.ActivityCounts) int
 }
 
 var signInChart = chartKind{"Sign-ins", "/sign-ins", []chartSeries{
-	{"Successful", "succeeded", "signed_in", func(c *api.ActivityCounts) int { return c.SignedIn }},
-	{"Rejected", "failed", "refused", func(c *api.ActivityCounts) int { return c.Refused }},
+	{"Successful", "succeeded", "outcome=signed_in", func(c *api.ActivityCounts) int { return c.SignedIn }},
+	{"Rejected", "failed", "outcome=refused", func(c *api.ActivityCounts) int { return c.Refused }},
 }}
 
 var syncChart = chartKind{"Directory sync", "/sync-log", []chartSeries{
-	{"Created", "succeeded", "ok", func(c *api.ActivityCounts) int { return c.Created }},
-	{"Updated", "updated", "ok", func(c *api.ActivityCounts) int { return c.Updated }},
-	{"Deactivated", "deactivated", "ok", func(c *api.ActivityCounts) int { return c.Deactivated }},
-	{"Failed", "failed", "failed", func(c *api.ActivityCounts) int { return c.Failed }},
+	{"Created", "succeeded", "change=created", func(c *api.ActivityCounts) int { return c.Created }},
+	{"Updated", "updated", "change=updated", func(c *api.ActivityCounts) int { return c.Updated }},
+	{"Deactivated", "deactivated", "change=deactivated", func(c *api.ActivityCounts) int { return c.Deactivated }},
+	{"Failed", "failed", "outcome=failed", func(c *api.ActivityCounts) int { return c.Failed }},
 }}
 
 // chart is a stacked bar chart with one bar for each day. Its coordinates are percentages, so that it fills any width.
@@ -115,7 +115,7 @@ func (c *chart) stackCells(req *Request, day api.ActivityDay, date string) []cha
 			number := req.Language.Text("%d", value)
 			cells[i] = chartCell{
 				Value: number, Class: series.Class, Label: date + " · " + req.Language.Text(series.Title) + ": " + number,
-				URL: c.URL + period + "&outcome=" + series.outcome,
+				URL: c.URL + period + "&" + series.filter,
 			}
 		}
 	}

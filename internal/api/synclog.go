@@ -95,6 +95,7 @@ type SyncQuery struct {
 	User    string `json:"user" is:"text=name" flag:"user" usage:"only entries about this user (ID, or part of a name or email address)" doc:"Only return entries about this user. Accepts an ID or a user name. If there is no exact match, partial matches on names and email addresses are used."`
 	Group   string `json:"group" is:"text=name" flag:"group" usage:"only entries about this group (ID, or part of its name)" doc:"Only return entries about this group. Accepts an ID or a display name. Partial matches are used if there is no exact match."`
 	Outcome string `json:"outcome" is:"enum=ok|failed|noop" flag:"outcome" usage:"only entries with this outcome: ok, failed or noop" doc:"Only return entries with this outcome."`
+	Change  string `json:"change" is:"enum=created|updated|deactivated" doc:"Only return the identity provider's changes of this kind. \"deactivated\" includes deleted users."`
 	Period
 	Paging
 }
