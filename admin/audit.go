@@ -22,7 +22,7 @@ import (
 // listAuditLog returns a page of the audit log of an organization or of the region, newest first. Rows that are evicted
 // between two page requests are skipped.
 func (s *Service) listAuditLog(ctx context.Context, call api.Call, in api.AuditQuery) (api.Audit, error) {
-	size, older, err := paging.ParseNewestFirst(in.Paging)
+	size, last, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
 		return api.Audit{}, err
 	}
@@ -30,7 +30,7 @@ func (s *Service) listAuditLog(ctx context.Context, call api.Call, in api.AuditQ
 	if err != nil {
 		return api.Audit{}, err
 	}
-	rest := collections.Filter(all, func(row *directory.AuditRow) bool { return older(row.Seq, row.Ordinal) })
+	rest := collections.Filter(all, func(row *directory.AuditRow) bool { return last.IsNewerThan(row.Seq, row.Ordinal) })
 	rows, next := paging.TakePage(rest, size, func(row *directory.AuditRow) string {
 		return directory.FormatPair(row.Seq, row.Ordinal)
 	})

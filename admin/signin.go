@@ -22,7 +22,7 @@ const (
 // listSignIns returns a page of an organization's sign-in log, newest first. Refusals are recorded a few seconds late,
 // so they may appear slightly out of order. Rows that are evicted between two page requests are skipped.
 func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQuery) (api.SignInLog, error) {
-	size, older, err := paging.ParseNewestFirst(in.Paging)
+	size, last, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
 		return api.SignInLog{}, err
 	}
@@ -30,7 +30,7 @@ func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQ
 	if err != nil {
 		return api.SignInLog{}, err
 	}
-	rest := collections.Filter(all, func(row *directory.SignIn) bool { return older(row.Seq, row.Ordinal) })
+	rest := collections.Filter(all, func(row *directory.SignIn) bool { return last.IsNewerThan(row.Seq, row.Ordinal) })
 	rows, next := paging.TakePage(rest, size, func(row *directory.SignIn) string {
 		return directory.FormatPair(row.Seq, row.Ordinal)
 	})

@@ -35,7 +35,7 @@ func syncOutcome(row *directory.SyncRow) string {
 // listSyncLog returns a page of an organization's sync log, newest first. Rows that expire between two page requests
 // are skipped.
 func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQuery) (api.SyncLog, error) {
-	size, older, err := paging.ParseNewestFirst(in.Paging)
+	size, last, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
 		return api.SyncLog{}, err
 	}
@@ -43,11 +43,11 @@ func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQue
 	if err != nil {
 		return api.SyncLog{}, err
 	}
-	all, err := querySyncLog(o, &in)
+	all, err := querySyncLog(o, o.SyncLogFrom(last.Seq, last.Ordinal), &in)
 	if err != nil {
 		return api.SyncLog{}, err
 	}
-	rest := collections.Filter(all, func(row *directory.SyncRow) bool { return older(row.Seq, row.Ordinal) })
+	rest := collections.Filter(all, func(row *directory.SyncRow) bool { return last.IsNewerThan(row.Seq, row.Ordinal) })
 	rows, next := paging.TakePage(rest, size, func(row *directory.SyncRow) string {
 		return directory.FormatPair(row.Seq, row.Ordinal)
 	})
@@ -71,20 +71,20 @@ func (s *Service) downloadSyncLogCSV(ctx context.Context, call api.Call, in api.
 	if err != nil {
 		return api.Download{}, err
 	}
-	rows, err := querySyncLog(o, &in)
+	rows, err := querySyncLog(o, o.SyncLog(), &in)
 	return newCSVDownload("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow {
 		return toAPISyncRow(row, o)
 	})), err
 }
 
-// querySyncLog returns the sync log rows that match a query, newest first.
-func querySyncLog(o *state.Organization, q *api.SyncQuery) (iter.Seq[*directory.SyncRow], error) {
+// querySyncLog returns those of the given sync log rows that match a query.
+func querySyncLog(o *state.Organization, rows iter.Seq[*directory.SyncRow], q *api.SyncQuery) (iter.Seq[*directory.SyncRow], error) {
 	inPeriod, err := newPeriodFilter(q.Period)
 	if err != nil {
 		return nil, err
 	}
 	matches := newSyncRowFilter(q, o)
-	return collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool {
+	return collections.Filter(rows, func(row *directory.SyncRow) bool {
 		return inPeriod(row.At) && matches(row)
 	}), nil
 }

@@ -71,3 +71,24 @@ func TestListSyncLog(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), directory.KindInvalid, "page_token",
 		api.SyncQuery{Paging: api.Paging{PageToken: "MQ"}})
 }
+
+func TestListSyncLog_doesNotReadEarlierPagesAgain(t *testing.T) {
+	h := newHarness(t)
+	org := h.CreateOrganization(t, "acme")
+	const count = 2000
+	for range count {
+		h.Ledger.MustApply(directory.OrganizationID(org), &command.AppendSyncLog{
+			Rows: []directory.SyncRow{{Actor: "token:1", Resource: "User", ID: "u1", Changed: true}},
+		})
+	}
+	var allocations []float64 // Each row that is read is allocated.
+	apitest.ForEachPage(100, func(p api.Paging) (next api.NextPage) {
+		allocations = append(allocations, testing.AllocsPerRun(3, func() {
+			next = apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), api.SyncQuery{Paging: p}).NextPage
+		}))
+		return next
+	})
+	if len(allocations) != count/100 || allocations[len(allocations)-1] > allocations[0]+count/2 {
+		t.Errorf("allocations per page: %v", allocations)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"iter"
+	"math"
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -45,19 +46,29 @@ func ParseNumber(p api.Paging) (size int, after uint32, err error) {
 // FormatNumber formats a row's position in a list that is sorted by number.
 func FormatNumber(n uint32) string { return directory.FormatPair(0, n) }
 
-// ParseNewestFirst is like Parse, but for rows that are listed by descending seq and ordinal. The returned function
-// reports whether a row is older than the last row of the previous page. For the first page, the function always
-// returns true.
-func ParseNewestFirst(p api.Paging) (size int, older func(seq uint64, ordinal uint32) bool, err error) {
+// Position identifies a row of a log.
+type Position struct {
+	Seq     uint64
+	Ordinal uint32
+}
+
+// IsNewerThan reports whether p is newer than the given row.
+func (p Position) IsNewerThan(seq uint64, ordinal uint32) bool {
+	return seq < p.Seq || seq == p.Seq && ordinal < p.Ordinal
+}
+
+// ParseNewestFirst is like Parse, but for rows that are listed by descending seq and ordinal. It returns the position of the
+// previous page's last row. For the first page, that position is newer than all rows.
+func ParseNewestFirst(p api.Paging) (size int, last Position, err error) {
 	size, after, err := Parse(p)
 	if err != nil || after == "" {
-		return size, func(uint64, uint32) bool { return true }, err
+		return size, Position{Seq: math.MaxUint64}, err
 	}
-	last, ordinal, ok := directory.ParsePair(after)
+	seq, ordinal, ok := directory.ParsePair(after)
 	if !ok {
-		return 0, nil, InvalidTokenError()
+		return 0, Position{}, InvalidTokenError()
 	}
-	return size, func(s uint64, o uint32) bool { return s < last || s == last && o < ordinal }, nil
+	return size, Position{seq, ordinal}, nil
 }
 
 func InvalidTokenError() error {
