@@ -83,6 +83,43 @@ func TestPrepare_mappingChangeSurvivesSignIn(t *testing.T) {
 	}
 }
 
+func TestPrepare_mappingChangeSurvivesOnlyAttributeChanges(t *testing.T) {
+	promoted := testUserFields(0, true)
+	promoted.DisplayName, promoted.Attributes = "Dr. User", `{"title":"Director"}`
+	for name, test := range map[string]struct {
+		write command.Payload
+		used  uint64
+	}{
+		"attributes":   {&command.ReplaceUser{ID: userID(0), UserFields: promoted}, 1},
+		"deactivation": {&command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)}, 0},
+		"reactivation": {&command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true)}, 0},
+		"creation":     {createUserCommand(100), 0},
+		"erasure":      {&command.DeleteUser{ID: userID(0), Erase: true}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLedgerAt(t, command.MaxLevel)
+			l.mustApply("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, false)})
+			setDefaultRole := func(role directory.RoleID) *command.PutAccess {
+				settings := *l.organization("acme").Rules().Settings()
+				settings.Auto.DefaultRole, settings.Manual.DefaultRole = role, role
+				return &command.PutAccess{ExpectVersion: settings.Version, Settings: settings}
+			}
+			l.mustApply("acme", setDefaultRole(directory.RoleAdministrator))
+			tw := twins{t, l.fsm, cloneViaSnapshot(t, l.fsm)}
+			demotion := tw.newCommand("acme", setDefaultRole(directory.RoleMember))
+			l.fsm.Prepare(&demotion)
+			for _, c := range []command.Command{tw.newCommand("acme", test.write), demotion} {
+				if result := tw.applyCommand(c); !result.Changed {
+					t.Fatalf("%s changed nothing: %v", c.Payload.Kind(), result.Err())
+				}
+			}
+			if used := l.fsm.PreparedCount(); used != test.used {
+				t.Errorf("%d preparations were used, want %d", used, test.used)
+			}
+		})
+	}
+}
+
 func TestPrepare_arrivalUsesThePartsInTheLedger(t *testing.T) {
 	f, _ := newRandomRegion(t, 2, 150)
 	source := slices.Collect(f.View().Organizations())[0]

@@ -115,14 +115,15 @@ func (o *Organization) PutAccessWithoutEvents(settings *directory.AccessSettings
 var usageFrames = []byte{frameSession, frameSignIn, frameLink, frameToken, frameDailyActivity, frameGroupConfirmation}
 
 // HasSameDirectory reports whether nothing that determines users' access and its events has been written since an earlier
-// version of the organization was published. It compares only pointers, because the first write after that replaces them.
+// version of the organization was published. It compares pointers, because the first write after that replaces them. Changes to
+// users' attributes do not count, because access depends only on a user's source and status.
 func (o *Organization) HasSameDirectory(published *Organization) bool {
 	a, b := o.sets, published.sets
 	for _, frame := range usageFrames {
 		a[frame], b[frame] = nil, nil
 	}
 	return a == b && o.record == published.record && o.access.rules == published.access.rules &&
-		tree.SameRecords(&o.users, &published.users) && tree.SameRecords(&o.groups, &published.groups) &&
+		tree.SameKeys(&o.users, &published.users) && tree.SameRecords(&o.groups, &published.groups) &&
 		o.memberGroups == published.memberGroups && o.access.groups == published.access.groups &&
 		o.losses.restored == published.losses.restored
 }

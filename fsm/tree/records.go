@@ -18,6 +18,8 @@ type Records[T any] struct {
 	keysOf func(*T) RecordKeys
 	counts [directory.SourceJIT + 1]int // number of records from each source
 	active int                          // number of active records
+
+	keyWrites uint64 // see SameKeys; not stored, and may differ between nodes
 }
 
 // RecordKeys holds the fields by which Records indexes a record.
@@ -82,6 +84,9 @@ func (r *Records[T]) Set(record, old *T) {
 	}
 	Set(&r.ids, idRow[T]{hashID(h.ID), record})
 	replaced, had := Set(&r.order, orderRow[T]{h.Source, h.Active, h.Number, record})
+	if !had || replaced.active != h.Active {
+		r.keyWrites++
+	}
 	if !had {
 		r.counts[h.Source]++
 	} else if replaced.active {
@@ -111,6 +116,10 @@ func FillRecords[T any](r *Records[T], records []*T) {
 // SameRecords reports whether neither set has been written since one was copied from the other and published.
 func SameRecords[T any](a, b *Records[T]) bool { return a.order == b.order }
 
+// SameKeys reports whether no call to Set or Delete has added, removed or changed any RecordKeys since one set was copied from
+// the other. The result is meaningless for unrelated sets.
+func SameKeys[T any](a, b *Records[T]) bool { return a.keyWrites == b.keyWrites }
+
 // Delete removes a record.
 func (r *Records[T]) Delete(record *T) {
 	h := r.keysOf(record)
@@ -120,6 +129,7 @@ func (r *Records[T]) Delete(record *T) {
 
 func (r *Records[T]) removeFromOrderIndex(h RecordKeys) {
 	if row, ok := Delete(&r.order, orderRow[T]{source: h.Source, number: h.Number}); ok {
+		r.keyWrites++
 		r.counts[h.Source]--
 		if row.active {
 			r.active--
