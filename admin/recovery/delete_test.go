@@ -69,6 +69,31 @@ func TestRecover_canBeUndoneAfterRestoringDeletedOrganization(t *testing.T) {
 	w.wantState(ruined)
 }
 
+func TestRecover_choosesValidUnusedSlug(t *testing.T) {
+	long := strings.Repeat("x", maxSlug)
+	for want, taken := range map[string][]string{
+		"harbour-restored":        {"harbour"},
+		"harbour-restored-3":      {"harbour", "harbour-restored", "harbour-restored-2"},
+		long[:54] + "-restored":   {long},
+		long[:52] + "-restored-2": {long, long[:54] + "-restored"},
+	} {
+		w := newWorld(t)
+		w.changeSettings(func(s *settings) { s.Slug = taken[0] })
+		w.deleteOrganization()
+		for _, slug := range taken {
+			w.MustApply(directory.OrganizationID(slug), &command.CreateOrganization{
+				OrganizationFields: command.OrganizationFields{Slug: slug, Name: "Other"},
+			})
+		}
+		if _, err := w.runRecovery(t.Context(), asOperator, api.Recovery{}); err != nil {
+			t.Fatalf("with %q taken: %v", taken, err)
+		}
+		if got := w.organization().Record().Slug; got != want {
+			t.Errorf("the slug is %q, want %q", got, want)
+		}
+	}
+}
+
 func TestRecover_findsDeletedOrganizationBySlug(t *testing.T) {
 	w := newWorld(t)
 	w.changeSettings(func(s *settings) { s.Slug = "harbour" })

@@ -194,13 +194,26 @@ const (
 	restoredSlug = "-restored"
 )
 
+// findUnusedSlug returns the first of slug-restored, slug-restored-2 and so on that no organization uses. It shortens the
+// slug if the suffix does not fit.
+func findUnusedSlug(view *state.View, slug string) string {
+	suffix := restoredSlug
+	for n := 2; ; n++ {
+		candidate := slug[:min(len(slug), maxSlug-len(suffix))] + suffix
+		if _, taken := view.OrganizationBySlug(candidate); !taken {
+			return candidate
+		}
+		suffix = restoredSlug + "-" + strconv.Itoa(n)
+	}
+}
+
 // dropConflictingResources removes any domains, reference ID and connections from a draft that other organizations now
 // use. If the draft's slug is taken, it appends a suffix to the slug. It returns the conflicting values; a connection
 // is identified by its client ID.
 func dropConflictingResources(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
-		lost, record.Slug = append(lost, record.Slug), directory.Truncate(record.Slug, maxSlug-len(restoredSlug))+restoredSlug
+		lost, record.Slug = append(lost, record.Slug), findUnusedSlug(now, record.Slug)
 	}
 	record.Domains = slices.DeleteFunc(slices.Clone(record.Domains), func(domain string) bool {
 		_, taken := now.OrganizationByDomain(domain)
