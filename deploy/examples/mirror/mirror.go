@@ -56,8 +56,12 @@ func (m *mirror) applyNextPage() error {
 	defer resp.Body.Close()
 	switch resp.StatusCode {
 	case http.StatusOK:
-	case http.StatusNotFound: // the organization was deleted, along with its users
-		*m = mirror{}
+	case http.StatusNotFound:
+		var problem struct{ Type string }
+		if json.NewDecoder(resp.Body).Decode(&problem) != nil || problem.Type != "urn:domicile:problem:not-found" {
+			return errors.New(resp.Status) // from a proxy, or for a wrong path
+		}
+		*m = mirror{} // the organization was deleted, along with its users
 		return errors.Join(m.save(), errors.New(resp.Status))
 	case http.StatusGone: // events were missed
 		m.Next = ""

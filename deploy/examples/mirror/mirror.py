@@ -36,6 +36,14 @@ def follow(mirror):
     return {"next": page["next"], "rows": mirror["rows"]}
 
 
+def is_organization_deleted(response):
+    """Distinguishes the 404 for a deleted organization from one that a proxy or a wrong path causes."""
+    try:
+        return b'"urn:domicile:problem:not-found"' in response.read()
+    except (OSError, http.client.HTTPException):
+        return False
+
+
 def save(mirror):
     with open(FILE + ".new", "w") as file:
         json.dump(mirror, file)
@@ -52,8 +60,9 @@ while True:
     except (OSError, http.client.HTTPException) as error:
         print(error, flush=True)
         status = error.code if isinstance(error, urllib.error.HTTPError) else 0
-        if status in (404, 410):  # the organization is deleted, or events were missed
+        deleted = status == 404 and is_organization_deleted(error)
+        if deleted or status == 410:  # 410 means that events were missed
             mirror = {"next": ""}
-        if status == 404:
+        if deleted:
             save({"next": "", "rows": {}})
         time.sleep(1)
