@@ -159,7 +159,7 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 		!slices.Contains(socialProviders, p.ProviderID)
 	switch {
 	case p.ProviderID == "saml":
-		r.addNote(source, "SAML identity providers are not imported; connect the same provider through OpenID Connect")
+		r.addNote(source, "SAML identity providers are not imported; create the connection manually")
 		return
 	case p.ProviderID != "oidc" && p.ProviderID != "keycloak-oidc" && !workspace:
 		r.addNote(source,
