@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"net/url"
 	"strings"
 	"testing"
 
@@ -20,4 +21,19 @@ func TestUserPage_leadsToAttemptsWithDifferentAddress(t *testing.T) {
 		t.Error("the user's page does not link to the rejected sign-ins")
 	}
 	wantMainText(t, f.openPage(rejected), "nina@acme.example could not sign in")
+}
+
+func TestTeamMember_canBeFoundAndRemovedWithoutPaging(t *testing.T) {
+	t.Parallel()
+	f := newAdminEnv(t).newOrgFixture("acme")
+	team, nina := f.params["team"], f.provisionNamedUser("nina@acme.example", "Nina Berg")
+	f.putSCIMGroup("Finance", nina, f.provisionNamedUser("stone@acme.example", "Nina Stone"))
+	page := f.submitAsOwner("/teams/"+team, url.Values{"do": {"put"}, "user": {nina}, "role": {"member"}})
+	if !strings.Contains(page.body, `name="team" value="`+team+`"`) {
+		t.Error("the team's page has no search for its members")
+	}
+	wantMainText(t, f.openPage("/people?search=nina&team="+team), "Nina Berg", "!Nina Stone")
+	remove := defaultFormValues(t, f.openPage("/people/"+nina), "leave-team", "team", team)
+	wantMainText(t, f.submitAsOwner("/people/"+nina, remove),
+		"from the group Finance", "!assigned manually", "!Remove")
 }

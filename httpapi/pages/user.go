@@ -18,6 +18,7 @@ var userPage = Page{
 		"activate":   newFormAction(api.Do.UpdateUser, Result{Text: "The user was activated."}),
 		"deactivate": deactivateUser,
 		"reinvite":   newFormAction(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
+		"leave-team": removeUserFromTeam,
 		"give":       withOwnerConfirmation(assignRole),
 		"take":       newButtonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
 		"delete":     deleteUser,
@@ -151,6 +152,11 @@ func assignRole(req *Request) (Result, error) {
 	}
 	_, err := runOpWithForm(req, api.Do.GiveRole, req.Form, req.ID, req.Form.Get("role"))
 	return Result{Text: "The role was assigned."}, err
+}
+
+func removeUserFromTeam(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.RemoveTeamMember, api.None{}, req.Form.Get("team"), req.ID)
+	return Result{Text: "The manual assignment was removed."}, err
 }
 
 func deleteUser(req *Request) (Result, error) {
