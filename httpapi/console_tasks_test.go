@@ -37,3 +37,12 @@ func TestTeamMember_canBeFoundAndRemovedWithoutPaging(t *testing.T) {
 	wantMainText(t, f.submitAsOwner("/people/"+nina, remove),
 		"from the group Finance", "!assigned manually", "!Remove")
 }
+
+func TestSetup_preselectsNoRoleForGroups(t *testing.T) {
+	t.Parallel()
+	f := newAdminEnv(t).newOrgFixture("acme")
+	f.putSCIMGroup("All employees", f.provisionUser("sam"))
+	if role := defaultFormValues(t, f.openPage("/setup/groups"), "map").Get("role"); role != "" {
+		t.Errorf("the role %q is preselected", role)
+	}
+}

@@ -156,7 +156,7 @@ func TestBrowser_guidedSetupLeadsToUserWithTeam(t *testing.T) {
 	o.expect("/first-user", o.user)
 	o.next("first-user")
 
-	submitForm(t, o.owner, "map")
+	submitForm(t, o.owner, "map", "#role", "administrator")
 	submitForm(t, o.owner, "apply")
 	o.expect("/groups", "The mappings were updated.")
 	o.next("groups")
