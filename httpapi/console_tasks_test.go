@@ -2,6 +2,7 @@ package httpapi_test
 
 import (
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -45,4 +46,13 @@ func TestSetup_preselectsNoRoleForGroups(t *testing.T) {
 	if role := defaultFormValues(t, f.openPage("/setup/groups"), "map").Get("role"); role != "" {
 		t.Errorf("the role %q is preselected", role)
 	}
+}
+
+func TestLossPage_explainsWhyNoUserCanBeSelected(t *testing.T) {
+	t.Parallel()
+	f := newAdminEnv(t).newOrgFixture("acme")
+	nina := f.provisionNamedUser("nina@acme.example", "Nina Berg")
+	f.mustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina@acme.example", "Nina Berg", false))
+	loss := regexp.MustCompile(`restore/\d+`).FindString(f.openPage("/restore").body)
+	wantMainText(t, f.openPage("/"+loss), "while a user is deactivated", "!Restore selected users")
 }
