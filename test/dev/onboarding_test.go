@@ -149,7 +149,7 @@ func TestBrowser_onboardsCustomerByAPI(t *testing.T) {
 	runCLI(t, &proof, "domain", "get", "initech", domain)
 	publishTXTRecord(t, proof.Record.Name, proof.Record.Value)
 	awaitText(t, browser, domainStep, "Your domain is verified")
-	clickAndWait(t, browser, "open the list of steps", ".setup-progress a")
+	clickAndWait(t, browser, "open the list of steps", ".step-progress a")
 	awaitText(t, browser, console+"/setup", "Your part of the setup is complete.")
 	takeScreenshots(t, browser, "setup-link-last-step")
 	clickAndWait(t, browser, "finish", "#finish")
