@@ -44,6 +44,20 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	return nil
 }
 
+// NewestSnapshotSize returns the size in bytes of the newest snapshot in a data directory, or 0 if it cannot find one.
+func NewestSnapshotSize(dir string) int64 {
+	snapshots := sealedSnapshots{dir: filepath.Join(dir, snapshotDirectory)}
+	newest, err := snapshots.newestSnapshotName()
+	if err != nil || newest == "" {
+		return 0
+	}
+	info, err := os.Stat(filepath.Join(snapshots.dir, newest, stateFile))
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}
+
 // checkCanDecryptSnapshot checks that the beginning of the newest snapshot can be decrypted.
 func checkCanDecryptSnapshot(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	snapshots := sealedSnapshots{dir: filepath.Join(dir, snapshotDirectory)}

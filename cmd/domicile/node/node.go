@@ -19,6 +19,7 @@ import (
 
 	"domicile/admin/jobs"
 	"domicile/cluster"
+	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/config"
 	"domicile/cmd/domicile/node/services"
 	"domicile/httpapi"
@@ -124,10 +125,8 @@ func (n *node) open(ctx context.Context) error {
 		return err
 	}
 	n.loadEgressCounts()
-	resumeGC := pauseGC()
-	err = n.cluster.Start(ctx)
-	resumeGC()
-	if err != nil {
+	delayFirstGC(storage.NewestSnapshotSize(n.cfg.DataDir))
+	if err := n.cluster.Start(ctx); err != nil {
 		return err
 	}
 	n.registry.MustRegister(n.cluster.Metrics()...)
