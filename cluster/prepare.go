@@ -26,14 +26,15 @@ func (n *Node) prepareOnAllNodes(ctx context.Context, c *command.Command) {
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-n.config.Timing.WriteWait))
 		defer cancel()
 	}
-	if ctx.Err() != nil {
+	encoded := c.Encode()
+	if ctx.Err() != nil || len(encoded) > command.MaxCommandBytes { // A peer closes the connection if a request is too large.
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var request wire.Writer
 	request.Uint(n.fsm.View().Seq())
-	request.Blob(c.Encode())
+	request.Blob(encoded)
 	var peers sync.WaitGroup
 	for _, server := range n.members.servers() {
 		if server.ID != n.self.ID {
