@@ -79,6 +79,10 @@ func (s *Scheduler) run(ctx context.Context) error {
 		return err
 	}
 	files := list.backupsWithoutKeepFile()
+	// A backup from a node whose clock was far ahead must not suspend the schedule until that time.
+	for len(files) > 0 && files[0].At.After(s.Now().Add(s.Interval+maxAhead)) {
+		files = files[1:]
+	}
 	if !hasBackupAt(files, time.Unix(s.lastVerified.Load(), 0)) {
 		s.lastVerified.Store(0)
 	}

@@ -294,3 +294,16 @@ func TestScheduler_prunesAfterManualBackups(t *testing.T) {
 		t.Errorf("of %d backups %q are left", f.taken, files)
 	}
 }
+
+func TestScheduler_continuesAfterBackupWithFutureTime(t *testing.T) {
+	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
+	future, err := f.Add(t.Context(), f.now.Add(week), f.Take)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.runForHours(t, 3)
+	f.run(t)
+	if files := f.listFileNames(t); f.taken != 4 || !slices.Contains(files, future.Name) {
+		t.Errorf("%d scheduled backups were taken in three hours; files: %q", f.taken-1, files)
+	}
+}
