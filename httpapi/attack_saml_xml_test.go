@@ -77,10 +77,7 @@ func TestAttack65_malformedResponsesAreRejected(t *testing.T) {
 	}
 	b := o.newBrowser()
 	o.wantRefusal(b, o.postSAML(b, encode(strings.Repeat(" ", saml.MaxDocument+1))), oidc.ReasonSAMLTooLarge)
-	if a := o.postSAML(b, strings.Repeat("A", 1<<20)); a.status != http.StatusRequestEntityTooLarge &&
-		a.status != http.StatusBadRequest {
-		t.Errorf("an oversized body: %d", a.status)
-	}
+	o.wantRefusal(b, o.postSAML(b, strings.Repeat("A", 1<<20)), oidc.ReasonSAMLTooLarge)
 	if fetched.Load() {
 		t.Error("the external DTD was fetched")
 	}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 
@@ -41,6 +42,9 @@ func (srv *server) consumeSAMLResponse(c *gin.Context) error {
 		return err
 	}
 	if err := c.Request.ParseForm(); err != nil {
+		if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
+			return srv.completeCallback(c, newCallback(c, nil).WithOversizedSAMLResponse())
+		}
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	if move, moved := srv.Console.FindCompletedMove(c.Request.Context(), c.Param("connection")); moved {

@@ -92,6 +92,12 @@ func (c Callback) WithSAMLResponse(form url.Values) Callback {
 	return c
 }
 
+// WithOversizedSAMLResponse is like WithSAMLResponse for a form that was too large to read.
+func (c Callback) WithOversizedSAMLResponse() Callback {
+	c.saml, c.Values = &samlCallback{err: &saml.Error{Problem: saml.TooLarge}}, url.Values{}
+	return c
+}
+
 // IsDecodedSAMLResponse reports whether the callback holds a well-formed SAML response.
 func (c Callback) IsDecodedSAMLResponse() bool { return c.saml != nil && c.saml.err == nil }
 
