@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 
 	"domicile/admin/paging"
 	"domicile/fsm/command"
@@ -72,8 +73,8 @@ func (s *Service) renameUsers(ctx context.Context, call api.Call, in api.UserRen
 }
 
 // listDeletedUsers returns a page of the deleted users that can still be restored, most recently deleted first.
-func (s *Service) listDeletedUsers(ctx context.Context, call api.Call, in api.Paging) (api.DeletedUsers, error) {
-	size, after, err := paging.Parse(in)
+func (s *Service) listDeletedUsers(ctx context.Context, call api.Call, in api.UserSearch) (api.DeletedUsers, error) {
+	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.DeletedUsers{}, err
 	}
@@ -87,7 +88,10 @@ func (s *Service) listDeletedUsers(ctx context.Context, call api.Call, in api.Pa
 	if err != nil {
 		return api.DeletedUsers{}, err
 	}
-	rest := collections.Filter(o.DeletedUsers(), func(u *directory.DeletedUser) bool { return u.Seq < before })
+	search := directory.Fold(strings.TrimSpace(in.Search))
+	rest := collections.Filter(o.DeletedUsers(), func(u *directory.DeletedUser) bool {
+		return u.Seq < before && (search == "" || u.User.MatchesSearch(search))
+	})
 	rows, next := paging.TakePage(rest, size, func(u *directory.DeletedUser) string { return strconv.FormatUint(u.Seq, 10) })
 	return api.DeletedUsers{
 		NextPage: next,

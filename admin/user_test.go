@@ -344,7 +344,7 @@ func TestListDeletedUsers(t *testing.T) {
 	}
 	slices.Reverse(want)
 	apitest.ForEachPage(2, func(p api.Paging) api.NextPage {
-		page := apitest.Run(t, h, api.Do.ListDeletedUsers, apitest.AsOperator(org), p)
+		page := apitest.Run(t, h, api.Do.ListDeletedUsers, apitest.AsOperator(org), api.UserSearch{Paging: p})
 		for _, u := range page.Users {
 			seen = append(seen, u.ID)
 		}
@@ -354,7 +354,7 @@ func TestListDeletedUsers(t *testing.T) {
 		t.Fatalf("saw %v, want %v", seen, want)
 	}
 	apitest.WantRejected(t, h, api.Do.ListDeletedUsers, apitest.AsOperator(org), directory.KindInvalid, "page_token",
-		api.Paging{PageToken: "eA"})
+		api.UserSearch{Paging: api.Paging{PageToken: "eA"}})
 }
 
 func TestConvertUsers(t *testing.T) {

@@ -132,7 +132,8 @@ func BenchmarkAccess(b *testing.B) {
 					Organization: string(acme), ID: string(teams[i*7919%len(teams)].ID),
 					Caller: api.Caller{Authority: api.Operator},
 				}
-				if page, err := service.ListTeamMembers(b.Context(), call, api.Paging{PageSize: 100}); err != nil ||
+				query := api.UserSearch{Paging: api.Paging{PageSize: 100}}
+				if page, err := service.ListTeamMembers(b.Context(), call, query); err != nil ||
 					len(page.Members) != 100 {
 					b.Fatal(len(page.Members), err)
 				}

@@ -174,8 +174,8 @@ func (s *Service) DeleteTeam(ctx context.Context, call api.Call, _ api.None) (ap
 }
 
 // ListTeamMembers returns a page of a team's members, with the reasons for each membership.
-func (s *Service) ListTeamMembers(ctx context.Context, call api.Call, in api.Paging) (api.TeamMembers, error) {
-	size, number, err := paging.ParseNumber(in)
+func (s *Service) ListTeamMembers(ctx context.Context, call api.Call, in api.UserSearch) (api.TeamMembers, error) {
+	size, number, err := paging.ParseNumber(in.Paging)
 	if err != nil {
 		return api.TeamMembers{}, err
 	}
@@ -184,8 +184,12 @@ func (s *Service) ListTeamMembers(ctx context.Context, call api.Call, in api.Pag
 		return api.TeamMembers{}, err
 	}
 	renderer := newAccessRenderer(o)
-	users, next := paging.TakePage(TeamMembers(o, team.ID, directory.Number(number), s.now()), size,
-		func(u *directory.User) string { return paging.FormatNumber(uint32(u.Number)) })
+	search := directory.Fold(strings.TrimSpace(in.Search))
+	// Email addresses are not searched, because a team's administrator may not read them.
+	members := collections.Filter(TeamMembers(o, team.ID, directory.Number(number), s.now()), func(u *directory.User) bool {
+		return search == "" || directory.ContainsWords(search, u.UserNameKey, directory.Fold(u.DisplayName))
+	})
+	users, next := paging.TakePage(members, size, func(u *directory.User) string { return paging.FormatNumber(uint32(u.Number)) })
 	return api.TeamMembers{NextPage: next, Members: collections.Map(users, func(u *directory.User) api.TeamMember {
 		member := api.TeamMember{ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName}
 		for _, t := range o.DeriveAccess(u, s.now()).Teams {

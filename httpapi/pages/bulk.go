@@ -18,6 +18,7 @@ const maxBulkItems = 200
 //
 // The selection is in the form fields "ids", which has one value for each row, and "all". The value of the "all" checkbox
 // lists the IDs on the page, so that it works without JavaScript and never selects rows that the user has not seen.
+// The checkbox of a row that "all" must not select is named "individual" instead of "ids".
 type bulkAction struct {
 	Title, Text, Button string // texts of the confirmation; Title takes the number of rows
 	Destructive         bool
@@ -84,7 +85,7 @@ func (b bulkAction) newPage(req *Request) (*bulkPage, error) {
 	if !b.requires.Allows(req.Caller) {
 		return nil, directory.Errorf(directory.KindForbidden, "", "your role does not allow this action")
 	}
-	ids := slices.Concat(strings.Fields(req.Form.Get("all")), req.Form["ids"])
+	ids := slices.Concat(strings.Fields(req.Form.Get("all")), req.Form["ids"], req.Form["individual"])
 	switch distinct := len(slices.Compact(slices.Sorted(slices.Values(ids)))); {
 	case distinct == 0:
 		return nil, b.list.noneSelected()

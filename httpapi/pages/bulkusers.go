@@ -56,6 +56,15 @@ var (
 			return err
 		},
 	}
+	resendInvitations = bulkAction{
+		Title: "Resend the invitations of %d users?", Button: "Resend invitations",
+		Text: "Each user whose invitation is pending gets an email with a new link.",
+		list: userBulkList, requires: api.Do.SendInvitation, done: "%d invitations were resent.",
+		apply: func(req *Request, id string) error {
+			_, err := runOp(req, api.Do.SendInvitation, api.InvitationAgain{}, id)
+			return err
+		},
+	}
 	deleteUsers = bulkAction{
 		Title: "Remove %d users?", Button: "Remove", Destructive: true,
 		Text: "The users immediately lose all access. You can restore them later.",

@@ -20,7 +20,7 @@ var peoplePages = []Page{
 			"invite":    withOwnerConfirmation(inviteUser),
 			"hand-over": convertToSCIM.run, "take": manageManually.run, "add-to-team": addUsersToTeam,
 			"activate": activateUsers.run, "deactivate": deactivateUsers.run, "sign-out": signOutUsers.run,
-			"delete": deleteUsers.run,
+			"delete": deleteUsers.run, "reinvite": resendInvitations.run,
 		},
 	},
 	{
@@ -89,6 +89,11 @@ func (l peopleList) LongerURL() string {
 	query := url.Values{"page_size": {strconv.Itoa(maxBulkItems)}}
 	maps.Copy(query, l.Query)
 	return "?" + query.Encode()
+}
+
+// HasInvitations reports whether a user on this page has a pending invitation.
+func (l peopleList) HasInvitations() bool {
+	return slices.ContainsFunc(l.Users.Users, func(u api.User) bool { return u.Invitation != nil })
 }
 
 // HasFilters reports whether some users may be filtered out.

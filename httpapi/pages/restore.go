@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"time"
 
 	"domicile/fsm/directory"
@@ -11,8 +12,8 @@ var restorePages = []Page{
 	{
 		Path: "/restore", Title: "Restore", Section: sectionUsers, File: "restore", Requires: api.Do.ListDeletedUsers,
 		Show: showRestorePage, Actions: map[string]Action{
-			"restore": restoreUser,
-			"erase":   newButtonAction(api.Do.EraseUser, Result{Text: "The user was erased permanently."}, "user"),
+			"restore": restoreUser, "restore-selected": restoreUsers.run,
+			"erase": newButtonAction(api.Do.EraseUser, Result{Text: "The user was erased permanently."}, "user"),
 		},
 	},
 	{
@@ -30,6 +31,9 @@ type restorePageData struct {
 	NextPeople string
 	Losses     []api.Loss // empty if the caller may not list losses
 	NextLosses string
+	Search     string
+	Selectable string // IDs of the users that "Select all" selects, separated by spaces
+	CanRestore bool
 	CanErase   bool // whether the caller may erase users permanently
 }
 
@@ -37,6 +41,11 @@ type restorePageData struct {
 type deletedUserRow struct {
 	api.UserWithGroups
 	By actorView
+}
+
+// IsLeaver reports whether the identity provider may have deleted the user. "Select all" omits such users (invariant 9).
+func (u deletedUserRow) IsLeaver() bool {
+	return u.Source == "scim" || u.Deleted.Actor == "" || directory.IsProviderActor(u.Deleted.Actor)
 }
 
 // showRestorePage lists deleted users and losses of access. The two lists are paginated separately. The "losses" query
@@ -48,11 +57,13 @@ func showRestorePage(req *Request) (any, error) {
 	}
 	data := restorePageData{
 		NextPeople: req.nextPageURL("/restore", deleted.NextPage), CanErase: api.Do.EraseUser.Allows(req.Caller),
+		Search: req.Query.Get("search"), CanRestore: api.Do.RestoreUser.Allows(req.Caller),
 	}
 	names := make(map[string]actorView)
 	for _, user := range deleted.Users {
 		data.People = append(data.People, deletedUserRow{user, req.lookupActor(user.Deleted.Actor, names)})
 	}
+	data.Selectable = joinSelectableIDs(data.People, func(u deletedUserRow) (string, bool) { return u.ID, !u.IsLeaver() })
 	if api.Do.ListLosses.Allows(req.Caller) {
 		losses, err := runOp(req, api.Do.ListLosses, api.Paging{PageToken: req.Query.Get("losses")})
 		if err != nil {
@@ -69,6 +80,26 @@ func showRestorePage(req *Request) (any, error) {
 func restoreUser(req *Request) (Result, error) {
 	user, err := runOp(req, api.Do.RestoreUser, api.None{}, req.Form.Get("user"))
 	return Result{Text: "%s was restored.", Args: []any{user.UserName}, Redirect: "/people/" + user.ID}, err
+}
+
+var restoreUsers = bulkAction{
+	Title: "Restore %d users?", Button: "Restore",
+	Text:     "The users get back the access that they had when they were removed.",
+	list:     &bulkList{path: "/restore", noneSelected: userBulkList.noneSelected, lookUp: lookUpDeletedUser},
+	requires: api.Do.RestoreUser, done: "%d users were restored.",
+	apply: func(req *Request, id string) error {
+		_, err := runOp(req, api.Do.RestoreUser, api.None{}, id)
+		return err
+	},
+}
+
+func lookUpDeletedUser(req *Request, id string) (bulkItem, error) {
+	user, err := runOp(req, api.Do.GetUser, api.None{}, id)
+	item := bulkItem{Name: cmp.Or(user.DisplayName, user.UserName), Detail: user.UserName}
+	if user.Deleted != nil && directory.IsProviderActor(user.Deleted.Actor) {
+		item.Detail += " · " + req.Language.Text("Removed by your identity provider")
+	}
+	return item, err
 }
 
 // lossData is the template data for the page that shows a single loss of access.

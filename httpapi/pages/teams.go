@@ -1,8 +1,10 @@
 package pages
 
 import (
+	"cmp"
 	"slices"
 
+	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -21,6 +23,8 @@ var teamPages = []Page{
 			"remove": newButtonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user"),
 			"rename": newFormAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
 			"delete": newButtonAction(api.Do.DeleteTeam, Result{Text: "The team was deleted.", Redirect: "/teams"}),
+
+			"remove-selected": removeTeamMembers,
 		},
 	},
 }
@@ -70,9 +74,11 @@ func createTeam(req *Request) (Result, error) {
 // teamData is the template data for a team's page.
 type teamData struct {
 	api.Team
-	People    []teamMember
-	Next      string
-	CanSeeAll bool // the caller may see all users and teams, not only this team
+	People     []teamMember
+	Next       string
+	Search     string
+	Selectable string // IDs of the members that "Select all" selects, separated by spaces; empty if none can be removed
+	CanSeeAll  bool   // the caller may see all users and teams, not only this team
 	// These are the team's entries in the groups claim.
 	MemberEntry, AdministratorEntry, NameEntry string
 }
@@ -96,6 +102,7 @@ func showTeam(req *Request) (any, error) {
 	}
 	data := teamData{
 		Team: found, Next: req.nextPageURL("/teams/"+req.ID, members.NextPage), CanSeeAll: api.Do.ListTeams.Allows(req.Caller),
+		Search: req.Query.Get("search"),
 	}
 	organization := directory.OrganizationID(req.Organization.ID)
 	id := directory.TeamID(found.ID)
@@ -108,5 +115,33 @@ func showTeam(req *Request) (any, error) {
 			m, slices.ContainsFunc(m.Reasons, isFromGroup), slices.ContainsFunc(m.Reasons, isManual),
 		})
 	}
+	mayRemove := api.Do.RemoveTeamMember.Allows(req.Caller)
+	data.Selectable = joinSelectableIDs(data.People, func(m teamMember) (string, bool) { return m.ID, mayRemove && m.Manual })
 	return data, nil
+}
+
+// removeTeamMembers is a bulk action. It takes the names from the page of members on which they were selected, because a
+// team's administrator may not read users.
+func removeTeamMembers(req *Request) (Result, error) {
+	page, err := runOpWithForm(req, api.Do.ListTeamMembers, req.Query, req.ID)
+	if err != nil {
+		return Result{}, err
+	}
+	lookUp := func(_ *Request, id string) (bulkItem, error) {
+		member := findFirstMatch(page.Members, func(m api.TeamMember) bool { return m.ID == id })
+		if member == nil {
+			return bulkItem{}, ledger.NotFoundError("user", id)
+		}
+		return bulkItem{Name: cmp.Or(member.DisplayName, member.UserName), Detail: member.UserName}, nil
+	}
+	return bulkAction{
+		Title: "Remove %d users from the team?", Button: "Remove", Destructive: true,
+		Text:     "The manual assignments are removed. Users who are also in the team through a group remain members.",
+		list:     &bulkList{path: "/teams/" + req.ID, noneSelected: userBulkList.noneSelected, lookUp: lookUp},
+		requires: api.Do.RemoveTeamMember, done: "%d users were removed from the team.",
+		spareCaller: true, apply: func(req *Request, id string) error {
+			_, err := runOp(req, api.Do.RemoveTeamMember, api.None{}, req.ID, id)
+			return err
+		},
+	}.run(req)
 }

@@ -19,7 +19,7 @@ type UserOperations struct {
 	ListCredentials   Operation[Paging, CredentialsList]              `call:"GET /organizations/:id/credentials" may:"owner people:read" doc:"List the credentials used to sign in without an identity provider" is:"refuses=404"`
 	DeleteCredentials Operation[None, None]                           `call:"DELETE /organizations/:id/credentials/:credentials" may:"owner people:write" doc:"Delete all credentials for an email address" more:"Deletes the passkeys and recovery codes for the email address, ends the associated sessions, and sends a notification email. Use this operation if a device is lost or recovery codes have leaked. Afterward, send a new enrollment link. Invited users can still sign in with a code sent by email."`
 	MailSetup         Operation[SetupMail, None]                      `call:"POST /organizations/:id/setup-mails" may:"owner people:write" doc:"Email an enrollment link for setting up a passkey" is:"refuses=429|503" more:"The recipient must be the root user, a break-glass account or an invited user. The link opens a page where the recipient can add a passkey and get recovery codes. The link can be used only once and expires after 24 hours."`
-	ListDeletedUsers  Operation[Paging, DeletedUsers]                 `call:"GET /organizations/:id/deleted-users" may:"administrator people:read" doc:"List the deleted users that can be restored, most recently deleted first"`
+	ListDeletedUsers  Operation[UserSearch, DeletedUsers]             `call:"GET /organizations/:id/deleted-users" may:"administrator people:read" doc:"List the deleted users that can be restored, most recently deleted first"`
 	EraseUser         Operation[None, None]                           `call:"DELETE /organizations/:id/deleted-users/:user" may:"owner people:write" doc:"Erase a deleted user permanently"`
 	RestoreUser       Operation[None, UserWithGroups]                 `call:"POST /organizations/:id/deleted-users/:user/restore" may:"administrator people:write" doc:"Restore a deleted user" is:"refuses=409"`
 }
@@ -188,6 +188,12 @@ type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
 	OtherID string `json:"with" doc:"The ID of the conflicting user, who already has this user name or would be renamed to it first."`
+}
+
+// UserSearch selects a page of a list of users that has no other filters.
+type UserSearch struct {
+	Search string `json:"search" is:"length=254 text=name" flag:"search" usage:"only users whose name contains these words" doc:"Only return users whose user name or display name contains each of these words, in any order and ignoring case and accents. Deleted users are also found by their email addresses."`
+	Paging
 }
 
 // UserQuery selects a page of an organization's users.

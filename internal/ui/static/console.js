@@ -133,7 +133,8 @@ document.addEventListener("submit", (event) => {
 	if (event.defaultPrevented || event.target.method !== "post") return;
 	const typed = forms().flatMap((form) => {
 		const rows = fields(form).map((field, i) => [i, field.value, field.checked, isUnchanged(field)]).filter((row) => !row[3]);
-		return form === event.target || !rows.length ? [] : [[formKey(form), rows]];
+		// A list's rows may shift, so a restored selection could name other users.
+		return form === event.target || form.matches(".bulk") || !rows.length ? [] : [[formKey(form), rows]];
 	});
 	if (typed.length) sessionStorage.setItem(storageKey, JSON.stringify(typed));
 });
