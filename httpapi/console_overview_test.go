@@ -178,7 +178,7 @@ func TestOverview_largeLossCanBeDismissed(t *testing.T) {
 	}
 	f.putSCIMGroup("Sales", members...)
 	f.putSCIMGroup("Sales")
-	wantTexts(t, f.overview(), "users lost access on", "/restore/"+f.params["loss"])
+	wantTexts(t, f.overview(), "users lost access on", " (UTC). If this was", "/restore/"+f.params["loss"])
 	wantTexts(t, f.dismiss("users lost access on"), "!users lost access on", "Continue setup")
 	if got := f.submitAsOwner("", url.Values{"do": {"dismiss"}, "item": {"a.b"}}); got.status != http.StatusBadRequest {
 		t.Errorf("a malformed key gets status %d", got.status)

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"time"
 
 	"domicile/fsm/directory"
 )
@@ -49,6 +50,11 @@ func (l *attentionList) add(u urgency, text string, args ...any) *attentionItem 
 	item := &attentionItem{Urgency: u, Text: l.req.Language.Text(text, args...)}
 	l.items = append(l.items, item)
 	return item
+}
+
+// formatDate names the time zone, because the browser cannot convert a date within an item's text.
+func (l *attentionList) formatDate(t time.Time) string {
+	return l.req.Language.FormatDate(t) + " (UTC)"
 }
 
 // link sets the item's action. The label is English.

@@ -87,7 +87,7 @@ func (l *attentionList) checkCertificates(c *connectionDetails) {
 	if c.CertificatesHaveExpired() {
 		text = "The last certificate of %s expired on %s."
 	}
-	l.add(warning, text, c.Name, l.req.Language.FormatDate(*c.CertificatesExpire())).
+	l.add(warning, text, c.Name, l.formatDate(*c.CertificatesExpire())).
 		link("Update the certificates", l.req.URL("/sign-in")).Detail = l.req.Language.Text(c.CertificateAdvice())
 }
 
@@ -98,7 +98,7 @@ func (l *attentionList) checkGroupClaim(c *connectionDetails) {
 		return
 	}
 	item := l.add(warning, "The groups of a sign-in through %s could not be applied on %s.", c.Name,
-		l.req.Language.FormatDate(c.GroupProblem.At))
+		l.formatDate(c.GroupProblem.At))
 	item.link("Review the connection", l.req.URL("/sign-in")).Detail = l.req.Language.Text(c.GroupAdvice())
 	item.DismissKey = l.req.dismissKey("groups " + c.ID + " " + c.GroupProblem.At.String())
 }
@@ -226,7 +226,7 @@ func (l *attentionList) checkLosses() error {
 	for _, loss := range losses.Losses {
 		if loss.OverThreshold && loss.Restored == 0 && time.Since(loss.Last) < lossAlertPeriod {
 			item := l.add(warning, "%d users lost access on %s. If this was a mistake, you can restore it.", loss.People,
-				l.req.Language.FormatDate(loss.Started))
+				l.formatDate(loss.Started))
 			item.link("Review the change", l.req.URL("/restore/"+loss.ID)).DismissKey = l.req.dismissKey("loss " + loss.ID)
 		}
 	}
