@@ -280,6 +280,24 @@ func TestOverview_linksCountsToFilteredLists(t *testing.T) {
 	wantMainText(t, f.openPage("/people?active=false"), "No users found.", "!There are no users yet")
 }
 
+func TestOverview_showsAPIKeyOnlyWhatItMayRead(t *testing.T) {
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	open := func(permissions string) string {
+		key := env.mustDo(http.StatusCreated, adminRequest{
+			method: "POST", path: f.path + "/keys", body: `{"name":"HR","rights":["people:read","logs:read"` + permissions + `]}`,
+		})
+		return env.do(adminRequest{method: "GET", path: "/console/acme", token: "Bearer " + key["key"].(string)}).body
+	}
+	wantTexts(t, open(""), "Active users", "Last 30 days", "!Nothing needs attention")
+	f.logSyncFailure("", "nina", "no")
+	f.logRefusals("provider_down", 3)
+	wantTexts(t, open(""), "Recent sign-ins have failed.", "!Sign-ins through")
+	for _, permission := range []string{"organizations:read", "organizations:write", "sign-in:read", "teams:read", "events:read"} {
+		wantTexts(t, open(`,"`+permission+`"`), "nina could not be synced.")
+	}
+}
+
 // BenchmarkOverview opens the overview of an organization with 100,000 users, a full sync log with recent failures, and
 // activity in every series on each of the last 30 days.
 func BenchmarkOverview(b *testing.B) {

@@ -21,7 +21,7 @@ var overviewPages = []Page{
 // overviewData is the data for the overview page. It contains only what the caller may see.
 type overviewData struct {
 	Attention     []attentionItem
-	ChecksHealth  bool           // whether the caller may see problems, so that an empty list means that there are none
+	ChecksHealth  bool           // whether the caller may see all problems, so that an empty list means that there are none
 	Setup         *setupProgress // nil if the setup is done or was dismissed
 	Figures       []figure
 	Charts        []chart
@@ -44,7 +44,7 @@ type setupProgress struct {
 }
 
 func showOverview(req *Request) (any, error) {
-	data := overviewData{ChecksHealth: api.Do.GetHealth.Allows(req.Caller)}
+	var data overviewData
 	var err error
 	if data.Figures, err = loadFigures(req); err != nil {
 		return nil, err
@@ -52,8 +52,8 @@ func showOverview(req *Request) (any, error) {
 	if data.Setup, err = loadSetupProgress(req); err != nil {
 		return nil, err
 	}
-	if data.ChecksHealth {
-		if data.Attention, err = findOrganizationProblems(req); err != nil {
+	if api.Do.GetHealth.Allows(req.Caller) {
+		if data.Attention, data.ChecksHealth, err = findOrganizationProblems(req); err != nil {
 			return nil, err
 		}
 	}

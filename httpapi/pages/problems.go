@@ -17,33 +17,55 @@ const (
 	maxSyncItems    = 3                   // number of failed SCIM requests that get an item of their own
 )
 
-// findOrganizationProblems returns what needs the attention of an organization's owners.
-func findOrganizationProblems(req *Request) ([]attentionItem, error) {
-	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
-	if err != nil {
-		return nil, err
-	}
+// findOrganizationProblems returns what needs the attention of an organization's owners. It skips the checks whose
+// operations the caller may not run, and reports whether it has made all checks.
+func findOrganizationProblems(req *Request) (items []attentionItem, isComplete bool, err error) {
 	health, err := runOp(req, api.Do.GetHealth, api.None{})
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	connections, err := loadConnections(req)
-	if err != nil {
-		return nil, err
+	var organization *api.Organization
+	if isComplete = api.Do.GetOrganization.Allows(req.Caller); isComplete {
+		found, err := runOp(req, api.Do.GetOrganization, api.None{})
+		if err != nil {
+			return nil, false, err
+		}
+		organization = &found
+	}
+	l := &attentionList{req: req}
+	var connections []connectionDetails
+	if api.Do.ListConnections.Allows(req.Caller) {
+		if connections, err = loadConnections(req); err != nil {
+			return nil, false, err
+		}
+	} else if len(health.FailingConnections) > 0 {
+		l.add(warning, "Recent sign-ins have failed.").link("View the log", req.URL("/sign-ins?outcome=refused"))
 	}
 	checkClients(req, connections, func(c *connectionDetails) bool { return c.Rotating })
-	l := &attentionList{req: req}
 	for i := range connections {
 		l.checkConnection(&connections[i], health.FailingConnections)
 		l.checkCertificates(&connections[i])
 		l.checkGroupClaim(&connections[i])
 	}
-	l.checkSync(&organization, &health)
-	if slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
-		err = l.checkLockout(&organization)
+	l.checkSync(organization, &health)
+	if organization != nil && slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
+		err = l.checkLockout(organization)
 	}
-	err = cmp.Or(err, l.checkDomains(), l.checkSCIMTokens(), l.checkLosses(), l.checkWebhooks(), l.checkMove(), l.checkConnectionRequests())
-	return l.sorted(), err
+	for _, check := range []struct {
+		requires Operation
+		run      func() error
+	}{
+		{api.Do.ListDomains, l.checkDomains}, {api.Do.ListScimTokens, l.checkSCIMTokens},
+		{api.Do.ListLosses, l.checkLosses}, {api.Do.ListWebhooks, l.checkWebhooks},
+		{api.Do.GetMove, l.checkMove}, {api.Do.ListConnectionRequests, l.checkConnectionRequests},
+	} {
+		if check.requires.Allows(req.Caller) {
+			err = cmp.Or(err, check.run())
+		} else {
+			isComplete = false
+		}
+	}
+	return l.sorted(), isComplete, err
 }
 
 func (l *attentionList) checkConnection(c *connectionDetails, failing []api.FailingConnection) {
@@ -104,9 +126,10 @@ func (l *attentionList) checkGroupClaim(c *connectionDetails) {
 }
 
 // checkSync adds the failed SCIM requests. One failed request is only a warning, unless it left a user with access.
+// The organization is nil if the caller may not read it.
 func (l *attentionList) checkSync(organization *api.Organization, health *api.Health) {
 	req, logURL := l.req, l.req.URL("/sync-log?outcome=failed")
-	if organization.SCIMPaused {
+	if organization != nil && organization.SCIMPaused {
 		l.add(warning, "Directory sync is paused. Users will not be added or removed until you resume it.").
 			link("Open directory sync", req.URL("/directory-sync"))
 	}
@@ -207,9 +230,6 @@ func (l *attentionList) checkDomains() error {
 // checkSCIMTokens adds the used tokens that expire soon. Requests with an expired token are not logged, so no later item
 // would show that directory sync has stopped.
 func (l *attentionList) checkSCIMTokens() error {
-	if !api.Do.ListScimTokens.Allows(l.req.Caller) {
-		return nil
-	}
 	tokens, err := runOp(l.req, api.Do.ListScimTokens, api.None{})
 	for _, token := range tokens.Tokens {
 		if token.Kind == "bearer" && token.LastUsed != nil && expiresSoon(token.Expires) {
