@@ -298,6 +298,24 @@ func TestOverview_showsAPIKeyOnlyWhatItMayRead(t *testing.T) {
 	}
 }
 
+func TestOverview_reportsEnabledFeaturesThatPlanLacks(t *testing.T) {
+	f := newAdminEnv(t).newOrgFixture("acme")
+	usePlan := func(plan directory.Plan) {
+		f.env.ledger.MustApply("", &command.PutSettings{
+			ExpectVersion:  f.env.ledger.FSM.View().Settings().Version,
+			SettingsFields: command.SettingsFields{Plans: []directory.Plan{plan}, DefaultPlan: plan.Name},
+		})
+	}
+	usePlan(directory.Plan{Name: "basic", SCIM: true})
+	wantTexts(t, f.overview(), "does not include single sign-on", "!does not include directory sync")
+	wantTexts(t, f.openPage("/sign-in").body, "Not in your plan", "!Active</span>")
+	wantTexts(t, f.openPage("/directory-sync").body, "!Not in your plan")
+	usePlan(directory.Plan{Name: "basic", SignIn: true})
+	wantTexts(t, f.overview(), "!does not include single sign-on", "does not include directory sync")
+	wantTexts(t, f.openPage("/sign-in").body, "!Not in your plan")
+	wantTexts(t, f.openPage("/directory-sync").body, "Not in your plan", "!Enabled</span>", `!id="connected"`)
+}
+
 // BenchmarkOverview opens the overview of an organization with 100,000 users, a full sync log with recent failures, and
 // activity in every series on each of the last 30 days.
 func BenchmarkOverview(b *testing.B) {

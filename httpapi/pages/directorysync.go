@@ -45,10 +45,15 @@ type directorySyncData struct {
 	Provider *idp.Provider // the identity provider used for sign-in; nil if there is none yet
 	Guides   []idp.Provider
 	Failures int // number of recent failures that are unresolved; 0 if the caller may not read the logs
+
+	NotInPlan planGaps
 }
 
 func showDirectorySync(req *Request) (any, error) {
 	data, err := loadDirectorySync(req)
+	if err == nil {
+		data.NotInPlan, err = loadPlanGaps(req)
+	}
 	if err != nil || !api.Do.GetHealth.Allows(req.Caller) {
 		return data, err
 	}

@@ -162,3 +162,15 @@ func assignPlan(req *Request) (Result, error) {
 			return Result{Text: "The plan of %s was changed.", Args: []any{organization.Name}}, err
 		})
 }
+
+// planGaps records the features that an organization's plan does not include.
+type planGaps struct{ SignIn, SCIM bool }
+
+// loadPlanGaps reports no gaps if the caller may not read the organization.
+func loadPlanGaps(req *Request) (planGaps, error) {
+	if !api.Do.GetOrganization.Allows(req.Caller) {
+		return planGaps{}, nil
+	}
+	plan, err := req.Console.FindPlan(req, req.NewCall())
+	return planGaps{SignIn: !plan.SignIn, SCIM: !plan.SCIM}, err
+}

@@ -41,6 +41,9 @@ func findOrganizationProblems(req *Request) (items []attentionItem, isComplete b
 	} else if len(health.FailingConnections) > 0 {
 		l.add(warning, "Recent sign-ins have failed.").link("View the log", req.URL("/sign-ins?outcome=refused"))
 	}
+	if err := l.checkPlan(organization, connections); err != nil {
+		return nil, false, err
+	}
 	checkClients(req, connections, func(c *connectionDetails) bool { return c.Rotating })
 	for i := range connections {
 		l.checkConnection(&connections[i], health.FailingConnections)
@@ -66,6 +69,25 @@ func findOrganizationProblems(req *Request) (items []attentionItem, isComplete b
 		}
 	}
 	return l.sorted(), isComplete, err
+}
+
+// checkPlan adds the features that are enabled, but do not work because the plan does not include them.
+func (l *attentionList) checkPlan(organization *api.Organization, connections []connectionDetails) error {
+	gaps, err := loadPlanGaps(l.req)
+	if err != nil {
+		return err
+	}
+	advice := l.req.Language.Text("Ask the service operator to change the plan.")
+	if gaps.SignIn && slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
+		l.add(urgent, "Your plan does not include single sign-on, so no one can sign in through your identity provider.").
+			link("Review the connection", l.req.URL("/sign-in")).Detail = advice
+	}
+	if gaps.SCIM && organization.SCIM == "active" {
+		item := l.add(urgent, "Your plan does not include directory sync, so users are not added or removed.")
+		item.link("Open directory sync", l.req.URL("/directory-sync")).Detail = advice
+		item.DismissKey = l.req.dismissKey("plan " + organization.Modified.String()) // an owner cannot turn directory sync off
+	}
+	return nil
 }
 
 func (l *attentionList) checkConnection(c *connectionDetails, failing []api.FailingConnection) {

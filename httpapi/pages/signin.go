@@ -70,6 +70,7 @@ type singleSignOnData struct {
 	CanReplaceKey        bool // the caller may replace our key for a SAML connection
 	RequiresSSO          bool // invited users must sign in through the identity provider
 	Phone                api.PhonePolicy
+	NotInPlan            planGaps
 }
 
 // IsForNewConnection reports whether a pending request would create a connection rather than change one.
@@ -294,6 +295,9 @@ func showSingleSignOn(req *Request) (any, error) {
 	}
 	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	if err != nil {
+		return nil, err
+	}
+	if data.NotInPlan, err = loadPlanGaps(req); err != nil {
 		return nil, err
 	}
 	data.RequiresSSO, data.Phone = organization.SignIn.RequireSSO, organization.Phone
