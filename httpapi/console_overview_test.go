@@ -316,6 +316,23 @@ func TestOverview_reportsEnabledFeaturesThatPlanLacks(t *testing.T) {
 	wantTexts(t, f.openPage("/directory-sync").body, "Not in your plan", "!Enabled</span>", `!id="connected"`)
 }
 
+func TestOverview_invalidResponsesFromOneAddressAreOnlyWarning(t *testing.T) {
+	for reason, address := range map[string]string{"exchange_refused": "192.0.2.2", "token_signature": "192.0.2.1"} {
+		f := newAdminEnv(t).newOrgFixture("acme")
+		row := directory.SignIn{
+			At: 1 << 62, Method: directory.SignInProvider, Reason: "exchange_refused", Address: "192.0.2.1",
+			Connection: directory.ConnectionID(f.params["connection"]),
+		}
+		f.propose(&command.RecordRefusals{Rows: []directory.SignIn{row, row, row}})
+		wantTexts(t, f.overview(), "all from one IP address", "!are failing", "!Urgent")
+		wantTexts(t, f.dismiss("all from one IP address"), "!all from one IP address")
+		other := row
+		other.Reason, other.Address = reason, address
+		f.propose(&command.RecordRefusals{Rows: []directory.SignIn{other, row}})
+		wantTexts(t, f.overview(), "are failing", "Urgent")
+	}
+}
+
 // BenchmarkOverview opens the overview of an organization with 100,000 users, a full sync log with recent failures, and
 // activity in every series on each of the last 30 days.
 func BenchmarkOverview(b *testing.B) {

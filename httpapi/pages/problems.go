@@ -14,6 +14,7 @@ import (
 const (
 	lossAlertPeriod = 7 * 24 * time.Hour  // how long a large loss of access needs attention
 	moveTaskPeriod  = 30 * 24 * time.Hour // how long the tasks after a move need attention
+	refusalPeriod   = 24 * time.Hour      // how long a refused sign-in needs attention
 	maxSyncItems    = 3                   // number of failed SCIM requests that get an item of their own
 )
 
@@ -97,6 +98,10 @@ func (l *attentionList) checkConnection(c *connectionDetails, failing []api.Fail
 	case c.AlgorithmOffered != "":
 		l.add(urgent, "Your identity provider has changed its signing algorithm. Sign-ins will be refused until you accept the new algorithm.").
 			link("Review the connection", pageURL)
+	case i >= 0 && !c.ClientRefused && l.mayBeOneVisitor(c):
+		item := l.add(warning, "Several sign-ins through %s failed, all from one IP address. Test the connection.", c.Name)
+		item.link("Review the connection", pageURL).Detail = l.req.Language.Text(explainRefusal(failing[i].Reason))
+		item.DismissKey = l.req.dismissKey("refusals " + c.ID + " " + failing[i].At.String())
 	case i >= 0:
 		l.add(urgent, "Sign-ins through %s are failing.", c.Name).link("Review the connection", pageURL).
 			Detail = l.req.Language.Text(explainRefusal(failing[i].Reason))
@@ -119,6 +124,30 @@ func (l *attentionList) checkConnection(c *connectionDetails, failing []api.Fail
 		l.add(warning, "%s rejected the new client secret. Enter the correct secret before the old one expires.", c.Name).
 			link("Replace the secret", pageURL)
 	}
+}
+
+// provenRefusalPrefixes matches the reason codes that do not rest on what a browser sent.
+var provenRefusalPrefixes = []string{"client_secret_", "token_", "userinfo", "no_signing_key", "plan"}
+
+// mayBeOneVisitor reports whether one visitor could have caused all unresolved refusals of a connection. Anyone can send an
+// invalid response. Such refusals cannot be ignored either, because a whole office may share one IP address.
+func (l *attentionList) mayBeOneVisitor(c *connectionDetails) bool {
+	log, err := runOp(l.req, api.Do.ListSignIns, api.SignInQuery{Outcome: "refused", Paging: api.Paging{PageSize: 200}})
+	if err != nil {
+		return false
+	}
+	var address string
+	for _, row := range log.Rows {
+		if row.Connection != c.ID || log.Rows[0].At.Sub(row.At) > refusalPeriod || c.LastSignIn != nil && row.At.Before(*c.LastSignIn) {
+			continue
+		}
+		address = cmp.Or(address, row.Address)
+		isProven := func(prefix string) bool { return strings.HasPrefix(cmp.Or(row.Exact, row.Reason), prefix) }
+		if row.Address != address || slices.ContainsFunc(provenRefusalPrefixes, isProven) {
+			return false
+		}
+	}
+	return address != ""
 }
 
 // checkCertificates adds a warning before the last certificate of a SAML identity provider expires. An expired certificate is
