@@ -24,3 +24,16 @@ func (s *Service) FindPlan(ctx context.Context, call api.Call) (directory.Plan, 
 	}
 	return view.Settings().EffectivePlan(o.Record().Plan), nil
 }
+
+// IsImportedUser reports whether an import created the user call.ID. The caller must be allowed to read users.
+func (s *Service) IsImportedUser(ctx context.Context, call api.Call) (bool, error) {
+	if _, err := s.Authorize(api.Do.GetUser.Spec, call); err != nil {
+		return false, err
+	}
+	o, err := s.Organization(ctx, call)
+	if err != nil {
+		return false, err
+	}
+	_, imported := o.ImportRecord(directory.ResourceID(call.ID))
+	return imported, nil
+}

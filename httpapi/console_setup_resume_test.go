@@ -29,6 +29,16 @@ func TestSetup_repeatedSubmissionKeepsTheRequest(t *testing.T) {
 	wantTexts(t, page.body, "Step 4 of 10", "request="+request.ID)
 }
 
+func TestSetup_importedUsersWaitForFirstSCIMRequest(t *testing.T) {
+	f := newAdminEnv(t).newOrgFixture("acme")
+	f.propose(&command.Import{Steps: []command.Payload{
+		&command.CreateUser{ID: "kim", Source: directory.SourceSCIM, UserFields: newUserFields("kim", true)},
+	}})
+	wantMainText(t, f.openPage("/setup/first-user"), "No request has arrived yet", "!The first user has arrived")
+	f.propose(&command.TouchTokens{Uses: []command.TokenUse{{Organization: f.id, ID: directory.TokenID(f.params["token"]), At: 1}}})
+	wantMainText(t, f.openPage("/setup/first-user"), "Your identity provider is connected", "!has not sent a user yet")
+}
+
 var handOverPattern = regexp.MustCompile(`(?s)id="hand-over".*?<code>([^<]*)</code>`)
 
 func TestSetupLink_handsOverItsRequestForAnotherConnection(t *testing.T) {

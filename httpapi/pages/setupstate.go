@@ -29,6 +29,7 @@ type setupState struct {
 
 	LastSCIMRequest *time.Time
 	FirstUser       *api.User // a user who was provisioned through SCIM
+	IsImported      bool      // FirstUser came from an import, and so does not show that directory sync works
 	Access          api.Access
 	BreakGlass      []breakGlassAddress
 
@@ -160,6 +161,9 @@ func (s *setupState) loadSCIM(req *Request) error {
 func (s *setupState) loadFirstUser(req *Request) error {
 	found, err := runOp(req, api.Do.ListUsers, api.UserQuery{Paging: api.Paging{PageSize: 1}})
 	s.FirstUser = findFirstMatch(found.Users, func(u api.User) bool { return u.Source == "scim" })
+	if s.FirstUser != nil {
+		s.IsImported, err = req.Console.IsImportedUser(req, req.NewCall(s.FirstUser.ID))
+	}
 	return err
 }
 
@@ -281,8 +285,12 @@ func (s *setupState) waitForSCIM() string {
 }
 
 // hasSynced reports whether a user has been provisioned. For a caller who may not read users, a request is enough.
+// The same applies after an import, because the identity provider may have no new user to send.
 func (s *setupState) hasSynced() bool {
-	return s.FirstUser != nil || !api.Do.ListUsers.Allows(s.caller) && s.LastSCIMRequest != nil
+	if s.IsImported || !api.Do.ListUsers.Allows(s.caller) {
+		return s.LastSCIMRequest != nil
+	}
+	return s.FirstUser != nil
 }
 
 func (s *setupState) waitForFirstUser() string { return waitIf(s.HasToken(), waitsForProvider) }
