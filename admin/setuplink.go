@@ -13,6 +13,9 @@ import (
 	"domicile/internal/collections"
 )
 
+// DefaultSetupLinkName is the stored name of a setup link that was created without one.
+const DefaultSetupLinkName = "Set-up link"
+
 const (
 	defaultSetupLinkLifetime = 14 * 24 * time.Hour
 	setupPermissionSuffix    = ":set-up" // a setup step's permission is the step's name followed by this suffix
@@ -31,7 +34,7 @@ func (s *Service) createSetupLink(ctx context.Context, call api.Call, in api.New
 		}
 	}
 	key := &directory.Key{Kind: directory.KeySetupLink, KeyFields: directory.KeyFields{
-		Name: cmp.Or(strings.TrimSpace(in.Name), "Set-up link"), ReturnURL: in.ReturnURL,
+		Name: cmp.Or(strings.TrimSpace(in.Name), DefaultSetupLinkName), ReturnURL: in.ReturnURL,
 		Rights: collections.Map(slices.Compact(slices.Sorted(slices.Values(in.Steps))), func(step string) string {
 			return step + setupPermissionSuffix
 		}),

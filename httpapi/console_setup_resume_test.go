@@ -101,3 +101,12 @@ func TestSetupLink_ignoresDraftLeftByDoubleClick(t *testing.T) {
 	tn.propose(&command.StepConnectionRequest{ID: first, To: directory.ConnectionRequestActive})
 	tn.checkConsolePage(guest, "/setup", []string{"5 of 5 steps done."}, nil)
 }
+
+func TestSetupLink_isNotCalledKeyInAuditLog(t *testing.T) {
+	e, tn, owner := newTenantWithOwner(t)
+	tn.openSetupLink(api.NewSetupLink{Name: "Kim", Steps: []string{"sign-in"}})
+	guest := tn.openSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
+	tn.saveCredentials(guest, "?request=new", "client_id", "second", "check_client", "false", "domains", "second.example")
+	wantMainText(t, reply{body: e.get(owner, "/console/acme/audit").body}, "created a setup link", "A setup link was opened",
+		"created the setup link Kim", "The setup link Kim was opened", "The holder of a setup link saved", "!Set-up link")
+}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/admin"
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 )
@@ -43,7 +45,9 @@ func (req *Request) newAuditRow(row api.AuditRow) auditRow {
 		known[m.ID] = req.describeMention(m)
 	}
 	actor := newActorView(row.Actor)
-	if _, id, _ := strings.Cut(row.Actor, ":"); actor.Kind != "provider" && known[id].URL != "" {
+	if _, id, _ := strings.Cut(row.Actor, ":"); actor.Kind == "key" && known[id].Name == admin.DefaultSetupLinkName {
+		actor = actorView{Kind: directory.ActorSetupLink}
+	} else if actor.Kind != "provider" && known[id].URL != "" {
 		actor = actorView{Name: known[id].Name, URL: known[id].URL}
 	}
 	subject, details := splitAuditDetail(&row, known)

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"domicile/admin"
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
@@ -30,6 +32,11 @@ func (req *Request) describeAuditRow(
 		format = "The signing algorithm of the connection {subject} was recorded"
 	case row.Event == "connection.changed" && row.Actor == "connection:"+row.Subject:
 		format = "The connection {subject} was updated from its metadata URL"
+	case isAboutSetupLink(row):
+		format = setupLinkEvents[row.Event].named
+		if subject.Name == admin.DefaultSetupLinkName || subject.Name == row.Subject {
+			format, subject = setupLinkEvents[row.Event].unnamed, auditPhrase{}
+		}
 	case row.Event == "users.renamed":
 		details = nil
 	case row.Event == "team.changed" && findAuditChange(row, "name").Old != "":
@@ -55,6 +62,24 @@ func (req *Request) describeAuditRow(
 		return fillSentence(req.Language.Text(format, count), values), details
 	}
 	return fillSentence(req.Language.Text(format), values), details
+}
+
+// setupLinkEvents holds the sentences for the events of keys that are setup links.
+var setupLinkEvents = map[string]struct{ named, unnamed string }{
+	"key.created": {"{actor} created the setup link {subject}", "{actor} created a setup link"},
+	"key.deleted": {"{actor} revoked the setup link {subject}", "{actor} revoked a setup link"},
+	"key.opened":  {"The setup link {subject} was opened", "A setup link was opened"},
+}
+
+// isAboutSetupLink reports whether an entry's subject is a setup link. Entries do not record the kind of a key, but only setup
+// links have setup permissions.
+func isAboutSetupLink(row *api.AuditRow) bool {
+	if row.Event == "key.opened" { // a console link is opened in its creator's name
+		return row.Actor == directory.ActorKeyPrefix+row.Subject
+	}
+	_, isAboutKey := setupLinkEvents[row.Event]
+	permissions := findAuditChange(row, "rights")
+	return isAboutKey && strings.Contains(permissions.Old+permissions.New, ":set-up")
 }
 
 // findAuditChange returns the change of a field, or the zero value if the entry has none.
