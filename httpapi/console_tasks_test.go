@@ -30,9 +30,11 @@ func TestTeamMember_canBeFoundAndRemovedWithoutPaging(t *testing.T) {
 	team, nina := f.params["team"], f.provisionNamedUser("nina@acme.example", "Nina Berg")
 	f.putSCIMGroup("Finance", nina, f.provisionNamedUser("stone@acme.example", "Nina Stone"))
 	page := f.submitAsOwner("/teams/"+team, url.Values{"do": {"put"}, "user": {nina}, "role": {"member"}})
-	if !strings.Contains(page.body, `name="team" value="`+team+`"`) {
+	if !strings.Contains(page.body, `name="search"`) {
 		t.Error("the team's page has no search for its members")
 	}
+	wantTexts(t, f.openPage("/teams/"+team+"?search=berg").body, `name="all" value="`+nina+`"`, `value="remove-selected"`)
+	wantMainText(t, f.openPage("/teams/"+team+"?search=stone"), "No users found.")
 	wantMainText(t, f.openPage("/people?search=nina&team="+team), "Nina Berg", "!Nina Stone")
 	remove := defaultFormValues(t, f.openPage("/people/"+nina), "leave-team", "team", team)
 	wantMainText(t, f.submitAsOwner("/people/"+nina, remove),
