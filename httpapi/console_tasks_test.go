@@ -58,3 +58,12 @@ func TestLossPage_explainsWhyNoUserCanBeSelected(t *testing.T) {
 	loss := regexp.MustCompile(`restore/\d+`).FindString(f.openPage("/restore").body)
 	wantMainText(t, f.openPage("/"+loss), "while a user is deactivated", "!Restore selected users")
 }
+
+func TestAuditLog_marksUpTimesForReadersTimeZone(t *testing.T) {
+	t.Parallel()
+	f := newAdminEnv(t).newOrgFixture("acme")
+	f.createParentAndChildKeys()
+	if page := f.openPage("/audit"); !strings.Contains(page.body, `Expires on: <time datetime="`) {
+		t.Errorf("the expiry is not a time element\n%s", mainText(page))
+	}
+}
