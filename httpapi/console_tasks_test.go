@@ -67,3 +67,11 @@ func TestAuditLog_marksUpTimesForReadersTimeZone(t *testing.T) {
 		t.Errorf("the expiry is not a time element\n%s", mainText(page))
 	}
 }
+
+func TestMappings_logOnlyFieldsThatChanged(t *testing.T) {
+	t.Parallel()
+	f := newAdminEnv(t).newOrgFixture("acme")
+	form := withFormValues(defaultFormValues(t, f.openPage("/rules"), "review"), "guard.people", "25")
+	f.submitAsOwner("/rules/review", defaultFormValues(t, f.submitAsOwner("/rules", form), "apply"))
+	wantMainText(t, f.openPage("/audit?event=access.rules_changed"), "Users: Default → 25", "!Percent", "!Time window", "!: member")
+}

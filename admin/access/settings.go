@@ -98,6 +98,24 @@ func (c *mappingChange) isNoop() bool {
 	return len(c.change.Convert) == 0 && c.change.Settings.Equivalent(c.o.Rules().Settings())
 }
 
+// keepUnsetDefaults leaves a field unset if the request only repeats its default. Clients read the mappings with the defaults
+// filled in and send them back, which the audit log would otherwise record as changes.
+func keepUnsetDefaults(next, current *directory.AccessSettings) {
+	keepUnset(&next.Guard.People, current.Guard.People, directory.DefaultGuard.People)
+	keepUnset(&next.Guard.Percent, current.Guard.Percent, directory.DefaultGuard.Percent)
+	keepUnset(&next.Guard.Window, current.Guard.Window, directory.DefaultGuard.Window)
+	keepUnset(&next.Auto.DefaultRole, current.Auto.DefaultRole, directory.RoleMember)
+	keepUnset(&next.Auto.TeamRole, current.Auto.TeamRole, directory.RoleMember)
+	keepUnset(&next.Manual.DefaultRole, current.Manual.DefaultRole, directory.RoleMember)
+}
+
+func keepUnset[T comparable](next *T, current, defaultValue T) {
+	var unset T
+	if current == unset && *next == defaultValue {
+		*next = unset
+	}
+}
+
 // parseMappingChange validates the requested group mappings and resolves their group and team names to IDs.
 func (s *Service) parseMappingChange(
 	ctx context.Context, call api.Call, in *api.AccessFields, convert []string,
@@ -126,6 +144,7 @@ func (s *Service) parseMappingChange(
 	settings.Guard = directory.LossThresholds{
 		People: in.Guard.People, Percent: in.Guard.Percent, Window: directory.Time(in.Guard.Window) * 1_000_000,
 	}
+	keepUnsetDefaults(&settings, names.current)
 	if err := cmp.Or(names.err, settings.Validate()); err != nil {
 		return nil, err
 	}
