@@ -75,3 +75,25 @@ func TestMappings_logOnlyFieldsThatChanged(t *testing.T) {
 	f.submitAsOwner("/rules/review", defaultFormValues(t, f.submitAsOwner("/rules", form), "apply"))
 	wantMainText(t, f.openPage("/audit?event=access.rules_changed"), "Users: Default → 25", "!Percent", "!Time window", "!: member")
 }
+
+func TestSyncLog_offersTestOnlyIfRequestCanBeReplayed(t *testing.T) {
+	t.Parallel()
+	f := newAdminEnv(t).newOrgFixture("acme")
+	sam := f.provisionUser("sam")
+	f.mustSendSCIM("PATCH", "/Users/"+sam, `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
+		"Operations":[{"op":"replace","path":"active","value":false}]}`)
+	f.submitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}, "sure": {"true"}})
+	f.logSyncFailure("", "carla", "the user name is taken")
+	seen := make(map[bool]bool)
+	for _, path := range regexp.MustCompile(`/sync-log/\d+\.\d+`).FindAllString(f.openPage("/sync-log").body, -1) {
+		offered := strings.Contains(f.openPage(path).body, "Test this request")
+		works := strings.Contains(f.submitAs(f.owner, path, url.Values{"do": {"replay"}}).body, "Test result")
+		if offered != works {
+			t.Errorf("%s: offered = %t, works = %t", path, offered, works)
+		}
+		seen[works] = true
+	}
+	if len(seen) != 2 {
+		t.Errorf("want entries with and without a complete request, got %v", seen)
+	}
+}

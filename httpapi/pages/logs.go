@@ -140,6 +140,23 @@ type syncRowData struct {
 	DryRunResponse string             // response body of the dry run, as indented JSON
 }
 
+// CanReplay reports whether the entry still has enough of a SCIM request for api.Do.ReplaySyncRow.
+func (d syncRowData) CanReplay() bool {
+	if d.Status == http.StatusPreconditionFailed { // If-Match is not logged
+		return false
+	}
+	switch ops := d.Operations; d.Method {
+	case http.MethodGet:
+		return ops != "" || d.ResourceID != ""
+	case http.MethodPost, http.MethodPut:
+		return d.Document != ""
+	case http.MethodPatch:
+		isComplete := strings.HasPrefix(ops, "[") && strings.HasSuffix(ops, "]") && !strings.Contains(ops, "…")
+		return isComplete || d.Outcome == "failed" && d.Document != ""
+	}
+	return d.Method == http.MethodDelete
+}
+
 func showSyncRow(req *Request) (any, error) {
 	row, err := runOp(req, api.Do.GetSyncRow, api.None{}, req.ID)
 	if err != nil {
