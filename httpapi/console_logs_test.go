@@ -77,7 +77,9 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 	}
 	_, text = read("/events")
 	for _, want := range []string{
-		"role.changed ann@acme.example Member", "team.member.added sam Sales Member", "group.member.added sam Sales",
+		"ann@acme.example now has the role Member role.changed",
+		"sam was added to the team Sales as Member team.member.added",
+		"sam was added to the group Sales group.member.added",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the events do not contain %q\n%s", want, text)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/idp"
 	"domicile/internal/ui"
@@ -91,4 +92,15 @@ func findAuditEventCandidates(n ast.Node) []ast.Expr {
 		}
 	}
 	return nil
+}
+
+func TestEvents_haveTranslatedSentences(t *testing.T) {
+	languages := ui.New().Languages()[1:]
+	for kind := range directory.EventKind(255) {
+		for _, l := range languages {
+			if name := kind.String(); name != "" && !l.Has(eventSentences[name]) {
+				t.Errorf("the event %s has no sentence in %s", name, l.Code)
+			}
+		}
+	}
 }

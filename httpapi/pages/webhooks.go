@@ -49,10 +49,10 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 // maxEventsShown is the number of recent events that the page shows.
 const maxEventsShown = 100
 
-// eventRow is an event and the user that it affects. OrganizationName is set only on the region's event page.
+// eventRow is an event, prepared for display. OrganizationName is set only on the region's event page.
 type eventRow struct {
 	api.Event
-	Subject          actorView
+	Sentence         sentence
 	OrganizationName string
 }
 
@@ -74,12 +74,7 @@ func newEventListLoader(list api.Operation[api.EventQuery, api.Events]) func(*Re
 			if scoped != req {
 				rows[i].OrganizationName = scoped.Organization.Name
 			}
-			if event.User != nil {
-				rows[i].Subject = scoped.lookupActor("user:"+event.User.ID, actors)
-				if rows[i].Subject.URL == "" && event.User.UserName != "" { // the user was deleted
-					rows[i].Subject.Name = event.User.UserName
-				}
-			}
+			rows[i].Sentence = scoped.describeEvent(&event, actors)
 		}
 		return rows, err
 	}
