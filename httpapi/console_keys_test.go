@@ -45,7 +45,8 @@ func TestConsole_managesSCIMTokensOnAPIKeysPage(t *testing.T) {
 func TestDirectorySyncPage_showsUnresolvedFailures(t *testing.T) {
 	t.Parallel()
 	f := newAdminEnv(t).newOrgFixture("acme")
-	wantTexts(t, f.openPage("/directory-sync").body, "!failed in the last 24 hours")
+	wantTexts(t, f.openPage("/directory-sync").body, "!from the last 24 hours")
 	f.logSyncFailure("", "carla", "the user name is taken")
-	wantTexts(t, f.openPage("/directory-sync").body, "1 request failed in the last 24 hours.", "sync-log?outcome=failed")
+	wantTexts(t, f.openPage("/directory-sync").body,
+		"1 sync problem from the last 24 hours is unresolved.", "sync-log?outcome=failed")
 }

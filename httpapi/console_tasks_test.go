@@ -97,3 +97,18 @@ func TestSyncLog_offersTestOnlyIfRequestCanBeReplayed(t *testing.T) {
 		t.Errorf("want entries with and without a complete request, got %v", seen)
 	}
 }
+
+func TestTeamPage_confirmsAddedUser(t *testing.T) {
+	t.Parallel()
+	f := newAdminEnv(t).newOrgFixture("acme")
+	path := "/teams/" + f.params["team"]
+	form := withFormValues(defaultFormValues(t, f.openPage(path), "add"), "user", f.provisionUser("sam"))
+	wantMainText(t, f.submitAsOwner(path, form), "The user was added to the team.")
+}
+
+func TestDirectorySyncPage_omitsNextStepOnceGroupsAreMapped(t *testing.T) {
+	t.Parallel()
+	f := newAdminEnv(t).newOrgFixture("acme")
+	f.putSCIMGroup("Sales", f.provisionUser("sam"))
+	wantMainText(t, f.openPage("/directory-sync"), "Your identity provider is connected", "!Next, map")
+}

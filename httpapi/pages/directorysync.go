@@ -39,6 +39,8 @@ var (
 // directorySyncData is the data for the directory sync page.
 type directorySyncData struct {
 	api.Organization
+	NeedsMappings bool // the setup's step for groups is still open
+
 	Tokens   []api.ScimToken
 	Clients  []api.ScimClient
 	LastUsed *time.Time    // time at which any SCIM token was last used; nil if the identity provider has not connected yet
@@ -59,6 +61,12 @@ func showDirectorySync(req *Request) (any, error) {
 	}
 	health, err := runOp(req, api.Do.GetHealth, api.None{})
 	data.Failures = len(health.SyncFailures)
+	if err != nil || !api.Do.GetAccess.Allows(req.Caller) {
+		return data, err
+	}
+	var setup setupState
+	err = setup.loadAccess(req)
+	data.NeedsMappings = !setup.areGroupsMapped()
 	return data, err
 }
 

@@ -19,6 +19,7 @@ var teamPages = []Page{
 	{
 		Path: "/teams/:id", Title: "Team", Parent: "/teams", File: "team", Requires: api.Do.GetTeam,
 		APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Action{
+			"add":    newFormAction(api.Do.PutTeamMember, Result{Text: "The user was added to the team."}, "user"),
 			"put":    newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"),
 			"remove": newButtonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user"),
 			"rename": newFormAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
