@@ -316,11 +316,6 @@ func (srv *server) wrapInLayout(
 func (srv *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *pages.Page, done pages.Result) error {
 	if done.Text != "" {
 		language := srv.preferredLanguage(c)
-		for i, value := range done.Args {
-			if phrase, ok := value.(pages.APIMessage); ok {
-				done.Args[i] = language.TranslateText(string(phrase))
-			}
-		}
 		text := language.Text(done.Text, done.Args...)
 		if done.UndoPath != "" {
 			text += flashSeparator + req.URL(done.UndoPath)

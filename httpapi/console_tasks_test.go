@@ -1,6 +1,8 @@
 package httpapi_test
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"strings"
@@ -111,4 +113,14 @@ func TestDirectorySyncPage_omitsNextStepOnceGroupsAreMapped(t *testing.T) {
 	f := newAdminEnv(t).newOrgFixture("acme")
 	f.putSCIMGroup("Sales", f.provisionUser("sam"))
 	wantMainText(t, f.openPage("/directory-sync"), "Your identity provider is connected", "!Next, map")
+}
+
+func TestWebhookPage_namesFailedTestAndSecret(t *testing.T) {
+	t.Parallel()
+	f := newAdminEnv(t).newOrgFixture("acme")
+	receiver := httptest.NewTLSServer(http.NotFoundHandler())
+	defer receiver.Close()
+	path := "/webhooks/" + f.createResource("/webhooks", `{"name":"Shop","url":"`+receiver.URL+`"}`)
+	wantTexts(t, f.submitAsOwner(path, url.Values{"do": {"test"}}).body, "The test failed.", "!banner done", `value="Shop"`)
+	wantMainText(t, f.submitAsOwner(path, url.Values{"do": {"rotate"}}), "This secret is shown only once")
 }

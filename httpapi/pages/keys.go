@@ -142,10 +142,11 @@ func showRegionKeys(req *Request) (any, error) {
 type keySecretData struct {
 	Name, Secret string
 	IsSetupLink  bool // true if Secret is a setup link rather than an API key
+	IsWebhook    bool // true if Secret is a webhook's signing secret
 }
 
 func showKeySecret(created api.CreatedKey, err error) (Result, error) {
-	return Result{Data: keySecretData{created.Name, string(created.Secret), false}, File: "key", Created: true}, err
+	return Result{Data: keySecretData{Name: created.Name, Secret: string(created.Secret)}, File: "key", Created: true}, err
 }
 
 func createOrganizationKey(req *Request) (Result, error) {
@@ -161,5 +162,6 @@ func createSetupLink(req *Request) (Result, error) {
 		return Result{}, directory.Errorf(directory.KindInvalid, "steps", "choose at least one step")
 	}
 	link, err := runOpWithForm(req, api.Do.CreateSetupLink, req.Form)
-	return Result{Data: keySecretData{link.Name, string(link.URL), true}, File: "key", Created: true}, err
+	data := keySecretData{Name: link.Name, Secret: string(link.URL), IsSetupLink: true}
+	return Result{Data: data, File: "key", Created: true}, err
 }

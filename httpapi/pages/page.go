@@ -49,7 +49,7 @@ type Action func(*Request) (Result, error)
 // Result is the outcome of an Action.
 type Result struct {
 	Text         string // English success message, which is also the translation key
-	Args         []any  // format arguments for Text; arguments of type APIMessage are translated
+	Args         []any  // format arguments for Text
 	Redirect     string // path of the next page, in the same format as Page.Path; empty to stay on the same page
 	UndoPath     string // path of the page that undoes the action, if any
 	ConflictPath string // if the form conflicts with an existing resource, the path of that resource's page
@@ -62,9 +62,6 @@ type Result struct {
 	JSONFile   *api.Download    // if set, a file to send instead of a page
 	TestSignIn *TestSignInSetup // if set, a test sign-in to start at the identity provider
 }
-
-// APIMessage is an English message from the API, which is translated before it is shown.
-type APIMessage string
 
 // TestSignInSetup holds what a test sign-in needs: a temporary ledger in which the connection under test is active.
 type TestSignInSetup struct {

@@ -37,7 +37,7 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 					"The rotation is complete. Events are now signed only with the new secret."),
 				"start": newResumeWebhookAction(do.UpdateWebhook),
 				"skip":  newWebhookAction(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
-				"test":  newTestEventAction(do.TestWebhook),
+				"test":  newTestEventAction(do.TestWebhook, do.GetWebhook),
 				"delete": withConfirmation(confirmDeleteWebhook, newButtonAction(do.DeleteWebhook, Result{
 					Text: "The webhook was deleted.", Redirect: "/webhooks",
 				})),
@@ -100,6 +100,7 @@ type (
 	webhookData struct {
 		api.Webhook
 		InitialValues api.WebhookFields
+		FailedTest    *api.Delivery // set after a test event that the receiver did not accept
 	}
 )
 
@@ -113,7 +114,7 @@ func newWebhookListLoader(list api.Operation[api.None, api.Webhooks]) func(*Requ
 func newWebhookLoader(get api.Operation[api.None, api.Webhook]) func(*Request) (any, error) {
 	return func(req *Request) (any, error) {
 		webhook, err := runOp(req, get, api.None{}, req.ID)
-		return webhookData{webhook, webhook.WebhookFields}, err
+		return webhookData{Webhook: webhook, InitialValues: webhook.WebhookFields}, err
 	}
 }
 
@@ -121,7 +122,8 @@ func newWebhookLoader(get api.Operation[api.None, api.Webhook]) func(*Request) (
 func newWebhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Action {
 	return func(req *Request) (Result, error) {
 		created, err := runOpWithForm(req, op, req.Form, req.ID)
-		return Result{Data: keySecretData{Name: created.Name, Secret: string(created.Secret)}, File: "key", Created: true}, err
+		data := keySecretData{Name: created.Name, Secret: string(created.Secret), IsWebhook: true}
+		return Result{Data: data, File: "key", Created: true}, err
 	}
 }
 
@@ -143,17 +145,12 @@ func newWebhookAction[In any](op api.Operation[In, api.Webhook], in In, successT
 	}
 }
 
-func newTestEventAction(op api.Operation[api.None, api.Delivery]) Action {
+func newTestEventAction(op api.Operation[api.None, api.Delivery], get api.Operation[api.None, api.Webhook]) Action {
 	return func(req *Request) (Result, error) {
 		delivery, err := runOp(req, op, api.None{}, req.ID)
-		if delivery.Status == 0 {
-			return Result{Text: "No response: %s", Args: []any{APIMessage(delivery.Problem)}}, err
-		}
-		if delivery.Problem != "" {
-			return Result{
-				Text: "Response: %d after %d ms. %s",
-				Args: []any{delivery.Status, delivery.DurationMillis, APIMessage(delivery.Problem)},
-			}, err
+		if err == nil && (delivery.Status/100 != 2 || delivery.Problem != "") {
+			webhook, err := runOp(req, get, api.None{}, req.ID)
+			return Result{File: "webhook", Data: webhookData{webhook, webhook.WebhookFields, &delivery}}, err
 		}
 		return Result{Text: "Response: %d after %d ms.", Args: []any{delivery.Status, delivery.DurationMillis}}, err
 	}
