@@ -2,6 +2,7 @@ package httpapi_test
 
 import (
 	"net/http"
+	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/url"
 	"regexp"
@@ -82,8 +83,11 @@ func TestSyncLog_offersTestOnlyIfRequestCanBeReplayed(t *testing.T) {
 	t.Parallel()
 	f := newAdminEnv(t).newOrgFixture("acme")
 	sam := f.provisionUser("sam")
-	f.mustSendSCIM("PATCH", "/Users/"+sam, `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
-		"Operations":[{"op":"replace","path":"active","value":false}]}`)
+	f.env.mustDo(http.StatusOK, adminRequest{
+		method: "PATCH", path: "/scim/v2/" + string(f.id) + "/Users/" + sam, token: f.params["bearer"],
+		body: `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
+		"Operations":[{"op":"replace","path":"active","value":false}]}`,
+	})
 	f.submitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}, "sure": {"true"}})
 	f.logSyncFailure("", "carla", "the user name is taken")
 	seen := make(map[bool]bool)
@@ -103,6 +107,7 @@ func TestSyncLog_offersTestOnlyIfRequestCanBeReplayed(t *testing.T) {
 func TestTeamPage_confirmsAddedUser(t *testing.T) {
 	t.Parallel()
 	f := newAdminEnv(t).newOrgFixture("acme")
+	f.env.server.Client().Jar, _ = cookiejar.New(nil)
 	path := "/teams/" + f.params["team"]
 	form := withFormValues(defaultFormValues(t, f.openPage(path), "add"), "user", f.provisionUser("sam"))
 	wantMainText(t, f.submitAsOwner(path, form), "The user was added to the team.")
@@ -111,6 +116,9 @@ func TestTeamPage_confirmsAddedUser(t *testing.T) {
 func TestDirectorySyncPage_omitsNextStepOnceGroupsAreMapped(t *testing.T) {
 	t.Parallel()
 	f := newAdminEnv(t).newOrgFixture("acme")
+	token := directory.TokenID(f.createResource("/scim-tokens", `{"name":"Okta"}`))
+	f.propose(&command.TouchTokens{Uses: []command.TokenUse{{Organization: f.id, ID: token, At: 1}}})
+	wantMainText(t, f.openPage("/directory-sync"), "Next, map")
 	f.putSCIMGroup("Sales", f.provisionUser("sam"))
 	wantMainText(t, f.openPage("/directory-sync"), "Your identity provider is connected", "!Next, map")
 }
