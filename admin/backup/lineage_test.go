@@ -259,7 +259,7 @@ func TestScheduler_deletesExpiredArchivedBackups(t *testing.T) {
 		}
 		return nil
 	}}
-	if found, _, err := f.Select(t.Context(), Latest); err != nil || found.Name != backups[2] {
+	if found, _, err := f.Select(t.Context(), Latest, f.now); err != nil || found.Name != backups[2] {
 		t.Errorf("latest is %s, %v", found.Name, err)
 	}
 	f.runForHours(t, 1)

@@ -82,7 +82,7 @@ func (d *Discontinuity) String() string {
 
 // Select finds a backup by file name or by time, or the newest backup if Latest is given. A time selects the last
 // backup taken at or before that time. The Discontinuity is non-nil if an older backup belongs to a different ledger.
-func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinuity, error) {
+func (s *Store) Select(ctx context.Context, wanted string, now time.Time) (Backup, *Discontinuity, error) {
 	list, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
 		return Backup{}, nil, err
@@ -119,7 +119,25 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 			return Backup{}, nil, fmt.Errorf("%w; select a backup by its file name", e.Err)
 		}
 	}
+	if wanted == Latest {
+		if err := checkFutureBackup(entries[0], entries[1:], now); err != nil {
+			return Backup{}, nil, err
+		}
+	}
 	return entries[0].Backup, s.findDiscontinuity(entries[0], entries[1:]), nil
+}
+
+// checkFutureBackup rejects a backup that may be listed first only because its node's clock was ahead. The seq alone cannot
+// decide this, because a restore lowers it.
+func checkFutureBackup(first Entry, others []Entry, now time.Time) error {
+	i := slices.IndexFunc(others, func(e Entry) bool {
+		return e.Err == nil && e.Header.Founded.Equal(first.Header.Founded) && e.Header.Seq > first.Header.Seq
+	})
+	if i < 0 || !first.At.After(now.Add(maxAhead)) {
+		return nil
+	}
+	return fmt.Errorf("backup %s has a time in the future, and fewer changes than %s; select a backup by its file name",
+		first.Name, others[i].Name)
 }
 
 // findDiscontinuity looks for an older backup that belongs to a different ledger, and returns nil if there is none. If

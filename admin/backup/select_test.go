@@ -46,7 +46,7 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 			f.runForHours(t, 3)
 			newest := backupFileName("eu", f.now)
 			for _, wanted := range []string{Latest, f.now.Add(time.Minute).Format(time.RFC3339)} {
-				found, gap, err := f.Select(t.Context(), wanted)
+				found, gap, err := f.Select(t.Context(), wanted, f.now)
 				got := ""
 				if gap != nil {
 					got = map[bool]string{true: "serious", false: "warning"}[gap.Serious]
@@ -58,7 +58,7 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 					t.Errorf("%s: got %s, %q, %v; want %s, %q", wanted, found.Name, got, err, newest, test.want)
 				}
 			}
-			if found, gap, err := f.Select(t.Context(), newest); err != nil || found.Name != newest ||
+			if found, gap, err := f.Select(t.Context(), newest, f.now); err != nil || found.Name != newest ||
 				(gap != nil) != (test.want != "") || gap != nil && gap.Serious {
 				t.Errorf("by name: %v, %v, %v", found, gap, err)
 			}
@@ -66,19 +66,37 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 	}
 }
 
+func TestSelect_latestRejectsOutdatedBackupWithFutureTime(t *testing.T) {
+	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
+	future, err := f.Add(t.Context(), f.now.Add(week), f.Take)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := f.Select(t.Context(), Latest, f.now); err != nil {
+		t.Errorf("the only backup: %v", err)
+	}
+	f.runForHours(t, 3)
+	if _, _, err := f.Select(t.Context(), Latest, f.now); err == nil || !strings.Contains(err.Error(), backupFileName("eu", f.now)) {
+		t.Errorf("got %v, want an error that names the last scheduled backup", err)
+	}
+	if _, _, err := f.Select(t.Context(), future.Name, f.now); err != nil {
+		t.Errorf("by name: %v", err)
+	}
+}
+
 func TestSelect_failsForMissingOrUnreadableBackups(t *testing.T) {
 	f, backups := newRegionWithBackups(t)
 	for _, wanted := range []string{"", "../" + backups[0], ownerFileName, "2001-01-01T00:00:00Z"} {
-		if found, _, err := f.Select(t.Context(), wanted); err == nil {
+		if found, _, err := f.Select(t.Context(), wanted, f.now); err == nil {
 			t.Errorf("%q selects %s", wanted, found.Name)
 		}
 	}
 	f.Location = newFailingLocation(f.Location, "open", backups[0])
-	if found, _, err := f.Select(t.Context(), Latest); err == nil {
+	if found, _, err := f.Select(t.Context(), Latest, f.now); err == nil {
 		t.Errorf("selected %s, although an older backup could not be compared", found.Name)
 	}
 	f.Location = Directory{Path: t.TempDir(), AllowLocalDisk: true}
-	if _, _, err := f.Select(t.Context(), Latest); err == nil || !strings.Contains(err.Error(), "no backups") {
+	if _, _, err := f.Select(t.Context(), Latest, f.now); err == nil || !strings.Contains(err.Error(), "no backups") {
 		t.Errorf("an empty location: %v", err)
 	}
 }

@@ -45,7 +45,7 @@ func openBackupLocation(ctx context.Context, file string) (backupLocation, error
 // region.
 func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup, *backup.Discontinuity, error) {
 	stop := showWaitingMessage(cmd.ErrOrStderr(), l.store.Location)
-	found, doubt, err := l.store.Select(cmd.Context(), selector)
+	found, doubt, err := l.store.Select(cmd.Context(), selector, time.Now())
 	stop()
 	if doubt != nil {
 		cmd.PrintErrln("warning:", doubt)
