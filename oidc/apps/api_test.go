@@ -285,6 +285,9 @@ func TestAccessToken_endsWhenItsRefreshTokenIsReused(t *testing.T) {
 	if _, err := h.IssueTokens(t.Context(), newRefreshRequest(spa, token)); err == nil {
 		t.Fatal("the refresh token was accepted again")
 	}
+	if h.AwaitedSeq() != h.FSM.View().Seq() {
+		t.Error("the response did not wait until all nodes reject the access token")
+	}
 	h.assertActive(invoices, stolen.Access, false)
 	if _, err := h.UserInfo(t.Context(), stolen.Access.Reveal()); err == nil {
 		t.Error("userinfo accepts the access token")

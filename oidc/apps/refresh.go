@@ -95,6 +95,10 @@ func (s *Service) rotateRefreshToken(
 	case kind == directory.KindUnauthenticated || kind == directory.KindNotFound || kind == directory.KindMoved:
 		return 0, errRevoked
 	case err == nil && result.Modified == 0:
+		// Nodes check the chain's JWTs against their local views, and Propose does not wait for them after a rotation.
+		if _, err := s.Viewer.View(ctx, state.Everywhere(result.Seq)); err != nil {
+			return 0, err
+		}
 		return 0, authserver.NewError(authserver.CodeInvalidGrant,
 			"the refresh token has already been used; as a precaution, the refresh tokens that replaced it have been revoked")
 	}
