@@ -44,7 +44,7 @@ type Deps struct {
 	Moved func(ctx context.Context, organization directory.OrganizationID, seq uint64) error
 	// Webhooks delivers the event feed to webhooks. If it is nil, the job is disabled.
 	Webhooks Webhooks
-	// Recheck repeats the DNS check for verified domains that are due. If Recheck is nil, the job is disabled.
+	// Recheck repeats the DNS check for the domains that are due. If Recheck is nil, the job is disabled.
 	Recheck func(context.Context) error
 	// Refresh refetches the identity providers' discovery documents and keys before they expire. If Refresh is nil, the
 	// job is disabled.
