@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"errors"
-	"io"
 	"mime"
 	"net/http"
 	"net/url"
@@ -91,7 +90,7 @@ func parseOAuthRequest(c *gin.Context) (authserver.Request, error) {
 	if media, _, err := mime.ParseMediaType(c.GetHeader("Content-Type")); err != nil || media != form {
 		return authserver.Request{}, directory.Errorf(directory.KindInvalid, "", "the Content-Type must be %s", form)
 	}
-	values, err := readOAuthForm(c.Request.Body)
+	values, err := readOAuthForm(c.Request)
 	if err != nil {
 		if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
 			return authserver.Request{}, err
@@ -105,11 +104,14 @@ var oauthFormBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // readOAuthForm parses a request body whose size the route has limited. It allocates less than Request.ParseForm, which matters
 // because an API may introspect a token for each of its own requests.
-func readOAuthForm(body io.Reader) (url.Values, error) {
+func readOAuthForm(r *http.Request) (url.Values, error) {
+	if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
+		return nil, err
+	}
 	buffer := oauthFormBuffers.Get().(*bytes.Buffer)
 	defer oauthFormBuffers.Put(buffer)
 	buffer.Reset()
-	if _, err := buffer.ReadFrom(body); err != nil {
+	if _, err := buffer.ReadFrom(r.Body); err != nil {
 		return nil, err
 	}
 	return url.ParseQuery(buffer.String())
