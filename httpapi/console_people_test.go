@@ -19,17 +19,17 @@ func TestTeamAdministrator_canManageOnlyOwnTeam(t *testing.T) {
 	if home := get("/").body; !strings.Contains(home, `href="`+team+`"`) || strings.Contains(home, `href="/console/acme"`) {
 		t.Errorf("the home page must link to the team but not to the whole console:\n%s", home)
 	}
-	put := func(user string) reply {
-		form := url.Values{"do": {"put"}, "user": {user}, "role": {"member"}}
+	add := func(user string) reply {
+		form := url.Values{"do": {"add"}, "user": {user}, "role": {"member"}}
 		return env.do(adminRequest{
 			method: "POST", path: team, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
 			session: f.member, site: "same-origin",
 		})
 	}
-	if got := put(" BOB@acme.example "); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
+	if got := add(" BOB@acme.example "); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
 		t.Errorf("bob is not in the team: %d\n%s", got.status, got.body)
 	}
-	if got := put("nobody@acme.example"); got.status != http.StatusNotFound ||
+	if got := add("nobody@acme.example"); got.status != http.StatusNotFound ||
 		!strings.Contains(got.body, `value="nobody@acme.example"`) {
 		t.Errorf("adding an unknown user: %d\n%s", got.status, got.body)
 	}
