@@ -2,7 +2,10 @@ package cluster
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 func TestBacklog_isSnapshotDue(t *testing.T) {
@@ -37,4 +40,39 @@ func TestBacklog_isSnapshotDue(t *testing.T) {
 			}
 		})
 	}
+}
+
+// slowSnapshot takes the given time to produce its content.
+type slowSnapshot time.Duration
+
+func (slowSnapshot) Release() {}
+
+func (s slowSnapshot) Persist(sink raft.SnapshotSink) error {
+	time.Sleep(time.Duration(s))
+	_, err := sink.Write([]byte("content"))
+	return err
+}
+
+func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const interval = time.Second
+		for cost, want := range map[time.Duration]int{time.Second: 10, 5 * time.Second: 2} {
+			var b backlog
+			taken := 0
+			for range 40 {
+				b.applyTime.Add(int64(interval))
+				if !b.isSnapshotDue(interval, time.Millisecond) {
+					continue
+				}
+				taken++
+				snapshot := timedSnapshot{slowSnapshot(cost), &b, b.applyTime.Load()}
+				if err := snapshot.Persist(new(raft.DiscardSnapshotSink)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if taken != want {
+				t.Errorf("took %d snapshots that cost %s each, want %d", taken, cost, want)
+			}
+		}
+	})
 }
