@@ -146,7 +146,7 @@ func Open(config Config) (*Storage, error) {
 	s.resealer = &resealer{config: config, nodeRing: nodeRing, file: s.bolt, log: log, snapshots: snapshots}
 	watched := newWatchedStore(log, s.bolt, s.watchdog, config)
 	s.Stable = watched
-	s.Logs, err = raft.NewLogCache(cachedEntries, watched)
+	s.Logs, err = raft.NewLogCache(cachedEntries, trimmingLog{watched})
 	if err != nil {
 		return nil, fmt.Errorf("open storage: %w", errors.Join(err, s.Close()))
 	}
