@@ -54,7 +54,12 @@ func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQue
 	counts := o.SyncCounts()
 	return api.SyncLog{
 		NextPage: next,
-		Rows:     collections.Map(rows, func(row *directory.SyncRow) api.SyncRow { return toNamedSyncRow(view, o, row) }),
+		Rows: collections.Map(rows, func(row *directory.SyncRow) api.SyncRow {
+			if in.Documents {
+				return toSyncRowWithDocument(view, o, row)
+			}
+			return toNamedSyncRow(view, o, row)
+		}),
 		Counts: api.SyncCounts{
 			Rows:         counts.Rows,
 			Failures:     counts.Failures,
@@ -149,6 +154,15 @@ func toNamedSyncRow(view *state.View, o *state.Organization, row *directory.Sync
 	return out
 }
 
+// toSyncRowWithDocument is like toNamedSyncRow, but adds the Document field.
+func toSyncRowWithDocument(view *state.View, o *state.Organization, row *directory.SyncRow) api.SyncRow {
+	out := toNamedSyncRow(view, o, row)
+	if document := json.RawMessage(row.Document); json.Valid(document) {
+		out.Document = document
+	}
+	return out
+}
+
 // findProviderName returns the name of the identity provider that sends SCIM requests, or "" if it is unknown. SCIM
 // requests do not identify their sender. Unless the owner has set a name, the sender is therefore taken to be the product
 // that all of the organization's connections use.
@@ -223,11 +237,7 @@ func (s *Service) getSyncRow(ctx context.Context, call api.Call, _ api.None) (ap
 	}
 	if seq, ordinal, ok := directory.ParsePair(call.ID); ok {
 		if row, ok := o.SyncRow(seq, ordinal); ok {
-			out := toNamedSyncRow(view, o, row)
-			if document := json.RawMessage(row.Document); json.Valid(document) {
-				out.Document = document
-			}
-			return out, nil
+			return toSyncRowWithDocument(view, o, row), nil
 		}
 	}
 	return api.SyncRow{}, directory.Errorf(directory.KindNotFound, "",

@@ -106,6 +106,9 @@ func checkUserQueryPermissions(call api.Call, in *api.UserQuery) (err error) {
 	if in.LastSignIn {
 		err = CheckPermission(call, api.Do.ListSignIns.Permission)
 	}
+	if err == nil && in.ExplainRoles {
+		err = CheckPermission(call, api.Do.GetUserAccess.Permission)
+	}
 	if err == nil && in.Group != "" {
 		err = CheckPermission(call, api.Do.GetGroup.Permission)
 	}
@@ -119,6 +122,9 @@ func (s *Service) toAPIUsersWithRoles(
 		out, userAccess := s.toAPIUser(call, o, u), o.DeriveAccess(u, now)
 		out.Role, out.Roles = string(userAccess.Role), collections.Map(userAccess.Roles,
 			func(r directory.RoleID) string { return string(r) })
+		if q.explainRoles && (userAccess.Role.Rank() > directory.RoleMember.Rank() || len(userAccess.Roles) > 0) {
+			out.Access = new(access.ToAPIUserAccess(o, u, &userAccess))
+		}
 		if q.withLastSignIn {
 			out.LastSignIn = findLastSignIn(o, u.ID).UTCOrNil()
 		}
@@ -136,6 +142,7 @@ type userQuery struct {
 	group                     directory.Number // 0 matches any user
 	referenced                *directory.User  // the user whose reference ID is the search text, if any
 	withLastSignIn            bool
+	explainRoles              bool
 	access.Filter
 }
 
@@ -151,6 +158,7 @@ func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) 
 		pending:   in.Pending,
 
 		withLastSignIn: in.LastSignIn,
+		explainRoles:   in.ExplainRoles,
 	}
 	if q.search != "" {
 		id, _ := o.ResolveReferenceID(directory.ReferenceUser, strings.TrimSpace(in.Search))

@@ -24,9 +24,14 @@ func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) 
 		return api.UserAccess{}, ledger.NotFoundError("user", call.ID)
 	}
 	found := o.DeriveAccess(user, s.now())
-	out := newAccessRenderer(o).toAPIAccess(&found)
+	return ToAPIUserAccess(o, user, &found), nil
+}
+
+// ToAPIUserAccess converts a user's derived access to its API form.
+func ToAPIUserAccess(o *state.Organization, user *directory.User, derived *directory.Access) api.UserAccess {
+	out := newAccessRenderer(o).toAPIAccess(derived)
 	out.WithoutTeam = findGroupsExcludedByFilter(o, user)
-	return out, nil
+	return out
 }
 
 // findGroupsExcludedByFilter returns the user's groups that would be teams if the group filter did not exclude them.

@@ -40,7 +40,7 @@ type SyncRow struct {
 	Changes     []string        `json:"changes"`
 	Quirks      []string        `json:"courtesies"`
 	Ignored     []string        `json:"left_out,omitempty" doc:"The attributes and group members in the request that were ignored because they do not exist."`
-	Document    json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The stored resource, or the redacted body of a failed request. Omitted from lists."`
+	Document    json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The stored resource, or the redacted body of a failed request. Omitted from lists, unless they are requested with \"documents\"."`
 }
 
 // SyncCounts holds summary statistics for the sync log.
@@ -96,6 +96,8 @@ type SyncQuery struct {
 	Group   string `json:"group" is:"text=name" flag:"group" usage:"only entries about this group (ID, or part of its name)" doc:"Only return entries about this group. Accepts an ID or a display name. Partial matches are used if there is no exact match."`
 	Outcome string `json:"outcome" is:"enum=ok|failed|noop" flag:"outcome" usage:"only entries with this outcome: ok, failed or noop" doc:"Only return entries with this outcome."`
 	Change  string `json:"change" is:"enum=created|updated|deactivated" doc:"Only return the identity provider's changes of this kind. \"deactivated\" includes deleted users."`
+
+	Documents bool `json:"documents" doc:"Whether to return the document of each entry. CSV files never include documents."`
 	Period
 	Paging
 }

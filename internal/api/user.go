@@ -86,6 +86,8 @@ type User struct {
 
 	LastSignIn *time.Time `json:"last_sign_in_at,omitempty" label:"-" doc:"When the user last signed in. Returned only in lists that are requested with \"last_sign_in\", and omitted if the sign-in log no longer has a sign-in by the user."`
 
+	Access *UserAccess `json:"access,omitempty" label:"-" doc:"The user's roles and teams, with the reasons for each. Returned only in lists that are requested with \"explain_roles\", for users who have a role other than member."`
+
 	EmailUnverified bool `json:"email_unverified,omitempty" label:"email unverified" doc:"Whether the user's primary email address was imported as unverified and has not been verified since."`
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty" label:"-" doc:"The attributes that the calling API key can read, keyed by name."`
@@ -210,6 +212,8 @@ type UserQuery struct {
 	Pending     *bool   `json:"invitation_pending,omitempty" doc:"Only return users with (true) or without (false) a pending invitation."`
 	LastSignIn  bool    `json:"last_sign_in" doc:"Whether to return the time of each user's last sign-in. Requires permission to read the sign-in log."`
 	Order       string  `json:"order" is:"enum=name" flag:"order" usage:"sort order; \"name\" sorts by display name" doc:"The sort order. Use \"name\" to sort by display name. By default, users are returned in order of creation, which is faster."`
+
+	ExplainRoles bool `json:"explain_roles" doc:"Whether to return the access of each user who has a role other than member. Requires the teams:read permission."`
 	Paging
 }
 

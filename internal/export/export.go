@@ -145,7 +145,7 @@ func (e *exporter) writeJSON(name string, value any) error {
 	return err
 }
 
-// writeList streams the rows of a list to a file, adding any details that the list response omits.
+// writeList streams the rows of a list to a file.
 func (e *exporter) writeList(ctx context.Context, file File, o api.Spec, all iter.Seq2[[]orderedObject, error]) error {
 	out, err := e.create(file.Name)
 	if err != nil {
@@ -156,9 +156,6 @@ func (e *exporter) writeList(ctx context.Context, file File, o api.Spec, all ite
 	separator := "["
 	end := "[]\n"
 	for page, err := range all {
-		if err == nil {
-			err = e.addDetailsToPage(ctx, o, page)
-		}
 		if err != nil {
 			return err
 		}
@@ -199,6 +196,9 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 		var err error
 		if row, err = row.mergedWith(e.users[id]); err != nil {
 			return nil, err
+		}
+		if access := row.getString("access"); access != "" {
+			return row.without("access").mergedWith(json.RawMessage(access))
 		}
 		role := row.getString("role")
 		// A user who has only the default role needs no details.
@@ -261,16 +261,18 @@ func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec,
 	return err
 }
 
-// listPages returns an iterator over the pages of a list.
+// listPages returns an iterator over the pages of a list, with the details of each row.
 func (e *exporter) listPages(ctx context.Context, o api.Spec) iter.Seq2[[]orderedObject, error] {
 	return func(yield func([]orderedObject, error) bool) {
 		paging := api.Paging{PageSize: pageSize}
 		for more := true; more; more = paging.PageToken != "" {
-			var page orderedObject
 			var rows []orderedObject
-			err := e.source.Get(ctx, o, "", paging, &page)
+			page, detailed, err := e.fetchPage(ctx, o, paging)
 			if err == nil {
 				err = json.Unmarshal([]byte(page.getString(api.ListFieldName(o.Out))), &rows)
+			}
+			if err == nil && (!detailed || o.ID == api.Do.ListUsers.ID) { // users also need their memberships
+				err = e.addDetailsToPage(ctx, o, rows)
 			}
 			if !yield(rows, err) || err != nil {
 				return
@@ -278,6 +280,18 @@ func (e *exporter) listPages(ctx context.Context, o api.Spec) iter.Seq2[[]ordere
 			paging.PageToken = page.getString("next_page_token")
 		}
 	}
+}
+
+// fetchPage returns one page of a list, and reports whether it includes the details of its rows. If the request for the
+// details fails, fetchPage requests the page without them: an older node rejects the parameter, and the details can make
+// a response too large.
+func (e *exporter) fetchPage(ctx context.Context, o api.Spec, paging api.Paging) (page orderedObject, detailed bool, err error) {
+	if query := queryWithDetails(o, paging); query != nil && e.source.Get(ctx, o, "", query, &page) == nil {
+		return page, true, nil
+	}
+	page = nil
+	err = e.source.Get(ctx, o, "", paging, &page)
+	return page, false, err
 }
 
 // scimPages returns an iterator over the pages of an organization's users or groups in SCIM format.

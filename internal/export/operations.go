@@ -56,6 +56,18 @@ var detailOperations = map[string]api.Spec{
 	api.Do.ListLosses.ID: api.Do.GetLoss.Spec, api.Do.ListSyncLog.ID: api.Do.GetSyncRow.Spec,
 }
 
+// queryWithDetails returns a query for a page that already includes the details of its rows, or nil if the list has no
+// such query.
+func queryWithDetails(list api.Spec, paging api.Paging) any {
+	switch list.ID {
+	case api.Do.ListUsers.ID:
+		return api.UserQuery{ExplainRoles: true, Paging: paging}
+	case api.Do.ListSyncLog.ID:
+		return api.SyncQuery{Documents: true, Paging: paging}
+	}
+	return nil
+}
+
 // fileName derives the name of an export file from the API path of an operation. It returns "" if the operation
 // is not exported.
 func fileName(o api.Spec) string {

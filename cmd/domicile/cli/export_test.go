@@ -13,6 +13,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -293,5 +294,58 @@ func TestOrgExport_cleansUpAfterInterruptOrError(t *testing.T) {
 	})
 	if err := s.runAgainstURL(t.Context(), address, "org", "export", "acme", "--out", existing); err != nil || len(busy) > 0 {
 		t.Errorf("export from a busy region: %v; paths never requested: %v", err, busy)
+	}
+}
+
+func TestOrgExport_requestsSingleRowsOnlyFromOlderNodes(t *testing.T) {
+	s, _ := newShellWithOrganization(t)
+	s.run("user", "give-role", "acme", "p204@acme.example", "administrator")
+	run := func(older bool) (dir string, rowRequests int32) {
+		var count atomic.Int32
+		address := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
+			if strings.Contains(r.URL.Path, "/sync-log/") || strings.Contains(r.URL.Path, "/users/") {
+				count.Add(1)
+			}
+			rejected := older && (r.URL.Query().Has("documents") || r.URL.Query().Has("explain_roles"))
+			if rejected {
+				http.Error(w, `{"status":400,"detail":"unknown query parameter"}`, http.StatusBadRequest)
+			}
+			return rejected
+		})
+		dir = t.TempDir()
+		if err := s.runAgainstURL(t.Context(), address, "org", "export", "acme", "--out", dir); err != nil {
+			t.Fatal(err)
+		}
+		return dir, count.Load()
+	}
+	dir, requests := run(false)
+	olderDir, olderRequests := run(true)
+	if requests != 0 || olderRequests < 205 {
+		t.Errorf("%d requests for single rows, and %d to an older node", requests, olderRequests)
+	}
+	for _, name := range []string{"users.json", "sync-log.json"} {
+		got := readJSON[json.RawMessage](t, filepath.Join(dir, name))
+		if want := readJSON[json.RawMessage](t, filepath.Join(olderDir, name)); !slices.Equal(got, want) {
+			t.Errorf("%s differs:\n%.2000s\nwant\n%.2000s", name, got, want)
+		}
+	}
+}
+
+func TestListUsers_explainsRolesOnlyWithPermissionToReadTeams(t *testing.T) {
+	s := newShell(t)
+	var org api.Organization
+	s.runJSON(&org, "org", "create", "acme")
+	for rights, allowed := range map[string]bool{"people:read": false, "people:read,teams:read": true} {
+		var key api.CreatedKey
+		s.runJSON(&key, "key", "create", "--of", "acme", "--name", rights, "--right", rights)
+		c, err := (&target{url: s.url, tokenFile: writeFile(t, "key", string(key.Secret))}).client()
+		if err != nil {
+			t.Fatal(err)
+		}
+		source := exportSource{c, api.OrganizationsPath + "/" + org.ID}
+		err = source.Get(t.Context(), api.Do.ListUsers.Spec, "", api.UserQuery{ExplainRoles: true}, new(api.Users))
+		if allowed && err != nil || !allowed && !source.IsForbidden(err) {
+			t.Errorf("%s: %v", rights, err)
+		}
 	}
 }
