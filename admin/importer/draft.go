@@ -16,15 +16,16 @@ import (
 // for Commit to propose later. All steps must belong to the same organization.
 type Draft struct {
 	try          ledger.DryRunFunc
-	baseSeq      uint64 // seq of the initial view
 	view         *state.View
 	organization directory.OrganizationID
 	steps        []command.Payload
+	rowEnds      []int       // for each row, the index after its last step
+	base         *state.View // the initial view
 }
 
 // NewDraft returns an empty draft based on view.
 func NewDraft(view *state.View, try ledger.DryRunFunc) *Draft {
-	return &Draft{try: try, baseSeq: view.Seq(), view: view}
+	return &Draft{try: try, base: view, view: view}
 }
 
 // View implements state.Viewer.
@@ -54,7 +55,7 @@ func (d *Draft) clearDraftVersion(step command.Payload) {
 	case *command.ReplaceUser:
 		expected = &step.ExpectVersion
 	}
-	if expected != nil && *expected > d.baseSeq {
+	if expected != nil && *expected > d.base.Seq() {
 		*expected = 0
 	}
 }
@@ -76,14 +77,15 @@ func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcom
 	default:
 		row.Outcome = api.ImportUnchanged
 	}
+	d.rowEnds = append(d.rowEnds, len(d.steps))
 	return row, err
 }
 
 // Commit proposes the recorded steps in batches. Each batch fits in one log entry. If the ledger rejects a step because
 // the data has changed since the draft was created, the error is KindStale. Earlier steps remain applied.
 func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) error {
-	for remaining := d.steps; len(remaining) > 0; {
-		steps := remaining[:nextBatchSize(remaining)]
+	for start := 0; start < len(d.steps); {
+		steps := d.steps[start:d.batchEnd(start)]
 		result, err := target.ProposeCommand(ctx, command.Command{
 			Organization: d.organization, Actor: actor, Payload: &command.Import{Steps: steps},
 		})
@@ -93,22 +95,43 @@ func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) 
 		case err != nil:
 			return err
 		}
-		remaining = remaining[len(steps):]
+		start += len(steps)
 	}
 	return nil
 }
 
-// nextBatchSize returns how many steps from the start of the list can be sent in one command.
-func nextBatchSize(steps []command.Payload) int {
-	size := 0
-	for i, step := range steps {
-		size += len((&command.Command{Payload: step}).Encode())
-		if i > 0 && (needsSeparateCommand(step) || needsSeparateCommand(steps[0]) || size > command.MaxEntryBytes ||
-			i == command.MaxImportSteps) {
+// preferredBatchSteps limits how long one command delays the writes of other organizations.
+const preferredBatchSteps = 256
+
+// maxBatchSteps returns the maximum number of steps in a command. Each command adds an entry to the audit log, and a full
+// log drops its oldest entries. Batches are therefore as large as possible once the log is half full.
+func (d *Draft) maxBatchSteps() int {
+	if o, ok := d.base.Organization(d.organization); ok {
+		if last := o.LastAuditRow(directory.ChainOther); last != nil && last.Number >= directory.MaxAuditRows/2 {
+			return command.MaxImportSteps
+		}
+	}
+	return preferredBatchSteps
+}
+
+// batchEnd returns the index after the last step of the batch that begins at start. If possible, a full batch ends with a
+// complete row. Otherwise, the event for a new user could lack the reference ID, which a later step sets.
+func (d *Draft) batchEnd(start int) int {
+	size, maxSteps := 0, d.maxBatchSteps()
+	for i := start; i < len(d.steps); i++ {
+		size += len((&command.Command{Payload: d.steps[i]}).Encode())
+		switch {
+		case i == start:
+		case needsSeparateCommand(d.steps[i]) || needsSeparateCommand(d.steps[start]):
+			return i
+		case size > command.MaxEntryBytes || i-start == maxSteps:
+			if rows, _ := slices.BinarySearch(d.rowEnds, i+1); rows > 0 && d.rowEnds[rows-1] > start {
+				return d.rowEnds[rows-1]
+			}
 			return i
 		}
 	}
-	return len(steps)
+	return len(d.steps)
 }
 
 // needsSeparateCommand reports whether a step must be proposed separately, so that it gets its own audit log entry.
