@@ -98,6 +98,9 @@ type Person struct {
 	api.ImportPerson
 	name     string // case-folded username
 	inactive bool
+
+	fromSCIMList bool
+	inactiveAt   string // location of a row that marks the user as inactive, if any
 }
 
 // matchKey identifies a team or person. Rows with the same key describe the same team or person.
@@ -130,6 +133,7 @@ func Read(files []File, options Options) (*Plan, error) {
 	}
 	for _, o := range p.Organizations {
 		p.rejectUnverifiedDuplicates(o)
+		p.applyInactiveRows(o)
 	}
 	return p, nil
 }
@@ -287,6 +291,9 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 			keys = []matchKey{{"unverified name", next.name}}
 		}
 	}
+	if next.inactive {
+		next.inactiveAt = next.Location
+	}
 	var match *Person
 	for _, k := range keys {
 		other := o.people[k]
@@ -297,9 +304,12 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 			return nil, fmt.Errorf("%s has the same %s but a different ID", other.Location,
 				strings.Replace(k.field, "name", "address", 1))
 		case valuesConflict(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
+			if next.fromSCIMList {
+				other.mergeRestrictions(next)
+			}
 			return nil, fmt.Errorf("%s has the same ID but a different email address", other.Location)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive &&
-			(other.SCIMID == "") == (next.SCIMID == ""):
+			(other.SCIMID == "") == (next.SCIMID == "") && !next.fromSCIMList:
 			// Apply the row's restrictions, such as an unverified email address, even though the row is rejected.
 			other.mergeRestrictions(next)
 			other.deactivate()
@@ -311,8 +321,9 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	switch {
 	case match == nil:
 		match, o.People = next, append(o.People, next)
-	case next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != ""):
+	case next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != "" || next.fromSCIMList && !match.fromSCIMList):
 		// The identity provider's data takes precedence.
+		match.fromSCIMList = next.fromSCIMList
 		match.Source = next.Source
 		match.Resource = next.Resource
 		match.name = next.name
@@ -352,6 +363,22 @@ func (p *Person) mergeRestrictions(other *Person) {
 	}
 	p.ProviderOnly = p.ProviderOnly || other.ProviderOnly
 	p.ProviderPending = p.ProviderPending || other.ProviderPending
+	p.inactiveAt = cmp.Or(p.inactiveAt, other.inactiveAt)
+}
+
+// applyInactiveRows deactivates each person whom any row marks as inactive, even if another row provides their attributes.
+func (p *Plan) applyInactiveRows(o *Organization) {
+	for _, person := range o.People {
+		switch source := (Source{person.inactiveAt, person.Description}); {
+		case person.inactiveAt == "":
+		case person.name == "":
+			p.addNote(source, "this row marks the user as inactive, but an import does not deactivate existing users")
+		case !person.inactive:
+			person.deactivate()
+			p.addNote(source,
+				"this row marks the user as inactive, but another row does not. Unless the user already exists, the user is imported as inactive")
+		}
+	}
 }
 
 // deactivate marks the person as inactive and preserves their other attributes.

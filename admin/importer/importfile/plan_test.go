@@ -251,3 +251,28 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestRead_appliesRestrictionsFromEveryFile(t *testing.T) {
+	const users, provisioned = "id,email\n1,a@a.example\n", "scim_id,email\n1,a@a.example\n"
+	const inactive = `"active":false`
+	list := func(name, active string) string {
+		return `{"Resources":[{"id":"1","userName":"` + name + `","title":"Dr","active":` + active + `}]}`
+	}
+	for name, test := range map[string]struct{ first, second, want string }{
+		"inactive in the list":         {provisioned, list("a@a.example", "false"), inactive},
+		"inactive with another name":   {provisioned, list("ann", `"False"`), inactive},
+		"inactive in one of two lists": {list("ann", "true"), list("ann", "false"), inactive},
+		"inactive in the table":        {"email,active\na@a.example,no\n", list("a@a.example", "true"), inactive},
+		"inactive by ID":               {users, "id,org,active\n1,acme,no\n", inactive},
+		"unverified by ID":             {users, "id,org,email_verified\n1,acme,no\n", `"email_unverified":true`},
+		"active, with all attributes":  {provisioned, list("a@a.example", "true"), `"active":true,"title":"Dr"`},
+	} {
+		for _, files := range [][]string{{test.first, test.second}, {test.second, test.first}} {
+			p := mustRead(t, acme, files...)
+			if got := marshalRequests(p); len(p.Organizations[0].People) != 1 || !strings.Contains(got, test.want) {
+				t.Errorf("%s: %s, want %s", name, got, test.want)
+			}
+		}
+	}
+	checkFinding(t, mustRead(t, acme, "id,org,active\n1,acme,no\n"), "1", "does not deactivate")
+}

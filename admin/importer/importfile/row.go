@@ -187,6 +187,11 @@ func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 		return nil, err
 	}
 	switch address = cmp.Or(prof.email, prof.userName); {
+	case address == "" && !trustEmails && !r.hasColumn("email") && !r.hasColumn("verified_emails"):
+		// Another file has the address. Without the address, this row can mark it as unverified, but not as verified.
+		if ids.EmailUnverified, err = r.parseEmailUnverified(""); ids.EmailUnverified != nil && !*ids.EmailUnverified {
+			ids.EmailUnverified = nil
+		}
 	case address == "":
 	case trustEmails:
 		ids.EmailUnverified = new(false)

@@ -28,6 +28,7 @@ type scimResource struct {
 	ID          scimID
 	UserName    string
 	DisplayName string
+	Active      json.RawMessage // some services send a string
 	Members     []scimLink
 	Groups      []scimLink
 
@@ -179,6 +180,8 @@ func (l *scimLists) addToPlan(p *Plan) error {
 	for _, r := range l.users {
 		person := &Person{Source: Source{r.where, r.UserName}, name: directory.Fold(r.UserName)}
 		person.SCIMID, person.ReferenceID, person.Resource = string(r.ID), reference(r), r.attributes
+		active, known := parseActive(strings.Trim(string(r.Active), `"`))
+		person.fromSCIMList, person.inactive = true, known && !active
 		if _, err := o.addPerson(person); err != nil {
 			p.addRejection(person.Source, err)
 		}
