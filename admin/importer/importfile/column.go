@@ -148,6 +148,14 @@ func (p *Plan) checkHeader(t *table) error {
 		p.options.Organization == "" {
 		return errors.New("the table has no organization column; specify --organization")
 	}
+	// Databases usually call the role in a table of memberships "role". A team's owner must not become an owner of the
+	// organization.
+	memberships := (t.hasColumn("team") || t.hasColumn("team_id") || t.hasColumn("team_scim_id")) &&
+		!t.hasColumn("email") && !t.hasColumn("user_name")
+	if memberships && t.hasColumn("role") && !t.hasColumn("team_role") && p.options.Columns["role"] == "" {
+		return fmt.Errorf(`column %q may contain roles in a team or in the organization. For team roles, rename the column to team_role. For organization roles, use --column "role=%[1]s"`,
+			t.header[t.columns["role"][0]])
+	}
 	var ignored []string
 	for i, cell := range t.header {
 		if !t.isMapped(i) && normalizeHeader(cell) != "" {

@@ -225,3 +225,15 @@ func TestTable_suggestsFieldThatMatchesColumnMeaning(t *testing.T) {
 		}
 	}
 }
+
+func TestTable_rejectsAmbiguousRoleInMemberships(t *testing.T) {
+	const table = "user_id,team_id,role\n1,7,admin\n"
+	if _, err := tryRead(acme, table); err == nil || !strings.Contains(err.Error(), "team_role") {
+		t.Errorf("got %v, want an error that suggests team_role", err)
+	}
+	for flag, want := range map[string]string{"role=role": `"roles":["administrator"]`, "team_role=role": `"role":"administrator"`} {
+		if got := marshalRequests(mustRead(t, optionsWithColumns(t, flag), table)); !strings.Contains(got, want) {
+			t.Errorf("--column %s: %s, want %s", flag, got, want)
+		}
+	}
+}
