@@ -139,7 +139,7 @@ type realmImport struct {
 	// attributed records which realm groups belong to each organization. A group belongs to an organization if at least
 	// one of the group's members is in only that organization.
 	attributed map[orgGroup]bool
-	brokered   map[string]bool // aliases of identity providers other than social providers
+	brokered   map[string]bool // keyed by the alias of each identity provider; false for social providers
 }
 
 // orgGroup identifies a realm group within one organization.
@@ -341,6 +341,12 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	if prof.email == "" {
 		prof.userName = user.Username
 	}
+	if alias := r.findMissingProvider(user); alias != "" && len(user.Credentials) == 0 {
+		// The user would otherwise be able to bypass the identity provider with an emailed code.
+		r.addRejection(source,
+			fmt.Errorf("the user's identity provider %q is not in the files; import all exported files together", alias))
+		return
+	}
 	added := false
 	for _, member := range memberships {
 		ids := api.ImportPerson{
@@ -382,6 +388,17 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		r.addNote(source,
 			"roles are not imported; assign roles through groups, or import a CSV file with the columns id, email and role")
 	}
+}
+
+// findMissingProvider returns the alias of an identity provider that the user is linked to but that the files do not
+// describe, or "" if there is none.
+func (r *realmImport) findMissingProvider(user *realmUser) string {
+	for _, identity := range user.FederatedIdentities {
+		if _, known := r.brokered[identity.IdentityProvider]; !known {
+			return identity.IdentityProvider
+		}
+	}
+	return ""
 }
 
 // addAccounts adds the user's linked accounts at the organization's identity providers. If the user's identity provider

@@ -158,3 +158,12 @@ func TestKeycloak_disabledUserKeepsCSVData(t *testing.T) {
 		t.Errorf("the requests are %s", marshalRequests(p))
 	}
 }
+
+func TestKeycloak_rejectsUserWhoseProviderIsMissing(t *testing.T) {
+	p := mustRead(t, acme, `{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":true,
+		"federatedIdentities":[{"identityProvider":"okta","userId":"ann"}]}]}`)
+	checkFinding(t, p, "ann", `"okta" is not in the files`)
+	if len(p.Organizations[0].People) != 0 {
+		t.Errorf("the user was imported: %s", marshalRequests(p))
+	}
+}

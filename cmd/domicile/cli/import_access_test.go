@@ -50,7 +50,7 @@ const (
 	// stranger is a Keycloak user who has Ann's email address but has not verified it.
 	stranger = `{"id":"` + bobID + `","username":"mallory","email":"ann@acme.example","emailVerified":false,"enabled":true,
 		"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
-	usersOnly = `{"realm":"saas","users":[%s]}`
+	usersOnly = `{"realm":"saas","identityProviders":[{"alias":"idp","providerId":"github"}],"users":[%s]}`
 )
 
 // writeRealmExport writes a Keycloak realm export that contains the identity provider and the given users. It returns the
