@@ -100,6 +100,9 @@ func (s *Service) importOrganization(
 		if moving := view.LatestMove(found.ID).CheckWritable(); moving != nil {
 			return moving
 		}
+		if in.New != nil && in.New.Suspended && !found.Suspended {
+			row.Notes = append(row.Notes, "the organization is disabled in the source, but the existing organization was not suspended")
+		}
 		if in.ReferenceID == "" || found.ReferenceID != "" {
 			return nil
 		}

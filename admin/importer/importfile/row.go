@@ -116,6 +116,8 @@ func (p *Plan) addRow(r *row) error {
 		if account.Issuer != "" && account.Subject != "" {
 			person.Accounts = appendUnique(person.Accounts, account)
 			person.ProviderOnly = true
+		} else if account.Subject != "" {
+			p.addNote(r.source(), "skipped the subject because the row has no issuer; the row does not restrict the user to single sign-on")
 		}
 	}
 	p.addTeams(r, o, person)

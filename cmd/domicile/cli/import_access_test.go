@@ -326,3 +326,12 @@ func TestImport_assigningSCIMIDDoesNotReactivateUser(t *testing.T) {
 	report.assertFinding(t, "t.csv:3", "was deleted by the identity provider")
 	report.assertFinding(t, "t.csv:4", "the deactivated user bob")
 }
+
+func TestImport_reportsRestrictionsThatItCannotApply(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	realm := writeFile(t, "realm.json", `{"realm":"saas","organizations":[{"id":"o1","alias":"acme","enabled":false}]}`)
+	s.runImport(0, realm).assertFinding(t, "realm.json", "was not suspended")
+	table := writeFile(t, "users.csv", "org,email,subject\nacme,ann@acme.example,00u1\n")
+	s.runImport(0, table).assertFinding(t, "users.csv:2", "skipped the subject")
+}
