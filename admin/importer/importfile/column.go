@@ -148,14 +148,6 @@ func (p *Plan) checkHeader(t *table) error {
 		p.options.Organization == "" {
 		return errors.New("the table has no organization column; specify --organization")
 	}
-	// Databases usually call the role in a table of memberships "role". A team's owner must not become an owner of the
-	// organization.
-	memberships := (t.hasColumn("team") || t.hasColumn("team_id") || t.hasColumn("team_scim_id")) &&
-		!t.hasColumn("email") && !t.hasColumn("user_name")
-	if memberships && t.hasColumn("role") && !t.hasColumn("team_role") && p.options.Columns["role"] == "" {
-		return fmt.Errorf(`column %q may contain roles in a team or in the organization. For team roles, rename the column to team_role. For organization roles, use --column "role=%[1]s"`,
-			t.header[t.columns["role"][0]])
-	}
 	var ignored []string
 	for i, cell := range t.header {
 		if !t.isMapped(i) && normalizeHeader(cell) != "" {
@@ -164,6 +156,22 @@ func (p *Plan) checkHeader(t *table) error {
 	}
 	if len(ignored) > 0 {
 		p.addNote(Source{Location: t.file}, "ignored columns: "+strings.Join(ignored, ", "))
+	}
+	return nil
+}
+
+// checkMembershipRoles returns an error if a table of memberships would grant roles in the organization without confirmation.
+// Databases usually call the role in such a table "role", and a team's owner must not become an owner of the organization.
+func (p *Plan) checkMembershipRoles(t *table, columns []columnStats) error {
+	if !slices.ContainsFunc([]string{"team", "team_id", "team_scim_id"}, t.hasColumn) ||
+		slices.ContainsFunc([]string{"email", "user_name", "team_role"}, t.hasColumn) || p.options.Columns["role"] != "" {
+		return nil
+	}
+	for _, i := range t.columns["role"] {
+		if c := columns[i]; c.varied || c.first != "" && !strings.EqualFold(c.first, "member") {
+			return fmt.Errorf("column %q may contain roles in a team or in the organization. "+
+				`For team roles, rename the column to team_role. For organization roles, use --column "role=%[1]s"`, t.header[i])
+		}
 	}
 	return nil
 }
@@ -204,7 +212,7 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 			}
 		}
 	}
-	var errs []error
+	errs := []error{p.checkMembershipRoles(t, columns)}
 	// Auth0 escapes every string with a leading apostrophe, but some names, such as "'t Hooft", really start with an
 	// apostrophe. A column with only one distinct value is ambiguous, so treat it as escaped only if the email or ID
 	// column is escaped too.
