@@ -97,6 +97,11 @@ func (n *Node) SupportedLevel(ctx context.Context) (level uint64, laggard string
 // AwaitLevel exports awaitLevel for tests.
 func (n *Node) AwaitLevel(ctx context.Context, level uint64) error { return n.awaitLevel(ctx, level) }
 
+// TryBootstrapOrJoin exports tryBootstrapOrJoin for tests.
+func (n *Node) TryBootstrapOrJoin(ctx context.Context) error {
+	return n.members.tryBootstrapOrJoin(ctx)
+}
+
 // HandOverUnchecked transfers leadership to a voter without first checking that it responds.
 func (n *Node) HandOverUnchecked(to string) error {
 	for _, server := range n.members.servers() {

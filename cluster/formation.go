@@ -187,6 +187,9 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 		check.setBlocked(nil, m.logger)
 		for _, hello := range responses {
 			if hello.members > 0 && hello.leader.ID != "" && hello.leader.ID != m.self.ID {
+				if !m.joining.Load() && !containsServer(m.servers(), hello.leader.ID) {
+					return m.announceAddress(ctx, hello.leader)
+				}
 				err := m.requestJoin(ctx, hello.leader)
 				m.admitted.Store(err == nil)
 				return err
@@ -318,6 +321,18 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 	}
 	m.logger.Info("bootstrapped the cluster", "members", len(configuration.Servers))
 	return nil
+}
+
+// announceAddress tells a leader that this member does not know about the member's new address. Such a leader either
+// joined while this node was down, or leads a restored region, which must not admit a node with the lost region's log.
+// Connecting is enough in the first case (see updateAddress), and has no effect in the second. The returned error says
+// why this node is still waiting.
+func (m *membership) announceAddress(ctx context.Context, leader peer.Address) error {
+	if _, err := m.callPeer(ctx, leader, callTerm); err != nil {
+		return fmt.Errorf("contact the leader at %s: %w", leader.Host, err)
+	}
+	return fmt.Errorf("waiting for the leader %s, which this node does not know. If the region was restored while this node was down, stop the node and move its data directory aside",
+		peer.NodeName(leader.ID))
 }
 
 // requestJoin asks the leader to add this node to the cluster or to update its address.
