@@ -112,8 +112,8 @@ func (c Config) checkNoSplitBrainRisk(ctx context.Context) error {
 	return c.checkSeedsHaveNoData(ctx)
 }
 
-// checkSeedsHaveNoData returns an error if any seed still holds the region's data. Unreachable seeds are assumed to be
-// lost.
+// checkSeedsHaveNoData returns an error if any seed still holds the region's data, or is running but cannot be asked.
+// Unreachable seeds are assumed to be lost.
 func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 	listener, err := c.Bind(ctx, c.Listen)
 	if err != nil {
@@ -130,8 +130,16 @@ func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 		if seed == c.Advertise {
 			continue
 		}
-		if hello, err := m.sendHello(ctx, seed); err == nil && hello.members > 0 {
+		hello, err := m.sendHello(ctx, seed)
+		if err == nil && hello.members > 0 {
 			return fmt.Errorf("%s at %s is still running with this region's data. To restore, first stop that node and empty its data directory. Otherwise, join the existing cluster", peer.NodeName(hello.self.ID), seed)
+		}
+		rejection := link.CertificateError(callTimeout)
+		if e, ok := errors.AsType[*directory.Error](err); ok && e.Kind == directory.KindUnavailable {
+			rejection = errors.New(e.Detail) // The seed's ledger records this node as removed.
+		}
+		if rejection != nil {
+			return fmt.Errorf("the seed %s is still running and may hold this region's data. To restore, first stop that node. The seed could not be checked: %w", seed, rejection)
 		}
 	}
 	return ctx.Err()

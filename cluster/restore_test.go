@@ -170,6 +170,46 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError(t, config, backup, "only be restored into the cluster that created it")
 }
 
+// A seed that rejects this node is still running, so it must not be mistaken for a lost one.
+func TestRestore_failsIfSeedRejectsThisNode(t *testing.T) {
+	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{})
+	c.Kill(2)
+	c.Wipe(2)
+	if err := c.Node(0).Remove(t.Context(), c.Name(2), "operator"); err != nil {
+		t.Fatal(err)
+	}
+	for _, i := range c.Running() {
+		clustertest.Eventually(t, "the removal is complete", func() bool {
+			return len(c.Node(i).Raft().GetConfiguration().Configuration().Servers) == 2
+		}, nil)
+	}
+	c.WaitForEqualDigests()
+	if _, err := cluster.Restore(t.Context(), c.Config(2), bytes.NewReader(backup)); err == nil ||
+		!strings.Contains(err.Error(), "is still running") {
+		t.Errorf("restore on a node that was removed after the backup: %v", err)
+	}
+
+	// Replace the cluster's CA on this node only.
+	config, dir := c.Config(2), t.TempDir()
+	config.DataDir = t.TempDir()
+	ca, caKey, err := seal.RenewAuthority(config.Credentials.Authorities().Encode(), time.Now())
+	must(err)
+	authorities, err := seal.ParseAuthorities(ca)
+	must(err)
+	authorities.RemoveOldCAs()
+	cert, key, err := seal.IssueNodeCertificate(ca, caKey, "new", nil, time.Now(), time.Hour)
+	must(err)
+	for name, content := range map[string][]byte{"crt": cert, "key": []byte(key.Reveal()), "ca": authorities.Encode()} {
+		must(os.WriteFile(filepath.Join(dir, name), content, 0o600))
+	}
+	config.Credentials, err = seal.LoadPeerCredentials(dir+"/crt", dir+"/key", dir+"/ca")
+	must(err)
+	if _, err := cluster.Restore(t.Context(), config, bytes.NewReader(backup)); err == nil ||
+		!strings.Contains(err.Error(), "is still running") {
+		t.Errorf("restore with a seed whose certificate is not trusted: %v", err)
+	}
+}
+
 // After an interrupted restore, the directory cannot be used to start a node or to run another restore.
 func TestRestore_rejectsPartiallyRestoredDirectory(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 1, clustertest.Options{})
