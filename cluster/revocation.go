@@ -221,7 +221,7 @@ func (s *peerSession) handleStoppedServingViews(_ context.Context, r *wire.Reade
 	return nil
 }
 
-// recordConfirmation records that the peer's state was just confirmed with a read index. It does nothing if the peer
+// recordConfirmation records that the peer's state is being confirmed with a read index. It does nothing if the peer
 // has announced that it no longer serves views.
 func (s *peerSession) recordConfirmation(term uint64) {
 	if !s.signedOff.Load() {

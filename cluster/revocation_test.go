@@ -62,48 +62,53 @@ func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 // delayed.
 func TestPropose_limitsRevocationDelayDuringPartition(t *testing.T) {
 	const cutoff = 1500 * time.Millisecond
-	c := clustertest.New(t, 3, clustertest.Options{
-		Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = cutoff },
-	})
-	c.WaitReady()
-	organization := clustertest.CreateOrganizationCommand(0)
-	propose(t, c.Node(0), organization)
-	for n := range 2 {
-		propose(t, c.Node(0), newCreateTokenCommand(organization.Organization, n))
-	}
-	isolated, via := c.Followers()[0], c.Followers()[1]
-	clustertest.Eventually(t, "the follower accepts the token", func() bool {
-		return acceptsToken(t, c.Node(isolated), organization.Organization, 0)
-	}, nil)
-	c.Network.Isolate(isolated)
-
-	timePropose := func(command command.Command) time.Duration {
-		start := time.Now()
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-		defer cancel()
-		if _, err := c.Node(via).Propose(ctx, command); err != nil {
-			t.Fatal(err)
+	simulate(t, 1, func(w *world) {
+		t := w.t
+		w.configure = func(config *cluster.Config) { config.Timing.Cutoff = cutoff }
+		leader, isolated, via := w.startThreeNodes()
+		organization := clustertest.CreateOrganizationCommand(1000)
+		propose(t, leader.node(), organization)
+		for n := range 2 {
+			propose(t, leader.node(), newCreateTokenCommand(organization.Organization, n))
 		}
-		return time.Since(start)
-	}
-	if d := timePropose(clustertest.CreateOrganizationCommand(1)); d > cutoff/2 {
-		t.Errorf("a write that revokes nothing waited %s for an unreachable node", d)
-	}
-	first := timePropose(newRevokeTokenCommand(organization.Organization, 0))
-	if acceptsToken(t, c.Node(isolated), organization.Organization, 0) {
-		t.Errorf("the unreachable node accepts a token whose revocation was acknowledged after %s", first)
-	}
-	if first > 2*cutoff {
-		t.Errorf("the revocation took %s, which is longer than the cutoff", first)
-	}
-	// Revoke another token first, because a new leader may not start the isolated node's cutoff timer until the first
-	// revocation.
-	timePropose(newRevokeTokenCommand(organization.Organization, 1))
-	time.Sleep(cutoff)
-	propose(t, c.Node(via), newCreateTokenCommand(organization.Organization, 2))
-	if d := timePropose(newRevokeTokenCommand(organization.Organization, 2)); d > cutoff/2 {
-		t.Errorf("the revocation waited %s for a node that is already past its cutoff", d)
-	}
+		clustertest.Eventually(t, "the follower accepts the token", func() bool {
+			return acceptsToken(t, isolated.node(), organization.Organization, 0)
+		}, nil)
+		w.faults.add(fault{latency: func(from, to string) time.Duration {
+			if from == isolated.address || to == isolated.address {
+				return time.Minute
+			}
+			return 0
+		}})
+
+		timePropose := func(command command.Command) time.Duration {
+			start := time.Now()
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			defer cancel()
+			if _, err := via.node().Propose(ctx, command); err != nil {
+				t.Fatal(err)
+			}
+			return time.Since(start)
+		}
+		if d := timePropose(clustertest.CreateOrganizationCommand(1001)); d > cutoff/2 {
+			t.Errorf("a write that revokes nothing waited %s for an unreachable node", d)
+		}
+		first := timePropose(newRevokeTokenCommand(organization.Organization, 0))
+		if acceptsToken(t, isolated.node(), organization.Organization, 0) {
+			t.Errorf("the unreachable node accepts a token whose revocation was acknowledged after %s", first)
+		}
+		if first > 2*cutoff {
+			t.Errorf("the revocation took %s, which is longer than the cutoff", first)
+		}
+		// Revoke another token first, because a new leader may not start the isolated node's cutoff timer until the first
+		// revocation.
+		timePropose(newRevokeTokenCommand(organization.Organization, 1))
+		time.Sleep(cutoff)
+		propose(t, via.node(), newCreateTokenCommand(organization.Organization, 2))
+		if d := timePropose(newRevokeTokenCommand(organization.Organization, 2)); d > cutoff/2 {
+			t.Errorf("the revocation waited %s for a node that is already past its cutoff", d)
+		}
+	})
 }
 
 // The first request for a revocation may never finish, for example because its node crashes. A retry finds nothing left to
@@ -143,4 +148,14 @@ func TestRevocation_retryAlsoWaitsForPartitionedNode(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A node that returns after an outage may serve local views at the seq of its first read index. A revocation that is
+// committed after the leader has read that seq must therefore wait for the node.
+func TestRevocation_waitsForNodeWhoseReadIndexIsBeingPrepared(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		if age, ok := w.bootstrap(1)[0].node().ConfirmationAgeDuringReadIndex(); !ok || age != 0 {
+			w.t.Errorf("the node's confirmation age is %s (served: %t), want 0", age, ok)
+		}
+	})
 }

@@ -118,11 +118,15 @@ func (s *peerSession) handleNonblockingCall(f peer.Frame) bool {
 		w.Uint(s.node.raft.CurrentTerm())
 		_ = s.outbox.Send(s.peer, peer.KindResponse, f.Number, []byte{byte(statusOK)}, w.Bytes())
 	case callIndex:
+		// Record the confirmation before reading the seq. Otherwise a revocation that is committed in between could
+		// skip the peer as cut off, although the peer is about to serve local views at the earlier seq.
+		if term, _ := s.node.leadership.establishedTerm(); term != 0 {
+			s.recordConfirmation(term)
+		}
 		index, ok := s.node.reads.tryLocalReadIndex()
 		if !ok {
 			return false
 		}
-		s.recordConfirmation(index.term)
 		w := wire.NewWriter([]byte{byte(statusOK)})
 		index.encode(w)
 		_ = s.outbox.Send(s.peer, peer.KindResponse, f.Number, w.Bytes())
