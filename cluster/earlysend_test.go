@@ -67,28 +67,30 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 		}, newEntriesRequest(7, 9, 7), []sent{byRaft}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			calls := make(chan sent, 3)
-			s := newEarlySender(func(_ raft.ServerID, _ raft.ServerAddress, args *raft.AppendEntriesRequest,
-				resp *raft.AppendEntriesResponse) error {
-				calls <- sent{args.PrevLogEntry, args.Entries[len(args.Entries)-1].Index, args.LeaderCommitIndex}
-				resp.Success = true
-				return nil
-			}, nil)
-			s.recordCommit(&raft.Log{Index: 6, Term: 2})
-			test.before(s)
-			s.sendEarly(newEntriesRequest(7, 9, 0).Entries)
-			var resp raft.AppendEntriesResponse
-			if err := s.sendOrWait("b-1", "b-1@b:1", test.request, &resp); err != nil || !resp.Success {
-				t.Errorf("sendOrWait() = %+v, %v", resp, err)
-			}
-			got := []sent{}
-			for range test.want {
-				got = append(got, <-calls)
-			}
-			slices.SortFunc(got, func(a, b sent) int { return int(a.commit) - int(b.commit) })
-			if !slices.Equal(got, test.want) || len(calls) > 0 {
-				t.Errorf("sent %v and %d more, want %v", got, len(calls), test.want)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				calls := make(chan sent, 3)
+				s := newEarlySender(func(_ raft.ServerID, _ raft.ServerAddress, args *raft.AppendEntriesRequest,
+					resp *raft.AppendEntriesResponse) error {
+					calls <- sent{args.PrevLogEntry, args.Entries[len(args.Entries)-1].Index, args.LeaderCommitIndex}
+					resp.Success = true
+					return nil
+				}, nil)
+				s.recordCommit(&raft.Log{Index: 6, Term: 2})
+				test.before(s)
+				s.sendEarly(newEntriesRequest(7, 9, 0).Entries)
+				var resp raft.AppendEntriesResponse
+				if err := s.sendOrWait("b-1", "b-1@b:1", test.request, &resp); err != nil || !resp.Success {
+					t.Errorf("sendOrWait() = %+v, %v", resp, err)
+				}
+				got := []sent{}
+				for range test.want {
+					got = append(got, <-calls)
+				}
+				slices.SortFunc(got, func(a, b sent) int { return int(a.commit) - int(b.commit) })
+				if !slices.Equal(got, test.want) || len(calls) > 0 {
+					t.Errorf("sent %v and %d more, want %v", got, len(calls), test.want)
+				}
+			})
 		})
 	}
 }

@@ -52,7 +52,10 @@ func recoverRegion(t *testing.T, c *clustertest.Cluster, founder int, dir string
 // Uncommitted entries in the surviving node's log are restored too, because they cannot be distinguished from
 // acknowledged writes.
 func TestRestoreData_includesUncommittedEntries(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{})
+	// The leader must keep its lease until both followers have stopped and it has stored the last write.
+	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
+		config.Timing.Heartbeat, config.Timing.Election, config.Timing.Lease = 2*time.Second, 2*time.Second, 2*time.Second
+	}})
 	c.WaitIdle() // Otherwise one of the leader's own entries may still be in flight and block the write.
 	for i := range 10 {
 		propose(t, c.Node(i%3), clustertest.CreateOrganizationCommand(i))
@@ -61,7 +64,7 @@ func TestRestoreData_includesUncommittedEntries(t *testing.T) {
 	for _, follower := range c.Followers() {
 		c.Kill(follower)
 	}
-	alone, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	alone, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	if _, err := c.Node(leader).Propose(alone, clustertest.CreateOrganizationCommand(10)); err == nil {
 		t.Error("a leader without a majority acknowledged a write")
