@@ -208,3 +208,20 @@ func findAffectedByEndedMemberships(before, after *observation) map[string]bool 
 func followsFromEndedMemberships(c factChange, affected map[string]bool) bool {
 	return affected[c.id] && isDerivedChange(c) && c.kind != "deleted user"
 }
+
+// lostOnlySignInGroups reports whether a change only removed groups from sign-ins from those that a deleted user would rejoin.
+func lostOnlySignInGroups(c factChange, before, after *observation) bool {
+	old, current := before.findResource(c.kind, c.id), after.findResource(c.kind, c.id)
+	if c.kind != "deleted user" || c.field != "groups" || old == nil || current == nil {
+		return false
+	}
+	remaining := current.getObjects("groups")
+	for _, group := range old.getObjects("groups") {
+		if len(remaining) > 0 && remaining[0].id() == group.id() {
+			remaining = remaining[1:]
+		} else if !isFromSignIn(before.findResource("group", group.id())) {
+			return false
+		}
+	}
+	return len(remaining) == 0 && len(current.getObjects("groups")) < len(old.getObjects("groups"))
+}

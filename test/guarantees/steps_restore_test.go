@@ -127,7 +127,7 @@ func (sc *stepContext) restoreAndUndo() {
 		sc.fail(previews, "an undo was rejected", "%s", restored["undo"])
 	}
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
-		if !mayRemainAfterUndo(c, before, sc.now, temporary) &&
+		if !mayRemainAfterUndo(c, before, sc.now, temporary) && !lostOnlySignInGroups(c, before, sc.now) &&
 			!(followsFromEndedMemberships(c, unconfirmed) && sc.now.countUsersWithMoreAccess(before) == 0) {
 			sc.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c,
 				mustEncodeJSON(restored["steps"]), mustEncodeJSON(undone["steps"]))
