@@ -33,8 +33,10 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 	tx.inheritFromDeletedGroup(o, group)
 	o.PutGroup(nil, group)
 	tx.syncTeamName(o, group)
-	for _, member := range change.add {
-		tx.addMember(o, group.Number, member)
+	if o.HasOverrides() || !o.TryAddFirstMembers(group.Number, change.add, tx.membershipStartTime()) {
+		for _, member := range change.add {
+			tx.addMember(o, group.Number, member)
+		}
 	}
 	tx.dropStagedChange(o, change.staged)
 	tx.subject = groupSyncSubject(group)

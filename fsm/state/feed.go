@@ -115,7 +115,7 @@ func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID,
 // AddEvents appends an organization's new events to the feed, and then resets the organization's recorded changes. If
 // the organization was deleted, o must be nil.
 func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
-	for _, row := range rows {
+	for _, row := range s.skipOverflowingEvents(o, rows) {
 		s.addEvent(o, row)
 	}
 	if o == nil {
@@ -124,6 +124,31 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 	s.redactEvents(o, o.changes.Erased)
 	s.trimEvents(o)
 	o.changes.reset()
+}
+
+// skipOverflowingEvents returns the new rows that fit into the organization's feed. If that is not all of them, it drops the feed's
+// existing rows, so the result is the same as adding all rows and calling trimEvents.
+func (s *State) skipOverflowingEvents(o *Organization, rows []*directory.EventRow) []*directory.EventRow {
+	if o == nil || len(o.changes.Erased) > 0 { // An erasure changes the sizes of rows.
+		return rows
+	}
+	_, room := s.settings.EventLimits()
+	last := len(rows) - 1 // the last row that does not fit
+	for ; last >= 0 && rows[last].Size() <= room; last-- {
+		room -= rows[last].Size()
+	}
+	if last < 0 || slices.ContainsFunc(rows, func(row *directory.EventRow) bool { return row.Kind.OutlivesOrganization() }) {
+		return rows
+	}
+	if newest, ok := s.events.rows.Max(); ok && !lessEvent(newest, rows[0]) {
+		return rows
+	}
+	for row := range o.events.rows.All() {
+		tree.Delete(&s.events.rows, row)
+	}
+	o.events.rows, o.feed = tree.New(lessEvent), newFeed()
+	o.feed.droppedUpTo = rows[last].LastPosition()
+	return rows[last+1:]
 }
 
 // addEvent adds a row to the region's feed and the organization's feed. If the organization was deleted, o must be nil.

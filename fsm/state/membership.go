@@ -120,6 +120,26 @@ func (o *Organization) AddMember(group, member directory.Number, since uint32) b
 	return true
 }
 
+// TryAddFirstMembers is a faster way to call AddMember for each member of the newest group, which must be empty. The members must
+// be sorted and unique. It does nothing and returns false if their access must be derived individually.
+func (o *Organization) TryAddFirstMembers(group directory.Number, members []directory.Number, since uint32) bool {
+	if len(members) == 0 || o.changes == nil || len(o.changes.People)+len(o.changes.Joined.Members) > 0 ||
+		!o.grantsOnlyOwnTeam(group) {
+		return false
+	}
+	o.changes.Joined = JoinedMembers{group, slices.Clone(members)}
+	last, _ := o.memberGroups.Max()
+	for _, member := range members {
+		tree.Append(&o.members, groupMember{group, member})
+		if member > last.member {
+			tree.Append(&o.memberGroups, memberGroup{member, group, since})
+		} else {
+			tree.Set(&o.memberGroups, memberGroup{member, group, since})
+		}
+	}
+	return true
+}
+
 // RemoveMember removes a member from a group and reports whether the membership existed.
 func (o *Organization) RemoveMember(group, member directory.Number) bool {
 	if !o.IsMember(group, member) {

@@ -1,0 +1,121 @@
+//go:build unix
+
+package fsm
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"runtime/pprof"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+const (
+	benchOrganization = "organization-00000000-0000-0000-0000"
+	benchUsers        = 100_000
+)
+
+func processCPUTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// benchApply reports the median CPU time for which a command holds the apply loop. The other writes are applied between the
+// command's preparation and the command. In a profile, the measured part has the label "apply".
+func benchApply(b *testing.B, l *ledger, name string, p command.Payload, writes ...command.Payload) {
+	b.Run(name, func(b *testing.B) {
+		before := l.fsm.View()
+		var times []time.Duration
+		for b.Loop() {
+			c := l.newCommand(benchOrganization, p)
+			l.fsm.Prepare(&c)
+			l.applyEntries(l.encodeBenchEntries(len(writes), 1, func(i int) command.Payload { return writes[i] }))
+			runtime.GC()
+			began := processCPUTime()
+			pprof.Do(b.Context(), pprof.Labels("apply", name), func(context.Context) {
+				if r := apply(b, l.fsm, l.index, l.encodeEntry(c))[0]; !r.Changed {
+					b.Fatalf("result %+v", r)
+				}
+			})
+			times = append(times, processCPUTime()-began)
+			l.fsm.state.RollBack(before)
+			apply(b, l.fsm, l.index, l.encodeEntry(l.newCommand("", &command.AckMessages{}))) // publishes the view
+		}
+		slices.Sort(times)
+		b.ReportMetric(times[len(times)/2].Seconds()*1000, "cpu-ms/apply")
+	})
+}
+
+// stageBenchGroup stages one in every step users, and returns the command that creates their group.
+func (l *ledger) stageBenchGroup(first, step int) *command.CreateGroup {
+	var members []directory.ResourceID
+	for i := first; i < benchUsers; i += step {
+		members = append(members, benchUserCommand(i).ID)
+	}
+	change, name := directory.ChangeID{byte(first), byte(step)}, fmt.Sprint("group-", first, "-", step)
+	for part := range slices.Chunk(members, directory.MaxStagedIDs) {
+		l.applyBenchCommand(&command.StageMembers{Change: change, Add: part})
+	}
+	return &command.CreateGroup{
+		ID: directory.ResourceID(name), Source: directory.SourceSCIM, Staged: change,
+		GroupFields: command.GroupFields{DisplayName: name, DisplayNameKey: name},
+	}
+}
+
+func (l *ledger) applyBenchCommand(p command.Payload) {
+	l.applyEntries(l.encodeBenchEntries(1, 1, func(int) command.Payload { return p }))
+}
+
+func BenchmarkIsolation_directory(b *testing.B) {
+	l := newBenchLedger(b, benchUsers)
+	empty := l.fsm.View()
+	everybody := l.stageBenchGroup(0, 1)
+	benchApply(b, l, "first-group", everybody)
+	l.applyBenchCommand(everybody)
+	var sync []command.Payload
+	for i := range 100 {
+		joiner, leaver := benchUserCommand(benchUsers+i), benchUserCommand(i*997)
+		leaver.Active = false
+		sync = append(sync, joiner, &command.ReplaceUser{ID: leaver.ID, UserFields: leaver.UserFields},
+			&command.UpdateGroup{ID: everybody.ID, Mode: command.MembersDelta, Add: []directory.ResourceID{joiner.ID}})
+	}
+	off := &command.PutAccess{Settings: directory.AccessSettings{Mode: directory.AccessManual}}
+	benchApply(b, l, "mappings-idle", off)
+	benchApply(b, l, "mappings-sync", off, sync...)
+
+	l.fsm.state.RollBack(empty)
+	for i := range 25 {
+		l.applyBenchCommand(l.stageBenchGroup(i, 25))
+	}
+	benchApply(b, l, "second-group", l.stageBenchGroup(0, 1))
+	l.applyBenchCommand(everybody)
+	benchApply(b, l, "mappings-two-teams", off, sync...)
+}
+
+func BenchmarkIsolation_sessions(b *testing.B) {
+	for _, size := range []int{10_000, 100_000} {
+		l := newBenchSessionLedger(b, size)
+		l.applyBenchCommand(&command.RaiseLevel{Level: command.MaxLevel})
+		benchApply(b, l, fmt.Sprint("end-", size), &command.EndSessions{All: true})
+
+		state.Applications.Put(l.fsm.state, &directory.Application{ID: "app", ApplicationFields: directory.ApplicationFields{
+			BackChannelURI: "https://app.example/logout",
+		}})
+		o, _ := l.fsm.state.WritableOrganization(benchOrganization)
+		for _, session := range slices.Collect(o.Sessions()) {
+			joined := *session
+			joined.Applications = []directory.ApplicationID{"app"}
+			state.Sessions.Put(o, &joined)
+		}
+		l.applyBenchCommand(&command.AckMessages{}) // publishes the view
+		benchApply(b, l, fmt.Sprint("logout-", size), &command.EndSessions{All: true})
+	}
+}
