@@ -203,7 +203,7 @@ func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Re
 	next.Actor = tx.actor
 	next.Modified = tx.now
 	next.Version = tx.seq
-	tx.replaceMappings(o, &next)
+	tx.replaceMappings(o, p, &next)
 	tx.changeUserSource(o, p.Convert, directory.SourceSCIM)
 	var changes []directory.AuditChange
 	if tx.shouldAuditManual() {

@@ -57,7 +57,21 @@ func (tx *txn) isFromProvider() bool {
 // appendToLoss adds a step to the actor's ongoing loss record, and starts a new record if there is none. A step records
 // that all of the given users lost the same access.
 func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, target directory.Number, users []*directory.User) {
-	o.SweepLosses(len(users)+64, tx.now) // keep the cleanup work proportional to the size of the command
+	loss := tx.beginLossStep(o, &step, len(users))
+	for _, user := range users {
+		fact := directory.LossFact{User: user.Number, Group: target, Step: step.Number}
+		o.AddLossFact(loss, fact)
+		// Count only users who actually lose access.
+		if !loss.Notified && user.Active && !(fact.IsMembership() && o.Rules().Settings().Waiting) {
+			o.AddRecentLoss(user.Number, target == directory.LostAccount, tx.now)
+		}
+	}
+	tx.finishLossStep(o, loss)
+}
+
+// beginLossStep numbers and stores a step. It returns a copy of the step's loss, which the caller must store.
+func (tx *txn) beginLossStep(o *state.Organization, step *directory.LossStep, users int) *directory.Loss {
+	o.SweepLosses(users+64, tx.now) // keep the cleanup work proportional to the size of the command
 	loss := directory.Loss{Seq: tx.seq, Begun: tx.now, Actor: tx.actor}
 	if open, ok := o.OngoingLoss(tx.now, tx.actor); ok {
 		loss = *open
@@ -65,37 +79,37 @@ func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, targ
 	loss.Last = tx.now
 	if tx.state.Level() >= command.Level6 {
 		step.At, step.Actor, step.Request = tx.now, strings.Clone(tx.actor), strings.Clone(tx.request)
-		o.AddLossStep(&loss, &step, len(users))
+		o.AddLossStep(&loss, step, users)
 	}
-	for _, user := range users {
-		fact := directory.LossFact{User: user.Number, Group: target, Step: step.Number}
-		o.AddLossFact(&loss, fact)
-		// Count only users who actually lose access.
-		if !loss.Notified && user.Active && !(fact.IsMembership() && o.Rules().Settings().Waiting) {
-			o.AddRecentLoss(user.Number, target == directory.LostAccount, tx.now)
-		}
-	}
-	o.PutLoss(&loss)
+	return &loss
+}
+
+func (tx *txn) finishLossStep(o *state.Organization, loss *directory.Loss) {
+	o.PutLoss(loss)
 	if !loss.Notified {
-		tx.alertOnMassLoss(o, &loss)
+		tx.alertOnMassLoss(o, loss, nil)
 	}
 }
 
 // alertOnMassLoss emails the owner and the operator if too many users have recently lost access. Users who were counted
-// for one alert are not counted again for the next.
-func (tx *txn) alertOnMassLoss(o *state.Organization, loss *directory.Loss) {
+// for one alert are not counted again for the next. The sorted list of pending users counts as if AddRecentLoss had been called
+// for them. The result reports whether an alert was sent.
+func (tx *txn) alertOnMassLoss(o *state.Organization, loss *directory.Loss, pending []directory.Number) bool {
 	guard := o.Rules().Settings().Guard.WithDefaults()
 	affected, deleted := o.CountRecentLosses(tx.now - guard.Window)
-	total := o.UserCount(directory.SourceSCIM) + deleted
+	counted, restored := o.CountRecentLossesAmong(pending) // A pending user exists, so an earlier deletion was undone.
+	affected += len(pending) - counted
+	total := o.UserCount(directory.SourceSCIM) + deleted - restored
 	if !directory.IsProviderActor(loss.Actor) { // a manual change can also affect users who were not provisioned
 		total += o.UserCount(directory.SourceInvited) + o.UserCount(directory.SourceJIT)
 	}
 	if !guard.IsExceeded(affected, total) {
-		return
+		return false
 	}
 	o.UpdateLoss(loss.Seq, func(l *directory.Loss) { l.Notified = true })
 	o.ResetRecentLosses()
 	tx.enqueueMessage(directory.Message{
 		Kind: directory.MessageLoss, Subject: fmt.Sprint(loss.Seq), Detail: fmt.Sprintf("%d of %d people", affected, total),
 	})
+	return true
 }

@@ -36,7 +36,7 @@ func (tx *txn) recordAccessLoss(p command.Payload, reductions []feed.AccessReduc
 // accessLoss lists the users who lost the same team or role for the same reason.
 type accessLoss struct {
 	step  directory.LossStep
-	users []*directory.User
+	users []directory.Number // active users, in ascending order
 }
 
 // groupAccessLosses groups the reductions of one organization by what was lost and why, in order of first occurrence.
@@ -55,15 +55,22 @@ func (tx *txn) groupAccessLosses(o *state.Organization, p command.Payload, reduc
 				position = len(losses)
 				positions[step], losses = position, append(losses, accessLoss{step: step})
 			}
-			losses[position].users = append(losses[position].users, user)
+			losses[position].users = append(losses[position].users, user.Number)
 		}
 	}
 	return losses
 }
 
 func (tx *txn) appendAccessLosses(o *state.Organization, losses []accessLoss) {
-	for _, loss := range losses {
-		tx.appendToLoss(o, loss.step, directory.LostAccess, loss.users)
+	for _, lost := range losses {
+		loss := tx.beginLossStep(o, new(lost.step), len(lost.users))
+		for _, user := range lost.users {
+			o.AddLossFact(loss, directory.LossFact{User: user, Group: directory.LostAccess, Step: loss.Steps})
+			if !loss.Notified {
+				o.AddRecentLoss(user, false, tx.now)
+			}
+		}
+		tx.finishLossStep(o, loss)
 	}
 }
 

@@ -1,6 +1,9 @@
 package fsm
 
 import (
+	"cmp"
+	"slices"
+
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
@@ -44,21 +47,83 @@ func prepareMappingChange(tx *txn, payload command.Payload) any {
 	return &mappingEffects{source, tx.state.Level(), events, tx.groupAccessLosses(o, p, reductions)}
 }
 
-// replaceMappings activates new group mappings, and uses the prepared effects if they still apply.
-//
-// The prepared path does not list any user as changed, so withOwnerProtection compares only the mappings. That is enough,
-// because mappings with the same owner groups and default role make the same users owners.
-func (tx *txn) replaceMappings(o *state.Organization, next *directory.AccessSettings) {
-	effects, ok := tx.prepared.(*mappingEffects)
-	if ok && effects.level == tx.state.Level() && o.HasSameDirectory(effects.source) {
+// replaceMappings activates new group mappings.
+func (tx *txn) replaceMappings(o *state.Organization, p *command.PutAccess, next *directory.AccessSettings) {
+	if tx.replacePreparedMappings(o, p, next) {
 		tx.usedPrepared = true
-		o.PutAccessWithoutEvents(next)
-		feed.EmitPrepared(tx.state, o, effects.events, tx.feedCause())
-		tx.appendAccessLosses(o, effects.losses)
 		return
 	}
 	if tx.state.Level() >= command.Level10 {
 		o.SaveFormerGroupTeamsForFeed()
 	}
 	o.PutAccess(next)
+}
+
+// replacePreparedMappings activates new group mappings with their prepared effects, and derives access only for the users who have
+// changed since. If there is no usable preparation, it writes nothing and returns false.
+//
+// It does not leave any user listed as changed, so withOwnerProtection compares only the mappings. That is enough, because
+// mappings with the same owner groups and default role make the same users owners.
+func (tx *txn) replacePreparedMappings(o *state.Organization, p *command.PutAccess, next *directory.AccessSettings) bool {
+	effects, ok := tx.prepared.(*mappingEffects)
+	active, deactivated := o.UserCountsByStatus() // Without users, the unprepared path may not trim the feed.
+	if !ok || effects.level != tx.state.Level() || o.HasRestoredGrants() || active+deactivated == 0 {
+		return false
+	}
+	diff, ok := o.DiffAccess(effects.source)
+	if !ok {
+		return false
+	}
+	o.PutPreparedAccess(next, &diff)
+	reductions := feed.EmitPrepared(tx.state, o, effects.events, &diff, tx.feedCause())
+	tx.appendAccessLossesInBulk(o, mergeAccessLosses(effects.losses, tx.groupAccessLosses(o, p, reductions), &diff))
+	return true
+}
+
+// mergeAccessLosses replaces the prepared losses of the users in diff with fresh ones.
+func mergeAccessLosses(prepared, fresh []accessLoss, diff *state.AccessDiff) []accessLoss {
+	positions := make(map[directory.LossStep]int, len(fresh))
+	for i := range fresh {
+		positions[fresh[i].step] = i
+	}
+	merged := fresh
+	for _, loss := range prepared {
+		loss.users = diff.RemoveUsersFrom(loss.users)
+		if i, ok := positions[loss.step]; ok {
+			merged[i].users = state.MergeNumbers(loss.users, merged[i].users)
+		} else if len(loss.users) > 0 {
+			merged = append(merged, loss)
+		}
+	}
+	// Restore the order of groupAccessLosses: by first user, and then as in listLostTeamsAndRoles.
+	slices.SortFunc(merged, func(a, b accessLoss) int {
+		return cmp.Or(cmp.Compare(a.users[0], b.users[0]), cmp.Compare(a.step.Team, b.step.Team),
+			cmp.Compare(b.step.Role.Rank(), a.step.Role.Rank()), cmp.Compare(a.step.Role, b.step.Role))
+	})
+	return merged
+}
+
+// appendAccessLossesInBulk has the same result as appendAccessLosses, but inserts the facts of all steps in one sorted pass.
+func (tx *txn) appendAccessLossesInBulk(o *state.Organization, losses []accessLoss) {
+	steps, facts := make([][]directory.Number, len(losses)), 0
+	for i := range losses {
+		steps[i], facts = losses[i].users, facts+len(losses[i].users)
+	}
+	if facts == 0 || !o.HasRoomForLosses(len(steps), facts) { // What a step evicts depends on the facts of the steps before it.
+		tx.appendAccessLosses(o, losses)
+		return
+	}
+	var seq uint64
+	for _, lost := range losses {
+		loss := tx.beginLossStep(o, new(lost.step), len(lost.users))
+		o.PutLoss(loss)
+		seq = loss.Seq
+		if loss.Notified || tx.alertOnMassLoss(o, loss, lost.users) { // An alert discards the recent losses, so do not add them.
+			continue
+		}
+		for _, user := range lost.users {
+			o.AddRecentLoss(user, false, tx.now)
+		}
+	}
+	o.UpdateLoss(seq, func(loss *directory.Loss) { o.AddLostAccessFacts(loss, steps) })
 }

@@ -74,31 +74,131 @@ func TestPrepare_mappingChangeHasSameEffectAfterAnyWrites(t *testing.T) {
 	}
 }
 
+// randomSyncCommand returns a change to one of 60 users or 6 groups of acme.
+func (gen *generator) randomSyncCommand() command.Payload {
+	user, name := gen.IntN(60), gen.randomName("group", 8)
+	group := directory.ResourceID(gen.randomName("id", 6))
+	fields := command.GroupFields{DisplayName: name, DisplayNameKey: name, ExternalID: string(group)}
+	var members []directory.ResourceID
+	o, _ := gen.view.Organization("acme")
+	for u := range o.AllUsers() {
+		if gen.IntN(5) == 0 {
+			members = append(members, u.ID)
+		}
+	}
+	choices := []command.Payload{
+		createUserCommand(user), createUserCommand(user),
+		&command.ReplaceUser{ID: userID(user), UserFields: testUserFields(user, gen.IntN(2) == 0)},
+		&command.DeleteUser{ID: userID(user), Erase: gen.IntN(2) == 0},
+		&command.CreateGroup{ID: group, Source: directory.SourceSCIM, GroupFields: fields, Members: members},
+		&command.CreateGroup{ID: group, Source: directory.SourceSCIM, GroupFields: fields},
+		&command.UpdateGroup{ID: group, Mode: command.MembersDelta, Add: members},
+		&command.UpdateGroup{ID: group, Mode: command.MembersDelta, Remove: members},
+		&command.UpdateGroup{ID: group, Fields: &fields},
+		&command.DeleteGroup{ID: group},
+		gen.randomAccessCommand("acme"), gen.randomAccessCommand("acme"),
+	}
+	return choices[gen.IntN(len(choices))]
+}
+
+func TestPrepare_mappingChangeHasSameEffectDuringSync(t *testing.T) {
+	used := uint64(0)
+	for seed := range uint64(8) {
+		l, gen := newLedger(t), newGenerator(seed)
+		l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+		for _, role := range []directory.RoleID{"role0", "role1", "role2"} {
+			l.mustApply("", &command.PutRole{ID: role, RoleFields: directory.RoleFields{Name: string(role)}})
+		}
+		tw := twins{t, l.withAcme(50).fsm, cloneViaSnapshot(t, l.fsm)}
+		for range 40 {
+			gen.view, gen.now = l.fsm.View(), l.fsm.View().Timestamp()
+			p := gen.randomPutAccessCommand("acme")
+			p.Settings.Manual.Teams = slices.DeleteFunc(slices.Clone(p.Settings.Manual.Teams), func(m directory.GroupTeam) bool {
+				_, stored := l.organization("acme").StoredTeam(m.Team)
+				return !stored
+			})
+			p.Settings.Auto.TeamRole = []directory.RoleID{directory.RoleMember, directory.RoleAdministrator}[gen.IntN(2)]
+			change := tw.newCommand("acme", p)
+			change.Actor, change.ProtectOwners = gen.randomName("user:", 8), gen.IntN(3) == 0
+			l.fsm.Prepare(&change)
+			for range 1 + gen.IntN(6) {
+				write := tw.newCommand("acme", gen.randomSyncCommand())
+				write.Actor = "token:1"
+				tw.applyCommand(write)
+			}
+			tw.applyCommand(change)
+		}
+		if err := l.fsm.View().Check(); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+		used += l.fsm.PreparedCount()
+	}
+	if used < 120 {
+		t.Errorf("only %d preparations were used", used)
+	}
+}
+
+func TestPrepare_alertCountsRestoredUserOnce(t *testing.T) {
+	l := newLedger(t)
+	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	promoted := l.withAcme(20).mustApply("acme", &command.PutAccess{
+		Settings: directory.AccessSettings{Auto: directory.AccessRules{DefaultRole: directory.RoleAdministrator}},
+	})
+	tw := twins{t, l.fsm, cloneViaSnapshot(t, l.fsm)}
+	demotion := tw.newCommand("acme", &command.PutAccess{ExpectVersion: promoted.Version})
+	l.fsm.Prepare(&demotion)
+	deletion := tw.newCommand("acme", &command.DeleteUser{ID: userID(3)})
+	deletion.Actor = "token:1"
+	for _, c := range []command.Command{deletion, tw.newCommand("acme", &command.RestoreUser{ID: userID(3)}), demotion} {
+		if result := tw.applyCommand(c); !result.Changed {
+			t.Fatalf("%s changed nothing: %v", c.Payload.Kind(), result.Err())
+		}
+	}
+	messages := slices.Collect(l.fsm.View().Messages())
+	if alert := messages[len(messages)-1]; alert.Detail != "20 of 20 people" || l.fsm.PreparedCount() != 1 {
+		t.Errorf("the alert is %+v, and %d preparations were used", alert, l.fsm.PreparedCount())
+	}
+}
+
 func TestPrepare_mappingChangeSurvivesSignIn(t *testing.T) {
 	l := newLedgerAt(t, command.MaxLevel)
 	before := l.organization("acme")
 	l.mustApply("acme", l.signInCommand(0, 1))
-	if !l.organization("acme").HasSameDirectory(before) {
+	if diff, ok := l.organization("acme").DiffAccess(before); !ok || len(diff.Users) > 0 {
 		t.Error("a sign-in makes a prepared mapping change outdated")
 	}
 }
 
-func TestPrepare_mappingChangeSurvivesOnlyAttributeChanges(t *testing.T) {
+func TestPrepare_mappingChangeSurvivesProvisioning(t *testing.T) {
 	promoted := testUserFields(0, true)
 	promoted.DisplayName, promoted.Attributes = "Dr. User", `{"title":"Director"}`
+	newGroup := func(name string) *command.CreateGroup {
+		return &command.CreateGroup{
+			ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: []directory.ResourceID{userID(0)},
+			GroupFields: command.GroupFields{DisplayName: name, DisplayNameKey: name},
+		}
+	}
 	for name, test := range map[string]struct {
 		write command.Payload
 		used  uint64
 	}{
-		"attributes":   {&command.ReplaceUser{ID: userID(0), UserFields: promoted}, 1},
-		"deactivation": {&command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)}, 0},
-		"reactivation": {&command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true)}, 0},
-		"creation":     {createUserCommand(100), 0},
-		"erasure":      {&command.DeleteUser{ID: userID(0), Erase: true}, 0},
+		"attributes":    {&command.ReplaceUser{ID: userID(0), UserFields: promoted}, 1},
+		"deactivation":  {&command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)}, 1},
+		"reactivation":  {&command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true)}, 1},
+		"creation":      {createUserCommand(100), 1},
+		"deletion":      {&command.DeleteUser{ID: userID(0)}, 1},
+		"erasure":       {&command.DeleteUser{ID: userID(0), Erase: true}, 1},
+		"joining":       {&command.UpdateGroup{ID: "staff", Mode: command.MembersDelta, Add: []directory.ResourceID{userID(1)}}, 1},
+		"leaving":       {&command.UpdateGroup{ID: "staff", Mode: command.MembersReplace}, 1},
+		"new group":     {newGroup("sales"), 1},
+		"renamed group": {&command.UpdateGroup{ID: "staff", Fields: &newGroup("crew").GroupFields}, 1},
+		"deleted group": {&command.DeleteGroup{ID: "staff"}, 1},
+		"new team":      {&command.PutTeam{ID: "team", TeamFields: directory.TeamFields{Name: "team"}, NameKey: "team"}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedgerAt(t, command.MaxLevel)
 			l.mustApply("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, false)})
+			l.mustApply("acme", newGroup("staff"))
 			setDefaultRole := func(role directory.RoleID) *command.PutAccess {
 				settings := *l.organization("acme").Rules().Settings()
 				settings.Auto.DefaultRole, settings.Manual.DefaultRole = role, role
@@ -107,6 +207,7 @@ func TestPrepare_mappingChangeSurvivesOnlyAttributeChanges(t *testing.T) {
 			l.mustApply("acme", setDefaultRole(directory.RoleAdministrator))
 			tw := twins{t, l.fsm, cloneViaSnapshot(t, l.fsm)}
 			demotion := tw.newCommand("acme", setDefaultRole(directory.RoleMember))
+			demotion.Payload.(*command.PutAccess).Settings.Mode = directory.AccessManual
 			l.fsm.Prepare(&demotion)
 			for _, c := range []command.Command{tw.newCommand("acme", test.write), demotion} {
 				if result := tw.applyCommand(c); !result.Changed {

@@ -59,23 +59,6 @@ func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 	return reductions
 }
 
-// Prepare returns the events and reductions for an organization's changes without writing them. The events do not depend on
-// the command's seq or time, as long as it has created no users.
-func Prepare(o *state.Organization) ([]*directory.EventRow, []AccessReduction) {
-	e := emitter{organization: o, changes: o.Changes()}
-	e.emitAllEvents()
-	return e.rows, e.reductions
-}
-
-// EmitPrepared writes the events that Prepare returned. They must be the command's only events.
-func EmitPrepared(s *state.State, o *state.Organization, rows []*directory.EventRow, cause Cause) {
-	e := emitter{organization: o, cause: cause}
-	for _, row := range rows {
-		e.add(row)
-	}
-	s.AddEvents(o, e.rows)
-}
-
 // EmitExpired writes the events for records that were removed because they expired. The events get their own seq, as if
 // a command had caused them.
 func EmitExpired(s *state.State) {

@@ -101,31 +101,13 @@ func (o *Organization) GroupByOrigin(origin directory.ResourceID) (*directory.Gr
 // PutAccess activates new access settings and adds the previous settings to the history.
 func (o *Organization) PutAccess(settings *directory.AccessSettings) {
 	o.saveAllUsersAndTeamsForFeed()
-	o.PutAccessWithoutEvents(settings)
+	o.activateAccess(settings)
 }
 
-// PutAccessWithoutEvents is like PutAccess, but the caller must write the events that follow from the new settings.
-func (o *Organization) PutAccessWithoutEvents(settings *directory.AccessSettings) {
+func (o *Organization) activateAccess(settings *directory.AccessSettings) {
 	history := o.access.history[max(0, len(o.access.history)+1-directory.MaxAccessVersions):]
 	o.access.history = append(slices.Clone(history), o.access.rules.Settings())
 	o.access.rules = directory.NewRules(settings)
-}
-
-// usageFrames lists the tables that sign-ins and requests write, and that affect neither derived access nor its events.
-var usageFrames = []byte{frameSession, frameSignIn, frameLink, frameToken, frameDailyActivity, frameGroupConfirmation}
-
-// HasSameDirectory reports whether nothing that determines users' access and its events has been written since an earlier
-// version of the organization was published. It compares pointers, because the first write after that replaces them. Changes to
-// users' attributes do not count, because access depends only on a user's source and status.
-func (o *Organization) HasSameDirectory(published *Organization) bool {
-	a, b := o.sets, published.sets
-	for _, frame := range usageFrames {
-		a[frame], b[frame] = nil, nil
-	}
-	return a == b && o.record == published.record && o.access.rules == published.access.rules &&
-		tree.SameKeys(&o.users, &published.users) && tree.SameRecords(&o.groups, &published.groups) &&
-		o.memberGroups == published.memberGroups && o.access.groups == published.access.groups &&
-		o.losses.restored == published.losses.restored
 }
 
 // ResetAccess is like PutAccess but also clears the history.

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"domicile/fsm/directory"
 	"domicile/fsm/tree"
 )
@@ -59,6 +61,24 @@ func (o *Organization) CountRecentLosses(after directory.Time) (users, deleted i
 		tree.Delete(&o.losses.recent, oldest)
 		o.losses.unindex(oldest)
 	}
+}
+
+// CountRecentLossesAmong is like CountRecentLosses, but counts only the users in a sorted list, and discards nothing.
+func (o *Organization) CountRecentLossesAmong(list []directory.Number) (users, deleted int) {
+	for len(list) > 0 {
+		row, ok := o.losses.recent.FirstAtOrAfter(recentLoss{user: list[0]})
+		if !ok {
+			break
+		}
+		i, listed := slices.BinarySearch(list, row.user)
+		if list = list[i:]; listed {
+			list, users = list[1:], users+1
+			if row.deleted {
+				deleted++
+			}
+		}
+	}
+	return users, deleted
 }
 
 // ResetRecentLosses restarts the count. It is called after the owner and the operator have been notified.

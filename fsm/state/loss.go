@@ -144,6 +144,43 @@ func (o *Organization) AddLossFact(loss *directory.Loss, fact directory.LossFact
 	}
 }
 
+// HasRoomForLosses reports whether the given numbers of steps and facts can be added without evicting others.
+func (o *Organization) HasRoomForLosses(steps, facts int) bool {
+	return o.losses.steps.Len()+steps <= directory.MaxLossSteps && o.losses.facts.Len()+facts <= directory.MaxLossFacts
+}
+
+// AddLostAccessFacts is a bulk version of AddLossFact for lost teams and roles. It takes a list of users for each of the loss's
+// last steps.
+func (o *Organization) AddLostAccessFacts(loss *directory.Loss, steps [][]directory.Number) {
+	count := 0
+	for _, users := range steps {
+		count += len(users)
+	}
+	rows, step := make([]lossFact, 0, count), loss.Steps-uint32(len(steps))
+	for _, users := range steps {
+		step++
+		for _, user := range users {
+			rows = append(rows, lossFact{loss.Seq, directory.LossFact{User: user, Group: directory.LostAccess, Step: step}})
+		}
+	}
+	before := o.countUsersInLoss(loss.Seq)
+	tree.Fill(&o.losses.facts, rows, func(row lossFact) uint64 { return uint64(row.User)<<32 | uint64(row.Step) })
+	loss.People += o.countUsersInLoss(loss.Seq) - before
+}
+
+func (o *Organization) countUsersInLoss(loss uint64) (count int) {
+	var last directory.Number
+	for row := range o.losses.facts.BackwardsFrom(lossFact{loss: loss + 1}) {
+		if row.loss != loss {
+			break
+		}
+		if row.User != last {
+			last, count = row.User, count+1
+		}
+	}
+	return count
+}
+
 // SweepLosses deletes expired LossFact records. It also deletes the oldest unexpired records if there are too many
 // facts or steps. Each call deletes at most the given number of records. An expired loss is deleted once it has no
 // facts left, unless restored access still refers to it.

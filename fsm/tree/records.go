@@ -18,8 +18,6 @@ type Records[T any] struct {
 	keysOf func(*T) RecordKeys
 	counts [directory.SourceJIT + 1]int // number of records from each source
 	active int                          // number of active records
-
-	keyWrites uint64 // see SameKeys; not stored, and may differ between nodes
 }
 
 // RecordKeys holds the fields by which Records indexes a record.
@@ -84,9 +82,6 @@ func (r *Records[T]) Set(record, old *T) {
 	}
 	Set(&r.ids, idRow[T]{hashID(h.ID), record})
 	replaced, had := Set(&r.order, orderRow[T]{h.Source, h.Active, h.Number, record})
-	if !had || replaced.active != h.Active {
-		r.keyWrites++
-	}
 	if !had {
 		r.counts[h.Source]++
 	} else if replaced.active {
@@ -113,13 +108,6 @@ func FillRecords[T any](r *Records[T], records []*T) {
 	Fill(&r.order, order, func(row orderRow[T]) uint64 { return uint64(row.source)<<32 | uint64(row.number) })
 }
 
-// SameRecords reports whether neither set has been written since one was copied from the other and published.
-func SameRecords[T any](a, b *Records[T]) bool { return a.order == b.order }
-
-// SameKeys reports whether no call to Set or Delete has added, removed or changed any RecordKeys since one set was copied from
-// the other. The result is meaningless for unrelated sets.
-func SameKeys[T any](a, b *Records[T]) bool { return a.keyWrites == b.keyWrites }
-
 // Delete removes a record.
 func (r *Records[T]) Delete(record *T) {
 	h := r.keysOf(record)
@@ -129,7 +117,6 @@ func (r *Records[T]) Delete(record *T) {
 
 func (r *Records[T]) removeFromOrderIndex(h RecordKeys) {
 	if row, ok := Delete(&r.order, orderRow[T]{source: h.Source, number: h.Number}); ok {
-		r.keyWrites++
 		r.counts[h.Source]--
 		if row.active {
 			r.active--

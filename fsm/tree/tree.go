@@ -31,6 +31,7 @@ type Of[T any] interface {
 	delete(key T) (T, bool)
 	load(item T) (T, bool) // like set, but faster for items that arrive in order
 	less(a, b T) bool
+	runs() [][]T                                       // all items in order, as non-empty slices of the tree's nodes
 	readBatchFrom(pivot T) (items [batchSize]T, n int) // the first few items at or after pivot
 	cursorAfter(item T) func() (T, bool)               // a cursor that starts after the given item, which must be in the tree
 }
