@@ -92,7 +92,7 @@ type Message struct {
 
 // Limits on the outbox.
 const (
-	MaxMessages = 100_000 // per region; the oldest are dropped first
+	MaxMessages = 100_000 // per region
 	MessageTTL  = 2 * day
 )
 

@@ -6,6 +6,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
+	"domicile/fsm/wire"
 )
 
 var (
@@ -57,8 +58,8 @@ func (t *tables) Messages() iter.Seq[*directory.Message] { return messages.all(t
 // MessageCount returns the number of undelivered outbox messages.
 func (t *tables) MessageCount() int { return messages.Count(t) }
 
-// AddMessage stamps a message with the current seq and time and appends it to the outbox. If the outbox is full, the
-// oldest message is dropped.
+// AddMessage stamps a message with the current seq and time and appends it to the outbox. If the outbox is full,
+// another message is dropped.
 func (s *State) AddMessage(message directory.Message) {
 	message.Seq = s.seq
 	message.Ordinal = 0
@@ -67,9 +68,20 @@ func (s *State) AddMessage(message directory.Message) {
 		message.Ordinal = newest.Ordinal + 1
 	}
 	messages.Put(s, &message)
-	if oldest, _ := messages.first(s); messages.Count(s) > directory.MaxMessages {
-		messages.Delete(s, oldest)
+	if messages.Count(s) > directory.MaxMessages {
+		messages.Delete(s, s.messageToDrop())
 	}
+}
+
+// messageToDrop chooses the message that a full outbox drops. The logouts from one suspension are consecutive, so they
+// include the middle message if they fill more than half of the outbox. Other organizations then keep their messages.
+func (s *State) messageToDrop() *directory.Message {
+	position := 0
+	if s.level >= wire.Level14 {
+		position = directory.MaxMessages / 2
+	}
+	message, _ := messages.readOnlySet(s.ownRecordSets()).rows.GetAt(position)
+	return message
 }
 
 // AckMessage removes a message from the outbox and reports whether it existed.

@@ -56,7 +56,7 @@ var isolationSteps = []isolationStep{
 		return errors.Join(b.createAllUsersGroup(ctx), switchMappings("manual")(b, ctx))
 	}, switchMappings("auto")},
 	{"mappings during a sync", (*isolationBench).createAllUsersGroup, func(b *isolationBench, ctx context.Context) error {
-		// Replacing users leaves the preview valid, but not what the nodes have prepared.
+		// Replacing users leaves the preview valid, but changes the data from which the nodes prepare the command.
 		var err error
 		wait := measureWaitsDuring([]bystanders{b.newPutClients(1)}, func() { err = switchMappings("manual")(b, ctx) })
 		return errors.Join(err, wait[0].err)
