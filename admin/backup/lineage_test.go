@@ -434,3 +434,21 @@ func TestReadLineage_usesOldestJoinTimeAfterUpgrade(t *testing.T) {
 		t.Errorf("%+v, %v; want it to begin at %s", l, err, oldest.Joined.UTC())
 	}
 }
+
+func TestScheduler_damagedBackupDoesNotReplaceIntactOne(t *testing.T) {
+	for _, retention := range []Retention{{Hours: 2, Days: 2}, {Hours: 2, Weeks: 1}} {
+		f, backups := newRegionWithBackups(t)
+		f.Retention = retention
+		if err := os.WriteFile(filepath.Join(f.Location.(Directory).Path, backups[2]), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		f.now = f.now.Add(day) // A new week begins too.
+		f.run(t)
+		f.wantFiles(t, backups[1:])
+		f.now = f.now.Add(2 * week)
+		f.run(t)
+		if files := f.listFileNames(t); len(files) != 1 {
+			t.Errorf("%+v: kept %q, want only the newest backup", retention, files)
+		}
+	}
+}

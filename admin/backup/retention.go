@@ -34,9 +34,11 @@ func parseBackupNames(names []string, region string) (files []Backup) {
 			files = append(files, Backup{Name: name, At: at})
 		}
 	}
-	slices.SortFunc(files, func(a, b Backup) int { return b.At.Compare(a.At) })
+	slices.SortFunc(files, compareNewestFirst)
 	return files
 }
+
+func compareNewestFirst(a, b Backup) int { return b.At.Compare(a.At) }
 
 // findAbandonedBackups returns the names of old partial backups, which a node leaves behind if it is killed while writing.
 func findAbandonedBackups(names []string, region string, now time.Time) (files []string) {
@@ -82,6 +84,20 @@ func (r Retention) selectExpired(files []Backup, now time.Time) (expired []Backu
 			}
 		}
 		if !keep {
+			expired = append(expired, f)
+		}
+	}
+	return expired
+}
+
+// selectExpiredWithUnreadable is like selectExpired, but also takes the backups whose headers cannot be read. They expire
+// as usual, but never replace one of the other files as the daily or weekly backup.
+func (r Retention) selectExpiredWithUnreadable(files, unreadable []Backup, now time.Time) []Backup {
+	all := slices.Concat(files, unreadable)
+	slices.SortFunc(all, compareNewestFirst)
+	expired := r.selectExpired(files, now)
+	for _, f := range r.selectExpired(all, now) {
+		if slices.Contains(unreadable, f) {
 			expired = append(expired, f)
 		}
 	}

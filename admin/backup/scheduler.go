@@ -153,7 +153,7 @@ func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 	}
 	// Consider only this ledger's backups, so that another ledger's backup is never chosen as the daily or weekly one
 	// to keep.
-	var own []Backup
+	var own, unreadable []Backup
 	readErrs := make(map[Backup]error)
 	for _, b := range list.backupsWithoutKeepFile() {
 		if b.At.Before(lineage.Since.Truncate(time.Second)) {
@@ -163,16 +163,18 @@ func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 		case errors.Is(err, errArchived):
 			// An archived backup cannot be read, but it must still expire so that erased data is not kept forever.
 			own = append(own, b)
-		case b.At.Unix() == s.lastVerified.Load(), isDamaged(err), err == nil && s.belongsToLedger(header, lineage):
+		case b.At.Unix() == s.lastVerified.Load(), err == nil && s.belongsToLedger(header, lineage):
 			own = append(own, b)
+		case isDamaged(err):
+			unreadable = append(unreadable, b)
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
-			own, readErrs[b] = append(own, b), err
+			unreadable, readErrs[b] = append(unreadable, b), err
 		}
 	}
 	names, errs := s.findExpiredCopies(ctx, list, lineage)
 	names = append(names, findAbandonedBackups(list.names, s.Identity.Region, s.Now())...)
 	names = append(names, findOrphanedUndoFiles(list.names, s.Identity.Region)...)
-	for _, b := range s.Retention.selectExpired(own, s.Now()) {
+	for _, b := range s.Retention.selectExpiredWithUnreadable(own, unreadable, s.Now()) {
 		if err := readErrs[b]; err != nil {
 			errs = append(errs, err)
 		} else if b.At.Unix() != s.lastVerified.Load() {
