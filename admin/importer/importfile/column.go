@@ -168,7 +168,7 @@ func (p *Plan) checkMembershipRoles(t *table, columns []columnStats) error {
 		return nil
 	}
 	for _, i := range t.columns["role"] {
-		if c := columns[i]; c.varied || c.first != "" && !strings.EqualFold(c.first, "member") {
+		if columns[i].grantsRole {
 			return fmt.Errorf("column %q may contain roles in a team or in the organization. "+
 				`For team roles, rename the column to team_role. For organization roles, use --column "role=%[1]s"`, t.header[i])
 		}
@@ -176,11 +176,17 @@ func (p *Plan) checkMembershipRoles(t *table, columns []columnStats) error {
 	return nil
 }
 
+// grantsRole reports whether a cell lists a role other than member.
+func grantsRole(cell string) bool {
+	return slices.ContainsFunc(parseList(unescape(cell)), func(role string) bool { return parseRole(role) != "member" })
+}
+
 // columnStats summarizes the cells of one column.
 type columnStats struct {
 	first            string // first non-empty cell
 	varied           bool   // the column has more than one distinct value
 	hasUnescaped     bool   // at least one value does not start with an apostrophe
+	grantsRole       bool   // the column is mapped to "role", and has a role other than member
 	restricts        func(cell string) bool
 	firstRestriction string // line number and value of the first cell that might mark an account as disabled or locked
 }
@@ -210,6 +216,9 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 			if columns[i].add(cell); active {
 				columns[i].recordFirstRestriction(line, cell)
 			}
+		}
+		for _, i := range t.columns["role"] {
+			columns[i].grantsRole = columns[i].grantsRole || grantsRole(cellAt(cells, i))
 		}
 	}
 	errs := []error{p.checkMembershipRoles(t, columns)}

@@ -240,3 +240,13 @@ func TestTable_rejectsAmbiguousRoleInMemberships(t *testing.T) {
 		}
 	}
 }
+
+func TestTable_acceptsEverySpellingOfMemberInMemberships(t *testing.T) {
+	const table = "user_id,team_id,role\n1,7,user\n2,7,member\n3,7,MEMBER\n4,7,NULL\n5,7,{member}\n"
+	if _, err := tryRead(acme, table); err != nil {
+		t.Errorf("a column that grants nothing was rejected: %v", err)
+	}
+	if _, err := tryRead(acme, table+"6,7,member;owner\n7,7,member\n"); err == nil {
+		t.Error("an ambiguous owner role was accepted")
+	}
+}
