@@ -294,7 +294,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} outbox messages ({{ $labels.kind }}) of region {{ $labels.region }} are pending. At 100,000, the oldest are dropped."
+          summary: "{{ $value }} outbox messages ({{ $labels.kind }}) of region {{ $labels.region }} are pending. Above 100,000, some are dropped."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileMailsFail
         expr: >-

@@ -263,7 +263,7 @@ tests:
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 9m, alertname: DomicileErrandsPileUp}
       - {eval_time: 11m, alertname: DomicileErrandsPileUp, exp_alerts: [{exp_labels: {severity: ticket, region: us, kind: logout},
-          exp_annotations: {summary: "10001 outbox messages (logout) of region us are pending. At 100,000, the oldest are dropped.",
+          exp_annotations: {summary: "10001 outbox messages (logout) of region us are pending. Above 100,000, some are dropped.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileWebhookRefuses, exp_alerts: [{exp_labels: {severity: ticket, region: us, webhook: w1},
           exp_annotations: {summary: "Webhook w1 of region us has been rejecting its next event for 16m 0s. Run domicile webhook get to see its responses.",
