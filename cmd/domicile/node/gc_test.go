@@ -9,29 +9,27 @@ import (
 )
 
 func TestDelayFirstGC_limitsGarbageAndRestoresSettings(t *testing.T) {
-	read := func() (percent, limit int64) {
-		samples := []metrics.Sample{{Name: "/gc/gogc:percent"}, {Name: "/gc/gomemlimit:bytes"}}
+	read := func(name string) int64 {
+		samples := []metrics.Sample{{Name: name}}
 		metrics.Read(samples)
-		return int64(samples[0].Value.Uint64()), int64(samples[1].Value.Uint64())
+		return int64(samples[0].Value.Uint64())
 	}
 	t.Setenv("GOGC", "")
-	debug.FreeOSMemory() // Garbage from earlier tests would trigger the collection too early.
-	percent, _ := read()
-	defer debug.SetGCPercent(int(percent))
+	defer debug.SetGCPercent(int(read("/gc/gogc:percent")))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(4 << 30))
 	delayFirstGC(40 << 20)
-	if percent, _ := read(); percent != -1 {
-		t.Errorf("GOGC is %d during startup", percent)
+	if room := (read("/gc/heap/goal:bytes") - read("/gc/heap/live:bytes")) >> 20; room < 180 || room > 210 {
+		t.Errorf("the heap may grow by %d MiB during startup, want about 196", room)
+	}
+	if limit := read("/gc/gomemlimit:bytes"); limit != 4<<30 {
+		t.Errorf("the memory limit changed to %d", limit)
 	}
 	for range 300 {
 		runtime.KeepAlive(make([]byte, 1<<20))
 	}
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
-		percent, limit := read()
-		if percent == servingGCPercent && limit == configuredMemoryLimit() {
-			return
-		}
+	for deadline := time.Now().Add(10 * time.Second); read("/gc/gogc:percent") != servingGCPercent; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("GOGC is %d, and the memory limit is %d instead of %d", percent, limit, configuredMemoryLimit())
+			t.Fatalf("GOGC is still %d", read("/gc/gogc:percent"))
 		}
 	}
 }
