@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"time"
 )
 
 // servingGCPercent is the node's GOGC value. The heap consists of many long-lived records and requests allocate little, so the
@@ -28,12 +29,23 @@ func delayFirstGC(snapshotBytes int64) {
 	}
 	runtime.GC() // A collection in progress would change the values below. The heap is still small.
 	// GOGC is a percentage of the sum of these values.
-	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
-	metrics.Read(samples)
-	var base int64
-	for _, sample := range samples {
-		base += int64(sample.Value.Uint64())
-	}
+	base := readRuntimeMetric("/gc/heap/live:bytes") + readRuntimeMetric("/gc/scan/stack:bytes") +
+		readRuntimeMetric("/gc/scan/globals:bytes")
+	const cycles = "/gc/cycles/total:gc-cycles"
+	before := readRuntimeMetric(cycles)
 	debug.SetGCPercent(int(100 * (baseStartupHeap + snapshotBytes*5/2) / max(base, minHeapGoal)))
-	runtime.AddCleanup(new(*byte), func(percent int) { debug.SetGCPercent(percent) }, servingGCPercent)
+	// Poll, because runtime.AddCleanup waits for the sweep, which is slow while GOGC is high. The runtime forces a collection
+	// after two minutes.
+	go func() {
+		for readRuntimeMetric(cycles) == before {
+			time.Sleep(100 * time.Millisecond)
+		}
+		debug.SetGCPercent(servingGCPercent)
+	}()
+}
+
+func readRuntimeMetric(name string) int64 {
+	samples := []metrics.Sample{{Name: name}}
+	metrics.Read(samples)
+	return int64(samples[0].Value.Uint64())
 }

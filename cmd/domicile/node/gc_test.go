@@ -3,17 +3,12 @@ package node
 import (
 	"runtime"
 	"runtime/debug"
-	"runtime/metrics"
 	"testing"
 	"time"
 )
 
 func TestDelayFirstGC_limitsGarbageAndRestoresSettings(t *testing.T) {
-	read := func(name string) int64 {
-		samples := []metrics.Sample{{Name: name}}
-		metrics.Read(samples)
-		return int64(samples[0].Value.Uint64())
-	}
+	read := readRuntimeMetric
 	t.Setenv("GOGC", "")
 	defer debug.SetGCPercent(int(read("/gc/gogc:percent")))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(4 << 30))
