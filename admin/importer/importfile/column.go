@@ -178,7 +178,8 @@ func (p *Plan) checkMembershipRoles(t *table, columns []columnStats) error {
 
 // grantsRole reports whether a cell lists a role other than member.
 func grantsRole(cell string) bool {
-	return slices.ContainsFunc(parseList(unescape(cell)), func(role string) bool { return parseRole(role) != "member" })
+	roles := parseList(strings.TrimPrefix(unescape(cell), "'")) // Auth0 escapes every value with an apostrophe.
+	return slices.ContainsFunc(roles, func(role string) bool { return parseRole(role) != "member" })
 }
 
 // columnStats summarizes the cells of one column.

@@ -231,7 +231,7 @@ func TestTable_rejectsAmbiguousRoleInMemberships(t *testing.T) {
 	if _, err := tryRead(acme, table); err == nil || !strings.Contains(err.Error(), "team_role") {
 		t.Errorf("got %v, want an error that suggests team_role", err)
 	}
-	if _, err := tryRead(acme, "user_id,team_id,role\n1,7,Member\n2,7,\n"); err != nil {
+	if _, err := tryRead(acme, "user_id,team_id,role\n1,7,'Member\n2,7,\n"); err != nil {
 		t.Errorf("a column that grants nothing was rejected: %v", err)
 	}
 	for flag, want := range map[string]string{"role=role": `"roles":["administrator"]`, "team_role=role": `"role":"administrator"`} {
