@@ -160,11 +160,16 @@ func (p *Plan) checkHeader(t *table) error {
 	return nil
 }
 
+// listsMemberships reports whether the table only connects teams to users, whom another file describes.
+func (t *table) listsMemberships() bool {
+	return slices.ContainsFunc([]string{"team", "team_id", "team_scim_id"}, t.hasColumn) &&
+		!slices.ContainsFunc([]string{"email", "user_name"}, t.hasColumn)
+}
+
 // checkMembershipRoles returns an error if a table of memberships would grant roles in the organization without confirmation.
 // Databases usually call the role in such a table "role", and a team's owner must not become an owner of the organization.
 func (p *Plan) checkMembershipRoles(t *table, columns []columnStats) error {
-	if !slices.ContainsFunc([]string{"team", "team_id", "team_scim_id"}, t.hasColumn) ||
-		slices.ContainsFunc([]string{"email", "user_name", "team_role"}, t.hasColumn) || p.options.Columns["role"] != "" {
+	if !t.listsMemberships() || t.hasColumn("team_role") || p.options.Columns["role"] != "" {
 		return nil
 	}
 	for _, i := range t.columns["role"] {

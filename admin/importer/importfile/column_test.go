@@ -250,3 +250,15 @@ func TestTable_acceptsEverySpellingOfMemberInMemberships(t *testing.T) {
 		t.Error("an ambiguous owner role was accepted")
 	}
 }
+
+func TestTable_inactiveMembershipNeitherGrantsTeamNorDeactivatesUser(t *testing.T) {
+	const users, memberships = "id,email\n1,a@a.example\n", "user_id,team,status\n1,Sales,inactive\n1,Legal,active\n"
+	for _, files := range [][]string{{users, memberships}, {memberships, users}} {
+		p := mustRead(t, acme, files...)
+		checkFinding(t, p, "1", "inactive memberships")
+		if got := marshalRequests(p); strings.Contains(got, `"active":false`) || strings.Contains(got, "Sales") ||
+			len(p.Organizations[0].People[0].In) != 1 {
+			t.Errorf("got %s, want an active user in one team", got)
+		}
+	}
+}

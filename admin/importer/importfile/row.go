@@ -92,6 +92,11 @@ func (p *Plan) addRow(r *row) error {
 	if err != nil {
 		return err
 	}
+	if person != nil && person.inactive && r.listsMemberships() && r.get("team")+r.get("team_id")+r.get("team_scim_id") != "" {
+		// A user who has left one team must not be locked out of the organization.
+		p.addNote(r.source(), "inactive memberships are not imported; to import the user as inactive, mark them in the table of users")
+		return nil
+	}
 	o, err := p.resolveRowOrganization(r)
 	if err == nil {
 		err = r.addSCIMEndpoint(o)
