@@ -262,14 +262,13 @@ func benchHash(i int) (hash directory.Hash) {
 	return hash
 }
 
-// BenchmarkEndSessions ends sessions in an organization that has 100,000 of them. Each iteration applies one command to
+// BenchmarkEndSessions ends selected sessions in an organization that has 100,000. Each iteration applies one command to
 // a copy of the ledger.
 func BenchmarkEndSessions(b *testing.B) {
 	const size = 100_000
 	l := newBenchSessionLedger(b, size)
 	subject := benchUserCommand(size / 2).ExternalID
 	for name, end := range map[string]*command.EndSessions{
-		"all":        {All: true},
 		"connection": {Connection: "connection"},
 		"subject":    {Connection: "connection", Subject: subject},
 		"sid":        {Connection: "connection", ProviderSID: fmt.Sprintf("7f76-453a-%012d", size/2)},

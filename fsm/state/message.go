@@ -74,7 +74,8 @@ func (s *State) AddMessage(message directory.Message) {
 }
 
 // messageToDrop chooses the message that a full outbox drops. The logouts from one suspension are consecutive, so they
-// include the middle message if they fill more than half of the outbox. Other organizations then keep their messages.
+// include the middle message if they fill more than half of the outbox. Other organizations then keep their messages,
+// except for those that a second such suspension pushes to the middle.
 func (s *State) messageToDrop() *directory.Message {
 	position := 0
 	if s.level >= wire.Level14 {

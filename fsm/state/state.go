@@ -141,7 +141,7 @@ func (s *State) DeleteOrganization(o *Organization) {
 	for session := range o.Sessions() {
 		s.queueLogoutMessages(session)
 	}
-	Sessions.clearOrganization(o)
+	s.clearSessions(o)
 	for t := range tablesIn(organizationParts) {
 		t.clearOrganization(o)
 	}

@@ -170,8 +170,12 @@ func (t *table[P]) Put(st writableStore, record P) {
 			return idx.includes(record) && !idx.less(old, record) && !idx.less(record, old)
 		})
 	}
+	t.addToIndexes(st, record, false)
+}
+
+func (t *table[P]) addToIndexes(st writableStore, record P, onlyRegionWide bool) {
 	for i, idx := range t.indexes {
-		if idx.includes(record) {
+		if (idx.regionWide || !onlyRegionWide) && idx.includes(record) {
 			tree.Set(&t.writableSetForIndex(st, idx).indexes[i], record)
 		}
 	}
@@ -235,6 +239,16 @@ func (t *table[P]) clearOrganization(o *Organization) {
 	}
 	for record := range rows.All() {
 		t.removeFromIndexes(o, record, nil)
+	}
+}
+
+// clearOrganizationAndReindex has the same result as clearOrganization, but its cost depends on the records that remain.
+func (t *table[P]) clearOrganizationAndReindex(s *State, o *Organization) {
+	o.sets[t.frame], s.sets[t.frame] = nil, nil
+	for other := range s.Organizations() {
+		for record := range t.all(other) {
+			t.addToIndexes(s, record, true)
+		}
 	}
 }
 
