@@ -96,7 +96,7 @@ type ArchivePart struct {
 	Expires      Time
 }
 
-// Limits on archives. Size is limited because a node blocks other writes while it imports an archive.
+// Limits on archives. Size is limited because every node holds the parts in memory until it has imported the archive.
 const (
 	MaxArchiveBytes        = 512 << 20
 	MaxPendingArchiveBytes = 2 * MaxArchiveBytes // total size of all pending parts in a cluster
