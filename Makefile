@@ -74,9 +74,13 @@ test: browser strace jq promtool postgresql pgbouncer nginx build lint ## run al
 .PHONY: race
 race: export CGO_ENABLED := 1
 # raft 1.8.0 reads a node's entry without locking while its address changes (updateLastAppended), so only make test runs that test.
-# The random simulation would take minutes here, so only its scripted tests run.
+race: SKIP := TestMembership_survivesAddressChanges
+# These tests would take minutes here, so only make test runs them. Shorter tests cover their concurrent parts.
+race: SKIP += TestSimulation_randomFaults TestFeed_reproducesState TestFSM_isDeterministic TestModel TestErasure_leavesNoPersonalData
+race: SKIP += TestImportArchive_reproducesOrganization TestPrepare_mappingChangeHasSameEffect.* TestRegionAudit_keepsDeletionRecordsForOneYear
+race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync
 race: ## test the concurrent packages with the race detector
-	$(GO) test -race -count=1 -timeout 20m -skip '^(TestMembership_survivesAddressChanges|TestSimulation_randomFaults)$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
+	$(GO) test -race -count=1 -timeout 20m -skip '^($(subst $() ,|,$(SKIP)))$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
 	$(GO) test -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
 
 .PHONY: lint
