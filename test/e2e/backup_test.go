@@ -48,6 +48,10 @@ func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 // Background writes include signing keys, identity provider metadata, and session activity.
 func awaitStableDigest(t *testing.T, r *region.Region) (seq uint64, text string) {
 	t.Helper()
+	// The RSA key for ID tokens is the last signing key. On a busy machine, generating one can take more than two seconds.
+	eventually(t, "the region has all signing keys", func() bool {
+		return strings.Contains(fetchBody(t.Context(), t, r, r.Nodes[0].URL+"/oidc/jwks"), `"RS256"`)
+	})
 	since := time.Now()
 	eventually(t, "the region is idle", func() bool {
 		now, changed := awaitDigest(t, r)
