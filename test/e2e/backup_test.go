@@ -49,6 +49,12 @@ func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 func awaitStableDigest(t *testing.T, r *region.Region) (seq uint64, text string) {
 	t.Helper()
 	// The RSA key for ID tokens is the last signing key. On a busy machine, generating one can take more than two seconds.
+	// The key is published only if an application uses it.
+	if err := r.CallAdmin(t.Context(), r.Nodes[0], http.MethodPost, "/applications", map[string]any{
+		"name": "Billing", "redirect_uris": []string{r.Nodes[0].URL + "/unused"}, "id_token_signed_response_alg": "RS256",
+	}, nil); err != nil {
+		t.Fatal(err)
+	}
 	eventually(t, "the region has all signing keys", func() bool {
 		return strings.Contains(fetchBody(t.Context(), t, r, r.Nodes[0].URL+"/oidc/jwks"), `"RS256"`)
 	})
