@@ -92,10 +92,14 @@ func (p *Plan) addRow(r *row) error {
 	if err != nil {
 		return err
 	}
-	if person != nil && person.inactive && r.listsMemberships() && r.get("team")+r.get("team_id")+r.get("team_scim_id") != "" {
+	leftTeam := person != nil && person.inactive && r.listsMemberships() && r.get("team")+r.get("team_id")+r.get("team_scim_id") != ""
+	if leftTeam {
 		// A user who has left one team must not be locked out of the organization.
 		p.addNote(r.source(), "inactive memberships are not imported; to import the user as inactive, mark them in the table of users")
-		return nil
+		if person.EmailUnverified == nil && r.get("subject") == "" {
+			return nil
+		}
+		person.inactive = false // The row still restricts how the user signs in.
 	}
 	o, err := p.resolveRowOrganization(r)
 	if err == nil {
@@ -115,14 +119,17 @@ func (p *Plan) addRow(r *row) error {
 		if person, err = o.addPerson(person); err != nil {
 			return err
 		}
-		for _, role := range parseList(r.get("role")) {
-			person.Roles = appendUnique(person.Roles, parseRole(role))
-		}
 		if account.Issuer != "" && account.Subject != "" {
 			person.Accounts = appendUnique(person.Accounts, account)
 			person.ProviderOnly = true
 		} else if account.Subject != "" {
 			p.addNote(r.source(), "skipped the subject because the row has no issuer; the row does not restrict the user to single sign-on")
+		}
+		if leftTeam {
+			return nil
+		}
+		for _, role := range parseList(r.get("role")) {
+			person.Roles = appendUnique(person.Roles, parseRole(role))
 		}
 	}
 	p.addTeams(r, o, person)
