@@ -53,14 +53,14 @@ func encodeText(text string) string {
 }
 
 // isPlainHeaderText reports whether text can be used in a header and folded without encoding. Text that looks like an
-// encoded-word is not plain, because the recipient would decode it.
+// encoded-word is not plain, because the recipient would decode it. Nor are repeated spaces, which recipients merge at a fold.
 func isPlainHeaderText(text string) bool {
 	for word := range strings.SplitSeq(text, " ") {
 		if len(word) > maxWord {
 			return false
 		}
 	}
-	return isASCII(text) && !strings.Contains(text, "=?")
+	return isASCII(text) && !strings.Contains(text, "=?") && !strings.Contains(text, "  ")
 }
 
 // encodeAddress formats an email address and its display name for use in a header.

@@ -73,6 +73,7 @@ func TestMessage_headersAreFolded(t *testing.T) {
 func FuzzMessage_headerEncoding(f *testing.F) {
 	f.Add("Break-glass access to 株式会社")
 	f.Add("  a  " + strings.Repeat("b ", 100) + strings.Repeat("c", 100))
+	f.Add(strings.Repeat("a", 57) + "  " + strings.Repeat("b", 39))
 	f.Fuzz(func(t *testing.T, text string) {
 		_, got := roundTripHeaders(t, "Domicile", text)
 		if want := strings.TrimSpace(sanitizeLine(text, maxSubject)); got != want {
