@@ -145,10 +145,11 @@ accessibility: build browser ## check every page with axe-core, in each appearan
 	$(GO) run ./test/screens -axe test/screens/node/node_modules/axe-core/axe.min.js $(ARGS)
 
 .PHONY: fuzz
+# By default, minimizing one interesting input can take a minute, which would leave no time for fuzzing.
 fuzz: ## run each fuzz target for FUZZTIME (default 30s); FUZZFLAGS=-parallel=1 keeps the machine usable
 	@set -e; for pkg in $$($(GO) list ./...); do \
 	  for f in $$($(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
-	    echo "== $$pkg $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(FUZZTIME),30s) $(FUZZFLAGS) $$pkg; done; done
+	    echo "== $$pkg $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(FUZZTIME),30s) -fuzzminimizetime 20x $(FUZZFLAGS) $$pkg; done; done
 
 .PHONY: conformance
 conformance: ## replay the SCIM conversations (or CONVERSATIONS=directory) against a follower, and report by provider and RFC section
