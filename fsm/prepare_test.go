@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 
 	"domicile/fsm/command"
@@ -135,6 +136,27 @@ func TestPrepare_mappingChangeHasSameEffectDuringSync(t *testing.T) {
 	}
 	if used < 120 {
 		t.Errorf("only %d preparations were used", used)
+	}
+}
+
+func TestPrepare_isSafeWhileEntriesAreApplied(t *testing.T) {
+	l, gen := newLedgerAt(t, command.MaxLevel), newGenerator(1)
+	tw := twins{t, l.fsm, cloneViaSnapshot(t, l.fsm)}
+	for i := range 20 {
+		gen.view, gen.now = l.fsm.View(), l.fsm.View().Timestamp()
+		settings := *l.organization("acme").Rules().Settings()
+		settings.Auto.DefaultRole = []directory.RoleID{directory.RoleAdministrator, directory.RoleMember}[i%2]
+		change := tw.newCommand("acme", &command.PutAccess{ExpectVersion: settings.Version, Settings: settings})
+		var preparing sync.WaitGroup
+		preparing.Go(func() { l.fsm.Prepare(&change) })
+		for range 5 {
+			tw.applyCommand(tw.newCommand("acme", gen.randomSyncCommand()))
+		}
+		preparing.Wait()
+		tw.applyCommand(change)
+	}
+	if l.fsm.PreparedCount() == 0 {
+		t.Error("no preparation was used")
 	}
 }
 
