@@ -404,6 +404,40 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 	}
 }
 
+func TestErasure_keepsExpiredInvitationOutOfLateAndRestoredLogs(t *testing.T) {
+	const address = "marker@acme.example"
+	for level, wantRows := range map[uint64]int{command.Level13: 1, command.Level14: 0} {
+		l := newLedgerAt(t, level)
+		before := l.now
+		l.logRefusal(address, before)
+		restored, _ := l.fsm.View().Fork().WritableOrganization("acme")
+		l.mustApply("acme", &command.CreateUser{
+			ID: "expires", Source: directory.SourceInvited, UserFields: personFields(address, "", address),
+			Invitation: command.Invitation{Expires: l.now + oneDay},
+		})
+		l.now += oneDay
+		l.mustApply("", &command.AckMessages{})
+
+		restored.ScrubErasedUsersFromLogs(l.fsm.View())
+		if rows := slices.Collect(restored.Refusals()); len(rows) != wantRows {
+			t.Errorf("level %d: the restored log has %d rows, want %d", level, len(rows), wantRows)
+		}
+		l.logRefusal(address, before)
+		l.logFailures(directory.SyncRow{At: before, Resource: "User", Name: address})
+		if found := l.findPersonalDataMarkers(); (len(found) > 0) != (wantRows > 0) {
+			t.Errorf("level %d: the snapshot has %q", level, found)
+		}
+		l.now += oneDay
+		l.logRefusal(address, l.now)
+		if rows := slices.Collect(l.organization("acme").Refusals()); len(rows) != wantRows+1 {
+			t.Errorf("level %d: the log has %d rows after a new refusal, want %d", level, len(rows), wantRows+1)
+		}
+		if l.fsm.View().IsErasedIdentity("acme", "", "", address) {
+			t.Errorf("level %d: the user cannot be imported", level)
+		}
+	}
+}
+
 func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
 	l := newLedgerAt(t, command.Level9)
 	l.mustApply("acme", &command.CreateUser{

@@ -44,7 +44,7 @@ func recordSignInRefusals(tx *txn, o *state.Organization, r *command.RecordRefus
 		if row.User != "" && !userExistsOrIsRestorable(o, row.User) {
 			continue // the user has since been erased, so drop the row
 		}
-		if row.User == "" && tx.state.IsNameErasedSince(o, row.Email, row.At) {
+		if row.User == "" && tx.state.ShouldRedactName(o, row.Email, row.At) {
 			continue
 		}
 		if tx.state.Level() < command.Level6 && o.Record().AccountKind(row.Email) == directory.AccountNone {

@@ -125,11 +125,14 @@ func sampleNote() *directory.SyncNote {
 	}
 }
 
+// level14Samples has no other commands, because level 14 changes only how existing ones are applied.
+var level14Samples = []command.Payload{&command.RaiseLevel{Level: command.Level14}}
+
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
-		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples)
+		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

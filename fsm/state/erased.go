@@ -34,11 +34,12 @@ const (
 	erasedName      = "name"
 	erasedReference = "reference id"
 	erasedSCIMID    = "SCIM id"
+	erasedInvitee   = "invited name"
 )
 
 // erasedUserKey hashes an identifier and returns its key in erasedUsers.
 func erasedUserKey(org directory.OrganizationID, kind, value string) *directory.ErasedUser {
-	if kind == erasedName {
+	if kind == erasedName || kind == erasedInvitee {
 		value = directory.SearchKey(value)
 	}
 	sum := sha256.Sum256([]byte(string(org) + "\x00" + kind + "\x00" + value))
@@ -57,27 +58,33 @@ func (e *erasure) recordUserID() {
 }
 
 // recordIdentifiers stores hashes of the erased person's identifiers, so that the person can be recognized in an
-// import. It skips names that are shared with another user.
+// import.
 func (e *erasure) recordIdentifiers() {
 	if !e.isFullErasure() {
 		return
 	}
 	o := e.organization
-	put := func(kind, value string) {
-		if value != "" {
-			row := erasedUserKey(o.record.ID, kind, value)
-			row.At = e.state.at
-			erasedUsers.Put(e.state, row)
-		}
-	}
-	put(erasedReference, o.ReferenceID(directory.ReferenceUser, string(e.user.ID)))
+	e.recordHash(erasedReference, o.ReferenceID(directory.ReferenceUser, string(e.user.ID)))
 	if imported, ok := o.ImportRecord(e.user.ID); ok {
-		put(erasedSCIMID, imported.SCIMID)
+		e.recordHash(erasedSCIMID, imported.SCIMID)
 	}
+	e.recordNames(erasedName)
+}
+
+// recordNames stores hashes of the person's user names and email addresses, except those that another user shares.
+func (e *erasure) recordNames(kind string) {
 	for _, name := range e.names {
 		if name.isLogin && name.sharedSince == notShared {
-			put(erasedName, name.value)
+			e.recordHash(kind, name.value)
 		}
+	}
+}
+
+func (e *erasure) recordHash(kind, value string) {
+	if value != "" {
+		row := erasedUserKey(e.organization.record.ID, kind, value)
+		row.At = e.state.at
+		erasedUsers.Put(e.state, row)
 	}
 }
 
@@ -97,11 +104,15 @@ func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, sci
 
 // IsNameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a
 // case-folded user name or email address. The result is false if the name is in use again.
-//
-// Use this method to detect log rows that arrive after their user was erased. This can happen because nodes log failed
-// requests and refused sign-ins in batches.
 func (t *tables) IsNameErasedSince(o *Organization, name string, since directory.Time) bool {
 	return t.isErasedSince(o.record.ID, erasedName, name, since) && o.earliestEmailUseTime(name) == notShared
+}
+
+// ShouldRedactName reports whether a log row from the given time must not contain a name, because the person was erased or
+// their invitation ended since then. Such rows come from backups, and from nodes that log failures in batches.
+func (t *tables) ShouldRedactName(o *Organization, name string, at directory.Time) bool {
+	return t.IsNameErasedSince(o, name, at) ||
+		t.level >= wire.Level14 && t.isErasedSince(o.record.ID, erasedInvitee, name, at) && o.earliestEmailUseTime(name) == notShared
 }
 
 func (t *tables) isErasedSince(org directory.OrganizationID, kind, value string, since directory.Time) bool {
@@ -165,7 +176,7 @@ func (o *Organization) ScrubErasedUsersFromLogs(now *View) {
 		return
 	}
 	signIns.deleteFunc(o, func(row *directory.SignIn) bool {
-		return row.User == "" && now.IsNameErasedSince(o, row.Email, row.At)
+		return row.User == "" && now.ShouldRedactName(o, row.Email, row.At)
 	})
 	for _, stored := range slices.Collect(o.sync.rows.All()) {
 		row := o.sync.expandRow(stored)

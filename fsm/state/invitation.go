@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
+	"domicile/fsm/wire"
 )
 
 // Invitations holds the pending invitations, by user ID.
@@ -51,7 +52,11 @@ func (s *State) DropInvitation(o *Organization, user directory.ResourceID) {
 func (s *State) RemoveInvitedUser(o *Organization, user, successor *directory.User) {
 	s.DeleteUser(o, user)
 	s.DeleteStaleCredentials(o, user.UserNameKey)
-	s.newErasure(o, user, successor).run()
+	e := s.newErasure(o, user, successor)
+	if s.level >= wire.Level14 {
+		e.recordNames(erasedInvitee)
+	}
+	e.run()
 }
 
 // expireInvitation erases a user whose invitation has expired, even if that user has already been deleted.

@@ -175,7 +175,7 @@ func (t *tables) RedactErasedUsers(o *Organization, row *directory.SyncRow) {
 		case isErased(directory.ResourceID(key)):
 			// The ID itself is harmless, but the request may also contain the person's name.
 			row.DropRequestData()
-		case row.Changed || !t.IsNameErasedSince(o, key, row.At):
+		case row.Changed || !t.ShouldRedactName(o, key, row.At):
 		case row.Resource == "Group" || o.IsIDInUse(row.ID) && directory.SearchKey(row.Name) != key:
 			row.RedactMention(key)
 		default:

@@ -27,5 +27,7 @@ const (
 	// v0.17: daily counts of activity; audit entries for restores, and more detail in the audit log and the sync log
 	Level12 = 12
 	Level13 = 13 // v0.18: SAML connections, groups from sign-ins
-	Level14 = 14 // v0.19: connection requests that keep the current SAML certificates; a full outbox drops from its middle
+	// v0.19: connection requests that keep the current SAML certificates; a full outbox drops from its middle; hashes of the
+	// addresses of ended invitations
+	Level14 = 14
 )
