@@ -146,6 +146,12 @@ func (t *transition) checkRemovedUsers() {
 		}) {
 			t.removedEmails[id], email = "", ""
 		}
+		if t.erased[id] && t.action.operation == "sign-in" &&
+			len(t.before.filterResources("user", emailIs(email))) == 0 &&
+			len(t.after.filterResources("user", fieldIs("source", "jit"), emailIs(email))) > 0 {
+			// After an erasure, an account that the identity provider still authenticates is a new just-in-time user.
+			t.removedEmails[id], email = "", ""
+		}
 		if user := t.after.findResource("user", id); user.getBool("active") || hasMoreAccess(user, nil) ||
 			len(t.after.filterResources("session", fieldIs("user", id))) > 0 {
 			t.fail(leavers, "a user whom the identity provider removed has access", "%s", mustEncodeJSON(user))
