@@ -85,7 +85,17 @@ func (r *row) isFlagSet(field string) (bool, error) {
 
 // isInactive reports whether any column marks the user as inactive.
 func (r *row) isInactive() (bool, error) {
-	inactive, err := r.isFlagSet("disabled")
+	inactive, err := r.hasInactiveStatus()
+	if err != nil {
+		return false, err
+	}
+	disabled, err := r.isFlagSet("disabled")
+	return inactive || disabled, err
+}
+
+// hasInactiveStatus reports whether any column of the field "active" says that the row is inactive.
+func (r *row) hasInactiveStatus() (bool, error) {
+	inactive := false
 	for cell := range r.values("active") {
 		active, ok := parseActive(cell)
 		if !ok {
@@ -93,7 +103,7 @@ func (r *row) isInactive() (bool, error) {
 		}
 		inactive = inactive || !active
 	}
-	return inactive, err
+	return inactive, nil
 }
 
 // isDeletedOrInactive reports whether the row is marked as deleted or inactive.

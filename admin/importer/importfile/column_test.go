@@ -278,3 +278,25 @@ func TestTable_inactiveMembershipKeepsSignInRestrictions(t *testing.T) {
 		}
 	}
 }
+
+func TestTable_disabledFlagInMembershipsAppliesToUser(t *testing.T) {
+	const users = "id,email\n1,a@a.example\n"
+	for _, c := range []struct {
+		memberships      string
+		options          Options
+		inactive, inTeam bool
+	}{
+		{"user_id,team,locked\n1,Sales,yes\n", acme, true, true},
+		{"user_id,team,locked\n1,Sales,no\n", acme, false, true},
+		{"user_id,team,status,locked\n1,Sales,inactive,yes\n", acme, true, false},
+		{"user_id,team,frozen\n1,Sales,yes\n", optionsWithColumns(t, "disabled=frozen"), true, true},
+		{"user_id,team,deactivated_at\n1,Sales,2026-01-02\n", optionsWithColumns(t, "deleted=deactivated_at"), false, false},
+	} {
+		for _, files := range [][]string{{users, c.memberships}, {c.memberships, users}} {
+			got := marshalRequests(mustRead(t, c.options, files...))
+			if strings.Contains(got, `"active":false`) != c.inactive || strings.Contains(got, "Sales") != c.inTeam {
+				t.Errorf("%q: got %s, want inactive: %t, in the team: %t", files, got, c.inactive, c.inTeam)
+			}
+		}
+	}
+}

@@ -92,14 +92,12 @@ func (p *Plan) addRow(r *row) error {
 	if err != nil {
 		return err
 	}
-	leftTeam := person != nil && person.inactive && r.listsMemberships() && r.get("team")+r.get("team_id")+r.get("team_scim_id") != ""
-	if leftTeam {
-		// A user who has left one team must not be locked out of the organization.
-		p.addNote(r.source(), "inactive memberships are not imported; to import the user as inactive, mark them in the table of users")
-		if person.EmailUnverified == nil && r.get("subject") == "" {
-			return nil
-		}
-		person.inactive = false // The row still restricts how the user signs in.
+	leftTeam := false
+	if person != nil && r.listsMemberships() && r.get("team")+r.get("team_id")+r.get("team_scim_id") != "" {
+		leftTeam, person.inactive = p.readMembershipState(r)
+	}
+	if leftTeam && !person.inactive && person.EmailUnverified == nil && r.get("subject") == "" {
+		return nil // The row neither grants nor restricts anything.
 	}
 	o, err := p.resolveRowOrganization(r)
 	if err == nil {
@@ -134,6 +132,18 @@ func (p *Plan) addRow(r *row) error {
 	}
 	p.addTeams(r, o, person)
 	return nil
+}
+
+// readMembershipState reads the state columns of a valid row in a table of memberships. The status is the membership's,
+// because a user who has left one team must not be locked out. A flag such as "locked" is the user's.
+func (p *Plan) readMembershipState(r *row) (leftTeam, userDisabled bool) {
+	if leftTeam, _ = r.hasInactiveStatus(); leftTeam {
+		p.addNote(r.source(), "inactive memberships are not imported; to import the user as inactive, mark them in the table of users")
+	}
+	if userDisabled, _ = r.isFlagSet("disabled"); userDisabled {
+		p.addNote(r.source(), "the row marks the user as disabled; if only the membership has ended, use --column deleted=HEADER")
+	}
+	return leftTeam, userDisabled
 }
 
 func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
