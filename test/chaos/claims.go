@@ -32,9 +32,6 @@ type teamClaim struct {
 // catchUpTimeout is how long a node may take to apply a write that another node acknowledged.
 const catchUpTimeout = 30 * time.Second
 
-// firstKeyTimeout is how long a region may take to create its first signing key. v0.2 tries only once per minute.
-const firstKeyTimeout = 90 * time.Second
-
 // checkAllClaims checks the claims of every signed-in user on every ready node. It requests the claims twice: once as a
 // reverse proxy, and once as an application.
 func (f *signInFixture) checkAllClaims(ctx context.Context) error {
@@ -46,12 +43,8 @@ func (f *signInFixture) checkAllClaims(ctx context.Context) error {
 			if u.session == nil {
 				continue
 			}
-			timeout := catchUpTimeout
-			if f.verified == 0 {
-				timeout = firstKeyTimeout
-			}
 			var err error
-			for deadline := time.Now().Add(timeout); ; time.Sleep(20 * time.Millisecond) {
+			for deadline := time.Now().Add(catchUpTimeout); ; time.Sleep(20 * time.Millisecond) {
 				if err = f.checkClaims(ctx, node, u); err == nil || time.Now().After(deadline) || ctx.Err() != nil {
 					break
 				}

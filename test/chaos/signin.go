@@ -178,10 +178,12 @@ func (f *signInFixture) callSCIM(ctx context.Context, method, path string, body 
 func (f *signInFixture) signInAll(ctx context.Context) error {
 	if f.application.ID == "" {
 		body := map[string]any{"name": "Ears", "redirect_uris": []string{callbackURL}}
-		if err := f.region.CallAdmin(ctx, f.region.Nodes[0], http.MethodPost, "/applications", body,
-			&f.application); isNotFound(err) {
-			err = nil
-		} else if err != nil {
+		switch err := f.region.CallAdmin(ctx, f.region.Nodes[0], http.MethodPost, "/applications", body, &f.application); {
+		case err == nil:
+			if err := f.region.AwaitSigningKeys(ctx); err != nil {
+				return err
+			}
+		case !isNotFound(err):
 			return err
 		}
 	}
