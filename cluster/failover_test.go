@@ -127,17 +127,22 @@ func TestFailover_leaderCrashLosesNoWrites(t *testing.T) {
 }
 
 // On a busy machine, both survivors can become candidates at once and split the vote, so the test makes three attempts.
+// The crash must be detected in each of them.
 func TestFailover_detectsCrashBeforeElectionTimeout(t *testing.T) {
 	for range 3 {
 		c := clustertest.New(t, 3, clustertest.Options{Configure: useLongTimeouts})
 		c.WaitReady()
 		leader := c.WaitForLeader()
-		survivor := c.Followers()[0]
+		survivors := c.Followers()
 		start := time.Now()
 		c.Kill(leader)
-		propose(t, c.Node(survivor), clustertest.CreateOrganizationCommand(1))
+		propose(t, c.Node(survivors[0]), clustertest.CreateOrganizationCommand(1))
 		took := time.Since(start)
 		t.Logf("first write %s after the kill", took)
+		const takeovers = "domicile_cluster_crash_takeovers_total"
+		if metricValue(t, c.Node(survivors[0]), takeovers)+metricValue(t, c.Node(survivors[1]), takeovers) == 0 {
+			t.Fatal("no survivor detected the crash")
+		}
 		if took <= 1500*time.Millisecond {
 			return
 		}
