@@ -44,12 +44,10 @@ func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 	return resp.Seq, resp.Digest
 }
 
-// awaitStableDigest is like awaitDigest, but also waits until the region has written nothing for two seconds.
-// Background writes include signing keys, identity provider metadata, and session activity.
-func awaitStableDigest(t *testing.T, r *region.Region) (seq uint64, text string) {
+// addRSAApplication registers an application that uses RS256, and waits until the region publishes the key. That key is
+// the last one that a new region writes, which can take seconds on a busy machine.
+func addRSAApplication(t *testing.T, r *region.Region) {
 	t.Helper()
-	// The RSA key for ID tokens is the last signing key. On a busy machine, generating one can take more than two seconds.
-	// The key is published only if an application uses it.
 	if err := r.CallAdmin(t.Context(), r.Nodes[0], http.MethodPost, "/applications", map[string]any{
 		"name": "Billing", "redirect_uris": []string{r.Nodes[0].URL + "/unused"}, "id_token_signed_response_alg": "RS256",
 	}, nil); err != nil {
@@ -58,6 +56,12 @@ func awaitStableDigest(t *testing.T, r *region.Region) (seq uint64, text string)
 	eventually(t, "the region has all signing keys", func() bool {
 		return strings.Contains(fetchBody(t.Context(), t, r, r.Nodes[0].URL+"/oidc/jwks"), `"RS256"`)
 	})
+}
+
+// awaitStableDigest is like awaitDigest, but also waits until the region has written nothing for two seconds.
+// Background writes include signing keys, identity provider metadata, and session activity.
+func awaitStableDigest(t *testing.T, r *region.Region) (seq uint64, text string) {
+	t.Helper()
 	since := time.Now()
 	eventually(t, "the region is idle", func() bool {
 		now, changed := awaitDigest(t, r)
@@ -144,6 +148,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], ada)
 	_ = resp.Body.Close()
 
+	addRSAApplication(t, r)
 	seq, before := awaitStableDigest(t, r)
 	file := filepath.Join(t.TempDir(), "us.backup")
 	if err := runCLI(t, r, r.Nodes[2], "backup", "create", "--out", file, "--keyring", r.PKIFile("keyring.json")); err != nil {

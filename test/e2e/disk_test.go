@@ -119,6 +119,7 @@ func TestRestore_recoversRegionFromSurvivingDisk(t *testing.T) {
 	}
 	wantRestoreError("address already in use", "--yes")
 	// Read the digest as late as possible, because background writes can change it at any time.
+	addRSAApplication(t, r)
 	seq, before := awaitStableDigest(t, r)
 	if err := survivor.Kill(); err != nil {
 		t.Fatal(err)
