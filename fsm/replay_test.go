@@ -185,7 +185,9 @@ var replays = []replay{
 		"raise_level_13", "create_organization", "put_connection_6", "create_user_3", "put_request_7", "open_session_5",
 		"open_session_6", "open_session_7", "open_session_8",
 	}},
-	{"replay_14", true, []string{"raise_level_14", "create_organization", "update_organization", "create_user", "create_user_5"}},
+	{"replay_14", true, []string{ // an invitation expires during the random entries, which records the hash of its address
+		"raise_level_14", "create_organization", "create_user_6",
+	}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

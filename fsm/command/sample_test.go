@@ -125,8 +125,15 @@ func sampleNote() *directory.SyncNote {
 	}
 }
 
-// level14Samples has no other commands, because level 14 changes only how existing ones are applied.
-var level14Samples = []command.Payload{&command.RaiseLevel{Level: command.Level14}}
+// level14Samples has no new kinds, because level 14 changes only how existing ones are applied.
+var level14Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level14},
+	&command.CreateUser{
+		ID: "user-invited", Source: directory.SourceInvited,
+		UserFields: command.UserFields{Active: true, UserName: "ann@acme.example", UserNameKey: "ann@acme.example"},
+		Invitation: command.Invitation{Expires: start + 1_000_000},
+	},
+}
 
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
