@@ -286,10 +286,10 @@ func TestTable_disabledFlagInMembershipsAppliesToUser(t *testing.T) {
 		options          Options
 		inactive, inTeam bool
 	}{
-		{"user_id,team,locked\n1,Sales,yes\n", acme, true, true},
+		{"user_id,team,locked\n1,Sales,yes\n", acme, true, false},
 		{"user_id,team,locked\n1,Sales,no\n", acme, false, true},
 		{"user_id,team,status,locked\n1,Sales,inactive,yes\n", acme, true, false},
-		{"user_id,team,frozen\n1,Sales,yes\n", optionsWithColumns(t, "disabled=frozen"), true, true},
+		{"user_id,team,frozen\n1,Sales,yes\n", optionsWithColumns(t, "disabled=frozen"), true, false},
 		{"user_id,team,deactivated_at\n1,Sales,2026-01-02\n", optionsWithColumns(t, "deleted=deactivated_at"), false, false},
 	} {
 		for _, files := range [][]string{{users, c.memberships}, {c.memberships, users}} {
@@ -297,6 +297,16 @@ func TestTable_disabledFlagInMembershipsAppliesToUser(t *testing.T) {
 			if strings.Contains(got, `"active":false`) != c.inactive || strings.Contains(got, "Sales") != c.inTeam {
 				t.Errorf("%q: got %s, want inactive: %t, in the team: %t", files, got, c.inactive, c.inTeam)
 			}
+		}
+	}
+}
+
+// An import does not deactivate an existing user, so the user could use any team that the row granted.
+func TestTable_disabledMembershipGrantsNoTeam(t *testing.T) {
+	for _, header := range []string{"inactive", "deactivated_at", "locked"} {
+		got := marshalRequests(mustRead(t, acme, "user_id,team,"+header+"\n1,Payroll,2026-01-02\n1,Sales,\n"))
+		if strings.Contains(got, "Payroll") || !strings.Contains(got, "Sales") {
+			t.Errorf("%s: got %s, want only the team Sales", header, got)
 		}
 	}
 }

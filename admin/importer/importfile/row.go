@@ -135,15 +135,17 @@ func (p *Plan) addRow(r *row) error {
 }
 
 // readMembershipState reads the state columns of a valid row in a table of memberships. The status is the membership's,
-// because a user who has left one team must not be locked out. A flag such as "locked" is the user's.
+// because a user who has left one team must not be locked out. A flag such as "locked" is the user's. A row with
+// such a flag grants nothing either, because an existing user stays active and would gain the team.
 func (p *Plan) readMembershipState(r *row) (leftTeam, userDisabled bool) {
 	if leftTeam, _ = r.hasInactiveStatus(); leftTeam {
 		p.addNote(r.source(), "inactive memberships are not imported; to import the user as inactive, mark them in the table of users")
 	}
 	if userDisabled, _ = r.isFlagSet("disabled"); userDisabled {
-		p.addNote(r.source(), "the row marks the user as disabled; if only the membership has ended, use --column deleted=HEADER")
+		p.addNote(r.source(),
+			"the row marks the user as disabled and grants no team; if only the membership has ended, use --column deleted=HEADER")
 	}
-	return leftTeam, userDisabled
+	return leftTeam || userDisabled, userDisabled
 }
 
 func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
