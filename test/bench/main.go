@@ -257,6 +257,9 @@ func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop fu
 
 // fixedClientCount returns the number of clients for the named case, and reports whether that number is fixed.
 func fixedClientCount(name string) (count int, fixed bool) {
+	if name == oidcSignIn || name == samlSignIn {
+		return protocolClients, true
+	}
 	for _, n := range neighborCases {
 		if n.name == name {
 			return noisyClients, true
