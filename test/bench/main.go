@@ -255,17 +255,17 @@ func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop fu
 	}, stop, nil
 }
 
-// fixedClientCount returns the number of clients for the named case, and reports whether that number is fixed.
-func fixedClientCount(name string) (count int, fixed bool) {
+// supportsClientCount reports whether the named case can be measured with the given number of clients.
+func supportsClientCount(name string, count int) bool {
 	if name == oidcSignIn || name == samlSignIn {
-		return protocolClients, true
+		return count <= maxSignInClients
 	}
 	for _, n := range neighborCases {
 		if n.name == name {
-			return noisyClients, true
+			return count == noisyClients
 		}
 	}
-	return 0, false
+	return true
 }
 
 // results holds the samples for each case and client count, one per round.
@@ -285,7 +285,7 @@ func runRounds(ctx context.Context, s settings, all benchmarkTargets, cases []be
 				continue
 			}
 			for _, name := range smallRowNames() {
-				if only, fixed := fixedClientCount(name); fixed && n != only || !s.isSelected(name) || ctx.Err() != nil {
+				if !supportsClientCount(name, n) || !s.isSelected(name) || ctx.Err() != nil {
 					continue
 				}
 				for _, owner := range append(all.orderForRound(round), nil) {

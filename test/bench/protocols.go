@@ -15,8 +15,8 @@ import (
 // protocolUsers is the number of users who take turns to sign in.
 const protocolUsers = 500
 
-// protocolClients is the number of concurrent sign-ins. A node refuses sign-ins if 64 are waiting for one identity provider.
-const protocolClients = 64
+// maxSignInClients limits concurrent sign-ins, because a node refuses more if 64 are waiting for one identity provider.
+const maxSignInClients = 64
 
 // protocolRows lists the benchmarks of a whole sign-in. Only their CPU times can be compared: the identity providers share the
 // cores with the nodes, and signing a SAML response takes much longer than signing an ID token.
