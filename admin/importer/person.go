@@ -21,6 +21,12 @@ type personRow struct {
 // isUnverified reports whether the row marks its email address as unverified.
 func (r *personRow) isUnverified() bool { return r.EmailUnverified != nil && *r.EmailUnverified }
 
+// isInactive reports whether the row marks its user as inactive. A row without a resource has no state.
+func (r *personRow) isInactive() bool { return r.UserName != "" && !r.Active }
+
+// grantsAccess reports whether the row has any teams, roles or linked accounts.
+func (r *personRow) grantsAccess() bool { return len(r.In)+len(r.Roles)+len(r.Accounts) > 0 }
+
 // confirmsUserEmail reports whether the row states that the user's email address has been verified.
 func (r *personRow) confirmsUserEmail(user *directory.User) bool {
 	return r.EmailUnverified != nil && !*r.EmailUnverified && r.email() == user.Email() && r.UserName != ""
@@ -62,6 +68,12 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 		return err
 	}
 	noteAccessDifferences(user, r, row)
+	if user.Active && r.isInactive() && r.grantsAccess() {
+		// An import does not deactivate users, so this user could use access that the source denies.
+		addNote(row, "skipped the teams, roles and linked accounts because the user is inactive in the source; "+
+			"to add them, import again when both states match")
+		return nil
+	}
 	p.addToTeams(user, in.In, row)
 	p.grantRoles(user, in.Roles, row)
 	p.linkAccounts(user, r, row)

@@ -300,13 +300,3 @@ func TestTable_disabledFlagInMembershipsAppliesToUser(t *testing.T) {
 		}
 	}
 }
-
-// An import does not deactivate an existing user, so the user could use any team that the row granted.
-func TestTable_disabledMembershipGrantsNoTeam(t *testing.T) {
-	for _, header := range []string{"inactive", "deactivated_at", "locked"} {
-		got := marshalRequests(mustRead(t, acme, "user_id,team,"+header+"\n1,Payroll,2026-01-02\n1,Sales,\n"))
-		if strings.Contains(got, "Payroll") || !strings.Contains(got, "Sales") {
-			t.Errorf("%s: got %s, want only the team Sales", header, got)
-		}
-	}
-}

@@ -372,7 +372,10 @@ func (p *Plan) applyInactiveRows(o *Organization) {
 		switch source := (Source{person.inactiveAt, person.Description}); {
 		case person.inactiveAt == "":
 		case person.name == "":
-			p.addNote(source, "this row marks the user as inactive, but an import does not deactivate existing users")
+			// Without a resource, the request cannot say that the user is inactive.
+			person.In, person.Roles, person.Accounts = nil, nil, nil
+			p.addNote(source, "this row marks the user as inactive, but an import does not deactivate existing users; "+
+				"no teams, roles or linked accounts were added")
 		case !person.inactive:
 			person.deactivate()
 			p.addNote(source,

@@ -92,11 +92,11 @@ func (p *Plan) addRow(r *row) error {
 	if err != nil {
 		return err
 	}
-	leftTeam := false
+	grantsNothing := false
 	if person != nil && r.listsMemberships() && r.get("team")+r.get("team_id")+r.get("team_scim_id") != "" {
-		leftTeam, person.inactive = p.readMembershipState(r)
+		grantsNothing, person.inactive = p.readMembershipState(r)
 	}
-	if leftTeam && !person.inactive && person.EmailUnverified == nil && r.get("subject") == "" {
+	if grantsNothing && !person.inactive && person.EmailUnverified == nil && r.get("subject") == "" {
 		return nil // The row neither grants nor restricts anything.
 	}
 	o, err := p.resolveRowOrganization(r)
@@ -123,7 +123,7 @@ func (p *Plan) addRow(r *row) error {
 		} else if account.Subject != "" {
 			p.addNote(r.source(), "skipped the subject because the row has no issuer; the row does not restrict the user to single sign-on")
 		}
-		if leftTeam {
+		if grantsNothing {
 			return nil
 		}
 		for _, role := range parseList(r.get("role")) {
@@ -136,9 +136,10 @@ func (p *Plan) addRow(r *row) error {
 
 // readMembershipState reads the state columns of a valid row in a table of memberships. The status is the membership's,
 // because a user who has left one team must not be locked out. A flag such as "locked" is the user's. A row with
-// such a flag grants nothing either, because an existing user stays active and would gain the team.
-func (p *Plan) readMembershipState(r *row) (leftTeam, userDisabled bool) {
-	if leftTeam, _ = r.hasInactiveStatus(); leftTeam {
+// such a flag grants nothing either, because the flag may mean that the membership has ended.
+func (p *Plan) readMembershipState(r *row) (grantsNothing, userDisabled bool) {
+	leftTeam, _ := r.hasInactiveStatus()
+	if leftTeam {
 		p.addNote(r.source(), "inactive memberships are not imported; to import the user as inactive, mark them in the table of users")
 	}
 	if userDisabled, _ = r.isFlagSet("disabled"); userDisabled {

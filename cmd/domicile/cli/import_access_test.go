@@ -335,3 +335,51 @@ func TestImport_reportsRestrictionsThatItCannotApply(t *testing.T) {
 	table := writeFile(t, "users.csv", "org,email,subject\nacme,ann@acme.example,00u1\n")
 	s.runImport(0, table).assertFinding(t, "users.csv:2", "skipped the subject")
 }
+
+// An import does not deactivate an existing user, so the user could use anything that an inactive row granted.
+func TestImport_inactiveRowGrantsActiveUserNothing(t *testing.T) {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	importTable := func(table string) importResult {
+		return s.runImport(0, writeFile(t, "t.csv", table), "--organization", "acme")
+	}
+	isAdministrator := func() bool {
+		o, ann := s.importedUser("acme", "1")
+		_, granted := o.Grant(&directory.Grant{User: ann.Number, Role: directory.RoleAdministrator})
+		return granted
+	}
+	importTable("id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n")
+	const lockedUser = "email,team,role,locked\nann@acme.example,Payroll,admin,yes\n"
+	for _, table := range []string{
+		lockedUser,
+		"id,teams,role,active\n1,Payroll,admin,false\n",
+		"user_id,team,team_role,role,inactive\n1,Payroll,,admin,yes\n",
+		"user_id,team,team_role,role,deactivated_at\n1,Payroll,,admin,2026-01-02\n",
+		"user_id,team,team_role,role,locked\n1,Sales,,,yes\n1,Payroll,,admin,\n",
+	} {
+		importTable(table).assertFinding(t, "t.csv:2", "teams, roles")
+		s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
+		if isAdministrator() {
+			t.Fatalf("%q made Ann an administrator", table)
+		}
+	}
+
+	s.run("user", "update", "acme", "ann@acme.example", "--active", "false")
+	importTable(lockedUser)
+	if !isAdministrator() {
+		t.Error("the row did not grant its role after Ann was deactivated")
+	}
+}
+
+func TestImport_doesNotLinkDisabledAccountToActiveUser(t *testing.T) {
+	r := newRealmFixture(t)
+	const ann = `{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":true,"enabled":%t,` +
+		`"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
+	r.runImport(0, writeFile(t, "t.csv", "id,email\n1,ann@acme.example\n"), "--organization", "acme")
+	for _, enabled := range []bool{false, true} {
+		r.runImport(0, r.writeRealmExport("s3cret", fmt.Sprintf(ann, enabled))...)
+		if got := r.canSignIn("mallory@acme.example"); got != enabled {
+			t.Errorf("with enabled = %t, the linked account can sign in: %t", enabled, got)
+		}
+	}
+}
