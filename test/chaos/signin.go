@@ -180,7 +180,11 @@ func (f *signInFixture) signInAll(ctx context.Context) error {
 		body := map[string]any{"name": "Ears", "redirect_uris": []string{callbackURL}}
 		switch err := f.region.CallAdmin(ctx, f.region.Nodes[0], http.MethodPost, "/applications", body, &f.application); {
 		case err == nil:
-			if err := f.region.AwaitSigningKeys(ctx); err != nil {
+			// v0.2 tries to create the key only once per minute, which can exceed one wait.
+			if err = f.region.AwaitSigningKeys(ctx); err != nil {
+				err = f.region.AwaitSigningKeys(ctx)
+			}
+			if err != nil {
 				return err
 			}
 		case !isNotFound(err):

@@ -260,7 +260,7 @@ func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 // AwaitSigningKeys waits until every node publishes a key for ID tokens. The leader creates that key first and the other
 // signing keys right after it, shortly after a new region has become ready.
 func (r *Region) AwaitSigningKeys(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout+time.Minute) // v0.2 tries to create the key only once per minute.
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for _, node := range r.Nodes {
 		for {
