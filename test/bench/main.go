@@ -191,9 +191,9 @@ func measureSmallRegion(ctx context.Context, s settings, dir string) error {
 	}
 	runRounds(ctx, s, all, cases)
 	for _, p := range all {
-		printReport(os.Stdout, s, p)
+		err = errors.Join(err, printReport(os.Stdout, s, p))
 	}
-	return nil
+	return err
 }
 
 // benchCase is an operation that can be measured with different numbers of clients.

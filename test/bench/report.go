@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -107,11 +108,12 @@ func smallRowNames() []string {
 	return append(names, bareGin, bareRaft, etcdPut, etcdGet)
 }
 
-func printReport(w io.Writer, s settings, p *benchmarkTarget) {
+// printReport prints the results of a target. It returns an error for each round in which a request failed.
+func printReport(w io.Writer, s settings, p *benchmarkTarget) error {
 	fmt.Fprintf(w, "\n%sRequests with %d users\n", p.label, len(p.users))
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\trounds\t\n")
-	var failures []string
+	var failures []error
 	for _, name := range rowNames() {
 		for _, n := range s.clients {
 			samples := p.results[resultKey{name, n}]
@@ -120,7 +122,7 @@ func printReport(w io.Writer, s settings, p *benchmarkTarget) {
 			}
 			for _, sample := range samples {
 				if sample.err != nil {
-					failures = append(failures, fmt.Sprintf("%s at %d clients: %v", name, n, sample.err))
+					failures = append(failures, fmt.Errorf("%s%s at %d clients: %w", p.label, name, n, sample.err))
 				}
 			}
 			cost := "–"
@@ -141,6 +143,7 @@ func printReport(w io.Writer, s settings, p *benchmarkTarget) {
 	for _, node := range p.Nodes {
 		fmt.Fprintf(w, "resident memory of %s after the rounds: %d MiB\n", node.Name, residentBytes(node.PID())>>20)
 	}
+	return errors.Join(failures...)
 }
 
 func printRatios(w io.Writer, all results) {
