@@ -68,7 +68,7 @@ run: build ## run two regions, a demo identity provider and a mail sink locally 
 .PHONY: test
 # Suites that run real processes mostly wait, so they start first and overlap with the others. lint has already run vet.
 test: export GOGC := 300
-test: browser strace jq promtool postgresql pgbouncer nginx build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes (6 to 10 minutes)
+test: browser strace jq promtool postgresql pgbouncer nginx build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes
 	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 20m -vet=off -p 4 ./test/e2e ./test/dev ./cluster ./...
 
 .PHONY: race
@@ -170,7 +170,7 @@ guarantees: ## test the access guarantees with random operations and new seeds f
 
 .PHONY: message-order
 # Each process runs 100 seeds, because raft leaves goroutines behind that keep their node in memory.
-message-order: ## test the cluster with random message order on a fake clock, for SEEDS seeds (default 2000, about 25 minutes)
+message-order: ## test the cluster with random message order on a fake clock, for SEEDS seeds (default 2000)
 	$(GO) test -c -o bin/cluster.test ./cluster
 	@seq 1 100 $(or $(SEEDS),2000) | GOMAXPROCS=2 xargs -P "$$(nproc)" -I FIRST sh -c \
 	  'bin/cluster.test -test.run TestSimulation_randomFaults -first-seed FIRST -seeds 100 && echo "100 seeds from FIRST passed"'
@@ -203,7 +203,7 @@ kubernetes: ## install the Kubernetes API server, controllers and kubectl into b
 	  { echo "put kube-apiserver, kube-controller-manager and kubectl, or micromamba, into PATH"; exit 1; }
 
 .PHONY: simulate
-simulate: build ## simulate each identity provider with 10,000 users and 500 groups while killing leaders (about 7 minutes)
+simulate: build ## simulate each identity provider with 10,000 users and 500 groups while killing leaders
 	$(GO) run ./test/simulate -binary $(BIN) $(ARGS)
 
 # apache2-bin has the server and its modules, but no service. The package apache2 would start one.
