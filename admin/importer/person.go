@@ -70,8 +70,7 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 	noteAccessDifferences(user, r, row)
 	if user.Active && r.isInactive() && r.grantsAccess() {
 		// An import does not deactivate users, so this user could use access that the source denies.
-		addNote(row, "skipped the teams, roles and linked accounts because the user is inactive in the source; "+
-			"to add them, import again when both states match")
+		addNote(row, "skipped the teams, roles and linked accounts because the user is inactive in the source")
 		return nil
 	}
 	p.addToTeams(user, in.In, row)
