@@ -140,7 +140,7 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	clientChanged := !old.HasSameClient(next)
 	if clientChanged {
-		o.DeleteConnectionLinks(old.ID)
+		tx.state.RetireConnectionLinks(o, old)
 	}
 	if clientChanged || !next.Enabled {
 		tx.state.DeleteConnectionSessions(o, old.ID)

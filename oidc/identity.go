@@ -1,8 +1,6 @@
 package oidc
 
 import (
-	"context"
-	"errors"
 	"strings"
 	"time"
 	"unicode"
@@ -11,7 +9,6 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/idp"
-	"domicile/oidc/provider"
 )
 
 // identity describes an end user whom an identity provider has authenticated.
@@ -42,13 +39,6 @@ type identity struct {
 	assertionExpiry time.Time
 
 	authentication
-}
-
-// userinfoRequest holds the parameters of a UserInfo request.
-type userinfoRequest struct {
-	meta        *provider.Metadata
-	accessToken string
-	connection  *directory.Connection
 }
 
 // providerProfile returns the description of a connection's identity provider from package idp, merged with the
@@ -134,47 +124,6 @@ func (id *identity) accountName() string {
 		}
 	}
 	return ""
-}
-
-// isComplete reports whether the identity has an email address, a username and any groups that the connection
-// expects, so that no UserInfo request is needed.
-func (id *identity) isComplete() bool {
-	return id.email != "" && len(id.usernames) > 0 && id.groups.status != directory.GroupsMissing
-}
-
-// fetchUserinfo calls the UserInfo endpoint (OpenID Connect Core §5.3) to fill in claims that are missing from the ID
-// token. It runs at most once per identity. The response must have the same subject as the ID token, and never
-// overrides existing values.
-func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
-	req := id.userinfo
-	id.userinfo = nil
-	release, ok := s.providers.Provider(id.issuer).TryAcquire()
-	if !ok {
-		return newRefusal(ReasonProviderBusy, nil)
-	}
-	defer release()
-	body, err := s.providers.FetchUserInfo(ctx, req.meta, req.accessToken)
-	if err != nil {
-		return newRefusal(ReasonUserinfo, err)
-	}
-	claims, err := parseClaims(body)
-	if err != nil {
-		return newRefusal(ReasonUserinfo, &tokenError{size: len(body), cause: err})
-	}
-	if subject, ok := claims.stringClaim("sub"); !ok || subject != id.subject {
-		return newRefusal(ReasonUserinfoSubject, errors.New("the UserInfo subject does not match the ID token's subject"))
-	}
-	s.test.recordClaims(claims)
-	if len(id.usernames) == 0 {
-		id.readNameClaims(claims)
-	}
-	if id.email == "" {
-		id.readEmail(claims, providerProfile(req.connection))
-	}
-	if id.groups.status == directory.GroupsMissing {
-		id.groups = readGroupClaim(req.connection, claims)
-	}
-	return nil
 }
 
 // emailDomain returns the case-folded domain of an email address. It returns "" if the address is too long or if

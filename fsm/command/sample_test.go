@@ -128,6 +128,7 @@ func sampleNote() *directory.SyncNote {
 // level14Samples has no new kinds, because level 14 changes only how existing ones are applied.
 var level14Samples = []command.Payload{
 	&command.RaiseLevel{Level: command.Level14},
+	&command.RaiseLevel{Level: command.Level15},
 	&command.CreateUser{
 		ID: "user-invited", Source: directory.SourceInvited,
 		UserFields: command.UserFields{Active: true, UserName: "ann@acme.example", UserNameKey: "ann@acme.example"},

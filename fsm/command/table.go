@@ -24,10 +24,11 @@ const (
 	Level12 = wire.Level12
 	Level13 = wire.Level13
 	Level14 = wire.Level14
+	Level15 = wire.Level15
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level14
+const MaxLevel = Level15
 
 // kindInfo describes a command kind.
 type kindInfo struct {

@@ -23,6 +23,7 @@ type SAMLSettings struct {
 
 	EncryptAssertions bool // publish our key for encryption
 	Attributes        SAMLAttributes
+	RefuseExpired     bool // refuse signatures by a certificate that has expired
 }
 
 // SAMLAttributes names the attributes that describe a user. An empty name selects the usual attributes of known identity
@@ -54,7 +55,7 @@ func (s *SAMLSettings) SetProvider(ssoURL string, postRequests, signRequests boo
 func (s *SAMLSettings) Equal(other *SAMLSettings) bool {
 	return s.MetadataURL == other.MetadataURL && s.SSOURL == other.SSOURL && s.PostRequests == other.PostRequests &&
 		s.SignRequests == other.SignRequests && slices.Equal(s.Certificates, other.Certificates) &&
-		s.EncryptAssertions == other.EncryptAssertions && s.Attributes == other.Attributes
+		s.EncryptAssertions == other.EncryptAssertions && s.Attributes == other.Attributes && s.RefuseExpired == other.RefuseExpired
 }
 
 // Fingerprints returns the CertificateFingerprint of each certificate.

@@ -7,6 +7,10 @@ import "cmp"
 type GroupClaim struct {
 	Name string // empty if sign-ins do not change groups
 	TTL  int64  // seconds for which a sign-in confirms the memberships; 0 means DefaultGroupTTL
+	// Separator splits each value of the claim into several groups. It is empty if values are not split.
+	Separator string
+	// KeepIfAbsent makes a sign-in without the claim keep the user's groups instead of ending the memberships.
+	KeepIfAbsent bool
 }
 
 // Limits on groups from sign-ins.

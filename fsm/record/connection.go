@@ -33,6 +33,7 @@ func Connection(f wire.Fields, c *directory.Connection) {
 					SAMLAndGroupSettings(f, &c.ConnectionSettings)
 					wire.Uint(f, &c.GroupProblem.Status)
 					wire.Int(f, &c.GroupProblem.At)
+					f.Later(wire.Level15, func(f wire.Fields) { SAMLAndGroupOptions(f, &c.ConnectionSettings) })
 				})
 			})
 		})
@@ -66,6 +67,12 @@ func SAMLAndGroupSettings(f wire.Fields, s *directory.ConnectionSettings) {
 	wire.Int(f, &s.Groups.TTL)
 }
 
+// SAMLAndGroupOptions reads or writes the connection settings that were added at level 15.
+func SAMLAndGroupOptions(f wire.Fields, s *directory.ConnectionSettings) {
+	samlValidity(f, &s.SAML)
+	groupClaimOptions(f, &s.Groups)
+}
+
 func ConnectionRequest(f wire.Fields, cr *directory.ConnectionRequest) {
 	wire.Text(f, &cr.ID)
 	wire.Text(f, &cr.Organization)
@@ -97,7 +104,10 @@ func ConnectionRequest(f wire.Fields, cr *directory.ConnectionRequest) {
 				wire.Uint(f, &cr.Kept)
 				f.Later(wire.Level11, func(f wire.Fields) {
 					wire.Int(f, &cr.Tested)
-					f.Later(wire.Level13, func(f wire.Fields) { SAMLAndGroupSettings(f, &cr.ConnectionSettings) })
+					f.Later(wire.Level13, func(f wire.Fields) {
+						SAMLAndGroupSettings(f, &cr.ConnectionSettings)
+						f.Later(wire.Level15, func(f wire.Fields) { SAMLAndGroupOptions(f, &cr.ConnectionSettings) })
+					})
 				})
 			})
 		})
@@ -115,13 +125,4 @@ func Domain(f wire.Fields, domain *directory.Domain) {
 	wire.Int(f, &domain.Missing)
 	wire.Uint(f, &domain.Misses) // the count is never negative, so it is encoded as unsigned
 	wire.Uint(f, &domain.Version)
-}
-
-func Link(f wire.Fields, l *directory.Link) {
-	wire.Text(f, &l.Connection)
-	wire.Text(f, &l.Issuer)
-	wire.Text(f, &l.Subject)
-	wire.Text(f, &l.User)
-	wire.Int(f, &l.Created)
-	f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&l.Unverified) })
 }

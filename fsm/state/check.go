@@ -96,6 +96,7 @@ func (c *checker) checkOrganization(v *View, o *Organization) {
 	c.checkStagedChanges(o)
 	c.checkDeletedUsers(o)
 	c.checkFormerNames(o)
+	c.checkLinks(o)
 	c.checkInvitations(o)
 	c.checkImports(o)
 	c.checkConnectionRequests(o)

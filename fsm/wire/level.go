@@ -30,4 +30,7 @@ const (
 	// v0.19: connection requests that keep the current SAML certificates; a full outbox drops from its middle; hashes of the
 	// addresses of ended invitations
 	Level14 = 14
+	// v0.20: retired links and the evidence of links; connection requests that are bound to a connection; successors of
+	// connections; more settings for SAML and for groups from sign-ins
+	Level15 = 15
 )

@@ -1,0 +1,21 @@
+package saml
+
+import "strings"
+
+// Groups returns the values of the attribute that lists the user's groups, and reports whether the attribute was sent.
+func (a *Assertion) Groups(name string) (groups []string, sent bool) {
+	attribute := a.find(name)
+	if attribute == nil {
+		return nil, false
+	}
+	// Only OneLogin joins the values. Elsewhere, splitting would let a group named "x;Admins" pass for "Admins".
+	if len(attribute.Values) == 1 && strings.HasPrefix(a.issuer, "https://app.onelogin.com/") {
+		return strings.Split(attribute.Values[0], ";"), true
+	}
+	return attribute.Values, true
+}
+
+// HasGroupOverage reports whether Entra ID sent a link instead of the user's groups, because there are too many.
+func (a *Assertion) HasGroupOverage() bool {
+	return a.find(microsoftPrefix+"claims/groups.link") != nil
+}
