@@ -17,6 +17,7 @@ type Assertion struct {
 	Encrypted     bool
 	NameID        string
 	NameIDFormat  string
+	NameQualifier string
 	Authenticated time.Time // when the user authenticated at the identity provider
 	Context       string    // authentication context class
 	Attributes    []Attribute
@@ -40,7 +41,7 @@ func newAssertion(verified *crewjam.Assertion, encrypted bool, contexts []string
 	a := &Assertion{
 		ID: verified.ID, Issued: verified.IssueInstant, UsableUntil: verified.IssueInstant.Add(ClockSkew), Encrypted: encrypted,
 		NameID: trimXMLSpace(verified.Subject.NameID.Value), NameIDFormat: verified.Subject.NameID.Format,
-		Authenticated: statement.AuthnInstant, issuer: verified.Issuer.Value,
+		NameQualifier: trimXMLSpace(verified.Subject.NameID.NameQualifier), Authenticated: statement.AuthnInstant, issuer: verified.Issuer.Value,
 	}
 	if class := statement.AuthnContext.AuthnContextClassRef; class != nil {
 		a.Context = strings.TrimSpace(class.Value)
@@ -94,15 +95,24 @@ type Reading struct{ Value, Source string }
 // SourceNameID is the Source of a value that was read from the NameID.
 const SourceNameID = "NameID"
 
-// read returns the first value of the override if there is one, and otherwise of the first usual attribute that has a value.
-func (a *Assertion) read(override string, usual []string) Reading {
+// choose returns the override if there is one, and otherwise the first usual attribute that has a value. The result has no
+// name if that attribute has no value.
+func (a *Assertion) choose(override string, usual []string) Attribute {
 	if override != "" {
 		usual = []string{override}
 	}
 	for _, name := range usual {
 		if attribute := a.find(name); attribute != nil && len(attribute.Values) > 0 {
-			return Reading{attribute.Values[0], attribute.Name}
+			return *attribute
 		}
+	}
+	return Attribute{}
+}
+
+// read returns the first value of the attribute that choose returns.
+func (a *Assertion) read(override string, usual []string) Reading {
+	if attribute := a.choose(override, usual); len(attribute.Values) > 0 {
+		return Reading{attribute.Values[0], attribute.Name}
 	}
 	return Reading{}
 }
@@ -143,13 +153,18 @@ type Profile struct {
 	NameIDIsAddress bool
 	// NameIDIsPermanent is set if the identity provider promises never to reassign the NameID. An address never qualifies.
 	NameIDIsPermanent bool
-	Email, Name       Reading
-	UserNames         []string
+	// NameQualifier names the party that issued the NameID, as it was sent. It is often empty.
+	NameQualifier  string
+	Email, Name    Reading
+	Emails         []string // all values of Email's source, in order
+	UserNames      []string
+	AttributeNames string // the short names of all attributes that arrived, for messages
 }
 
 // Profile reads the user's profile. It returns an *Error unless the profile has an ID or a NameID.
 func (a *Assertion) Profile(overrides Overrides) (Profile, error) {
 	p := Profile{ID: a.read(overrides.ID, usualIDs), Email: a.read(overrides.Email, usualEmails), Name: a.readName(overrides.Name)}
+	p.Emails, p.NameQualifier, p.AttributeNames = a.choose(overrides.Email, usualEmails).Values, a.NameQualifier, a.listAttributeNames()
 	if a.NameIDFormat != string(crewjam.TransientNameIDFormat) && a.NameID != "" {
 		p.NameID, p.UserNames = a.NameID, []string{a.NameID}
 		p.NameIDIsAddress = strings.Contains(a.NameID, "@")
@@ -160,11 +175,11 @@ func (a *Assertion) Profile(overrides Overrides) (Profile, error) {
 		p.UserNames = append(p.UserNames, name)
 	}
 	if p.Email.Value == "" && overrides.Email == "" && p.NameIDIsAddress {
-		p.Email = Reading{p.NameID, SourceNameID}
+		p.Email, p.Emails = Reading{p.NameID, SourceNameID}, []string{p.NameID}
 	}
 	switch {
 	case overrides.ID != "" && (p.ID.Value == "" || len(a.find(overrides.ID).Values) > 1):
-		return Profile{}, &Error{NoIDAttribute, overrides.ID, a.listAttributeNames()}
+		return Profile{}, &Error{NoIDAttribute, overrides.ID, p.AttributeNames}
 	case p.ID.Value == "" && p.NameID == "":
 		return Profile{}, &Error{BadNameID, "a NameID that is not transient", a.NameIDFormat}
 	}

@@ -61,3 +61,16 @@ func TestGroups_distinguishesNoneFromUnknown(t *testing.T) {
 		t.Errorf("a name with a semicolon was split into %q", groups)
 	}
 }
+
+func TestProfile_listsEveryAddressAndAttribute(t *testing.T) {
+	f := newFixture(t)
+	p := must(f.mustVerify(func(r *samltest.Response) {
+		r.Attributes = attributes("mail", "b@private.example", "mail", "b@acme.example", microsoft+"claims/role", "x")
+	}).Profile(saml.Overrides{}))
+	if !slices.Equal(p.Emails, []string{"b@private.example", "b@acme.example"}) || p.AttributeNames != "mail, role" {
+		t.Errorf("%+v", p)
+	}
+	if p = must(f.mustVerify().Profile(saml.Overrides{})); !slices.Equal(p.Emails, []string{"ada@acme.example"}) {
+		t.Errorf("the NameID as the only address: %q", p.Emails)
+	}
+}
