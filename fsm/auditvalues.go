@@ -213,6 +213,9 @@ func connectionAuditValues(c *directory.Connection) []auditValue {
 		stringValue("saml.attributes.name", c.SAML.Attributes.Name),
 		stringValue("groups.claim", c.Groups.Name),
 		intValue("groups.ttl", c.Groups.TTL),
+		stringValue("groups.separator", c.Groups.Separator),
+		boolValue("groups.keep_if_absent", c.Groups.KeepIfAbsent),
+		boolValue("saml.refuse_expired", c.SAML.RefuseExpired),
 	}
 }
 

@@ -179,6 +179,7 @@ func changedConnectionFields(old, next *directory.Connection) []string {
 		{"saml.certificates", !slices.Equal(old.SAML.Certificates, next.SAML.Certificates)},
 		{"saml.sign_requests", old.SAML.SignRequests != next.SAML.SignRequests},
 		{"saml.encrypt_assertions", old.SAML.EncryptAssertions != next.SAML.EncryptAssertions},
+		{"saml.refuse_expired", old.SAML.RefuseExpired != next.SAML.RefuseExpired},
 		{"saml.attributes", old.SAML.Attributes != next.SAML.Attributes},
 		{
 			"saml.key", next.IsSAML() &&

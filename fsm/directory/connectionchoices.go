@@ -46,6 +46,9 @@ const changesGroups UnchangedChoices = 1 << 30
 // It is set only from level 14 on.
 const keepsCertificates UnchangedChoices = 1 << 29
 
+// changesRefuseExpired is set if a request changes SAMLSettings.RefuseExpired. It is reversed like changesGroups.
+const changesRefuseExpired UnchangedChoices = 1 << 28
+
 // choiceOps holds the functions that compare and copy one setting of a connection request.
 type choiceOps struct {
 	equal  func(a, b *ConnectionRequestChoices) bool
@@ -166,6 +169,9 @@ func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoic
 	if c.Groups != current.Groups {
 		c.Kept |= changesGroups
 	}
+	if c.SAML.RefuseExpired != current.SAML.RefuseExpired {
+		c.Kept |= changesRefuseExpired
+	}
 	for i := range choices {
 		if choices[i].equal(c, current) {
 			c.Kept |= tracksUnchanged << (i + 1)
@@ -196,6 +202,9 @@ func (c ConnectionRequestChoices) MergeWith(current *ConnectionRequestChoices) C
 	}
 	if c.Kept&changesGroups == 0 {
 		c.Groups = current.Groups
+	}
+	if c.Kept&changesRefuseExpired == 0 && c.IsSAML() {
+		c.SAML.RefuseExpired = current.SAML.RefuseExpired
 	}
 	for i := range choices {
 		if c.Kept&(tracksUnchanged<<(i+1)) != 0 {
