@@ -9,7 +9,7 @@ type Grant struct {
 	User         Number
 	Team         TeamID // empty for a role in the organization
 	// Override means that the grant only raises or lowers the user's role in the team. It does not make the user a
-	// member, and it ends when the user is no longer in the team.
+	// member, and it ends when the user is no longer in the team, unless HeldFor is set.
 	Override bool
 	Role     RoleID
 	Expires  Time // 0 means never
@@ -20,6 +20,10 @@ type Grant struct {
 	Created   Time
 	Actor     string // who created the grant
 	Loss      uint64 // if the grant restores lost access, the seq of that loss
+
+	// HeldFor is set on an override if the user's groups from that connection ended although the identity provider did not
+	// take them away. The override then outlasts the membership, until a sign-in says which groups the user has.
+	HeldFor ConnectionID
 }
 
 // Expired reports whether the grant has expired as of the given time.
