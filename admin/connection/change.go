@@ -80,6 +80,8 @@ func connectionDisplayFields(c *directory.Connection) []displayField {
 		{"saml.attributes.name", nilIfZero(c.SAML.Attributes.Name)},
 		{"groups.claim", nilIfZero(c.Groups.Name)},
 		{"groups.ttl", nilIfZero(c.Groups.TTL)},
+		{"groups.separator", nilIfZero(c.Groups.Separator)},
+		{"groups.keep_if_absent", c.Groups.KeepIfAbsent},
 		{"scopes", nilIfEmpty(c.Scopes)},
 		{"response_mode", nilIfZero(string(c.ResponseMode))},
 		{"prompt", nilIfZero(c.Prompt)},

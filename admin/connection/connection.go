@@ -44,9 +44,7 @@ func fromAPIRegistration(in *api.Registration, secret api.Secret) registration {
 	if usesSAML(in) {
 		r = fromAPISAMLRegistration(in)
 	}
-	if in.Groups != nil && in.Groups.Claim != "" {
-		r.Groups = directory.GroupClaim{Name: in.Groups.Claim, TTL: in.Groups.TTL}
-	}
+	r.Groups = applyGroupClaim(directory.GroupClaim{}, in.Groups)
 	return r
 }
 
@@ -96,9 +94,7 @@ func toAPIRegistration(c *directory.Connection) api.Registration {
 		r.Protocol, r.SAML = protocolSAML, toAPISAMLRegistration(c)
 		r.Issuer, r.ClientID, r.SecretExpires = "", "", nil
 	}
-	if c.Groups.Name != "" {
-		r.Groups = &api.GroupClaim{Claim: c.Groups.Name, TTL: c.Groups.TTL}
-	}
+	r.Groups = toAPIGroupClaim(c.Groups)
 	return r
 }
 
@@ -161,10 +157,6 @@ func listConnectionIDs(o *state.Organization) map[directory.ConnectionID]bool {
 func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection) api.Connection {
 	registration := toAPIRegistration(c)
 	registration.Name = connectionDisplayName(o, c)
-	var problem *api.GroupProblem
-	if c.GroupProblem.IsRecent(directory.Time(s.deps.Now().UnixMicro())) {
-		problem = &api.GroupProblem{Reason: c.GroupProblem.Status.String(), At: c.GroupProblem.At.UTC()}
-	}
 	return api.Connection{
 		ID:               string(c.ID),
 		Registration:     registration,
@@ -174,7 +166,7 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 		Algorithm:        c.Algorithm,
 		AlgorithmOffered: c.AlgorithmOffered,
 		SAMLCertificates: toAPISAMLCertificates(&c.SAML),
-		GroupProblem:     problem,
+		GroupProblem:     s.toAPIGroupProblem(c.GroupProblem),
 		ConnectionSetup:  s.toAPIConnectionSetup(c),
 		Created:          c.Created.UTC(),
 		Modified:         c.Modified.UTC(),
@@ -219,9 +211,7 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 			// the caller omitted the name or sent back the displayed name unchanged
 			r.Name = next.Name
 		}
-		if in.Groups == nil { // a client that does not know the field must not end every membership
-			r.Groups = next.Groups
-		}
+		r.Groups = applyGroupClaim(next.Groups, in.Groups)
 		if err := checkCanChangeGroupClaim(call, next.Groups, r.Groups); err != nil {
 			return err
 		}

@@ -90,6 +90,7 @@ type Connection struct {
 	AlgorithmOffered string // set if the IdP signed an otherwise valid token with a different algorithm; holds the latest one
 
 	GroupProblem GroupProblem
+	GroupHistory GroupHistory
 }
 
 // TrustFingerprint returns a hash of the settings that must not change during a sign-in. These are the trusted issuer

@@ -3,6 +3,7 @@ package directory
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // GroupClaim names the claim or SAML attribute that lists a user's groups at sign-in. Such groups have the source
@@ -29,6 +30,9 @@ const (
 	maxGroupSeparator = 8 // in bytes
 )
 
+// separatorCharacters excludes letters, so that the word "comma" is not taken for a separator.
+const separatorCharacters = " \t\n!#$%&*+,-./:;=?@\\^_|~"
+
 // Lifetime returns how long a sign-in confirms the memberships.
 func (g GroupClaim) Lifetime() Time { return Time(cmp.Or(g.TTL, DefaultGroupTTL)) * 1_000_000 }
 
@@ -38,8 +42,9 @@ func (g GroupClaim) validate() error {
 		return Errorf(KindInvalid, "groups.claim", "%s must be at most %d characters", "claim", maxAttributeName)
 	case g.TTL != 0 && (g.TTL < minGroupTTL || g.TTL > maxGroupTTL):
 		return Errorf(KindInvalid, "groups.ttl", "memberships must be valid for between one minute and one year")
-	case len(g.Separator) > maxGroupSeparator:
-		return Errorf(KindInvalid, "groups.separator", "%s must be at most %d characters", "separator", maxGroupSeparator)
+	case len(g.Separator) > maxGroupSeparator || strings.Trim(g.Separator, separatorCharacters) != "":
+		return Errorf(KindInvalid, "groups.separator",
+			"the separator must be at most %d punctuation marks or spaces, such as a comma", maxGroupSeparator)
 	}
 	return nil
 }

@@ -33,7 +33,10 @@ func Connection(f wire.Fields, c *directory.Connection) {
 					SAMLAndGroupSettings(f, &c.ConnectionSettings)
 					wire.Uint(f, &c.GroupProblem.Status)
 					wire.Int(f, &c.GroupProblem.At)
-					f.Later(wire.Level15, func(f wire.Fields) { SAMLAndGroupOptions(f, &c.ConnectionSettings) })
+					f.Later(wire.Level15, func(f wire.Fields) {
+						SAMLAndGroupOptions(f, &c.ConnectionSettings)
+						groupHistory(f, &c.GroupHistory)
+					})
 				})
 			})
 		})

@@ -135,9 +135,18 @@ func toConnectionRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit
 	for _, domain := range r.Domains {
 		edit.Domains = append(edit.Domains, domain.Name)
 	}
-	// Responses omit a group claim that is turned off, but an omitted claim would get its active value.
-	if edit.Groups == nil && slices.ContainsFunc(r.Changes, func(c api.Change) bool { return c.Field == "groups.claim" }) {
+	// Responses omit the group settings that are turned off, but an omitted setting would get its active value.
+	changes := func(field string) bool {
+		return slices.ContainsFunc(r.Changes, func(c api.Change) bool { return c.Field == field })
+	}
+	if edit.Groups == nil && changes("groups.claim") {
 		edit.Groups = new(api.GroupClaim)
+	}
+	if edit.Groups != nil && edit.Groups.Separator == nil && changes("groups.separator") {
+		edit.Groups.Separator = new("")
+	}
+	if edit.Groups != nil && edit.Groups.KeepIfAbsent == nil && changes("groups.keep_if_absent") {
+		edit.Groups.KeepIfAbsent = new(false)
 	}
 	return edit
 }
