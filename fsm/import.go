@@ -138,10 +138,11 @@ func putAccountLink(tx *txn, o *state.Organization, p *command.PutLink) (command
 	if user, ok := o.User(p.User); !ok || user.Source == directory.SourceRoot {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.User)
 	}
-	linked, refusal := linkIdentity(tx, o, &directory.Link{
-		Connection: p.Connection, Issuer: connection.Issuer, Subject: p.Subject, User: p.User, Unverified: p.Unverified,
-	})
-	if !linked {
+	link := directory.Link{Connection: p.Connection, Issuer: connection.Issuer, Subject: p.Subject, User: p.User, Unverified: p.Unverified}
+	if tx.state.Level() >= command.Level15 {
+		link.Evidence = directory.EvidenceImport
+	}
+	if refusal := checkLinkable(o, &link); refusal != nil || !tx.createLink(o, link) {
 		return command.Result{}, refusal
 	}
 	return tx.resultForChange(tx.now), nil

@@ -19,7 +19,12 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 	}
 	switch c.Source {
 	case directory.SourceSCIM:
-		return findInvitedUsers(o, c.UserNameKey, c.Emails), nil
+		addresses := c.Emails
+		if tx.state.Level() >= command.Level15 {
+			// An alias may be a shared mailbox, or the forwarded address of someone else.
+			addresses = addresses[:min(len(addresses), 1)]
+		}
+		return findInvitedUsers(o, c.UserNameKey, addresses), nil
 	case directory.SourceInvited:
 		holder, replaces := o.UserByName(c.UserNameKey)
 		replaces = replaces && holder.Source == directory.SourceSCIM && !holder.Active

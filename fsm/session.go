@@ -36,11 +36,15 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 	if refusal := checkSignInGroups(o, user, cmd); refusal != nil {
 		return command.Result{}, refusal
 	}
-	linked, refusal := linkIdentity(tx, o, &directory.Link{
-		Connection: cmd.Connection, Issuer: cmd.Issuer, Subject: cmd.Subject, User: cmd.User,
-	})
-	if refusal != nil {
+	if refusal := tx.checkSignInLink(o, connection, user, cmd); refusal != nil {
 		return command.Result{}, refusal
+	}
+	row := directory.SignIn{Measures: cmd.Measures, Linked: tx.applySignInLink(o, cmd)}
+	if row.Linked {
+		row.Evidence = cmd.Link.Evidence
+	}
+	if cmd.Link.Profile != nil {
+		user = tx.followProvider(o, user, cmd.Link.Profile)
 	}
 	tx.state.MarkTransactionUsed(cmd.Transaction, cmd.TransactionExpiry)
 	if hasAssertion {
@@ -58,7 +62,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 		session.Context = cmd.Context
 		session.AuthTime = cmd.AuthTime
 	}
-	tx.logSignIn(o, tx.createSession(o, user, session, cmd.Previous), "", cmd.Measures, linked)
+	tx.logSignIn(o, tx.createSession(o, user, session, cmd.Previous), row)
 	return tx.resultForChange(tx.now), nil
 }
 
@@ -85,27 +89,6 @@ func (tx *txn) checkSessionHashUnused(hash directory.Hash) *directory.Error {
 		return directory.Errorf(directory.KindConflict, "session", "the session already exists")
 	}
 	return nil
-}
-
-// linkIdentity links an identity to a user, unless the link already exists. It reports whether it created the link.
-func linkIdentity(tx *txn, o *state.Organization, p *directory.Link) (bool, *directory.Error) {
-	link, linked := o.Link(p.Connection, p.Issuer, p.Subject)
-	if linked && link.User != p.User {
-		return false, directory.Errorf(directory.KindConflict, "subject", "the identity is already linked to another user")
-	}
-	if linked {
-		return false, nil
-	}
-	for other := range o.LinksOf(p.User) {
-		if other.Connection == p.Connection {
-			return false, directory.Errorf(directory.KindConflict, "user",
-				"the user is already linked to another identity at this identity provider")
-		}
-	}
-	state.Links.Put(o, &directory.Link{
-		Connection: p.Connection, Issuer: p.Issuer, Subject: p.Subject, User: p.User, Created: tx.now, Unverified: p.Unverified,
-	})
-	return true, nil
 }
 
 func setSessionDetails(session *directory.Session, details *command.SessionDetails) {
@@ -315,19 +298,4 @@ func rotateRefreshToken(tx *txn, o *state.Organization, r *command.RotateRefresh
 	}
 	state.Sessions.Put(o, session.WithChain(chain.Rotate(tx.now)))
 	return tx.resultForChange(session.Created), nil
-}
-
-func deleteAccountLink(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
-	link, ok := o.Link(d.Connection, d.Issuer, d.Subject)
-	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "the identity is not linked to any user")
-	}
-	state.Links.Delete(o, link)
-	if user, ok := o.User(link.User); ok {
-		tx.signInUser = user
-		tx.state.LeaveSignInGroups(o, link.Connection, user.Number)
-		tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool { return s.Connection == link.Connection })
-	}
-	tx.audit("link.deleted", string(d.Connection), "")
-	return tx.resultForChange(link.Created), nil
 }

@@ -54,7 +54,7 @@ func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSess
 		address = cmd.Email
 		tx.audit("session."+session.Kind.String(), address, string(cmd.ID))
 	}
-	tx.logSignIn(o, tx.createSession(o, user, session, cmd.Previous), address, "", false)
+	tx.logSignIn(o, tx.createSession(o, user, session, cmd.Previous), directory.SignIn{Email: address})
 	return tx.resultForChange(tx.now), nil
 }
 

@@ -6,25 +6,15 @@ import (
 	"domicile/fsm/state"
 )
 
-// logSignIn adds a new session to the sign-in log. An email address is passed only for the root user and break-glass
-// accounts.
-func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, email, measures string, linked bool) {
+// logSignIn adds a new session to the sign-in log. The caller sets the fields of the row that the session does not have.
+func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, row directory.SignIn) {
 	if tx.state.Level() < command.Level2 {
 		return
 	}
-	o.AppendSignIn(directory.SignIn{
-		Seq:        tx.seq,
-		At:         tx.now,
-		Method:     directory.SignInMethodOf(session.Kind),
-		Connection: session.Connection,
-		User:       session.User,
-		Session:    session.ID,
-		Email:      email,
-		Linked:     linked,
-		Agent:      session.Agent,
-		Address:    session.Address,
-		Measures:   measures,
-	}.Truncate(), tx.now, tx.state.Level())
+	row.Seq, row.At, row.Method = tx.seq, tx.now, directory.SignInMethodOf(session.Kind)
+	row.Connection, row.User, row.Session = session.Connection, session.User, session.ID
+	row.Agent, row.Address = session.Agent, session.Address
+	o.AppendSignIn(row.Truncate(), tx.now, tx.state.Level())
 	tx.state.CountActivity(o, directory.ActivitySignIn, tx.now, 1)
 }
 

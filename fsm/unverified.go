@@ -38,6 +38,11 @@ func markLinksVerified(o *state.Organization, id directory.ResourceID) {
 			state.Links.Put(o, &next)
 		}
 	}
+	for _, retired := range o.RetiredLinksOf(id) {
+		next := *retired
+		next.Unverified = false
+		state.RetiredLinks.Put(o, &next)
+	}
 }
 
 // dropUnverifiedLinks deletes the account links that were created through an unverified email address, together with their
@@ -47,11 +52,12 @@ func (tx *txn) dropUnverifiedLinks(o *state.Organization, user *directory.User) 
 	clearUnverifiedEmail(o, user.ID)
 	for _, link := range slices.Collect(o.LinksOf(user.ID)) {
 		if link.Unverified {
-			state.Links.Delete(o, link)
-			tx.state.LeaveSignInGroups(o, link.Connection, user.Number)
-			tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool {
-				return s.Connection == link.Connection
-			})
+			tx.endLink(o, link, directory.RetiredByMatch, false)
+		}
+	}
+	for _, retired := range o.RetiredLinksOf(user.ID) {
+		if retired.Unverified {
+			state.RetiredLinks.Delete(o, retired)
 		}
 	}
 }

@@ -135,3 +135,16 @@ func emailDomain(address string) string {
 	}
 	return directory.EmailDomain(address)
 }
+
+// hasProfile reports whether the identity has an email address and a user name.
+func (id *identity) hasProfile() bool { return id.email != "" && len(id.usernames) > 0 }
+
+// readProfile reads the names and the email address that the identity does not have yet.
+func (id *identity) readProfile(claims claimSet, p *idp.Provider) {
+	if len(id.usernames) == 0 {
+		id.readNameClaims(claims)
+	}
+	if id.email == "" {
+		id.readEmail(claims, p)
+	}
+}

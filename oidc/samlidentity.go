@@ -48,3 +48,8 @@ func foldASCII(text string) string {
 		return r
 	}, text)
 }
+
+// hasOversizedID reports whether one of the identity's identifiers is too long to be stored in a link.
+func (id *identity) hasOversizedID() bool {
+	return max(len(id.subject), len(id.nameSubject)) > maxSubject
+}

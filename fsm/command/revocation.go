@@ -23,11 +23,11 @@ func removesMembers(p Payload) bool {
 	return update.Mode == MembersReplace || len(update.Remove) > 0 || update.Staged != (directory.ChangeID{})
 }
 
-// replacesSessionOrGroups reports whether a sign-in may invalidate the browser's previous cookie, or remove the user from
-// a group.
+// replacesSessionOrGroups reports whether a sign-in may invalidate the browser's previous cookie, remove the user from
+// a group, or end the sessions of an outdated link.
 func replacesSessionOrGroups(p Payload) bool {
 	cmd := p.(*OpenSession)
-	return cmd.Previous != directory.Hash{} || cmd.GroupStatus == directory.GroupsChanged
+	return cmd.Previous != directory.Hash{} || cmd.GroupStatus == directory.GroupsChanged || len(cmd.Link.Retires) > 0
 }
 
 // replacesLocalSession reports whether a sign-in may invalidate the browser's previous cookie.

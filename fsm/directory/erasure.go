@@ -18,7 +18,7 @@ type ErasedUser struct {
 const ErasedRetention = 400 * day
 
 // FormerName is a user's previous user name, email address or external ID. Erasure uses former names to find all log
-// rows that mention the user.
+// rows that mention the user, and sign-ins use them to tell that a name has changed hands.
 type FormerName struct {
 	User     ResourceID
 	Name     string

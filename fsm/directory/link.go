@@ -1,7 +1,8 @@
 package directory
 
-// Link maps an identity at an identity provider (connection, issuer and subject) to a user. Once created, a link stays
-// with its user, even if the identity's email address or name later matches another user.
+import "strings"
+
+// Link maps an account at an identity provider (connection, issuer and subject) to a user.
 type Link struct {
 	Connection ConnectionID
 	Issuer     string
@@ -9,4 +10,99 @@ type Link struct {
 	User       ResourceID
 	Created    Time
 	Unverified bool // imported with an unverified email address, so the account may belong to someone else
+	Evidence   Evidence
+	Account    Account
+}
+
+// The subject of a SAML link starts with its kind, because many identity providers send no permanent ID. The subject of an
+// OpenID Connect link is the sub claim.
+const (
+	SubjectID      = "id:"      // a permanent ID from an attribute
+	SubjectName    = "name:"    // a NameID that is opaque or a user name
+	SubjectAddress = "address:" // a NameID in the form of an email address
+)
+
+// AccountID is an identifier that an identity provider promises never to give to someone else.
+type AccountID struct {
+	Source  string // the claim or attribute that held the ID
+	Subject string // the ID in the form of a link's subject
+}
+
+// Sources of an AccountID, other than SAML attributes and the claims of particular identity providers.
+const (
+	SourceSub    = "sub"
+	SourceNameID = "NameID"
+)
+
+// Account holds what an identity provider last said about a linked account. It is the zero value until the account's first
+// sign-in at level 15 or later.
+type Account struct {
+	Recorded  bool
+	Source    string    // source of the link's subject; empty if the subject is not a permanent ID
+	Other     AccountID // a second permanent ID; may be empty
+	Qualifier string    // NameQualifier of a persistent NameID, if it names another issuer
+	Email     string    // case-folded
+	Name      string    // display name
+	// Outdated is the user's address that Email could not replace. Later sign-ins try again while the user still has it.
+	Outdated string
+}
+
+// Evidence says why an account was linked to its user. The values are stored and must not be renumbered.
+type Evidence uint8
+
+// Values of Evidence.
+const (
+	EvidenceUnknown     Evidence = 0 // the link was created before level 15
+	EvidenceExternalID  Evidence = 1 // the account's permanent ID is the user's external ID
+	EvidenceRetiredLink Evidence = 2 // the account was linked to the user before the connection changed
+	EvidenceUserName    Evidence = 3
+	EvidenceEmail       Evidence = 4 // the user's primary email address
+	EvidenceAlias       Evidence = 5 // another of the user's email addresses
+	EvidenceJustInTime  Evidence = 6 // the user was created for the account
+	EvidenceImport      Evidence = 7
+)
+
+var evidenceNames = [...]string{"", "external_id", "previous_link", "user_name", "email", "alias", "just_in_time", "import"}
+
+// String returns the name of the evidence in the API, which is empty for EvidenceUnknown.
+func (e Evidence) String() string { return enumName(e, evidenceNames[:]) }
+
+// RetiredLink is a link that has ended. It lets a sign-in recognize a person after their connection changed, or after they left.
+type RetiredLink struct {
+	Link
+	ClientID string // the connection's client ID at the time; some subjects are valid only for one client
+	Cause    RetirementCause
+	Seq      uint64 // seq of the command that retired the link
+}
+
+// RetirementCause says why a link was retired. The values are stored and must not be renumbered.
+type RetirementCause uint8
+
+// Values of RetirementCause.
+const (
+	RetiredWithConnection RetirementCause = 1 // the connection was deleted, or got another identity provider or client
+	RetiredWithUser       RetirementCause = 2 // the user was deleted
+	RetiredByMatch        RetirementCause = 3 // a sign-in showed that the link was outdated
+	RetiredByCaller       RetirementCause = 4 // a caller deleted the link
+)
+
+// MaxRetiredLinks is the maximum number of retired links per user. The oldest are dropped first.
+const MaxRetiredLinks = 20
+
+// Retire returns the retired form of a link at the given connection. If the source of the link's subject was never recorded,
+// it is taken from the connection, whose settings may be about to change.
+func (l Link) Retire(connection *Connection, cause RetirementCause, seq uint64) *RetiredLink {
+	switch {
+	case l.Account.Recorded:
+	case !connection.IsSAML():
+		l.Account.Source = SourceSub
+	case strings.HasPrefix(l.Subject, SubjectID):
+		l.Account.Source = connection.SAML.Attributes.ID
+	}
+	return &RetiredLink{Link: l, ClientID: connection.ClientID, Cause: cause, Seq: seq}
+}
+
+// IsContradicted reports whether a sign-in or a caller has said that the account no longer belongs to the user.
+func (r *RetiredLink) IsContradicted() bool {
+	return r.Cause == RetiredByMatch || r.Cause == RetiredByCaller
 }

@@ -50,10 +50,11 @@ type SignIn struct {
 	// Email is set for the root user and break-glass accounts. For an unknown user, it is the email address that was
 	// used in the attempt.
 	Email    string
-	Linked   bool   // whether this sign-in linked the IdP account to the user
-	Agent    string // browser family, such as "Firefox on Linux"
-	Address  string // IP address of the browser
-	Measures string // diagnostics about an unexpected response from the IdP, such as "status=429 bytes=0"
+	Linked   bool     // whether this sign-in linked the IdP account to the user
+	Evidence Evidence // why it did
+	Agent    string   // browser family, such as "Firefox on Linux"
+	Address  string   // IP address of the browser
+	Measures string   // diagnostics about an unexpected response from the IdP, such as "status=429 bytes=0"
 }
 
 // Limits on an organization's sign-in log. Refusals have a separate limit, so that they never evict successful
@@ -101,7 +102,11 @@ func (s *SignIn) Mismatch() (expected, received string) {
 }
 
 // generalReasons maps newer, more specific reason codes to the original codes that API clients already know.
-var generalReasons = map[string]string{"newcomer_domain": "newcomer_email", "newcomer_reserved": "newcomer_email"}
+var generalReasons = map[string]string{
+	"newcomer_domain": "newcomer_email", "newcomer_reserved": "newcomer_email", "newcomer_no_email": "newcomer_email",
+	"identifier_changed": "link_conflict", "ambiguous_user": "not_provisioned", "foreign_user": "not_provisioned",
+	"different_account": "not_provisioned",
+}
 
 // GeneralReason returns the general form of the row's reason code (see generalReasons), or the code itself if it has no
 // general form.

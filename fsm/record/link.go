@@ -11,5 +11,26 @@ func Link(f wire.Fields, l *directory.Link) {
 	wire.Text(f, &l.Subject)
 	wire.Text(f, &l.User)
 	wire.Int(f, &l.Created)
-	f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&l.Unverified) })
+	f.Later(wire.Level10, func(f wire.Fields) {
+		f.Bool(&l.Unverified)
+		f.Later(wire.Level15, func(f wire.Fields) {
+			wire.Uint(f, &l.Evidence)
+			Account(f, &l.Account)
+		})
+	})
+}
+
+// Account reads or writes a directory.Account. Do not append fields here, because OpenSession stores others after it.
+func Account(f wire.Fields, a *directory.Account) {
+	f.Bool(&a.Recorded)
+	for _, text := range []*string{&a.Source, &a.Other.Source, &a.Other.Subject, &a.Qualifier, &a.Email, &a.Name, &a.Outdated} {
+		wire.Text(f, text)
+	}
+}
+
+func RetiredLink(f wire.Fields, r *directory.RetiredLink) {
+	f.Nested(func(f wire.Fields) { Link(f, &r.Link) })
+	wire.Text(f, &r.ClientID)
+	wire.Uint(f, &r.Cause)
+	wire.Uint(f, &r.Seq)
 }

@@ -49,7 +49,10 @@ func SignIn(f wire.Fields, row *directory.SignIn) {
 	f.Bool(&row.Linked)
 	wire.Text(f, &row.Agent)
 	wire.Text(f, &row.Address)
-	f.Later(wire.Level3, func(f wire.Fields) { wire.Text(f, &row.Measures) })
+	f.Later(wire.Level3, func(f wire.Fields) {
+		wire.Text(f, &row.Measures)
+		f.Later(wire.Level15, func(f wire.Fields) { wire.Uint(f, &row.Evidence) })
+	})
 }
 
 func AuditRow(f wire.Fields, row *directory.AuditRow) {

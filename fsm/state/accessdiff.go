@@ -18,7 +18,7 @@ type AccessDiff struct {
 // framesWithoutAccess lists frequently written tables that do not affect the events and losses of a change of the mappings.
 var framesWithoutAccess = []byte{
 	frameSession, frameSignIn, frameLink, frameToken, frameDailyActivity, frameGroupConfirmation,
-	frameStaged, frameDeleted, frameFormerName, framePhone, frameInvitation, frameImported,
+	frameStaged, frameDeleted, frameFormerName, framePhone, frameInvitation, frameImported, frameRetiredLink,
 }
 
 // DiffAccess compares the organization with an earlier, published version. It returns false if there is a change that it cannot

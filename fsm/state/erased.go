@@ -35,11 +35,12 @@ const (
 	erasedReference = "reference id"
 	erasedSCIMID    = "SCIM id"
 	erasedInvitee   = "invited name"
+	erasedShared    = "shared name"
 )
 
 // erasedUserKey hashes an identifier and returns its key in erasedUsers.
 func erasedUserKey(org directory.OrganizationID, kind, value string) *directory.ErasedUser {
-	if kind == erasedName || kind == erasedInvitee {
+	if kind == erasedName || kind == erasedInvitee || kind == erasedShared {
 		value = directory.SearchKey(value)
 	}
 	sum := sha256.Sum256([]byte(string(org) + "\x00" + kind + "\x00" + value))
@@ -69,6 +70,11 @@ func (e *erasure) recordIdentifiers() {
 		e.recordHash(erasedSCIMID, imported.SCIMID)
 	}
 	e.recordNames(erasedName)
+	for _, name := range e.names {
+		if name.isLogin && name.sharedSince != notShared && e.state.level >= wire.Level15 {
+			e.recordHash(erasedShared, name.value)
+		}
+	}
 }
 
 // recordNames stores hashes of the person's user names and email addresses, except those that another user shares.
@@ -100,6 +106,11 @@ func (t *tables) IsErased(org directory.OrganizationID, id directory.ResourceID)
 func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, scimID string, names ...string) bool {
 	return t.isErasedSince(org, erasedReference, referenceID, 0) || t.isErasedSince(org, erasedSCIMID, scimID, 0) ||
 		slices.ContainsFunc(names, func(name string) bool { return t.isErasedSince(org, erasedName, name, 0) })
+}
+
+// WasNameErased reports whether an erased user had the case-folded name, even if another user had it too.
+func (t *tables) WasNameErased(org directory.OrganizationID, name string) bool {
+	return t.isErasedSince(org, erasedName, name, 0) || t.isErasedSince(org, erasedShared, name, 0)
 }
 
 // IsNameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a

@@ -15,11 +15,29 @@ import (
 var formerNames = declareTable(table[*directory.FormerName]{
 	frame: frameFormerName, fields: record.FormerName,
 	order:   func(a, b *directory.FormerName) bool { return a.User < b.User || a.User == b.User && a.Name < b.Name },
+	indexes: []*index[*directory.FormerName]{formerNamesByName},
 	version: func(n *directory.FormerName) uint64 { return n.Seq },
 	onErase: func(t *table[*directory.FormerName], e *erasure) {
 		t.deleteAll(e.organization, formerNamesInTable(t, e.organization, e.user.ID))
 	},
 })
+
+var formerNamesByName = &index[*directory.FormerName]{less: func(a, b *directory.FormerName) bool {
+	return a.Name < b.Name || a.Name == b.Name && a.User < b.User
+}}
+
+// FormerHolders iterates over the records of the existing and deleted users who gave up a name. The name is an external ID, or
+// a case-folded user name or email address.
+func (o *Organization) FormerHolders(name string) iter.Seq[*directory.FormerName] {
+	return tree.TakeWhile(tree.From(formerNames.indexTree(o, formerNamesByName), &directory.FormerName{Name: name}),
+		func(n *directory.FormerName) bool { return n.Name == name })
+}
+
+// HadName reports whether a user ever gave up a case-folded user name or email address. The user may have it again.
+func (o *Organization) HadName(user directory.ResourceID, name string) bool {
+	_, ok := formerNames.get(o, &directory.FormerName{User: user, Name: name})
+	return ok
+}
 
 func formerNamesInTable(
 	t *table[*directory.FormerName], o *Organization, user directory.ResourceID,

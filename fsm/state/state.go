@@ -206,12 +206,14 @@ func (o *Organization) unindexUser(old, user *directory.User) {
 	}
 }
 
-// DeleteUser removes a user and the user's memberships, identity links and sessions. The caller must update the
-// versions of the groups that lost a member.
+// DeleteUser removes a user and the user's memberships and sessions, and retires the user's links. The caller must
+// update the versions of the groups that lost a member.
 func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	o.savePersonForFeed(user.Number)
 	s.DeleteSessionsOf(o, user.Number, nil)
-	Links.deleteAll(o, o.LinksOf(user.ID))
+	for _, link := range slices.Collect(o.LinksOf(user.ID)) {
+		s.RetireLink(o, link, directory.RetiredWithUser)
+	}
 	o.removeFromAllGroups(user.Number)
 	o.unindexUser(user, nil)
 	o.names.Put(user.Number, "")

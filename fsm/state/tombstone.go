@@ -55,6 +55,10 @@ func (o *Organization) linkHash(l *directory.Link) directory.Hash {
 	return o.fingerprint(string(l.Connection), l.Issuer, l.Subject, string(l.User))
 }
 
+func (o *Organization) retiredLinkHash(l *directory.Link) directory.Hash {
+	return o.fingerprint("retired", string(l.Connection), l.Issuer, l.Subject, string(l.User))
+}
+
 // ConnectionFingerprint returns a hash of a connection's configuration, including its secrets.
 func (o *Organization) ConnectionFingerprint(c *directory.Connection) directory.Hash {
 	var w wire.Writer
@@ -129,6 +133,11 @@ func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	for link := range o.Links() {
 		t.Credentials = append(t.Credentials, o.linkHash(link))
 	}
+	for retired := range RetiredLinks.all(o) {
+		if !retired.IsContradicted() {
+			t.Credentials = append(t.Credentials, o.retiredLinkHash(&retired.Link))
+		}
+	}
 	for user := range o.AllUsers() {
 		if user.Active {
 			t.Active = append(t.Active, user.Number)
@@ -175,7 +184,16 @@ func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) 
 		org.RootEmail = ""
 	}
 	s.PutOrganization(&org)
-	Links.deleteFunc(o, func(link *directory.Link) bool { return !valid[o.linkHash(link)] })
+	for _, link := range slices.Collect(o.Links()) {
+		if !valid[o.linkHash(link)] {
+			s.RetireLink(o, link, directory.RetiredWithConnection)
+		}
+	}
+	for _, retired := range slices.Collect(RetiredLinks.all(o)) {
+		if !valid[o.retiredLinkHash(&retired.Link)] && !valid[o.linkHash(&retired.Link)] {
+			o.ContradictRetiredLink(retired, directory.RetiredByMatch)
+		}
+	}
 	Tokens.deleteFunc(o, func(token *directory.Token) bool { return !valid[token.Hash] })
 	for _, client := range slices.Collect(o.SCIMClients()) {
 		if !valid[client.SecretHash] {

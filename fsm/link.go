@@ -1,0 +1,217 @@
+package fsm
+
+import (
+	"slices"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// checkLinkable rejects a link that contradicts an existing one. It disregards the links with the given subjects, which the
+// command is about to end.
+func checkLinkable(o *state.Organization, p *directory.Link, ending ...string) *directory.Error {
+	link, linked := o.Link(p.Connection, p.Issuer, p.Subject)
+	if linked && link.User == p.User {
+		return nil
+	}
+	if linked && !slices.Contains(ending, p.Subject) {
+		return directory.Errorf(directory.KindConflict, "subject", "the identity is already linked to another user")
+	}
+	if other, ok := o.LinkOf(p.User, p.Connection); ok && !slices.Contains(ending, other.Subject) {
+		return directory.Errorf(directory.KindConflict, "user",
+			"the user is already linked to another identity at this identity provider")
+	}
+	return nil
+}
+
+// createLink stores a link unless it exists, and reports whether it did. The account's retired links are dropped, because the
+// new link now says whose account it is.
+func (tx *txn) createLink(o *state.Organization, link directory.Link) bool {
+	if _, linked := o.Link(link.Connection, link.Issuer, link.Subject); linked {
+		return false
+	}
+	link.Created = tx.now
+	for _, id := range []directory.AccountID{{Source: link.Account.Source, Subject: link.Subject}, link.Account.Other} {
+		for _, retired := range o.RetiredLinksBySubject(link.Issuer, id.Subject) {
+			switch {
+			case retired.User == link.User:
+				link.Unverified = link.Unverified || retired.Unverified
+			case retired.Account.Other != id && (retired.Subject != id.Subject || retired.Account.Source != id.Source):
+				continue // another attribute can have the same value for someone else
+			}
+			state.RetiredLinks.Delete(o, retired)
+		}
+	}
+	state.Links.Put(o, &link)
+	return true
+}
+
+// checkSignInLink validates what a sign-in does to links and to its user. If the service decided on outdated data, the refusal
+// makes it decide again.
+func (tx *txn) checkSignInLink(
+	o *state.Organization, connection *directory.Connection, user *directory.User, cmd *command.OpenSession,
+) *directory.Error {
+	update := &cmd.Link
+	isOutdated := update.UserVersion != 0 && update.UserVersion != user.Version ||
+		update.Profile != nil && !tx.canFollow(o, user, update.Profile)
+	if isOutdated {
+		return directory.Errorf(directory.KindForbidden, "connection", "the connection changed during the sign-in")
+	}
+	_, linked := o.Link(cmd.Connection, cmd.Issuer, cmd.Subject)
+	continued, continues := o.Link(cmd.Connection, cmd.Issuer, update.Continues)
+	if tx.state.Level() >= command.Level15 && !linked && !continues && o.BelongsToOtherConnection(user, connection) ||
+		continues && continued.User != user.ID {
+		return directory.Errorf(directory.KindConflict, "subject", "the identity is already linked to another user")
+	}
+	return checkLinkable(o, newSignInLink(cmd), append(slices.Clip(update.Retires), update.Continues)...)
+}
+
+func newSignInLink(cmd *command.OpenSession) *directory.Link {
+	return &directory.Link{
+		Connection: cmd.Connection, Issuer: cmd.Issuer, Subject: cmd.Subject, User: cmd.User,
+		Evidence: cmd.Link.Evidence, Account: cmd.Link.Account,
+	}
+}
+
+// applySignInLink creates or updates the link of a sign-in, and reports whether the link is new.
+func (tx *txn) applySignInLink(o *state.Organization, cmd *command.OpenSession) bool {
+	for _, subject := range cmd.Link.Retires {
+		// A concurrent sign-in of the same account may have replaced the link already.
+		link, ok := o.Link(cmd.Connection, cmd.Issuer, subject)
+		if ok && (link.User != cmd.User || link.Subject != cmd.Subject) {
+			tx.endLink(o, link, directory.RetiredByMatch, link.User == cmd.User)
+		}
+	}
+	link, linked := o.Link(cmd.Connection, cmd.Issuer, cmd.Subject)
+	if !linked && cmd.Link.Continues != "" {
+		link, linked = state.Links.Delete(o, &directory.Link{
+			Connection: cmd.Connection, Issuer: cmd.Issuer, Subject: cmd.Link.Continues,
+		})
+	}
+	if !linked {
+		return tx.createLink(o, *newSignInLink(cmd))
+	}
+	if cmd.Link.Account.Recorded || link.Subject != cmd.Subject {
+		next := *link
+		next.Subject, next.Account = cmd.Subject, cmd.Link.Account
+		state.Links.Put(o, &next)
+	}
+	return false
+}
+
+// endLink retires a link, and ends its user's sessions at the connection. The user also leaves the connection's groups, unless
+// keepGroups is set because another link takes over.
+func (tx *txn) endLink(o *state.Organization, link *directory.Link, cause directory.RetirementCause, keepGroups bool) {
+	tx.state.RetireLink(o, link, cause)
+	user, ok := o.User(link.User)
+	if !ok {
+		return
+	}
+	if !keepGroups {
+		tx.state.LeaveSignInGroups(o, link.Connection, user.Number)
+	}
+	tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool { return s.Connection == link.Connection })
+}
+
+// canFollow reports whether a user can take the name and address that a sign-in reports.
+func (tx *txn) canFollow(o *state.Organization, user *directory.User, profile *command.UserFields) bool {
+	next := newUserRecord(tx, user.ID, profile)
+	if user.Source != directory.SourceJIT || !next.Active || checkUserNameAvailable(o, profile, user.ID) != nil {
+		return false
+	}
+	if next.Email() == user.Email() {
+		return true
+	}
+	for other := range o.UsersByEmail(next.Email()) {
+		if other.ID != user.ID {
+			return false
+		}
+	}
+	return o.Record().AccountKind(next.Email()) == directory.AccountNone
+}
+
+// followProvider gives a just-in-time user the name and address that a sign-in reports, and returns the new record.
+func (tx *txn) followProvider(o *state.Organization, old *directory.User, profile *command.UserFields) *directory.User {
+	next := newUserRecord(tx, old.ID, profile)
+	next.Source, next.Number, next.Created = old.Source, old.Number, old.Created
+	next.EmailUnverified = isEmailUnverified(o, old, next.Email())
+	o.PutUser(old, next)
+	tx.releaseFormerNames(o, old)
+	tx.audit("user.changed", string(old.ID), "at a sign-in", auditDiff(tx, old, next, userAuditValues)...)
+	// The same sign-in may write a second row, for the signing algorithm.
+	tx.writeAuditRow()
+	tx.auditRow = nil
+	return next
+}
+
+func deleteAccountLink(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
+	if d.All {
+		return deleteAccountLinks(tx, o, d)
+	}
+	link, ok := o.Link(d.Connection, d.Issuer, d.Subject)
+	if !ok {
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "the identity is not linked to any user")
+	}
+	if user, ok := o.User(link.User); ok {
+		tx.unlink(o, user, func(l *directory.Link) bool { return l == link }, anyLink)
+	}
+	tx.audit("link.deleted", string(d.Connection), "")
+	return tx.resultForChange(link.Created), nil
+}
+
+func anyLink(*directory.Link) bool { return true }
+
+func deleteAccountLinks(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
+	changed := false
+	if d.User != "" {
+		user, ok := o.User(d.User)
+		if !ok {
+			return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", d.User)
+		}
+		var connections []string
+		for link := range o.LinksOf(user.ID) {
+			connections = append(connections, string(link.Connection))
+		}
+		for _, retired := range o.RetiredLinksOf(user.ID) {
+			connections = append(connections, string(retired.Connection))
+		}
+		if changed = tx.unlink(o, user, anyLink, anyLink); changed {
+			tx.audit("link.deleted", connections[0], "")
+		}
+	} else {
+		connection, ok := o.Connection(d.Connection)
+		if !ok {
+			return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", d.Connection)
+		}
+		isAtConnection := func(l *directory.Link) bool { return l.Connection == connection.ID }
+		isAtIssuer := func(l *directory.Link) bool { return l.Issuer == connection.Issuer }
+		for _, user := range slices.Collect(o.AllUsers()) {
+			// The link of a deactivated user is what keeps that person out.
+			changed = user.Active && tx.unlink(o, user, isAtConnection, isAtIssuer) || changed
+		}
+		tx.audit("link.deleted", string(d.Connection), "all active users")
+	}
+	if !changed {
+		return command.Result{}, nil
+	}
+	return tx.resultForChange(tx.now), nil
+}
+
+// unlink ends the selected links of a user, and contradicts the selected retired links. It reports whether any were selected.
+func (tx *txn) unlink(o *state.Organization, user *directory.User, current, retired func(*directory.Link) bool) (changed bool) {
+	for _, r := range o.RetiredLinksOf(user.ID) {
+		changed = retired(&r.Link) && o.ContradictRetiredLink(r, directory.RetiredByCaller) || changed
+	}
+	for _, link := range slices.Collect(o.LinksOf(user.ID)) {
+		if current(link) {
+			tx.endLink(o, link, directory.RetiredByCaller, false)
+			changed = true
+		}
+	}
+	// The protection of owners looks at one user, so an owner takes precedence.
+	if changed && (tx.signInUser == nil || o.OwnerStatus(user.ID, tx.now).Owner) {
+		tx.signInUser = user
+	}
+	return changed
+}
