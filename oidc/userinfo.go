@@ -15,10 +15,10 @@ type userinfoRequest struct {
 	connection  *directory.Connection
 }
 
-// isComplete reports whether the identity has an email address, a username and any groups that the connection
-// expects, so that no UserInfo request is needed.
+// isComplete reports whether the identity has a profile and any groups that the connection expects,
+// so that no UserInfo request is needed.
 func (id *identity) isComplete() bool {
-	return id.email != "" && len(id.usernames) > 0 && id.groups.status != directory.GroupsMissing
+	return id.hasProfile() && id.groups.status != directory.GroupsMissing
 }
 
 // fetchUserinfo calls the UserInfo endpoint (OpenID Connect Core §5.3) to fill in claims that are missing from the ID
@@ -44,12 +44,7 @@ func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 		return newRefusal(ReasonUserinfoSubject, errors.New("the UserInfo subject does not match the ID token's subject"))
 	}
 	s.test.recordClaims(claims)
-	if len(id.usernames) == 0 {
-		id.readNameClaims(claims)
-	}
-	if id.email == "" {
-		id.readEmail(claims, providerProfile(req.connection))
-	}
+	id.readProfile(claims, providerProfile(req.connection))
 	if id.groups.status == directory.GroupsMissing {
 		id.groups = readGroupClaim(req.connection, claims)
 	}
