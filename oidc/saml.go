@@ -188,7 +188,7 @@ func (s *Service) authenticateSAML(
 		return identity{}, newSAMLRefusal(err)
 	}
 	id := identityFromProfile(connection, &profile)
-	if id.hasOversizedSubject() {
+	if id.hasOversizedID() {
 		return identity{}, newSAMLRefusal(&saml.Error{Problem: saml.BadNameID, Expected: "an identifier of at most 250 bytes"})
 	}
 	id.context, id.authTime = assertion.Context, max(authenticated.Unix(), 0)
@@ -269,9 +269,4 @@ func newSAMLRefusal(err error) *Refusal {
 		refusal.Provider = "access_denied"
 	}
 	return refusal
-}
-
-// hasOversizedSubject reports whether one of the identity's subjects is too long to be stored in a link.
-func (id *identity) hasOversizedSubject() bool {
-	return max(len(id.subject), len(id.nameSubject)) > maxSubject
 }
