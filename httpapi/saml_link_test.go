@@ -77,7 +77,7 @@ func TestSAML_linksFollowRenamesAndReassignments(t *testing.T) {
 		"permanent ID decides": func(*testing.T) {
 			_, user := o.signInAs("ida@acme.example", samlObjectID, "1")
 			o.wantSignInAs(string(oidc.ReasonLinkConflict), "ida@acme.example", samlObjectID, "2")
-			o.wantSignInAs(string(oidc.ReasonLinkConflict), "ida@acme.example")
+			o.wantSignInAs(string(oidc.ReasonIdentifierChanged), "ida@acme.example")
 			o.wantSignInAs(user, "ida.new@acme.example", samlObjectID, "1")
 		},
 		"permanent ID is added later": func(*testing.T) {

@@ -126,7 +126,7 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 	}
 	result, refusal := s.signInWithIdentity(ctx, callback, t, connection, &id)
 	if refusal != nil {
-		refusal.logEmail, refusal.Account = id.email, id.accountName()
+		refusal.logEmail, refusal.Account = id.address, id.accountName()
 	}
 	return result, refusal
 }

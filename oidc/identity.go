@@ -1,29 +1,25 @@
 package oidc
 
 import (
+	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
 
-	"golang.org/x/text/unicode/norm"
-
 	"domicile/fsm/directory"
 	"domicile/internal/idp"
+	"domicile/oidc/match"
 )
 
 // identity describes an end user whom an identity provider has authenticated.
 type identity struct {
-	issuer, subject string
-	external        string // the IdP's immutable user ID, if any
-	usernames       []string
-	name            string // display name, if any
-	email           string
-	emailVerified   bool // the IdP reports the email address as verified, or all of this IdP's email addresses are trusted
-	emailUnverified bool // the IdP explicitly reports the email address as unverified
-	// domain is the domain of the organization that owns the account. It is set only if all of the IdP's customers
-	// share one issuer.
-	domain   string
-	shared   bool   // the issuer is shared by all customers of the IdP
+	match.Identity
+	issuer   string
+	subject  string // the sub claim; empty for SAML
+	address  string // the email address that counted, once the user was looked up
+	received string // names of the claims or attributes; needed only if there is no email address
 	token    string // raw ID token for id_token_hint; empty if the IdP has no logout endpoint
 	signed   signingInfo
 	measures string // numeric diagnostics for the sign-in log; see directory.SignIn
@@ -33,8 +29,6 @@ type identity struct {
 	groups   groupList
 
 	// These fields are set only for SAML.
-	nameSubject     string // the subject that the NameID alone would give
-	reassignable    string // the NameID, if the identity provider can give it to someone else
 	assertion       directory.Hash
 	assertionExpiry time.Time
 
@@ -78,73 +72,83 @@ func identityFromClaims(claims claimSet, p *idp.Provider) identity {
 	id := identity{authentication: authenticationFromClaims(claims)}
 	id.issuer, _ = claims.stringClaim("iss")
 	id.subject, _ = claims.stringClaim("sub")
-	id.external, _ = claims.stringClaim(p.Immutable)
-	if p.DomainClaim != "" {
-		id.shared = true
-		id.domain, _ = claims.stringClaim(p.DomainClaim)
+	id.IDs = []directory.AccountID{{Source: directory.SourceSub, Subject: id.subject}}
+	id.ExternalID, _ = claims.stringClaim(p.Immutable)
+	if p.Immutable == directory.SourceSub {
+		id.HasPublicSubjects = !p.Other()
+	} else if id.ExternalID != "" && len(id.ExternalID) <= maxSubject {
+		id.IDs = append(id.IDs, directory.AccountID{Source: p.Immutable, Subject: id.ExternalID})
 	}
-	id.readNameClaims(claims)
-	id.readEmail(claims, p)
+	if p.DomainClaim != "" {
+		id.SharedIssuer = true
+		id.Domain, _ = claims.stringClaim(p.DomainClaim)
+	}
+	id.readProfile(claims, p)
 	return id
 }
 
-func (id *identity) readNameClaims(claims claimSet) {
-	for _, name := range []string{"preferred_username", "upn"} {
-		if value, ok := claims.stringClaim(name); ok && value != "" {
-			id.usernames = append(id.usernames, value)
+// hasProfile reports whether the identity has an email address and a user name.
+func (id *identity) hasProfile() bool { return len(id.Emails) > 0 && len(id.UserNames) > 0 }
+
+// readProfile reads the names and the email address that the identity does not have yet.
+func (id *identity) readProfile(claims claimSet, p *idp.Provider) {
+	if len(id.UserNames) == 0 {
+		for _, name := range []string{"preferred_username", "upn"} {
+			if value, _ := claims.stringClaim(name); value != "" {
+				id.UserNames = append(id.UserNames, value)
+			}
 		}
 	}
-	if id.name == "" {
-		id.name, _ = claims.stringClaim("name")
+	if id.Name == "" {
+		id.Name = readDisplayName(claims)
+	}
+	if len(id.Emails) == 0 {
+		id.readEmail(claims, p)
 	}
 }
 
-// readEmail sets the email address and its verification status. Both always come from the same set of claims.
+func readDisplayName(claims claimSet) string {
+	if name, _ := claims.stringClaim("name"); strings.TrimSpace(name) != "" {
+		return name
+	}
+	given, _ := claims.stringClaim("given_name")
+	family, _ := claims.stringClaim("family_name")
+	return strings.TrimSpace(given + " " + family)
+}
+
+// readEmail sets the email address and its verification status. Both always come from the same set of claims. An identity
+// provider that copies a multi-valued attribute may send a list.
 func (id *identity) readEmail(claims claimSet, p *idp.Provider) {
-	address, ok := claims.stringClaim("email")
-	if !ok || address == "" {
+	var addresses []string
+	if address, ok := claims.stringClaim("email"); ok {
+		addresses = []string{address}
+	} else if json.Unmarshal(claims["email"], &addresses) != nil {
+		addresses = nil
+	}
+	if id.Emails = slices.DeleteFunc(addresses, func(a string) bool { return strings.TrimSpace(a) == "" }); len(id.Emails) == 0 {
+		id.received = strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(claims)), isProtocolClaim), ", ")
 		return
 	}
 	verified, present := claims.boolClaim("email_verified")
 	if !present && p.VerifiedClaim != "" {
 		verified, present = claims.boolClaim(p.VerifiedClaim)
 	}
-	id.email = address
-	id.emailVerified = verified || (!present && p.Authoritative)
-	id.emailUnverified = present && !verified
+	id.EmailVerified = verified || (!present && p.Authoritative)
+	id.EmailDenied = present && !verified
+}
+
+func isProtocolClaim(name string) bool {
+	return slices.Contains([]string{"iss", "aud", "azp", "exp", "iat", "nbf", "nonce", "at_hash", "c_hash", "jti", "sid", "auth_time"}, name)
 }
 
 // accountName returns the email address or username by which the user knows the account, or "" if there is none. The
 // identity provider chooses these values, so anything that could pass for a sentence of ours is skipped.
 func (id *identity) accountName() string {
 	isUnfit := func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) }
-	for _, name := range append([]string{id.email}, id.usernames...) {
+	for _, name := range append([]string{id.address}, id.UserNames...) {
 		if name != "" && len(name) <= maxHint && !strings.ContainsFunc(name, isUnfit) {
 			return name
 		}
 	}
 	return ""
-}
-
-// emailDomain returns the case-folded domain of an email address. It returns "" if the address is too long or if
-// Unicode normalization would change it. The normalization check rejects look-alikes of @ and of ordinary letters.
-func emailDomain(address string) string {
-	address = strings.TrimSpace(address)
-	if len(address) > maxHint || !norm.NFKC.IsNormalString(address) {
-		return ""
-	}
-	return directory.EmailDomain(address)
-}
-
-// hasProfile reports whether the identity has an email address and a user name.
-func (id *identity) hasProfile() bool { return id.email != "" && len(id.usernames) > 0 }
-
-// readProfile reads the names and the email address that the identity does not have yet.
-func (id *identity) readProfile(claims claimSet, p *idp.Provider) {
-	if len(id.usernames) == 0 {
-		id.readNameClaims(claims)
-	}
-	if id.email == "" {
-		id.readEmail(claims, p)
-	}
 }

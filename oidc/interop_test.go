@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/oidc/match"
 	"domicile/oidc/oidctest"
 )
 
@@ -252,15 +253,12 @@ func TestLink_followsReassignedExternalID(t *testing.T) {
 				}})
 			}
 			view := l.FSM.View()
-			o, _ := view.Organization(acme)
 			conn, _ := view.Connection(connection)
-			id := &identity{issuer: testIssuer, subject: "E-1", external: "E-1"}
-			user, refusal := matchUser(o, conn, id)
-			if refusal != nil || string(user.ID) != test.want {
-				t.Fatalf("%v, %v", user, refusal)
-			}
-			if links := findConflictingLinks(o, conn, id, user); (len(links) == 1) != (test.want == "new") {
-				t.Errorf("conflicting links = %v", links)
+			got := match.Decide(view, conn, &match.Identity{
+				IDs: []directory.AccountID{{Source: directory.SourceSub, Subject: "E-1"}}, ExternalID: "E-1",
+			})
+			if got.Refusal != 0 || string(got.User.ID) != test.want || (len(got.Update.Retires) == 1) != (test.want == "new") {
+				t.Errorf("got %+v", got)
 			}
 		})
 	}

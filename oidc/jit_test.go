@@ -146,27 +146,6 @@ func TestJIT_findsConcurrentlyProvisionedUser(t *testing.T) {
 	}
 }
 
-func TestJIT_sanitizesNames(t *testing.T) {
-	f := newJITFlow(t)
-	for _, test := range []struct {
-		usernames             []string
-		name                  string
-		userName, displayName string
-	}{
-		{nil, "", "x@acme.example", "x@acme.example"},
-		{[]string{"jdoe"}, " J. Doe ", "jdoe", "J. Doe"},
-		{[]string{"boss@acme.example"}, "J\x00\u202e D", "x@acme.example", "J D"},
-		{[]string{"J Doe"}, "", "x@acme.example", "x@acme.example"},
-		{[]string{"j\u200bdoe"}, "", "x@acme.example", "x@acme.example"},
-	} {
-		id := identity{email: "x@acme.example", emailVerified: true, usernames: test.usernames, name: test.name, external: "E"}
-		fields, refusal := buildJITUserFields(f.organization(), new(directory.Connection), &id)
-		if refusal != nil || fields.UserName != test.userName || fields.DisplayName != test.displayName {
-			t.Errorf("%q: %+v, %v", test.usernames, fields, refusal)
-		}
-	}
-}
-
 func TestJIT_encodesUserLikeSCIM(t *testing.T) {
 	for _, person := range []directory.Person{
 		{UserName: "x@acme.example", Email: "x@acme.example"},

@@ -41,14 +41,15 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	t, id := p.transaction, p.identity
 	cmd := &command.OpenSession{
 		ID:                directory.SessionID(seal.NewID()),
-		User:              p.user.ID,
+		User:              p.User.ID,
 		Connection:        p.connection.ID,
 		ConnectionVersion: p.connection.Version,
 		Transaction:       seal.HashToken(t.ID),
 		TransactionExpiry: directory.Time(time.Unix(t.Expires, 0).Add(replayMargin).UnixMicro()),
 		Lifetime:          p.lifetime(now).Microseconds(),
 		Issuer:            id.issuer,
-		Subject:           id.subject,
+		Subject:           p.Subject,
+		Link:              p.Update,
 	}
 	if p.level < command.Level2 {
 		return cmd
@@ -81,16 +82,16 @@ func (s *Service) openSession(ctx context.Context, p sessionParams) (SignInResul
 	token, hash := seal.MintToken(s.SessionTokenPrefix())
 	payload.Hash = hash
 	_, err := propose(ctx, s.deps.Proposer, command.Command{
-		Organization: p.connection.Organization, Actor: "user:" + string(p.user.ID), Payload: payload,
+		Organization: p.connection.Organization, Actor: "user:" + string(p.User.ID), Payload: payload,
 	})
 	if err != nil {
-		return SignInResult{}, newRefusal(ledgerErrorReason(err), err).withUser(p.user.ID)
+		return SignInResult{}, newRefusal(ledgerErrorReason(err), err).withUser(p.User.ID)
 	}
 	return SignInResult{
 		SessionToken:      token,
 		Session:           payload.ID,
 		Lifetime:          p.lifetime(now),
-		User:              p.user,
+		User:              p.User,
 		Organization:      p.connection.Organization,
 		ReturnTo:          SanitizeReturnURL(p.transaction.ReturnTo),
 		TransactionCookie: s.transactionCookieName(p.transaction.State),

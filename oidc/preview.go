@@ -7,6 +7,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/oidc/local"
+	"domicile/oidc/match"
 )
 
 // WouldLockOut reports whether a change would lock out a user who can currently sign in. It simulates the user's
@@ -26,7 +27,7 @@ func WouldLockOut(
 type simulatedSignIn struct {
 	start      StartRequest
 	connection *directory.Connection // connection to the IdP that holds the account
-	identity   identity
+	identity   match.Identity
 }
 
 // listPossibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. Besides the linked
@@ -45,8 +46,7 @@ func listPossibleSignIns(view *state.View, o *state.Organization, user *director
 			continue
 		}
 		usable = usable || connection.Enabled
-		a := simulatedSignIn{start, connection, predictIdentity(o, connection, user)}
-		a.identity.issuer, a.identity.subject = link.Issuer, link.Subject
+		a := simulatedSignIn{start, connection, predictIdentity(o, connection, user, link)}
 		if routed == nil || routed.ID != connection.ID {
 			// Entering the email address would not select this connection. Assume that the user starts at the IdP or
 			// follows a direct link.
@@ -58,26 +58,19 @@ func listPossibleSignIns(view *state.View, o *state.Organization, user *director
 		// If no connection is authoritative for an email address, the sign-in goes to a fallback connection. Assume
 		// that the user has an account there, unless the user is already linked through an enabled connection.
 		fallback := routed != nil && routed.ID == connection.ID && !usable
-		if connection.Enabled && (fallback || o.IsAuthoritative(connection, emailDomain(address))) &&
-			!hasLinkOnConnection(o, connection, user) {
-			attempts = append(attempts, simulatedSignIn{start, connection, predictIdentity(o, connection, user)})
+		if connection.Enabled && (fallback || o.IsAuthoritative(connection, match.EmailDomain(address))) &&
+			!isLinkedAt(o, connection, user) {
+			attempts = append(attempts, simulatedSignIn{start, connection, predictIdentity(o, connection, user, nil)})
 		}
 	}
 	return attempts
 }
 
-// predictIdentity returns the identity that the identity provider would send for the user, assuming that its data
-// matches the user's record.
-func predictIdentity(o *state.Organization, connection *directory.Connection, user *directory.User) identity {
-	id := identity{
-		issuer: connection.Issuer, external: user.ExternalID, usernames: []string{user.UserName},
-		email: cmp.Or(user.Email(), user.UserName), emailVerified: true, shared: providerProfile(connection).DomainClaim != "",
-	}
-	id.domain = emailDomain(id.email)
-	if org := o.Record(); !isOrganizationDomain(org, id.domain) && len(org.Domains) > 0 &&
-		hasLinkOnConnection(o, connection, user) {
-		id.domain = org.Domains[0] // the account has signed in before, so it must be in one of the organization's domains
-	}
+func predictIdentity(
+	o *state.Organization, connection *directory.Connection, user *directory.User, link *directory.Link,
+) match.Identity {
+	id := match.Predict(o, connection, user, link)
+	id.SharedIssuer = providerProfile(connection).DomainClaim != ""
 	return id
 }
 
@@ -99,7 +92,7 @@ func canSignIn(
 		if !ok || connection.ID != a.connection.ID || !planAllowsSignIn(view, connection) {
 			return false
 		}
-		found, refusal := matchUser(o, connection, &a.identity)
-		return refusal == nil && found.ID == id
+		result := match.Decide(view, connection, &a.identity)
+		return result.Refusal == 0 && result.User != nil && result.User.ID == id
 	})
 }

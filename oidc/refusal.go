@@ -76,11 +76,16 @@ const (
 	ReasonNotProvisioned      Reason = "not_provisioned"
 	ReasonInactive            Reason = "inactive"
 	ReasonSuspended           Reason = "suspended"
+	ReasonNewcomerNoEmail     Reason = "newcomer_no_email"
 	ReasonNewcomerEmail       Reason = "newcomer_email"
 	ReasonNewcomerDomain      Reason = "newcomer_domain"
 	ReasonNewcomerReserved    Reason = "newcomer_reserved"
 	ReasonNewcomerTaken       Reason = "newcomer_taken"
 	ReasonLinkConflict        Reason = "link_conflict"
+	ReasonIdentifierChanged   Reason = "identifier_changed"
+	ReasonDifferentAccount    Reason = "different_account"
+	ReasonAmbiguousUser       Reason = "ambiguous_user"
+	ReasonForeignUser         Reason = "foreign_user"
 	ReasonReplayed            Reason = "replayed"
 	ReasonSubjectUnknown      Reason = "subject_unknown"   // used only for requests to revoke a user's sessions
 	ReasonSubjectProtected    Reason = "subject_protected" // used only for requests to revoke a user's sessions
@@ -176,6 +181,11 @@ var reasonClasses = map[Reason]Class{
 	ReasonNewcomerReserved:    ClassNotProvisioned,
 	ReasonNewcomerTaken:       ClassNotProvisioned,
 	ReasonLinkConflict:        ClassNotProvisioned,
+	ReasonIdentifierChanged:   ClassNotProvisioned,
+	ReasonDifferentAccount:    ClassNotProvisioned,
+	ReasonAmbiguousUser:       ClassNotProvisioned,
+	ReasonForeignUser:         ClassNotProvisioned,
+	ReasonNewcomerNoEmail:     ClassNotProvisioned,
 	ReasonSubjectUnknown:      ClassUnknown,
 	ReasonSubjectProtected:    ClassUnknown,
 	ReasonUnavailable:         ClassUnavailable,

@@ -8,6 +8,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/oidc/match"
 )
 
 // This file implements Global Token Revocation (draft-parecki-oauth-global-token-revocation) as used by Okta's
@@ -169,7 +170,7 @@ func (s *subjectID) findUser(o *state.Organization, connection *directory.Connec
 		}
 	}
 	if s.format == formatOpaque {
-		if user, ok := findByExternalID(o, s.value); ok {
+		if user, ok := match.ProvisionedUser(o, s.value); ok {
 			return user, ""
 		}
 	}
@@ -180,8 +181,8 @@ func (s *subjectID) findUser(o *state.Organization, connection *directory.Connec
 // ReasonSubjectProtected if several users match, or if the address belongs to the root user.
 func findSubjectByEmail(o *state.Organization, connection *directory.Connection, address string) (*directory.User, Reason) {
 	isManaged := func(user *directory.User) bool {
-		return user.Source == directory.SourceSCIM && !belongsToOtherConnection(o, connection, address) ||
-			hasLinkOnConnection(o, connection, user)
+		return user.Source == directory.SourceSCIM && !match.IsOutsideConnection(o, connection, address) ||
+			isLinkedAt(o, connection, user)
 	}
 	if user, ok := o.UserByName(address); ok && isManaged(user) {
 		return user, ""
@@ -204,4 +205,9 @@ func findSubjectByEmail(o *state.Organization, connection *directory.Connection,
 	default:
 		return nil, ReasonSubjectUnknown
 	}
+}
+
+func isLinkedAt(o *state.Organization, connection *directory.Connection, user *directory.User) bool {
+	_, linked := o.LinkOf(user.ID, connection.ID)
+	return linked
 }

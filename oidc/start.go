@@ -17,10 +17,11 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
+	"domicile/oidc/match"
 	"domicile/oidc/provider"
 )
 
-const maxHint = 254 // maximum length of an email address (RFC 5321 §4.5.3.1)
+const maxHint = match.MaxAddress
 
 // StartRequest holds the parameters for starting a sign-in. The connection is selected by the first of these fields
 // that is set: Connection, OrganizationSlug, Issuer, Email.
@@ -187,7 +188,7 @@ func findConnection(view *state.View, req StartRequest) (*directory.Connection, 
 	}
 	var o *state.Organization
 	var ok bool
-	domain := emailDomain(req.Email)
+	domain := match.EmailDomain(req.Email)
 	if req.OrganizationSlug != "" {
 		o, ok = view.OrganizationBySlug(req.OrganizationSlug)
 	} else if domain != "" {
@@ -222,7 +223,7 @@ func findConnectionByIssuer(view *state.View, issuer string) (*directory.Connect
 // account selection when it receives a hint.
 func loginHint(connection *directory.Connection, req StartRequest) string {
 	hint := req.LoginHint
-	if hint == "" && emailDomain(req.Email) != "" {
+	if hint == "" && match.EmailDomain(req.Email) != "" {
 		hint = strings.TrimSpace(req.Email)
 	}
 	if len(hint) > maxHint || !utf8.ValidString(hint) || strings.ContainsFunc(hint, unicode.IsControl) ||

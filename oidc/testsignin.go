@@ -139,6 +139,16 @@ func (t *testSignIn) recordProfile(p *saml.Profile) {
 	t.addReading("name", p.Name)
 }
 
+// recordAddress replaces the first of several addresses with the one that counted.
+func (t *testSignIn) recordAddress(address string) {
+	if t == nil {
+		return
+	}
+	if i := slices.IndexFunc(t.readings, func(r Reading) bool { return r.Field == "email" }); i >= 0 {
+		t.readings[i].Value = directory.Truncate(address, maxClaimLength)
+	}
+}
+
 func (t *testSignIn) recordGroups(connection *directory.Connection, list groupList) {
 	switch {
 	case t == nil || list.status == directory.GroupsIgnored:

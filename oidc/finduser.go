@@ -1,0 +1,186 @@
+package oidc
+
+import (
+	"cmp"
+	"context"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/seal"
+	"domicile/oidc/match"
+)
+
+const maxResolveAttempts = 4 // maximum attempts if links are outdated, or concurrent sign-ins race to create the same user
+
+// resolvedUser holds the user that an identity belongs to, along with the organization's current sign-in policy.
+type resolvedUser struct {
+	match.Result
+	policy directory.SignInPolicy
+	level  uint64    // current ledger level
+	groups groupList // the update of the user's groups to send to the ledger
+}
+
+// matchReasons maps each refusal of package match to a reason.
+var matchReasons = map[match.Refusal]Reason{
+	match.NotProvisioned:    ReasonNotProvisioned,
+	match.Inactive:          ReasonInactive,
+	match.ForeignAccount:    ReasonForeignAccount,
+	match.ForeignUser:       ReasonForeignUser,
+	match.Ambiguous:         ReasonAmbiguousUser,
+	match.LinkConflict:      ReasonLinkConflict,
+	match.IdentifierChanged: ReasonIdentifierChanged,
+	match.DifferentAccount:  ReasonDifferentAccount,
+	match.NewcomerNoEmail:   ReasonNewcomerNoEmail,
+	match.NewcomerEmail:     ReasonNewcomerEmail,
+	match.NewcomerDomain:    ReasonNewcomerDomain,
+	match.NewcomerReserved:  ReasonNewcomerReserved,
+	match.NewcomerTaken:     ReasonNewcomerTaken,
+}
+
+func newMatchRefusal(result *match.Result, id *identity) *Refusal {
+	refusal := newRefusal(matchReasons[result.Refusal], nil)
+	if result.Refusal == match.NewcomerNoEmail {
+		refusal.Expected, refusal.Received = "an email address", id.received
+	}
+	if result.User != nil {
+		return refusal.withUser(result.User.ID)
+	}
+	return refusal
+}
+
+// findOrCreateUser returns the user that an identity belongs to. If no user matches and the connection allows
+// just-in-time provisioning, it creates one.
+func (s *Service) findOrCreateUser(
+	ctx context.Context, connection *directory.Connection, id *identity,
+) (resolvedUser, *Refusal) {
+	for range maxResolveAttempts {
+		// Use a confirmed view to see users that were just provisioned through another node.
+		view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+		if err != nil {
+			return resolvedUser{}, newRefusal(ReasonUnavailable, err)
+		}
+		o, ok := view.Organization(connection.Organization)
+		if !ok {
+			return resolvedUser{}, newRefusal(ReasonConnectionChanged, nil)
+		}
+		result, refusal := s.decideUser(ctx, view, connection, id)
+		id.address = id.Address(o, connection)
+		s.test.recordAddress(id.address)
+		if refusal = cmp.Or(refusal, checkMatch(o, &result, id)); refusal != nil {
+			return resolvedUser{}, refusal
+		}
+		if view.Level() < command.Level15 {
+			// A sign-in cannot update links yet, so it deletes the outdated ones first, and keeps the subject of an existing one.
+			if len(result.Update.Retires) > 0 {
+				if refusal := s.deleteLinks(ctx, connection, result.Update.Retires); refusal != nil {
+					return resolvedUser{}, refusal
+				}
+				continue
+			}
+			result.Subject, result.Update = cmp.Or(result.Update.Continues, result.Subject), command.LinkUpdate{}
+		}
+		if result.NewUser != nil {
+			if refusal := id.groups.checkLimit(); refusal != nil {
+				return resolvedUser{}, refusal
+			}
+			result.User, err = s.createUser(ctx, connection, *result.NewUser)
+		}
+		switch directory.KindOf(err) {
+		case 0:
+			groups := id.groups.compareWith(o, connection.ID, result.User)
+			if refusal := groups.checkLimit(); refusal != nil {
+				return resolvedUser{}, refusal.withUser(result.User.ID)
+			}
+			return resolvedUser{result, o.Record().SignIn, view.Level(), groups}, nil
+		case directory.KindConflict: // a concurrent request created the user, so retry
+		case directory.KindUnavailable, directory.KindExpired:
+			return resolvedUser{}, newRefusal(ReasonUnavailable, err)
+		default:
+			return resolvedUser{}, newRefusal(ReasonInternal, err)
+		}
+	}
+	return resolvedUser{}, newRefusal(ReasonNewcomerTaken, nil)
+}
+
+// checkMatch returns the refusal for an account that has no user and cannot get one.
+func checkMatch(o *state.Organization, result *match.Result, id *identity) *Refusal {
+	switch {
+	case result.Refusal != 0:
+		return newMatchRefusal(result, id)
+	case result.NewUser != nil && o.Record().Suspended:
+		return newRefusal(ReasonSuspended, nil)
+	}
+	return nil
+}
+
+// decideUser returns the user that an identity belongs to. It calls the UserInfo endpoint only if claims that the ID token lacks
+// could change the result. If that call fails, the ID token decides, unless it describes no user at all.
+func (s *Service) decideUser(
+	ctx context.Context, view *state.View, connection *directory.Connection, id *identity,
+) (match.Result, *Refusal) {
+	result := match.Decide(view, connection, &id.Identity)
+	if id.userinfo == nil || result.Refusal == match.ForeignAccount || isSettled(&result, id) {
+		return result, nil
+	}
+	refusal := s.fetchUserinfo(ctx, id)
+	if refusal != nil &&
+		(refusal.Reason == ReasonUserinfoSubject || result.Refusal == match.NotProvisioned || result.Refusal == match.NewcomerNoEmail) {
+		return result, refusal
+	}
+	return match.Decide(view, connection, &id.Identity), nil
+}
+
+// isSettled reports whether more claims are of no use. An address is needed to confirm a user name, and to keep a just-in-time
+// user current.
+func isSettled(result *match.Result, id *identity) bool {
+	if result.Refusal != 0 || result.User == nil {
+		return false
+	}
+	needsAddress := result.User.Source == directory.SourceJIT || !result.Linked && result.Evidence == directory.EvidenceUserName
+	return len(id.Emails) > 0 || !needsAddress
+}
+
+// deleteLinks deletes the links with the given subjects. Deleting a link also ends the sessions that were opened through it.
+func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connection, subjects []string) *Refusal {
+	for _, subject := range subjects {
+		_, err := propose(ctx, s.deps.Proposer, command.Command{
+			Organization: connection.Organization, Actor: "connection:" + string(connection.ID),
+			Payload: &command.DeleteLink{Connection: connection.ID, Issuer: connection.Issuer, Subject: subject},
+		})
+		if err != nil && directory.KindOf(err) != directory.KindNotFound {
+			// KindNotFound is ignored, because it means that the link was deleted concurrently.
+			return newRefusal(ledgerErrorReason(err), err)
+		}
+	}
+	return nil
+}
+
+// createUser creates a just-in-time user and returns its record.
+func (s *Service) createUser(
+	ctx context.Context, connection *directory.Connection, fields command.UserFields,
+) (*directory.User, error) {
+	id := directory.ResourceID(seal.NewID())
+	result, err := propose(ctx, s.deps.Proposer, command.Command{
+		Organization: connection.Organization, Actor: "connection:" + string(connection.ID),
+		Payload: &command.CreateUser{ID: id, Source: directory.SourceJIT, UserFields: fields},
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.deps.Metrics.created.Inc()
+	return &directory.User{
+		ID:          id,
+		Source:      directory.SourceJIT,
+		Active:      true,
+		UserName:    fields.UserName,
+		UserNameKey: fields.UserNameKey,
+		ExternalID:  fields.ExternalID,
+		DisplayName: fields.DisplayName,
+		Emails:      fields.Emails,
+		Attributes:  directory.PackDocument(fields.Attributes),
+		Created:     result.Created,
+		Modified:    result.Modified,
+		Version:     result.Version,
+	}, nil
+}

@@ -1,0 +1,111 @@
+package match
+
+import (
+	"slices"
+
+	"domicile/fsm/directory"
+)
+
+// findLeaver returns a deactivated or deleted user who may be the person behind the account, or nil. Such a person must not come
+// back as a new user, or by an alias.
+func (m *matcher) findLeaver() *directory.User {
+	if user := m.findLeaverByLink(); user != nil {
+		return user
+	}
+	if user := m.findLeaverByID(); user != nil {
+		return user
+	}
+	for _, name := range m.sentNames() {
+		if user := m.findLeaverByName(name); user != nil {
+			return user
+		}
+	}
+	return nil
+}
+
+func (m *matcher) findLeaverByLink() *directory.User {
+	for _, retired := range m.findRetiredLinks() {
+		// A caller may have deleted a link because it led to the wrong user. That cannot be so for a just-in-time user.
+		if user, left := m.findAnyUser(retired.User); left &&
+			(retired.Cause != directory.RetiredByCaller || user.Source == directory.SourceJIT) {
+			return user
+		}
+	}
+	if m.id.NameID == "" {
+		return nil
+	}
+	for _, retired := range m.o.RetiredLinksBySubject(m.connection.Issuer, m.id.nameSubject()) {
+		if user, left := m.findAnyUser(retired.User); left && !retired.IsContradicted() {
+			return user
+		}
+	}
+	return nil
+}
+
+func (m *matcher) findLeaverByID() *directory.User {
+	for _, value := range m.externalIDs() {
+		for user := range m.o.UsersByExternalID(value) {
+			if !user.Active && !m.isCoincidence(user, value) {
+				return user
+			}
+		}
+		for former := range m.o.FormerHolders(value) {
+			if user, left := m.findAnyUser(former.User); left && former.External && !m.isCoincidence(user, value) {
+				return user
+			}
+		}
+	}
+	return m.findDeletedUserByID()
+}
+
+// findDeletedUserByID returns the deleted user whose externalId is the account's ID, or nil.
+func (m *matcher) findDeletedUserByID() *directory.User {
+	values := m.externalIDs()
+	if len(values) == 0 {
+		return nil
+	}
+	for deleted := range m.o.DeletedUsers() {
+		if user := deleted.User; slices.Contains(values, user.ExternalID) && !m.isCoincidence(user, user.ExternalID) {
+			return user
+		}
+	}
+	return nil
+}
+
+// findLeaverByName returns a leaver who has a case-folded name, or whose account may still have it as its address.
+func (m *matcher) findLeaverByName(name string) *directory.User {
+	counts := func(user *directory.User) bool {
+		return isAddress(name) || !m.o.BelongsToOtherConnection(user, m.connection)
+	}
+	for _, user := range m.holdersOf(name) {
+		if !user.Active && counts(user) {
+			return user
+		}
+	}
+	for deleted := range m.o.DeletedUsers() {
+		if hasName(deleted.User, name) && counts(deleted.User) {
+			return deleted.User
+		}
+	}
+	if !isAddress(name) {
+		return nil
+	}
+	// SCIM often renames a user as it removes them. An address is free only if the leaver's account has signed in with another.
+	for former := range m.o.FormerHolders(name) {
+		if user, left := m.findAnyUser(former.User); left && !former.External && !m.hasMovedOn(user, name) {
+			return user
+		}
+	}
+	for retired := range m.o.RetiredLinksByEmail(name) {
+		if user, left := m.findAnyUser(retired.User); left && !retired.IsContradicted() && !m.hasMovedOn(user, name) {
+			return user
+		}
+	}
+	return nil
+}
+
+// hasMovedOn reports whether the user's last sign-in had another address than the given one.
+func (m *matcher) hasMovedOn(user *directory.User, address string) bool {
+	last := m.lastAccount(user, nil).Email
+	return last != "" && last != address && (address == m.email || !slices.Contains(m.sentNames(), last))
+}

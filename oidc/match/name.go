@@ -1,0 +1,211 @@
+package match
+
+import (
+	"slices"
+
+	"domicile/fsm/directory"
+)
+
+// This file finds a user by user name or email address. Both change hands, so they are weak evidence.
+
+// isPrimary reports whether the candidate was found by user name or primary address.
+func (c candidate) isPrimary() bool {
+	return c.user != nil && c.refusal == 0 && c.evidence != directory.EvidenceAlias
+}
+
+// namedUser is a user whose user name or primary address the account has.
+type namedUser struct {
+	candidate
+	name string // case-folded
+}
+
+// findByName returns the user to whom the account's names and address point. It has no user and no refusal if there is none.
+func (m *matcher) findByName() candidate {
+	byName, foreign := m.findByUserNames()
+	byEmail := m.findByPrimaryAddress()
+	all := slices.Concat(byName, byEmail)
+	agreeing := slices.DeleteFunc(slices.Clone(all), func(c namedUser) bool { return !m.agreesWith(c.user, all, byEmail) })
+	if len(agreeing) > 0 {
+		return chooseHolder(agreeing)
+	}
+	// A name without a domain can equal a user name by chance, so the address decides. Two addresses are a real conflict.
+	isStrong := func(c namedUser) bool { return isAddress(c.name) && c.name != m.email || hasName(c.user, m.email) }
+	if len(byEmail) > 0 && !slices.ContainsFunc(byName, isStrong) {
+		return chooseHolder(byEmail)
+	}
+	for _, c := range byName {
+		switch {
+		case !isStrong(c) && m.hasOtherAccountNow(c.user):
+		case !c.user.Active && len(all) == 1:
+			return c.candidate
+		default:
+			return c.refused(Ambiguous)
+		}
+	}
+	if alias := m.findByAlias(); alias.user != nil || foreign == nil || m.connection.JustInTime {
+		return alias
+	}
+	return candidate{user: foreign, refusal: ForeignUser}
+}
+
+// agreesWith reports whether a user accounts for all the evidence: the user has every name that points to anyone, and no other
+// user has a better claim to the address.
+func (m *matcher) agreesWith(user *directory.User, all, byEmail []namedUser) bool {
+	hasDomain := false
+	for _, c := range all {
+		if !hasName(user, c.name) {
+			return false
+		}
+		hasDomain = hasDomain || isAddress(c.name)
+	}
+	if len(byEmail) > 0 {
+		return user.HasEmailAddress(m.email)
+	}
+	return hasDomain || m.email == "" || !hasAddress(user) || hasName(user, m.email)
+}
+
+// chooseHolder chooses among users who have the same names. An active user comes first, and then the one whose user name it is.
+// If that leaves several users, none is chosen.
+func chooseHolder(holders []namedUser) candidate {
+	for _, prefer := range []func(namedUser) bool{
+		func(c namedUser) bool { return c.user.Active },
+		func(c namedUser) bool { return c.user.UserNameKey == c.name },
+	} {
+		if slices.ContainsFunc(holders, prefer) {
+			holders = slices.DeleteFunc(holders, func(c namedUser) bool { return !prefer(c) })
+		}
+	}
+	if first := holders[0]; first.user.Active && slices.ContainsFunc(holders, func(c namedUser) bool { return c.user != first.user }) {
+		return candidate{}
+	}
+	return holders[0].candidate
+}
+
+// findByUserNames returns the SCIM users whose user name the account has. Other users are excluded because their user name is
+// an email address, which proves nothing unless the identity provider has verified it. A user who belongs to another
+// connection is returned separately.
+func (m *matcher) findByUserNames() (found []namedUser, foreign *directory.User) {
+	for _, name := range m.id.UserNames {
+		key := directory.Fold(name)
+		user, ok := m.o.UserByName(key)
+		if !ok || user.Source != directory.SourceSCIM || user.EmailUnverified && key == user.Email() || !m.trustsUserName(name, key) {
+			continue
+		}
+		// Only ASCII names match case-insensitively, because otherwise "ſ" would match "s".
+		if name != user.UserName && !(directory.IsASCII(name) && directory.IsASCII(user.UserName)) {
+			continue
+		}
+		if m.o.BelongsToOtherConnection(user, m.connection) && !isAddress(name) {
+			foreign = user
+			continue
+		}
+		found = append(found, namedUser{candidate{user: user, evidence: directory.EvidenceUserName}, key})
+	}
+	return found, foreign
+}
+
+// trustsUserName reports whether a user name may match. An address may not if it is the root user's, is known to be unverified,
+// or is in another connection's domain. With SAML, it must be in one of the connection's domains.
+func (m *matcher) trustsUserName(name, key string) bool {
+	switch {
+	case key == "", key == m.o.Record().RootEmail, key == m.email && m.id.EmailDenied:
+		return false
+	case m.connection.IsSAML() && isAddress(name):
+		return m.o.IsAuthoritative(m.connection, EmailDomain(name))
+	}
+	return !IsOutsideConnection(m.o, m.connection, name)
+}
+
+// trustsEmail reports whether the account's address may match.
+func (m *matcher) trustsEmail() bool {
+	return m.id.EmailVerified && m.email != m.o.Record().RootEmail && m.o.IsAuthoritative(m.connection, EmailDomain(m.address))
+}
+
+// findByPrimaryAddress returns the users whose user name or primary address is the account's address.
+func (m *matcher) findByPrimaryAddress() (found []namedUser) {
+	if !m.trustsEmail() {
+		return nil
+	}
+	for _, user := range m.holdersOf(m.email) {
+		if canMatchByEmail(user) && user.HasEmailAddress(m.email) {
+			found = append(found, namedUser{candidate{user: user, evidence: directory.EvidenceEmail}, m.email})
+		}
+	}
+	return found
+}
+
+// findByAlias returns the user who has the account's address as an alias, provided that no other user has or had it. An alias
+// may be a shared mailbox, or a leaver's address that is forwarded to a colleague.
+func (m *matcher) findByAlias() candidate {
+	holders := m.holdersOf(m.email)
+	if !m.trustsEmail() || len(holders) != 1 || !canMatchByEmail(holders[0]) || holders[0].HasEmailAddress(m.email) {
+		return candidate{}
+	}
+	found := candidate{user: holders[0], evidence: directory.EvidenceAlias}
+	if leaver := m.findLeaver(); leaver != nil {
+		return candidate{user: leaver, refusal: Inactive}
+	}
+	if len(m.findPreviousHolders(m.email, found.user)) > 0 || m.view.WasNameErased(m.o.Record().ID, m.email) {
+		return found.refused(Ambiguous)
+	}
+	return found
+}
+
+// canMatchByEmail reports whether an address can link an account to the user. The root user signs in by other means, and an
+// address that was imported as unverified may belong to someone else.
+func canMatchByEmail(user *directory.User) bool {
+	return user.Source != directory.SourceRoot && !user.EmailUnverified
+}
+
+// holdersOf returns the existing users who have a case-folded name as their user name or as any of their addresses.
+func (m *matcher) holdersOf(name string) []*directory.User {
+	holders := slices.Collect(m.o.UsersByEmail(name))
+	if user, ok := m.o.UserByName(name); ok && !slices.Contains(holders, user) {
+		holders = append(holders, user)
+	}
+	return holders
+}
+
+// findPreviousHolders returns the users, other than the given one, who gave up a case-folded name or were deleted with it.
+func (m *matcher) findPreviousHolders(name string, except *directory.User) (found []*directory.User) {
+	for former := range m.o.FormerHolders(name) {
+		if user, _ := m.findAnyUser(former.User); user != nil && !former.External && user.ID != except.ID {
+			found = append(found, user)
+		}
+	}
+	for deleted := range m.o.DeletedUsers() {
+		if hasName(deleted.User, name) {
+			found = append(found, deleted.User)
+		}
+	}
+	return found
+}
+
+func (m *matcher) hasOrHadName(user *directory.User, name string) bool {
+	return hasName(user, name) || m.o.HadName(user.ID, name)
+}
+
+// sentNames returns the account's user names and its address, case-folded.
+func (m *matcher) sentNames() (names []string) {
+	for _, name := range append([]string{m.address}, m.id.UserNames...) {
+		if key := directory.Fold(name); key != "" && !slices.Contains(names, key) {
+			names = append(names, key)
+		}
+	}
+	return names
+}
+
+// checkNamedUser refuses a match by name if a permanent ID shows that the account is someone else's.
+func (m *matcher) checkNamedUser(c candidate) candidate {
+	if c.refusal != 0 || !c.user.Active {
+		return c
+	}
+	if leaver := m.findDeletedUserByID(); leaver != nil && leaver.Source == directory.SourceSCIM &&
+		c.user.Source == directory.SourceSCIM && c.user.ExternalID != "" && c.user.ExternalID != leaver.ExternalID {
+		return candidate{user: leaver, refusal: Inactive}
+	}
+	if _, linked := m.o.LinkOf(c.user.ID, m.connection.ID); !linked && m.hadOtherAccount(c.user) {
+		return c.refused(DifferentAccount)
+	}
+	return c
+}

@@ -1,0 +1,270 @@
+package match
+
+import (
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// This file finds a user by a permanent ID, which outranks all names.
+
+// findByPermanentID returns the user whom a permanent ID identifies. The account's link may be nil.
+func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
+	var known candidate
+	if link != nil && m.isPermanent(link.Subject) {
+		known = m.linkedCandidate(link)
+	} else {
+		known = m.findByEarlierSignIn()
+	}
+	provisioned := m.findProvisionedUser()
+	switch {
+	case provisioned != nil && (known.user == nil || wasGivenTo(provisioned, known)):
+		return candidate{user: provisioned, evidence: directory.EvidenceExternalID}, true
+	case known.user == nil:
+		return candidate{}, false
+	case !known.user.Active && known.user.ExternalID != "":
+		// Okta can rename a user by deactivating them and creating another with the same externalId. The names must agree too,
+		// because an externalId can be a nickname that has gone to a new hire.
+		if named := m.findByName(); named.isPrimary() && named.user.Active && named.user.Source == directory.SourceSCIM &&
+			named.user.ExternalID == known.user.ExternalID {
+			return named, true
+		}
+	}
+	return known, true
+}
+
+// wasGivenTo reports whether SCIM has taken the account's ID from the user who is known to have the account. A linked user
+// without an externalId keeps the account, because SCIM has said nothing about that user.
+func wasGivenTo(provisioned *directory.User, known candidate) bool {
+	return provisioned.ID == known.user.ID || !known.user.Active || known.user.ExternalID != ""
+}
+
+func (m *matcher) isPermanent(subject string) bool {
+	return slices.ContainsFunc(m.id.IDs, func(id directory.AccountID) bool { return id.Subject == subject })
+}
+
+// externalIDs returns the values that are compared with a user's externalId.
+func (m *matcher) externalIDs() (values []string) {
+	if m.id.ExternalID != "" {
+		values = append(values, m.id.ExternalID)
+	}
+	for _, id := range m.id.IDs {
+		if value := strings.TrimPrefix(id.Subject, directory.SubjectName); id.Source == directory.SourceNameID && isUniqueID(value) {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
+// findProvisionedUser returns the SCIM user whose externalId is the account's ID, or nil.
+func (m *matcher) findProvisionedUser() *directory.User {
+	for _, value := range m.externalIDs() {
+		if user, ok := ProvisionedUser(m.o, value); ok && !m.isCoincidence(user, value) {
+			return user
+		}
+	}
+	return nil
+}
+
+// ProvisionedUser returns the only SCIM user with the given externalId. Deactivated users count only if no active user has it.
+// IDs are compared as strings, so "7" does not match "07".
+func ProvisionedUser(o *state.Organization, externalID string) (*directory.User, bool) {
+	var active, inactive []*directory.User
+	for user := range o.UsersByExternalID(externalID) {
+		switch {
+		case user.Source != directory.SourceSCIM:
+		case user.Active:
+			active = append(active, user)
+		default:
+			inactive = append(inactive, user)
+		}
+	}
+	if len(active) == 0 && len(inactive) > 0 {
+		return inactive[0], true
+	}
+	if len(active) != 1 {
+		return nil, false
+	}
+	return active[0], true
+}
+
+// isCoincidence reports whether the account's short ID equals a user's externalId by chance, because the user got that ID from
+// another identity provider.
+func (m *matcher) isCoincidence(user *directory.User, value string) bool {
+	if isUniqueID(value) {
+		return false
+	}
+	if m.o.BelongsToOtherConnection(user, m.connection) {
+		return true
+	}
+	elsewhere := false
+	for _, link := range m.allLinksOf(user) {
+		switch {
+		case link.Subject != value && link.Account.Other.Subject != value:
+		case link.Issuer == m.connection.Issuer:
+			return false
+		default:
+			elsewhere = true
+		}
+	}
+	return elsewhere
+}
+
+// allLinksOf returns a user's current links, followed by the retired ones from newest to oldest.
+func (m *matcher) allLinksOf(user *directory.User) []*directory.Link {
+	links := slices.Collect(m.o.LinksOf(user.ID))
+	for _, retired := range m.o.RetiredLinksOf(user.ID) {
+		links = append(links, &retired.Link)
+	}
+	return links
+}
+
+// findByEarlierSignIn returns the user who had the account before the connection changed. The user is nil if there is none.
+func (m *matcher) findByEarlierSignIn() candidate {
+	var newest *directory.RetiredLink
+	for _, retired := range m.findRetiredLinks() {
+		_, exists := m.o.User(retired.User)
+		if exists && retired.Cause == directory.RetiredWithConnection && (newest == nil || retired.Seq > newest.Seq) {
+			newest = retired
+		}
+	}
+	if newest != nil {
+		user, _ := m.o.User(newest.User)
+		return candidate{user: user, evidence: directory.EvidenceRetiredLink}
+	}
+	for _, value := range m.externalIDs() {
+		for user := range m.o.UsersByExternalID(value) {
+			if user.Source == directory.SourceJIT && !user.EmailUnverified && m.wasCreatedFor(user, value) {
+				return candidate{user: user, evidence: directory.EvidenceRetiredLink}
+			}
+		}
+	}
+	return candidate{}
+}
+
+// wasCreatedFor reports whether a just-in-time user's externalId shows that the user was created for this account, and still
+// belongs to it. That ID is all that remains of an account whose links were deleted before level 15.
+func (m *matcher) wasCreatedFor(user *directory.User, value string) bool {
+	for range m.o.LinksOf(user.ID) {
+		return false
+	}
+	sameIssuer := false
+	for _, retired := range m.o.RetiredLinksOf(user.ID) {
+		if retired.Issuer != m.connection.Issuer {
+			continue
+		}
+		if retired.Account.Recorded && !m.sharesID(&retired.Link) && m.hasIDSourceOf(&retired.Link) {
+			return false
+		}
+		sameIssuer = true
+	}
+	return isUniqueID(value) || sameIssuer && !m.isCoincidence(user, value)
+}
+
+// findRetiredLinks returns the retired links that have one of the account's permanent IDs, from the same issuer and source.
+func (m *matcher) findRetiredLinks() (found []*directory.RetiredLink) {
+	for _, id := range m.id.IDs {
+		for _, retired := range m.o.RetiredLinksBySubject(m.connection.Issuer, id.Subject) {
+			if m.sharesID(&retired.Link) {
+				found = append(found, retired)
+			}
+		}
+	}
+	return found
+}
+
+// sharesID reports whether a link at the connection's issuer has one of the account's permanent IDs.
+func (m *matcher) sharesID(link *directory.Link) bool {
+	return slices.ContainsFunc(m.id.IDs, func(id directory.AccountID) bool {
+		if id.Source == directory.SourceNameID && link.Account.Recorded && link.Account.Qualifier != m.id.Qualifier {
+			return false
+		}
+		return id == link.Account.Other || id.Subject == link.Subject && m.hasSource(link, id)
+	})
+}
+
+// hasIDSourceOf reports whether the account has a permanent ID that can be compared with one of the link's.
+func (m *matcher) hasIDSourceOf(link *directory.Link) bool {
+	return slices.ContainsFunc(m.id.IDs, func(id directory.AccountID) bool {
+		return id.Source == link.Account.Other.Source || m.hasSource(link, id)
+	})
+}
+
+// hasSource reports whether a link's subject came from the same claim or attribute as the given ID. For a link from before
+// level 15, the source is inferred.
+func (m *matcher) hasSource(link *directory.Link, id directory.AccountID) bool {
+	source := link.Account.Source
+	switch {
+	case link.Account.Recorded || source == directory.SourceSub:
+		return source == id.Source
+	case !m.connection.IsSAML():
+		return false
+	case id.Source == directory.SourceNameID:
+		name, isName := strings.CutPrefix(link.Subject, directory.SubjectName)
+		user, _ := m.findAnyUser(link.User)
+		return isName && user != nil && !m.hasOrHadName(user, directory.Fold(name))
+	}
+	value, isID := strings.CutPrefix(link.Subject, directory.SubjectID)
+	return isID && (strings.EqualFold(source, m.connection.SAML.Attributes.ID) || strings.EqualFold(source, id.Source) ||
+		source == "" && id.Subject == link.Subject && isUniqueID(value))
+}
+
+// hadOtherAccount reports whether a retired link shows that the user is another account at the same identity provider. The
+// account that is signing in then has only the user's old name or address.
+func (m *matcher) hadOtherAccount(user *directory.User) bool {
+	other := false
+	for _, retired := range m.o.RetiredLinksOf(user.ID) {
+		if retired.Issuer != m.connection.Issuer || retired.IsContradicted() {
+			continue
+		}
+		if m.sharesID(&retired.Link) {
+			return false
+		}
+		other = other || slices.ContainsFunc(m.id.IDs, func(id directory.AccountID) bool {
+			return (id.Source == retired.Account.Other.Source || m.hasSource(&retired.Link, id)) && m.wouldKeepID(user, retired, id)
+		})
+	}
+	return other
+}
+
+// wouldKeepID reports whether the user's account would still have the ID in a retired link. Some identity providers derive a
+// subject from the client, so that everyone gets a new one when the client changes.
+func (m *matcher) wouldKeepID(user *directory.User, retired *directory.RetiredLink, id directory.AccountID) bool {
+	dependsOnClient := id.Source == directory.SourceSub || id.Source == directory.SourceNameID ||
+		strings.HasSuffix(id.Source, "pairwise-id")
+	if !dependsOnClient || retired.ClientID == m.connection.ClientID || m.id.HasPublicSubjects {
+		return true
+	}
+	if len(m.id.IDs) == 1 && m.haveOthersKeptIDs() {
+		return true
+	}
+	// Nothing says how this identity provider behaves. SCIM keeps a user's address current, but otherwise only the display name
+	// can tell the user from the next holder of the address.
+	last := retired.Account.Name
+	if !retired.Account.Recorded {
+		last = user.PersonalName()
+	}
+	return user.Source == directory.SourceJIT && areDifferentNames(last, sanitizeDisplayName(m.id.Name))
+}
+
+// haveOthersKeptIDs reports whether accounts were recognized by their IDs since the connection changed. If IDs have stayed the
+// same, that is true of most links, so a few are enough to tell.
+func (m *matcher) haveOthersKeptIDs() bool {
+	remaining := 100
+	for link := range m.o.LinksAt(m.connection.ID) {
+		if link.Evidence == directory.EvidenceRetiredLink {
+			return true
+		}
+		if remaining--; remaining == 0 {
+			break
+		}
+	}
+	return false
+}
+
+func areDifferentNames(a, b string) bool {
+	key := func(name string) string { return strings.Join(strings.Fields(directory.Fold(name)), "") }
+	return a != "" && b != "" && key(a) != key(b)
+}
