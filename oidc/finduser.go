@@ -66,7 +66,7 @@ func (s *Service) findOrCreateUser(
 		}
 		result, refusal := s.decideUser(ctx, view, connection, id)
 		id.address = id.Address(o, connection)
-		s.test.recordAddress(id.address)
+		s.test.recordMatch(view, connection, id, &result)
 		if refusal = cmp.Or(refusal, checkMatch(o, &result, id)); refusal != nil {
 			return resolvedUser{}, refusal
 		}

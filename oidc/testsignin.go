@@ -14,6 +14,7 @@ import (
 	"domicile/fsm/state"
 	"domicile/internal/collections"
 	"domicile/internal/saml"
+	"domicile/oidc/match"
 )
 
 const (
@@ -27,6 +28,7 @@ type testSignIn struct {
 	name     string
 	claims   []Claim
 	readings []Reading
+	sample   *match.Sample // nil until the account was looked up
 }
 
 // Claim is a claim about the user, received from an identity provider during a test sign-in.
@@ -139,13 +141,14 @@ func (t *testSignIn) recordProfile(p *saml.Profile) {
 	t.addReading("name", p.Name)
 }
 
-// recordAddress replaces the first of several addresses with the one that counted.
-func (t *testSignIn) recordAddress(address string) {
+// recordMatch records how the account was matched, and replaces the first of several addresses with the one that counted.
+func (t *testSignIn) recordMatch(view *state.View, connection *directory.Connection, id *identity, result *match.Result) {
 	if t == nil {
 		return
 	}
+	t.sample = &match.Sample{View: view, Connection: connection, Identity: id.Identity, Result: *result}
 	if i := slices.IndexFunc(t.readings, func(r Reading) bool { return r.Field == "email" }); i >= 0 {
-		t.readings[i].Value = directory.Truncate(address, maxClaimLength)
+		t.readings[i].Value = directory.Truncate(id.address, maxClaimLength)
 	}
 }
 

@@ -64,7 +64,7 @@ func (m *matcher) findDeletedUserByID() *directory.User {
 	if len(values) == 0 {
 		return nil
 	}
-	for deleted := range m.o.DeletedUsers() {
+	for deleted := range m.deletedUsers(values...) {
 		if user := deleted.User; slices.Contains(values, user.ExternalID) && !m.isCoincidence(user, user.ExternalID) {
 			return user
 		}
@@ -82,7 +82,7 @@ func (m *matcher) findLeaverByName(name string) *directory.User {
 			return user
 		}
 	}
-	for deleted := range m.o.DeletedUsers() {
+	for deleted := range m.deletedUsers(name) {
 		if hasName(deleted.User, name) && counts(deleted.User) {
 			return deleted.User
 		}

@@ -44,7 +44,11 @@ type Result struct {
 
 // Decide returns the user of an account that has signed in through the given connection.
 func Decide(view *state.View, connection *directory.Connection, id *Identity) Result {
-	m, ok := newMatcher(view, connection, id)
+	return decide(view, connection, id, nil)
+}
+
+func decide(view *state.View, connection *directory.Connection, id *Identity, deleted deletedIndex) Result {
+	m, ok := newMatcher(view, connection, id, deleted)
 	if !ok || len(m.subjects) == 0 {
 		return refuse(NotProvisioned, nil)
 	}
@@ -77,19 +81,20 @@ type matcher struct {
 	o          *state.Organization
 	connection *directory.Connection
 	id         *Identity
+	deleted    deletedIndex // may be nil
 
 	subjects []string // see Identity.Subjects
 	address  string   // see Identity.Address
 	email    string   // the address, case-folded
 }
 
-func newMatcher(view *state.View, connection *directory.Connection, id *Identity) (*matcher, bool) {
+func newMatcher(view *state.View, connection *directory.Connection, id *Identity, deleted deletedIndex) (*matcher, bool) {
 	o, ok := view.Organization(connection.Organization)
 	if !ok {
 		return nil, false
 	}
 	address := id.Address(o, connection)
-	return &matcher{view, o, connection, id, id.Subjects(), address, directory.Fold(address)}, true
+	return &matcher{view, o, connection, id, deleted, id.Subjects(), address, directory.Fold(address)}, true
 }
 
 // candidate is a user to whom some evidence points. If it has a refusal, the account must not get that user.

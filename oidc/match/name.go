@@ -173,7 +173,7 @@ func (m *matcher) findPreviousHolders(name string, except *directory.User) (foun
 			found = append(found, user)
 		}
 	}
-	for deleted := range m.o.DeletedUsers() {
+	for deleted := range m.deletedUsers(name) {
 		if hasName(deleted.User, name) {
 			found = append(found, deleted.User)
 		}
