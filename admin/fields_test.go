@@ -52,7 +52,7 @@ func TestConfigurableFields_surviveRoundTrip(t *testing.T) {
 	saml := api.SAMLRegistration{
 		EntityID: "JumpCloud", SSOURL: "https://sso.example/saml", PostRequests: true, SignRequests: true, EncryptAssertions: true,
 		Certificates: api.Document(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: samltest.DefaultKey().Certificate})),
-		Attributes:   api.SAMLAttributes{ID: "uid", Email: "mail", Name: "cn"},
+		Attributes:   api.SAMLAttributes{ID: "uid", Email: "mail", Name: "cn"}, RefuseExpired: true,
 	}
 	samlID := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(id),
 		api.NewConnection{Registration: api.Registration{SAML: &saml}}).ID

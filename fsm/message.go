@@ -40,7 +40,7 @@ func queueSecretExpiryReminder(tx *txn, o *state.Organization, s *command.Remind
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", s.Connection)
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
-	if s.Stage <= connection.Reminded || s.Stage > connection.CountDueReminders(tx.now) {
+	if !connection.IsReminderDue(s.Stage, tx.now) || s.Stage == directory.RolloverReminder && tx.state.Level() < command.Level15 {
 		// The reminder was already sent, or was meant for the previous secret.
 		return result, nil
 	}

@@ -35,7 +35,7 @@ func (srv *server) getAccount(c *gin.Context) error {
 	principal, err := srv.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
-		notice, _ := srv.popFlash(c)
+		notice := srv.popFlash(c).text
 		return srv.renderAccount(c, principal, http.StatusOK, notice, false)
 	case directory.KindUnauthenticated:
 		return redirect(c, appendReturnTo(pathLogin, pathAccount))

@@ -195,7 +195,7 @@ func (srv *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 		if handled || err != nil {
 			return err
 		}
-		flash, undo := srv.popFlash(c)
+		flash := srv.popFlash(c)
 		if created := srv.lastSecretFormDigest(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) {
 			// The user has reopened the page, so treat the next submission as a new request even if the form is
 			// identical.
@@ -211,7 +211,7 @@ func (srv *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 			return err
 		}
 		return srv.render(c, http.StatusOK, srv.wrapInLayout(c, all, page, req, ui.Console{
-			File: page.File, SuccessMessage: flash, UndoURL: undo, Data: data,
+			File: page.File, SuccessMessage: flash.text, UndoURL: flash.undoURL, Warning: flash.warning, Data: data,
 		}))
 	}
 }
@@ -256,7 +256,10 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 		if err := srv.mergeConcurrentEdits(c, all, page, req); err != nil {
 			return srv.renderPageWithErrors(c, all, page, req, err, "")
 		}
+		var warnings []api.Warning
+		req.Warn = func(latest []api.Warning) { warnings = latest }
 		done, err := action(req)
+		done.Warnings = warnings
 		dirErr, ok := errors.AsType[*directory.Error](err)
 		switch {
 		case err == nil && done.Data != nil:
@@ -316,11 +319,14 @@ func (srv *server) wrapInLayout(
 func (srv *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *pages.Page, done pages.Result) error {
 	if done.Text != "" {
 		language := srv.preferredLanguage(c)
-		text := language.Text(done.Text, done.Args...)
+		parts := []string{language.Text(done.Text, done.Args...), "", ""}
 		if done.UndoPath != "" {
-			text += flashSeparator + req.URL(done.UndoPath)
+			parts[1] = req.URL(done.UndoPath)
 		}
-		srv.setFlash(c, text)
+		for _, warning := range done.Warnings {
+			parts[2] += language.Translate(warning.Message) + " "
+		}
+		srv.setFlash(c, strings.TrimRight(strings.Join(parts, flashSeparator), flashSeparator+" "))
 	}
 	if done.Dismiss != "" {
 		srv.addDismissedKey(c, done.Dismiss)
@@ -331,25 +337,28 @@ func (srv *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *p
 	return redirect(c, req.URL(done.Redirect))
 }
 
-// flashSeparator separates a flash message from its undo URL.
+// flash is the result of a form, which the next page shows.
+type flash struct{ text, undoURL, warning string }
+
+// flashSeparator separates the fields of a flash in its cookie.
 const flashSeparator = "\x00"
 
 func (srv *server) setFlash(c *gin.Context, text string) {
 	srv.setCookie(c, srv.cookieName(flashCookie), base64.RawURLEncoding.EncodeToString([]byte(text)), flashMaxAge)
 }
 
-func (srv *server) popFlash(c *gin.Context) (text, undo string) {
+func (srv *server) popFlash(c *gin.Context) (f flash) {
 	cookie, err := c.Request.Cookie(srv.cookieName(flashCookie))
 	if err != nil {
-		return "", ""
+		return f
 	}
 	srv.deleteCookie(c, cookie.Name)
 	decoded, _ := base64.RawURLEncoding.DecodeString(cookie.Value)
-	text, undo, hasUndo := strings.Cut(string(decoded), flashSeparator)
-	if hasUndo {
-		undo = oidc.SanitizeReturnURL(undo)
+	f.text, f.undoURL, _ = strings.Cut(string(decoded), flashSeparator)
+	if f.undoURL, f.warning, _ = strings.Cut(f.undoURL, flashSeparator); f.undoURL != "" {
+		f.undoURL = oidc.SanitizeReturnURL(f.undoURL)
 	}
-	return text, undo
+	return f
 }
 
 // preferredLanguage returns the language that the user selected, or else the browser's preferred language.

@@ -250,7 +250,8 @@ func TestSAMLSetup_switchesADraftToTheOtherProtocol(t *testing.T) {
 func TestSAMLForm_keepsEverySetting(t *testing.T) {
 	t.Parallel()
 	c := openSAMLConsole(newSAMLOrg(t, `"max_age":600,"acr_values":["urn:mfa"],"groups":{"claim":"teams","ttl":5400},`+
-		`"saml":{"sign_requests":true,"encrypt_assertions":true,"attributes":{"id":"uid","email":"mail","name":"cn"}}`))
+		`"saml":{"sign_requests":true,"encrypt_assertions":true,"refuse_expired":true,`+
+		`"attributes":{"id":"uid","email":"mail","name":"cn"}}`))
 	before := c.connection.Registration
 	c.fillIn(c.editPath(), "create")
 	path := "/requests/" + c.pendingRequest().ID

@@ -35,7 +35,7 @@ func (s *Service) newServiceProvider(c *directory.Connection) (*saml.ServiceProv
 			EntityID: c.Issuer, SSOURL: c.SAML.SSOURL, PostRequests: c.SAML.PostRequests, SignRequests: c.SAML.SignRequests,
 			Certificates: c.SAML.Certificates,
 		},
-		EncryptAssertions: c.SAML.EncryptAssertions, ACRValues: c.ACRValues, Now: s.deps.Now(),
+		EncryptAssertions: c.SAML.EncryptAssertions, RefuseExpired: c.SAML.RefuseExpired, ACRValues: c.ACRValues, Now: s.deps.Now(),
 	}
 	for _, sealed := range []seal.Sealed{c.ClientSecret, c.PreviousSecret} {
 		if len(sealed) == 0 {
@@ -169,8 +169,8 @@ func (s *Service) authenticateSAML(
 ) (identity, *Refusal) {
 	assertion, err := s.verifySAMLResponse(connection, t, response)
 	if rejected, ok := errors.AsType[*saml.Error](err); ok && connection.SAML.MetadataURL != "" &&
-		(rejected.Problem == saml.BadCertificate || rejected.Problem == saml.BadSignature) {
-		// The identity provider may have a new key. If the refresh fails, the first error stands.
+		(rejected.Problem == saml.BadCertificate || rejected.Problem == saml.BadSignature || rejected.Problem == saml.ExpiredCertificate) {
+		// The identity provider may have a new certificate. If the refresh fails, the first error stands.
 		if refreshed, refreshErr := s.refreshSAMLMetadata(ctx, connection, unknownKeyRefreshAge); refreshErr == nil {
 			assertion, err = s.verifySAMLResponse(refreshed, t, response)
 		}
@@ -239,23 +239,25 @@ func checkAuthenticationTime(t *transaction, authenticated time.Time) *Refusal {
 
 // samlReasons maps each problem with a response to a refusal reason.
 var samlReasons = map[saml.Problem]Reason{
-	saml.Malformed:      ReasonSAMLMalformed,
-	saml.TooLarge:       ReasonSAMLTooLarge,
-	saml.Denied:         ReasonProviderRefused,
-	saml.Failed:         ReasonProviderRefused,
-	saml.Unsigned:       ReasonSAMLUnsigned,
-	saml.BadSignature:   ReasonSAMLSignature,
-	saml.WeakSignature:  ReasonSAMLSHA1,
-	saml.BadCertificate: ReasonSAMLCertificate,
-	saml.BadIssuer:      ReasonSAMLIssuer,
-	saml.BadDestination: ReasonSAMLDestination,
-	saml.BadAudience:    ReasonSAMLAudience,
-	saml.BadRequestID:   ReasonSAMLRequestID,
-	saml.BadTime:        ReasonSAMLTime,
-	saml.BadContext:     ReasonTokenContext,
-	saml.BadEncryption:  ReasonSAMLEncryption,
-	saml.BadNameID:      ReasonSAMLNameID,
-	saml.NoIDAttribute:  ReasonSAMLIDAttribute,
+	saml.Malformed:          ReasonSAMLMalformed,
+	saml.TooLarge:           ReasonSAMLTooLarge,
+	saml.Denied:             ReasonProviderRefused,
+	saml.Failed:             ReasonProviderRefused,
+	saml.Unsigned:           ReasonSAMLUnsigned,
+	saml.BadSignature:       ReasonSAMLSignature,
+	saml.WeakSignature:      ReasonSAMLSHA1,
+	saml.BadCertificate:     ReasonSAMLCertificate,
+	saml.ExpiredCertificate: ReasonSAMLCertificate,
+	saml.UnknownCondition:   ReasonSAMLMalformed,
+	saml.BadIssuer:          ReasonSAMLIssuer,
+	saml.BadDestination:     ReasonSAMLDestination,
+	saml.BadAudience:        ReasonSAMLAudience,
+	saml.BadRequestID:       ReasonSAMLRequestID,
+	saml.BadTime:            ReasonSAMLTime,
+	saml.BadContext:         ReasonTokenContext,
+	saml.BadEncryption:      ReasonSAMLEncryption,
+	saml.BadNameID:          ReasonSAMLNameID,
+	saml.NoIDAttribute:      ReasonSAMLIDAttribute,
 }
 
 func newSAMLRefusal(err error) *Refusal {

@@ -122,14 +122,18 @@ func (s *Service) refreshSAMLMetadata(
 	if err != nil {
 		return nil, err
 	}
+	if maxAge == scheduledRefreshAge && found.HasExpired(download.started) {
+		s.deps.Logger.WarnContext(ctx, "the SAML metadata has expired; using it all the same",
+			slog.String("connection", string(c.ID)), slog.Time("valid_until", found.ValidUntil))
+	}
 	next, err := s.withMetadata(c, found)
 	if err != nil || next.SAML.Equal(&c.SAML) {
 		return c, err
 	}
-	_, err = propose(ctx, s.deps.Proposer, command.Command{
-		Organization: c.Organization, Actor: "connection:" + string(c.ID), Payload: command.NewPutConnection(next),
-	})
-	if err != nil && directory.KindOf(err) != directory.KindStale { // another sign-in may have stored the same change
+	if err := s.checkNodesCanRead(ctx, found.Certificates); err != nil {
+		return nil, err
+	}
+	if err := s.storeSAMLSettings(ctx, next); err != nil {
 		return nil, err
 	}
 	_, current, refusal := s.loadEnabledConnection(ctx, c.ID)
@@ -137,6 +141,15 @@ func (s *Service) refreshSAMLMetadata(
 		return nil, refusal
 	}
 	return current, nil
+}
+
+// checkNodesCanRead rejects certificates that would stop all sign-ins on a node of the previous release.
+func (s *Service) checkNodesCanRead(ctx context.Context, certificates []string) error {
+	view, err := s.deps.Viewer.View(ctx, state.Local())
+	if err == nil && view.Level() < command.Level15 {
+		return saml.CheckSerialNumbers(certificates)
+	}
+	return err
 }
 
 var errOtherEntity = errors.New("the metadata has a different entity ID")
@@ -155,7 +168,7 @@ func (s *Service) withMetadata(c *directory.Connection, found saml.Provider) (*d
 // samlRefreshConcurrency is the number of connections whose metadata is downloaded at the same time.
 const samlRefreshConcurrency = 4
 
-// refreshSAMLConnections refreshes the metadata of all enabled SAML connections that have a metadata URL.
+// refreshSAMLConnections checks the expiry of all enabled SAML connections, and refreshes those that have a metadata URL.
 func (s *Service) refreshSAMLConnections(ctx context.Context) error {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -165,13 +178,17 @@ func (s *Service) refreshSAMLConnections(ctx context.Context) error {
 	var failed atomic.Int32
 	slots := make(chan struct{}, samlRefreshConcurrency)
 	for c := range view.AllConnections() {
-		if !c.Enabled || c.SAML.MetadataURL == "" || ctx.Err() != nil {
+		if !c.Enabled || !c.IsSAML() || ctx.Err() != nil {
 			continue
 		}
 		slots <- struct{}{}
 		group.Go(func() {
 			defer func() { <-slots }()
-			if _, err := s.refreshSAMLMetadata(ctx, c, scheduledRefreshAge); err != nil {
+			corrected, err := s.correctSAMLExpiry(ctx, c)
+			if !corrected && c.SAML.MetadataURL != "" { // a corrected connection has a new version, and waits for the next run
+				_, err = s.refreshSAMLMetadata(ctx, c, scheduledRefreshAge)
+			}
+			if err != nil {
 				failed.Add(1)
 				s.deps.Logger.WarnContext(ctx, "failed to refresh SAML metadata; keeping the last copy",
 					slog.String("connection", string(c.ID)), slog.Any("error", err))

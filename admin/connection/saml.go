@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -46,7 +48,7 @@ func fromAPISAMLRegistration(in *api.Registration) registration {
 		AuthMethod: directory.AuthSAML, MaxAge: in.MaxAge, ACRValues: in.ACRValues, JustInTime: in.JustInTime,
 		Name: strings.TrimSpace(in.Name),
 		SAML: directory.SAMLSettings{
-			SignRequests: source.SignRequests, EncryptAssertions: source.EncryptAssertions,
+			SignRequests: source.SignRequests, EncryptAssertions: source.EncryptAssertions, RefuseExpired: source.RefuseExpired,
 			Attributes: directory.SAMLAttributes{ID: source.Attributes.ID, Email: source.Attributes.Email, Name: source.Attributes.Name},
 		},
 	}}
@@ -61,13 +63,13 @@ func toAPISAMLRegistration(c *directory.Connection) *api.SAMLRegistration {
 	return &api.SAMLRegistration{
 		MetadataURL: s.MetadataURL, EntityID: c.Issuer, SSOURL: s.SSOURL,
 		Certificates: api.Document(strings.Join(collections.Map(s.Certificates, saml.EncodeCertificate), "")),
-		PostRequests: s.PostRequests, SignRequests: s.SignRequests, EncryptAssertions: s.EncryptAssertions,
+		PostRequests: s.PostRequests, SignRequests: s.SignRequests, EncryptAssertions: s.EncryptAssertions, RefuseExpired: s.RefuseExpired,
 		Attributes: api.SAMLAttributes{ID: s.Attributes.ID, Email: s.Attributes.Email, Name: s.Attributes.Name},
 	}
 }
 
 func toAPISAMLCertificates(s *directory.SAMLSettings) (all []api.SAMLCertificate) {
-	for _, der := range s.Certificates {
+	for _, der := range saml.Signers(s.Certificates) {
 		all = append(all, api.SAMLCertificate{Fingerprint: directory.CertificateFingerprint(der), Expires: saml.Expiry(der).UTC()})
 	}
 	return all
@@ -104,6 +106,9 @@ func (s *Service) loadSAMLProvider(ctx context.Context, r *registration, id dire
 	if len(provider.EntityID) > maxIssuer || directory.ValidateText(field, provider.EntityID) != nil {
 		return nil, directory.Errorf(directory.KindInvalid, field, "the entity ID must be at most %d characters on one line", maxIssuer)
 	}
+	if err := s.checkNodesCanRead(ctx, field, provider.Certificates); err != nil {
+		return nil, err
+	}
 	if r.samlSource.Metadata == "" {
 		r.SAML.MetadataURL = r.samlSource.MetadataURL
 	}
@@ -113,12 +118,48 @@ func (s *Service) loadSAMLProvider(ctx context.Context, r *registration, id dire
 	if err := r.ConnectionSettings.Validate(); err != nil {
 		return nil, err
 	}
-	found := &api.Discovery{Metadata: api.Metadata{Issuer: provider.EntityID, AuthorizationEndpoint: provider.SSOURL}}
-	if s.deps.Now().After(r.SAML.Expires.UTC()) {
-		warning := message.New("All of the identity provider's certificates have expired. They are still accepted, but check that they are current.")
-		found.Warnings = []api.Warning{{Code: "certificate_expired", Detail: warning.String(), Message: warning}}
+	return &api.Discovery{
+		Metadata: api.Metadata{Issuer: provider.EntityID, AuthorizationEndpoint: provider.SSOURL},
+		Warnings: collectSAMLWarnings(&provider, &r.SAML, s.deps.Now()),
+	}, nil
+}
+
+// checkNodesCanRead rejects certificates that would stop all sign-ins on a node of the previous release.
+func (s *Service) checkNodesCanRead(ctx context.Context, field string, certificates []string) error {
+	unsupported := saml.CheckSerialNumbers(certificates)
+	if unsupported == nil {
+		return nil
 	}
-	return found, nil
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err == nil && view.Level() < command.Level15 {
+		return directory.Errorf(directory.KindInvalid, field, "%s", unsupported)
+	}
+	return err
+}
+
+// collectSAMLWarnings returns the signs that the description of an identity provider is outdated. None of them is an error,
+// because an owner must be able to edit a connection that works.
+func collectSAMLWarnings(provider *saml.Provider, settings *directory.SAMLSettings, now time.Time) (all []api.Warning) {
+	add := func(code string, warning message.Message) {
+		all = append(all, api.Warning{Code: code, Detail: warning.String(), Message: warning})
+	}
+	switch {
+	case !now.After(settings.Expires.UTC()):
+	case settings.RefuseExpired:
+		add("certificate_expired", message.New("All of the identity provider's certificates have expired, so no one can sign in."))
+	default:
+		add("certificate_expired",
+			message.New("All of the identity provider's certificates have expired. They are still accepted, but check that they are current."))
+	}
+	if provider.HasExpired(now) {
+		add("metadata_expired", message.New("The metadata expired on %s (validUntil). It is still used, but check that it is current.",
+			provider.ValidUntil.Format(time.DateOnly)))
+	}
+	if provider.OmitsSAML2 {
+		add("saml2_not_listed",
+			message.New("The metadata lists only SAML 1.1 or another protocol. Check that SAML 2.0 is turned on at your identity provider."))
+	}
+	return all
 }
 
 // readSAMLProvider returns the identity provider that the input describes, and the field that an error is about.

@@ -87,6 +87,9 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 	fill := strings.NewReplacer("{organization}", org.Name, "{subject}", m.Subject, "{detail}", c.formatDetail(m),
 		"{issuer}", c.findIssuer(o, m)).Replace
 	render := func(text string) string { return fill(c.Text(text)) }
+	if dates := c.findRolloverDates(o, m); dates != nil {
+		n, render = &rolloverNotice, func(text string) string { return fill(dates.Replace(c.Text(text))) }
+	}
 	var emails []mail.Message
 	owners, to := findOwnerEmails(o, m.At), slices.Clone(n.to(c, org, m))
 	if slices.Contains(to, "") { // The root user's email address is empty if there is no root user. Notify the owners instead.

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
+	"time"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/idp"
 )
 
 // reminderJob is the job that warns owners about expiring client secrets. It records a reminder in the ledger, which
@@ -23,7 +26,10 @@ func (r reminderJob) run(ctx context.Context) error {
 	var errs []error
 	for connection := range view.AllConnections() {
 		due := connection.CountDueReminders(now)
-		if !connection.Enabled || due <= connection.Reminded {
+		if view.Level() >= command.Level15 && connection.IsReminderDue(directory.RolloverReminder, now) && usesADFS(connection) {
+			due = directory.RolloverReminder
+		}
+		if !connection.Enabled || !connection.IsReminderDue(due, now) {
 			continue
 		}
 		if !r.IsLeader() {
@@ -40,4 +46,29 @@ func (r reminderJob) run(ctx context.Context) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+func usesADFS(c *directory.Connection) bool { return c.IsSAML() && idp.IsADFS(c.Issuer, c.SAML.SSOURL) }
+
+// rolloverNotice replaces the reminder about a SAML certificate until AD FS switches to its next one. The deadline is that
+// switch, and not the expiry.
+var rolloverNotice = notice{
+	kind: directory.MessageSecret, to: ownerRecipients, page: signInPage,
+	subject: "Update the AD FS metadata for {organization} before {switched}",
+	summary: "The certificate with which {issuer} signs users in to {organization} expires on {detail}. By default, AD FS publishes its next certificate on {published}, and switches to it on {switched}. If we do not know the new certificate by then, no one will be able to sign in.",
+	advice:  "Between these two dates, download the metadata from AD FS and upload it in the console. If the connection has a metadata URL, check that we can reach it. If automatic certificate rollover is turned off, create the new certificate yourself.",
+}
+
+// findRolloverDates returns a replacer for the dates in rolloverNotice, or nil if that notice does not apply to a message.
+func (c emailComposer) findRolloverDates(o *state.Organization, m *directory.Message) *strings.Replacer {
+	connection, ok := o.Connection(directory.ConnectionID(m.Subject))
+	at, err := time.Parse(time.RFC3339, m.Detail)
+	if m.Kind != directory.MessageSecret || !ok || err != nil || !usesADFS(connection) {
+		return nil
+	}
+	published, switched := toLedgerTime(at)-directory.RolloverPublished, toLedgerTime(at)-directory.RolloverSwitched
+	if m.At >= switched {
+		return nil
+	}
+	return strings.NewReplacer("{published}", c.FormatDate(published.UTC()), "{switched}", c.FormatDate(switched.UTC()))
 }

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -113,5 +114,46 @@ func TestReminders_requireLedgerAndLeadership(t *testing.T) {
 	before := env.countPendingMessages()
 	if err := r.run(t.Context()); err != nil || env.countPendingMessages() != before {
 		t.Errorf("on a follower, %d messages are pending, want %d (error: %v)", env.countPendingMessages(), before, err)
+	}
+}
+
+func TestReminders_announceTheRolloverOfADFS(t *testing.T) {
+	for name, c := range map[string]struct {
+		ssoURL string
+		level  uint64
+		want   string // the days of the reminders; a star marks those that name the switch
+	}{
+		"AD FS":              {"https://sts.acme.example/ADFS/ls/", command.Level15, "30* 19* 14 7 1"},
+		"during the upgrade": {"https://sts.acme.example/adfs/ls/", command.Level14, "30* 14 7 1"},
+		"another provider":   {"https://idp.example/sso", command.Level15, "30 14 7 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := newTestEnv(t)
+			env.resetLedger(c.level)
+			defer env.startMailServer()()
+			env.createOrganization("acme", "rosa@acme.example")
+			env.putConnection("acme", &command.PutConnection{
+				ID: "idp", Issuer: "urn:idp", ClientID: "saml:idp", Enabled: true, ConnectionSettings: directory.ConnectionSettings{
+					AuthMethod: directory.AuthSAML, SAML: directory.SAMLSettings{
+						SSOURL: c.ssoURL, Certificates: []string{"der"}, Expires: toLedgerTime(env.Now().Add(40 * fullDay)),
+					},
+				},
+			})
+			var got []string
+			r, o := reminderJob{env.deps()}, env.newOutbox(nil)
+			for days := 40; days > -5; days-- {
+				env.runReminders(r, o)
+				for _, email := range env.sink.Messages()[len(got):] {
+					got = append(got, strconv.Itoa(days))
+					if strings.Contains(strings.Join(strings.Fields(email.Body), " "), "on Dec 12, 2026, and switches to it on Dec 17, 2026") {
+						got[len(got)-1] += "*"
+					}
+				}
+				env.Advance(fullDay)
+			}
+			if strings.Join(got, " ") != c.want {
+				t.Errorf("reminders at %q, want %q", got, c.want)
+			}
+		})
 	}
 }

@@ -18,8 +18,8 @@ type SAMLSettings struct {
 	SSOURL       string
 	PostRequests bool     // send requests with the HTTP-POST binding instead of HTTP-Redirect
 	SignRequests bool     // a refresh can turn this on, but never off
-	Certificates []string // the identity provider's signing certificates in DER format, sorted
-	Expires      Time     // when the last of the certificates expires
+	Certificates []string // the identity provider's certificates in DER format, sorted; see saml.Signers
+	Expires      Time     // when the last of the signers expires
 
 	EncryptAssertions bool // publish our key for encryption
 	Attributes        SAMLAttributes
@@ -85,6 +85,28 @@ func (s *SAMLSettings) validate() error {
 		return Errorf(KindInvalid, "saml.attributes", "%s must be at most %d characters", "attributes", maxAttributeName)
 	}
 	return nil
+}
+
+// By default, AD FS publishes its next certificate 20 days before the current one expires, and signs with it five days later.
+const (
+	RolloverPublished = 20 * day
+	RolloverSwitched  = 15 * day
+)
+
+// RolloverReminder is the stage of a reminder that is sent a day after AD FS publishes its next certificate. It falls between the
+// stages 1 and 2 of CountDueReminders, which keep their numbers because Connection.Reminded stores them. It needs level 15.
+const RolloverReminder uint8 = 5
+
+// IsReminderDue reports whether the reminder of a stage is due, and neither it nor a later one has been sent.
+func (c *Connection) IsReminderDue(stage uint8, now Time) bool {
+	due := c.CountDueReminders(now)
+	switch {
+	case stage == RolloverReminder:
+		return c.IsSAML() && c.Reminded <= 1 && due == 1 && now >= c.SecretExpires-RolloverPublished+day
+	case c.Reminded == RolloverReminder:
+		return stage > 1 && stage <= due
+	}
+	return stage > c.Reminded && stage <= due
 }
 
 // PathSAML is the path under which each connection has its SAML endpoints.

@@ -34,7 +34,7 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 	}, "*.go", "../../admin/access/*.go", "../../admin/*.go", "../../admin/ledger/*.go",
 		"../../admin/paging/*.go", "../../admin/disclosure/*.go", "../../admin/connection/*.go", "../../admin/input/*.go",
 		"../../fsm/directory/*.go", "../../admin/webhook/*.go", "../../internal/saml/metadata.go",
-		"../../internal/saml/certificate.go",
+		"../../internal/saml/certificate.go", "../../internal/saml/der.go",
 		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/lossrestore.go",
 		"../../fsm/owner.go", "../../fsm/role.go", "../../fsm/root.go",
 		"../../fsm/settings.go", "../../fsm/team.go", "../../fsm/user.go", "../../fsm/webhook.go")

@@ -48,14 +48,15 @@ type Action func(*Request) (Result, error)
 
 // Result is the outcome of an Action.
 type Result struct {
-	Text         string // English success message, which is also the translation key
-	Args         []any  // format arguments for Text
-	Redirect     string // path of the next page, in the same format as Page.Path; empty to stay on the same page
-	UndoPath     string // path of the page that undoes the action, if any
-	ConflictPath string // if the form conflicts with an existing resource, the path of that resource's page
-	Data         any    // if set, the data to render with the File template instead of redirecting
-	File         string // name of the template that renders Data
-	Dismiss      string // key to add to Request.Dismissed
+	Text         string        // English success message, which is also the translation key
+	Args         []any         // format arguments for Text
+	Redirect     string        // path of the next page, in the same format as Page.Path; empty to stay on the same page
+	Warnings     []api.Warning // shown with Text; see Request.Warn
+	UndoPath     string        // path of the page that undoes the action, if any
+	ConflictPath string        // if the form conflicts with an existing resource, the path of that resource's page
+	Data         any           // if set, the data to render with the File template instead of redirecting
+	File         string        // name of the template that renders Data
+	Dismiss      string        // key to add to Request.Dismissed
 	// Created is true if the action created the resource in Data. In that case, resubmitting the form must not create a
 	// duplicate.
 	Created    bool
@@ -86,6 +87,8 @@ type Request struct {
 	// AllowProbe reports whether the page may check one more client at its identity provider, and counts that check. If it
 	// is nil, the page makes no such checks.
 	AllowProbe func() bool
+	// Warn sets the warnings that are shown with the result of a form. It is nil unless a form was submitted.
+	Warn func([]api.Warning)
 }
 
 // Organization is the organization that a page belongs to.
@@ -131,7 +134,11 @@ func (req *Request) NewCall(ids ...string) api.Call {
 
 // runOp runs an operation in the page's organization. The optional IDs identify the resource to operate on.
 func runOp[In, Out any](req *Request, o api.Operation[In, Out], in In, ids ...string) (Out, error) {
-	return api.Run(req, req.Console, o, req.NewCall(ids...), in)
+	out, err := api.Run(req, req.Console, o, req.NewCall(ids...), in)
+	if req.Warn != nil {
+		req.warnAboutSAMLMetadata(out)
+	}
+	return out, err
 }
 
 // runOpWithForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If the

@@ -150,8 +150,8 @@ func (l *attentionList) mayBeOneVisitor(c *connectionDetails) bool {
 	return address != ""
 }
 
-// checkCertificates adds a warning before the last certificate of a SAML identity provider expires. An expired certificate is
-// still accepted, so sign-in fails only once the identity provider uses one that we do not know.
+// checkCertificates adds a warning before the last certificate of a SAML identity provider expires. By default, an expired
+// certificate is still accepted, so sign-in fails only once the identity provider uses one that we do not know.
 func (l *attentionList) checkCertificates(c *connectionDetails) {
 	if !c.Enabled || !c.CertificatesExpireSoon() {
 		return
@@ -160,7 +160,11 @@ func (l *attentionList) checkCertificates(c *connectionDetails) {
 	if c.CertificatesHaveExpired() {
 		text = "The last certificate of %s expired on %s."
 	}
-	l.add(warning, text, c.Name, l.formatDate(*c.CertificatesExpire())).
+	severity := warning
+	if c.RefusesAllCertificates() {
+		severity = urgent
+	}
+	l.add(severity, text, c.Name, l.formatDate(*c.CertificatesExpire())).
 		link("Update the certificates", l.req.URL("/sign-in")).Detail = l.req.Language.Text(c.CertificateAdvice())
 }
 

@@ -81,6 +81,17 @@ func readSAMLUpload(form url.Values, field string) (string, error) {
 	return text, nil
 }
 
+// warnAboutSAMLMetadata passes on the warnings in an operation's result if it has read SAML metadata. An uploaded file is not
+// stored, so no later page could show them.
+func (req *Request) warnAboutSAMLMetadata(result any) {
+	if c, ok := result.(api.Connection); ok && c.SAML != nil && c.Discovery != nil {
+		req.Warn(c.Discovery.Warnings)
+	}
+	if r, ok := result.(api.ConnectionRequest); ok && r.SAML != nil && r.Discovery != nil {
+		req.Warn(r.Discovery.Warnings)
+	}
+}
+
 // describesSAMLProvider reports whether a submitted form describes the same application as saved settings. The certificates
 // count, because all applications of an Entra ID tenant have the same entity ID and sign-in URL.
 func describesSAMLProvider(form url.Values, saved *api.SAMLRegistration) bool {

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/idp"
 )
 
 // This file holds the actions on the certificates of a SAML identity provider, and on our own key for the connection.
@@ -23,13 +24,21 @@ func (c connectionDetails) CertificatesExpire() (last *time.Time) {
 // CertificatesExpireSoon reports whether the last certificate expires soon, or has expired.
 func (c connectionDetails) CertificatesExpireSoon() bool { return expiresSoon(c.CertificatesExpire()) }
 
-// CertificatesHaveExpired reports whether all certificates have expired. They are still accepted.
+// CertificatesHaveExpired reports whether all certificates have expired.
 func (c connectionDetails) CertificatesHaveExpired() bool {
 	return c.CertificatesExpireSoon() && time.Now().After(*c.CertificatesExpire())
 }
 
+// RefusesAllCertificates reports whether no one can sign in, because all certificates have expired.
+func (c connectionDetails) RefusesAllCertificates() bool {
+	return c.CertificatesHaveExpired() && c.SAML.RefuseExpired
+}
+
 // CertificateAdvice says in English how to renew the identity provider's certificate.
 func (c connectionDetails) CertificateAdvice() string {
+	if c.SAML.MetadataURL == "" && idp.IsADFS(c.SAML.EntityID, c.SAML.SSOURL) {
+		return "By default, AD FS publishes its next certificate 20 days before the expiry, and switches to it five days later. Upload the new metadata in between. Otherwise, no one can sign in."
+	}
 	if c.SAML.MetadataURL != "" {
 		return "Create a new certificate at your identity provider. We read it from the metadata URL."
 	}

@@ -20,11 +20,12 @@ type SAMLRegistration struct {
 	MetadataURL  string   `json:"metadata_url" label:"metadata url" is:"length=2000 text=url" flag:"saml-metadata-url" usage:"URL of the SAML identity provider's metadata, which is read again every hour" doc:"The URL of the identity provider's metadata. It is read again every hour, and when a response has an unknown key."`
 	EntityID     string   `json:"entity_id" label:"provider entity id" is:"length=512 text=credential" flag:"saml-entity-id" usage:"entity ID of the SAML identity provider, if you have no metadata" doc:"The identity provider's entity ID, also called its issuer."`
 	SSOURL       string   `json:"sso_url" label:"sso url" is:"length=2000 text=uri" flag:"saml-sso-url" usage:"sign-in URL of the SAML identity provider, if you have no metadata" doc:"The URL that receives authentication requests."`
-	Certificates Document `json:"certificates" label:"-" is:"length=131072 text=exact" flag:"saml-certificate-file" usage:"file containing the SAML identity provider's signing certificates, if you have no metadata" doc:"The identity provider's signing certificates in PEM format, at most 10. All of them are trusted."`
+	Certificates Document `json:"certificates" label:"-" is:"length=131072 text=exact" flag:"saml-certificate-file" usage:"file containing the SAML identity provider's signing certificates, if you have no metadata" doc:"The identity provider's signing certificates in PEM format, at most 10. All of them are trusted, except one that issued another in the list."`
 
 	PostRequests      bool           `json:"post_requests" flag:"saml-post-requests" usage:"send SAML requests with HTTP-POST, if you have no metadata" doc:"Whether requests use the HTTP-POST binding instead of HTTP-Redirect. Metadata determines this."`
 	SignRequests      bool           `json:"sign_requests" flag:"saml-sign-requests" usage:"sign SAML requests" doc:"Whether requests are signed. They always are if the identity provider's metadata asks for it."`
 	EncryptAssertions bool           `json:"encrypt_assertions" flag:"saml-encrypt-assertions" usage:"ask the identity provider to encrypt SAML assertions" doc:"Whether our metadata offers a key for encryption. A response with an encrypted assertion must be signed as a whole."`
+	RefuseExpired     bool           `json:"refuse_expired" label:"refuse expired certificates" flag:"saml-refuse-expired" usage:"refuse sign-ins once the SAML identity provider's certificate has expired" doc:"Whether a signature is refused if its certificate has expired. By default it is accepted, so that a forgotten renewal locks nobody out."`
 	Attributes        SAMLAttributes `json:"attributes"`
 }
 

@@ -54,6 +54,11 @@ func (p *Provider) WithProtocol(protocol string) *Provider {
 	})
 }
 
+// IsADFS reports whether a SAML identity provider is AD FS, which replaces its certificate before that expires.
+func IsADFS(entityID, ssoURL string) bool {
+	return BySAMLEndpoints(strings.ToLower(entityID), strings.ToLower(ssoURL)).ID == "adfs"+samlSuffix
+}
+
 // BySAMLEndpoints returns the SAML entry that matches an entity ID or a sign-in URL, or the generic entry if there is none.
 // Both are needed, because JumpCloud's entity ID is free text, and Okta's sign-in URL can be on a customer's own host.
 func BySAMLEndpoints(entityID, ssoURL string) *Provider {

@@ -32,19 +32,13 @@ type Attribute struct {
 }
 
 // newAssertion copies what we use. It ignores SessionNotOnOrAfter, which PingOne sets to five minutes.
-func newAssertion(verified *crewjam.Assertion, encrypted bool, contexts []string) *Assertion {
-	// If there are several statements, the time must come from the one that has an accepted context.
-	accepted := slices.IndexFunc(verified.AuthnStatements, func(s crewjam.AuthnStatement) bool {
-		return s.AuthnContext.AuthnContextClassRef != nil && slices.Contains(contexts, s.AuthnContext.AuthnContextClassRef.Value)
-	})
-	statement := &verified.AuthnStatements[max(accepted, 0)]
+func newAssertion(verified *crewjam.Assertion, authentication *crewjam.AuthnStatement, encrypted bool) *Assertion {
 	a := &Assertion{
 		ID: verified.ID, Issued: verified.IssueInstant, UsableUntil: verified.IssueInstant.Add(ClockSkew), Encrypted: encrypted,
-		NameID: trimXMLSpace(verified.Subject.NameID.Value), NameIDFormat: verified.Subject.NameID.Format,
-		NameQualifier: trimXMLSpace(verified.Subject.NameID.NameQualifier), Authenticated: statement.AuthnInstant, issuer: verified.Issuer.Value,
+		Authenticated: authentication.AuthnInstant, Context: contextOf(authentication), issuer: verified.Issuer.Value,
 	}
-	if class := statement.AuthnContext.AuthnContextClassRef; class != nil {
-		a.Context = strings.TrimSpace(class.Value)
+	if id := verified.Subject.NameID; id != nil {
+		a.NameID, a.NameIDFormat, a.NameQualifier = trimXMLSpace(id.Value), trimXMLSpace(id.Format), trimXMLSpace(id.NameQualifier)
 	}
 	positions := make(map[string]int)
 	for _, statement := range verified.AttributeStatements {
@@ -180,6 +174,8 @@ func (a *Assertion) Profile(overrides Overrides) (Profile, error) {
 	switch {
 	case overrides.ID != "" && (p.ID.Value == "" || len(a.find(overrides.ID).Values) > 1):
 		return Profile{}, &Error{NoIDAttribute, overrides.ID, p.AttributeNames}
+	case p.ID.Value == "" && a.NameID == "":
+		return Profile{}, &Error{BadNameID, "a NameID or an ID attribute", p.AttributeNames}
 	case p.ID.Value == "" && p.NameID == "":
 		return Profile{}, &Error{BadNameID, "a NameID that is not transient", a.NameIDFormat}
 	}

@@ -1,6 +1,7 @@
 package saml
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"crypto/rsa"
 	"crypto/x509"
@@ -17,44 +18,81 @@ import (
 	"domicile/internal/seal"
 )
 
-const minRSABits = 2048
+const (
+	minRSABits = 2048
+	// maxCertificates bounds the search for authorities, which takes quadratic time. A connection's own limit is lower.
+	maxCertificates = 32
+)
 
-// pemBoundary matches the lines around a certificate. Word processors turn their hyphens into dashes.
-var pemBoundary = regexp.MustCompile(`[-–—]+ ?(BEGIN|END) CERTIFICATE ?[-–—]+`)
+// pemBoundary matches the lines around a certificate, or around what is mistaken for one.
+// Word processors turn their hyphens into dashes.
+var pemBoundary = regexp.MustCompile(`[-–—]+ ?(BEGIN|END) (X509 CERTIFICATE|(NEW )?CERTIFICATE( REQUEST)?|PKCS ?#?7( SIGNED DATA)?|CMS) ?[-–—]+`)
 
 // bareCertificate matches the start of a certificate in base64, or a run of base64 that is too long to be a description. It is
 // applied to text without white space.
 var bareCertificate = regexp.MustCompile(`MI[IG][A-Za-z0-9+/]{50}|[A-Za-z0-9+/]{200}`)
 
-// ParseCertificates reads an identity provider's signing certificates. Each text has one certificate in base64, or several in
-// PEM format. The result is in DER format, sorted and without duplicates. Certificates with weak keys are left out.
+// ParseCertificates reads an identity provider's certificates. Each text has one certificate or PKCS #7 bundle in base64, or
+// several in PEM format. The result is in DER format, sorted and without duplicates. Certificates with weak keys are left out.
 func ParseCertificates(texts []string) ([]string, error) {
-	var all []string
-	hasWeakKey := false
+	var all []*x509.Certificate
 	for _, text := range texts {
-		if strings.Contains(text, "PRIVATE KEY") {
-			return nil, message.Errorf("this is a private key. Keep it secret, and enter the certificate instead")
+		found, err := parseText(text)
+		if err != nil {
+			return nil, err
 		}
-		for _, encoded := range splitCertificates(text) {
-			certificate, err := decodeCertificate(encoded)
-			switch {
-			case err != nil:
-				return nil, message.Errorf("the certificate cannot be read. Use the X.509 certificate in PEM or Base64 format")
-			case isStrong(certificate):
-				all = append(all, string(certificate.Raw))
-			default:
-				hasWeakKey = true
-			}
+		all = append(all, found...)
+	}
+	slices.SortFunc(all, func(a, b *x509.Certificate) int { return bytes.Compare(a.Raw, b.Raw) })
+	switch all = slices.CompactFunc(all, (*x509.Certificate).Equal); {
+	case len(all) == 0:
+		return nil, message.Errorf("the identity provider's signing certificate is missing")
+	case len(all) > maxCertificates:
+		return nil, message.Errorf("there are %d certificates. Enter only those that your identity provider signs with", len(all))
+	}
+	// Without the weak certificate that it issued, an authority would pass for a signer.
+	hasWeakKey := slices.ContainsFunc(all, func(c *x509.Certificate) bool { return !isStrong(c) })
+	var usable []string
+	for _, certificate := range all {
+		if isStrong(certificate) && !(hasWeakKey && isAuthority(certificate, all)) {
+			usable = append(usable, string(certificate.Raw))
 		}
 	}
-	switch {
-	case len(all) > 0:
-		slices.Sort(all)
-		return slices.Compact(all), nil
-	case hasWeakKey:
+	if len(usable) == 0 {
 		return nil, message.Errorf("the signing certificate must have an ECDSA key, or an RSA key of at least %d bits", minRSABits)
 	}
-	return nil, message.Errorf("the identity provider's signing certificate is missing")
+	return usable, nil
+}
+
+func parseText(text string) (all []*x509.Certificate, err error) {
+	if strings.Contains(text, "PRIVATE KEY") {
+		return nil, errPrivateKey
+	}
+	for _, encoded := range splitCertificates(text) {
+		der, err := decodeBase64(encoded)
+		if err != nil {
+			return nil, explainText(text)
+		}
+		found, err := parseDER(der)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	return all, nil
+}
+
+// explainText returns the error for text that is not base64.
+func explainText(text string) error {
+	switch {
+	case strings.Contains(text, "EntityDescriptor"):
+		return message.Errorf("this is SAML metadata, not a certificate. Upload it as the metadata instead")
+	case strings.Contains(strings.ToLower(text), "<html"):
+		return message.Errorf("this is a web page, not a certificate. Sign in to your identity provider, and download the certificate there")
+	case strings.Contains(text, "PUBLIC KEY"):
+		return errPublicKey
+	}
+	return errUnreadableCertificate
 }
 
 // splitCertificates returns the base64 text of each certificate. It drops any description outside the PEM boundaries, but not a
@@ -71,14 +109,6 @@ func splitCertificates(text string) (all []string) {
 		}
 	}
 	return all
-}
-
-func decodeCertificate(encoded string) (*x509.Certificate, error) {
-	der, err := decodeBase64(encoded)
-	if err != nil {
-		return nil, err
-	}
-	return x509.ParseCertificate(der)
 }
 
 // decodeBase64 decodes text that may contain white space and invisible characters.
@@ -99,16 +129,6 @@ func isStrong(certificate *x509.Certificate) bool {
 		return true
 	}
 	return false
-}
-
-// Expiry returns when the last of the certificates expires. They must come from ParseCertificates.
-func Expiry(certificates ...string) (last time.Time) {
-	for _, der := range certificates {
-		if certificate, err := x509.ParseCertificate([]byte(der)); err == nil && certificate.NotAfter.After(last) {
-			last = certificate.NotAfter
-		}
-	}
-	return last
 }
 
 // EncodeCertificate converts a certificate from DER to PEM format.

@@ -35,7 +35,8 @@ var (
 type element struct {
 	xml.StartElement
 	text       []byte
-	namespaces int // declarations in scope
+	namespaces int  // declarations in scope
+	isAdvice   bool // the element is the Advice of a response's assertion, or is inside it
 }
 
 // attr returns the value of an attribute without a namespace.
@@ -70,6 +71,7 @@ func scan(document []byte, visit func(e *element, depth int)) error {
 		case xml.StartElement:
 			declared, short := countNamespaces(token)
 			next := element{StartElement: token, namespaces: current.namespaces + declared}
+			next.isAdvice = current.isAdvice || len(open) == 3 && current.Name.Local == "Assertion" && token.Name.Local == "Advice"
 			if token.Name.Local == "CipherValue" {
 				ciphertexts++
 			}
@@ -109,8 +111,8 @@ func countNamespaces(start xml.StartElement) (n int, short bool) {
 	return n, true
 }
 
-// limitedCipher applies the limits to decrypted XML before the library parses it. Only signed responses are decrypted, but any
-// customer can set up an identity provider that signs whatever they like.
+// limitedCipher applies the limits to decrypted XML, and normalizes it, before the library parses it. Only signed responses are
+// decrypted, but any customer can set up an identity provider that signs whatever they like.
 type limitedCipher struct{ xmlenc.BlockCipher }
 
 func (c limitedCipher) Decrypt(key any, encrypted *etree.Element) ([]byte, error) {
@@ -118,7 +120,10 @@ func (c limitedCipher) Decrypt(key any, encrypted *etree.Element) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	return plaintext, scan(plaintext, func(*element, int) {})
+	if err := scan(plaintext, func(*element, int) {}); err != nil {
+		return nil, err
+	}
+	return normalizePlaintext(plaintext, encrypted)
 }
 
 // limitPlaintexts replaces each block cipher that the library accepts.

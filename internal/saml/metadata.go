@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/x509"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	crewjam "github.com/crewjam/saml"
@@ -28,21 +28,33 @@ type Provider struct {
 	SSOURL       string
 	PostRequests bool     // requests use the HTTP-POST binding instead of HTTP-Redirect
 	SignRequests bool     // the identity provider wants signed requests
-	Certificates []string // signing certificates in DER format, sorted
+	Certificates []string // in DER format, sorted; see Signers
+
+	// These fields only cause warnings, because the identity provider may work all the same.
+	ValidUntil time.Time // when the metadata expires; zero if it does not say
+	OmitsSAML2 bool      // the metadata lists the supported protocols, and SAML 2.0 is not among them
+}
+
+// HasExpired reports whether the metadata that describes the identity provider has expired.
+func (p *Provider) HasExpired(now time.Time) bool {
+	return !p.ValidUntil.IsZero() && now.After(p.ValidUntil)
 }
 
 // entity holds the parts of an EntityDescriptor or EntitiesDescriptor that we use. The library's types would reject a whole
 // document because of a role or an endpoint that we never use.
 type entity struct {
-	XMLName  xml.Name
-	EntityID string   `xml:"entityID,attr"`
-	Entities []entity `xml:"EntityDescriptor"`
-	Groups   []entity `xml:"EntitiesDescriptor"`
-	Roles    []role   `xml:"IDPSSODescriptor"`
+	XMLName    xml.Name
+	EntityID   string   `xml:"entityID,attr"`
+	ValidUntil string   `xml:"validUntil,attr"`
+	Entities   []entity `xml:"EntityDescriptor"`
+	Groups     []entity `xml:"EntitiesDescriptor"`
+	Roles      []role   `xml:"IDPSSODescriptor"`
 }
 
 type role struct {
 	SignRequests string `xml:"WantAuthnRequestsSigned,attr"`
+	Protocols    string `xml:"protocolSupportEnumeration,attr"`
+	ValidUntil   string `xml:"validUntil,attr"`
 	Keys         []struct {
 		Use          string   `xml:"use,attr"`
 		Certificates []string `xml:"KeyInfo>X509Data>X509Certificate"`
@@ -59,7 +71,7 @@ func ParseMetadata(raw []byte) (Provider, error) {
 	if err != nil {
 		return Provider{}, err
 	}
-	switch found := root.findProviders(); len(found) {
+	switch found := preferSAML2(root.findProviders(time.Time{})); len(found) {
 	case 0:
 		return Provider{}, message.Errorf(
 			"the metadata describes no identity provider. Use your identity provider's metadata, not ours")
@@ -74,15 +86,24 @@ func severalProvidersError(n int) error {
 	return message.Errorf("the metadata describes %d identity providers. Use the metadata of yours alone", n)
 }
 
-// FileToText converts a file with metadata or certificates to UTF-8. A certificate in the binary DER format becomes PEM.
+// FileToText converts a file with metadata or certificates to UTF-8. Binary certificates and PKCS #7 bundles become PEM.
 func FileToText(raw []byte) (string, error) {
 	if len(raw) > MaxDocument {
 		return "", metadataTooLargeError()
 	}
-	if _, err := x509.ParseCertificate(raw); err == nil {
-		return EncodeCertificate(string(raw)), nil
+	certificates, derErr := parseDER(raw)
+	if derErr == nil {
+		var text strings.Builder
+		for _, certificate := range certificates {
+			text.WriteString(EncodeCertificate(string(certificate.Raw)))
+		}
+		return text.String(), nil
 	}
-	text, err := textfile.Decode(raw)
+	// These files are binary. Rejecting them here also keeps a private key from being sent to the API.
+	if len(raw) > 1 && raw[0] == 0x30 && raw[1] >= 0x80 || isPKCS7(raw) || errors.Is(derErr, errPrivateKey) {
+		return "", derErr
+	}
+	text, err := textfile.Decode(addByteOrderMark(raw))
 	if err == nil && !utf8.Valid(text) {
 		text, err = charmap.Windows1252.NewDecoder().Bytes(text)
 	}
@@ -114,7 +135,7 @@ func decodeMetadata(raw []byte) (*entity, error) {
 		return nil, metadataTooLargeError()
 	case isSyntaxError && bytes.Contains(document, []byte("EntityDescriptor")):
 		return nil, message.Errorf("the metadata is incomplete or damaged at line %d. Download it again", syntax.Line)
-	case roots == 0 && pemBoundary.MatchString(text):
+	case roots == 0 && (pemBoundary.MatchString(text) || succeeds(ParseCertificates([]string{text}))):
 		return nil, message.Errorf("this is a certificate, not SAML metadata. Use the metadata, or enter the certificate as Base64 text")
 	case err != nil || root.XMLName.Local != "EntityDescriptor" && root.XMLName.Local != "EntitiesDescriptor":
 		return nil, message.Errorf(
@@ -129,24 +150,61 @@ func metadataTooLargeError() error {
 	return message.Errorf("the metadata is larger than %d KiB or too deeply nested", MaxDocument>>10)
 }
 
-func (e *entity) findProviders() (found []*entity) {
+// foundProvider is an entity with an identity provider's role, and the expiry that applies to it.
+type foundProvider struct {
+	*entity
+	validUntil time.Time
+}
+
+// findProviders returns the identity providers in e. The expiry of a group applies to everything in it.
+func (e *entity) findProviders(validUntil time.Time) (found []foundProvider) {
+	validUntil = limitValidity(validUntil, e.ValidUntil)
 	if len(e.Roles) > 0 {
-		found = append(found, e)
+		found = append(found, foundProvider{e, validUntil})
 	}
 	for _, child := range slices.Concat(e.Entities, e.Groups) {
-		found = append(found, child.findProviders()...)
+		found = append(found, child.findProviders(validUntil)...)
 	}
 	return found
 }
 
-func (e *entity) toProvider() (Provider, error) {
-	p := Provider{EntityID: strings.TrimSpace(e.EntityID)}
+// limitValidity returns the earlier of an expiry, which may be zero, and a validUntil attribute, which may be unreadable.
+func limitValidity(until time.Time, attribute string) time.Time {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", time.DateOnly} {
+		if parsed, err := time.Parse(layout, trimXMLSpace(attribute)); err == nil && (until.IsZero() || parsed.Before(until)) {
+			return parsed.UTC()
+		}
+	}
+	return until
+}
+
+func (r role) omitsSAML2() bool {
+	protocols := strings.Fields(r.Protocols)
+	return len(protocols) > 0 && !slices.Contains(protocols, protocolNamespace)
+}
+
+func (e foundProvider) omitsSAML2() bool {
+	return !slices.ContainsFunc(e.Roles, func(r role) bool { return !r.omitsSAML2() })
+}
+
+// preferSAML2 leaves out the roles or identity providers for other protocols, unless there are no others.
+func preferSAML2[T interface{ omitsSAML2() bool }](all []T) []T {
+	if preferred := slices.DeleteFunc(slices.Clone(all), T.omitsSAML2); len(preferred) > 0 {
+		return preferred
+	}
+	return all
+}
+
+func (e foundProvider) toProvider() (Provider, error) {
+	p := Provider{EntityID: strings.TrimSpace(e.EntityID), ValidUntil: e.validUntil, OmitsSAML2: e.omitsSAML2()}
 	locations := make(map[string]string)
 	var encoded []string
-	for _, r := range e.Roles {
-		p.SignRequests = p.SignRequests || r.SignRequests == "true" || r.SignRequests == "1"
+	for _, r := range preferSAML2(e.Roles) {
+		p.ValidUntil = limitValidity(p.ValidUntil, r.ValidUntil)
+		p.SignRequests = p.SignRequests || slices.Contains([]string{"true", "1"}, trimXMLSpace(r.SignRequests))
 		for _, service := range r.Services {
-			locations[service.Binding] = cmp.Or(locations[service.Binding], strings.TrimSpace(service.Location))
+			binding := trimXMLSpace(service.Binding)
+			locations[binding] = cmp.Or(locations[binding], strings.TrimSpace(service.Location))
 		}
 		for _, key := range r.Keys {
 			if key.Use != "encryption" {
@@ -160,6 +218,9 @@ func (e *entity) toProvider() (Provider, error) {
 	switch {
 	case p.EntityID == "":
 		return Provider{}, message.Errorf("the metadata has no entity ID. Set one at your identity provider")
+	case p.SSOURL == "" && p.OmitsSAML2:
+		return Provider{}, message.Errorf(
+			"the metadata offers only SAML 1.1 or another protocol. Turn on SAML 2.0 at your identity provider")
 	case p.SSOURL == "":
 		return Provider{}, message.Errorf("the metadata has no SingleSignOnService with the HTTP-Redirect or HTTP-POST binding")
 	}

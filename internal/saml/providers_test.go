@@ -206,19 +206,22 @@ func TestProviders_metadataAndResponsesAreUnderstood(t *testing.T) {
 			}
 			f.sp.Provider = p
 			assertion, err := f.verify(f.respond(s.respond, s.setValidity).Encode())
+			var profile saml.Profile
+			if err == nil {
+				profile, err = assertion.Profile(saml.Overrides{})
+			}
 			if problemOf(err) != s.problem {
 				t.Fatalf("%#v, want %q", err, s.problem)
 			} else if err != nil {
 				return
 			}
-			profile, err := assertion.Profile(saml.Overrides{})
 			got := person{id: profile.ID.Value, nameID: profile.NameID, email: profile.Email.Value, name: profile.Name.Value}
 			if s.groupAttribute != "" {
 				groups, _ := assertion.Groups(s.groupAttribute)
 				got.groups = strings.Join(groups, ",")
 			}
-			if err != nil || got != s.want {
-				t.Errorf("%+v, %v, want %+v", got, err, s.want)
+			if got != s.want {
+				t.Errorf("%+v, want %+v", got, s.want)
 			}
 		})
 	}

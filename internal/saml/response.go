@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/beevik/etree"
 	crewjam "github.com/crewjam/saml"
 	dsig "github.com/russellhaering/goxmldsig"
 )
@@ -16,23 +17,25 @@ type Problem string
 
 // Values of Problem.
 const (
-	Malformed      Problem = "malformed"
-	TooLarge       Problem = "too_large"
-	Denied         Problem = "denied" // the identity provider did not let the user in
-	Failed         Problem = "failed" // the identity provider reported any other error
-	Unsigned       Problem = "unsigned"
-	BadSignature   Problem = "signature"
-	WeakSignature  Problem = "sha1"
-	BadCertificate Problem = "certificate" // the certificate in the signature is not one of the connection's
-	BadIssuer      Problem = "issuer"
-	BadDestination Problem = "destination"
-	BadAudience    Problem = "audience"
-	BadRequestID   Problem = "request"
-	BadTime        Problem = "time"
-	BadContext     Problem = "context"
-	BadEncryption  Problem = "encryption"
-	BadNameID      Problem = "name_id"
-	NoIDAttribute  Problem = "id_attribute"
+	Malformed          Problem = "malformed"
+	TooLarge           Problem = "too_large"
+	Denied             Problem = "denied" // the identity provider did not let the user in
+	Failed             Problem = "failed" // the identity provider reported any other error
+	Unsigned           Problem = "unsigned"
+	BadSignature       Problem = "signature"
+	WeakSignature      Problem = "sha1"
+	BadCertificate     Problem = "certificate" // the certificate in the signature has none of the connection's keys
+	ExpiredCertificate Problem = "certificate_expired"
+	UnknownCondition   Problem = "condition"
+	BadIssuer          Problem = "issuer"
+	BadDestination     Problem = "destination"
+	BadAudience        Problem = "audience"
+	BadRequestID       Problem = "request"
+	BadTime            Problem = "time"
+	BadContext         Problem = "context"
+	BadEncryption      Problem = "encryption"
+	BadNameID          Problem = "name_id"
+	NoIDAttribute      Problem = "id_attribute"
 )
 
 // Error is the error for a rejected response. It never holds personal data. Received may come from anyone, so it is not part
@@ -58,8 +61,8 @@ type Response struct {
 	signedAsWhole          bool
 	issuers, destinations  []string
 	issued                 string
-	contexts, algorithms   []string
-	certificates           []string // in base64
+	algorithms             []string
+	isIndented             bool // an identifier has white space around it
 }
 
 const protocolNamespace = "urn:oasis:names:tc:SAML:2.0:protocol"
@@ -70,16 +73,21 @@ func DecodeResponse(encoded string) (*Response, error) {
 	if err != nil {
 		return nil, &Error{Problem: Malformed, Expected: "base64"}
 	}
+	if document, err = toUTF8(document); err != nil {
+		return nil, &Error{Problem: Malformed, Expected: "XML in UTF-8 or UTF-16"}
+	}
 	r := &Response{document: document}
 	roots, isResponse := 0, false
 	err = scan(document, func(e *element, depth int) {
 		if depth == 1 {
 			roots++
 			isResponse = e.Name.Space == protocolNamespace && e.Name.Local == "Response"
-			r.RequestID, r.issued = e.attr("InResponseTo"), e.attr("IssueInstant")
-			r.destinations = append(r.destinations, e.attr("Destination"))
+			r.RequestID, r.issued = r.trim(e.attr("InResponseTo")), e.attr("IssueInstant")
+			r.destinations = append(r.destinations, r.trim(e.attr("Destination")))
 		}
-		r.note(e, depth)
+		if !e.isAdvice { // it may hold other assertions, which nothing reads (SAML Core §2.6.1)
+			r.note(e, depth)
+		}
 	})
 	switch {
 	case errors.Is(err, errTooLarge):
@@ -94,7 +102,7 @@ func DecodeResponse(encoded string) (*Response, error) {
 func (r *Response) note(e *element, depth int) {
 	switch e.Name.Local {
 	case "StatusCode":
-		r.status = append(r.status, e.attr("Value"))
+		r.status = append(r.status, r.trim(e.attr("Value")))
 	case "Assertion":
 		r.assertions++
 	case "EncryptedAssertion":
@@ -106,16 +114,31 @@ func (r *Response) note(e *element, depth int) {
 		r.signatures++
 		r.signedAsWhole = r.signedAsWhole || depth == 2 && e.Name.Space == dsig.Namespace
 	case "Issuer":
-		r.issuers = append(r.issuers, string(e.text))
+		r.issuers = append(r.issuers, r.trim(string(e.text)))
 	case "SubjectConfirmationData":
-		r.destinations = append(r.destinations, e.attr("Recipient"))
-	case "AuthnContextClassRef":
-		r.contexts = append(r.contexts, string(e.text))
+		r.destinations = append(r.destinations, trimXMLSpace(e.attr("Recipient")))
 	case "SignatureMethod", "DigestMethod", "EncryptionMethod":
 		r.algorithms = append(r.algorithms, e.attr("Algorithm"))
-	case "X509Certificate":
-		r.certificates = append(r.certificates, string(e.text))
 	}
+}
+
+// trim removes the white space around an identifier, and notes whether there was any.
+func (r *Response) trim(value string) string {
+	trimmed := trimXMLSpace(value)
+	r.isIndented = r.isIndented || trimmed != value
+	return trimmed
+}
+
+// normalizedDocument returns the document to verify. The part around a signed assertion never reaches the verifier unless it is
+// signed too, so it is normalized here.
+func (r *Response) normalizedDocument() ([]byte, error) {
+	if r.signedAsWhole || !r.isIndented {
+		return r.document, nil
+	}
+	return rewrite(r.document, func(root *etree.Element) error {
+		trimIdentifiers(root)
+		return nil
+	})
 }
 
 // StatusError returns an *Error if the response reports that the sign-in failed.

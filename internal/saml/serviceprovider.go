@@ -28,6 +28,7 @@ type ServiceProvider struct {
 	EntityID, ACSURL  string
 	Provider          Provider
 	EncryptAssertions bool          // whether our metadata has a key for encryption
+	RefuseExpired     bool          // whether a key stops being trusted when its last certificate expires
 	ACRValues         []string      // accepted authentication context classes; empty accepts any
 	Keys              []seal.Secret // from NewKey, newest first; there are two while a key is being replaced
 	Now               time.Time
@@ -41,8 +42,9 @@ func (sp *ServiceProvider) toLibrary() (*crewjam.ServiceProvider, error) {
 		return nil, err
 	}
 	var trusted crewjam.IDPSSODescriptor
-	for _, der := range sp.Provider.Certificates {
-		trusted.KeyDescriptors = append(trusted.KeyDescriptors, newKeyDescriptor("signing", der))
+	for _, der := range sp.Provider.Certificates[:min(len(sp.Provider.Certificates), 1)] {
+		// The library insists on a certificate that it can parse, although the verifier chooses the keys.
+		trusted.KeyDescriptors = append(trusted.KeyDescriptors, newKeyDescriptor("signing", string(withPositiveSerial([]byte(der)))))
 	}
 	lib := &crewjam.ServiceProvider{
 		EntityID: sp.EntityID, AcsURL: *acs, Clock: dsig.NewFakeClockAt(sp.Now),
@@ -54,12 +56,10 @@ func (sp *ServiceProvider) toLibrary() (*crewjam.ServiceProvider, error) {
 		MetadataOmitValidUntil:           true,
 		RejectSHA1Signatures:             true,
 		RequireSignedResponseForCBC:      true,
-		// A certificate only carries a key. Refusing it on its last day would lock out a whole organization.
-		IgnoreCertificateExpiry: true,
+		AcceptAssertionBaseID:            true, // like a missing NameID, it leaves the user to be identified by an attribute
 	}
 	if len(sp.ACRValues) > 0 {
 		lib.RequestedAuthnContext = &crewjam.RequestedAuthnContext{Comparison: "exact", AuthnContextClassRefs: sp.ACRValues}
-		lib.ValidateAuthnContextClassRef = true
 	}
 	return lib, nil
 }

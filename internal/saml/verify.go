@@ -27,8 +27,13 @@ func (sp *ServiceProvider) Verify(r *Response, requestID string) (*Assertion, er
 			return nil, err
 		}
 	}
-	lib.ValidateAudienceRestriction = sp.checkAudience
-	verified, err := lib.ParseXMLResponse(r.document, []string{requestID}, lib.AcsURL)
+	document, err := r.normalizedDocument()
+	if err != nil {
+		return nil, err
+	}
+	lib.SignatureVerifier = verifier{sp, parseAll(sp.Provider.Certificates)}
+	lib.ValidateAudienceRestriction, lib.ValidateUnknownConditions = sp.checkAudience, rejectUnknownConditions
+	verified, err := lib.ParseXMLResponse(document, []string{requestID}, lib.AcsURL)
 	if invalid, ok := errors.AsType[*crewjam.InvalidResponseError](err); ok {
 		// The library's error holds the whole document, so it must not leave this function.
 		return nil, sp.explain(r, invalid.PrivateErr)
@@ -36,7 +41,37 @@ func (sp *ServiceProvider) Verify(r *Response, requestID string) (*Assertion, er
 	if err != nil || verified.ID == "" {
 		return nil, &Error{Problem: Malformed}
 	}
-	return newAssertion(verified, r.encrypted, sp.ACRValues), nil
+	statement, err := sp.findAuthentication(verified)
+	if err != nil {
+		return nil, err
+	}
+	return newAssertion(verified, statement, r.encrypted), nil
+}
+
+// findAuthentication returns the first statement with an accepted context. If there are several statements, the time of the
+// authentication must come from that one.
+func (sp *ServiceProvider) findAuthentication(assertion *crewjam.Assertion) (*crewjam.AuthnStatement, error) {
+	var received []string
+	for i := range assertion.AuthnStatements {
+		statement := &assertion.AuthnStatements[i]
+		if len(sp.ACRValues) == 0 || slices.Contains(sp.ACRValues, contextOf(statement)) {
+			return statement, nil
+		}
+		received = append(received, contextOf(statement))
+	}
+	return nil, &Error{BadContext, strings.Join(sp.ACRValues, ", "), strings.Join(received, ", ")}
+}
+
+func contextOf(statement *crewjam.AuthnStatement) string {
+	if class := statement.AuthnContext.AuthnContextClassRef; class != nil {
+		return strings.TrimSpace(class.Value)
+	}
+	return ""
+}
+
+// rejectUnknownConditions rejects an assertion whose validity depends on something that we cannot check (SAML Core §2.5.1.1).
+func rejectUnknownConditions(assertion *crewjam.Assertion) error {
+	return &Error{UnknownCondition, "AudienceRestriction, OneTimeUse or ProxyRestriction", assertion.Conditions.UnknownConditions[0].Local}
 }
 
 func (sp *ServiceProvider) addDecryptionKeys(lib *crewjam.ServiceProvider) error {
@@ -84,8 +119,6 @@ func (sp *ServiceProvider) explain(r *Response, err error) *Error {
 		return &Error{Problem: TooLarge}
 	case is(crewjam.ErrInvalidSignature) && is(crewjam.ErrUnsupported):
 		return &Error{WeakSignature, "SHA-256", r.findAlgorithm("sha1")}
-	case is(crewjam.ErrUntrustedCertificate):
-		return &Error{BadCertificate, abbreviateFingerprints(sp.Provider.Certificates), r.firstFingerprint()}
 	case is(crewjam.ErrInvalidSignature):
 		return &Error{Problem: BadSignature}
 	case is(crewjam.ErrIssuerMismatch):
@@ -96,19 +129,15 @@ func (sp *ServiceProvider) explain(r *Response, err error) *Error {
 		return &Error{Problem: BadRequestID}
 	case is(crewjam.ErrExpired), is(crewjam.ErrNotYetValid):
 		return &Error{BadTime, sp.Now.UTC().Format(time.RFC3339), r.issued}
-	case is(crewjam.ErrAuthnContextMismatch):
-		return &Error{BadContext, strings.Join(sp.ACRValues, ", "), strings.Join(r.contexts, ", ")}
 	case is(crewjam.ErrDecryptionFailed) && r.findAlgorithm("tripledes-cbc", "rsa-1_5") != "":
 		return &Error{BadEncryption, "AES and RSA-OAEP", r.findAlgorithm("tripledes-cbc", "rsa-1_5")}
 	case is(crewjam.ErrDecryptionFailed):
 		return &Error{Problem: BadEncryption}
 	// The library has no distinct errors for the remaining cases.
-	case is(crewjam.ErrMissingElement) && strings.Contains(err.Error(), "NameID"):
-		return &Error{Problem: BadNameID, Expected: "a NameID"}
 	case strings.Contains(err.Error(), "signature element not present"):
 		return &Error{Problem: Unsigned}
 	}
-	for _, name := range []string{"AuthnStatement", "Conditions", "bearer SubjectConfirmation", "SubjectConfirmationData"} {
+	for _, name := range []string{"Subject", "AuthnStatement", "Conditions", "bearer SubjectConfirmation", "SubjectConfirmationData"} {
 		if is(crewjam.ErrMissingElement) && strings.HasSuffix(err.Error(), "has no "+name) {
 			return &Error{Problem: Malformed, Expected: "an assertion with " + name}
 		}
@@ -121,15 +150,6 @@ func (r *Response) findAlgorithm(suffixes ...string) string {
 	for _, algorithm := range r.algorithms {
 		if slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(algorithm, suffix) }) {
 			return algorithm
-		}
-	}
-	return ""
-}
-
-func (r *Response) firstFingerprint() string {
-	for _, encoded := range r.certificates {
-		if der, err := decodeBase64(encoded); err == nil {
-			return abbreviateFingerprints([]string{string(der)})
 		}
 	}
 	return ""

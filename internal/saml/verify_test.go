@@ -102,7 +102,7 @@ func TestVerify_namesTheWrongAudience(t *testing.T) {
 
 func TestVerify_namesTheMissingElement(t *testing.T) {
 	f := newFixture(t)
-	for _, name := range []string{"AuthnStatement", "Conditions", "SubjectConfirmation", "SubjectConfirmationData", "NameID"} {
+	for _, name := range []string{"AuthnStatement", "Conditions", "SubjectConfirmation", "SubjectConfirmationData", "Subject"} {
 		_, err := f.verify(f.respond(func(r *samltest.Response) {
 			r.EditAssertion = func(a *etree.Element) { remove(a, ".//"+name) }
 		}).Encode())

@@ -21,6 +21,7 @@ type Console struct {
 	Operator       bool                   // the caller can also open the region's pages
 	IsForbidden    func(path string) bool // reports whether a page is forbidden; if nil, all pages are allowed
 	SuccessMessage string                 // result message for the previous form submission, if any
+	Warning        string                 // what the user should check about that submission, if anything
 	UndoURL        string                 // URL of the page that undoes the submission, if any
 	Errors         []FormError            // validation errors, if the form was rejected
 	ConflictURL    string                 // link to the conflicting resource, if any

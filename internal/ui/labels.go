@@ -43,6 +43,7 @@ var labels = map[string]string{
 	"saml.post_requests":      "Send requests with HTTP-POST",
 	"saml.sign_requests":      "Sign requests",
 	"saml.encrypt_assertions": "Ask for encrypted assertions",
+	"saml.refuse_expired":     "Refuse expired certificates",
 	"saml.attributes":         "Attributes",
 	"saml.attributes.id":      "ID attribute",
 	"saml.attributes.email":   "Email attribute",

@@ -161,3 +161,18 @@ func TestConnectionSet_doesNotReplaceAnotherApplicationOfTheSameProvider(t *test
 	s.assertError(2, "2 connections", setFromFile("--domain", "sister.example")...)
 	s.run(setFromFile("--domain", "acme.example", "--id", first.ID)...)
 }
+
+func TestConnectionCommand_readsBundlesAndNamesOtherFiles(t *testing.T) {
+	s, idp := newShell(t), startSAMLProvider(t)
+	s.run("org", "create", "acme")
+	metadata := writeFile(t, "metadata.xml", string(idp.Metadata()))
+	var c api.Connection
+	s.runJSON(&c, "connection", "set", "acme", "--saml-metadata-file", metadata, "--saml-refuse-expired")
+	update := []string{"connection", "update-metadata", "acme", c.ID, "--certificate-file"}
+	s.assertError(1, "this is SAML metadata", append(update, metadata)...)
+	bundle := samltest.EncodePKCS7(samltest.DefaultKey(), samltest.OtherKey())
+	if s.runJSON(&c, append(update, writeFile(t, "idp.p7b", string(bundle)))...); len(c.SAMLCertificates) != 2 {
+		t.Errorf("the certificates are %v, want both", c.SAMLCertificates)
+	}
+	requireRows(t, s.run("connection", "get", "acme", c.ID), "refuse expired certificates yes")
+}
