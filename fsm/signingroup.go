@@ -29,13 +29,67 @@ func (tx *txn) applySignInGroups(o *state.Organization, user *directory.User, cm
 	if connection.Groups.Name == "" || !user.GetsGroupsFromSignIn() {
 		return
 	}
+	if tx.state.Level() < command.Level15 && cmd.GroupStatus > directory.GroupsOverage {
+		return // older releases ignore the later values
+	}
 	switch cmd.GroupStatus {
-	case directory.GroupsChanged:
+	case directory.GroupsChanged, directory.GroupsJoined:
+		tx.recordClaimArrival(o, connection)
 		tx.replaceSignInGroups(o, connection, user, cmd.Groups)
+		if cmd.GroupStatus == directory.GroupsJoined {
+			tx.reportGroupProblem(o, connection.ID, directory.GroupsJoined)
+		}
 	case directory.GroupsUnchanged:
+		tx.recordClaimArrival(o, connection)
 		o.ConfirmGroups(connection.ID, user.Number, tx.now+connection.Groups.Lifetime())
-	case directory.GroupsMissing, directory.GroupsOverage:
-		tx.reportGroupProblem(o, connection, cmd.GroupStatus)
+	case directory.GroupsAbsent:
+		tx.endAbsentGroups(o, connection, user.Number)
+	case directory.GroupsMissing:
+		switch {
+		case tx.state.Level() >= command.Level15 && !o.HasGroupClaimArrived(connection):
+			tx.reportGroupProblem(o, connection.ID, directory.GroupsNeverSent)
+		case tx.state.Level() < command.Level15 || connection.Groups.KeepIfAbsent:
+			tx.reportGroupProblem(o, connection.ID, directory.GroupsMissing)
+		}
+	case directory.GroupsOverage, directory.GroupsUnreadable, directory.GroupsUserinfoFailed:
+		tx.reportGroupProblem(o, connection.ID, cmd.GroupStatus)
+	}
+}
+
+// recordClaimArrival records the first sign-in that has the claim, and withdraws the warning that none has.
+func (tx *txn) recordClaimArrival(o *state.Organization, connection *directory.Connection) {
+	if connection.GroupHistory.Arrival == directory.ClaimArrived || tx.state.Level() < command.Level15 {
+		return
+	}
+	next := *connection
+	next.GroupHistory.Arrival = directory.ClaimArrived
+	if next.GroupProblem.Status == directory.GroupsNeverSent {
+		next.GroupProblem = directory.GroupProblem{}
+	}
+	tx.state.PutConnection(o, &next)
+}
+
+// endAbsentGroups ends the memberships of a user whose sign-in lacks the claim. Many identity providers omit the claim when a
+// user leaves their last group, so one such sign-in is normal.
+func (tx *txn) endAbsentGroups(o *state.Organization, connection *directory.Connection, user directory.Number) {
+	if !o.HasGroupClaimArrived(connection) { // the settings may be wrong, so the sign-in says nothing about overrides
+		tx.state.SuspendSignInGroups(o, connection.ID, user)
+		tx.reportGroupProblem(o, connection.ID, directory.GroupsNeverSent)
+		return
+	}
+	next := *connection
+	next.GroupHistory.Arrival = directory.ClaimArrived
+	if _, hadGroups := o.GroupConfirmation(connection.ID, user); hadGroups {
+		next.GroupHistory = next.GroupHistory.WithLoss(user, tx.now)
+	}
+	tx.state.RevokeSignInGroups(o, connection.ID, user)
+	stopped := next.GroupHistory.HasStopped(func(limit int) int { return o.CountUsersWithGroups(connection.ID, limit) })
+	if stopped {
+		next.GroupHistory.Lost, next.GroupHistory.LostSince = nil, 0
+	}
+	tx.state.PutConnection(o, &next)
+	if stopped {
+		tx.reportGroupProblem(o, connection.ID, directory.GroupsStopped)
 	}
 }
 
@@ -57,10 +111,10 @@ func (tx *txn) replaceSignInGroups(
 		}
 	}
 	if atLimit {
-		tx.reportGroupProblem(o, connection, directory.GroupsAtLimit)
+		tx.reportGroupProblem(o, connection.ID, directory.GroupsAtLimit)
 	}
 	if len(wanted) == 0 {
-		tx.state.LeaveSignInGroups(o, connection.ID, user.Number)
+		tx.state.RevokeSignInGroups(o, connection.ID, user.Number)
 		return
 	}
 	slices.Sort(wanted)
@@ -74,6 +128,7 @@ func (tx *txn) replaceSignInGroups(
 			tx.state.DropStaleOverrides(o, user.Number)
 		}
 	}
+	tx.state.ReleaseOverrides(o, connection.ID, user.Number)
 	o.ConfirmGroups(connection.ID, user.Number, tx.now+connection.Groups.Lifetime())
 }
 
@@ -86,27 +141,66 @@ func (tx *txn) createSignInGroup(o *state.Organization, connection *directory.Co
 	return group.Number
 }
 
-// reportGroupProblem notifies the owners that a sign-in's groups were not applied, unless they were recently notified of a
-// problem that is at least as severe. The connection keeps its version, because sign-ins are not affected.
-func (tx *txn) reportGroupProblem(o *state.Organization, connection *directory.Connection, status directory.GroupStatus) {
-	if last := connection.GroupProblem; last.IsRecent(tx.now) && last.Status >= status {
+// reportGroupProblem notifies the owners of a problem with the groups of sign-ins, unless they know of it. The connection keeps
+// its version, because sign-ins are not affected.
+func (tx *txn) reportGroupProblem(o *state.Organization, id directory.ConnectionID, status directory.GroupStatus) {
+	connection, _ := o.Connection(id)
+	last, problem := connection.GroupProblem, directory.GroupProblem{Status: status, At: tx.now}
+	keepsHistory := tx.state.Level() >= command.Level15
+	if connection.GroupHistory.WasReported(status, tx.now) ||
+		last.IsRecent(tx.now) && (last.Status == status || !keepsHistory && last.Status > status) {
 		return
 	}
 	next := *connection
-	next.GroupProblem = directory.GroupProblem{Status: status, At: tx.now}
+	if status != directory.GroupsJoined || !last.IsRecent(tx.now) { // a suspicion must not hide a fault
+		next.GroupProblem = problem
+	}
+	if keepsHistory {
+		next.GroupHistory = next.GroupHistory.WithoutReport(status)
+		next.GroupHistory.Reported = append(next.GroupHistory.Reported, problem)
+	}
 	tx.state.PutConnection(o, &next)
-	tx.notifyConnectionChange(connection.ID, status.MessageDetail())
+	tx.notifyConnectionChange(id, status.MessageDetail())
+}
+
+// carryGroupHistory copies to a connection's new record what still holds under its settings.
+func (tx *txn) carryGroupHistory(old, next *directory.Connection, sameClaim bool) {
+	next.GroupProblem, next.GroupHistory = directory.GroupProblem{}, directory.GroupHistory{}
+	if !sameClaim {
+		return
+	}
+	next.GroupProblem, next.GroupHistory = old.GroupProblem, old.GroupHistory
+	if next.Groups.Name == "" || tx.state.Level() < command.Level15 {
+		return
+	}
+	// The scopes and the application at the identity provider decide which claims are sent.
+	if !slices.Equal(old.Scopes, next.Scopes) || old.SAML.SSOURL != next.SAML.SSOURL {
+		next.GroupProblem, next.GroupHistory = directory.GroupProblem{}, directory.GroupHistory{Arrival: directory.ClaimAwaited}
+	}
+	forget := func(status directory.GroupStatus) {
+		next.GroupHistory = next.GroupHistory.WithoutReport(status)
+		if next.GroupProblem.Status == status {
+			next.GroupProblem = directory.GroupProblem{}
+		}
+	}
+	if old.Groups.Separator != next.Groups.Separator {
+		forget(directory.GroupsJoined)
+	}
+	if old.Groups.KeepIfAbsent != next.Groups.KeepIfAbsent {
+		forget(directory.GroupsMissing)
+	}
 }
 
 // updateSignInGroups adapts existing memberships to a connection's new settings. They end if they came from another claim or
 // identity provider. The groups remain, because mappings may refer to them.
 func (tx *txn) updateSignInGroups(o *state.Organization, old, next *directory.Connection) {
 	tx.cause = directory.LossStep{Cause: directory.LossConnection}
-	if old.Groups.Name != next.Groups.Name || !old.HasSameClient(next) {
+	sameClaim := old.Groups.Name == next.Groups.Name && old.HasSameClient(next)
+	tx.carryGroupHistory(old, next, sameClaim)
+	if !sameClaim {
 		tx.state.EmptySignInGroups(o, old.ID)
 		return
 	}
-	next.GroupProblem = old.GroupProblem
 	if shift := next.Groups.Lifetime() - old.Groups.Lifetime(); shift != 0 {
 		for _, confirmation := range slices.Collect(o.GroupConfirmations(old.ID)) {
 			if expires := confirmation.Expires + shift; expires > tx.now {
@@ -122,7 +216,10 @@ func (tx *txn) updateSignInGroups(o *state.Organization, old, next *directory.Co
 func (tx *txn) leaveAllSignInGroups(o *state.Organization, user directory.Number) {
 	for _, number := range slices.Collect(o.GroupsOf(user)) {
 		if group, ok := o.GroupByNumber(number); ok && group.IsFromSignIn() {
-			tx.state.LeaveSignInGroups(o, group.Connection, user)
+			tx.state.RevokeSignInGroups(o, group.Connection, user)
 		}
+	}
+	for connection := range o.Connections() {
+		tx.state.ReleaseOverrides(o, connection.ID, user)
 	}
 }

@@ -16,6 +16,9 @@ import (
 
 const withGroups = `"groups":{"claim":"groups","ttl":3600}`
 
+// groupOverage is what Entra ID sends instead of too many groups.
+var groupOverage = []samltest.Attribute{{Name: "http://schemas.microsoft.com/claims/groups.link", Values: []string{"src1"}}}
+
 // signInWithGroups signs in ada with the given values of the attribute "groups", and returns her ID.
 func (o *samlOrg) signInWithGroups(groups ...string) string {
 	o.t.Helper()
@@ -81,8 +84,8 @@ func TestSignInGroups_expireUnlessConfirmed(t *testing.T) {
 	o.advance(40 * time.Minute)
 	o.wantTeams(ada, "Sales")
 
-	o.respond(func(*samltest.Response) {})
-	o.mustSignIn() // a missing attribute neither removes nor confirms
+	o.respond(func(r *samltest.Response) { r.Attributes = groupOverage })
+	o.mustSignIn() // unknown groups are neither removed nor confirmed
 	o.wantTeams(ada, "Sales")
 	o.advance(21 * time.Minute)
 	o.wantTeams(ada)
@@ -96,10 +99,9 @@ func TestSignInGroups_expireUnlessConfirmed(t *testing.T) {
 
 func TestSignInGroups_ownerIsToldOnceAboutUnknownGroups(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrg(t, withGroups)
+	o := newSAMLOrg(t, `"groups":{"claim":"groups","keep_if_absent":true}`)
 	ada := o.signInWithGroups("Sales")
-	overage := []samltest.Attribute{{Name: "http://schemas.microsoft.com/claims/groups.link", Values: []string{"https://a.example"}}}
-	for _, attributes := range [][]samltest.Attribute{nil, nil, overage, overage, nil} {
+	for _, attributes := range [][]samltest.Attribute{nil, nil, groupOverage, groupOverage, nil} {
 		o.respond(func(r *samltest.Response) { r.Attributes = attributes })
 		o.mustSignIn()
 	}
@@ -210,7 +212,6 @@ func TestSignInGroups_areReadFromOpenIDConnectClaims(t *testing.T) {
 	}{
 		{map[string]any{"groups": []any{"Sales", 7}}, []string{"7", "Sales"}},
 		{map[string]any{"groups": "IT, Sales"}, []string{"IT, Sales"}},
-		{nil, []string{"IT, Sales"}},
 		{map[string]any{"groups": []any{map[string]any{"name": "x"}}}, []string{"IT, Sales"}},
 		{map[string]any{
 			"_claim_names":   map[string]any{"groups": "src1"},

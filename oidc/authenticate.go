@@ -40,10 +40,12 @@ func (s *Service) authenticateOIDC(
 		return identity{}, refusal
 	}
 	id, refusal := s.authenticate(ctx, connection, meta, t, values.Get("code"))
-	if refusal == nil && id.groups.status == directory.GroupsMissing && id.userinfo != nil {
-		// Some identity providers list groups only at the UserInfo endpoint. If that request fails, the groups stay unknown.
+	if refusal == nil && id.groups.needsUserinfo() && id.userinfo != nil {
+		// Some identity providers list groups only at the UserInfo endpoint. If that request fails, the groups are unknown.
 		if failure := s.fetchUserinfo(ctx, &id); failure != nil && failure.Reason == ReasonUserinfoSubject {
 			return identity{}, failure
+		} else if failure != nil {
+			id.groups = id.groups.withUserinfo(groupList{status: directory.GroupsUserinfoFailed})
 		}
 	}
 	return id, refusal

@@ -78,6 +78,33 @@ func (c claimSet) has(name string) bool {
 	return ok
 }
 
+// findByPath returns the claim with exactly the given name or, failing that, the value at a path such as realm_access.roles. The
+// names in a path may contain dots. The value is nil if it is absent or null. The result is unreadable if the path leads through
+// something that is not an object.
+func (c claimSet) findByPath(path string) (value json.RawMessage, readable bool) {
+	isNull := func(raw json.RawMessage) bool { return raw == nil || string(raw) == "null" }
+	if raw := c[path]; !isNull(raw) {
+		return raw, true
+	}
+	readable = true
+	for i := len(path) - 1; i > 0; i-- {
+		if path[i] != '.' || isNull(c[path[:i]]) {
+			continue
+		}
+		var inner claimSet
+		if json.Unmarshal(c[path[:i]], &inner) != nil {
+			readable = false
+			continue
+		}
+		value, ok := inner.findByPath(path[i+1:])
+		if value != nil {
+			return value, true
+		}
+		readable = readable && ok
+	}
+	return nil, readable
+}
+
 // stringClaim returns the value of a string claim. It returns false if the claim is missing or has another type.
 func (c claimSet) stringClaim(name string) (string, bool) {
 	raw, ok := c[name]

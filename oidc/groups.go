@@ -3,6 +3,7 @@ package oidc
 import (
 	"cmp"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,34 +12,71 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/collections"
+	"domicile/internal/saml"
 	"domicile/internal/seal"
 )
 
 // groupList is what an identity provider said about a user's groups. It is the zero value if the connection has no group claim.
 type groupList struct {
-	status directory.GroupStatus // GroupsChanged if the groups are known
+	status directory.GroupStatus
 	groups []command.SignInGroup // sorted by name
+	// informs is set if the list changes no membership, and is sent only because the ledger waits for the claim.
+	informs bool
 }
 
 // newGroupList converts the values of a group claim. Values are compared exactly, because names that differ only in case can be
 // different groups at the identity provider.
 func newGroupList(connection *directory.Connection, values []string, sent, overage bool) groupList {
-	switch {
-	case !sent && overage:
-		return groupList{status: directory.GroupsOverage}
-	case !sent:
-		return groupList{status: directory.GroupsMissing}
-	}
 	list := groupList{status: directory.GroupsChanged}
+	values = slices.Compact(slices.Sorted(slices.Values(splitGroupValues(values, connection.Groups.Separator))))
 	created := strconv.FormatInt(int64(connection.Created), 10) // a new connection can have the ID of a deleted one
-	for _, value := range slices.Compact(slices.Sorted(slices.Values(values))) {
+	for _, value := range values {
 		name := directory.Truncate(strings.Map(replaceControl, value), directory.MaxSignInGroupName)
 		if strings.TrimSpace(name) != "" {
 			id := directory.ResourceID(seal.DeriveID("sign-in group", string(connection.ID), created, value))
 			list.groups = append(list.groups, command.SignInGroup{ID: id, Name: name, NameKey: directory.Fold(name)})
 		}
 	}
+	switch {
+	case len(list.groups) == 0 && overage:
+		list.status = directory.GroupsOverage
+	case !sent && connection.Groups.KeepIfAbsent:
+		list.status = directory.GroupsMissing
+	case !sent:
+		list.status = directory.GroupsAbsent
+	case len(values) == 1 && connection.Groups.Separator == "" && looksJoined(values[0]):
+		list.status = directory.GroupsJoined
+	}
 	return list
+}
+
+// distinguishedName matches an LDAP name with several parts (RFC 4514), such as CN=Sales,OU=Groups,DC=example.
+var distinguishedName = regexp.MustCompile(`^(?:[A-Za-z][\w-]*=(?:[^,;\\]|\\.)+, *)+[A-Za-z][\w-]*=(?:[^,;|\\]|\\.)+$`)
+
+// splitGroupValues splits each value at the separator, if there is one. The commas of a distinguished name separate no groups:
+// every group of a directory would otherwise share the group "DC=example".
+func splitGroupValues(values []string, separator string) (groups []string) {
+	if separator == "" {
+		return values
+	}
+	for _, value := range values {
+		if strings.TrimSpace(separator) == "," && distinguishedName.MatchString(value) {
+			groups = append(groups, value)
+		} else {
+			groups = append(groups, saml.SplitGroups(value, separator)...)
+		}
+	}
+	return groups
+}
+
+// looksJoined reports whether a value may be a list of several groups.
+func looksJoined(value string) bool {
+	const usual = ",;|"
+	if !strings.ContainsAny(strings.Trim(value, usual+" "), usual) {
+		return false
+	}
+	return strings.Contains(value, "|") || !distinguishedName.MatchString(value)
 }
 
 func replaceControl(r rune) rune {
@@ -54,26 +92,75 @@ func readGroupClaim(connection *directory.Connection, claims claimSet) groupList
 	if name == "" {
 		return groupList{}
 	}
-	var values []string
-	var items []json.RawMessage
-	one, sent := claims.stringClaim(name)
-	if sent {
-		values = []string{one}
-	} else if json.Unmarshal(claims[name], &items) == nil && items != nil {
-		sent = true
+	raw, readable := claims.findByPath(name)
+	values, ok := readGroupValues(raw)
+	list := newGroupList(connection, values, raw != nil, hasGroupOverage(claims, name))
+	if (!readable || !ok) && list.status != directory.GroupsOverage {
+		return groupList{status: directory.GroupsUnreadable} // an unknown format must not be taken for "no groups"
+	}
+	return list
+}
+
+// readGroupValues returns the values of a group claim, and reports whether its format is known.
+func readGroupValues(raw json.RawMessage) (values []string, ok bool) {
+	items := []json.RawMessage{raw}
+	if raw == nil {
+		return nil, true
+	} else if raw[0] != '"' && json.Unmarshal(raw, &items) != nil {
+		return nil, false
 	}
 	for _, item := range items {
 		var text string
 		var number json.Number
 		if json.Unmarshal(item, &text) != nil && json.Unmarshal(item, &number) != nil {
-			return groupList{status: directory.GroupsMissing} // an unknown format must not be taken for "no groups"
+			return nil, false
 		}
 		values = append(values, cmp.Or(text, string(number)))
 	}
-	// Entra ID refers to its own API if a user has too many groups (OpenID Connect Core §5.6.2).
+	return values, true
+}
+
+// hasGroupOverage reports whether the identity provider keeps the claim elsewhere (OpenID Connect Core §5.6.2). Entra ID refers to
+// its own API if a user has too many groups.
+func hasGroupOverage(claims claimSet, name string) bool {
+	if hasGroups, _ := claims.boolClaim("hasgroups"); hasGroups {
+		return true
+	}
 	var elsewhere map[string]json.RawMessage
-	overage := json.Unmarshal(claims["_claim_names"], &elsewhere) == nil && elsewhere[name] != nil || claims.has("hasgroups")
-	return newGroupList(connection, values, sent, overage)
+	if !claims.has("_claim_names") || json.Unmarshal(claims["_claim_names"], &elsewhere) != nil {
+		return false
+	}
+	for claim := range elsewhere {
+		if claim == name || strings.HasPrefix(name, claim+".") {
+			return true
+		}
+	}
+	return false
+}
+
+// needsUserinfo reports whether the UserInfo response may have groups that the ID token lacks.
+func (l groupList) needsUserinfo() bool {
+	switch l.status {
+	case directory.GroupsAbsent, directory.GroupsMissing, directory.GroupsUnreadable:
+		return true
+	}
+	return l.isEmpty()
+}
+
+// isEmpty reports whether the claim was sent without a value.
+func (l groupList) isEmpty() bool { return l.status == directory.GroupsChanged && len(l.groups) == 0 }
+
+func (l groupList) isAbsent() bool {
+	return l.status == directory.GroupsAbsent || l.status == directory.GroupsMissing
+}
+
+// withUserinfo combines the ID token's list with what the UserInfo request revealed. An empty list in the ID token is an answer,
+// so only groups replace it.
+func (l groupList) withUserinfo(userinfo groupList) groupList {
+	if l.needsUserinfo() && (l.isAbsent() || userinfo.status.ListsGroups()) {
+		return userinfo
+	}
+	return l
 }
 
 // checkLimit refuses a sign-in with too many groups. Applying only some of them would grant access at random.
@@ -91,7 +178,7 @@ func (l groupList) compareWith(o *state.Organization, connection directory.Conne
 	if !user.GetsGroupsFromSignIn() {
 		return groupList{}
 	}
-	if l.status != directory.GroupsChanged {
+	if !l.status.ListsGroups() && l.status != directory.GroupsAbsent {
 		return l
 	}
 	current := make(map[directory.ResourceID]bool)
@@ -103,9 +190,55 @@ func (l groupList) compareWith(o *state.Organization, connection directory.Conne
 	case len(current) != len(l.groups), slices.ContainsFunc(l.groups, func(g command.SignInGroup) bool { return !current[g.ID] }):
 		return l
 	case len(current) == 0:
-		return groupList{}
+		return l.forUserWithoutGroups(o, connection, user)
 	case !confirmed:
 		return l
 	}
 	return groupList{status: directory.GroupsUnchanged}
+}
+
+// forUserWithoutGroups returns the update for a user who had no groups and still has none. It avoids a command that revokes access,
+// because such a command waits for every node.
+func (l groupList) forUserWithoutGroups(o *state.Organization, id directory.ConnectionID, user *directory.User) groupList {
+	connection, ok := o.Connection(id)
+	switch {
+	case !ok:
+	case o.HasHeldOverrides(id, user.Number):
+		return l
+	case l.status == directory.GroupsAbsent:
+		return groupList{status: directory.GroupsMissing}
+	case connection.GroupHistory.Arrival != directory.ClaimArrived:
+		l.informs = true
+		return l
+	}
+	return groupList{}
+}
+
+// reading returns what a test sign-in shows about the groups.
+func (l groupList) reading(claim string) Reading {
+	reading := Reading{Field: "groups", Source: claim}
+	switch l.status {
+	case directory.GroupsChanged:
+		reading.Value = strings.Join(collections.Map(l.groups, func(g command.SignInGroup) string { return g.Name }), ", ")
+	case directory.GroupsJoined:
+		reading.Value, reading.Problem = "“"+l.groups[0].Name+"”", "separator"
+	default:
+		reading.Problem = l.status.String()
+	}
+	reading.Value = directory.Truncate(reading.Value, maxClaimLength)
+	return reading
+}
+
+// forLevel returns the fields of command.OpenSession. Below level 15, the ledger takes an absent claim for "unknown".
+func (l groupList) forLevel(level uint64) (directory.GroupStatus, []command.SignInGroup) {
+	switch {
+	case level >= command.Level15:
+	case l.informs:
+		return directory.GroupsIgnored, nil
+	case l.status == directory.GroupsJoined:
+		return directory.GroupsChanged, l.groups
+	case l.status > directory.GroupsOverage:
+		return directory.GroupsMissing, nil
+	}
+	return l.status, l.groups
 }

@@ -18,7 +18,7 @@ type userinfoRequest struct {
 // isComplete reports whether the identity has a profile and any groups that the connection expects,
 // so that no UserInfo request is needed.
 func (id *identity) isComplete() bool {
-	return id.hasProfile() && id.groups.status != directory.GroupsMissing
+	return id.hasProfile() && !id.groups.needsUserinfo()
 }
 
 // fetchUserinfo calls the UserInfo endpoint (OpenID Connect Core §5.3) to fill in claims that are missing from the ID
@@ -45,8 +45,6 @@ func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 	}
 	s.test.recordClaims(claims)
 	id.readProfile(claims, providerProfile(req.connection))
-	if id.groups.status == directory.GroupsMissing {
-		id.groups = readGroupClaim(req.connection, claims)
-	}
+	id.groups = id.groups.withUserinfo(readGroupClaim(req.connection, claims))
 	return nil
 }

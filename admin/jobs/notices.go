@@ -153,6 +153,31 @@ var notices = [...]notice{
 		summary: "{issuer} did not send the claim or attribute that lists a user’s groups. The user keeps their current groups until those expire.",
 		advice:  "Some identity providers omit the claim for users without groups. If other users are affected, check the name of the claim with a test sign-in. We report this at most every 30 days.",
 	}, {
+		kind: directory.MessageConnection, detail: directory.GroupsNeverSent.MessageDetail(), to: ownerRecipients, page: signInPage,
+		subject: "No sign-in to {organization} has had groups",
+		summary: "{issuer} has not sent the claim or attribute that lists a user’s groups at any sign-in with the connection’s current settings. No one gets groups until it does.",
+		advice:  "Some identity providers omit the claim for users without groups. Ask someone who is in a group to run a test sign-in, and check the name of the claim and the scopes. We report this at most every 30 days.",
+	}, {
+		kind: directory.MessageConnection, detail: directory.GroupsStopped.MessageDetail(), to: ownerRecipients, page: signInPage,
+		subject: "Many users of {organization} have lost their groups",
+		summary: "{issuer} has stopped sending the claim or attribute that lists a user’s groups for many users. They have lost the teams and roles that those groups gave them.",
+		advice:  "If that is not intended, correct the claim at the identity provider. Users get their groups back when they next sign in, but their role overrides in those teams have ended. We report this at most every 30 days.",
+	}, {
+		kind: directory.MessageConnection, detail: directory.GroupsUnreadable.MessageDetail(), to: ownerRecipients, page: signInPage,
+		subject: "The groups of a sign-in to {organization} could not be read",
+		summary: "{issuer} sent a group claim that is neither a list of names nor a single name. The user keeps their current groups until those expire.",
+		advice:  "A test sign-in shows the claim. If the list is inside an object, enter its path as the claim, such as realm_access.roles. We report this at most every 30 days.",
+	}, {
+		kind: directory.MessageConnection, detail: directory.GroupsUserinfoFailed.MessageDetail(), to: ownerRecipients, page: signInPage,
+		subject: "The groups of a sign-in to {organization} could not be read",
+		summary: "An ID token from {issuer} had no group claim, and the UserInfo request failed. The user keeps their current groups until those expire.",
+		advice:  "If the request keeps failing, users who leave their last group keep its access. Check the UserInfo endpoint of the identity provider. We report this at most every 30 days.",
+	}, {
+		kind: directory.MessageConnection, detail: directory.GroupsJoined.MessageDetail(), to: ownerRecipients, page: signInPage,
+		subject: "The groups of {organization} may need a separator",
+		summary: "{issuer} sent one value that looks like a list of groups, such as “Sales,Admins”. We read it as one group with that name.",
+		advice:  "If it is a list, choose a group separator in the connection’s settings. If it is the name of one group, no action is needed. We report this only once.",
+	}, {
 		kind: directory.MessageConnection, detail: directory.GroupsOverage.MessageDetail(), to: ownerRecipients, page: signInPage,
 		subject: "A sign-in to {organization} had no groups",
 		summary: "{issuer} left out a user’s groups because the user has too many. The user keeps their current groups until those expire.",

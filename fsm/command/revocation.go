@@ -27,7 +27,8 @@ func removesMembers(p Payload) bool {
 // a group, or end the sessions of an outdated link.
 func replacesSessionOrGroups(p Payload) bool {
 	cmd := p.(*OpenSession)
-	return cmd.Previous != directory.Hash{} || cmd.GroupStatus == directory.GroupsChanged || len(cmd.Link.Retires) > 0
+	changesGroups := cmd.GroupStatus.ListsGroups() || cmd.GroupStatus == directory.GroupsAbsent
+	return cmd.Previous != directory.Hash{} || changesGroups || len(cmd.Link.Retires) > 0
 }
 
 // replacesLocalSession reports whether a sign-in may invalidate the browser's previous cookie.

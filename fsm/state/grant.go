@@ -107,19 +107,19 @@ func (s *State) EraseGrants(o *Organization, user directory.Number) {
 	o.RemoveMembershipsRestoredFrom(0, user)
 }
 
-// DropStaleOverrides removes a user's role overrides for teams that the user has left.
-func (s *State) DropStaleOverrides(o *Organization, number directory.Number) {
+// overridesOf returns a user's role overrides.
+func (o *Organization) overridesOf(user directory.Number) []*directory.Grant {
 	if !o.HasOverrides() {
-		return
+		return nil
 	}
-	user, ok := o.UserByNumber(number)
-	if !ok {
-		return
-	}
-	userOverrides := tree.TakeWhile(tree.From(grants.indexTree(o, overrides), &directory.Grant{User: number}),
-		func(g *directory.Grant) bool { return g.User == number })
-	for _, override := range slices.Collect(userOverrides) {
-		if !o.IsInTeam(user, override.Team, s.at) {
+	return slices.Collect(tree.TakeWhile(tree.From(grants.indexTree(o, overrides), &directory.Grant{User: user}),
+		func(g *directory.Grant) bool { return g.User == user }))
+}
+
+// DropStaleOverrides removes a user's role overrides for teams that the user has left, unless they are held.
+func (s *State) DropStaleOverrides(o *Organization, number directory.Number) {
+	for _, override := range o.overridesOf(number) {
+		if user, ok := o.UserByNumber(number); ok && override.HeldFor == "" && !o.IsInTeam(user, override.Team, s.at) {
 			s.dropGrant(o, override)
 		}
 	}

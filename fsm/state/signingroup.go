@@ -3,10 +3,12 @@ package state
 import (
 	"iter"
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
+	"domicile/fsm/wire"
 )
 
 // groupConfirmations has a record for each user who has groups from sign-ins through a connection. The record stays while the
@@ -48,8 +50,94 @@ func (o *Organization) SignInGroupsOf(id directory.ConnectionID, user directory.
 	return groups
 }
 
-// LeaveSignInGroups removes a user from all groups of a connection.
+// CountUsersWithGroups returns how many users have groups from a connection. It stops counting at the limit.
+func (o *Organization) CountUsersWithGroups(id directory.ConnectionID, limit int) (n int) {
+	for range o.GroupConfirmations(id) {
+		if n++; n >= limit {
+			break
+		}
+	}
+	return n
+}
+
+// HasGroupClaimArrived reports whether a sign-in has had the connection's group claim under the current settings.
+func (o *Organization) HasGroupClaimArrived(c *directory.Connection) bool {
+	if c.GroupHistory.Arrival == directory.ClaimUnrecorded {
+		return o.CountUsersWithGroups(c.ID, 1) > 0
+	}
+	return c.GroupHistory.Arrival == directory.ClaimArrived
+}
+
+// LeaveSignInGroups removes a user from all groups of a connection, because nothing vouches for the memberships any more. An
+// override that restricts the user is held, or the next sign-in would give them the group's higher role.
 func (s *State) LeaveSignInGroups(o *Organization, id directory.ConnectionID, user directory.Number) {
+	s.holdOverrides(o, id, user, func(override *directory.Grant) bool { return override.Role == directory.RoleMember })
+	s.removeFromSignInGroups(o, id, user)
+}
+
+// SuspendSignInGroups removes a user from all groups of a connection, because its settings have changed. All overrides are held.
+func (s *State) SuspendSignInGroups(o *Organization, id directory.ConnectionID, user directory.Number) {
+	s.holdOverrides(o, id, user, func(*directory.Grant) bool { return true })
+	s.removeFromSignInGroups(o, id, user)
+}
+
+// RevokeSignInGroups removes a user from all groups of a connection, and ends the overrides that depended on them.
+func (s *State) RevokeSignInGroups(o *Organization, id directory.ConnectionID, user directory.Number) {
+	s.removeFromSignInGroups(o, id, user)
+	s.ReleaseOverrides(o, id, user)
+}
+
+// holdOverrides lets the selected overrides outlast the user's memberships in the groups of a connection.
+func (s *State) holdOverrides(o *Organization, id directory.ConnectionID, user directory.Number, selects func(*directory.Grant) bool) {
+	if _, hasGroups := o.GroupConfirmation(id, user); !hasGroups || s.Level() < wire.Level15 {
+		return
+	}
+	for _, override := range o.overridesOf(user) {
+		if selects(override) && o.mayDependOnConnection(override, id, s.at) {
+			held := *override
+			held.HeldFor = directory.ConnectionID(strings.Clone(string(id)))
+			grants.Put(o, &held)
+		}
+	}
+}
+
+// mayDependOnConnection reports whether a group of the connection puts an override's user in its team. It returns true for a
+// deleted user, whose teams are known only after a restore.
+func (o *Organization) mayDependOnConnection(override *directory.Grant, id directory.ConnectionID, now directory.Time) bool {
+	user, ok := o.UserByNumber(override.User)
+	if !ok {
+		return true
+	}
+	active := *user
+	active.Active = true
+	return slices.ContainsFunc(o.DeriveAccess(&active, now).Teams, func(team directory.TeamAccess) bool {
+		return team.ID == override.Team && slices.ContainsFunc(team.Reasons, func(r directory.Reason) bool {
+			return r.Kind == directory.ReasonGroup && r.Membership.Group.Connection == id
+		})
+	})
+}
+
+// HasHeldOverrides reports whether any override of a user waits for a sign-in through the connection.
+func (o *Organization) HasHeldOverrides(id directory.ConnectionID, user directory.Number) bool {
+	return slices.ContainsFunc(o.overridesOf(user), func(override *directory.Grant) bool { return override.HeldFor == id })
+}
+
+// ReleaseOverrides stops holding a user's overrides for a connection. They end unless the user is in their team.
+func (s *State) ReleaseOverrides(o *Organization, id directory.ConnectionID, user directory.Number) {
+	if !o.HasHeldOverrides(id, user) {
+		return
+	}
+	for _, override := range o.overridesOf(user) {
+		if override.HeldFor == id {
+			released := *override
+			released.HeldFor = ""
+			grants.Put(o, &released)
+		}
+	}
+	s.DropStaleOverrides(o, user)
+}
+
+func (s *State) removeFromSignInGroups(o *Organization, id directory.ConnectionID, user directory.Number) {
 	groupConfirmations.Delete(o, &directory.GroupConfirmation{Connection: id, User: user})
 	groups := o.SignInGroupsOf(id, user)
 	for _, group := range groups {
@@ -60,16 +148,19 @@ func (s *State) LeaveSignInGroups(o *Organization, id directory.ConnectionID, us
 	}
 }
 
-// EmptySignInGroups removes all members from the groups of a connection.
+// EmptySignInGroups calls SuspendSignInGroups for all members of the groups of a connection.
 func (s *State) EmptySignInGroups(o *Organization, id directory.ConnectionID) {
 	for _, confirmation := range slices.Collect(o.GroupConfirmations(id)) {
-		s.expireGroups(o, confirmation)
+		s.SuspendSignInGroups(o, id, confirmation.User)
 	}
 }
 
 // deleteSignInGroups deletes the groups of a connection.
 func (s *State) deleteSignInGroups(o *Organization, id directory.ConnectionID) {
 	s.EmptySignInGroups(o, id)
+	for _, override := range slices.Collect(grants.indexTree(o, overrides).All()) {
+		s.ReleaseOverrides(o, id, override.User)
+	}
 	for _, group := range slices.Collect(o.GroupsBySource(directory.SourceJIT, 0)) {
 		if group.Connection == id {
 			o.DeleteTeamIfUnused(group.Team)
@@ -89,6 +180,10 @@ func (o *Organization) CanRejoin(group *directory.Group, user directory.Number) 
 }
 
 func (c *checker) checkSignInGroups(o *Organization) {
+	for grant := range o.AllGrants() {
+		_, exists := o.Connection(grant.HeldFor)
+		c.assert(grant.HeldFor == "" || grant.Override && exists, "user number %d has a grant that is held in vain", grant.User)
+	}
 	for group := range o.GroupsBySource(directory.SourceJIT, 0) {
 		for member := range o.MembersOf(group.Number) {
 			user, ok := o.UserByNumber(member)

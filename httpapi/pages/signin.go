@@ -342,6 +342,3 @@ func replaceClientSecret(req *Request) (Result, error) {
 	}
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err
 }
-
-// GroupAdvice says in English why the groups of a recent sign-in could not be applied, and what to do.
-func (c connectionDetails) GroupAdvice() string { return groupProblemAdvice[c.GroupProblem.Reason] }

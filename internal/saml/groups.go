@@ -10,9 +10,19 @@ func (a *Assertion) Groups(name string) (groups []string, sent bool) {
 	}
 	// Only OneLogin joins the values. Elsewhere, splitting would let a group named "x;Admins" pass for "Admins".
 	if len(attribute.Values) == 1 && strings.HasPrefix(a.issuer, "https://app.onelogin.com/") {
-		return strings.Split(attribute.Values[0], ";"), true
+		return SplitGroups(attribute.Values[0], ";"), true
 	}
 	return attribute.Values, true
+}
+
+// SplitGroups splits a value that lists several groups. It removes the spaces around each, and skips empty ones.
+func SplitGroups(value, separator string) (groups []string) {
+	for part := range strings.SplitSeq(value, separator) {
+		if group := trimXMLSpace(part); group != "" {
+			groups = append(groups, group)
+		}
+	}
+	return groups
 }
 
 // HasGroupOverage reports whether Entra ID sent a link instead of the user's groups, because there are too many.

@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -53,6 +54,8 @@ var labels = map[string]string{
 	"groups":                  "Groups",
 	"groups.claim":            "Group claim",
 	"groups.ttl":              "Memberships expire after",
+	"groups.separator":        "Group separator",
+	"groups.keep_if_absent":   "Keep groups if the claim is absent",
 
 	"created":                 "new",
 	"secret_expires":          "Secret expires",
@@ -187,6 +190,13 @@ func (l *Language) FormatSetting(field string, value any) string {
 	case "groups.ttl":
 		seconds, _ := value.(int64)
 		return l.FormatDuration(cmp.Or(seconds, defaultGroupTTL))
+	case "groups.separator":
+		if pointer, ok := value.(*string); ok {
+			value = *pointer
+		}
+		if separator, _ := value.(string); separator != "" {
+			return strconv.Quote(separator) // it may be a space
+		}
 	}
 	switch value := value.(type) {
 	case nil:
