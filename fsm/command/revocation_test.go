@@ -56,6 +56,7 @@ func TestCommand_RevokesAccess(t *testing.T) {
 		{"an added member", &command.UpdateGroup{Mode: command.MembersDelta, Add: []directory.ResourceID{"a"}}, false},
 		{"a removed member", &command.UpdateGroup{Mode: command.MembersDelta, Remove: []directory.ResourceID{"a"}}, true},
 		{"a first sign-in", &command.OpenSession{}, false},
+		{"a sign-in that retires a link", &command.OpenSession{Link: command.LinkUpdate{Retires: []string{"a"}}}, true},
 		{"a first local sign-in", &command.OpenLocalSession{}, false},
 		{"replaced members", &command.UpdateGroup{Mode: command.MembersReplace}, true},
 	} {

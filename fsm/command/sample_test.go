@@ -128,7 +128,6 @@ func sampleNote() *directory.SyncNote {
 // level14Samples has no new kinds, because level 14 changes only how existing ones are applied.
 var level14Samples = []command.Payload{
 	&command.RaiseLevel{Level: command.Level14},
-	&command.RaiseLevel{Level: command.Level15},
 	&command.CreateUser{
 		ID: "user-invited", Source: directory.SourceInvited,
 		UserFields: command.UserFields{Active: true, UserName: "ann@acme.example", UserNameKey: "ann@acme.example"},
@@ -140,7 +139,7 @@ var level14Samples = []command.Payload{
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
-		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples)
+		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.
