@@ -68,7 +68,7 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 		cmd.Previous = p.previous
 	}
 	// The remaining fields are set only for connections that already require their level.
-	cmd.GroupStatus, cmd.Groups = p.groups.status, p.groups.groups
+	cmd.GroupStatus, cmd.Groups = p.groups.forLevel(p.level)
 	if p.connection.IsSAML() {
 		cmd.Assertion, cmd.AssertionExpiry = id.assertion, directory.Time(id.assertionExpiry.Add(replayMargin).UnixMicro())
 	}

@@ -1,0 +1,28 @@
+package httpapi_test
+
+import (
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+func TestSignInGroups_absentClaimMeansUnknownUntilTheUpgradeEnds(t *testing.T) {
+	t.Parallel()
+	o := newGroupOrg(t, "saml", command.Level14)
+	ann := o.overrideAnn("member", "")
+	o.signIn("ann")
+	o.wantTeams(ann, "Admins")
+	o.wantTeams(o.signIn("bob", "Sales,IT"), "Sales,IT")
+	o.wantProblem("missing", "missing")
+	connection, _ := o.state().Connection(o.oidc.connection)
+	if h := connection.GroupHistory; h.Arrival != directory.ClaimUnrecorded || h.Reported != nil {
+		t.Errorf("the ledger stored what older nodes cannot read: %+v", h)
+	}
+
+	o.ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
+	o.signIn("ann") // the memberships show that the claim has arrived
+	o.wantTeams(ann)
+	o.wantProblem("missing", "missing")
+	o.wantRoleAfterSignIn("administrator")
+}
