@@ -3,6 +3,7 @@ package httpapi_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -141,6 +142,19 @@ func TestIdentity_leaverWhomSCIMRenamesStaysOut(t *testing.T) {
 			w.want(oidc.ReasonInactive, account)
 			w.want(w.putSCIMUser("", true, account.email, account.email), account) // a rehire
 		}
+	})
+}
+
+func TestIdentity_leaversAccountTakesNoColleague(t *testing.T) {
+	forBothProtocols(t, func(t *testing.T, w *workforce) {
+		ann := w.putSCIMUser("", true, "ann@acme.example", "ann@acme.example")
+		w.putSCIMUser("", true, "bob@acme.example", "bob@acme.example")
+		w.want(ann, idpAccount{id: "a", email: "ann@acme.example"})
+		w.ledger.Clock.Advance(time.Second)
+		w.deleteUser(ann)
+		w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "bob@acme.example"})
+		w.tenant.propose(&command.RestoreUser{ID: directory.ResourceID(ann)})
+		w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "a", email: "bob@acme.example"})
 	})
 }
 
@@ -341,7 +355,7 @@ func TestJustInTime_unchangedSignInKeepsAnOwnersEdit(t *testing.T) {
 			if byOldRelease {
 				account.email = "ann@acme.example"
 			}
-			w.ledger.Clock.Advance(1e9)
+			w.ledger.Clock.Advance(time.Second)
 			w.call("PATCH", "/users/"+ann, `{"email":"lee@acme.example","display_name":"Dr. Lee"}`, nil)
 			edited := w.user(ann)
 			w.want(ann, account)

@@ -56,6 +56,11 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 	s.PutConnection(o, &directory.Connection{ID: "connection", Organization: "acme", Issuer: "https://idp", ClientID: "client"})
 	addConnectionData(s, o)
 	Links.Put(o, &directory.Link{Connection: "connection", Issuer: "https://idp", Subject: "s", User: "user-0"})
+	RetiredLinks.Put(o, &directory.RetiredLink{Link: directory.Link{
+		Connection: "gone", Issuer: "https://idp", Subject: "s", User: "user-0",
+		Account: directory.Account{Other: directory.AccountID{Source: "oid", Subject: "o"}, Email: "user-0@acme.example"},
+	}})
+	formerNames.Put(o, &directory.FormerName{User: "user-0", Name: "former"})
 	erasedUsers.Put(s, &directory.ErasedUser{User: "somebody", At: 900})
 	tombstones.Put(s, &directory.Tombstone{Organization: "gone", Deleted: 900, Active: []directory.Number{1}})
 	APIs.Put(s, &directory.API{ID: "api", Identifier: "urn:api"})

@@ -204,8 +204,27 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 		c.user.Source == directory.SourceSCIM && c.user.ExternalID != "" && c.user.ExternalID != leaver.ExternalID {
 		return candidate{user: leaver, refusal: Inactive}
 	}
+	for _, retired := range m.findRetiredLinks() {
+		if retired.IsContradicted() || retired.User == c.user.ID {
+			continue
+		}
+		deleted, isDeleted := m.o.DeletedUser(retired.User)
+		if !isDeleted {
+			return c.refused(Ambiguous) // the account's user was deleted and restored
+		}
+		if !maySucceed(c.user, deleted, m.email) {
+			return candidate{user: deleted.User, refusal: Inactive}
+		}
+	}
 	if _, linked := m.o.LinkOf(c.user.ID, m.connection.ID); !linked && m.hadOtherAccount(c.user) {
 		return c.refused(DifferentAccount)
 	}
 	return c
+}
+
+// maySucceed reports whether a user may be a new record of a deleted one: the user was created later, or has taken over the
+// deleted user's externalId or address.
+func maySucceed(user *directory.User, deleted *directory.DeletedUser, address string) bool {
+	return user.Created >= deleted.Deleted || user.ExternalID != "" && user.ExternalID == deleted.User.ExternalID ||
+		deleted.User.HasEmailAddress(address)
 }
