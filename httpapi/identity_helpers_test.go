@@ -52,8 +52,8 @@ func newWorkforce(t *testing.T, isSAML bool) *workforce {
 	return w
 }
 
-// forBothProtocols runs a test with a new workforce for each protocol.
-func forBothProtocols(t *testing.T, test func(*testing.T, *workforce)) {
+// forEachWorkforce runs a test with a new workforce for each protocol.
+func forEachWorkforce(t *testing.T, test func(*testing.T, *workforce)) {
 	t.Parallel()
 	for name, isSAML := range map[string]bool{"OpenID Connect": false, "SAML": true} {
 		t.Run(name, func(t *testing.T) { test(t, newWorkforce(t, isSAML)) })

@@ -15,7 +15,7 @@ import (
 )
 
 func TestIdentity_addressOutranksAnEqualUserName(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		ann := w.putSCIMUser("", true, "1001", "ann@acme.example")
 		bob := idpAccount{id: "1001", nameID: "1001", email: "bob@acme.example"}
 		w.want(oidc.ReasonAmbiguousUser, bob)
@@ -35,7 +35,7 @@ func TestIdentity_equalNameIDTakesNoLinkedUser(t *testing.T) {
 }
 
 func TestIdentity_connectionGetsNoUserOfAnother(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		w.call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
 		parent := &command.PutConnection{
 			ID: "parent", Issuer: w.tenant.provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
@@ -51,7 +51,7 @@ func TestIdentity_connectionGetsNoUserOfAnother(t *testing.T) {
 }
 
 func TestIdentity_aliasMatchesOnlyIfNoOtherUserHadIt(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		bob, account := w.putSCIMUser("", true, "bob@acme.example", "bob@acme.example"), idpAccount{id: "b", email: "bob@acme.example"}
 		cat := w.putSCIMUser("", true, "cat@acme.example", "cat@acme.example")
 		w.deleteUser(bob)
@@ -115,7 +115,7 @@ func TestIdentity_aliasTakesNoInvitation(t *testing.T) {
 
 func TestIdentity_deletedUserStaysOutAfterARenameUntilErased(t *testing.T) {
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
-		forBothProtocols(t, func(t *testing.T, w *workforce) {
+		forEachWorkforce(t, func(t *testing.T, w *workforce) {
 			ann, account := w.addRenamedUser("p1", byOldRelease)
 			w.deleteUser(ann)
 			w.want(oidc.ReasonInactive, account)
@@ -130,7 +130,7 @@ func TestIdentity_deletedUserStaysOutAfterARenameUntilErased(t *testing.T) {
 }
 
 func TestIdentity_leaverWhomSCIMRenamesStaysOut(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		for name, signedIn := range map[string]bool{"lea": true, "max": false} {
 			account := idpAccount{id: "p-" + name, email: name + "@acme.example"}
 			leaver := w.putSCIMUser("", true, account.email, account.email)
@@ -146,7 +146,7 @@ func TestIdentity_leaverWhomSCIMRenamesStaysOut(t *testing.T) {
 }
 
 func TestIdentity_leaversAccountTakesNoColleague(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		ann := w.putSCIMUser("", true, "ann@acme.example", "ann@acme.example")
 		w.putSCIMUser("", true, "bob@acme.example", "bob@acme.example")
 		w.want(ann, idpAccount{id: "a", email: "ann@acme.example"})
@@ -159,7 +159,7 @@ func TestIdentity_leaversAccountTakesNoColleague(t *testing.T) {
 }
 
 func TestIdentity_deletedUsersExternalIDTakesNoNewHire(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		leaver := w.putSCIMUser("", true, "lea@acme.example", "lea@acme.example")
 		w.edit(leaver, func(f *command.UserFields) { f.ExternalID = "00u-leaver-0123456789" })
 		w.deleteUser(leaver)
@@ -185,7 +185,7 @@ func TestIdentity_deactivatedUserStaysOutAfterASwitchToSAML(t *testing.T) {
 }
 
 func TestIdentity_activeUserIsPreferredToADeactivatedOne(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		for name, c := range map[string]struct{ id, externalID string }{
 			"ann": {"00u-ann-0123456789", "00u-ann-0123456789"}, "bea": {"opaque", "nickname"},
 		} {
@@ -316,7 +316,7 @@ func TestIdentity_deletedLinkIsMatchedAfresh(t *testing.T) {
 
 func TestJustInTime_userFollowsTheIdentityProvider(t *testing.T) {
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
-		forBothProtocols(t, func(t *testing.T, w *workforce) {
+		forEachWorkforce(t, func(t *testing.T, w *workforce) {
 			ann, account := w.addRenamedUser("p1", byOldRelease)
 			check := func(a idpAccount, name, email string) {
 				t.Helper()
@@ -350,7 +350,7 @@ func TestJustInTime_changeIsAnEvent(t *testing.T) {
 
 func TestJustInTime_unchangedSignInKeepsAnOwnersEdit(t *testing.T) {
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
-		forBothProtocols(t, func(t *testing.T, w *workforce) {
+		forEachWorkforce(t, func(t *testing.T, w *workforce) {
 			ann, account := w.addRenamedUser("p1", byOldRelease)
 			if byOldRelease {
 				account.email = "ann@acme.example"
@@ -380,7 +380,7 @@ func TestJustInTime_firstAddressInTheConnectionsDomainsCounts(t *testing.T) {
 }
 
 func TestJustInTime_displayName(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		parts := map[string]string{"given_name": "Tom", "family_name": "Ng", "givenName": "Tom", "surname": "Ng"}
 		for want, a := range map[string]idpAccount{
 			"Tom Ng":   {id: "p1", email: "tom@acme.example", extra: parts},
@@ -395,7 +395,7 @@ func TestJustInTime_displayName(t *testing.T) {
 }
 
 func TestJustInTime_missingAddressHasItsOwnReason(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		w.want(oidc.ReasonNewcomerNoEmail, idpAccount{id: "p1", extra: map[string]string{"displayName": "Ann"}})
 		if row := w.lastSignIn(); row.Reason != "newcomer_email" || row.Exact != "newcomer_no_email" ||
 			!strings.Contains(row.Received, "displayName") {
