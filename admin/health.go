@@ -33,7 +33,7 @@ var connectionRefusals = []string{
 	"token_time", "token_form", "token_type", "token_signature", "token_claims", "token_issuer", "token_audience",
 	"token_nonce", "token_subject", "token_hash", "userinfo", "userinfo_subject",
 	"saml_unsolicited", "saml_unsigned", "saml_signature", "saml_sha1", "saml_certificate", "saml_issuer", "saml_destination",
-	"saml_audience", "saml_time", "saml_encryption", "saml_name_id", "saml_id_attribute",
+	"saml_audience", "saml_time", "saml_encryption", "saml_name_id", "saml_id_attribute", "saml_certificate_expired", "saml_condition",
 }
 
 func (s *Service) healthWindowStart() directory.Time {

@@ -114,7 +114,7 @@ func TestSAML_refusesExpiredCertificatesOnlyIfConfigured(t *testing.T) {
 		"Refuse expired certificates")
 	c.activateRequest()
 	c.want("/sign-in", "have expired, so no one can sign in", "!We still accept them")
-	if row := c.trySignIn(); row.Exact != "saml_certificate" || !strings.Contains(row.Received, "expired on 2024-05-06") {
+	if row := c.trySignIn(); row.Exact != "saml_certificate_expired" || !strings.Contains(row.Received, "expired on 2024-05-06") {
 		t.Errorf("%+v", row)
 	}
 
@@ -133,7 +133,7 @@ func TestSAML_refusesUnknownConditions(t *testing.T) {
 	o.respond(func(r *samltest.Response) {
 		r.EditAssertion = func(a *etree.Element) { a.SelectElement("Conditions").CreateElement("saml:Condition") }
 	})
-	if row := o.trySignIn(); row.Exact != "saml_malformed" || row.Received != "Condition" {
+	if row := o.trySignIn(); row.Exact != "saml_condition" || row.Received != "Condition" {
 		t.Errorf("%+v", row)
 	}
 }

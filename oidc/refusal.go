@@ -60,6 +60,8 @@ const (
 	ReasonSAMLSignature       Reason = "saml_signature"
 	ReasonSAMLSHA1            Reason = "saml_sha1"
 	ReasonSAMLCertificate     Reason = "saml_certificate"
+	ReasonSAMLExpired         Reason = "saml_certificate_expired"
+	ReasonSAMLCondition       Reason = "saml_condition"
 	ReasonSAMLIssuer          Reason = "saml_issuer"
 	ReasonSAMLDestination     Reason = "saml_destination"
 	ReasonSAMLAudience        Reason = "saml_audience"
@@ -160,6 +162,8 @@ var reasonClasses = map[Reason]Class{
 	ReasonSAMLSignature:       ClassProvider,
 	ReasonSAMLSHA1:            ClassProvider,
 	ReasonSAMLCertificate:     ClassProvider,
+	ReasonSAMLExpired:         ClassProvider,
+	ReasonSAMLCondition:       ClassProvider,
 	ReasonSAMLIssuer:          ClassProvider,
 	ReasonSAMLDestination:     ClassProvider,
 	ReasonSAMLAudience:        ClassProvider,

@@ -53,6 +53,8 @@ var signInChecks = []struct {
 		"token_audience": notVerified, "token_nonce": notVerified, "token_subject": notVerified, "token_hash": notVerified,
 	}},
 	{"The SAML response is valid", forSAML, map[string]string{
+		"saml_certificate_expired": "The response is signed with a certificate that has expired, and the connection refuses those. Renew it at your identity provider, and update the certificates under “Single sign-on”.",
+
 		"saml_malformed":      "The response is not a SAML 2.0 response with exactly one complete assertion. At your identity provider, choose SAML 2.0 and the HTTP-POST binding.",
 		"saml_too_large":      "The response is too large. At your identity provider, send fewer attributes, and only the groups that you need.",
 		"saml_unsolicited":    "Your identity provider does not answer our request, but starts a sign-in of its own. Check that the connection’s sign-in URL is the one from the metadata, and not the link of a portal tile.",
@@ -65,6 +67,7 @@ var signInChecks = []struct {
 		"saml_audience":       "The response is meant for another application. At your identity provider, set the audience, also called the identifier or SP entity ID, to our entity ID.",
 		"saml_request_id":     "The signed part of the response does not answer this browser’s request. Try again. If it fails again, configure your identity provider to send InResponseTo in the assertion.",
 		"saml_time":           "The response has expired or is not valid yet. Set your identity provider’s clock, which may differ from ours by at most five minutes.",
+		"saml_condition":      "The assertion has a condition that we cannot check. Remove custom conditions from the application at your identity provider.",
 		"saml_encryption":     "The encrypted assertion cannot be used. At your identity provider, sign the whole response and encrypt with our current certificate, or turn encryption off.",
 		"saml_reauthenticate": "The user’s last authentication is older than the connection’s maximum authentication age. A real sign-in would ask for a new one. Sign out at your identity provider, and test again.",
 		"token_auth_time":     oldAuthentication,

@@ -61,6 +61,8 @@ func SignInPage(refusal *oidc.Refusal) Page {
 		}}
 	case refusal.Reason == oidc.ReasonTooManyGroups:
 		return misconfiguredPage(ui.Message{Text: "Your identity provider sent more groups for your account than this service accepts."})
+	case refusal.Reason == oidc.ReasonSAMLExpired:
+		return misconfiguredPage(ui.Message{Text: "Your identity provider used a certificate that has expired."})
 	case refusal.Reason == oidc.ReasonSAMLCertificate:
 		return misconfiguredPage(ui.Message{Text: "Your identity provider used a certificate that this service does not know."})
 	case refusal.Reason == oidc.ReasonNoCookies:
