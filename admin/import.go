@@ -17,6 +17,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // importBatch imports one batch of an organization's data from another service. Rows that cannot be imported are
@@ -163,6 +164,10 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 				"the organization uses SAML; if it also needs this connection, create the connection manually")
 		}
 	}
+	if wasReplaced(o, &in) {
+		return directory.Errorf(directory.KindConflict, "issuer",
+			"this connection has been replaced by another; if the organization needs it again, create the connection manually")
+	}
 	if in.ClientSecret == "" && in.AuthMethod != string(directory.AuthPrivateKey) {
 		return directory.Errorf(directory.KindInvalid, "client_secret",
 			"the client secret is masked or missing; create the connection manually and import again")
@@ -179,6 +184,21 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 	row.Notes = append(row.Notes,
 		"the connection has a new redirect URI. Register the URI shown by 'domicile connection get' with the identity provider")
 	return err
+}
+
+// wasReplaced reports whether the organization has used the client before, and has since given it a successor. Repeating an old
+// import must not bring such an identity provider back.
+func wasReplaced(o *state.Organization, in *api.NewConnection) bool {
+	for fact := range o.ConnectionFacts() {
+		if fact.Kind != directory.FactRetired || fact.ClientID != in.ClientID {
+			continue
+		}
+		_, err := directory.ResolveIssuer(connection.NormalizeIssuerURL(in.Issuer), fact.Issuer)
+		if err == nil && o.HasSuccessor(fact, collections.Map(in.Domains, input.FoldDomain)) {
+			return true
+		}
+	}
+	return false
 }
 
 // never is a time in the distant future, used for records that do not expire.

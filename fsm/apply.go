@@ -305,6 +305,7 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 		tx.recordKeyCreators()
 	}
 	reachesLevel12 := tx.state.Level() < command.Level12 && r.Level >= command.Level12
+	reachesLevel15 := tx.state.Level() < command.Level15 && r.Level >= command.Level15
 	tx.state.SetLevel(r.Level)
 	if startsFeed {
 		tx.state.BeginFeed(tx.seq)
@@ -314,6 +315,9 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	}
 	if reachesLevel12 {
 		tx.startCountingActivity()
+	}
+	if reachesLevel15 {
+		tx.bindAllEarlierRequests()
 	}
 	return tx.resultForChange(tx.now), nil
 }

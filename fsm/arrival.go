@@ -62,6 +62,7 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 		tx.state.DropErasuresOfExistingUsers(a.Organization)
 	}
 	tx.state.StartCountingActivity(o)
+	tx.bindEarlierRequests(o)
 	tx.state.Reseal(tx.organizationID, cmd.Secrets)
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {

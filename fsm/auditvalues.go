@@ -177,46 +177,22 @@ func userAuditValues(u *directory.User) []auditValue {
 	}
 }
 
-// connectionAuditValues uses the API's names, although a SAML connection stores some values in the fields for OpenID Connect.
-func connectionAuditValues(c *directory.Connection) []auditValue {
-	oidc, saml, protocol := c, new(directory.Connection), ""
-	if c.IsSAML() {
-		oidc, saml, protocol = saml, c, "saml"
+func connectionAuditValues(c *directory.Connection) (all []auditValue) {
+	for _, f := range directory.AuditedConnectionFields() {
+		switch value := f.Value(c).(type) {
+		case []string:
+			all = append(all, listValue(f.Name, value))
+		case directory.Time:
+			all = append(all, timeValue(f.Name, value))
+		default:
+			if f.Is(directory.FieldSecret) {
+				all = append(all, secretValue(f.Name, fmt.Sprint(value)))
+			} else {
+				all = append(all, stringValue(f.Name, fmt.Sprint(value)))
+			}
+		}
 	}
-	return []auditValue{
-		stringValue("protocol", protocol),
-		stringValue("issuer", oidc.Issuer),
-		stringValue("client_id", oidc.ClientID),
-		secretValue("client_secret", string(oidc.ClientSecret)),
-		timeValue("client_secret_expires_at", oidc.SecretExpires),
-		listValue("domains", c.Domains),
-		boolValue("enabled", c.Enabled),
-		stringValue("auth_method", string(oidc.AuthMethod)),
-		listValue("scopes", c.Scopes),
-		stringValue("response_mode", string(c.ResponseMode)),
-		stringValue("prompt", c.Prompt),
-		intValue("max_age", c.MaxAge),
-		listValue("acr_values", c.ACRValues),
-		boolValue("shared_redirect", c.SharedRedirect),
-		boolValue("just_in_time", c.JustInTime),
-		boolValue("vouches_for_domains", c.Authoritative),
-		stringValue("saml.entity_id", saml.Issuer),
-		secretValue("saml.key", string(saml.ClientSecret)),
-		stringValue("saml.metadata_url", c.SAML.MetadataURL),
-		stringValue("saml.sso_url", c.SAML.SSOURL),
-		listValue("saml.certificates", c.SAML.Fingerprints()),
-		boolValue("saml.post_requests", c.SAML.PostRequests),
-		boolValue("saml.sign_requests", c.SAML.SignRequests),
-		boolValue("saml.encrypt_assertions", c.SAML.EncryptAssertions),
-		stringValue("saml.attributes.id", c.SAML.Attributes.ID),
-		stringValue("saml.attributes.email", c.SAML.Attributes.Email),
-		stringValue("saml.attributes.name", c.SAML.Attributes.Name),
-		stringValue("groups.claim", c.Groups.Name),
-		intValue("groups.ttl", c.Groups.TTL),
-		stringValue("groups.separator", c.Groups.Separator),
-		boolValue("groups.keep_if_absent", c.Groups.KeepIfAbsent),
-		boolValue("saml.refuse_expired", c.SAML.RefuseExpired),
-	}
+	return all
 }
 
 func connectionRequestAuditValues(r *directory.ConnectionRequest) []auditValue {

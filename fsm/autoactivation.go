@@ -34,7 +34,7 @@ func (tx *txn) autoActivate(kind command.Kind) {
 // isRequestComplete reports whether a request is submitted and tested, and all of its domains are verified.
 func isRequestComplete(o *state.Organization, request *directory.ConnectionRequest) bool {
 	isUnverified := func(domain string) bool { return !slices.Contains(o.Record().Domains, domain) }
-	return request.State == directory.ConnectionRequestSubmitted && request.Tested != 0 &&
+	return request.State == directory.ConnectionRequestSubmitted && request.Tested != 0 && !request.Outdated &&
 		!slices.ContainsFunc(request.Domains, isUnverified)
 }
 

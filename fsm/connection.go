@@ -1,9 +1,7 @@
 package fsm
 
 import (
-	"bytes"
 	"cmp"
-	"slices"
 	"strings"
 
 	"domicile/fsm/command"
@@ -43,7 +41,7 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 	if refusal := checkConnectionUnique(tx, o, next); refusal != nil {
 		return command.Result{}, refusal
 	}
-	changed := changedConnectionFields(old, next)
+	changed := directory.SummarizeConnectionChange(old, next)
 	tx.notifyConnectionChange(p.ID, changed...)
 	writeConnection(tx, o, old, next)
 	tx.audit("connection.changed", string(p.ID), strings.Join(changed, ", "),
@@ -131,65 +129,25 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 		invalidateSessionsAndLinks(tx, o, old, next)
 		tx.updateSignInGroups(o, old, next)
 	}
+	servers := o.DomainServers()
 	tx.state.PutConnection(o, next)
+	if old == nil || !old.HasSameClient(next) {
+		tx.state.RecordSuccession(o, old, next)
+	}
+	tx.state.RecordDomainTakeovers(o, servers)
+	tx.noteChangeOnRequest(o, next.ID, old, next)
 }
 
 // invalidateSessionsAndLinks ends a connection's sessions if the connection is disabled, or if its issuer or client ID
 // changes. Changing the issuer or client ID also deletes the connection's account links, because their subject
 // identifiers are valid only for the old client.
 func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *directory.Connection) {
-	clientChanged := !old.HasSameClient(next)
-	if clientChanged {
+	if !old.HasSameClient(next) {
 		tx.state.RetireConnectionLinks(o, old)
 	}
-	if clientChanged || !next.Enabled {
+	if !next.Enabled || old.ChangedField(next, directory.FieldEndsSessions) != nil {
 		tx.state.DeleteConnectionSessions(o, old.ID)
 	}
-}
-
-// changedConnectionFields returns the names of the changed fields, for the audit log.
-func changedConnectionFields(old, next *directory.Connection) []string {
-	if old == nil {
-		return append([]string{"created"}, fieldChanges{
-			{"shared_callback_trusted", next.UsesSharedRedirectWithoutIssuerCheck()},
-		}.names()...)
-	}
-	return fieldChanges{
-		{"name", old.Name != next.Name},
-		{"issuer", old.Issuer != next.Issuer},
-		{"client_id", old.ClientID != next.ClientID},
-		{"client_secret", !bytes.Equal(old.ClientSecret, next.ClientSecret) && !next.IsSAML()},
-		{"secret_expires", old.SecretExpires != next.SecretExpires && !next.IsSAML()},
-		{"auth_method", old.AuthMethod != next.AuthMethod},
-		{"scopes", !slices.Equal(old.Scopes, next.Scopes)},
-		{"response_mode", old.ResponseMode != next.ResponseMode},
-		{"prompt", old.Prompt != next.Prompt},
-		{"max_age", old.MaxAge != next.MaxAge},
-		{"acr_values", !slices.Equal(old.ACRValues, next.ACRValues)},
-		{"shared_redirect", old.SharedRedirect != next.SharedRedirect},
-		{
-			"shared_callback_trusted",
-			next.UsesSharedRedirectWithoutIssuerCheck() &&
-				!(old.UsesSharedRedirectWithoutIssuerCheck() && old.Issuer == next.Issuer),
-		},
-		{"just_in_time", old.JustInTime != next.JustInTime},
-		{"vouches_for_domains", old.Authoritative != next.Authoritative},
-		{"saml.metadata_url", old.SAML.MetadataURL != next.SAML.MetadataURL},
-		{"saml.sso_url", old.SAML.SSOURL != next.SAML.SSOURL || old.SAML.PostRequests != next.SAML.PostRequests},
-		{"saml.certificates", !slices.Equal(old.SAML.Certificates, next.SAML.Certificates)},
-		{"saml.sign_requests", old.SAML.SignRequests != next.SAML.SignRequests},
-		{"saml.encrypt_assertions", old.SAML.EncryptAssertions != next.SAML.EncryptAssertions},
-		{"saml.refuse_expired", old.SAML.RefuseExpired != next.SAML.RefuseExpired},
-		{"saml.attributes", old.SAML.Attributes != next.SAML.Attributes},
-		{
-			"saml.key", next.IsSAML() &&
-				!(bytes.Equal(old.ClientSecret, next.ClientSecret) && bytes.Equal(old.PreviousSecret, next.PreviousSecret)),
-		},
-		{"groups", old.Groups != next.Groups},
-		{"domains", !slices.Equal(old.Domains, next.Domains)},
-		{"enabled", !old.Enabled && next.Enabled},
-		{"disabled", old.Enabled && !next.Enabled},
-	}.names()
 }
 
 // pinSignInAlgorithm pins a connection to the signing algorithm used in a successful sign-in, and records the change in
@@ -272,7 +230,11 @@ func deleteConnection(tx *txn, o *state.Organization, c *command.DeleteConnectio
 	disableActiveRequest(tx, o, c.ID)
 	tx.notifyConnectionChange(c.ID, "deleted")
 	tx.cause = directory.LossStep{Cause: directory.LossConnection}
+	servers := o.DomainServers()
 	tx.state.DeleteConnection(o, connection)
+	tx.state.RecordSuccession(o, connection, nil)
+	tx.state.RecordDomainTakeovers(o, servers)
+	tx.noteChangeOnRequest(o, c.ID, connection, nil)
 	tx.audit("connection.deleted", string(c.ID), "", auditDiff(tx, connection, nil, connectionAuditValues)...)
 	return tx.resultForChange(connection.Created), nil
 }

@@ -52,8 +52,13 @@ func checkRequestedConnection(tx *txn, o *state.Organization, p *command.PutConn
 	if p.Connection == "" {
 		return directory.Errorf(directory.KindInvalid, "connection", "a connection request must specify a connection")
 	}
-	if _, refusal := findOrganizationConnection(tx, p.Connection); refusal != nil {
+	connection, refusal := findOrganizationConnection(tx, p.Connection)
+	if refusal != nil {
 		return refusal
+	}
+	if p.ExpectProvider != "" && p.ExpectProvider != connection.ProviderFingerprint() {
+		return directory.Errorf(directory.KindConflict, "connection",
+			"the connection was replaced or deleted while the request was being saved; check the settings and try again")
 	}
 	for other := range o.ConnectionRequests() {
 		if other.ID != p.ID && other.Connection == p.Connection && other.State.IsEditable() {
@@ -121,8 +126,11 @@ func transitionConnectionRequest(
 	}
 	switch r.To {
 	case directory.ConnectionRequestActive:
+		if tx.state.IsRequestOutdated(o, old) {
+			return command.Result{}, directory.OutdatedRequestError()
+		}
 		put := activateConnectionRequest
-		if old.State == directory.ConnectionRequestDisabled && !isRequestSuperseded(o, old) {
+		if old.State == directory.ConnectionRequestDisabled && !o.IsRequestSuperseded(old) {
 			put = enableConnection
 		}
 		if refusal := put(tx, o, &next); refusal != nil {
@@ -143,7 +151,7 @@ func transitionConnectionRequest(
 	}
 	state.ConnectionRequests.Put(o, &next)
 	tx.enqueueMessage(directory.Message{
-		Kind: directory.MessageConnectionRequest, Subject: string(r.ID), Detail: r.To.String(),
+		Kind: directory.MessageConnectionRequest, Subject: string(r.ID), Detail: next.State.String(),
 	})
 	tx.audit("request."+r.To.String(), string(r.ID), r.Note)
 	return tx.resultForChange(old.Created), nil
@@ -177,7 +185,8 @@ func recordTestSignIn(tx *txn, o *state.Organization, r *command.RecordTestSignI
 }
 
 // activateConnectionRequest applies a request's settings to its connection. The client secret is moved rather than
-// copied, so that reactivating the request later cannot bring back an outdated secret.
+// copied, so that reactivating the request later cannot bring back an outdated secret. If the connection stays disabled,
+// the request ends in the disabled state.
 func activateConnectionRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, refusal := findOrganizationConnection(tx, request.Connection)
 	if refusal != nil {
@@ -188,7 +197,7 @@ func activateConnectionRequest(tx *txn, o *state.Organization, request *director
 		choices = choices.MergeWith(directory.CurrentChoices(old, o.Record()))
 	}
 	next := choices.ToConnection()
-	next.ID, next.Enabled = request.Connection, true
+	next.ID, next.Enabled = request.Connection, request.Enables(old)
 	if refusal := checkConnectionUnique(tx, o, next); refusal != nil {
 		return refusal
 	}
@@ -211,7 +220,10 @@ func activateConnectionRequest(tx *txn, o *state.Organization, request *director
 		org.Modified, org.Version = tx.now, tx.seq
 		writeOrganization(tx, old, &org)
 	}
-	request.ClientSecret, request.SecretExpires = nil, 0
+	request.ClientSecret, request.SecretExpires, request.KeepsDisabled = nil, 0, false
+	if !next.Enabled {
+		request.State = directory.ConnectionRequestDisabled
+	}
 	return nil
 }
 
@@ -232,17 +244,6 @@ func carryOverSecret(old, next *directory.Connection) {
 	case !bytes.Equal(old.ClientSecret, next.ClientSecret):
 		next.PreviousSecret = old.ClientSecret
 	}
-}
-
-// isRequestSuperseded reports whether the request's connection has been deleted or now has a different active request.
-func isRequestSuperseded(o *state.Organization, request *directory.ConnectionRequest) bool {
-	for other := range o.ConnectionRequests() {
-		if other.Connection == request.Connection && other.State == directory.ConnectionRequestActive {
-			return true
-		}
-	}
-	_, ok := o.Connection(request.Connection)
-	return !ok
 }
 
 // enableConnection re-enables a request's connection, keeping the connection's current settings.

@@ -113,6 +113,9 @@ func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.
 // sessions and sends enrollment links as needed. It also sends a notification if the break-glass addresses changed.
 func writeOrganization(tx *txn, old, next *directory.Organization) {
 	tx.state.PutOrganization(next)
+	if !slices.Equal(old.Domains, next.Domains) {
+		tx.noteChangedDomains(old, next)
+	}
 	emitEventsForAffectedUsers(tx, old, next)
 	endSessionsForRemovedEmails(tx, old, next)
 	sendEnrollmentLinks(tx, old, next)

@@ -16,7 +16,7 @@ func diffConnectionRequest(
 	request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization,
 ) []api.Change {
 	next := request.ToConnection()
-	next.Enabled = true
+	next.Enabled = request.Enables(active)
 	if active == nil {
 		active = new(directory.Connection)
 	} else if active.HasSameCredentialType(next) && len(next.ClientSecret) == 0 && next.SecretExpires == 0 {
@@ -28,7 +28,9 @@ func diffConnectionRequest(
 			domains = append(domains, name)
 		}
 	}
-	before := connectionDisplayFields(active)
+	withoutSecret := *active // the request replaces a secret only if it has one
+	withoutSecret.ClientSecret = nil
+	before := connectionDisplayFields(&withoutSecret)
 	after := connectionDisplayFields(next)
 	before = append(before, organizationDisplayFields(org.Domains, org.BreakGlass, org.Phone)...)
 	after = append(after, organizationDisplayFields(domains, request.BreakGlass, request.Phone)...)
@@ -40,9 +42,6 @@ func diffConnectionRequest(
 	for i := range before {
 		if from, to := before[i].value, after[i].value; !reflect.DeepEqual(from, to) {
 			changes = append(changes, api.Change{Field: before[i].name, From: from, To: to})
-		}
-		if before[i].name == "client_id" && len(request.ClientSecret) > 0 && !request.IsSAML() {
-			changes = append(changes, api.Change{Field: "client_secret", To: "changed"})
 		}
 	}
 	return changes
@@ -56,43 +55,32 @@ type displayField struct {
 	value any
 }
 
-func connectionDisplayFields(c *directory.Connection) []displayField {
-	client, protocol, entityID := c, "", ""
-	if c.IsSAML() {
-		client, protocol, entityID = new(directory.Connection), protocolSAML, c.Issuer
+func connectionDisplayFields(c *directory.Connection) (all []displayField) {
+	for _, f := range directory.ConnectionFields {
+		if f.Is(directory.FieldDerived) {
+			continue
+		}
+		value := toDisplayValue(f.Value(c))
+		if value != nil && f.Is(directory.FieldSecret) {
+			value = "changed"
+		}
+		all = append(all, displayField{f.Name, value})
 	}
-	return []displayField{
-		{"name", nilIfZero(c.Name)},
-		{"protocol", nilIfZero(protocol)},
-		{"issuer", nilIfZero(client.Issuer)},
-		{"client_id", nilIfZero(client.ClientID)},
-		{"client_secret_expires_at", formatTimeOrNil(client.SecretExpires)},
-		{"auth_method", nilIfZero(string(client.AuthMethod))},
-		{"saml.metadata_url", nilIfZero(c.SAML.MetadataURL)},
-		{"saml.entity_id", nilIfZero(entityID)},
-		{"saml.sso_url", nilIfZero(c.SAML.SSOURL)},
-		{"saml.certificates", nilIfEmpty(c.SAML.Fingerprints())},
-		{"saml.post_requests", c.SAML.PostRequests},
-		{"saml.sign_requests", c.SAML.SignRequests},
-		{"saml.encrypt_assertions", c.SAML.EncryptAssertions},
-		{"saml.attributes.id", nilIfZero(c.SAML.Attributes.ID)},
-		{"saml.attributes.email", nilIfZero(c.SAML.Attributes.Email)},
-		{"saml.attributes.name", nilIfZero(c.SAML.Attributes.Name)},
-		{"groups.claim", nilIfZero(c.Groups.Name)},
-		{"groups.ttl", nilIfZero(c.Groups.TTL)},
-		{"groups.separator", nilIfZero(c.Groups.Separator)},
-		{"groups.keep_if_absent", c.Groups.KeepIfAbsent},
-		{"scopes", nilIfEmpty(c.Scopes)},
-		{"response_mode", nilIfZero(string(c.ResponseMode))},
-		{"prompt", nilIfZero(c.Prompt)},
-		{"max_age", nilIfZero(c.MaxAge)},
-		{"acr_values", nilIfEmpty(c.ACRValues)},
-		{"shared_redirect", c.SharedRedirect},
-		{"just_in_time", c.JustInTime},
-		{"vouches_for_domains", c.Authoritative},
-		{"domains", nilIfEmpty(c.Domains)},
-		{"enabled", c.Enabled},
+	return all
+}
+
+func toDisplayValue(value any) any {
+	switch value := value.(type) {
+	case string:
+		return nilIfZero(value)
+	case int64:
+		return nilIfZero(value)
+	case []string:
+		return nilIfEmpty(value)
+	case directory.Time:
+		return formatTimeOrNil(value)
 	}
+	return value
 }
 
 func organizationDisplayFields(domains, breakGlass []string, phone directory.PhonePolicy) []displayField {

@@ -222,7 +222,7 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 		return checkNameAndDomainsAvailable(o, next)
 	}
 	if call.ID != "" {
-		_, err = s.updateConnection(ctx, call, replace)
+		_, err = s.modifyConnection(ctx, call, replace)
 	} else {
 		call.ID, err = s.createConnection(ctx, call, r.IsSAML(), replace)
 	}
@@ -365,8 +365,24 @@ func (s *Service) resolveSecret(
 	return secret, expires, nil
 }
 
-// updateConnection applies a change to the current version of a connection, and retries on a version conflict.
+// updateConnection is modifyConnection for operations that owners may call. It rejects a change that needs a review.
 func (s *Service) updateConnection(
+	ctx context.Context, call api.Call, change func(*state.Organization, *directory.Connection) error,
+) (*directory.Connection, error) {
+	return s.modifyConnection(ctx, call, func(o *state.Organization, next *directory.Connection) error {
+		old := *next
+		if err := change(o, next); err != nil {
+			return err
+		}
+		if f := old.ChangedField(next, directory.FieldNeedsReview); f != nil {
+			return directory.Errorf(directory.KindForbidden, f.Name, "changing %s requires a connection request", f.Name)
+		}
+		return nil
+	})
+}
+
+// modifyConnection applies a change to the current version of a connection, and retries on a version conflict.
+func (s *Service) modifyConnection(
 	ctx context.Context, call api.Call, change func(*state.Organization, *directory.Connection) error,
 ) (*directory.Connection, error) {
 	var next directory.Connection

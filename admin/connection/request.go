@@ -36,6 +36,8 @@ type connectionRequestFields struct {
 	// request changes, and is nil if the ledger's level does not support that.
 	current *directory.ConnectionRequestChoices
 	level   uint64 // of the ledger, when the input was received
+	// provider is the connection's ProviderFingerprint when the input was received. It is empty below level 15.
+	provider string
 }
 
 func fromAPIRequestFields(in *api.RequestFields) connectionRequestFields {
@@ -115,6 +117,7 @@ func (s *Service) toAPIConnectionRequest(
 		Modified:         r.Modified.UTC(),
 		Version:          r.Version,
 		Tested:           r.Tested.UTCOrNil(),
+		Outdated:         view.IsRequestOutdated(o, r),
 		Domains: collections.Map(r.Domains, func(name string) api.ConnectionRequestDomain {
 			claim := newDomainClaim(o, name)
 			return api.ConnectionRequestDomain{Name: name, State: claim.state(), Belongs: claim.isOwned}
@@ -273,6 +276,10 @@ func (s *Service) prepareRequest(
 	if in.level = view.Level(); in.level >= command.Level6 {
 		in.current = current
 	}
+	if in.level >= command.Level15 {
+		active, _ := o.Connection(old.Connection)
+		in.provider = active.ProviderFingerprint()
+	}
 	in.keepNameIfUnchanged(o, old, current)
 	if err := checkPlanAllowsSCIM(view, o, in.directorySync); err != nil {
 		return nil, nil, err
@@ -425,8 +432,12 @@ func (s *Service) writeConnectionRequest(
 	if in.level >= command.Level14 {
 		choices.MarkUnchangedCertificates(in.current)
 	}
+	if in.level >= command.Level15 {
+		choices.ListChangedFields(in.current)
+	}
 	_, err = s.Propose(ctx, call, &command.PutConnectionRequest{
 		ID: old.ID, ExpectVersion: old.Version, Connection: old.Connection, ConnectionRequestChoices: choices,
+		ExpectProvider: in.provider,
 	})
 	if err != nil || !in.clearSecretExpiry {
 		return err
@@ -459,7 +470,8 @@ func (s *Service) sealRequestChoices(
 //
 // The handler returns KindInvalid if a required client secret is missing, KindForbidden if the plan does not include
 // sign-in, and KindStale if the version is outdated. It returns KindConflict if the request's state does not allow the
-// step, if another connection in the region uses the same client, or if trust_shared_callback is required but not set.
+// step, if the request is outdated, if another connection in the region uses the same client, or if
+// trust_shared_callback is required but not set.
 func (s *Service) newStepHandler(
 	step directory.ConnectionRequestStep,
 ) api.Method[api.ConnectionRequestStep, api.ConnectionRequest] {
@@ -581,9 +593,14 @@ func checkStepAllowed(
 			"the connection request is in the %s state, so the %q action is not allowed",
 			request.State, step)
 	}
-	if step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate {
+	active, exists := o.Connection(request.Connection)
+	advances := step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate
+	if (advances || step == directory.StepEnable) && view.IsRequestOutdated(o, request) {
+		return directory.OutdatedRequestError()
+	}
+	if advances {
 		wanted := request.ToConnection()
-		wanted.Enabled = true
+		wanted.Enabled = request.Enables(active)
 		if err := directory.JoinErrors(checkClientAvailable(view, o, request, request.Issuer, request.ClientID),
 			checkNameAndDomainsAvailable(o, wanted)); err != nil {
 			return err
@@ -599,8 +616,9 @@ func checkStepAllowed(
 	if err := checkPlanAllowsSignIn(view, o, ""); err != nil {
 		return err
 	}
-	active, exists := o.Connection(request.Connection)
-	if secretStateAfterActivation(request, active) == secretMissing {
+	// Enabling a request that was not superseded leaves the connection's client and secret as they are.
+	appliesSettings := advances || o.IsRequestSuperseded(request)
+	if appliesSettings && secretStateAfterActivation(request, active) == secretMissing {
 		return directory.Errorf(directory.KindInvalid, "client_secret",
 			"the connection request is missing a client secret; edit the request to add one")
 	}

@@ -28,7 +28,6 @@ func newRequestPatch(t *testing.T, fields map[string]any) api.Patch[api.NewConne
 func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	h := newHarness(t)
 	issuer := admintest.NewIssuer(t)
-	second := admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
 		apitest.ParseOrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`))
@@ -52,7 +51,7 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 		t.Fatalf("the organization's settings changed from %v to %v", before, got)
 	}
 
-	// Request a change to one field, and change all other fields before the request is activated.
+	// Request a change to one field, and change all other fields of the same client before the request is activated.
 	next := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), newRequestPatch(t, map[string]any{
 		"connection": r.Connection, "scopes": []string{"groups"},
 	}))
@@ -62,7 +61,7 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	next = h.RunSteps(t, next, activationSteps[:2]...)
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, r.Connection), api.NewConnection{
 		Registration: api.Registration{
-			Name: "Headquarters", Issuer: second.URL, ClientID: "other", ResponseMode: "form_post", Prompt: "login",
+			Name: "Headquarters", Issuer: issuer.URL, ClientID: "domicile", ResponseMode: "form_post", Prompt: "login",
 			MaxAge: 60, ACRValues: []string{"phr"},
 			JustInTime: true, Authoritative: true, AuthMethod: "client_secret_post",
 		},

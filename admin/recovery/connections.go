@@ -3,7 +3,9 @@ package recovery
 import (
 	"bytes"
 	"cmp"
-	"strconv"
+	"fmt"
+	"slices"
+	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -23,9 +25,8 @@ func (p *planner) restoreConnections() {
 			}
 			s := newConnectionStep(changeRestore, old, &put)
 			s.WidensAccess = old.Enabled
-			if row, ok := p.findDeletionIfUnchanged("connection", string(old.ID)); !ok ||
-				old.Enabled && !wasTrueBeforeChange(row, "enabled") {
-				s = s.requireOptIn(reasonMayBeOutdated)
+			if reason := p.findReasonNotToRestore(old); reason != "" {
+				s = s.requireOptIn(reason)
 			}
 			p.applyStep(s)
 		case !old.HasSameClient(current):
@@ -61,69 +62,124 @@ func providesGroups(org orgView, c *directory.Connection) bool {
 	return c.Groups.Name != ""
 }
 
+// restoreConnection restores the settings of a connection that still has the same client.
 func (p *planner) restoreConnection(old, current *directory.Connection) {
-	type fields = command.PutConnection
-	id := string(old.ID) + ":"
-	secret := safeguard[fields]{
-		id: id + "client_secret", reason: "this secret was replaced",
-		weakens: func(now, then *fields) bool {
-			return !old.HasSameCredentialType(current) || !bytes.Equal(now.ClientSecret, then.ClientSecret)
+	latest := func() directory.Connection {
+		// If the connection was deleted in the meantime, use its last known version, so that the ledger rejects the
+		// step.
+		if c, ok := p.now.Connection(old.ID); ok {
+			return *c
+		}
+		return *current
+	}
+	wanted := *current
+	for _, f := range directory.ConnectionFields {
+		f.Copy(&wanted, old)
+	}
+	secret := newSecretSafeguard(old, current)
+	if old.Version == current.Version || !secret.weakens(current, &wanted) {
+		// Keep the current secret. Even if the version is unchanged, the stored bytes can differ from those in the
+		// backup, because the secret may have been re-encrypted.
+		secret.copy(&wanted, current)
+	}
+	guards := append([]safeguard[directory.Connection]{secret}, p.newConnectionSafeguards(&wanted, current)...)
+	restoreFields(p, newConnectionStep(changeRevert, old, nil), wanted, guards, latest,
+		func(next directory.Connection) command.Payload {
+			next.Version = latest().Version
+			return command.NewPutConnection(&next)
+		})
+}
+
+// newSecretSafeguard restores a secret together with its expiry, and with the authentication method that uses it.
+func newSecretSafeguard(old, current *directory.Connection) safeguard[directory.Connection] {
+	sameType := old.HasSameCredentialType(current)
+	return safeguard[directory.Connection]{
+		id: string(old.ID) + ":client_secret", reason: "this secret was replaced",
+		weakens: func(now, then *directory.Connection) bool {
+			return !sameType || !bytes.Equal(now.ClientSecret, then.ClientSecret)
 		},
-		copy: func(to, from *fields) {
-			to.ClientSecret = from.ClientSecret
-			to.PreviousSecret = from.PreviousSecret
-			to.SecretExpires = from.SecretExpires
-			if !old.HasSameCredentialType(current) {
+		copy: func(to, from *directory.Connection) {
+			to.ClientSecret, to.PreviousSecret, to.SecretExpires = from.ClientSecret, from.PreviousSecret, from.SecretExpires
+			if !sameType {
 				to.AuthMethod = from.AuthMethod
 			}
 		},
 	}
-	wanted, now := toPutConnection(old), toPutConnection(current)
-	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
-		// Keep the current secret. Even if the version is unchanged, the stored bytes can differ from those in the
-		// backup, because the secret may have been re-encrypted.
-		secret.copy(&wanted, &now)
-	}
-	guards := []safeguard[fields]{
-		secret,
-		{
-			id: id + "saml", reason: "these SAML settings were replaced, so their certificates may no longer be trusted",
-			weakens: func(now, then *fields) bool { return !now.SAML.Equal(&then.SAML) },
-			copy:    func(to, from *fields) { to.SAML = from.SAML },
-		},
-		newSafeguard(id+"groups", "this setting decides who is in a group, and was changed",
-			func(c *fields) *directory.GroupClaim { return &c.Groups }, func(now, then directory.GroupClaim) bool { return now != then }),
-		newSafeguard(id+"domains", reasonStricter, func(c *fields) *[]string { return &c.Domains }, wouldAllowMore),
-		newSafeguard(id+"acr_values", reasonStricter, func(c *fields) *[]string { return &c.ACRValues }, wouldAllowMore),
-		newSafeguard(id+"max_age", reasonStricter, func(c *fields) *int64 { return &c.MaxAge }, wouldRaiseLimit[int64]),
-		newSafeguard(id+"prompt", reasonStricter, func(c *fields) *string { return &c.Prompt },
-			func(now, then string) bool { return now == "login" && then != now }),
-		newSafeguard(id+"shared_redirect", reasonStricter, func(c *fields) *bool { return &c.SharedRedirect }, wouldTurnOn),
-		newSafeguard(id+"names_issuer", reasonStricter, func(c *fields) *bool { return &c.NamesIssuer }, wouldTurnOff),
-		newSafeguard(id+"just_in_time", reasonStricter, func(c *fields) *bool { return &c.JustInTime }, wouldTurnOn),
-		newSafeguard(id+"vouches_for_domains", reasonStricter, func(c *fields) *bool { return &c.Authoritative }, wouldTurnOn),
-		newSafeguard(string(old.ID), "this connection is disabled", func(c *fields) *bool { return &c.Enabled }, wouldTurnOn),
-	}
-	latest := func() *directory.Connection {
-		// If the connection was deleted in the meantime, use its last known version, so that the ledger rejects the
-		// step.
-		if c, ok := p.now.Connection(old.ID); ok {
-			return c
+}
+
+// sectionReasons explains the steps that restore all fields of an object in the API together.
+var sectionReasons = map[string]string{
+	"saml":   "these SAML settings were replaced, so their certificates may no longer be trusted",
+	"groups": "this setting decides who is in a group, and was changed",
+}
+
+// newConnectionSafeguards returns a safeguard for each section or field that the caller must select, apart from secrets.
+func (p *planner) newConnectionSafeguards(wanted, current *directory.Connection) (guards []safeguard[directory.Connection]) {
+	for _, f := range directory.ConnectionFields {
+		if f.Is(directory.FieldSecret) || !f.Differs(current, wanted) {
+			continue
 		}
-		return current
+		section, _, _ := strings.Cut(f.Name, ".")
+		guard := safeguard[directory.Connection]{
+			id: string(current.ID) + ":" + section, reason: cmp.Or(sectionReasons[section], reasonStricter),
+			weakens: func(_, _ *directory.Connection) bool { return true }, copy: f.Copy,
+		}
+		next := *current
+		f.Copy(&next, wanted)
+		switch {
+		case wouldWeakenField(&f, current, wanted):
+		case p.displacesSuccessor(current.ID, &next):
+			guard.reason = reasonIsSuccessor
+		default:
+			continue
+		}
+		switch i := slices.IndexFunc(guards, func(g safeguard[directory.Connection]) bool { return g.id == guard.id }); {
+		case f.Name == "enabled":
+			if guard.id = string(current.ID); wanted.Enabled {
+				guard.reason = "this connection is disabled"
+			}
+			guards = append(guards, guard)
+		case i >= 0:
+			copyOthers := guards[i].copy
+			guards[i].copy = func(to, from *directory.Connection) {
+				copyOthers(to, from)
+				f.Copy(to, from)
+			}
+		default:
+			guards = append(guards, guard)
+		}
 	}
-	restoreFields(p, newConnectionStep(changeRevert, old, nil), wanted, guards, func() fields {
-		return toPutConnection(latest())
-	}, func(next fields) command.Payload {
-		next.ExpectVersion = latest().Version
-		return &next
-	})
+	return guards
+}
+
+// wouldWeakenField applies a field's rule to two values that differ. Without a known rule, the caller must select the field.
+func wouldWeakenField(f *directory.ConnectionField, current, old *directory.Connection) bool {
+	now, then := f.Value(current), f.Value(old)
+	switch f.Restore {
+	case directory.RestoreAlways:
+		return false
+	case directory.RestoreUnlessTurnsOn:
+		return wouldTurnOn(now.(bool), then.(bool))
+	case directory.RestoreUnlessTurnsOff:
+		return wouldTurnOff(now.(bool), then.(bool))
+	case directory.RestoreUnlessAllowsMore:
+		return wouldAllowMore(now.([]string), then.([]string))
+	case directory.RestoreUnlessRaisesLimit:
+		return wouldRaiseLimit(now.(int64), then.(int64))
+	case directory.RestoreUnlessDropsLogin:
+		return now == "login"
+	}
+	return true
 }
 
 func (p *planner) removeConnections() {
 	for current := range p.now.Connections() {
 		if _, existed := p.then.Connection(current.ID); !existed {
-			p.applyStep(newConnectionStep(changeRemove, current, &command.DeleteConnection{ID: current.ID}))
+			s := newConnectionStep(changeRemove, current, &command.DeleteConnection{ID: current.ID})
+			if p.displacesSuccessor(current.ID, nil) {
+				s = s.requireOptIn(reasonIsSuccessor)
+			}
+			p.applyStep(s)
 		}
 	}
 }
@@ -137,10 +193,13 @@ func toPutConnection(c *directory.Connection) command.PutConnection {
 func connectionName(c *directory.Connection) string { return cmp.Or(c.Name, c.Issuer) }
 
 func newConnectionStep(change string, c *directory.Connection, payload command.Payload) step {
-	return newStep(change, c.ID, connectionName(c), payload).withFields(func(org orgView) []fieldValue {
+	return newStep(change, c.ID, connectionName(c), payload).withFields(func(org orgView) (values []fieldValue) {
 		found := orZero(org.Connection(c.ID))
-		return []fieldValue{
-			visibleField("name", found.Name), visibleField("names_issuer", strconv.FormatBool(found.NamesIssuer)),
+		for _, f := range directory.ConnectionFields {
+			if f.Is(directory.FieldNotAudited) { // the other fields come from the step's audit row
+				values = append(values, fieldValue{f.Name, fmt.Sprint(f.Value(found)), f.Is(directory.FieldSecret)})
+			}
 		}
+		return values
 	})
 }

@@ -231,6 +231,7 @@ func dropConflictingResources(fork *state.State, o *state.Organization, now *sta
 		if _, taken := now.ConnectionByClient(connection.Issuer, connection.ClientID); taken {
 			lost = append(lost, connection.ClientID)
 			fork.DeleteConnection(o, connection)
+			dropWaitingRequest(o, connection.ID)
 		}
 	}
 	for _, request := range slices.Collect(o.ConnectionRequests()) {
@@ -239,6 +240,15 @@ func dropConflictingResources(fork *state.State, o *state.Organization, now *sta
 		}
 	}
 	return lost
+}
+
+// dropWaitingRequest removes the request that would otherwise create or enable a connection of a draft again.
+func dropWaitingRequest(o *state.Organization, id directory.ConnectionID) {
+	for _, request := range slices.Collect(o.ConnectionRequests()) {
+		if request.Connection == id && request.State.IsEditable() {
+			state.ConnectionRequests.Delete(o, request)
+		}
+	}
 }
 
 // dropMissingRolesAndPlan removes a draft's references to plans and roles that no longer exist in the region. It

@@ -25,6 +25,7 @@ type planner struct {
 	then, now orgView
 	parts     []string // parts to restore; empty means all
 	exactly   bool
+	selected  []string                          // IDs of the optional steps that the caller has selected
 	apply     func(now orgView, s step) orgView // runs or skips a step, and returns the resulting state
 
 	part string

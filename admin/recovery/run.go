@@ -74,13 +74,18 @@ func (r *recovery) run(ctx context.Context) error {
 		return directory.Unavailable(api.BackupLocationRetry, nil,
 			"the organization is frozen while it moves to another cluster; finish or cancel the move first")
 	}
-	if o, exists := view.Organization(then.Record().ID); exists {
-		err = checkSameOrigin(then.Organization, o)
+	original, exists := view.Organization(then.Record().ID)
+	if exists {
+		err = checkSameOrigin(then.Organization, original)
 	} else {
 		view, err = r.restoreDeletedOrganization(ctx, readCtx, then, view)
 	}
-	if err != nil || r.result.Remaining > 0 || r.copy == r.result.Backup.Name {
+	if err != nil || r.result.Remaining > 0 {
 		return err
+	}
+	if recreated, ok := view.Organization(then.Record().ID); ok && r.copy == r.result.Backup.Name {
+		r.result.Routes = compareRoutes(nil, recreated)
+		return nil
 	}
 	r.extendDeadline()
 	before, err := r.findOrg(s.sweepExpired(view))
@@ -88,6 +93,7 @@ func (r *recovery) run(ctx context.Context) error {
 		return err
 	}
 	after := r.runSteps(ctx, then, before)
+	r.result.Routes = compareRoutes(original, after.Organization)
 	if r.err == nil && after.Organization != before.Organization {
 		difference := access.Compare(before.Organization, after.Organization,
 			access.CompareOptions{Now: after.region.Timestamp()})
@@ -163,11 +169,12 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	r.touched = make(map[string]bool)
 	r.heldBackDeadline = r.deadline.Add(-r.deadline.Sub(r.service.Now()) / 2)
 	p := planner{
-		then:    then,
-		now:     now,
-		parts:   r.Parts,
-		exactly: r.RemoveNewer,
-		apply:   func(now orgView, s step) orgView { return r.runStep(ctx, now, s) },
+		then:     then,
+		now:      now,
+		parts:    r.Parts,
+		exactly:  r.RemoveNewer,
+		selected: r.ExtraIDs,
+		apply:    func(now orgView, s step) orgView { return r.runStep(ctx, now, s) },
 	}
 	first := len(r.result.Steps)
 	for pass := 1; ; pass++ {

@@ -144,6 +144,7 @@ func (d *draft) reconcileConnections() {
 		next := *connection
 		next.Enabled, next.Version = false, d.fork.NextSeq()
 		d.fork.PutConnection(d.o, &next)
+		dropWaitingRequest(d.o, connection.ID)
 	}
 }
 

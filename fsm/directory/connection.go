@@ -115,8 +115,22 @@ func (c *Connection) TrustFingerprint() string {
 // HasSameClient reports whether the two connections have the same protocol, issuer and client ID, and identify users by
 // the same attribute. Changing any of them invalidates the stored subject identifiers and the signing algorithm.
 func (c *Connection) HasSameClient(next *Connection) bool {
-	return c.Issuer == next.Issuer && c.ClientID == next.ClientID && c.IsSAML() == next.IsSAML() &&
-		c.SAML.Attributes.ID == next.SAML.Attributes.ID
+	return c.ChangedField(next, FieldReplacesProvider) == nil
+}
+
+// ProviderFingerprint identifies a connection together with its identity provider. It is valid for a nil connection.
+func (c *Connection) ProviderFingerprint() string {
+	if c == nil {
+		return "none"
+	}
+	identity := fmt.Append(nil, c.Created)
+	for _, f := range ConnectionFields {
+		if f.Is(FieldReplacesProvider) {
+			identity = fmt.Appendf(identity, " %q", f.Value(c))
+		}
+	}
+	sum := sha256.Sum256(identity)
+	return hex.EncodeToString(sum[:])
 }
 
 // HasSameCredentialType reports whether the two connections have the same client and the same type of credential

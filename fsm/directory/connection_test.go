@@ -74,7 +74,7 @@ var inFingerprint = map[string]bool{
 	"MaxAge": true, "ACRValues": true, // requested when a sign-in starts, and verified when it completes
 	"Groups": true, // the claim's name; the groups of one claim must never be stored as those of another
 	// Only the attributes of a SAML connection count; see TestConnection_samlSignInSurvivesNewCertificates.
-	"SAML": false, "GroupProblem": false,
+	"SAML": false, "GroupProblem": false, "GroupHistory": false,
 
 	// Client authentication settings are not part of the fingerprint.
 	"ClientSecret": false, "PreviousSecret": false, "SecretExpires": false, "Reminded": false, "AuthMethod": false,

@@ -21,6 +21,7 @@ type ConnectionRequestChoices struct {
 	DirectorySync bool // whether to also request SCIM provisioning; it is approved on the request's first activation
 
 	Kept UnchangedChoices // settings that the request does not change
+	Sets []string         // names of the ConnectionFields that the request changes, if ListsFields is true
 }
 
 // PhonePolicy controls whether provisioned users can change their phone number.
@@ -30,120 +31,47 @@ type PhonePolicy struct {
 }
 
 // UnchangedChoices is a bit set of the settings that a request leaves unchanged. These settings keep whatever values
-// they have when the request is activated. Bit i+1 corresponds to choices[i]. The set is zero for requests from release
-// 0.5, which always specified every setting.
+// they have when the request is activated. The set is zero for requests from release 0.5, which always specified every
+// setting. From level 15 on, Sets replaces the bits for the connection's fields.
 type UnchangedChoices uint32
 
-// tracksUnchanged is set in every request created after release 0.5. It distinguishes these requests from older ones,
-// which always specified every setting.
-const tracksUnchanged UnchangedChoices = 1
+// The ledger stores these bits. ConnectionFields says which fields each of them covers.
+const (
+	tracksUnchanged UnchangedChoices = 1 << iota // set in every request created after release 0.5
+	// keepsClient covers the identity provider, the client and its authentication as a single setting. Otherwise, a secret
+	// could be sent to the wrong provider, or trust in one provider could carry over to another.
+	keepsClient
+	keepsScopes
+	keepsResponseMode
+	keepsPrompt
+	keepsMaxAge
+	keepsACR
+	keepsJustInTime
+	keepsAuthoritative
+	keepsName
+	keepsDomains
+	keepsBreakGlass
+	keepsPhoneMayChange
+	keepsPhoneMustConfirm
+	keepsMetadata
+	keepsSignRequests
+	keepsEncryption
+	keepsAttributes
 
-// changesGroups is set if a request changes the group claim. Its meaning is the reverse of the other bits, so that a request
-// from an older release leaves the claim alone.
-const changesGroups UnchangedChoices = 1 << 30
+	listsFields          UnchangedChoices = 1 << 27
+	changesRefuseExpired UnchangedChoices = 1 << 28
+	keepsCertificates    UnchangedChoices = 1 << 29 // set only from level 14 on
+	changesGroups        UnchangedChoices = 1 << 30
 
-// keepsCertificates is set if a request keeps a SAML connection's certificates, even if it changes the rest of the metadata.
-// It is set only from level 14 on.
-const keepsCertificates UnchangedChoices = 1 << 29
+	// reversedBits are set if the request changes the setting, so that a request from an older release leaves it alone.
+	reversedBits = changesRefuseExpired | changesGroups
+	// samlProviderBits count only while the request and the connection have the same SAML identity provider.
+	samlProviderBits = keepsMetadata | keepsSignRequests | keepsEncryption | keepsAttributes | keepsCertificates
+)
 
-// changesRefuseExpired is set if a request changes SAMLSettings.RefuseExpired. It is reversed like changesGroups.
-const changesRefuseExpired UnchangedChoices = 1 << 28
-
-// choiceOps holds the functions that compare and copy one setting of a connection request.
-type choiceOps struct {
-	equal  func(a, b *ConnectionRequestChoices) bool
-	assign func(c, current *ConnectionRequestChoices)
+func haveSameSAMLProvider(a, b *Connection) bool {
+	return a.IsSAML() && b.IsSAML() && a.Issuer == b.Issuer
 }
-
-// choices lists all settings that a request can leave unchanged. The ledger stores their positions, so only append to
-// this list.
-var choices = [...]choiceOps{
-	{haveSameClient, copyClientSettings},
-	newListChoiceOps(func(c *ConnectionRequestChoices) *[]string { return &c.Scopes }),
-	newScalarChoiceOps(func(c *ConnectionRequestChoices) *ResponseMode { return &c.ResponseMode }),
-	newScalarChoiceOps(func(c *ConnectionRequestChoices) *string { return &c.Prompt }),
-	newScalarChoiceOps(func(c *ConnectionRequestChoices) *int64 { return &c.MaxAge }),
-	newListChoiceOps(func(c *ConnectionRequestChoices) *[]string { return &c.ACRValues }),
-	newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.JustInTime }),
-	newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.Authoritative }),
-	newScalarChoiceOps(func(c *ConnectionRequestChoices) *string { return &c.Name }),
-	newListChoiceOps(func(c *ConnectionRequestChoices) *[]string { return &c.Domains }),
-	newListChoiceOps(func(c *ConnectionRequestChoices) *[]string { return &c.BreakGlass }),
-	newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.Phone.MayChange }),
-	newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.Phone.MustConfirm }),
-	forSameSAMLProvider(choiceOps{haveSameSAMLMetadata, copySAMLMetadata}),
-	forSameSAMLProvider(newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.SAML.SignRequests })),
-	forSameSAMLProvider(newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.SAML.EncryptAssertions })),
-	forSameSAMLProvider(newScalarChoiceOps(func(c *ConnectionRequestChoices) *SAMLAttributes { return &c.SAML.Attributes })),
-}
-
-func newScalarChoiceOps[T comparable](field func(*ConnectionRequestChoices) *T) choiceOps {
-	return choiceOps{
-		func(a, b *ConnectionRequestChoices) bool { return *field(a) == *field(b) },
-		func(c, current *ConnectionRequestChoices) { *field(c) = *field(current) },
-	}
-}
-
-func newListChoiceOps(field func(*ConnectionRequestChoices) *[]string) choiceOps {
-	return choiceOps{
-		func(a, b *ConnectionRequestChoices) bool { return slices.Equal(*field(a), *field(b)) },
-		func(c, current *ConnectionRequestChoices) { *field(c) = *field(current) },
-	}
-}
-
-// haveSameClient reports whether a and b have the same identity provider, client and authentication settings. These fields
-// are treated as a single setting. Otherwise, a secret could be sent to the wrong provider, or trust in one provider
-// could carry over to another.
-func haveSameClient(a, b *ConnectionRequestChoices) bool {
-	return len(a.ClientSecret) == 0 && a.Issuer == b.Issuer && a.ClientID == b.ClientID && a.AuthMethod == b.AuthMethod &&
-		a.SharedRedirect == b.SharedRedirect && a.NamesIssuer == b.NamesIssuer && a.SAML.Equal(&b.SAML)
-}
-
-func copyClientSettings(c, current *ConnectionRequestChoices) {
-	c.Issuer = current.Issuer
-	c.ClientID = current.ClientID
-	c.AuthMethod = current.AuthMethod
-	c.SharedRedirect = current.SharedRedirect
-	c.NamesIssuer = current.NamesIssuer
-	c.SAML = current.SAML
-}
-
-// forSameSAMLProvider limits a setting to requests that keep a connection's SAML identity provider. Certificates are replaced
-// without a review, so a request that changes another SAML setting must not bring back the earlier ones.
-func forSameSAMLProvider(ops choiceOps) choiceOps {
-	same := func(a, b *ConnectionRequestChoices) bool { return a.IsSAML() && b.IsSAML() && a.Issuer == b.Issuer }
-	return choiceOps{
-		func(a, b *ConnectionRequestChoices) bool { return same(a, b) && ops.equal(a, b) },
-		func(c, current *ConnectionRequestChoices) {
-			if same(c, current) {
-				ops.assign(c, current)
-			}
-		},
-	}
-}
-
-func haveSameSAMLMetadata(a, b *ConnectionRequestChoices) bool {
-	merged := *a
-	copySAMLMetadata(&merged, b)
-	return merged.SAML.Equal(&a.SAML)
-}
-
-func copySAMLMetadata(c, current *ConnectionRequestChoices) {
-	c.SAML.MetadataURL = current.SAML.MetadataURL
-	c.SAML.SSOURL = current.SAML.SSOURL
-	c.SAML.PostRequests = current.SAML.PostRequests
-	c.SAML.Certificates = current.SAML.Certificates
-	c.SAML.Expires = current.SAML.Expires
-}
-
-var certificateChoice = forSameSAMLProvider(choiceOps{
-	func(a, b *ConnectionRequestChoices) bool {
-		return slices.Equal(a.SAML.Certificates, b.SAML.Certificates)
-	},
-	func(c, current *ConnectionRequestChoices) {
-		c.SAML.Certificates, c.SAML.Expires = current.SAML.Certificates, current.SAML.Expires
-	},
-})
 
 // CurrentChoices returns the current settings in the form of a request that changes nothing. Pass a nil connection if
 // the connection does not exist yet.
@@ -165,26 +93,82 @@ func CurrentChoices(connection *Connection, organization *Organization) *Connect
 // MarkUnchanged records in c.Kept which of the request's settings match the current settings. Activating the request
 // leaves those settings alone, so later changes to them are not overwritten.
 func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoices) {
-	c.Kept = tracksUnchanged
-	if c.Groups != current.Groups {
-		c.Kept |= changesGroups
+	c.Kept = tracksUnchanged | findUnchangedBits(current.ToConnection(), c.ToConnection())&^keepsCertificates
+	if slices.Equal(c.BreakGlass, current.BreakGlass) {
+		c.Kept |= keepsBreakGlass
 	}
-	if c.SAML.RefuseExpired != current.SAML.RefuseExpired {
-		c.Kept |= changesRefuseExpired
+	if c.Phone.MayChange == current.Phone.MayChange {
+		c.Kept |= keepsPhoneMayChange
 	}
-	for i := range choices {
-		if choices[i].equal(c, current) {
-			c.Kept |= tracksUnchanged << (i + 1)
-		}
+	if c.Phone.MustConfirm == current.Phone.MustConfirm {
+		c.Kept |= keepsPhoneMustConfirm
 	}
 }
 
 // MarkUnchangedCertificates extends MarkUnchanged for ledgers at level 14 or higher. Below that level, a request that changes
 // the sign-in URL also sets the certificates.
 func (c *ConnectionRequestChoices) MarkUnchangedCertificates(current *ConnectionRequestChoices) {
-	if certificateChoice.equal(c, current) {
-		c.Kept |= keepsCertificates
+	c.Kept |= findUnchangedBits(current.ToConnection(), c.ToConnection()) & keepsCertificates
+}
+
+// ListChangedFields extends MarkUnchanged for ledgers at level 15 or higher. Below that level, related fields share a bit, so
+// a request that changes one of them sets them all.
+func (c *ConnectionRequestChoices) ListChangedFields(current *ConnectionRequestChoices) {
+	c.Kept |= listsFields
+	c.Sets = listRequestedFields(current.ToConnection(), c.ToConnection())
+}
+
+// listRequestedFields returns the names of the fields that a request changes. A request for another client or protocol sets
+// all of its fields, even those that happen to be equal, so that no later change to the old one carries over.
+func listRequestedFields(current, requested *Connection) (names []string) {
+	var whole FieldTraits
+	if current.IsSAML() != requested.IsSAML() {
+		whole = ofProvider | onlyOIDC | onlySAML
+	} else if current.Issuer != requested.Issuer || current.ClientID != requested.ClientID {
+		whole = ofProvider
 	}
+	for _, f := range ConnectionFields {
+		if f.keptBy != 0 && (f.Is(whole) || f.Differs(current, requested)) {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
+// findUnchangedBits returns the bits of UnchangedChoices that describe the connection's fields.
+func findUnchangedBits(current, requested *Connection) UnchangedChoices {
+	var all, changed UnchangedChoices
+	for _, f := range ConnectionFields {
+		if all |= f.keptBy; f.Differs(current, requested) {
+			changed |= f.keptBy
+		}
+	}
+	if len(requested.ClientSecret) > 0 {
+		changed |= keepsClient
+	}
+	if !haveSameSAMLProvider(current, requested) {
+		changed |= samlProviderBits
+	}
+	return all&^changed ^ reversedBits
+}
+
+// ListsFields reports whether Sets is in use, which is true for requests that were saved at level 15 or later.
+func (c *ConnectionRequestChoices) ListsFields() bool { return c.Kept&listsFields != 0 }
+
+// setsField reports whether activating the request would give a field the requested value.
+func (c *ConnectionRequestChoices) setsField(f *ConnectionField, current, requested *Connection) bool {
+	if c.ListsFields() {
+		// A request that was saved before the protocol was switched does not apply the fields of the former protocol.
+		return slices.Contains(c.Sets, f.Name) && (f.isUsedBy(current) || slices.Contains(c.Sets, "protocol"))
+	}
+	kept := c.Kept ^ reversedBits
+	if !haveSameSAMLProvider(current, requested) {
+		kept &^= samlProviderBits
+	}
+	if !requested.IsSAML() {
+		kept &^= changesRefuseExpired
+	}
+	return f.keptBy != 0 && f.keptBy&kept == 0
 }
 
 // MergeWith returns a copy of c in which the settings that the request does not change are replaced with their current
@@ -193,26 +177,32 @@ func (c *ConnectionRequestChoices) MarkUnchangedCertificates(current *Connection
 // In a request from release 0.5, the owner may have left the break-glass list or phone policy empty by accident. Such
 // empty values are therefore treated as unchanged.
 func (c ConnectionRequestChoices) MergeWith(current *ConnectionRequestChoices) ConnectionRequestChoices {
-	if c.Kept == 0 {
-		if len(c.BreakGlass) == 0 {
-			c.BreakGlass = current.BreakGlass
-		}
-		c.Phone.MayChange = c.Phone.MayChange || current.Phone.MayChange
-		c.Phone.MustConfirm = c.Phone.MustConfirm || current.Phone.MustConfirm
+	if c.Kept&keepsBreakGlass != 0 || c.Kept == 0 && len(c.BreakGlass) == 0 {
+		c.BreakGlass = current.BreakGlass
 	}
-	if c.Kept&changesGroups == 0 {
-		c.Groups = current.Groups
+	if c.Kept&keepsPhoneMayChange != 0 || c.Kept == 0 && !c.Phone.MayChange {
+		c.Phone.MayChange = current.Phone.MayChange
 	}
-	if c.Kept&changesRefuseExpired == 0 && c.IsSAML() {
-		c.SAML.RefuseExpired = current.SAML.RefuseExpired
+	if c.Kept&keepsPhoneMustConfirm != 0 || c.Kept == 0 && !c.Phone.MustConfirm {
+		c.Phone.MustConfirm = current.Phone.MustConfirm
 	}
-	for i := range choices {
-		if c.Kept&(tracksUnchanged<<(i+1)) != 0 {
-			choices[i].assign(&c, current)
+	active, requested := current.ToConnection(), c.ToConnection()
+	merged := *active
+	for i := range ConnectionFields {
+		if f := &ConnectionFields[i]; c.setsField(f, active, requested) {
+			f.Copy(&merged, requested)
 		}
 	}
-	if c.Kept&keepsCertificates != 0 {
-		certificateChoice.assign(&c, current)
+	c.Issuer, c.ClientID, c.ConnectionSettings, c.Domains = merged.Issuer, merged.ClientID, merged.ConnectionSettings, merged.Domains
+	if !c.ListsFields() {
+		return c
+	}
+	// A later change can leave a requested value without a purpose.
+	if c.Groups.Name == "" {
+		c.Groups = GroupClaim{}
+	}
+	if c.AuthMethod == AuthPrivateKey && len(c.ClientSecret) > 0 {
+		c.ClientSecret, c.SecretExpires = nil, 0
 	}
 	return c
 }

@@ -14,7 +14,7 @@ func TestConnectionRequestChoices_mergeKeepsUnchangedSettings(t *testing.T) {
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	}
 	// These fields have no counterpart in the current settings.
-	skipped := map[string]bool{"ClientSecret": true, "SecretExpires": true, "DirectorySync": true, "Kept": true}
+	skipped := map[string]bool{"ClientSecret": true, "SecretExpires": true, "DirectorySync": true, "Kept": true, "Sets": true}
 	seen := 0
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[directory.ConnectionRequestChoices]()) {
 		fields := []reflect.StructField{field}

@@ -120,7 +120,75 @@ type ConnectionRequest struct {
 	Created  Time
 	Modified Time
 	Version  uint64
-	Tested   Time // when a test sign-in last passed; 0 if none has passed since the request was last edited
+	Tested   Time // when a test sign-in last passed; 0 if none has passed with the settings that it would activate
+
+	// The ledger sets these while the request waits. Saving the request again clears them.
+	Outdated      bool // the connection was created, deleted or given another identity provider
+	KeepsDisabled bool // the connection was disabled, so activation does not enable it
+}
+
+// NoteChange records what a change of its connection means for a waiting request. The old connection is nil if the connection
+// is new, and the next one is nil if it was deleted.
+func (r *ConnectionRequest) NoteChange(old, next *Connection) {
+	if old == nil || next == nil || !old.HasSameClient(next) {
+		r.MarkOutdated(old)
+		return
+	}
+	r.KeepsDisabled = r.KeepsDisabled || old.Enabled && !next.Enabled
+	for i := range ConnectionFields {
+		// The request would now inherit a value that was not tested.
+		if f := &ConnectionFields[i]; !f.Is(keepsTest) && f.Differs(old, next) && !r.setsField(f, next, r.ToConnection()) {
+			r.Tested = 0
+		}
+	}
+	if r.SAML.MetadataURL != "" && r.SAML.MetadataURL == old.SAML.MetadataURL && r.Issuer == old.Issuer &&
+		certificatesAccess.Differs(old, next) {
+		// The request's certificates are only an earlier download from the same URL.
+		r.unset(func(f *ConnectionField) bool { return f.Name == fieldCertificates })
+	}
+}
+
+// MarkOutdated prevents the activation of a waiting request. If the request was for the retired connection's client, it also
+// forgets that client and its secret, so that saving the request again does not bring them back. The argument may be nil.
+func (r *ConnectionRequest) MarkOutdated(retired *Connection) {
+	r.Outdated, r.Tested = true, 0
+	if retired == nil || r.Kept == 0 || r.Issuer != retired.Issuer || r.ClientID != retired.ClientID {
+		return
+	}
+	r.ClientSecret, r.SecretExpires = nil, 0
+	r.Kept |= keepsClient
+	r.unset(func(f *ConnectionField) bool { return f.Is(ofProvider) })
+}
+
+// unset removes the matching fields from Sets.
+func (r *ConnectionRequest) unset(match func(*ConnectionField) bool) {
+	var remaining []string
+	for i := range ConnectionFields {
+		if f := &ConnectionFields[i]; slices.Contains(r.Sets, f.Name) && !match(f) {
+			remaining = append(remaining, f.Name)
+		}
+	}
+	r.Sets = remaining
+}
+
+// WasSavedForAnotherProvider reports whether a request from below level 15 proves by itself that its connection had another
+// identity provider when it was saved. Pass nil if the connection does not exist.
+func (r *ConnectionRequest) WasSavedForAnotherProvider(c *Connection) bool {
+	if r.Kept&(keepsClient|samlProviderBits) == 0 {
+		return false
+	}
+	return c == nil || c.Issuer != r.Issuer || c.ClientID != r.ClientID
+}
+
+// Enables reports whether the connection is enabled once the request has been activated. Pass nil if it does not exist yet.
+func (r *ConnectionRequest) Enables(c *Connection) bool {
+	return c == nil || c.Enabled || !r.KeepsDisabled
+}
+
+// OutdatedRequestError is the error for a step of a request whose connection or identity provider is gone.
+func OutdatedRequestError() *Error {
+	return Errorf(KindConflict, "state",
+		"the connection was deleted or its identity provider was replaced after this request was saved; edit the request, or delete it and create a new one")
 }
 
 // ToConnection returns the connection with the requested settings.

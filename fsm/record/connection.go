@@ -109,7 +109,12 @@ func ConnectionRequest(f wire.Fields, cr *directory.ConnectionRequest) {
 					wire.Int(f, &cr.Tested)
 					f.Later(wire.Level13, func(f wire.Fields) {
 						SAMLAndGroupSettings(f, &cr.ConnectionSettings)
-						f.Later(wire.Level15, func(f wire.Fields) { SAMLAndGroupOptions(f, &cr.ConnectionSettings) })
+						f.Later(wire.Level15, func(f wire.Fields) {
+							SAMLAndGroupOptions(f, &cr.ConnectionSettings)
+							wire.TextList(f, &cr.Sets)
+							f.Bool(&cr.Outdated)
+							f.Bool(&cr.KeepsDisabled)
+						})
 					})
 				})
 			})

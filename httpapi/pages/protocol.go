@@ -84,7 +84,9 @@ func (r connectionRequestData) changesAny(fields ...string) bool {
 
 // EndsSessions reports whether activating the request ends the connection's sessions, and matches its users again.
 func (r connectionRequestData) EndsSessions() bool {
-	return r.changesAny("protocol", "issuer", "client_id", "saml.entity_id", "saml.attributes.id")
+	return slices.ContainsFunc(directory.ConnectionFields, func(f directory.ConnectionField) bool {
+		return f.Is(directory.FieldEndsSessions) && r.changesAny(f.Name)
+	})
 }
 
 // NeedsTest reports whether the request switches the protocol, and has not passed a test sign-in.

@@ -48,9 +48,33 @@ type Recovered struct {
 	Steps     []RecoveryStep `json:"steps" doc:"All steps of the recovery, including steps that cannot be applied and steps that you must select explicitly."`
 	More      int            `json:"more,omitempty" doc:"The number of steps omitted from the response. Always 0."`
 
+	Routes []RecoveryRoute `json:"routes,omitempty" doc:"Where the sign-in page sends the users of each domain, before and after the restore. Domains that have no connection either time are omitted."`
+
 	UndoBackup string   `json:"undo,omitempty" doc:"The backup that was taken before the recovery. To undo the recovery, restore this backup with \"exactly\" set to true and \"also\" set to the IDs in \"undo_also\"."`
 	UndoAlso   []string `json:"undo_also,omitempty" doc:"The IDs of the items that the recovery disabled, revoked or replaced. To undo the recovery, pass these IDs in the \"also\" field."`
 	Doubts     []string `json:"doubts,omitempty" doc:"Warnings that the restored data may be out of date. Set only when you restore a deleted organization whose copy was never saved or has expired."`
+}
+
+// RecoveryRoute shows which connection a domain's users sign in through.
+type RecoveryRoute struct {
+	Domain  string            `json:"domain" doc:"The email domain. Empty if the organization has no domains."`
+	Current *RoutedConnection `json:"current,omitempty" doc:"The connection before the restore. Omitted if there is none."`
+	New     *RoutedConnection `json:"new,omitempty" doc:"The connection after the restore. Omitted if there is none."`
+}
+
+// Changes reports whether the restore sends the domain's users to another connection or identity provider.
+func (r RecoveryRoute) Changes() bool {
+	if r.Current == nil || r.New == nil {
+		return r.Current != r.New
+	}
+	return r.Current.ID != r.New.ID || r.Current.Issuer != r.New.Issuer
+}
+
+// RoutedConnection names the connection that a domain is routed to.
+type RoutedConnection struct {
+	ID     string `json:"id"`
+	Name   string `json:"name"`
+	Issuer string `json:"issuer" doc:"The issuer URL, or the entity ID of a SAML identity provider."`
 }
 
 // RecoveryStep describes one item that can be restored from a backup. Outcome indicates whether the item was restored.

@@ -76,6 +76,11 @@ func mergeRestoreResults(total, result api.Recovered) api.Recovered {
 	// Drop the steps for any --also IDs that an earlier request already handled.
 	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] })
 	result.Steps = append(earlier, later...)
+	for i, route := range result.Routes { // keep the routes from before the first request
+		if j := slices.IndexFunc(total.Routes, func(r api.RecoveryRoute) bool { return r.Domain == route.Domain }); j >= 0 {
+			result.Routes[i].Current = total.Routes[j].Current
+		}
+	}
 	result.Applied = total.Applied + result.Applied
 	result.Gain = total.Gain + result.Gain
 	result.Lose = total.Lose + result.Lose
@@ -141,6 +146,9 @@ func (t *target) printRestoreSteps(cmd *cobra.Command, r *api.Recovered, doneLab
 		return err
 	}
 	cmd.PrintErrf("Backup: %s. Users who gain access: %d. Users who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
+	for _, route := range r.Routes {
+		cmd.PrintErrln(sanitize(describeRoute(route)))
+	}
 	if len(r.Doubts) > 0 {
 		cmd.PrintErrln("No copy of the organization was saved when it was deleted, and the backup may be out of date. Review these warnings:")
 	}
@@ -151,6 +159,21 @@ func (t *target) printRestoreSteps(cmd *cobra.Command, r *api.Recovered, doneLab
 		cmd.PrintErrf("The preview timed out and is INCOMPLETE. The counts omit the remaining %d steps. Use --only to preview one part at a time.\n", r.Remaining)
 	}
 	return nil
+}
+
+// describeRoute says where a domain's users sign in after a restore.
+func describeRoute(route api.RecoveryRoute) string {
+	describe := func(c *api.RoutedConnection) string {
+		if c == nil {
+			return "no connection"
+		}
+		return fmt.Sprintf("%s (%s, %s)", c.Name, c.ID, c.Issuer)
+	}
+	text := fmt.Sprintf("Sign-ins for %s go to %s", cmp.Or(route.Domain, "the organization"), describe(route.New))
+	if !route.Changes() {
+		return text + ", as before."
+	}
+	return text + " INSTEAD OF " + describe(route.Current) + "."
 }
 
 // checkRestoreComplete returns an error if any step of the restore was rejected.

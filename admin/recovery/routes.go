@@ -1,0 +1,41 @@
+package recovery
+
+import (
+	"cmp"
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// compareRoutes returns where the sign-in page sends each domain before and after a restore. The first organization is nil
+// if it was deleted.
+func compareRoutes(before, after *state.Organization) (routes []api.RecoveryRoute) {
+	domains := after.Record().Domains
+	if before != nil {
+		domains = slices.Concat(domains, before.Record().Domains)
+	}
+	if len(domains) == 0 {
+		domains = []string{directory.AnyDomain}
+	}
+	for _, domain := range slices.Compact(slices.Sorted(slices.Values(domains))) {
+		route := api.RecoveryRoute{Domain: domain, Current: findRoute(before, domain), New: findRoute(after, domain)}
+		if route.Current != nil || route.New != nil {
+			routes = append(routes, route)
+		}
+	}
+	return routes
+}
+
+func findRoute(o *state.Organization, domain string) *api.RoutedConnection {
+	if o == nil || domain != directory.AnyDomain && !slices.Contains(o.Record().Domains, domain) {
+		return nil
+	}
+	c, ok := o.ConnectionForDomain(domain)
+	if !ok {
+		return nil
+	}
+	all := slices.SortedStableFunc(o.Connections(), func(a, b *directory.Connection) int { return cmp.Compare(a.Created, b.Created) })
+	return &api.RoutedConnection{ID: string(c.ID), Name: directory.ConnectionDisplayNames(all)[c.ID], Issuer: c.Issuer}
+}

@@ -1,0 +1,30 @@
+package recovery
+
+import (
+	"fmt"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// Once the facts about a successor may have been dropped, the connection is restored only if it is selected.
+func TestRecover_requiresOptInBeyondLimitOfConnectionFacts(t *testing.T) {
+	w := newWorld(t)
+	w.changeConnection(func(c *command.PutConnection) { c.Domains = []string{"acme.example"} })
+	older := w.takeBackup()
+	for n := 0; n <= directory.MaxConnectionFacts; {
+		put := &command.PutConnection{ID: "other", Issuer: "https://other.example", ClientID: "other", Enabled: true}
+		for range directory.MaxDomains {
+			put.Domains, n = append(put.Domains, fmt.Sprintf("d%d.example", n)), n+1
+		}
+		w.MustApply(acme, put)
+	}
+	newer := w.takeBackup()
+	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+	w.wantHeldBack(w.restore(api.Recovery{Backup: older}), "entra")
+	if w.wantHeldBack(w.restore(api.Recovery{Backup: newer})); !w.connection().Enabled {
+		t.Error("the connection was not restored from a backup whose facts are complete")
+	}
+}

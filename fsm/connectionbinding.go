@@ -1,0 +1,113 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// This file binds a waiting request to the connection and identity provider that existed when it was saved. Every change of
+// a connection is noted on its waiting request at once, so the binding also holds if the change is later reversed.
+
+// noteChangeOnRequest tells a connection's waiting request about a change. The old connection is nil if the connection is
+// new, and the next one is nil if it was deleted. The request keeps its version, because nobody has edited it.
+func (tx *txn) noteChangeOnRequest(o *state.Organization, id directory.ConnectionID, old, next *directory.Connection) {
+	if tx.state.Level() < command.Level15 {
+		return
+	}
+	for _, request := range slices.Collect(o.ConnectionRequests()) {
+		if request.Connection == id && request.State.IsEditable() {
+			noted := *request
+			noted.NoteChange(old, next)
+			state.ConnectionRequests.Put(o, &noted)
+		}
+	}
+}
+
+// noteChangedDomains records which connections serve an organization's new domains. If a domain was removed, the test of a
+// switch must be repeated, because users may have been matched by an address in that domain.
+func (tx *txn) noteChangedDomains(old, next *directory.Organization) {
+	if tx.state.Level() < command.Level15 {
+		return
+	}
+	o, _ := tx.state.WritableOrganization(next.ID)
+	connections := slices.Collect(o.Connections())
+	tx.state.RecordDomainTakeovers(o, directory.DomainServers(old.Domains, connections))
+	isRemoved := func(domain string) bool { return !slices.Contains(next.Domains, domain) }
+	if len(connections) == 0 || !slices.ContainsFunc(old.Domains, isRemoved) {
+		return
+	}
+	for _, request := range slices.Collect(o.ConnectionRequests()) {
+		if request.State.IsEditable() && request.Tested != 0 {
+			untested := *request
+			untested.Tested = 0
+			state.ConnectionRequests.Put(o, &untested)
+		}
+	}
+}
+
+// bindAllEarlierRequests runs bindEarlierRequests for every organization, when the ledger reaches level 15.
+func (tx *txn) bindAllEarlierRequests() {
+	for _, existing := range slices.Collect(tx.state.Organizations()) {
+		if slices.ContainsFunc(slices.Collect(existing.ConnectionRequests()), isWaitingSinceEarlierLevel) {
+			o, _ := tx.state.WritableOrganization(existing.Record().ID)
+			tx.bindEarlierRequests(o)
+		}
+	}
+}
+
+func isWaitingSinceEarlierLevel(request *directory.ConnectionRequest) bool {
+	return request.State.IsEditable() && !request.ListsFields()
+}
+
+// bindEarlierRequests notes on waiting requests what happened to their connections below level 15. Only the requests and the
+// audit log know about that. A request stays valid unless they show a change.
+func (tx *txn) bindEarlierRequests(o *state.Organization) {
+	if tx.state.Level() < command.Level15 {
+		return
+	}
+	for _, request := range slices.Collect(o.ConnectionRequests()) {
+		if !isWaitingSinceEarlierLevel(request) {
+			continue
+		}
+		replaced, disabled := findChangesSinceSaved(o, request)
+		connection, _ := o.Connection(request.Connection)
+		noted := *request
+		noted.KeepsDisabled = noted.KeepsDisabled || disabled
+		if request.WasSavedForAnotherProvider(connection) {
+			noted.MarkOutdated(request.ToConnection())
+		} else if replaced {
+			noted.MarkOutdated(nil)
+		}
+		state.ConnectionRequests.Put(o, &noted)
+	}
+}
+
+// findChangesSinceSaved reads from the audit log whether a request's connection was replaced or disabled after the request
+// was last saved. Creating and deleting the connection count as replacing it.
+func findChangesSinceSaved(o *state.Organization, request *directory.ConnectionRequest) (replaced, disabled bool) {
+	replacesProvider := func(change directory.AuditChange) bool {
+		return slices.ContainsFunc(directory.ConnectionFields, func(f directory.ConnectionField) bool {
+			return f.Name == change.Field && f.Is(directory.FieldReplacesProvider)
+		})
+	}
+	for row := range o.AuditRows() {
+		switch {
+		case row.At < request.Created, row.Event == "request.changed" && row.Subject == string(request.ID):
+			return replaced, disabled
+		case row.Event == "request.disabled":
+			other, ok := o.ConnectionRequest(directory.ConnectionRequestID(row.Subject))
+			disabled = disabled || ok && other.Connection == request.Connection
+		case row.Subject != string(request.Connection):
+		case row.Event == "connection.deleted":
+			replaced = true
+		case row.Event == "connection.changed":
+			replaced = replaced || slices.ContainsFunc(row.Changes, replacesProvider)
+			disabled = disabled || slices.Contains(strings.Split(row.Detail, ", "), "disabled")
+		}
+	}
+	return replaced, disabled
+}
