@@ -318,13 +318,15 @@ func TestSignInGroups_areSplitOnlyAtTheConnectionsSeparator(t *testing.T) {
 	})
 }
 
-func TestSignInGroups_separatorMustNotBeAWord(t *testing.T) {
+func TestSignInGroups_separatorMustBePunctuation(t *testing.T) {
 	t.Parallel()
 	o := newSAMLOrg(t, withGroups)
-	o.wantProblem(adminRequest{
-		method: "POST", path: o.path + "/connection-requests",
-		body: `{"connection":"` + o.connection.ID + `","groups":{"separator":"comma"}}`,
-	}, http.StatusBadRequest, "groups.separator")
+	for _, separator := range []string{"comma", " ", ", "} {
+		o.wantProblem(adminRequest{
+			method: "POST", path: o.path + "/connection-requests",
+			body: `{"connection":"` + o.connection.ID + `","groups":{"separator":"` + separator + `"}}`,
+		}, http.StatusBadRequest, "groups.separator")
+	}
 }
 
 func TestSignInGroups_fromOneLoginAreTrimmed(t *testing.T) {

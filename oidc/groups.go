@@ -61,7 +61,7 @@ func splitGroupValues(values []string, separator string) (groups []string) {
 		return values
 	}
 	for _, value := range values {
-		if strings.TrimSpace(separator) == "," && distinguishedName.MatchString(value) {
+		if separator == "," && distinguishedName.MatchString(value) {
 			groups = append(groups, value)
 		} else {
 			groups = append(groups, saml.SplitGroups(value, separator)...)

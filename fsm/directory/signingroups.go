@@ -30,8 +30,9 @@ const (
 	maxGroupSeparator = 8 // in bytes
 )
 
-// separatorCharacters excludes letters, so that the word "comma" is not taken for a separator.
-const separatorCharacters = " \t\n!#$%&*+,-./:;=?@\\^_|~"
+// separatorCharacters excludes letters, so that the word "comma" is not taken for a separator. It excludes spaces, which
+// forms remove and the names of groups contain.
+const separatorCharacters = "!#$%&*+,-./:;=?@\\^_|~"
 
 // Lifetime returns how long a sign-in confirms the memberships.
 func (g GroupClaim) Lifetime() Time { return Time(cmp.Or(g.TTL, DefaultGroupTTL)) * 1_000_000 }
@@ -44,7 +45,7 @@ func (g GroupClaim) validate() error {
 		return Errorf(KindInvalid, "groups.ttl", "memberships must be valid for between one minute and one year")
 	case len(g.Separator) > maxGroupSeparator || strings.Trim(g.Separator, separatorCharacters) != "":
 		return Errorf(KindInvalid, "groups.separator",
-			"the separator must be at most %d punctuation marks or spaces, such as a comma", maxGroupSeparator)
+			"the separator must be at most %d punctuation marks, such as a comma", maxGroupSeparator)
 	}
 	return nil
 }

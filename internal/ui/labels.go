@@ -195,7 +195,7 @@ func (l *Language) FormatSetting(field string, value any) string {
 			value = *pointer
 		}
 		if separator, _ := value.(string); separator != "" {
-			return strconv.Quote(separator) // it may be a space
+			return strconv.Quote(separator)
 		}
 	}
 	switch value := value.(type) {
