@@ -191,14 +191,14 @@ func TestAttack77_forcedAuthenticationMustBeRecent(t *testing.T) {
 	})
 }
 
-func TestAttack77_missingGroupsAreUnknown(t *testing.T) {
+func TestAttack77_onlyUnknownGroupsAreKept(t *testing.T) {
 	t.Parallel()
 	o := newSAMLOrg(t, `"groups":{"claim":"groups"}`)
-	_, id := o.signInAs("ada@acme.example", "groups", "Staff")
 	for _, c := range []struct {
 		attribute string
 		want      int
-	}{{"other", 1}, {"http://schemas.microsoft.com/claims/groups.link", 1}, {"groups", 0}} {
+	}{{"other", 0}, {"http://schemas.microsoft.com/claims/groups.link", 1}, {"groups", 0}} {
+		_, id := o.signInAs("ada@acme.example", "groups", "Staff")
 		o.wantSignInAs(id, "ada@acme.example", c.attribute, "")
 		user, _ := o.state().User(directory.ResourceID(id))
 		got := 0

@@ -274,7 +274,7 @@ var cases = [...]attack{
 		{httpapi, "TestAttack76_nameIDCannotTakeOverAnotherUser", 8},
 	}},
 	77: {"SAML: ForceAuthn ignored, or groups left out", []testRef{
-		{httpapi, "TestAttack77_forcedAuthenticationMustBeRecent", 1}, {httpapi, "TestAttack77_missingGroupsAreUnknown", 1},
+		{httpapi, "TestAttack77_forcedAuthenticationMustBeRecent", 1}, {httpapi, "TestAttack77_onlyUnknownGroupsAreKept", 1},
 	}},
 	78: {"SAML: metadata from plain HTTP, or with foreign keys", []testRef{{httpapi, "TestAttack78_unsafeMetadataIsNotUsed", 8}}},
 	79: {"SAML: unsolicited response", []testRef{{httpapi, "TestAttack79_unsolicitedResponseIsDiscarded", 1}}},
