@@ -318,6 +318,7 @@ var changeLabels = map[string]string{
 	"saml.certificates":       "Signing certificates",
 	"saml.sign_requests":      "Sign requests",
 	"saml.encrypt_assertions": "Encrypted assertions",
+	"saml.refuse_expired":     "Refuse expired certificates",
 	"saml.attributes":         "Attributes",
 	"saml.key":                "Our SAML key",
 	"groups":                  "Groups from sign-ins",
