@@ -74,8 +74,9 @@ var importTable = map[string][]string{
 	"scim/patch":    {"scim/schema", "scim/filter"},
 	"scim/simulate": {"internal/pause", "internal/seal"},
 	"oidc":          append([]string{"oidc/..."}, serviceImports...),
-	// admin uses scim/schema to build a user's SCIM resource when the IdP takes over that user.
-	"admin": append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...),
+	// admin uses scim/schema to build a user's SCIM resource when the IdP takes over that user. It uses oidc/match,
+	// which only reads a view, to check links.
+	"admin": append([]string{"admin/...", "fsm/feed", "oidc/match", "scim/schema"}, serviceImports...),
 
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
 

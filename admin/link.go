@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/admin/ledger"
 	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -47,11 +48,24 @@ func toAPILinkedAccount(o *state.Organization, l *directory.Link) api.Link {
 		Issuer:     l.Issuer,
 		Subject:    l.Subject,
 		Created:    l.Created.UTC(),
+
+		Evidence:     toAPIEvidence(l.Evidence),
+		IDSource:     l.Account.Source,
+		OtherID:      l.Account.Other.Subject,
+		AccountEmail: l.Account.Email,
+		AccountName:  l.Account.Name,
 	}
-	if user, ok := o.User(l.User); ok {
+	if user := findUserIncludingDeleted(o, l.User); user != nil {
 		out.UserName = user.UserName
 	}
 	return out
+}
+
+func toAPIEvidence(e directory.Evidence) string {
+	if e == directory.EvidenceUnknown {
+		return ""
+	}
+	return e.String()
 }
 
 // listUserLinkedAccounts returns a user's linked accounts, oldest first.
@@ -92,20 +106,92 @@ func (s *Service) deleteLinkedAccount(ctx context.Context, call api.Call, _ api.
 	return api.None{}, s.unlinkIdentity(ctx, call, links[i])
 }
 
-// deleteAllLinkedAccounts is like deleteLinkedAccount, but unlinks all of a user's identities. Afterward, a new
-// identity with the same name or email address can be linked to the user.
+// deleteAllLinkedAccounts is like deleteLinkedAccount, but unlinks all of a user's identities, including those of retired
+// links. Afterward, a new identity with the same name or email address can be linked to the user.
 func (s *Service) deleteAllLinkedAccounts(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	_, links, err := s.findUserLinkedAccounts(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}
-	for _, link := range links {
+	user := directory.ResourceID(call.ID)
+	if _, ok := o.User(user); !ok {
+		return api.None{}, userNotFoundError(user)
+	}
+	if view.Level() >= command.Level15 {
+		_, err := s.Propose(ctx, call, &command.DeleteLink{All: true, User: user})
+		return api.None{}, err
+	}
+	for link := range o.LinksOf(user) {
 		if err := s.unlinkIdentity(ctx, call, link); err != nil && directory.KindOf(err) != directory.KindNotFound {
 			// Fail on any error except KindNotFound, which means that the link was deleted concurrently.
 			return api.None{}, err
 		}
 	}
 	return api.None{}, nil
+}
+
+// resetLinks unlinks the identities of all active users at a connection.
+func (s *Service) resetLinks(ctx context.Context, call api.Call, in api.LinkReset) (api.LinkResetDone, error) {
+	// The ledger protects only the owners who are linked now. The reset also decides who can be linked to an owner later.
+	if !call.CanChangeOwners() {
+		return api.LinkResetDone{}, directory.Errorf(directory.KindForbidden, "",
+			"the API key must have the owners:write permission, because owners are matched again too")
+	}
+	view, before, err := s.ReadOrganization(ctx, call)
+	if err != nil {
+		return api.LinkResetDone{}, err
+	}
+	reset := &command.DeleteLink{All: true, Connection: directory.ConnectionID(call.ID)}
+	if _, ok := before.Connection(reset.Connection); !ok {
+		return api.LinkResetDone{}, ledger.NotFoundError("connection", call.ID)
+	}
+	if view, err = s.Preview(view, call, reset); err != nil {
+		return api.LinkResetDone{}, err
+	}
+	after, _ := view.Organization(before.Record().ID)
+	done := api.LinkResetDone{DryRun: in.DryRun}
+	for user := range before.AllUsers() {
+		if countAccounts(before, user.ID) != countAccounts(after, user.ID) {
+			done.Users++
+		}
+	}
+	if !in.DryRun {
+		_, err = s.Propose(ctx, call, reset)
+	}
+	return done, err
+}
+
+// countAccounts returns the number of current and retired links that identify a user.
+func countAccounts(o *state.Organization, user directory.ResourceID) (n int) {
+	for range o.LinksOf(user) {
+		n++
+	}
+	for _, retired := range o.RetiredLinksOf(user) {
+		if !retired.IsContradicted() {
+			n++
+		}
+	}
+	return n
+}
+
+var retirementCauses = map[directory.RetirementCause]string{
+	directory.RetiredWithConnection: "connection_changed", directory.RetiredWithUser: "user_deleted",
+	directory.RetiredByMatch: "outdated", directory.RetiredByCaller: "unlinked",
+}
+
+// listRetiredLinks returns the retired links of an existing or deleted user, newest first.
+func (s *Service) listRetiredLinks(ctx context.Context, call api.Call, _ api.None) (api.RetiredLinks, error) {
+	o, err := s.Organization(ctx, call)
+	if err != nil {
+		return api.RetiredLinks{}, err
+	}
+	user := directory.ResourceID(call.ID)
+	if findUserIncludingDeleted(o, user) == nil {
+		return api.RetiredLinks{}, userNotFoundError(user)
+	}
+	return api.RetiredLinks{Links: collections.Map(o.RetiredLinksOf(user), func(r *directory.RetiredLink) api.RetiredLink {
+		return api.RetiredLink{Link: toAPILinkedAccount(o, &r.Link), Cause: retirementCauses[r.Cause], Recognized: !r.IsContradicted()}
+	})}, nil
 }
 
 func (s *Service) unlinkIdentity(ctx context.Context, call api.Call, link *directory.Link) error {

@@ -23,7 +23,7 @@ var operationsByAuthority = map[api.Authority]string{
 		createKey listKeys listKeyDescendants revokeKey createConsoleLink allowMember keepMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup createBackup
 		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
 		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring reseal exportRegionAudit
-		listFailingOrganizations
+		listFailingOrganizations listAllSuspectLinks
 		updateBrand deleteBrand importPart putReferenceIds getRegionSnapshot getRegionEventSource
 		createAPI listAPIs getAPI updateAPI deleteAPI rotateAPISecret finishAPIRotation`,
 	api.Owner: `listAttributes createOrganizationKey listOrganizationKeys listOrganizationKeyDescendants revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
@@ -35,7 +35,7 @@ var operationsByAuthority = map[api.Authority]string{
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog
 		listSignIns previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
 		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit
-		getUserActivity`,
+		getUserActivity listRetiredLinks resetLinks listSuspectLinks`,
 	api.Administrator: `inviteUser sendInvitation listUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive
 		previewAccess putAccess takeOverGroups listAccessVersions listGroups deleteGroup updateUser getUserAccess giveRole takeRole listTeams
 		createTeam deleteTeam listUserAttributes explainUserAccess getGroup getCounts`,

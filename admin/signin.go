@@ -89,6 +89,7 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 		Email:      row.Email,
 		Session:    string(row.Session),
 		Linked:     row.Linked,
+		Evidence:   toAPIEvidence(row.Evidence),
 		Agent:      row.Agent,
 		Address:    row.Address,
 		Measures:   row.Measures,

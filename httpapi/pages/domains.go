@@ -67,6 +67,8 @@ type confirmPrompt struct {
 	Title, Text string
 	TitleArg    string             // name of the affected resource, inserted into Title
 	Preview     *api.SignInPreview // nil if there is no preview or the caller may not see it
+	CountsUsers bool               // the prompt shows Users
+	Users       int                // number of affected users
 	Action      string             // action to run when the user confirms
 	Hidden      []Value            // hidden fields that are submitted with the confirmation
 	Button      string

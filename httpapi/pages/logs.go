@@ -232,6 +232,9 @@ type signInRow struct {
 	ReasonText string // English explanation of a refusal
 }
 
+// EvidenceText says in English why the sign-in linked the account, or returns "" if it did not.
+func (r signInRow) EvidenceText() string { return evidenceTexts[r.Evidence] }
+
 // signInSentences holds the sentence for a successful sign-in with each method.
 var signInSentences = map[string]string{
 	"provider":    "{subject} signed in through the identity provider",

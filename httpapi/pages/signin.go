@@ -27,7 +27,8 @@ var signInPages = []Page{
 			"refresh-metadata": refreshSAMLMetadata, "upload-metadata": uploadSAMLMetadata,
 			"save-certificates": saveSAMLCertificates, "replace-key": replaceSAMLKey, "finish-key": finishSAMLKeyReplacement,
 			"test": testConnection, "disable": confirmDisableConnection, "disable-now": disableConnection,
-			"enable": newButtonAction(api.Do.EnableConnection, Result{Text: "The connection was re-enabled."}, "connection"),
+			"enable":      newButtonAction(api.Do.EnableConnection, Result{Text: "The connection was re-enabled."}, "connection"),
+			"reset-links": resetLinks,
 		},
 	},
 	{
@@ -68,6 +69,7 @@ type singleSignOnData struct {
 	CanCreateSetupLink   bool // the caller may create a setup link
 	CanUpdateMetadata    bool // the caller may replace the certificates of a SAML identity provider
 	CanReplaceKey        bool // the caller may replace our key for a SAML connection
+	CanResetLinks        bool // the caller may unlink all accounts of a connection
 	RequiresSSO          bool // invited users must sign in through the identity provider
 	Phone                api.PhonePolicy
 	NotInPlan            planGaps
@@ -275,6 +277,7 @@ func showSingleSignOn(req *Request) (any, error) {
 		CanCreateSetupLink:   api.Do.CreateSetupLink.Allows(req.Caller),
 		CanUpdateMetadata:    api.Do.UpdateSAMLMetadata.Allows(req.Caller),
 		CanReplaceKey:        api.Do.RotateSAMLKey.Allows(req.Caller),
+		CanResetLinks:        canResetLinks(req.Caller),
 	}
 	var err error
 	if data.Connections, err = loadConnections(req); err != nil {

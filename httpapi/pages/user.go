@@ -24,6 +24,7 @@ var userPage = Page{
 		"delete":     deleteUser,
 		"sign-out":   newButtonAction(api.Do.EndUserSessions, Result{Text: "The user was signed out of all sessions."}),
 		"export":     exportUser,
+		"unlink":     unlinkUser,
 	},
 }
 
@@ -37,6 +38,7 @@ type personData struct {
 	Explanation *accessExplanation  // nil unless an explanation was requested
 	Sessions    []api.PersonSession // empty if the caller may not see sessions
 	HasSessions bool                // the page has a section for sessions
+	Links       *userLinks          // nil if the caller may not see links
 	Activity    *userActivity       // nil if the caller may not read the logs
 	StatusCause *datedSentence      // who deactivated or deleted the user; nil if that is unknown
 
@@ -103,6 +105,11 @@ func showPerson(req *Request) (any, error) {
 			return nil, err
 		}
 		data.Sessions = sessions.Sessions
+	}
+	if api.Do.ListUserLinks.Allows(req.Caller) {
+		if data.Links, err = loadUserLinks(req); err != nil {
+			return nil, err
+		}
 	}
 	if api.Do.GetUserAccess.Allows(req.Caller) {
 		err = data.loadAccess(req)

@@ -26,6 +26,7 @@ type SignInRow struct {
 	Measures    string    `json:"measures,omitempty" doc:"Diagnostic details about an unexpected response from the identity provider, such as \"status=429 bytes=0\". A value like \"iat_from_now=183\" means that the identity provider's clock is 183 seconds ahead."`
 	Expected    string    `json:"expected,omitempty" label:"-" doc:"The value that the response should have had."`
 	Received    string    `json:"received,omitempty" label:"-" doc:"The value that the response had instead. It is not verified, so confirm it at the identity provider before you change a setting."`
+	Evidence    string    `json:"evidence,omitempty" is:"enum=external_id|previous_link|user_name|email|alias|just_in_time" doc:"For a sign-in that linked the account, why the account belongs to the user."`
 }
 
 // SignInLog is a page of the sign-in log, newest first.

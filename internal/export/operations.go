@@ -22,6 +22,9 @@ var skipped = map[string]string{
 	api.Do.ListOrganizationKeyDescendants.ID: "the data is in keys.json and setup-links.json",
 	api.Do.ListMachineAPIs.ID:                "describes the region's APIs and returns none of the organization's data",
 
+	api.Do.ListRetiredLinks.ID: "serves only to recognize people in this region; a user's own export has the data",
+	api.Do.ListSuspectLinks.ID: "the links are in links.json",
+
 	api.Do.GetCounts.ID:   "the data can be derived from users.json, groups.json and teams.json",
 	api.Do.GetActivity.ID: "returns only statistics about the logs",
 	api.Do.GetHealth.ID:   "the data can be derived from sign-ins.json and sync-log.json",

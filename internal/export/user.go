@@ -18,6 +18,7 @@ var UserOperations = []api.Spec{
 	api.Do.GetUser.Spec, api.Do.DryRunScim.Spec, api.Do.GetUserAccess.Spec, api.Do.ListUserAttributes.Spec,
 	api.Do.ListUserLinks.Spec, api.Do.ListCredentials.Spec, api.Do.ListSessions.Spec, api.Do.ListSignIns.Spec,
 	api.Do.ListAudit.Spec, api.Do.ListSyncLog.Spec, api.Do.GetSyncRow.Spec, api.Do.ListLosses.Spec, api.Do.GetLoss.Spec,
+	api.Do.ListRetiredLinks.Spec,
 }
 
 // UserData holds everything that a region stores about a user. Some fields are empty if the user has been deleted.
@@ -26,16 +27,17 @@ type UserData struct {
 	User api.UserWithGroups `json:"user"`
 	// SCIM is the user's SCIM resource, with all attributes. It is empty unless an identity provider provisioned the
 	// user.
-	SCIM        json.RawMessage     `json:"scim,omitempty"`
-	Attributes  []api.UserAttribute `json:"attributes,omitzero"` // in the form that applications receive
-	Access      *api.UserAccess     `json:"access,omitempty"`
-	Links       []api.Link          `json:"links,omitzero"`
-	Credentials []api.Credentials   `json:"credentials"`
-	Sessions    []api.PersonSession `json:"sessions,omitzero"`
-	SignIns     []api.SignInRow     `json:"sign_ins"`
-	Losses      []UserLoss          `json:"losses"`
-	Audit       []api.AuditRow      `json:"audit"`
-	SyncLog     []api.SyncRow       `json:"sync_log"`
+	SCIM         json.RawMessage     `json:"scim,omitempty"`
+	Attributes   []api.UserAttribute `json:"attributes,omitzero"` // in the form that applications receive
+	Access       *api.UserAccess     `json:"access,omitempty"`
+	Links        []api.Link          `json:"links,omitzero"`
+	RetiredLinks []api.RetiredLink   `json:"retired_links,omitempty"`
+	Credentials  []api.Credentials   `json:"credentials"`
+	Sessions     []api.PersonSession `json:"sessions,omitzero"`
+	SignIns      []api.SignInRow     `json:"sign_ins"`
+	Losses       []UserLoss          `json:"losses"`
+	Audit        []api.AuditRow      `json:"audit"`
+	SyncLog      []api.SyncRow       `json:"sync_log"`
 }
 
 // UserLoss is the user's part of a loss.
@@ -58,7 +60,7 @@ func CollectUser(ctx context.Context, source Source, origin Origin, id string) (
 	}
 	for _, collect := range []func(context.Context) error{
 		c.collectSCIM, c.collectAccess, c.collectAttributes, c.collectLinks, c.collectCredentials, c.collectSessions,
-		c.collectSignIns, c.collectAudit, c.collectSyncLog, c.collectLosses,
+		c.collectSignIns, c.collectAudit, c.collectSyncLog, c.collectLosses, c.collectRetiredLinks,
 	} {
 		if err := c.ignoreNotFound(collect(ctx)); err != nil {
 			return nil, err
@@ -106,6 +108,12 @@ func (c userCollector) collectLinks(ctx context.Context) error {
 	if err == nil {
 		c.Links = append([]api.Link{}, list.Links...)
 	}
+	return err
+}
+
+func (c userCollector) collectRetiredLinks(ctx context.Context) error {
+	list, err := get(ctx, c.source, api.Do.ListRetiredLinks, c.User.ID, api.None{})
+	c.RetiredLinks = list.Links
 	return err
 }
 

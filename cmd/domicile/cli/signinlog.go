@@ -49,6 +49,8 @@ func formatSignInOutcome(r *api.SignInRow) string {
 		return fmt.Sprintf("%s, and %d more", r.Exact, r.More)
 	case r.Reason != "":
 		return r.Exact
+	case r.Evidence != "":
+		return "signed in, linked by " + r.Evidence
 	case r.Linked:
 		return "signed in, linked"
 	default:
