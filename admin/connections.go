@@ -18,13 +18,11 @@ func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*connec
 
 // RecordTestSignIn records a test sign-in that has passed; see connection.Service.RecordTestSignIn. The caller needs
 // permission to edit the connection request.
-func (s *Service) RecordTestSignIn(
-	ctx context.Context, call api.Call, sandbox *connection.Sandbox, unknownUser bool,
-) (bool, error) {
+func (s *Service) RecordTestSignIn(ctx context.Context, call api.Call, sandbox *connection.Sandbox) (bool, error) {
 	if err := CheckPermission(call, api.Do.EditConnectionRequest.Permission); err != nil {
 		return false, err
 	}
-	return s.connections.RecordTestSignIn(ctx, call, sandbox, unknownUser)
+	return s.connections.RecordTestSignIn(ctx, call, sandbox)
 }
 
 // RecheckDomains re-verifies the domains that are due for a check; see connection.Service.RecheckDomains.

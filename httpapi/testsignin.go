@@ -2,11 +2,13 @@ package httpapi
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/admin/connection"
 	"domicile/fsm/directory"
 	"domicile/httpapi/pages"
 	"domicile/internal/ui"
@@ -18,12 +20,18 @@ import (
 func (srv *server) startTestSignIn(c *gin.Context, req *pages.Request, test *pages.TestSignInSetup) error {
 	req.ID = test.TargetID
 	request := oidc.StartRequest{Connection: directory.ConnectionID(test.Connection), ReturnTo: req.URL("/sign-in")}
-	redirect, err := srv.SignIn.ForTestSignIn(test.Ledger,
-		req.Organization.Slug+"."+req.ID).StartSignIn(c.Request.Context(), request)
+	name := testSignInName(req.Organization.Slug, req.ID, test.Ledger)
+	redirect, err := srv.SignIn.ForTestSignIn(test.Ledger, name).StartSignIn(c.Request.Context(), request)
 	if err != nil {
 		return srv.renderTestSignInResult(c, req, pages.TestSignInResult{}, err)
 	}
 	return srv.sendToProvider(c, redirect)
+}
+
+// testSignInName returns the name that connects a test's callback to its start. It includes the request's version, because the
+// identity provider responds to the settings at the start.
+func testSignInName(slug, target string, ledger *connection.Sandbox) string {
+	return fmt.Sprintf("%s.%s.%d", slug, target, ledger.RequestVersion())
 }
 
 // finishTestSignIn handles the callback of a test sign-in and shows the result. The user who started the test must
@@ -33,6 +41,7 @@ func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 		return redirect(c, pathLogin)
 	}
 	slug, request, _ := strings.Cut(name, ".")
+	request, _, _ = strings.Cut(request, ".")
 	c.AddParam("organization", slug)
 	c.AddParam("id", request)
 	req, handled, err := srv.authorizePage(c, &pages.TestSignInPage)
@@ -43,7 +52,6 @@ func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 	if err != nil {
 		return err
 	}
-	before := *ledger
 	service := srv.SignIn.ForTestSignIn(ledger, name)
 	srv.deleteCookie(c, service.TransactionCookieName(callback.Values))
 	done, err := service.FinishSignIn(c.Request.Context(), callback)
@@ -53,15 +61,19 @@ func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 	}
 	result.Readings = service.Readings()
 	if err == nil {
-		result.User, result.CreatesUser = done.User.UserName, !before.HasUser(done.Organization, done.User.ID)
+		original, _ := ledger.Original().Organization(done.Organization)
+		_, existed := original.User(done.User.ID)
+		result.User, result.CreatesUser, result.Evidence = done.User.UserName, !existed, service.Evidence().String()
 	}
+	result.SetSwitch(req, service.CheckSwitch(ledger.Original(), directory.ResourceID(req.Caller.User)))
 	refusal, refused := errors.AsType[*oidc.Refusal](err)
-	unknownUser := refused && refusal.Reason == oidc.ReasonNotProvisioned
+	// A first test needs no user if SCIM is yet to send them, because SCIM usually cannot start before sign-in is active.
+	unknownUser := refused && refusal.Reason == oidc.ReasonNotProvisioned && result.Switch == nil
 	result.AwaitsUsers, result.LacksSCIM = unknownUser && ledger.AwaitsUsers(), unknownUser && ledger.LacksSCIM()
-	if err == nil || unknownUser {
+	result.Outdated = result.Switch != nil && name != testSignInName(slug, request, ledger)
+	if (err == nil || result.AwaitsUsers) && result.Passed() {
 		var recordErr error
-		if result.Recorded, recordErr = srv.Console.RecordTestSignIn(c, req.NewCall(request), ledger,
-			unknownUser); recordErr != nil {
+		if result.Recorded, recordErr = srv.Console.RecordTestSignIn(c, req.NewCall(request), ledger); recordErr != nil {
 			return recordErr
 		}
 	}

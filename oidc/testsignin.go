@@ -152,6 +152,26 @@ func (t *testSignIn) recordMatch(view *state.View, connection *directory.Connect
 	}
 }
 
+// Evidence returns why the account of a test sign-in belongs to its user.
+func (s *Service) Evidence() directory.Evidence {
+	if s.test.sample == nil {
+		return directory.EvidenceUnknown
+	}
+	return s.test.sample.Result.Evidence
+}
+
+// CheckSwitch judges a test sign-in after it has finished; see match.Sample.CheckSwitch. It also returns nil if the sign-in failed
+// before the account was looked up.
+func (s *Service) CheckSwitch(before *state.View, tester directory.ResourceID) *match.SwitchReport {
+	if s.test.sample == nil {
+		return nil
+	}
+	return s.test.sample.CheckSwitch(before, tester)
+}
+
+// ReasonFor returns the reason that the sign-in log gives for a refusal of package match.
+func ReasonFor(refusal match.Refusal) Reason { return matchReasons[refusal] }
+
 func (t *testSignIn) recordGroups(connection *directory.Connection, list groupList) {
 	switch {
 	case t == nil || list.status == directory.GroupsIgnored:

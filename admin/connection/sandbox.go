@@ -13,8 +13,9 @@ import (
 // Sandbox is a temporary copy of the ledger. Commands have their full effect on the copy, but are never visible outside
 // it.
 type Sandbox struct {
-	view   *state.View
-	dryRun func(*state.View, command.Command) (command.Result, *state.View)
+	original *state.View
+	view     *state.View
+	dryRun   func(*state.View, command.Command) (command.Result, *state.View)
 
 	record *command.RecordTestSignIn // records that the test sign-in passed; nil if nothing is to be recorded
 
@@ -33,14 +34,8 @@ func (s *Sandbox) Propose(_ context.Context, c command.Command) (command.Result,
 // View implements state.Viewer.
 func (s *Sandbox) View(context.Context, state.Freshness) (*state.View, error) { return s.view, nil }
 
-// HasUser reports whether the sandbox's copy of the organization contains the user.
-func (s *Sandbox) HasUser(organization directory.OrganizationID, user directory.ResourceID) bool {
-	o, ok := s.view.Organization(organization)
-	if ok {
-		_, ok = o.User(user)
-	}
-	return ok
-}
+// Original returns the view that the sandbox started from.
+func (s *Sandbox) Original() *state.View { return s.original }
 
 // newSandbox returns a temporary copy of the region's ledger and a Service that operates on it.
 func (s *Service) newSandbox(ctx context.Context) (*Sandbox, *Service, error) {
@@ -48,7 +43,7 @@ func (s *Service) newSandbox(ctx context.Context) (*Sandbox, *Service, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	sandbox := &Sandbox{view: view, dryRun: s.Try}
+	sandbox := &Sandbox{original: view, view: view, dryRun: s.Try}
 	return sandbox, New(ledger.Ledger{Proposer: sandbox, Viewer: ledger.Viewer{Viewer: sandbox}, Try: s.Try}, s.deps), nil
 }
 

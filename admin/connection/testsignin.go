@@ -47,15 +47,20 @@ func (s *Sandbox) AwaitsUsers() bool { return s.awaitsUsers }
 // LacksSCIM reports whether the tested organization neither has nor requests SCIM.
 func (s *Sandbox) LacksSCIM() bool { return s.lacksSCIM }
 
+// RequestVersion returns the version of the pending request that is being tested, or 0 if there is none.
+func (s *Sandbox) RequestVersion() uint64 {
+	if s.record == nil {
+		return 0
+	}
+	return s.record.ExpectVersion
+}
+
 // RecordTestSignIn records that the test sign-in in a sandbox has passed, which may activate the tested request. It
 // reports whether the test was recorded.
 //
-// Set unknownUser if the only failure was that the account matches no user. Such a test still passes if the organization is
-// waiting for SCIM to provision its users, because SCIM usually cannot start before sign-in is active.
-//
 // A test is not recorded if the request has changed since the sandbox was prepared.
-func (s *Service) RecordTestSignIn(ctx context.Context, call api.Call, sandbox *Sandbox, unknownUser bool) (bool, error) {
-	if sandbox.record == nil || unknownUser && !sandbox.awaitsUsers {
+func (s *Service) RecordTestSignIn(ctx context.Context, call api.Call, sandbox *Sandbox) (bool, error) {
+	if sandbox.record == nil {
 		return false, nil
 	}
 	_, err := s.Propose(ctx, call, sandbox.record)

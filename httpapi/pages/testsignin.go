@@ -13,15 +13,20 @@ type TestSignInResult struct {
 	TargetID           string // ID of the connection request or connection
 	StartURL           string // URL of the page that started the test
 	SyncURL            string // URL of the directory sync page
+	PeopleURL          string // URL of the list of users
 	Claims             []Value
 	Readings           []oidc.Reading // how the claims were interpreted
 	Expected, Received string         // the value in the response that was wrong, if any
 	User               string         // the user who would be signed in, if any
 	CreatesUser        bool           // the sign-in would create the user
+	Evidence           string         // why the account belongs to the user, as in the API
 	Reason             string         // reason code, as in the sign-in log; empty on success
 	Recorded           bool           // the connection request is now marked as tested
 	AwaitsUsers        bool           // the account matches no user only because SCIM has not provisioned any yet
 	LacksSCIM          bool           // the account matches no user, and SCIM is neither on nor requested
+
+	Switch   *switchResult // nil unless the tested change matches existing users again
+	Outdated bool          // the request for a switch changed during the test
 
 	Settings api.Registration // of the tested connection or request
 
@@ -29,12 +34,18 @@ type TestSignInResult struct {
 }
 
 // Passed reports whether the test found nothing to fix.
-func (t TestSignInResult) Passed() bool { return t.Reason == "" || t.AwaitsUsers }
+func (t TestSignInResult) Passed() bool {
+	return (t.Reason == "" || t.AwaitsUsers) && (t.Switch == nil || t.Switch.Passed) && !t.Outdated
+}
+
+// EvidenceText says in English why the account belongs to an existing user. It is empty if that was not recorded.
+func (t TestSignInResult) EvidenceText() string { return evidenceTexts[t.Evidence] }
 
 // SetTarget records what was tested, which is the connection or request with the ID req.ID. The test of a new connection
 // continues in the guided setup. Other tests return to the page of the request, or to the single sign-on page.
 func (t *TestSignInResult) SetTarget(req *Request) error {
 	t.TargetID, t.StartURL, t.SyncURL = req.ID, req.URL("/sign-in"), req.URL("/directory-sync")
+	t.PeopleURL = req.URL("/people")
 	request, err := loadConnectionRequest(req)
 	if directory.KindOf(err) == directory.KindNotFound {
 		connections, err := runOp(req, api.Do.ListConnections, api.None{})
@@ -85,6 +96,9 @@ func (t TestSignInResult) Checks() (checks []Check) {
 			lastCommon = len(checks)
 		}
 		checks = append(checks, Check{Name: check.Name, State: "good"})
+	}
+	if t.Switch != nil {
+		checks = append(checks, t.checkTester())
 	}
 	if t.Reason == "" {
 		return checks

@@ -1,0 +1,262 @@
+package httpapi_test
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/saml/samltest"
+	"domicile/oidc/oidctest"
+)
+
+// pendingSwitch is a request that switches a workforce's connection, and a browser in the console.
+type pendingSwitch struct {
+	*workforce
+	request api.ConnectionRequest
+	browser *oidctest.Browser
+}
+
+// requestSwitch saves a request for the other protocol, with more JSON fields that each start with a comma.
+func (w *workforce) requestSwitch(b *oidctest.Browser, fields string) *pendingSwitch {
+	w.t.Helper()
+	if w.isSAML {
+		return w.requestChange(b, `"protocol":"oidc","issuer":"`+w.tenant.provider.Issuer()+`","client_id":"first","client_secret":"secret"`+fields)
+	}
+	return w.requestChange(b, `"saml":{"metadata_url":"`+w.idp.Settings().URL+samltest.PathMetadata+`"}`+fields)
+}
+
+func (w *workforce) requestChange(b *oidctest.Browser, fields string) *pendingSwitch {
+	w.t.Helper()
+	s := &pendingSwitch{workforce: w, browser: b}
+	w.call("POST", "/connection-requests", `{"connection":"`+w.connection.ID+`",`+fields+`}`, &s.request)
+	return s
+}
+
+// openAsOwner makes a user an owner, and returns a browser in which the user's account has signed in.
+func (w *workforce) openAsOwner(user string, a idpAccount) *oidctest.Browser {
+	w.t.Helper()
+	w.makeOwner(user)
+	b := w.newBrowser()
+	if w.isSAML {
+		w.answerSAML(b, w.startSAML(b), a.fillResponse)
+	} else {
+		defer w.addAccount(a, nil)()
+		w.tenant.signInViaOrgLink(b, "login@idp.example")
+	}
+	if got := string(w.sessionUserID(b)); got != user {
+		w.t.Fatalf("the owner is signed in as %q", got)
+	}
+	return b
+}
+
+// addAccount adds an account to the OpenID Connect provider, and returns a function that removes it.
+func (w *workforce) addAccount(a idpAccount, omit []string) (remove func()) {
+	claims := map[string]any{"email": nil, "name": nil, "preferred_username": nil}
+	for name, value := range a.values("preferred_username", a.nameID) {
+		claims[name] = value
+	}
+	for _, name := range omit {
+		claims[name] = nil
+	}
+	w.tenant.addIdPUser(a.id, "login@idp.example", claims)
+	return func() { w.tenant.provider.RemoveUser(a.id) }
+}
+
+func (s *pendingSwitch) post(action string) reply {
+	return s.testEnv.do(s.browser, http.MethodPost, "/console/acme/requests/"+s.request.ID, url.Values{"do": {action}})
+}
+
+// test runs a test sign-in with an account whose token omits the given claims, and returns the page.
+func (s *pendingSwitch) test(a idpAccount, omit ...string) string {
+	s.t.Helper()
+	return s.finish(s.post("test"), a, omit...)
+}
+
+func (s *pendingSwitch) finish(started reply, a idpAccount, omit ...string) string {
+	s.t.Helper()
+	location := started.header.Get("Location")
+	if location == "" {
+		s.t.Fatalf("the test did not start: %d\n%s", started.status, started.body)
+	}
+	if s.request.SAML != nil {
+		s.respond(a.fillResponse)
+		return s.follow(s.browser, location).body
+	}
+	defer s.addAccount(a, omit)()
+	return s.get(s.browser, s.authenticateAtIdP(s.browser, location, "login@idp.example")).body
+}
+
+// wantTested checks whether the request is marked as tested. If it is not, the console must refuse to submit it.
+func (s *pendingSwitch) wantTested(want bool) {
+	s.t.Helper()
+	var request api.ConnectionRequest
+	if s.call("GET", "/connection-requests/"+s.request.ID, "", &request); (request.Tested != nil) != want {
+		s.t.Errorf("the request was tested at %v, want tested = %t", request.Tested, want)
+	}
+	if !want {
+		wantTexts(s.t, s.post("submit").body, "test sign-in must pass", `role="alert"`)
+	}
+}
+
+// unmatchedSection returns the part of a test's page that lists users under the given title.
+func unmatchedSection(page, title string) (all string) {
+	for _, section := range strings.Split(page, title)[1:] {
+		section, _, _ = strings.Cut(section, "</section>")
+		all += section
+	}
+	return all
+}
+
+func TestSwitchTest_passesIfTheTesterKeepsTheirUser(t *testing.T) {
+	forBothProtocols(t, func(t *testing.T, w *workforce) {
+		ann, account := w.addRenamedUser("id-ann", false)
+		w.wantNewUser(idpAccount{id: "id-bob", email: "bob@acme.example"})
+		s := w.requestSwitch(w.openAsOwner(ann, account), "")
+
+		wantTexts(t, s.test(idpAccount{id: "new-bob", email: "bob@acme.example"}), "not safe yet", "this account would be another user")
+		s.wantTested(false)
+		wantTexts(t, s.test(idpAccount{id: "new-ann", email: "a.lee@acme.example"}), "not safe yet", "you would lose your user")
+		s.wantTested(false)
+		wantTexts(t, s.test(idpAccount{id: "new-ann", email: account.email}), "Sign-in works", "You keep your user",
+			"signed in as ann.lee@acme.example", "Matched by primary email address", "!may not be matched")
+		s.wantTested(true)
+	})
+}
+
+// The tester's session is from before the upgrade, so the user still has the address that v0.19 stored.
+func TestSwitchTest_failsForARenamedOwnerFromAnOldRelease(t *testing.T) {
+	forBothProtocols(t, func(t *testing.T, w *workforce) {
+		ann, renamed := w.addRenamedUser("id-ann", true)
+		s := w.requestSwitch(w.openAsOwner(ann, idpAccount{id: renamed.id}), "")
+		renamed.id = "new-ann"
+		wantTexts(t, s.test(renamed), "not safe yet", "you would lose your user", "!marked as tested")
+		s.wantTested(false)
+	})
+}
+
+func TestSwitchTest_doesNotWaitForDirectorySync(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann := w.store(directory.SourceInvited, "ann@acme.example", "", "ann@acme.example")
+	s := w.requestSwitch(w.openAsOwner(ann, idpAccount{id: "id-ann", email: "ann@acme.example"}), `,"just_in_time":false`)
+	wantTexts(t, s.test(idpAccount{id: "new-ann"}), "Sign-in does not work yet", "!The connection works")
+	s.wantTested(false)
+}
+
+func TestSwitchTest_listsUsersWhomTheNewProviderLocksOut(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann := w.provision("ann@acme.example", "", "ann@acme.example")
+	w.provision("bob@acme.example", "", "bob@acme.example")
+	w.store(directory.SourceInvited, "ivy@acme.example", "", "ivy@acme.example")
+	w.store(directory.SourceInvited, "guest@other.example", "", "guest@other.example")
+	account := idpAccount{id: "id-ann", nameID: "ann@acme.example", email: "ann@acme.example"}
+	s := w.requestSwitch(w.openAsOwner(ann, account), "")
+
+	page := s.test(account, "email_verified")
+	wantTexts(t, page, "Sign-in works", "1 other user may not be matched", "!bob@", "!guest@")
+	wantTexts(t, unmatchedSection(page, "Would be rejected"), "ivy@acme.example")
+	wantTexts(t, s.test(account), "Sign-in works", "!may not be matched")
+
+	s.browser = w.tenant.openSetupLink(api.NewSetupLink{Name: "it@acme.example", Steps: []string{"sign-in"}})
+	wantTexts(t, s.test(account, "email_verified"), "1 other user may not be matched", "!ivy@")
+}
+
+func TestSwitchTest_followsTheTestersExternalID(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann := w.provision("ann", "0000000000000-ann", "ann@acme.example")
+	w.provision("bob", "0000000000000-bob", "bob@acme.example")
+	w.provision("cat", "", "cat@acme.example")
+	s := w.requestSwitch(w.openAsOwner(ann, idpAccount{id: "id-ann", email: "ann@acme.example"}), "")
+	page := s.test(idpAccount{id: "0000000000000-ann"})
+	wantTexts(t, page, "Sign-in works", "Matched by the external ID", "1 other user may not")
+	wantTexts(t, unmatchedSection(page, "Would be rejected"), ">cat<")
+}
+
+func TestSwitchTest_listsUsersWithAnUnconfirmedAddress(t *testing.T) {
+	for name, active := range map[string]bool{"active": true, "deactivated": false} {
+		t.Run(name, func(t *testing.T) {
+			forBothProtocols(t, func(t *testing.T, w *workforce) {
+				ann, _ := w.addRenamedUser("id-ann", true)
+				if !active {
+					w.deactivate(ann)
+				}
+				w.deactivate(w.wantNewUser(idpAccount{id: "id-eve", email: "eve@acme.example"}))
+				account := idpAccount{id: "id-bob", email: "bob@acme.example"}
+				s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
+				page := s.test(idpAccount{id: "new-bob", email: account.email})
+				wantTexts(t, page, "Sign-in works", "1 other user may not be matched", "!eve@")
+				section := unmatchedSection(page, "Email address not confirmed")
+				if wantTexts(t, section, "ann@acme.example"); strings.Contains(section, "Deactivated") == active {
+					t.Errorf("the list is %s", section)
+				}
+			})
+		})
+	}
+}
+
+func TestSwitchTest_trustsIDsOnlyIfTheTestersStaysTheSame(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.addRenamedUser("id-ann", true)
+	account := idpAccount{id: "id-bob", email: "bob@acme.example"}
+	s := w.requestChange(w.openAsOwner(w.wantNewUser(account), account), `"client_id":"second","client_secret":"secret"`)
+	wantTexts(t, s.test(account), "Sign-in works", "ID from an earlier sign-in", "!may not be matched")
+	account.id = "pairwise-bob"
+	wantTexts(t, unmatchedSection(s.test(account), "Email address not confirmed"), "ann@acme.example")
+}
+
+func TestSwitchTest_listsAUserWhoseAccountHasAnotherAddress(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ivy := w.store(directory.SourceInvited, "ivy@acme.example", "", "ivy@acme.example")
+	w.want(ivy, idpAccount{id: "id-ivy", email: "ivy@acme.example"})
+	w.want(ivy, idpAccount{id: "id-ivy", email: "ivy.lee@acme.example"})
+	account := idpAccount{id: "id-bob", email: "bob@acme.example"}
+	s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
+	wantTexts(t, unmatchedSection(s.test(account), "Would get a new, empty user"), "ivy@acme.example")
+}
+
+func TestSwitchTest_needsAnExistingUserIfTheTesterHasNone(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.wantNewUser(idpAccount{id: "id-ann", email: "ann@acme.example"})
+	s := w.requestSwitch(w.tenant.openAsOperator(), "")
+	wantTexts(t, s.test(idpAccount{id: "new-bob", email: "bob@acme.example"}), "not safe yet", "someone who already has a user")
+	s.wantTested(false)
+	wantTexts(t, s.test(idpAccount{id: "new-ann", email: "ann@acme.example"}), "Sign-in works", "signed in as ann@acme.example")
+	s.wantTested(true)
+}
+
+func TestSwitchTest_isNotRecordedIfTheRequestChangesMeanwhile(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	account := idpAccount{id: "id-ann", email: "ann@acme.example"}
+	s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
+	started := s.post("test")
+	w.call("PUT", "/connection-requests/"+s.request.ID, `{"protocol":"oidc","issuer":"`+w.tenant.provider.Issuer()+
+		`","client_id":"first","client_secret":"secret","scopes":["openid"]}`, nil)
+	wantTexts(t, s.finish(started, account), "The request changed during the test.")
+	s.wantTested(false)
+}
+
+func TestSwitchTest_appliesToAConnectionThatTakesOverUsers(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.wantNewUser(idpAccount{id: "id-ann", email: "ann@acme.example"})
+	w.call("PATCH", "", `{"domains":["acme.example","acme.test"]}`, nil)
+	for domain, texts := range map[string][]string{
+		"acme.example": {"not safe yet", "1 other user may not be matched"},
+		"acme.test":    {"Sign-in works", "A new user would be created."},
+	} {
+		s := &pendingSwitch{workforce: w, browser: w.tenant.openAsOperator()}
+		w.call("POST", "/connection-requests", `{"just_in_time":true,"domains":["`+domain+`"],"saml":{"metadata_url":"`+
+			w.idp.Settings().URL+samltest.PathMetadata+`"}}`, &s.request)
+		wantTexts(t, s.test(idpAccount{id: "id-bob", email: "bob@" + domain}), texts...)
+		w.call("DELETE", "/connection-requests/"+s.request.ID, "", nil)
+	}
+}
