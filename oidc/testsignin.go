@@ -12,7 +12,6 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/collections"
 	"domicile/internal/saml"
 	"domicile/oidc/match"
 )
@@ -119,7 +118,7 @@ type Reading struct {
 	Field  string // "id", "email", "name" or "groups"
 	Value  string
 	Source string // name of the claim or attribute; empty if none was found
-	// Problem is "missing" or "overage" if the groups are unknown.
+	// Problem is set if the groups are absent or unknown, or may need a separator; see groupList.reading.
 	Problem string
 }
 
@@ -173,12 +172,7 @@ func (s *Service) CheckSwitch(before *state.View, tester directory.ResourceID) *
 func ReasonFor(refusal match.Refusal) Reason { return matchReasons[refusal] }
 
 func (t *testSignIn) recordGroups(connection *directory.Connection, list groupList) {
-	switch {
-	case t == nil || list.status == directory.GroupsIgnored:
-	case list.status == directory.GroupsChanged:
-		names := collections.Map(list.groups, func(g command.SignInGroup) string { return g.Name })
-		t.addReading("groups", saml.Reading{Value: strings.Join(names, ", "), Source: connection.Groups.Name})
-	default:
-		t.readings = append(t.readings, Reading{Field: "groups", Source: connection.Groups.Name, Problem: list.status.String()})
+	if t != nil && list.status != directory.GroupsIgnored {
+		t.readings = append(t.readings, list.reading(connection.Groups.Name))
 	}
 }

@@ -122,13 +122,6 @@ const (
 	wrongPasskey = "The passkey was not accepted."
 )
 
-// groupProblemAdvice explains each reason of an api.GroupProblem.
-var groupProblemAdvice = map[string]string{
-	"missing": "Your identity provider did not send the group claim, so the user keeps their groups until those expire. Some providers omit it for users without groups. Otherwise, correct “Group claim” in the connection’s settings.",
-	"overage": "Entra ID left out the groups because there are too many, so the user keeps their groups until those expire. In Entra ID, limit the claim to “Groups assigned to the application”.",
-	"limit":   "Your organization has reached the limit of 10,000 groups from sign-ins, so new groups are ignored. At your identity provider, send only the groups that you need.",
-}
-
 // explainRefusal returns a human-readable explanation for a sign-in refusal code.
 func explainRefusal(reason string) string {
 	for _, check := range signInChecks {

@@ -121,10 +121,10 @@ func (t TestSignInResult) Checks() (checks []Check) {
 	return checks
 }
 
-// GroupAdvice says in English why the groups of the sign-in are unknown, or returns "" if they are known or were not read.
+// GroupAdvice says in English what may be wrong with the groups of the sign-in. It returns "" if nothing is.
 func (t TestSignInResult) GroupAdvice() string {
 	if reading := findFirstMatch(t.Readings, func(r oidc.Reading) bool { return r.Problem != "" }); reading != nil {
-		return groupProblemAdvice[reading.Problem]
+		return groupAdvice[reading.Problem]
 	}
 	return ""
 }
