@@ -49,7 +49,7 @@ func (w *workforce) linksOf(user string) []api.Link {
 }
 
 func TestLinks_showTheirEvidence(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		ann := w.provision("ann", "", "ann@acme.example")
 		account := idpAccount{id: "id-ann", email: "ann@acme.example", name: "Ann Lee"}
 		w.want(ann, account)
@@ -133,7 +133,7 @@ func TestUnlink_worksDuringAnUpgrade(t *testing.T) {
 }
 
 func TestResetLinks_matchesActiveUsersAgain(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		ann := w.wantNewUser(idpAccount{id: "old-ann", email: "ann@acme.example"})
 		w.wantNewUser(idpAccount{id: "old-bob", email: "bob@acme.example"})
 		leaver := w.wantNewUser(idpAccount{id: "old-eve", email: "eve@acme.example"})
@@ -248,7 +248,7 @@ func TestLinkCheck_findsWrongOpenIDConnectLinks(t *testing.T) {
 }
 
 func TestLinkCheck_acceptsOrdinaryLinks(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		subject := func(value string) string { return map[bool]string{true: "name:"}[w.isSAML] + value }
 		// Entra ID sends a nickname as externalId, which can be another user's short NameID.
 		w.linkAsOldRelease(w.provision("john@acme.example", "jsmith", "john@acme.example"), subject("john"))

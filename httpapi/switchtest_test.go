@@ -111,7 +111,7 @@ func unmatchedSection(page, title string) (all string) {
 }
 
 func TestSwitchTest_passesIfTheTesterKeepsTheirUser(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		ann, account := w.addRenamedUser("id-ann", false)
 		w.wantNewUser(idpAccount{id: "id-bob", email: "bob@acme.example"})
 		s := w.requestSwitch(w.openAsOwner(ann, account), "")
@@ -128,7 +128,7 @@ func TestSwitchTest_passesIfTheTesterKeepsTheirUser(t *testing.T) {
 
 // The tester's session is from before the upgrade, so the user still has the address that v0.19 stored.
 func TestSwitchTest_failsForARenamedOwnerFromAnOldRelease(t *testing.T) {
-	forBothProtocols(t, func(t *testing.T, w *workforce) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		ann, renamed := w.addRenamedUser("id-ann", true)
 		s := w.requestSwitch(w.openAsOwner(ann, idpAccount{id: renamed.id}), "")
 		renamed.id = "new-ann"
@@ -180,7 +180,7 @@ func TestSwitchTest_followsTheTestersExternalID(t *testing.T) {
 func TestSwitchTest_listsUsersWithAnUnconfirmedAddress(t *testing.T) {
 	for name, active := range map[string]bool{"active": true, "deactivated": false} {
 		t.Run(name, func(t *testing.T) {
-			forBothProtocols(t, func(t *testing.T, w *workforce) {
+			forEachWorkforce(t, func(t *testing.T, w *workforce) {
 				ann, _ := w.addRenamedUser("id-ann", true)
 				if !active {
 					w.deactivate(ann)
