@@ -260,3 +260,15 @@ func TestSwitchTest_appliesToAConnectionThatTakesOverUsers(t *testing.T) {
 		w.call("DELETE", "/connection-requests/"+s.request.ID, "", nil)
 	}
 }
+
+func TestSwitchTest_mustBeRepeatedAfterAnInheritedSettingChanges(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	account := idpAccount{id: "id-ann", email: "ann@acme.example"}
+	s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
+	s.test(account)
+	w.useSAML(`"name":"Renamed"`)
+	s.wantTested(true)
+	w.useSAML(`"name":"Renamed","domains":["acme.example"]`)
+	s.wantTested(false)
+}
