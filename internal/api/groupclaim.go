@@ -10,7 +10,7 @@ type GroupClaim struct {
 	TTL   int64  `json:"ttl" label:"groups expire after" is:"seconds max=31536000" flag:"groups-ttl" usage:"time after which memberships end unless a sign-in confirms them (default 30d)" doc:"The number of seconds after which memberships end unless a sign-in confirms them. At least 60. If 0, it is 30 days."`
 
 	Separator    *string `json:"separator,omitempty" label:"groups separator" is:"length=8 text=exact" flag:"groups-separator" usage:"text between the groups, if the identity provider joins them in one value; empty turns this off" doc:"The text at which each value is split into groups, such as a comma. If it is empty, values are not split. If it is omitted, it stays as it is."`
-	KeepIfAbsent *bool   `json:"keep_if_absent,omitempty" label:"keep groups if absent" flag:"groups-keep-if-absent" usage:"let a user keep their groups, until those expire, if a sign-in lacks the claim" doc:"Whether a user keeps their groups, until those expire, if a sign-in lacks the claim. By default, the memberships end. If it is omitted, it stays as it is."`
+	KeepIfAbsent *bool   `json:"keep_if_absent,omitempty" label:"keep groups if absent" flag:"groups-keep-if-absent" usage:"whether a user keeps their groups, until those expire, if a sign-in lacks the claim: true or false" doc:"Whether a user keeps their groups, until those expire, if a sign-in lacks the claim. By default, the memberships end. If it is omitted, it stays as it is."`
 }
 
 // GroupProblem describes a recent problem with the groups of sign-ins.
