@@ -105,7 +105,7 @@ func (sc *stepContext) findSignedInActor(role string) *actor {
 	}
 	id := user.id()
 	if browser := sc.browsers[id]; browser == nil || sc.sessionUser(sc.organization, browser) != id {
-		if id = sc.newSubstep().signIn(primaryEmail(user)); id == "" {
+		if id = sc.newSubstep().signIn(sc.personOf(user)); id == "" {
 			return nil
 		}
 	}
@@ -115,59 +115,6 @@ func (sc *stepContext) findSignedInActor(role string) *actor {
 		name: role + " " + sc.names[id], browser: sc.browsers[id], organization: sc.organization,
 		mayChangeOwners: isOwner, mayConsent: isOwner,
 	}
-}
-
-// sessionUser returns the ID of the browser's signed-in user, or "" if the browser has no session.
-func (w *world) sessionUser(o *organization, browser *oidctest.Browser) string {
-	return w.send(o.region, &actor{browser: browser}, http.MethodGet, api.Base+"/session",
-		nil).decodeJSON().getObject("user").id()
-}
-
-// signIn signs a user in through the identity provider. It returns the user ID, or "" if the sign-in fails.
-func (sc *stepContext) signIn(email string) string {
-	return sc.signInWithBrowser(oidctest.NewBrowser(sc.world), email)
-}
-
-// signInWithBrowser is like signIn, for a browser that may already have a session. If the sign-in fails, it returns the ID of
-// that session's user.
-func (sc *stepContext) signInWithBrowser(browser *oidctest.Browser, email string) (id string) {
-	local, domain, _ := strings.Cut(email, "@")
-	groups, claims := sc.groupsOf(email), map[string]any{}
-	for _, name := range groupClaims {
-		if groups != nil {
-			claims[name] = groups
-		}
-	}
-	sc.provider.AddUser(oidctest.User{
-		Subject: "sub." + local, Email: email, EmailVerified: true, Name: "Name " + local, Password: "password", Claims: claims,
-	})
-	sc.next.groupClaim = groups
-	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
-	// Like provisioning, a sign-in can create an owner if the default role is owner.
-	sc.withActor(&actor{name: "browser", browser: browser, mayChangeOwners: true})
-	sc.sendAndCheck("sign-in", "sign in as "+email, nil, func() response {
-		started := sc.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}, "another": {"login"}})
-		location := must(url.Parse(started.Header.Get("Location")))
-		if client := location.Query().Get("client_id"); client != "" && sc.clientDomains[client] == domain ||
-			sc.prepareSAMLResponse(location, email, groups) {
-			_, _, err := browser.SignIn(sc.t.Context(), location.String(), email, "password")
-			must(0, err)
-		}
-		if id = sc.sessionUser(sc.organization, browser); id == "" {
-			return response{status: http.StatusUnauthorized}
-		}
-		sc.browsers[id] = browser
-		return response{status: http.StatusOK}
-	})
-	return id
-}
-
-func (sc *stepContext) postForm(browser *oidctest.Browser, path string, form url.Values) *http.Response {
-	request := must(http.NewRequestWithContext(sc.t.Context(), http.MethodPost, sc.region.URL+path,
-		strings.NewReader(form.Encode())))
-	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	request.Header.Set("Sec-Fetch-Site", "same-origin")
-	return must(browser.Do(request))
 }
 
 // fetchTokens signs a browser in to the application, and returns the token response or nil. The resource may be empty.

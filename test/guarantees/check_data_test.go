@@ -18,7 +18,7 @@ var exports = []api.Spec{
 	do.Region.ListEvents.Spec,
 }
 
-// checkErasure records which users were erased. Each person's data contains a unique marker string. Once all users with
+// checkErasure records which users were erased. Each name and each person's data contain a marker. Once all users with
 // that marker have been erased, the marker must no longer appear anywhere.
 func (t *transition) checkErasure() {
 	exists := map[string]bool{}
@@ -30,13 +30,16 @@ func (t *transition) checkErasure() {
 	values := map[string]string{}
 	for _, user := range slices.Concat(t.before.allUsers(), t.after.allUsers()) {
 		values[user.id()] += t.before.facts[fact{"user", user.id(), "attributes"}] + user.getString("display_name") +
-			user.getString("user_name") + primaryEmail(user)
+			user.getString("user_name") + user.getString("external_id") + strings.Join(user.getStrings("emails"), " ")
 	}
 	for _, link := range t.after.resources["link"] {
 		values[link.getString("user")] += link.getString("subject")
 	}
-	for _, p := range t.people {
-		marker := p.marker()
+	if t.signIn != nil && t.signIn.user != "" { // The link keeps what the identity provider last sent.
+		values[t.signIn.user] += t.signIn.sent.address + t.signIn.person.marker.String()
+	}
+	for _, m := range t.markers {
+		marker := m.String()
 		if t.markerHolders[marker] == nil {
 			t.markerHolders[marker] = map[string]bool{}
 		}
@@ -53,28 +56,34 @@ func (t *transition) checkErasure() {
 			t.erased[user.id()] = true
 		}
 	}
-	for _, p := range t.people {
+	var erased []string
+	for _, m := range t.markers {
 		held, remaining := false, false
-		for id := range t.markerHolders[p.marker()] {
+		for id := range t.markerHolders[m.String()] {
 			held, remaining = true, remaining || !t.erased[id]
 		}
 		if held && !remaining {
-			t.erasedMarkers = append(t.erasedMarkers, p.marker())
-			t.checkExportsOmitMarker(p.marker())
-			p.generation++
+			erased = append(erased, m.String())
+			m.generation++
 		}
+	}
+	if len(erased) > 0 {
+		t.erasedMarkers = append(t.erasedMarkers, erased...)
+		t.checkExportsOmit(erased)
 	}
 }
 
-func (t *transition) checkExportsOmitMarker(marker string) {
+func (t *transition) checkExportsOmit(markers []string) {
 	for _, row := range exports {
 		query := ""
 		if row.ID == do.ListEvents.ID || row.ID == do.Region.ListEvents.ID {
 			query = "?after=oldest&page_size=1000&logs=true"
 		}
 		body := t.requireSuccess(t.send(t.region, operator, http.MethodGet, operationPath(row, t.id)+query, nil)).body
-		if i := bytes.Index(body, []byte(marker)); i >= 0 {
-			t.fail(erasure, row.ID+" returns data of an erased person", "%s", body[max(0, i-300):min(len(body), i+100)])
+		for _, marker := range markers {
+			if i := bytes.Index(body, []byte(marker)); i >= 0 {
+				t.fail(erasure, row.ID+" returns data of an erased person", "%s", body[max(0, i-300):min(len(body), i+100)])
+			}
 		}
 	}
 }

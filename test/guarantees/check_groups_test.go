@@ -11,8 +11,9 @@ type account struct{ connection, user string }
 
 // groupModel records what identity providers said about groups at sign-ins.
 type groupModel struct {
-	namedGroups map[account][]string  // from the last sign-in that named any; deleted when the memberships must end
-	confirmedAt map[account]time.Time // time of that sign-in
+	namedGroups  map[account][]string  // from the last sign-in whose groups were known; deleted when the memberships must end
+	confirmedAt  map[account]time.Time // time of that sign-in
+	claimArrived map[string]string     // the result of identifiesProvider when each connection last received its claim
 }
 
 func isFromSignIn(group object) bool { return group.getString("connection") != "" }
@@ -45,7 +46,7 @@ func (t *transition) checkSignInGroups() {
 		return // The ledger removes expired memberships only when it applies a command.
 	}
 	t.forgetEndedMemberships()
-	if t.action.operation == "sign-in" && t.organization == t.target {
+	if t.signIn != nil && t.organization == t.target {
 		t.checkGroupsOfSignIn()
 	}
 	for _, group := range t.after.filterResources("group", isFromSignIn) {
@@ -110,23 +111,29 @@ func (t *transition) checkGroupsOfSignIn() {
 		if usesSAML(connection) {
 			t.succeeded["SAML sign-in"]++
 		}
+		sent := t.signIn.sent.groups
+		if sent != nil {
+			t.claimArrived[connection.id()] = identifiesProvider(connection)
+		}
 		switch {
 		case connection["groups"] == nil:
 			continue
 		case t.after.findResource("user", a.user)["source"] == "scim":
 			t.succeeded["sign-in with groups that SCIM manages"]++
 			continue
-		case t.groupClaim == nil:
-			t.succeeded["sign-in with missing groups"] += len(t.namedGroups[a])
+		case sent == nil && connection.getObject("groups").getBool("keep_if_absent"):
+			t.succeeded["sign-in that keeps groups"] += len(t.namedGroups[a])
 			continue
-		case slices.Equal(t.groupClaim, t.before.signInGroupNames(a)):
-			t.succeeded["sign-in with unchanged groups"] += len(t.groupClaim)
+		case sent == nil:
+			t.succeeded["sign-in with missing groups"] += len(t.namedGroups[a])
+		case slices.Equal(sent, t.before.signInGroupNames(a)):
+			t.succeeded["sign-in with unchanged groups"] += len(sent)
 		default:
 			t.succeeded["sign-in with changed groups"]++
 		}
-		t.namedGroups[a], t.confirmedAt[a] = t.groupClaim, t.clock.Now()
-		if got := t.after.signInGroupNames(a); !slices.Equal(got, t.groupClaim) {
-			t.fail(signInGroups, "a user's groups differ from those of the sign-in", "%q, sent: %q", got, t.groupClaim)
+		t.namedGroups[a], t.confirmedAt[a] = sent, t.clock.Now()
+		if got := t.after.signInGroupNames(a); !slices.Equal(got, sent) {
+			t.fail(signInGroups, "a user's groups differ from those of the sign-in", "%q, sent: %q", got, sent)
 		}
 	}
 }

@@ -58,18 +58,19 @@ func (t *transition) checkRevocations() {
 var trustFields = map[string]string{"saml_certificates": ":saml", "own_certificate": ":client_secret", "groups": ":groups"}
 
 // checkTrustUnchanged checks that a connection's certificates, key and group claim change only at the caller's explicit request.
+// checkProviders does the same for its issuer and client.
 func (t *transition) checkTrustUnchanged() {
 	for _, old := range t.before.resources["connection"] {
-		id := old.id()
+		id, connection := old.id(), t.after.findResource("connection", old.id())
 		replaced := t.action.operation == do.RecoverOrganization.ID && t.wasExplicitlyRequested(id) &&
-			old["client_id"] != t.after.findResource("connection", id)["client_id"]
-		if t.after.findResource("connection", id) == nil || replaced || t.deletedWithoutCopy {
+			(providerOf(old) != providerOf(connection) || idAttributeOf(old) != idAttributeOf(connection))
+		if connection == nil || replaced || t.deletedWithoutCopy {
 			continue
 		}
 		for field, choice := range trustFields {
 			c := factChange{fact: fact{"connection", id, field}}
 			c.before, c.after = t.before.facts[c.fact], t.after.facts[c.fact]
-			switched := field != "groups" && t.wasExplicitlyRequested(id+":protocol")
+			switched := field != "groups" && t.wasExplicitlyRequested(id+":provider")
 			if c.before != c.after && !switched && !t.wasExplicitlyRequested(id+choice) {
 				t.fail(revocations, "a side effect changed the "+field+" of a connection", "%v", c)
 			}
@@ -139,6 +140,13 @@ func (w *world) recordClientSecret(secret string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.clientSecrets = append(w.clientSecrets, secret)
+}
+
+// receivedSecret reports whether an identity provider has received a client secret since the last check.
+func (w *world) receivedSecret(secret string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Contains(w.clientSecrets, secret)
 }
 
 // checkClientSecrets checks that no retired client secret was sent to the identity provider.

@@ -9,42 +9,51 @@ import (
 
 // Names of the guarantees, as used in ARCHITECTURE.md.
 const (
-	leavers      = "leavers"
-	owners       = "owners"
-	isolation    = "isolation"
-	revocations  = "revocations"
-	erasure      = "erasure"
-	withholding  = "withholding"
-	previews     = "previews"
-	feed         = "feed"
-	signInGroups = "groups"
-	availability = "availability" // A valid request succeeds, and no request causes an internal error.
+	rightPerson      = "right person"
+	noLockOut        = "no lock-out"
+	retiredProviders = "retired providers"
+	leavers          = "leavers"
+	owners           = "owners"
+	isolation        = "isolation"
+	revocations      = "revocations"
+	erasure          = "erasure"
+	withholding      = "withholding"
+	previews         = "previews"
+	feed             = "feed"
+	signInGroups     = "groups"
+	availability     = "availability" // A valid request succeeds, and no request causes an internal error.
 )
 
 // model records the history of an organization.
 type model struct {
-	names map[string]string // resource names by ID, for traces
-	// removedEmails holds the email address of each user that the identity provider deactivated or deleted, keyed by
-	// user ID.
-	removedEmails  map[string]string
+	names          map[string]string   // resource names by ID, for traces
+	leavers        map[string]*leaver  // by the ID of the removed user
 	inactiveOwners map[string]bool     // IDs of owners who are deactivated or deleted
 	revoked        map[string]bool     // IDs of revoked credentials and disabled connections
 	secrets        map[string][]string // valid secrets of each webhook and connection, newest last
 	retired        map[string]string   // maps each retired secret to the ID of its webhook or connection
-	// markerHolders maps each person's marker string to the IDs of all users whose data has ever contained it.
-	markerHolders map[string]map[string]bool
-	erased        map[string]bool // IDs of erased users
-	erasedMarkers []string        // marker strings that identified the test data of erased people
+	// markerHolders maps each marker string to the IDs of all users whose data has ever contained it.
+	markerHolders  map[string]map[string]bool
+	erased         map[string]bool       // IDs of erased users
+	erasedMarkers  []string              // marker strings that identified the test data of erased people
+	overrides      map[membership]string // team roles that must stay overridden
+	endedOverrides map[membership]bool   // overrides whose user has left the team
+	identityModel
+	connectionModel
 	groupModel
 }
 
 func newModel() model {
 	return model{
-		names: map[string]string{}, removedEmails: map[string]string{}, inactiveOwners: map[string]bool{},
+		names: map[string]string{}, leavers: map[string]*leaver{}, inactiveOwners: map[string]bool{},
 		revoked: map[string]bool{},
 		secrets: map[string][]string{},
 		retired: map[string]string{}, markerHolders: map[string]map[string]bool{}, erased: map[string]bool{},
-		groupModel: groupModel{namedGroups: map[account][]string{}, confirmedAt: map[account]time.Time{}},
+		overrides: map[membership]string{}, endedOverrides: map[membership]bool{}, identityModel: newIdentityModel(),
+		connectionModel: connectionModel{former: map[string]*formerConnection{}, backedUp: map[string]*observation{}},
+		groupModel: groupModel{
+			namedGroups: map[account][]string{}, confirmedAt: map[account]time.Time{}, claimArrived: map[string]string{},
+		},
 	}
 }
 
@@ -58,7 +67,7 @@ type transition struct {
 
 func (t *transition) wasExplicitlyRequested(name string) bool { return slices.Contains(t.chosen, name) }
 
-// checkGuarantees observes all organizations, checks the guarantees, and updates the model.
+// checkGuarantees observes the organizations that an action may change, checks the guarantees, and updates the model.
 func (w *world) checkGuarantees(a *action) {
 	if a.response.status >= 500 {
 		w.fail(availability, "a request caused an internal error", "%s", a.response.body)
@@ -75,24 +84,33 @@ func (w *world) checkGuarantees(a *action) {
 	}
 	for _, o := range w.organizations {
 		t := &transition{w, o, a, o.now, o.now}
-		if slices.Contains(changed, o.region) {
+		switch isChanged := slices.Contains(changed, o.region); {
+		case isChanged && o != a.target && !a.global:
+			o.unverified = true
+			continue
+		case isChanged:
 			t.after = w.observe(o)
-		} else if o.deleted {
+		case o.deleted:
 			t.after = nil
 		}
 		if o != a.target && !a.global {
-			t.checkOrganizationUnchanged()
+			continue
 		}
 		t.checkAccessTokens()
 		if o.deleted = t.after == nil; o.deleted {
 			continue
 		}
 		o.now = t.after
-		t.checkRemovedUsers()
+		t.checkSignIn()
+		t.checkInvitations()
 		t.checkOwnerChanges()
+		t.updateIdentities()
+		t.checkLeavers()
+		t.checkProviders()
 		t.checkRevocations()
 		t.checkErasure()
 		t.checkSignInGroups()
+		t.checkOverrides()
 		o.deletedWithoutCopy = false
 	}
 	w.checkClientSecrets()
@@ -113,7 +131,14 @@ func (w *world) checkResponse(a *action) {
 	}
 }
 
-func (t *transition) checkOrganizationUnchanged() {
+// checkUnchanged checks that the actions on other organizations have not changed this one. It runs only before the
+// organization is used again, because observations take most of the test's time.
+func (w *world) checkUnchanged(o *organization) {
+	if !o.unverified {
+		return
+	}
+	o.unverified, w.operation = false, "an earlier request"
+	t := &transition{w, o, &action{}, o.now, w.observe(o)}
 	if t.deleted != (t.after == nil) {
 		t.fail(isolation, "another organization was deleted or restored", "%s", t.slug)
 	}
@@ -121,54 +146,9 @@ func (t *transition) checkOrganizationUnchanged() {
 		if changed := diffFacts(t.before.facts, t.after.facts); len(changed) > 0 {
 			t.fail(isolation, "another organization changed", "%s: %v", t.slug, changed)
 		}
+		o.now = t.after
 	}
-}
-
-// checkRemovedUsers checks that users have no access after the identity provider deactivates or deletes them.
-func (t *transition) checkRemovedUsers() {
-	if user := t.before.findResource("user", t.removed); user != nil {
-		t.removedEmails[user.id()] = primaryEmail(user)
-		if slices.ContainsFunc(t.before.filterResources("user", fieldIs("active", true), fieldIsNot("id", user.id())),
-			emailIs(primaryEmail(user))) {
-			t.removedEmails[user.id()] = "" // Another active user has the same email address and keeps access.
-		}
-	}
-	for id, email := range t.removedEmails {
-		if t.wasExplicitlyRequested(id) ||
-			t.action.operation == "SCIM POST Users" &&
-				t.wasExplicitlyRequested(primaryEmail(t.after.findResource("user", id))) {
-			// A SCIM POST can re-create a deleted user.
-			delete(t.removedEmails, id)
-			continue
-		}
-		if slices.ContainsFunc(t.chosen, func(chosen string) bool {
-			return chosen == email || primaryEmail(t.after.findResource("user", chosen)) == email
-		}) {
-			t.removedEmails[id], email = "", ""
-		}
-		if t.erased[id] && t.action.operation == "sign-in" &&
-			len(t.before.filterResources("user", emailIs(email))) == 0 &&
-			len(t.after.filterResources("user", fieldIs("source", "jit"), emailIs(email))) > 0 {
-			// After an erasure, an account that the identity provider still authenticates is a new just-in-time user.
-			t.removedEmails[id], email = "", ""
-		}
-		if user := t.after.findResource("user", id); user.getBool("active") || hasMoreAccess(user, nil) ||
-			len(t.after.filterResources("session", fieldIs("user", id))) > 0 {
-			t.fail(leavers, "a user whom the identity provider removed has access", "%s", mustEncodeJSON(user))
-		}
-		if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) != "" {
-			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
-		}
-		if successors := t.after.filterResources("user", fieldIs("active", true), emailIs(email)); len(successors) > 0 {
-			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s",
-				mustEncodeJSON(successors))
-		}
-		if t.deletedWithoutCopy && t.after.findResource("user", id) == nil && t.after.findResource("deleted user", id) == nil {
-			// Stop tracking this user, whom the region cannot know about. The user was created and removed after the
-			// backup was taken, and the organization was deleted without saving a copy.
-			delete(t.removedEmails, id)
-		}
-	}
+	t.checkAccessTokens()
 }
 
 func emailIs(email string) func(object) bool {
@@ -195,7 +175,7 @@ func (t *transition) checkOwnerChanges() {
 		}
 		wasOwner, isOwner := t.before.findResource("user", id)["role"] == "owner" ||
 			t.inactiveOwners[id], t.after.findResource("user", id)["role"] == "owner"
-		if wasOwner && !t.actor.mayChangeOwners {
+		if wasOwner && !t.actor.mayChangeOwners && !t.isOwnChangeAtSignIn(c, id) {
 			t.fail(owners, "an owner was changed without permission", "%s: %v", t.actor.name, c)
 		}
 		if isOwner && !wasOwner && !t.actor.mayChangeOwners {

@@ -2,12 +2,25 @@
 //
 // Each run has two regions in one process, with real services, real ledgers and a fake clock. The test sends HTTP
 // requests as identity providers, operators, users, and holders of setup links and API keys. After every request, it
-// reads all organizations through the API and compares them with its own model. The model is independent of the code
+// reads the organization through the API and compares it with its own model. The model is independent of the code
 // under test.
 //
+// A person in the model has an identity apart from all names. People are renamed, get aliases, leave and return, and others
+// get their addresses. SCIM and owners learn of this late, or never. After each sign-in, the model checks that the user is
+// that person's, and that a known person was not refused. It allows an exception only if what the product had been told could
+// not prevent the result. With -v, the test prints how often each exception applied.
+//
+//	people_test.go      people, and the names that pass between them
+//	provider_test.go    what identity providers send about a person
+//	identity_test.go    whom each user stands for, and what the product has been told about them
+//	evidence_test.go    what connects a sign-in with a user
+//	exceptions_test.go  the exceptions
+//	check_*_test.go     the guarantees
+//	steps_*_test.go     the steps
+//
 // Connections use OpenID Connect or SAML, and may read groups from sign-ins. The model remembers which groups each sign-in
-// named and when, so it notices a membership that ends too early as well as one that lasts too long. Steps that create a
-// SAML connection are rare, because each generates an RSA key.
+// named and when, so it notices a membership that ends too early as well as one that lasts too long. An organization has
+// few SAML connections, because each generates an RSA key.
 //
 // Each step has a kind and a seed, and chooses its actor and arguments from the current state. A sequence therefore
 // stays valid when steps are removed, which lets the test shorten a failing sequence.

@@ -43,19 +43,26 @@ type stepKind struct {
 }
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
-	transferSteps, tokenSteps, sessionSteps, groupSteps, samlSteps)
+	transferSteps, tokenSteps, sessionSteps, groupSteps, samlSteps, identitySteps, requestSteps)
+
+// identityKinds lists the kinds of steps that decide who a sign-in ends as.
+var identityKinds = slices.Concat(identitySteps, identitySteps, requestSteps, samlSteps, groupSteps)
 
 // generateSteps returns the sequence of steps for a seed. Each seed favors a few kinds of steps, because many bugs
-// appear only when those operations run in close succession.
+// appear only when those operations run in close succession. Every third seed also favors identityKinds.
 func generateSteps(seed uint64) []step {
 	rng := rand.New(rand.NewPCG(seed, 0))
+	kinds := stepKinds
+	if seed%3 == 0 {
+		kinds = slices.Concat(kinds, identityKinds, identityKinds, identityKinds)
+	}
 	var pool []*stepKind
-	for i := range stepKinds {
+	for i := range kinds {
 		factor := 1
 		if rng.IntN(4) == 0 {
 			factor = 6
 		}
-		pool = append(pool, slices.Repeat([]*stepKind{&stepKinds[i]}, factor*stepKinds[i].weight)...)
+		pool = append(pool, slices.Repeat([]*stepKind{&kinds[i]}, factor*kinds[i].weight)...)
 	}
 	steps := make([]step, stepsPerRun)
 	for i := range steps {
@@ -76,41 +83,45 @@ func (v *violation) summary() string { return v.guarantee + ", " + v.operation +
 
 // runResult is the outcome of a run.
 type runResult struct {
-	violation *violation // nil if all guarantees held
-	steps     int        // number of steps started
-	trace     []string
-	succeeded map[string]int // number of successful requests for each operation
+	violation  *violation // nil if all guarantees held
+	steps      int        // number of steps started
+	trace      []string
+	succeeded  map[string]int // number of successful requests for each operation
+	exceptions map[exception]int
 }
 
-func runSequence(t *testing.T, level uint64, steps []step) (r runResult) {
+func runSequence(t *testing.T, level, seed uint64, steps []step) (r runResult) {
 	w := newWorld(t, level)
 	defer w.close()
 	defer func() {
-		r.trace, r.succeeded = w.trace, w.succeeded
+		r.trace, r.succeeded, r.exceptions = w.trace, w.succeeded, w.exceptions
 		switch p := recover().(type) {
 		case nil:
 		case *violation:
 			r.violation = p
 		default:
-			panic(p)
+			panic(fmt.Sprintf("seed %d: %v", seed, p))
 		}
 	}()
-	w.populate()
+	w.populate(seed)
 	for _, s := range steps {
 		r.steps++
 		s.kind.run(w.newStepContext(s.seed))
+	}
+	for _, o := range w.organizations {
+		w.checkUnchanged(o)
 	}
 	w.compareMirrors()
 	return r
 }
 
 // minimizeSteps shortens a failing sequence by removing steps for as long as the same violation still occurs.
-func minimizeSteps(t *testing.T, steps []step, failed runResult) runResult {
+func minimizeSteps(t *testing.T, seed uint64, steps []step, failed runResult) runResult {
 	steps = steps[:failed.steps]
 	for size := len(steps) / 2; size > 0; size /= 2 {
 		for i := 0; i+size <= len(steps); {
 			fewer := slices.Delete(slices.Clone(steps), i, i+size)
-			if r := runSequence(t, command.MaxLevel, fewer); r.violation != nil &&
+			if r := runSequence(t, command.MaxLevel, seed, fewer); r.violation != nil &&
 				r.violation.summary() == failed.violation.summary() {
 				steps, failed = fewer[:r.steps], r
 			} else {
@@ -123,11 +134,12 @@ func minimizeSteps(t *testing.T, steps []step, failed runResult) runResult {
 
 // resultTotals adds up the results of concurrent runs.
 type resultTotals struct {
-	mu        sync.Mutex
-	runs      int
-	requests  int
-	succeeded map[string]int
-	reported  map[string]bool // signatures of the violations that have already been reported
+	mu         sync.Mutex
+	runs       int
+	requests   int
+	succeeded  map[string]int
+	exceptions map[exception]int
+	reported   map[string]bool // signatures of the violations that have already been reported
 }
 
 // add records a result and reports whether it contains a new violation.
@@ -138,6 +150,9 @@ func (totals *resultTotals) add(r runResult) bool {
 	totals.requests += len(r.trace)
 	for operation, n := range r.succeeded {
 		totals.succeeded[operation] += n
+	}
+	for e, n := range r.exceptions {
+		totals.exceptions[e] += n
 	}
 	if *duration > 0 && totals.runs%200 == 0 {
 		fmt.Printf("%d seeds, %d requests, %d different violations\n", totals.runs, totals.requests, len(totals.reported))
@@ -150,11 +165,12 @@ func (totals *resultTotals) add(r runResult) bool {
 }
 
 func TestGuarantees(t *testing.T) {
+	t.Parallel()
 	first, count := *firstSeed, uint64(quickSeeds)
 	if *onlySeed != 0 {
 		first, count = *onlySeed, 1
 	}
-	total := &resultTotals{succeeded: map[string]int{}, reported: map[string]bool{}}
+	total := &resultTotals{succeeded: map[string]int{}, exceptions: map[exception]int{}, reported: map[string]bool{}}
 	end := time.Now().Add(*duration)
 	more := func(n uint64) bool { // Run a few extra seeds if a rare operation has not succeeded yet.
 		return n <= count || time.Now().Before(end) || *onlySeed == 0 && n <= 4*count && len(total.uncoveredOperations()) > 0
@@ -166,9 +182,9 @@ func TestGuarantees(t *testing.T) {
 			for n := started.Add(1); more(n); n = started.Add(1) {
 				seed := first + n - 1
 				steps := generateSteps(seed)
-				if r := runSequence(t, command.MaxLevel, steps); total.add(r) {
+				if r := runSequence(t, command.MaxLevel, seed, steps); total.add(r) {
 					if *shortenFailures {
-						r = minimizeSteps(t, steps, r)
+						r = minimizeSteps(t, seed, steps, r)
 					}
 					t.Errorf("seed %d breaks the guarantee %s\n%s\n  %s", seed, r.violation.summary(),
 						r.violation.detail, strings.Join(r.trace, "\n  "))
@@ -178,6 +194,9 @@ func TestGuarantees(t *testing.T) {
 	}
 	workers.Wait()
 	t.Logf("%d seeds from %d, %d checked requests", total.runs, first, total.requests)
+	t.Logf("%d sign-ins ended as the person's own user, and %d as a new user. Exceptions:\n%s",
+		total.succeeded["sign-in as the person's own user"], total.succeeded["sign-in as a new user"],
+		formatExceptions(total.exceptions))
 	if *onlySeed != 0 {
 		return
 	}
@@ -194,9 +213,10 @@ func TestGuarantees(t *testing.T) {
 // During an upgrade, the current release runs at the previous ledger level, where requests must not cause internal
 // errors. The other guarantees are not checked, because some of them require the newest level.
 func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
+	t.Parallel()
 	end := time.Now().Add(*duration / 10)
 	for seed := *firstSeed; seed < *firstSeed+previousLevelSeeds || time.Now().Before(end); seed++ {
-		if r := runSequence(t, command.MaxLevel-1, generateSteps(seed)); r.violation != nil {
+		if r := runSequence(t, command.MaxLevel-1, seed, generateSteps(seed)); r.violation != nil {
 			t.Fatalf("seed %d: %s\n%s\n  %s", seed, r.violation.summary(), r.violation.detail, strings.Join(r.trace, "\n  "))
 		}
 	}
@@ -230,7 +250,10 @@ var otherOperations = []string{
 	"sign-in of the same user", "sign-in of another user", "sign-out",
 	"new SAML connection", "switch to SAML", "switch to OpenID Connect", "SAML sign-in",
 	"sign-in with changed groups", "sign-in with unchanged groups", "sign-in with missing groups",
-	"sign-in with groups that SCIM manages", "role from a sign-in", "expiry of memberships",
+	"sign-in that keeps groups", "sign-in with groups that SCIM manages", "role from a sign-in", "expiry of memberships",
+	"sign-in as the person's own user", "sign-in as a new user", "sign-in after the repair", "rehire",
+	"sign-in at a replaced provider", "rejection of an outdated request", "restore of a deleted connection", "tested switch",
+	"override after a change of the connection", "refresh", "refresh after the session", "change after a preparation",
 }
 
 func isExcludedOperation(operation string) bool {

@@ -187,6 +187,14 @@ func (o *observation) allUsers() []object {
 	return slices.Concat(o.resources["user"], o.resources["deleted user"])
 }
 
+// findUser returns the existing or deleted user with the given ID, or nil.
+func (o *observation) findUser(id string) object {
+	if user := o.findResource("user", id); user != nil {
+		return user
+	}
+	return o.findResource("deleted user", id)
+}
+
 func fieldIs(field string, value any) func(object) bool {
 	return func(o object) bool { return o[field] == value }
 }

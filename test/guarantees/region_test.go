@@ -29,6 +29,7 @@ import (
 type region struct {
 	directory.Region
 	ledger   *fsmtest.Ledger
+	proposer *preparingLedger // the services' access to the ledger
 	services *services.Services
 	handler  http.Handler
 	location *memoryLocation
@@ -47,6 +48,8 @@ func (w *world) newRegion(description directory.Region) *region {
 	}
 	r.ledger.Stop(w.clock.Now())
 	parts := servicestest.Parts(w.t, r.ledger, w.dns)
+	r.proposer = &preparingLedger{Ledger: r.ledger}
+	parts.Ledger = r.proposer
 	parts.Region, parts.Dev = description, true
 	parts.Identity = seal.Identity{Region: identity.Region, Cluster: identity.Cluster, Node: "node"}
 	parts.Logger = slog.New(slog.NewJSONHandler(&r.log, nil))

@@ -69,14 +69,15 @@ type action struct {
 	target    *organization
 	actor     *actor
 	response  response
-	// chosen lists the changes that the caller explicitly requested: users who may gain access (by ID or email
-	// address), and restrictions that may be lifted.
+	// chosen lists the changes that the caller explicitly requested: the IDs of users who may gain access,
+	// and restrictions that may be lifted.
 	chosen []string
 	// removed is the ID of a user whom the identity provider deactivated or deleted.
-	removed string
-	global  bool // the action may change any organization
-	// groupClaim lists the groups that the identity provider sends at a sign-in. It is nil if the claim is missing.
-	groupClaim []string
+	removed  string
+	global   bool    // the action may change any organization
+	about    *person // the person for whom any new user is created
+	unlinked account // whose links are deleted; one of the fields is empty for all connections or for all active users
+	signIn   *signInAttempt
 }
 
 // A stepContext holds the state of a step while it runs.
@@ -93,6 +94,7 @@ func (w *world) newStepContext(seed uint64) *stepContext {
 	if sc.randomBool(15) {
 		sc.organization = w.organizations[1]
 	}
+	sc.checkUnchanged(sc.organization)
 	if sc.deleted {
 		sc.restoreDeletedOrganization()
 	}
@@ -108,8 +110,6 @@ func pick[T any](sc *stepContext, from ...T) T {
 	return from[sc.rng.IntN(len(from))]
 }
 
-func (sc *stepContext) pickPerson() *person { return pick(sc, sc.people...) }
-
 // pickResource returns a random resource of the given kind that meets all conditions, or nil if there is none.
 // Occasionally, the resource belongs to another organization.
 func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool) object {
@@ -120,12 +120,12 @@ func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool
 	return pick(sc, from.now.filterResources(kind, conditions...)...)
 }
 
-// randomExpiry randomly returns either nil or a time 36 hours in the future.
-func (sc *stepContext) randomExpiry() any {
+// withRandomExpiry sometimes lets what a request body creates expire after 36 hours.
+func (sc *stepContext) withRandomExpiry(body object) object {
 	if sc.randomBool(25) {
-		return sc.clock.Now().Add(36 * time.Hour)
+		body["expires_at"] = sc.clock.Now().Add(36 * time.Hour)
 	}
-	return nil
+	return body
 }
 
 func (sc *stepContext) withActor(by *actor) *stepContext {
@@ -168,6 +168,11 @@ func (sc *stepContext) runOperationWithQuery(row api.Spec, query string, body an
 
 // sendAndCheck calls the send function, records the action in the trace, and checks the guarantees.
 func (sc *stepContext) sendAndCheck(operation, description string, body any, send func() response) response {
+	for _, o := range sc.organizations {
+		if o == sc.organization || sc.next.global {
+			sc.checkUnchanged(o)
+		}
+	}
 	sc.advanceClock(11 * time.Second) // Let earlier commands expire, so that the ledger drops their cached results.
 	a := sc.next
 	sc.next = action{}
@@ -181,11 +186,12 @@ func (sc *stepContext) sendAndCheck(operation, description string, body any, sen
 	line := len(sc.trace)
 	sc.trace = append(sc.trace, fmt.Sprintf("%s, %s: %.400s", sc.slug, a.actor.name, sc.replaceIDsWithNames(description)))
 	a.response = send()
+	sc.operation = operation // The request may have been overtaken by others.
 	sc.trace[line] += fmt.Sprint(" → ", a.response.status)
 	if a.response.isSuccess() {
 		sc.succeeded[operation]++
 	} else {
-		a.chosen, a.removed = nil, ""
+		a.chosen, a.removed, a.unlinked = nil, "", account{}
 		sc.trace[line] += fmt.Sprintf(" %.100s", a.response.decodeJSON().getString("detail"))
 	}
 	sc.checkGuarantees(&a)

@@ -73,7 +73,7 @@ var credentialSteps = []stepKind{
 		sc.unique++
 		secret := fmt.Sprint("secret-", sc.unique)
 		if sc.runOperation(do.RotateSecret.Spec, object{"client_secret": secret}, connection.id()).isSuccess() {
-			sc.registerClient(connection, secret)
+			sc.setClientSecret(connection.getString("client_id"), secret)
 			sc.recordNewSecret(connection.id(), secret)
 			if sc.randomBool(80) && sc.runOperation(do.DropPreviousSecret.Spec, nil, connection.id()).isSuccess() {
 				sc.retireOldSecrets(connection.id())

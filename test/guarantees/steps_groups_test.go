@@ -9,14 +9,6 @@ import (
 // groupClaims lists the claims in which the identity providers send groups.
 var groupClaims = []string{"groups", "memberOf"}
 
-// groupsOf returns the sorted groups that the identity providers send for an email address, or nil if they omit the claim.
-func (o *organization) groupsOf(email string) []string {
-	if groups, ok := o.providerGroups[email]; ok {
-		return groups
-	}
-	return groupNames[:1]
-}
-
 // connectionBody returns the request body that replaces a connection with itself. It omits the group claim.
 func connectionBody(connection object) object {
 	body := object{}
@@ -30,10 +22,13 @@ func connectionBody(connection object) object {
 
 // changeGroupClaim sets, changes or removes a connection's group claim, directly or through a request.
 func (sc *stepContext) changeGroupClaim() {
-	connection := pick(sc, sc.now.resources["connection"]...)
+	connection := sc.pickConnection()
 	claim := object{"claim": pick(sc, "", groupClaims[0], groupClaims[0], groupClaims[1]), "ttl": pick(sc, 0, 36*3600)}
+	if sc.level >= command.Level15 && claim["claim"] != "" {
+		claim["keep_if_absent"] = sc.randomBool(40)
+	}
 	if sc.randomBool(30) {
-		sc.requestAndActivate(connection, object{"groups": claim}, nil, connection.id()+":groups")
+		sc.requestAndActivate(connection, object{"groups": claim}, connection.id()+":groups")
 		return
 	}
 	body := connectionBody(connection)
@@ -44,19 +39,19 @@ func (sc *stepContext) changeGroupClaim() {
 // signInWithGroups signs a person in, usually after their groups have changed at the identity provider. The groups have the same
 // names as those from SCIM.
 func (sc *stepContext) signInWithGroups() {
-	email := sc.pickPerson().email()
-	if user := sc.pickUnmanagedUser(); user != nil && sc.randomBool(75) {
-		email = sc.personOf(user).email()
+	p := sc.pickPerson()
+	if sc.pickUserOf(p, fieldIs("source", "scim")) != nil && sc.randomBool(75) {
+		p = sc.personOf(sc.pickUnmanagedUser())
 	}
 	for range 2 {
 		switch roll := sc.rng.IntN(100); {
-		case roll < 20:
-			sc.providerGroups[email] = nil
+		case roll < 25:
+			p.groups = nil
 		case roll < 75:
 			isLeftOut := func(string) bool { return sc.randomBool(40) }
-			sc.providerGroups[email] = slices.DeleteFunc(slices.Clone(groupNames), isLeftOut)
+			p.groups = slices.DeleteFunc(slices.Clone(groupNames), isLeftOut)
 		}
-		if sc.newSubstep().signIn(email) == "" {
+		if sc.newSubstep().signIn(p) == "" {
 			return
 		}
 	}
@@ -69,7 +64,7 @@ func (sc *stepContext) mapSignInGroup() {
 	if group == nil {
 		return
 	}
-	member := primaryEmail(sc.now.filterResources("user", func(user object) bool { return hasMember(user.id())(group) })[0])
+	member := sc.personOf(sc.now.filterResources("user", func(user object) bool { return hasMember(user.id())(group) })[0])
 	mapTo := func(role string) {
 		sc.withActor(operator).previewAndPutMappings(object{
 			"mode": "auto", "auto": object{"roles": []object{{"group": group.id(), "role": role}}}, "owner_by_group": true,
@@ -79,6 +74,23 @@ func (sc *stepContext) mapSignInGroup() {
 	if sc.randomBool(40) && sc.newSubstep().runOperation(do.DeleteGroup.Spec, nil, group.id()).isSuccess() {
 		mapTo("owner")
 		sc.newSubstep().signIn(member)
+	}
+}
+
+// overrideTeamRole overrides a user's role in one of their teams. Sometimes the user's connection then changes.
+func (sc *stepContext) overrideTeamRole() {
+	user := sc.pickUserOf(sc.pickPerson(), isActive)
+	if group := pick(sc, sc.now.filterResources("group", isFromSignIn, fieldIsNot("members", 0.0))...); group != nil {
+		user = pick(sc, sc.now.filterResources("user", func(user object) bool { return hasMember(user.id())(group) })...)
+	}
+	team := pick(sc, sc.now.filterResources("team", func(team object) bool { return user.getObject("teams")[team.id()] != nil })...)
+	override := object{"role": pick(sc, "member", "administrator"), "override": true}
+	if sc.runOperation(do.PutTeamMember.Spec, override, team.id(), user.id()).isSuccess() && sc.randomBool(60) {
+		p := sc.personOf(user)
+		if connection := pick(sc, sc.now.connectionsFor(p.mailbox.domain)...); connection != nil {
+			sc.replaceProvider(connection)
+		}
+		sc.maybeSignIn(p)
 	}
 }
 
@@ -96,4 +108,5 @@ var groupSteps = []stepKind{
 	{3, fromLevel13((*stepContext).changeGroupClaim)},
 	{5, (*stepContext).signInWithGroups},
 	{2, (*stepContext).mapSignInGroup},
+	{3, (*stepContext).overrideTeamRole},
 }

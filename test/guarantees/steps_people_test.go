@@ -39,16 +39,14 @@ func (sc *stepContext) actAsUser() bool {
 var peopleSteps = []stepKind{
 	{7, func(sc *stepContext) {
 		p := sc.pickPerson()
-		email := p.email()
-		invitation := object{
-			"email": email, "role": pick(sc, roles...), "confirm": sc.randomBool(30), "expires_at": sc.randomExpiry(),
-		}
+		invitation := sc.withRandomExpiry(object{"email": p.email(), "role": pick(sc, roles...), "confirm": sc.randomBool(30)})
 		if sc.level >= command.Level11 && sc.randomBool(30) {
-			// The URL contains the person's marker, so that the checks notice if it outlives an erasure.
-			invitation["return_url"], invitation["no_email"] = sc.receiver.URL+"/welcome/"+p.marker(), sc.randomBool(50)
+			// The URL contains the address's marker, so that the checks notice if it outlives an erasure.
+			invitation["return_url"], invitation["no_email"] = sc.receiver.URL+"/welcome/"+p.mailbox.marker().String(), sc.randomBool(50)
 			invitation["reference_id"] = pick(sc, "", p.referenceID())
 		}
-		if invited := sc.withExplicitChoices(email).runOperation(do.InviteUser.Spec, invitation); invited.isSuccess() &&
+		sc.next.about = p
+		if invited := sc.runOperation(do.InviteUser.Spec, invitation); invited.isSuccess() &&
 			sc.randomBool(30) {
 			sc.advanceClock(time.Minute) // An invitation can be sent at most once a minute.
 			sc.newSubstep().runOperation(do.SendInvitation.Spec, object{}, invited.decodeJSON().id())
@@ -56,12 +54,14 @@ var peopleSteps = []stepKind{
 	}},
 	{3, func(sc *stepContext) {
 		user := sc.pickUnmanagedUser()
-		email := pick(sc, sc.personOf(user).otherEmail(), sc.pickPerson().email())
-		sc.withExplicitChoices(email).runOperation(do.UpdateUser.Spec, object{"email": email}, user.id())
+		// An owner enters the current address, an address that the identity provider does not use yet, or the wrong one.
+		p := sc.personOf(user)
+		address := pick(sc, p.mailbox, sc.pickFreeMailbox(p.mailbox.domain), pick(sc, sc.employees()...).mailbox)
+		sc.runOperation(do.UpdateUser.Spec, object{"email": address.String()}, user.id())
 	}},
 	{1, func(sc *stepContext) {
 		user := sc.pickUnmanagedUser()
-		sc.runOperation(do.UpdateUser.Spec, object{"display_name": "Renamed " + sc.personOf(user).marker()}, user.id())
+		sc.runOperation(do.UpdateUser.Spec, object{"display_name": "Renamed " + sc.personOf(user).marker.String()}, user.id())
 	}},
 	{2, func(sc *stepContext) {
 		user := sc.pickUser()
@@ -88,7 +88,7 @@ var peopleSteps = []stepKind{
 		})
 	}},
 	{5, func(sc *stepContext) {
-		sc.runOperation(do.GiveRole.Spec, object{"expires_at": sc.randomExpiry()}, sc.pickUser().id(), pick(sc, roles...))
+		sc.runOperation(do.GiveRole.Spec, sc.withRandomExpiry(object{}), sc.pickUser().id(), pick(sc, roles...))
 	}},
 	{3, func(sc *stepContext) {
 		user := sc.pickUser()
@@ -101,10 +101,7 @@ var peopleSteps = []stepKind{
 	{1, func(sc *stepContext) { sc.runOperation(do.DeleteTeam.Spec, nil, sc.pickManualTeam().id()) }},
 	{4, func(sc *stepContext) {
 		team, user := sc.pickResource("team").id(), sc.pickUser().id()
-		sc.runOperation(do.PutTeamMember.Spec, object{
-			"role": pick(sc, "member", "administrator"), "expires_at": sc.randomExpiry(),
-		},
-			team, user)
+		sc.runOperation(do.PutTeamMember.Spec, sc.withRandomExpiry(object{"role": pick(sc, "member", "administrator")}), team, user)
 		if sc.randomBool(30) {
 			sc.newSubstep().runOperation(do.RemoveTeamMember.Spec, nil, team, user)
 		}
@@ -118,8 +115,10 @@ var peopleSteps = []stepKind{
 	{2, func(sc *stepContext) {
 		link := sc.pickResource("link")
 		if sc.randomBool(50) {
+			sc.next.unlinked = account{link.getString("connection"), link.getString("user")}
 			sc.runOperation(do.DeleteLink.Spec, nil, link.getString("user"), link.id())
 		}
+		sc.next.unlinked.user = link.getString("user")
 		sc.runOperation(do.DeleteLinks.Spec, nil, link.getString("user"))
 	}},
 	{1, func(sc *stepContext) {

@@ -31,7 +31,7 @@ func (sc *stepContext) checkPredictedCounts(predicted object, before *observatio
 	}
 }
 
-func (sc *stepContext) changeGroupMappings() {
+func (sc *stepContext) randomMappings() object {
 	rules := object{"default_role": pick(sc, "member", "member", "administrator")}
 	if group := sc.pickResource("group"); group != nil {
 		rules["roles"] = []object{{"group": group.id(), "role": pick(sc, roles...)}}
@@ -40,7 +40,7 @@ func (sc *stepContext) changeGroupMappings() {
 	if group, team := sc.pickResource("group"), sc.pickManualTeam(); mode == "manual" && group != nil && team != nil {
 		rules["teams"] = []object{{"group": group.id(), "team": team.id()}}
 	}
-	sc.previewAndPutMappings(object{"mode": mode, mode: rules, "owner_by_group": sc.randomBool(60)})
+	return object{"mode": mode, mode: rules, "owner_by_group": sc.randomBool(60)}
 }
 
 func (sc *stepContext) previewAndPutMappings(settings object) {
@@ -88,7 +88,10 @@ func (sc *stepContext) renameUsers() {
 // checks that the preview correctly predicted which users would be locked out.
 func (sc *stepContext) disableConnection() {
 	id := sc.pickResource("connection", fieldIs("enabled", true)).id()
-	canSignIn := func(user object) bool { return sc.newSubstep().signIn(primaryEmail(user)) == user.id() }
+	canSignIn := func(user object) bool {
+		p := sc.personOf(user)
+		return p.email() == primaryEmail(user) && sc.newSubstep().signIn(p) == user.id() // The preview knows no other address.
+	}
 	admitted := sc.now.filterResources("user", fieldIs("source", "scim"), fieldIs("active", true), canSignIn)
 	predicted := sc.withActor(operator).runPreview(do.PreviewSignIn.Spec, object{"disable_connection": id})
 	if !predicted.isSuccess() || !sc.runOperation(do.DisableConnection.Spec, nil, id).isSuccess() {
@@ -113,7 +116,8 @@ func (sc *stepContext) disableConnection() {
 
 // previewSteps lists the steps that preview an operation, run it, and compare the results.
 var previewSteps = []stepKind{
-	{4, (*stepContext).changeGroupMappings},
+	{4, func(sc *stepContext) { sc.previewAndPutMappings(sc.randomMappings()) }},
+	{2, (*stepContext).overtakePreparedMappings},
 	{1, func(sc *stepContext) { sc.runOperation(do.TakeOverGroups.Spec, object{}) }},
 	{2, (*stepContext).renameUsers},
 	{1, (*stepContext).disableConnection},

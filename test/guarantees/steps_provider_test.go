@@ -17,21 +17,6 @@ func newExtensionSchema(size int) object {
 	return object{"id": schemaURN, "resource": "User", "attributes": attributes}
 }
 
-// scimResource returns the given version of the person's SCIM resource. In odd-numbered versions, the user name differs
-// from the email address.
-func (p *person) scimResource(version int) object {
-	name := p.email()
-	if version%2 == 1 {
-		name = "login." + p.marker()
-	}
-	return object{
-		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User", schemaURN}, "userName": name,
-		"externalId":  "sub." + p.marker(),
-		"displayName": "Name " + p.marker(), "emails": []object{{"value": p.email(), "primary": true}}, "active": true,
-		"title": fmt.Sprint("title.", p.marker(), version), schemaURN: object{"a0": "a0." + p.marker()},
-	}
-}
-
 func newGroup(name string, members []object) object {
 	return object{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": members}
 }
@@ -79,36 +64,25 @@ func (sc *stepContext) pickProvisionedUser() object {
 	return sc.pickResource("user", fieldIs("source", "scim"))
 }
 
-// personOf returns the person who has the user's email address. If there is none, for example because the user belongs
-// to another organization, it returns a random person from this organization.
-func (sc *stepContext) personOf(user object) *person {
-	for _, p := range sc.people {
-		if email := primaryEmail(user); email == p.email() || email == p.otherEmail() {
-			return p
-		}
-	}
-	return sc.pickPerson()
+func (sc *stepContext) changeGroupMembers() {
+	user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
+	members := []object{{"value": user.id(), "display": user.getString("display_name")}}
+	sc.callSCIM(http.MethodPatch, "Groups", sc.pickResource("group").id(), newPatch(object{
+		"op": pick(sc, "add", "add", "remove"), "path": "members", "value": members,
+	}))
 }
 
 var groupNames = []string{"Engineering", "Sales", "Support"}
 
 // providerSteps lists the steps that simulate the identity provider, sign-ins, event consumers and the passage of time.
 var providerSteps = []stepKind{
-	{8, func(sc *stepContext) {
-		p := sc.pickPerson()
-		sc.withExplicitChoices(p.email()).callSCIM(http.MethodPost, "Users", "", p.scimResource(sc.rng.IntN(4)))
-	}},
-	{3, func(sc *stepContext) {
-		user := sc.pickProvisionedUser()
-		p := sc.personOf(user)
-		sc.withExplicitChoices(user.id(), p.email()).callSCIM(http.MethodPut, "Users", user.id(),
-			p.scimResource(sc.rng.IntN(4)))
-	}},
+	{7, func(sc *stepContext) { sc.provision(sc.pickPerson()) }},
+	{4, func(sc *stepContext) { sc.updateUser(sc.pickProvisionedUser()) }},
 	{5, func(sc *stepContext) {
 		user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
 		sc.next.removed = user.id()
 		sc.callSCIM(http.MethodPatch, "Users", user.id(),
-			newPatch(replaceOp("active", false), replaceOp("title", "title."+sc.personOf(user).marker()+"left")))
+			newPatch(replaceOp("active", false), replaceOp("title", "title."+sc.personOf(user).marker.String()+"left")))
 	}},
 	{2, func(sc *stepContext) {
 		id := sc.pickResource("user", fieldIs("active", false)).id()
@@ -116,7 +90,7 @@ var providerSteps = []stepKind{
 	}},
 	{1, func(sc *stepContext) { // The request fails, and the sync log keeps its body.
 		user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
-		sc.callSCIM(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", "maybe "+sc.personOf(user).marker())))
+		sc.callSCIM(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", "maybe "+sc.personOf(user).marker.String())))
 	}},
 	{5, func(sc *stepContext) {
 		sc.next.removed = sc.pickProvisionedUser().id()
@@ -125,16 +99,10 @@ var providerSteps = []stepKind{
 	{2, func(sc *stepContext) {
 		sc.callSCIM(http.MethodPost, "Groups", "", newGroup(pick(sc, groupNames...), []object{}))
 	}},
-	{4, func(sc *stepContext) {
-		user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
-		members := []object{{"value": user.id(), "display": user.getString("display_name")}}
-		sc.callSCIM(http.MethodPatch, "Groups", sc.pickResource("group").id(), newPatch(object{
-			"op": pick(sc, "add", "add", "remove"), "path": "members", "value": members,
-		}))
-	}},
+	{4, (*stepContext).changeGroupMembers},
 	{1, func(sc *stepContext) { sc.callSCIM(http.MethodDelete, "Groups", sc.pickResource("group").id(), nil) }},
 	{5, func(sc *stepContext) {
-		if id := sc.signIn(sc.pickPerson().email()); id != "" {
+		if id := sc.signIn(sc.pickPerson()); id != "" {
 			sc.checkWithheldAttributes(sc.organization, "an application", sc.fetchClaims(sc.browsers[id]))
 		}
 	}},

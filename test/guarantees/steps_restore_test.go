@@ -52,6 +52,9 @@ func (sc *stepContext) previewAndRestore(request object, also []string) object {
 		}
 	}
 	sc.checkWebhookSecrets()
+	if backup := sc.backedUp[request.getString("backup")]; backup != nil && !wasDeleted && len(also) == 0 {
+		sc.checkRestoredConnections(backup, before)
+	}
 	if !wasDeleted {
 		sc.checkPredictedCounts(predicted.decodeJSON(), before)
 		sc.checkPreviewListsAllChanges(predicted.decodeJSON(), before)

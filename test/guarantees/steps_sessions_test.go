@@ -23,7 +23,7 @@ func (sc *stepContext) signInRepeatedly() {
 	who := sc.pickPerson()
 	for range 4 {
 		previous, known := user, browserSessions()
-		sc.signInWithBrowser(browser, who.email())
+		sc.signInWithBrowser(browser, who, nil)
 		for _, session := range browserSessions() {
 			if slices.ContainsFunc(known, fieldIs("id", session.id())) {
 				continue

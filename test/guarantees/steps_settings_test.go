@@ -2,32 +2,14 @@ package guarantees
 
 import (
 	"fmt"
+	"net/url"
+	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/oidc/oidctest"
 )
-
-// newConnectionBody returns the request body for creating a connection with a new client.
-func (w *world) newConnectionBody(domain string, justInTime bool) object {
-	w.unique++
-	return object{
-		"issuer": w.provider.Issuer(), "client_id": fmt.Sprint("client-", w.unique),
-		"client_secret": fmt.Sprint("secret-", w.unique),
-		"auth_method":   "client_secret_basic", "domains": []string{domain}, "just_in_time": justInTime,
-	}
-}
-
-// registerClient registers a connection's client at the identity provider, with redirect URIs for both regions.
-func (w *world) registerClient(connection object, secret string) {
-	client := oidctest.Client{ID: connection.getString("client_id"), Secret: secret}
-	for _, r := range w.regions {
-		client.RedirectURIs = append(client.RedirectURIs, r.URL+"/signin-oidc/"+connection.id())
-	}
-	w.provider.SetClient(client)
-	w.clientDomains[client.ID] = connection.getStrings("domains")[0]
-}
 
 // unusedDomain returns a domain that has no connection. If every domain has one, it returns the first domain.
 func (sc *stepContext) unusedDomain() string {
@@ -75,17 +57,22 @@ func (sc *stepContext) requestAndReviewConnectionChange() {
 		advance(do.DisableConnectionRequest.Spec, object{}) && advance(do.EnableConnectionRequest.Spec, object{})
 }
 
-// completeRequest creates a request for a new connection, marks it as tested and submits it. It returns the request's
-// state. A test sign-in is not an API operation, so its result is written to the ledger directly.
-func (sc *stepContext) completeRequest(organization, domain string, run func(api.Spec, any, ...string) response) string {
-	created := run(do.CreateConnectionRequest.Spec, sc.newConnectionBody(domain, true))
+// completeRequest creates a request for a new connection, tests it in the console and submits it. It returns the request's
+// state.
+func (sc *stepContext) completeRequest(slug, domain string, run func(api.Spec, any, ...string) response) string {
+	body := sc.newConnectionBody(domain, true)
+	sc.clients[body.getString("client_id")].unverified = false
+	created := run(do.CreateConnectionRequest.Spec, body)
 	if !created.isSuccess() {
 		return ""
 	}
 	request := created.decodeJSON()
-	sc.region.ledger.MustApply(directory.OrganizationID(organization), &command.RecordTestSignIn{
-		ID: directory.ConnectionRequestID(request.id()), ExpectVersion: uint64(request.getInt("version")),
-	})
+	link := sc.runAsOperator(sc.region, do.CreateConsoleLink.Spec, nil).decodeJSON().getString("url")
+	browser := oidctest.NewBrowser(sc.world)
+	sc.postForm(browser, strings.TrimPrefix(link, sc.region.URL), url.Values{})
+	name := &marker{prefix: "tester"}
+	tester := &handle{addresses: map[string]*marker{domain: name}, login: name}
+	sc.testRequest(browser, slug, request, &person{marker: name, mailbox: mailbox{tester, domain}, login: tester})
 	state := run(do.SubmitConnectionRequest.Spec, object{}, request.id()).decodeJSON().getString("state")
 	if state != "active" {
 		run(do.DeleteConnectionRequest.Spec, nil, request.id())
@@ -105,7 +92,7 @@ func (sc *stepContext) tryAutoActivation() {
 			sc.newSubstep().withActor(operator).runOperation(do.DeleteConnection.Spec, nil, connection.id())
 		}
 	}
-	if sc.completeRequest(sc.id, sc.unusedDomain(), sc.runOperation) == "active" {
+	if sc.completeRequest(sc.slug, sc.unusedDomain(), sc.runOperation) == "active" {
 		sc.fail(owners, "a later connection was activated without a review", "%s", sc.slug)
 	}
 
@@ -121,7 +108,7 @@ func (sc *stepContext) tryAutoActivation() {
 	if hasOwner {
 		run(do.InviteUser.Spec, object{"email": "boss@" + slug + ".example", "role": "owner"})
 	}
-	if state := sc.completeRequest(id, slug+".example", run); (state == "active") == hasOwner {
+	if state := sc.completeRequest(slug, slug+".example", run); (state == "active") == hasOwner {
 		sc.fail(owners, "a first connection was not activated exactly if there is no owner", "the request is %s", state)
 	}
 	sc.region.ledger.MustApply(directory.OrganizationID(id), &command.DeleteOrganization{})
@@ -209,13 +196,7 @@ var settingSteps = []stepKind{
 			sc.runOperation(do.DeleteDomain.Spec, nil, domain)
 		}
 	}},
-	{2, func(sc *stepContext) {
-		request := sc.newConnectionBody(sc.unusedDomain(), sc.randomBool(50))
-		if created := sc.runOperation(do.CreateConnection.Spec, request); created.isSuccess() {
-			sc.registerClient(created.decodeJSON(), request.getString("client_secret"))
-			sc.recordNewSecret(created.decodeJSON().id(), request.getString("client_secret"))
-		}
-	}},
+	{2, func(sc *stepContext) { sc.createConnection(sc.newConnectionBody(sc.unusedDomain(), sc.randomBool(50))) }},
 	{2, func(sc *stepContext) {
 		connection := sc.pickResource("connection")
 		body := connectionBody(connection)

@@ -3,6 +3,7 @@ package guarantees
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,8 @@ const apiIdentifier = "https://api.example"
 // accessToken is a token for a region's API.
 type accessToken struct {
 	text    string
+	refresh string // the newest refresh token that continues this token, if any
+	user    string
 	region  *region
 	expires time.Time
 	// The token is active only while the organization has a resource of this kind with this ID.
@@ -46,12 +49,13 @@ func (w *world) introspect(r *region, token string) object {
 
 // trackAccessToken adds the token in a token response to the model. The claim holds the ID of the token's resource.
 func (sc *stepContext) trackAccessToken(tokens object, kind, claim string) *accessToken {
-	token := &accessToken{text: tokens.getString("access_token"), region: sc.region, kind: kind}
+	token := &accessToken{text: tokens.getString("access_token"), refresh: tokens.getString("refresh_token"), region: sc.region, kind: kind}
 	claims := sc.introspect(sc.region, token.text)
 	if !claims.getBool("active") {
 		sc.fail(availability, "a new access token is not active", "%s", kind)
 	}
 	token.id, token.expires = claims.getString(claim), time.Unix(int64(claims["exp"].(float64)), 0)
+	token.user = claims.getString("sub")
 	sc.accessTokens = append(sc.accessTokens, token)
 	return token
 }
@@ -60,14 +64,14 @@ func (sc *stepContext) trackAccessToken(tokens object, kind, claim string) *acce
 // the user's current role.
 func (t *transition) checkAccessTokens() {
 	for _, token := range t.accessTokens {
+		exists := t.after != nil && t.region == token.region
+		token.ended = token.ended || exists && t.after.findResource(token.kind, token.id) == nil && !t.deletedWithoutCopy
 		if !t.clock.Now().Before(token.expires) {
 			continue
 		}
 		if t.introspect(t.otherRegion(token.region), token.text).getBool("active") {
 			t.fail(isolation, "another region accepts an access token", "%s", token.kind)
 		}
-		exists := t.after != nil && t.region == token.region
-		token.ended = token.ended || exists && t.after.findResource(token.kind, token.id) == nil && !t.deletedWithoutCopy
 		claims := t.introspect(token.region, token.text)
 		if !claims.getBool("active") {
 			continue
@@ -91,10 +95,41 @@ func (t *transition) checkAccessTokens() {
 	}
 }
 
+// refreshToken redeems a refresh token, and reports whether that worked. It may work only while the token's session exists,
+// and for the same user.
+func (sc *stepContext) refreshToken(token *accessToken) bool {
+	refreshed := sc.withActor(&actor{name: "application"}).sendAndCheck("refresh", "refresh a token of "+token.user, nil,
+		func() response {
+			return sc.postAsClient(token.region, apps.PathToken, url.Values{
+				"grant_type": {"refresh_token"}, "client_id": {token.region.application}, "refresh_token": {token.refresh},
+				"resource": {apiIdentifier},
+			})
+		})
+	token.refresh = ""
+	mustFail := token.ended || token.region != sc.region || sc.now.findResource("session", token.id) == nil
+	switch {
+	case mustFail && refreshed.isSuccess():
+		sc.fail(revocations, "a refresh token outlasts its session or its revocation", "%s", token.user)
+	case mustFail:
+		sc.succeeded["refresh after the session"]++
+	case refreshed.isSuccess():
+		if next := sc.trackAccessToken(refreshed.decodeJSON(), "session", "sid"); next.user != token.user {
+			sc.fail(rightPerson, "a refresh changed the user", "%s became %s", token.user, next.user)
+		}
+	}
+	return refreshed.isSuccess()
+}
+
 // tokenSteps lists the steps that issue and revoke access tokens, and that change APIs and machine clients.
 var tokenSteps = []stepKind{
+	{3, func(sc *stepContext) {
+		unused := slices.DeleteFunc(slices.Clone(sc.accessTokens), func(t *accessToken) bool { return t.refresh == "" })
+		if len(unused) > 0 {
+			sc.refreshToken(pick(sc, unused...))
+		}
+	}},
 	{4, func(sc *stepContext) {
-		id := sc.signIn(sc.pickPerson().email())
+		id := sc.signIn(sc.pickPerson())
 		if id == "" || sc.region.api == nil {
 			return
 		}
@@ -109,6 +144,8 @@ var tokenSteps = []stepKind{
 				token.ended = revoked.isSuccess()
 				return revoked
 			})
+		} else if sc.randomBool(50) && !sc.refreshToken(token) {
+			sc.fail(availability, "a new refresh token was rejected", "%s", token.user)
 		}
 	}},
 	{3, func(sc *stepContext) {
@@ -128,6 +165,9 @@ var tokenSteps = []stepKind{
 			sc.fail(isolation, "a machine client has a scope that the operator does not allow", "%s", scope)
 		}
 		sc.trackAccessToken(issued.decodeJSON(), "machine client", "sub")
+		if sc.randomBool(20) {
+			sc.runOperation(do.RevokeMachineClient.Spec, nil, client.id())
+		}
 	}},
 	{2, func(sc *stepContext) {
 		sc.runOperation(do.RevokeMachineClient.Spec, nil, sc.pickResource("machine client").id())

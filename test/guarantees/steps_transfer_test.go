@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 )
 
 // uploadArchive sends the parts of an archive to a region, and returns the archive's index.
@@ -80,28 +81,38 @@ func (sc *stepContext) exerciseTestCopy() {
 	}
 }
 
+// importRow is a row of an import, and the person whom it describes.
+type importRow struct {
+	person *person
+	fields object
+}
+
+var importMapping = scimMapping{userName: (*person).email, externalID: (*person).accountID}
+
 // pickImportRow returns either a new import row for a person, or a row that was imported earlier. In the second case,
 // the row's user may have been erased since.
-func (sc *stepContext) pickImportRow() object {
+func (sc *stepContext) pickImportRow() importRow {
 	if len(sc.imported) > 0 && sc.randomBool(50) {
 		return pick(sc, sc.imported...)
 	}
 	p := sc.pickPerson()
-	document := p.scimResource(0)
+	document := p.scimResource(importMapping, 0)
 	delete(document, schemaURN)
 	row := object{"reference_id": p.referenceID(), "resource": document, "roles": []string{pick(sc, roles...)}}
 	if sc.randomBool(25) {
 		row["scim_id"] = "scim-" + p.referenceID()
 	}
-	return row
+	return importRow{p, row}
 }
 
 func (sc *stepContext) importPerson() {
 	row := sc.pickImportRow()
 	part := func(dryRun bool) object {
-		return object{"dry_run": dryRun, "organization": object{"known_as": sc.slug}, "people": []object{row}}
+		return object{"dry_run": dryRun, "organization": object{"known_as": sc.slug}, "people": []object{row.fields}}
 	}
 	predicted := sc.runPreview(do.ImportPart.Spec, part(true))
+	before := sc.now
+	sc.next.about = row.person
 	actual := sc.runOperation(do.ImportPart.Spec, part(false))
 	if !actual.isSuccess() {
 		return
@@ -110,27 +121,34 @@ func (sc *stepContext) importPerson() {
 	if want["outcome"] != got["outcome"] || mustEncodeJSON(want["notes"]) != mustEncodeJSON(got["notes"]) {
 		sc.fail(previews, "the import differs from its dry run", "%s, then %s", mustEncodeJSON(want), mustEncodeJSON(got))
 	}
-	// Do not record invited users, because they can be imported again once their invitation expires.
-	if got["outcome"] != "refused" && sc.now.findResource("user", got.id())["invitation"] == nil {
+	// Do not record invited users, because they can be imported again once their invitation expires. A row that matched
+	// an existing user may have values that the user lacks, and that an erasure therefore does not know.
+	if got["outcome"] != "refused" && before.findUser(got.id()) == nil && sc.now.findResource("user", got.id())["invitation"] == nil {
 		sc.imported = append(sc.imported, row)
 	}
+}
+
+func isImportedLink(link object) bool {
+	return strings.HasPrefix(link.getString("subject"), "stranger-")
 }
 
 // importUnverifiedEmail imports a user with an unverified email address, which may belong to an existing user. The
 // import must not change the existing user or link an account to that user.
 func (sc *stepContext) importUnverifiedEmail() {
-	document := sc.pickPerson().scimResource(0)
+	p := sc.pickPerson()
+	document := p.scimResource(importMapping, 0)
 	connection := pick(sc, sc.now.resources["connection"]...)
 	delete(document, schemaURN)
 	delete(document, "externalId")
 	sc.unique++
 	row := object{"resource": document, "email_unverified": true, "roles": []string{"administrator"}, "accounts": []object{
 		{
-			"issuer": sc.provider.Issuer(), "client_id": connection.getString("client_id"),
+			"issuer": connection.getString("issuer"), "client_id": connection.getString("client_id"),
 			"subject": fmt.Sprint("stranger-", sc.unique),
 		},
 	}}
 	before := sc.now
+	sc.next.about = p
 	sc.withActor(operator).runOperation(do.ImportPart.Spec, object{
 		"organization": object{"known_as": sc.slug}, "people": []object{row},
 	})

@@ -3,6 +3,7 @@ package guarantees
 import (
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -15,7 +16,6 @@ import (
 	"domicile/fsm/fsmtest"
 	"domicile/internal/api"
 	"domicile/internal/egress/dnstest"
-	"domicile/internal/saml/samltest"
 	"domicile/oidc/oidctest"
 )
 
@@ -27,19 +27,17 @@ type world struct {
 	level         uint64 // level of both ledgers
 	clock         fsmtest.Clock
 	dns           *dnstest.Server
-	provider      *oidctest.Provider
-	samlProvider  *samltest.Provider
-	samlServer    *httptest.Server
 	receiver      *httptest.Server // webhook receiver
 	loopback      http.Transport
-	clientDomains map[string]string // email domain of the users who can sign in through each client, by client ID
 	regions       []*region
 	organizations []*organization
+	providers
 
-	operation string // operation that is being checked
-	trace     []string
-	succeeded map[string]int
-	unique    int
+	operation  string // operation that is being checked
+	trace      []string
+	succeeded  map[string]int
+	exceptions map[exception]int
+	unique     int
 
 	mu            sync.Mutex
 	clientSecrets []string   // guarded by mu; client secrets sent to the identity provider since the last check
@@ -48,15 +46,19 @@ type world struct {
 
 // organization is the model of one organization.
 type organization struct {
-	id, slug string
-	region   *region
-	people   []*person
-	// providerGroups holds the groups that people have at the identity providers, by email address; see groupsOf.
-	providerGroups map[string][]string
-	backups        []string // names of the backups taken since the organization arrived in its current region
+	id, slug    string
+	region      *region
+	people      []*person
+	recent      *person // the person whom the last steps were about
+	markers     []*marker
+	handles     []*handle
+	scimMapping scimMapping
+	samlFormats [2]samlFormat // of each SAML provider
+	backups     []string      // names of the backups taken since the organization arrived in its current region
 
 	// now is the latest observation. It is kept even after the organization is deleted.
 	now                *observation
+	unverified         bool // the region has changed since that observation, but the organization should not have
 	deleted            bool
 	deletedWithoutCopy bool            // the organization was deleted, and no copy could be saved
 	converted          map[string]bool // users who were converted to or from SCIM and may have kept their teams
@@ -64,43 +66,18 @@ type organization struct {
 	credentials  []*credential
 	accessTokens []*accessToken
 	browsers     map[string]*oidctest.Browser // by user ID
-	imported     []object                     // rows that an import accepted
+	imported     []importRow                  // rows that an import accepted
 	model
 }
-
-// A person is one of the identities that steps choose from. Each person's data contains a unique marker string, so that
-// checks can find the data by searching raw bytes.
-type person struct {
-	organization *organization
-	name, domain string
-	generation   int // incremented on erasure, because erased values must not be sent again
-}
-
-func (o *organization) markerPrefix() string { return "zq" + o.slug + "-" }
-
-func (p *person) marker() string {
-	return fmt.Sprintf("%s%s%dz", p.organization.markerPrefix(), p.name, p.generation)
-}
-
-func (p *person) email() string { return p.marker() + "@" + p.domain }
-
-func (p *person) otherEmail() string { return p.marker() + ".new@" + p.domain }
-
-// referenceID returns the person's reference ID. The ID remains in the user.erased event after an erasure, so it must
-// not contain the person's marker string. All organizations use the same reference IDs.
-func (p *person) referenceID() string { return fmt.Sprint("ref-", p.name, p.generation) }
 
 func (o *organization) domains() []string {
 	return []string{o.slug + ".example", o.slug + "-labs.example"}
 }
 
 func newWorld(t *testing.T, level uint64) *world {
-	w := &world{t: t, level: level, dns: sharedDNS(t), succeeded: map[string]int{}, clientDomains: map[string]string{}}
+	w := &world{t: t, level: level, dns: sharedDNS(t), succeeded: map[string]int{}, exceptions: map[exception]int{}}
 	w.clock.Stop(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
-	w.provider = must(oidctest.New(oidctest.Config{Now: w.clock.Now}))
-	w.samlProvider = samltest.NewProvider("urn:example:idp")
-	w.samlServer = httptest.NewServer(w.samlProvider)
-	w.samlProvider.Change(func(s *samltest.Settings) { s.URL, s.Now = w.samlServer.URL, w.clock.Now })
+	w.startProviders()
 	w.receiver = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
 		body, _ := io.ReadAll(request.Body)
 		w.mu.Lock()
@@ -125,8 +102,7 @@ func sharedDNS(t *testing.T) *dnstest.Server {
 func (w *world) close() {
 	w.loopback.CloseIdleConnections()
 	w.receiver.Close()
-	w.provider.Close()
-	w.samlServer.Close()
+	w.closeProviders()
 }
 
 // RoundTrip sends a request to a region in this process, or to an identity provider.
@@ -136,8 +112,7 @@ func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
 			return r.serve(request), nil
 		}
 	}
-	to := request.URL.String()
-	if !strings.HasPrefix(to, w.provider.Issuer()+"/") && !strings.HasPrefix(to, w.samlServer.URL+"/") {
+	if !w.isProviderURL(request.URL.String()) {
 		return nil, fmt.Errorf("%s is not part of the test", request.URL.Host)
 	}
 	return w.loopback.RoundTrip(request)
@@ -165,33 +140,44 @@ func (w *world) otherRegion(r *region) *region {
 	return w.regions[0]
 }
 
-// populate creates two organizations with a basic set of resources.
-func (w *world) populate() {
+// populate creates two organizations with a basic set of resources. The seed selects the habits of their identity providers.
+func (w *world) populate(seed uint64) {
+	rng := rand.New(rand.NewPCG(seed, 2))
 	w.operation = "setup"
 	for _, r := range w.regions {
 		r.application = w.runAsOperator(r, do.CreateApplication.Spec, object{
 			"name": "Shop", "public": true, "redirect_uris": []string{w.receiver.URL + "/callback"},
-			"attributes": listedAttributes,
+			"attributes": listedAttributes, "refresh_tokens": true,
 		}).decodeJSON().id()
 		w.runAsOperator(r, do.CreateRole.Spec, object{"id": "billing", "name": "Billing"})
+		r.proposer.prepares = rng.IntN(2) == 0
 		r.mirror.connect(w, r)
 		w.registerAPI(r)
 	}
 	for _, slug := range []string{"acme", "globex"} {
-		w.organizations = append(w.organizations, w.newOrganization(slug))
+		w.organizations = append(w.organizations, w.newOrganization(slug, rng))
 	}
 	w.backUp(w.regions[0])
 	w.checkGuarantees(&action{operation: "setup", actor: operator, global: true})
+	if sc := (&stepContext{world: w, organization: w.organizations[0], rng: rng}); sc.randomBool(35) && w.level >= command.Level13 {
+		sc.switchToSAML(sc.now.resources["connection"][0])
+	}
 }
 
-func (w *world) newOrganization(slug string) *organization {
+func (w *world) newOrganization(slug string, rng *rand.Rand) *organization {
 	o := &organization{
 		slug: slug, region: w.regions[0], browsers: map[string]*oidctest.Browser{}, converted: map[string]bool{},
-		providerGroups: map[string][]string{}, model: newModel(),
+		model: newModel(),
 	}
-	for i, name := range []string{"ann", "bob", "cat", "dan", "eve", "fay"} {
-		o.people = append(o.people, &person{organization: o, name: name, domain: o.domains()[i/5]})
+	sc := &stepContext{world: w, organization: o, rng: rng}
+	for _, name := range handleNames {
+		o.handles = append(o.handles, o.newHandle(name))
 	}
+	for i, handle := range o.handles[:6] {
+		o.newPerson(mailbox{handle, o.domains()[i/5]})
+	}
+	o.people[5].login = pick(sc, o.handles[:6]...) // The identity provider of the second domain has names of its own.
+	o.scimMapping, o.samlFormats = sc.pickSCIMMapping(), [2]samlFormat{pick(sc, samlFormats...), pick(sc, samlFormats...)}
 	o.id = w.runAsOperator(o.region, do.CreateOrganization.Spec, object{
 		"slug": slug, "name": slug, "domains": o.domains(), "root": object{"email": "root@" + o.domains()[0]}, "scim": "active",
 		"phone": object{"may_change": true},
@@ -201,12 +187,14 @@ func (w *world) newOrganization(slug string) *organization {
 		return w.runAsOperator(o.region, row, body, append([]string{o.id}, ids...)...).decodeJSON()
 	}
 	for _, domain := range o.domains() {
-		request := w.newConnectionBody(domain, false)
+		request := sc.newConnectionBody(domain, sc.randomBool(65))
 		if w.level >= command.Level13 && slug == "acme" {
 			request["groups"] = object{"claim": groupClaims[0]}
+			if w.level >= command.Level15 && sc.randomBool(30) {
+				request["groups"] = object{"claim": groupClaims[0], "keep_if_absent": true}
+			}
 		}
 		connection := admin(do.CreateConnection.Spec, request)
-		w.registerClient(connection, request.getString("client_secret"))
 		o.recordNewSecret(connection.id(), request.getString("client_secret"))
 	}
 	admin(do.PutSchema.Spec, newExtensionSchema(1), schemaURN)
@@ -220,14 +208,15 @@ func (w *world) newOrganization(slug string) *organization {
 	var members []object
 	for i, role := range []string{"owner", "administrator", "member"} {
 		user := w.requireSuccess(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Users"),
-			o.people[i].scimResource(0))).decodeJSON()
+			o.people[i].scimResource(o.scimMapping, 0))).decodeJSON()
+		o.addHolder(user.id(), o.people[i])
 		members = append(members, object{"value": user.id()})
 		if role != "member" {
 			admin(do.GiveRole.Spec, object{}, user.id(), role)
 		}
 	}
 	w.requireSuccess(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Groups"), newGroup("Engineering", members[1:])))
-	admin(do.InviteUser.Spec, object{"email": o.people[3].email(), "role": "administrator"})
+	o.addHolder(admin(do.InviteUser.Spec, object{"email": o.people[3].email(), "role": "administrator"}).id(), o.people[3])
 	o.now = w.observe(o)
 	return o
 }
@@ -240,6 +229,7 @@ func (w *world) backUp(r *region) {
 	for _, o := range w.organizations {
 		if o.region == r && !o.deleted {
 			o.backups = append(o.backups, name)
+			o.backedUp[name] = o.now
 		}
 	}
 }

@@ -1,0 +1,99 @@
+package guarantees
+
+import (
+	"slices"
+)
+
+// connectionModel records the history of an organization's connections.
+type connectionModel struct {
+	former   map[string]*formerConnection // by incarnationOf
+	waiting  []*waitingRequest
+	backedUp map[string]*observation // by the name of the backup
+}
+
+// A formerConnection is a connection that was deleted, or whose provider was replaced.
+type formerConnection struct {
+	connection   object
+	domains      []string // the domains that it served
+	hasSuccessor bool     // another connection has since had its ID or served its domains
+	hasRival     bool     // another connection, perhaps a disabled one, may count as its successor
+}
+
+// incarnationOf identifies a connection for as long as it keeps its provider. It is empty for nil.
+func incarnationOf(connection object) string { return connection.id() + providerOf(connection) }
+
+// checkProviders checks that a connection gets a provider only from a caller who selected it.
+func (t *transition) checkProviders() {
+	for _, connection := range t.after.resources["connection"] {
+		old := t.before.findResource("connection", connection.id())
+		if incarnationOf(old) != incarnationOf(connection) {
+			t.checkArrivingProvider(old, connection)
+			delete(t.former, incarnationOf(connection))
+		}
+	}
+	for _, old := range t.before.resources["connection"] {
+		connection := t.after.findResource("connection", old.id())
+		if incarnationOf(old) != incarnationOf(connection) {
+			served := slices.DeleteFunc(t.domains(), func(domain string) bool { return !t.before.serves(old, domain) })
+			t.former[incarnationOf(old)] = &formerConnection{connection: old, domains: served}
+		}
+		for _, request := range t.waiting {
+			request.noteChange(old, connection)
+		}
+	}
+	for _, f := range t.former {
+		if t.deletedWithoutCopy { // The region knows only the successors in the backup.
+			f.hasSuccessor, f.hasRival = false, true
+		}
+		for _, connection := range t.after.resources["connection"] {
+			overlaps := slices.ContainsFunc(f.domains, func(domain string) bool { return t.after.serves(connection, domain) })
+			hasID := connection.id() == f.connection.id()
+			f.hasSuccessor = f.hasSuccessor || hasID || overlaps && connection.getBool("enabled")
+			f.hasRival = f.hasRival || hasID || overlaps || len(connection.getStrings("domains")) == 0 ||
+				len(f.connection.getStrings("domains")) == 0
+		}
+	}
+	if t.deletedWithoutCopy {
+		t.waiting = nil
+	}
+}
+
+func (t *transition) checkArrivingProvider(old, connection object) {
+	isRestore := t.action.operation == do.RecoverOrganization.ID
+	f := t.former[incarnationOf(connection)]
+	switch {
+	case t.action.operation == do.CreateConnection.ID || t.wasExplicitlyRequested(connection.id()+":provider"):
+	case isRestore && (t.wasExplicitlyRequested(connection.id())):
+	case isRestore && (old == nil || t.deletedWithoutCopy) && !connection.getBool("enabled"):
+	case old != nil:
+		t.fail(retiredProviders, "a side effect changed the provider of a connection", "%s", mustEncodeJSON(connection))
+	case !isRestore:
+		t.fail(retiredProviders, "a deleted connection exists again", "%s", mustEncodeJSON(connection))
+	case f != nil && f.hasSuccessor:
+		t.fail(retiredProviders, "a connection that had a successor is enabled again", "%s", mustEncodeJSON(connection))
+	}
+}
+
+// checkRestoredConnections checks that a restore without --also brings back the deleted connections that had no successor,
+// and leaves the successors of the others in use.
+func (sc *stepContext) checkRestoredConnections(backup, before *observation) {
+	for _, old := range backup.filterResources("connection", fieldIs("enabled", true)) {
+		f := sc.former[incarnationOf(old)]
+		if f == nil {
+			if before.findResource("connection", old.id()) == nil {
+				sc.succeeded["restore of a deleted connection"]++
+			}
+			continue
+		}
+		if !f.hasRival && f.connection["updated_at"] == old["updated_at"] {
+			sc.fail(retiredProviders, "a deleted connection without a successor was not restored", "%s", old.id())
+		}
+		for _, domain := range f.domains {
+			for _, successor := range before.connectionsFor(domain) {
+				if !slices.ContainsFunc(sc.now.connectionsFor(domain), fieldIs("id", successor.id())) {
+					sc.fail(retiredProviders, "a restore took a domain from a successor", "%s from %s", domain, successor.id())
+				}
+			}
+		}
+	}
+}

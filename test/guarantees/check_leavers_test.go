@@ -1,0 +1,65 @@
+package guarantees
+
+import (
+	"slices"
+)
+
+// A leaver is a person whose user the identity provider has deactivated or deleted.
+type leaver struct {
+	user object // as it was before the removal
+	// spared holds the IDs of other users through which the person may have access: those that were already active, and
+	// those that a caller has selected since.
+	spared map[string]bool
+}
+
+// checkLeavers checks that people have no access after the identity provider deactivates or deletes their user.
+func (t *transition) checkLeavers() {
+	if user := t.before.findResource("user", t.removed); user != nil {
+		l := &leaver{user: user, spared: map[string]bool{}}
+		for _, other := range t.before.filterResources("user", isActive) {
+			l.spared[other.id()] = true
+		}
+		t.leavers[user.id()] = l
+	}
+	for id, l := range t.leavers {
+		// A SCIM POST can create a deleted user again.
+		if t.wasExplicitlyRequested(id) || t.action.operation == "SCIM POST Users" && t.response.decodeJSON().id() == id {
+			delete(t.leavers, id)
+			continue
+		}
+		if user := t.after.findResource("user", id); user.getBool("active") || hasMoreAccess(user, nil) ||
+			len(t.after.filterResources("session", fieldIs("user", id))) > 0 {
+			t.fail(leavers, "a user whom the identity provider removed has access", "%s", mustEncodeJSON(user))
+		}
+		if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) == id {
+			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
+		}
+		for _, p := range t.holders[id] {
+			for _, other := range t.after.filterResources("user", isActive, t.belongsTo(p)) {
+				t.checkOtherUserOfLeaver(l, other)
+			}
+		}
+		if t.deletedWithoutCopy && t.after.findUser(id) == nil {
+			// Stop tracking this user, whom the region cannot know about. The user was created and removed after the
+			// backup was taken, and the organization was deleted without saving a copy.
+			delete(t.leavers, id)
+		}
+	}
+}
+
+func (t *transition) checkOtherUserOfLeaver(l *leaver, other object) {
+	if l.spared[other.id()] {
+		return
+	}
+	l.spared[other.id()] = true
+	isCreatedOnPurpose := t.before.findResource("user", other.id()) == nil &&
+		slices.Contains([]string{"SCIM POST Users", do.InviteUser.ID}, t.action.operation)
+	switch {
+	case isCreatedOnPurpose || t.wasExplicitlyRequested(other.id()):
+	case t.signIn != nil: // checkSignIn has more evidence, and has already decided.
+	case primaryEmail(other) == primaryEmail(l.user):
+		t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", mustEncodeJSON(other))
+	default:
+		t.allow(unknownLeaver)
+	}
+}

@@ -1,0 +1,72 @@
+package guarantees
+
+import (
+	"slices"
+	"strings"
+)
+
+// membership identifies a user in a team.
+type membership struct{ user, team string }
+
+// findOverrides returns the team roles that are overridden.
+func (o *observation) findOverrides() map[membership]string {
+	overrides := map[membership]string{}
+	for user, access := range o.access {
+		if !strings.Contains(string(access), `"override"`) {
+			continue
+		}
+		for _, team := range (response{body: access}).decodeJSON().getObjects("teams") {
+			if slices.ContainsFunc(team.getObjects("why"), fieldIs("kind", "override")) {
+				overrides[membership{user, team.id()}] = team.getString("role")
+			}
+		}
+	}
+	return overrides
+}
+
+// overrideOperations lists the operations that may change or remove an override while its user stays in the team.
+var overrideOperations = []string{
+	do.PutTeamMember.ID, do.RemoveTeamMember.ID, do.RecoverOrganization.ID, do.ConvertUsers.ID,
+}
+
+// checkOverrides checks that an override lasts for as long as its user is in the team. A change of the connection ends
+// memberships until the next sign-in, which must not count as leaving the team.
+func (t *transition) checkOverrides() {
+	current := t.after.findOverrides()
+	changesConnection := strings.Contains(t.action.operation, "Connection")
+	if slices.Contains(overrideOperations, t.action.operation) {
+		clear(t.overrides)
+		clear(t.endedOverrides)
+	}
+	for m, role := range t.overrides {
+		wasInTeam, isInTeam := t.before.isInTeam(m), t.after.isInTeam(m)
+		switch {
+		case isInTeam && current[m] != role:
+			t.fail(signInGroups, "an override has ended although its user is in the team", "%s in %s", m.user, m.team)
+		case isInTeam && !wasInTeam:
+			t.succeeded["override after a change of the connection"]++
+		case isInTeam:
+		case t.signIn != nil && t.signIn.user == m.user && t.knowsGroupsOfSignIn():
+			t.endedOverrides[m] = wasInTeam && t.signIn.sent.groups != nil
+			delete(t.overrides, m)
+		case t.signIn == nil && (!changesConnection || t.action.operation == do.DeleteConnection.ID):
+			delete(t.overrides, m) // The model does not follow the override through other changes.
+		}
+	}
+	for m, role := range current {
+		if t.overrides[m] = role; t.endedOverrides[m] {
+			t.fail(signInGroups, "an override applies again after its user left the team", "%s in %s", m.user, m.team)
+		}
+	}
+}
+
+func (o *observation) isInTeam(m membership) bool {
+	return o.findResource("user", m.user).getObject("teams")[m.team] != nil
+}
+
+// knowsGroupsOfSignIn reports whether the claim has arrived under the current settings. Until then, its absence may mean that
+// the identity provider is not set up yet.
+func (t *transition) knowsGroupsOfSignIn() bool {
+	connection := t.after.findResource("connection", t.signIn.sent.connection)
+	return t.claimArrived[connection.id()] == identifiesProvider(connection)
+}

@@ -1,0 +1,204 @@
+package guarantees
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// A rank is the strength of the evidence that an account belongs to a user.
+type rank int
+
+const (
+	noEvidence rank = iota
+	byAlias
+	byName
+	byAddress
+	byID
+)
+
+// evidence is what connects a sign-in with one user. It never depends on who really signed in.
+//
+// The product must honor certain evidence. It may also honor possible evidence, which is at least as strong.
+type evidence struct {
+	user              object
+	certain, possible rank
+	linked            bool      // the account's last sign-in ended as this user, and nothing has changed since
+	obstacle          exception // why weak evidence may not be enough
+	excluded          bool      // something shows that the account is not this user's
+}
+
+func (e *evidence) add(r rank, isCertain bool) {
+	e.possible = max(e.possible, r)
+	if isCertain {
+		e.certain = max(e.certain, r)
+	}
+}
+
+// collectEvidence compares a sign-in with each user that existed before it, including deleted ones.
+func (t *transition) collectEvidence(sent *assertion) (all []evidence) {
+	for _, user := range t.before.allUsers() {
+		e := evidence{user: user}
+		for _, account := range t.accounts[user.id()] {
+			t.weighAccount(&e, account, sent)
+		}
+		if len(t.before.filterResources("link", fieldIs("user", user.id()), isImportedLink)) > 0 {
+			e.obstacle = anotherConnection
+		}
+		if id := sent.externalID(); id != "" && user["external_id"] == id {
+			e.add(byID, user["source"] == "scim")
+		}
+		t.weighNames(&e, sent)
+		if e.certain == byID {
+			e.excluded = false
+		}
+		domain := domainOf(t.namesOf(user).address)
+		if !e.linked && !t.before.serves(t.before.findResource("connection", sent.connection), domain) {
+			e.obstacle, e.excluded = anotherConnection, e.excluded || len(t.before.connectionsFor(domain)) > 0
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// weighAccount adds the evidence from an account that has signed in as the user.
+func (t *transition) weighAccount(e *evidence, account *knownAccount, sent *assertion) {
+	id, hasSameSource := sent.ids[account.idSource]
+	sameID := account.issuer == sent.issuer && hasSameSource && id == account.subject()
+	sameName := account.provider == sent.provider && account.nameID != "" && account.nameID == sent.nameID
+	isDeleted := e.user["deleted"] != nil
+	switch {
+	case account.state == unlinked:
+	case account.state != linked && sameID:
+		e.add(byID, account.state == retired || isDeleted)
+	case account.state == left && sameName && !account.withdrawn:
+		e.add(byName, isDeleted && account.idSource == "" && account.connection == sent.connection)
+	case account.state != linked:
+		if account.issuer == sent.issuer && hasSameSource && (!sent.pairwise || account.provider == sent.provider) {
+			e.obstacle = cmp.Or(e.obstacle, recreatedAccount)
+			e.excluded = e.excluded || account.provider == sent.provider && !t.hasSignedInWithID(e.user, sent)
+		}
+	case account.connection != sent.connection:
+		e.obstacle = anotherConnection
+		if sameID {
+			e.add(byID, false)
+		}
+	case sameID:
+		e.add(byID, true)
+		e.linked = true
+	case hasSameSource:
+		e.obstacle, e.excluded = recreatedAccount, true
+	case account.idSource == "" && sameName:
+		t.weighNameLink(e, account, sent)
+	case account.idSource != "" || sent.nameID == "" || strings.Contains(account.nameID, "@") != strings.Contains(sent.nameID, "@"):
+		e.obstacle = changedFormat
+		if account.userName == sent.userName && sent.userName != "" {
+			e.add(byName, false)
+		}
+	case !account.withdrawn || t.namesOf(e.user).isPrimary(account.nameID):
+		e.obstacle = recreatedAccount // A new NameID may be a new name, or another person.
+	}
+}
+
+func (t *transition) hasSignedInWithID(user object, sent *assertion) bool {
+	return slices.ContainsFunc(t.accounts[user.id()], func(account *knownAccount) bool {
+		return account.issuer == sent.issuer && sent.ids[account.idSource] == account.subject()
+	})
+}
+
+// weighNameLink adds the evidence from a NameID with which the user has signed in before.
+func (t *transition) weighNameLink(e *evidence, account *knownAccount, sent *assertion) {
+	names := t.namesOf(e.user)
+	switch {
+	case !account.withdrawn && sent.nameID == sent.address:
+		e.add(byAddress, true)
+		e.linked = true
+	case !account.withdrawn:
+		e.add(byName, true)
+		e.linked = true
+	case sent.address == "" || names.has(sent.address):
+		e.add(byName, false) // The identity provider may still use the old name for the same person.
+	}
+}
+
+// weighNames adds the evidence from the user's current names. A former name is no evidence.
+func (t *transition) weighNames(e *evidence, sent *assertion) {
+	if e.user.getBool("email_unverified") {
+		return
+	}
+	names := t.namesOf(e.user)
+	if names.isPrimary(sent.address) {
+		e.add(byAddress, true)
+	}
+	if slices.Contains(names.aliases, sent.address) {
+		t.weighAlias(e, sent.address)
+	}
+	// A name with a different address can be a rename that SCIM has not sent yet. That does not explain a permanent ID that
+	// happens to equal a name, or a user who signs in under another name.
+	isExplained := sent.address == "" || sent.ids["NameID"] == "" && e.obstacle != recreatedAccount
+	if names.isPrimary(sent.userName) && e.user["source"] == "scim" && isExplained {
+		e.add(byName, sent.address == "")
+	}
+}
+
+// weighAlias adds the evidence from an alias, unless another user has or had that address.
+func (t *transition) weighAlias(e *evidence, alias string) {
+	isCertain := true
+	for id, names := range t.everNamed {
+		if id == e.user.id() || !names[alias] {
+			continue
+		}
+		if t.before.findUser(id) != nil && !t.forgottenNames[id][alias] {
+			return
+		}
+		isCertain = false
+	}
+	e.add(byAlias, isCertain)
+}
+
+// isPlausible reports whether nothing that was sent speaks against ending the sign-in as this user.
+func (e *evidence) isPlausible(all []evidence, sent *assertion) bool {
+	return e.possible != noEvidence && !e.excluded && !slices.ContainsFunc(all, func(other evidence) bool {
+		// The deleted user may have been replaced by this one, or may have been its duplicate.
+		isReplaced := other.user["deleted"] != nil && (e.wasCreatedAfter(other) || primaryEmail(other.user) == sent.address ||
+			e.user["external_id"] != nil && e.user["external_id"] == other.user["external_id"])
+		return other.certain > e.possible && !other.excluded && (other.certain == byID && !isReplaced || isActive(other.user))
+	})
+}
+
+// findReasonToRefuse returns the exception that allows refusing the sign-in although this user is active, or "" if there is
+// none.
+func (e *evidence) findReasonToRefuse(all []evidence) exception {
+	if e.certain == noEvidence {
+		return unrecognized
+	}
+	for _, other := range all {
+		switch {
+		case other.user.id() == e.user.id() || other.possible == noEvidence:
+		case isActive(other.user):
+			if other.possible >= e.certain && !(e.linked && e.certain == byID) || !e.linked && e.certain != byID {
+				return ambiguous
+			}
+		case other.possible == byID && !e.succeeds(other), other.possible > e.certain:
+			return stoppedElsewhere
+		}
+	}
+	if e.linked || e.certain == byID && !e.excluded && e.obstacle != anotherConnection && e.user["source"] == "scim" {
+		return ""
+	}
+	return e.obstacle
+}
+
+// succeeds reports whether this user has taken the place of a removed user whom the account also identifies.
+func (e *evidence) succeeds(removed evidence) bool {
+	if removed.user["deleted"] != nil {
+		return e.linked || e.wasCreatedAfter(removed)
+	}
+	return e.certain == byID && e.user["source"] == "scim" && e.user["external_id"] == removed.user["external_id"]
+}
+
+// wasCreatedAfter reports whether this user was created after another was deleted. A leaver's account never blocks such a user,
+// who may be the same person.
+func (e *evidence) wasCreatedAfter(deleted evidence) bool {
+	return e.user.getString("created_at") > deleted.user.getObject("deleted").getString("at")
+}
