@@ -48,7 +48,7 @@ func (tx *txn) createLink(o *state.Organization, link directory.Link) bool {
 }
 
 // checkSignInLink validates what a sign-in does to links and to its user. If the service decided on outdated data, the refusal
-// makes it decide again.
+// has the field "connection", which makes the service decide again.
 func (tx *txn) checkSignInLink(
 	o *state.Organization, connection *directory.Connection, user *directory.User, cmd *command.OpenSession,
 ) *directory.Error {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"testing"
 
+	"github.com/beevik/etree"
+
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/saml/samltest"
@@ -118,6 +120,12 @@ func (a idpAccount) fillResponse(r *samltest.Response) {
 	}
 	if a.response != nil {
 		a.response(r)
+	}
+}
+
+func withQualifier(qualifier string) func(*samltest.Response) {
+	return func(r *samltest.Response) {
+		r.EditAssertion = func(e *etree.Element) { e.FindElement("Subject/NameID").CreateAttr("NameQualifier", qualifier) }
 	}
 }
 

@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/beevik/etree"
-
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/saml/samltest"
@@ -149,10 +147,13 @@ func TestIdentity_leaversAccountTakesNoColleague(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		ann := w.putSCIMUser("", true, "ann@acme.example", "ann@acme.example")
 		w.putSCIMUser("", true, "bob@acme.example", "bob@acme.example")
+		cat := w.putSCIMUser("", true, "cat@acme.example", "cat@acme.example")
 		w.want(ann, idpAccount{id: "a", email: "ann@acme.example"})
 		w.ledger.Clock.Advance(time.Second)
 		w.deleteUser(ann)
 		w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "bob@acme.example"})
+		w.putSCIMUser(cat, true, "cat@acme.example", "ann@acme.example")
+		w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "ann@acme.example"})
 		w.tenant.propose(&command.RestoreUser{ID: directory.ResourceID(ann)})
 		w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "a", email: "bob@acme.example"})
 	})
@@ -164,9 +165,14 @@ func TestIdentity_deletedUsersExternalIDTakesNoNewHire(t *testing.T) {
 		w.edit(leaver, func(f *command.UserFields) { f.ExternalID = "00u-leaver-0123456789" })
 		w.deleteUser(leaver)
 		hire := w.putSCIMUser("", true, "lea@acme.example", "lea@acme.example")
-		w.edit(hire, func(f *command.UserFields) { f.ExternalID = "00u-hire-0123456789" })
+		w.edit(hire, func(f *command.UserFields) { f.ExternalID = "00u-newbie-0123456789" })
 		w.want(oidc.ReasonInactive, idpAccount{id: "00u-leaver-0123456789", email: "lea@acme.example"})
-		w.want(hire, idpAccount{id: "00u-hire-0123456789", email: "lea@acme.example"})
+		w.want(hire, idpAccount{id: "00u-newbie-0123456789", email: "lea@acme.example"})
+
+		w.deleteUser(hire)
+		again := w.putSCIMUser("", true, "lea@acme.example", "lea@acme.example")
+		w.edit(again, func(f *command.UserFields) { f.ExternalID = "nickname" })
+		w.want(again, idpAccount{id: "00u-newbie-0123456789", email: "lea@acme.example"})
 	})
 }
 
@@ -269,9 +275,7 @@ func TestIdentity_changeOfNameIDFormat(t *testing.T) {
 func TestIdentity_sameNameIDWithAnotherQualifierIsAnotherPerson(t *testing.T) {
 	t.Parallel()
 	account := func(qualifier, email string) idpAccount {
-		return idpAccount{id: "42", email: email, response: func(r *samltest.Response) {
-			r.EditAssertion = func(e *etree.Element) { e.FindElement("Subject/NameID").CreateAttr("NameQualifier", qualifier) }
-		}}
+		return idpAccount{id: "42", email: email, response: withQualifier(qualifier)}
 	}
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
 		w := newWorkforce(t, true)

@@ -47,6 +47,13 @@ var level15Samples = []command.Payload{
 		ID: "request-15", Connection: "connection-13",
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{
 			Issuer: "Okta", ClientID: "saml:connection-13", ClientSecret: seal.Sealed("key"), ConnectionSettings: optionSettings,
+			Kept: 1 | 1<<27, Sets: []string{"saml.refuse_expired"},
+		},
+	},
+	&command.PutConnectionRequest{
+		ID: "request-16", Connection: "connection-16", ExpectProvider: "none",
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: "Okta", ClientID: "saml:connection-16", ClientSecret: seal.Sealed("key"), ConnectionSettings: samlSettings,
 		},
 	},
 }

@@ -43,7 +43,7 @@ type Account struct {
 	Qualifier string    // NameQualifier of a persistent NameID, if it names another issuer
 	Email     string    // case-folded
 	Name      string    // display name
-	// Outdated is the user's address that Email could not replace. Later sign-ins try again while the user still has it.
+	// Outdated is the user's address if the account has exchanged it for Email, but the user has not.
 	Outdated string
 }
 
@@ -64,7 +64,7 @@ const (
 
 var evidenceNames = [...]string{"", "external_id", "previous_link", "user_name", "email", "alias", "just_in_time", "import"}
 
-// String returns the name of the evidence in the API, which is empty for EvidenceUnknown.
+// String returns the name of the evidence in the API.
 func (e Evidence) String() string { return enumName(e, evidenceNames[:]) }
 
 // RetiredLink is a link that has ended. It lets a sign-in recognize a person after their connection changed, or after they left.

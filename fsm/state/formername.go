@@ -39,6 +39,14 @@ func (o *Organization) HadName(user directory.ResourceID, name string) bool {
 	return ok
 }
 
+// WasRenamed reports whether a user ever gave up a user name, an email address or an external ID.
+func (o *Organization) WasRenamed(user directory.ResourceID) bool {
+	for range o.formerNamesOf(user) {
+		return true
+	}
+	return false
+}
+
 func formerNamesInTable(
 	t *table[*directory.FormerName], o *Organization, user directory.ResourceID,
 ) iter.Seq[*directory.FormerName] {

@@ -55,7 +55,9 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 	addLifecycleData(s, o)
 	s.PutConnection(o, &directory.Connection{ID: "connection", Organization: "acme", Issuer: "https://idp", ClientID: "client"})
 	addConnectionData(s, o)
-	Links.Put(o, &directory.Link{Connection: "connection", Issuer: "https://idp", Subject: "s", User: "user-0"})
+	Links.Put(o, &directory.Link{Connection: "connection", Issuer: "https://idp", Subject: "s", User: "user-0",
+		Account: directory.Account{Email: "new@acme.example", Outdated: "user-0@acme.example"},
+	})
 	RetiredLinks.Put(o, &directory.RetiredLink{Link: directory.Link{
 		Connection: "gone", Issuer: "https://idp", Subject: "s", User: "user-0",
 		Account: directory.Account{Other: directory.AccountID{Source: "oid", Subject: "o"}, Email: "user-0@acme.example"},

@@ -94,7 +94,10 @@ func EmailDomain(address string) string {
 // employee number, could equal an unrelated ID by chance.
 const MinUniqueID = 16
 
-func isUniqueID(id string) bool { return len(id) >= MinUniqueID && !isAddress(id) }
+// isUniqueID reports whether an ID looks generated. A long user name or an address does not.
+func isUniqueID(id string) bool {
+	return len(id) >= MinUniqueID && !strings.ContainsAny(id, "@.") && strings.ContainsAny(id, "0123456789")
+}
 
 func isAddress(name string) bool { return strings.Contains(name, "@") }
 

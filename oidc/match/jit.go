@@ -73,6 +73,18 @@ func (m *matcher) findPossibleDuplicate() *directory.User {
 			return user // the user was deleted and restored
 		}
 	}
+	links := slices.Collect(m.o.LinksByNewAddress(m.email))
+	for retired := range m.o.RetiredLinksByEmail(m.email) {
+		links = append(links, &retired.Link)
+	}
+	for _, link := range links {
+		// The user's account last had this address, although the user has another, and SCIM has not changed it since.
+		user, ok := m.o.User(link.User)
+		if ok && link == m.lastValidLink(user) && (user.Source != directory.SourceSCIM || link.Account.Outdated == user.Email()) &&
+			!m.hasOtherID(user) {
+			return user
+		}
+	}
 	for _, value := range m.externalIDs() {
 		for user := range m.o.UsersByExternalID(value) {
 			if !m.isCoincidence(user, value) {
@@ -82,7 +94,7 @@ func (m *matcher) findPossibleDuplicate() *directory.User {
 	}
 	for _, name := range m.sentNames() {
 		for _, user := range m.holdersOf(name) {
-			if isAddress(name) || !m.o.BelongsToOtherConnection(user, m.connection) && !m.hasOtherAccountNow(user) {
+			if isAddress(name) || !m.isForeign(user) && !m.hasOtherAccountNow(user) {
 				return user
 			}
 		}
@@ -125,7 +137,7 @@ func sanitizeDisplayName(name string) string {
 // follow also returns the address that the user keeps.
 func (m *matcher) follow(user *directory.User, previous directory.Account) (profile *command.UserFields, outdated string) {
 	if user.Source != directory.SourceJIT {
-		return nil, ""
+		return nil, m.outdatedAddress(user, previous)
 	}
 	name := sanitizeDisplayName(m.id.Name)
 	newName := name != previous.Name
@@ -135,7 +147,7 @@ func (m *matcher) follow(user *directory.User, previous directory.Account) (prof
 		newName = user.Modified == user.Created || user.PersonalName() == "" || user.DisplayName == user.UserName
 	}
 	if previous.Email == "" {
-		newAddress = !m.o.HadName(user.ID, m.email)
+		newAddress = !m.o.WasRenamed(user.ID)
 	}
 	newName = newName && name != "" && name != user.DisplayName
 	newAddress = newAddress && m.email != "" && m.email != user.Email()
@@ -163,6 +175,20 @@ func (m *matcher) follow(user *directory.User, previous directory.Account) (prof
 		next.DisplayName, next.Attributes = name, directory.WithDisplayName(next.Attributes, name)
 	}
 	return &next, outdated
+}
+
+// outdatedAddress returns the address of a user who does not follow the identity provider, if the account has given it up.
+func (m *matcher) outdatedAddress(user *directory.User, previous directory.Account) string {
+	if m.email == "" {
+		return previous.Outdated
+	}
+	// An invited user was first found by address, so the account had that address, unless an owner has changed it.
+	hadIt := previous.Email == user.Email() || previous.Outdated == user.Email() ||
+		previous.Email == "" && user.Source == directory.SourceInvited && !m.o.HadName(user.ID, m.email)
+	if !hadIt || hasName(user, m.email) || !m.trustsEmail() {
+		return ""
+	}
+	return user.Email()
 }
 
 // canTakeAddress reports whether the account's address passes the checks for a new user's.

@@ -25,9 +25,9 @@ func (m *matcher) findLeaver() *directory.User {
 
 func (m *matcher) findLeaverByLink() *directory.User {
 	for _, retired := range m.findRetiredLinks() {
-		// A caller may have deleted a link because it led to the wrong user. That cannot be so for a just-in-time user.
+		// A caller may have deleted a link because it led to the wrong user. SCIM knows a leaver by other means.
 		if user, left := m.findAnyUser(retired.User); left &&
-			(retired.Cause != directory.RetiredByCaller || user.Source == directory.SourceJIT) {
+			(retired.Cause != directory.RetiredByCaller || user.Source != directory.SourceSCIM) {
 			return user
 		}
 	}
@@ -55,18 +55,21 @@ func (m *matcher) findLeaverByID() *directory.User {
 			}
 		}
 	}
-	return m.findDeletedUserByID()
+	if deleted := m.findDeletedUserByID(); deleted != nil {
+		return deleted.User
+	}
+	return nil
 }
 
 // findDeletedUserByID returns the deleted user whose externalId is the account's ID, or nil.
-func (m *matcher) findDeletedUserByID() *directory.User {
+func (m *matcher) findDeletedUserByID() *directory.DeletedUser {
 	values := m.externalIDs()
 	if len(values) == 0 {
 		return nil
 	}
 	for deleted := range m.deletedUsers(values...) {
 		if user := deleted.User; slices.Contains(values, user.ExternalID) && !m.isCoincidence(user, user.ExternalID) {
-			return user
+			return deleted
 		}
 	}
 	return nil
@@ -75,7 +78,7 @@ func (m *matcher) findDeletedUserByID() *directory.User {
 // findLeaverByName returns a leaver who has a case-folded name, or whose account may still have it as its address.
 func (m *matcher) findLeaverByName(name string) *directory.User {
 	counts := func(user *directory.User) bool {
-		return isAddress(name) || !m.o.BelongsToOtherConnection(user, m.connection)
+		return isAddress(name) || !m.isForeign(user)
 	}
 	for _, user := range m.holdersOf(name) {
 		if !user.Active && counts(user) {
@@ -92,7 +95,8 @@ func (m *matcher) findLeaverByName(name string) *directory.User {
 	}
 	// SCIM often renames a user as it removes them. An address is free only if the leaver's account has signed in with another.
 	for former := range m.o.FormerHolders(name) {
-		if user, left := m.findAnyUser(former.User); left && !former.External && !m.hasMovedOn(user, name) {
+		if user, left := m.findAnyUser(former.User); left && !former.External && !m.hasMovedOn(user, name) &&
+			!m.hasOtherID(user) {
 			return user
 		}
 	}
@@ -101,7 +105,22 @@ func (m *matcher) findLeaverByName(name string) *directory.User {
 			return user
 		}
 	}
+	for link := range m.o.LinksByNewAddress(name) {
+		if user, left := m.findAnyUser(link.User); left {
+			return user
+		}
+	}
 	return nil
+}
+
+// hasOtherID reports whether a user's link shows that the user is another account at this identity provider.
+func (m *matcher) hasOtherID(user *directory.User) bool {
+	link, linked := m.o.LinkOf(user.ID, m.connection.ID)
+	if !linked {
+		return m.hadOtherAccount(user)
+	}
+	link = &link.Retire(m.connection, 0, 0).Link
+	return m.hasIDSourceOf(link) && !m.sharesID(link)
 }
 
 // hasMovedOn reports whether the user's last sign-in had another address than the given one.

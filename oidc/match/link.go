@@ -3,6 +3,7 @@ package match
 import (
 	"slices"
 	"strings"
+	"unicode"
 
 	"domicile/fsm/directory"
 )
@@ -38,10 +39,33 @@ func (m *matcher) linkedCandidate(link *directory.Link) candidate {
 		return c
 	case last.Recorded && last.Email == m.email && (m.email != "" || !otherQualifier):
 		return c
-	case !last.Recorded && (m.email == "" || !hasAddress(user)):
+	case !last.Recorded && (m.email == "" || !hasAddress(user) || m.looksRenamed(user)):
 		return c
 	}
 	return c.refused(LinkConflict)
+}
+
+// looksRenamed reports whether the account's unknown address is plausibly the user's new one, because the given name or the start
+// of the address has stayed the same. It only ever keeps an existing link, and never creates one.
+func (m *matcher) looksRenamed(user *directory.User) bool {
+	if len(m.holdersOf(m.email)) > 0 {
+		return false
+	}
+	if was, is := givenName(user.PersonalName()), givenName(m.id.Name); was != "" && is != "" {
+		return was == is
+	}
+	return givenName(user.Email()) == givenName(m.email)
+}
+
+// givenName returns the first word of a name or an address, case-folded. In "Lee, Ann", it is the word after the comma.
+func givenName(name string) string {
+	if _, given, ok := strings.Cut(name, ","); ok {
+		name = given
+	}
+	for word := range strings.FieldsFuncSeq(directory.Fold(name), func(r rune) bool { return !unicode.IsLetter(r) }) {
+		return word
+	}
+	return ""
 }
 
 // reassignableName returns the case-folded NameID of a link, unless the link is known to be by a permanent ID.
@@ -71,8 +95,12 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 		return false // the link is what keeps a leaver out
 	case m.email != name && hasName(user, m.email):
 		return false // the address confirms the user
+	case user.Source == directory.SourceJIT && link.Account.Email == user.Email():
+		return false // only sign-ins through this link have changed the user's address
 	}
-	if m.hasOrHadName(user, name) && (m.wasGivenAway(name, user, link) || m.email != "" && m.email != name && hasAddress(user)) {
+	last := link.Account.Email
+	hasOtherAddress := m.email != name && m.contradicts(user, name) && (last != "" || m.o.HadName(user.ID, name))
+	if m.hasOrHadName(user, name) && (hasOtherAddress || m.wasGivenAway(name, user, link)) {
 		return true
 	}
 	sent := m.sentNames()
@@ -80,7 +108,7 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 		return false
 	}
 	if user.Source != directory.SourceSCIM {
-		return m.o.HadName(user.ID, name)
+		return link.Account.Recorded && m.o.HadName(user.ID, name)
 	}
 	return isOtherUser || slices.ContainsFunc(sent, func(name string) bool { return m.o.HadName(user.ID, name) })
 }
@@ -99,9 +127,13 @@ func (m *matcher) checkLinkByName(linked, named candidate) candidate {
 	}
 	hasOtherUsersAddress := last.Email != "" && slices.ContainsFunc(m.findByPrimaryAddress(),
 		func(c namedUser) bool { return c.user != user })
-	isUnknownToSCIM := user.Source == directory.SourceSCIM && isAddress(m.id.NameID) &&
-		!slices.ContainsFunc(m.sentNames(), func(name string) bool { return hasName(user, name) })
-	if named.user != user && isUnknownToSCIM || hasOtherUsersAddress {
+	isKnown := slices.ContainsFunc(m.sentNames(), func(name string) bool { return hasName(user, name) })
+	// A link from before level 15 does not show whether the account has signed in since an owner changed the user's address.
+	isInDoubt := user.Source == directory.SourceSCIM || !last.Recorded && m.o.HadName(user.ID, directory.Fold(m.id.NameID))
+	// Without SCIM, nothing else would notice that a NameID has gone to someone else. A rename keeps the given name.
+	was, is := givenName(last.Name), givenName(m.id.Name)
+	isOtherPerson := user.Source != directory.SourceSCIM && last.Email != "" && m.email != "" && was != "" && is != "" && was != is
+	if named.user != user && isAddress(m.id.NameID) && !isKnown && isInDoubt || hasOtherUsersAddress || isOtherPerson {
 		return linked.refused(LinkConflict)
 	}
 	return linked

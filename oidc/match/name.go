@@ -2,6 +2,7 @@ package match
 
 import (
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 )
@@ -23,6 +24,13 @@ type namedUser struct {
 func (m *matcher) findByName() candidate {
 	byName, foreign := m.findByUserNames()
 	byEmail := m.findByPrimaryAddress()
+	if slices.ContainsFunc(byName, func(c namedUser) bool { return isAddress(c.name) && hasName(c.user, m.email) }) {
+		// An invitation that was sent to a provisioned user's alias does not compete with that user.
+		byEmail = slices.DeleteFunc(byEmail, func(c namedUser) bool {
+			_, pending := m.o.Invitation(c.user.ID)
+			return pending
+		})
+	}
 	all := slices.Concat(byName, byEmail)
 	agreeing := slices.DeleteFunc(slices.Clone(all), func(c namedUser) bool { return !m.agreesWith(c.user, all, byEmail) })
 	if len(agreeing) > 0 {
@@ -61,7 +69,33 @@ func (m *matcher) agreesWith(user *directory.User, all, byEmail []namedUser) boo
 	if len(byEmail) > 0 {
 		return user.HasEmailAddress(m.email)
 	}
-	return hasDomain || m.email == "" || !hasAddress(user) || hasName(user, m.email)
+	return hasDomain || !m.contradicts(user, user.UserNameKey)
+}
+
+// contradicts reports whether the account's address speaks against a user who has its name. An address that an account of the
+// user has had does not, and neither does the same name in an internal domain.
+func (m *matcher) contradicts(user *directory.User, name string) bool {
+	local, domain, _ := strings.Cut(m.email, "@")
+	if m.email == "" || hasName(user, m.email) || local == name && !IsOrganizationDomain(m.o.Record(), domain) {
+		return false
+	}
+	last := m.lastAccount(user, nil).Email
+	return last != m.email && (last != "" || hasAddress(user))
+}
+
+// isForeign reports whether a user belongs to another connection, so that a name without a domain says nothing about them. A
+// user without an address belongs to the enabled connection at which they are linked, if the domains are divided.
+func (m *matcher) isForeign(user *directory.User) bool {
+	if hasAddress(user) {
+		return m.o.BelongsToOtherConnection(user, m.connection)
+	}
+	for link := range m.o.LinksOf(user.ID) {
+		other, _ := m.o.Connection(link.Connection)
+		if other.ID != m.connection.ID && other.Enabled && len(other.Domains)+len(m.connection.Domains) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // chooseHolder chooses among users who have the same names. An active user comes first, and then the one whose user name it is.
@@ -95,7 +129,7 @@ func (m *matcher) findByUserNames() (found []namedUser, foreign *directory.User)
 		if name != user.UserName && !(directory.IsASCII(name) && directory.IsASCII(user.UserName)) {
 			continue
 		}
-		if m.o.BelongsToOtherConnection(user, m.connection) && !isAddress(name) {
+		if !isAddress(name) && m.isForeign(user) {
 			foreign = user
 			continue
 		}
@@ -200,9 +234,8 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 	if c.refusal != 0 || !c.user.Active {
 		return c
 	}
-	if leaver := m.findDeletedUserByID(); leaver != nil && leaver.Source == directory.SourceSCIM &&
-		c.user.Source == directory.SourceSCIM && c.user.ExternalID != "" && c.user.ExternalID != leaver.ExternalID {
-		return candidate{user: leaver, refusal: Inactive}
+	if deleted := m.findDeletedUserByID(); deleted != nil && isOtherProvisionedUser(c.user, deleted) {
+		return candidate{user: deleted.User, refusal: Inactive}
 	}
 	for _, retired := range m.findRetiredLinks() {
 		if retired.IsContradicted() || retired.User == c.user.ID {
@@ -216,15 +249,46 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 			return candidate{user: deleted.User, refusal: Inactive}
 		}
 	}
-	if _, linked := m.o.LinkOf(c.user.ID, m.connection.ID); !linked && m.hadOtherAccount(c.user) {
+	if _, linked := m.o.LinkOf(c.user.ID, m.connection.ID); !linked && (m.hadOtherAccount(c.user) || m.hasLeftAddress(c)) {
 		return c.refused(DifferentAccount)
 	}
 	return c
 }
 
-// maySucceed reports whether a user may be a new record of a deleted one: the user was created later, or has taken over the
-// deleted user's externalId or address.
+// hasLeftAddress reports whether the candidate was found by an address that the user still has, but that their account gave up.
+func (m *matcher) hasLeftAddress(c candidate) bool {
+	link := m.lastValidLink(c.user)
+	return link != nil && link.Account.Outdated != "" && link.Account.Outdated == m.email && c.user.Email() == m.email &&
+		!m.sharesID(link)
+}
+
+// lastValidLink returns a user's current or newest retired link. It returns nil if there is none, or if it was contradicted.
+func (m *matcher) lastValidLink(user *directory.User) *directory.Link {
+	for link := range m.o.LinksOf(user.ID) {
+		return link
+	}
+	if retired := m.o.RetiredLinksOf(user.ID); len(retired) > 0 && !retired[0].IsContradicted() {
+		return &retired[0].Link
+	}
+	return nil
+}
+
+// isOtherProvisionedUser reports whether SCIM has said that a user is not the deleted one who has the account's ID. A later user
+// whose externalId is of another kind may be the same person, provisioned again with another mapping.
+func isOtherProvisionedUser(user *directory.User, deleted *directory.DeletedUser) bool {
+	id, old := user.ExternalID, deleted.User.ExternalID
+	return user.Source == directory.SourceSCIM && deleted.User.Source == directory.SourceSCIM && id != "" && id != old &&
+		(user.Created < deleted.Deleted || isUniqueID(id) && isUniqueID(old) && len(id) == len(old))
+}
+
+// maySucceed reports whether a user may be a new record of a deleted one: the user was created later or has the same externalId,
+// or an owner has deleted a duplicate.
 func maySucceed(user *directory.User, deleted *directory.DeletedUser, address string) bool {
-	return user.Created >= deleted.Deleted || user.ExternalID != "" && user.ExternalID == deleted.User.ExternalID ||
-		deleted.User.HasEmailAddress(address)
+	old := deleted.User
+	if old.Source != directory.SourceSCIM &&
+		(old.HasEmailAddress(address) || user.Source == directory.SourceSCIM && user.Created > old.Created) {
+		return true
+	}
+	return user.Created >= deleted.Deleted || user.ExternalID != "" && user.ExternalID == old.ExternalID ||
+		old.HasEmailAddress(address) && user.UserNameKey == address
 }

@@ -145,22 +145,18 @@ func (m *matcher) findByEarlierSignIn() candidate {
 }
 
 // wasCreatedFor reports whether a just-in-time user's externalId shows that the user was created for this account, and still
-// belongs to it. That ID is all that remains of an account whose links were deleted before level 15.
+// belongs to it. Before level 15, links were deleted, and recorded no second ID such as Entra ID's oid.
 func (m *matcher) wasCreatedFor(user *directory.User, value string) bool {
 	for range m.o.LinksOf(user.ID) {
 		return false
 	}
-	sameIssuer := false
-	for _, retired := range m.o.RetiredLinksOf(user.ID) {
-		if retired.Issuer != m.connection.Issuer {
-			continue
-		}
-		if retired.Account.Recorded && !m.sharesID(&retired.Link) && m.hasIDSourceOf(&retired.Link) {
-			return false
-		}
-		sameIssuer = true
+	retired := m.o.RetiredLinksOf(user.ID)
+	if len(retired) == 0 {
+		return isUniqueID(value)
 	}
-	return isUniqueID(value) || sameIssuer && !m.isCoincidence(user, value)
+	last := retired[0]
+	return last.Cause == directory.RetiredWithConnection && last.Issuer == m.connection.Issuer && !last.Account.Recorded &&
+		!m.isCoincidence(user, value) && (isUniqueID(value) || last.Account.Source == directory.SourceSub && !m.connection.IsSAML())
 }
 
 // findRetiredLinks returns the retired links that have one of the account's permanent IDs, from the same issuer and source.
@@ -234,34 +230,18 @@ func (m *matcher) hadOtherAccount(user *directory.User) bool {
 func (m *matcher) wouldKeepID(user *directory.User, retired *directory.RetiredLink, id directory.AccountID) bool {
 	dependsOnClient := id.Source == directory.SourceSub || id.Source == directory.SourceNameID ||
 		strings.HasSuffix(id.Source, "pairwise-id")
-	if !dependsOnClient || retired.ClientID == m.connection.ClientID || m.id.HasPublicSubjects {
-		return true
-	}
-	if len(m.id.IDs) == 1 && m.haveOthersKeptIDs() {
+	// A new SAML connection can have the ID of a deleted one, and still be another application at the identity provider.
+	sameClient := retired.ClientID == m.connection.ClientID && (!m.connection.IsSAML() || m.connection.Created <= retired.Created)
+	if !dependsOnClient || sameClient || m.id.HasPublicSubjects {
 		return true
 	}
 	// Nothing says how this identity provider behaves. SCIM keeps a user's address current, but otherwise only the display name
 	// can tell the user from the next holder of the address.
 	last := retired.Account.Name
-	if !retired.Account.Recorded {
+	if !retired.Account.Recorded && user.Source == directory.SourceJIT && user.Modified == user.Created && user.DisplayName != user.UserName {
 		last = user.PersonalName()
 	}
-	return user.Source == directory.SourceJIT && areDifferentNames(last, sanitizeDisplayName(m.id.Name))
-}
-
-// haveOthersKeptIDs reports whether accounts were recognized by their IDs since the connection changed. If IDs have stayed the
-// same, that is true of most links, so a few are enough to tell.
-func (m *matcher) haveOthersKeptIDs() bool {
-	remaining := 100
-	for link := range m.o.LinksAt(m.connection.ID) {
-		if link.Evidence == directory.EvidenceRetiredLink {
-			return true
-		}
-		if remaining--; remaining == 0 {
-			break
-		}
-	}
-	return false
+	return user.Source != directory.SourceSCIM && areDifferentNames(last, sanitizeDisplayName(m.id.Name))
 }
 
 func areDifferentNames(a, b string) bool {

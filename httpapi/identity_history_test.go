@@ -1,0 +1,179 @@
+package httpapi_test
+
+import (
+	"testing"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/seal"
+	"domicile/oidc"
+)
+
+func TestIdentity_nameIDOutlastsSeveralAddresses(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann := w.wantNewUser(idpAccount{nameID: "ann@acme.example", email: "ann@acme.example"})
+	for _, address := range []string{"ann.lee@acme.example", "ann.roe@acme.example", "ann@acme.example"} {
+		w.want(ann, idpAccount{nameID: "ann@acme.example", email: address})
+	}
+}
+
+func TestIdentity_nameIDWithAnotherNameAndAddressIsRefused(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	john := w.wantNewUser(idpAccount{nameID: "jsmith", email: "john@acme.example", name: "John Smith"})
+	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "jsmith", email: "jane@acme.example", name: "Jane Smith"})
+	w.want(john, idpAccount{nameID: "jsmith", email: "john.roe@acme.example", name: "Roe, John"})
+}
+
+func TestIdentity_recreatedSAMLConnectionMayHaveNewNameIDs(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann := w.wantNewUser(idpAccount{id: "p1", email: "ann@acme.example", name: "Ann"})
+	old, _ := w.state().Connection(w.tenant.connection)
+	w.ledger.Clock.Advance(time.Second)
+	w.tenant.propose(&command.DeleteConnection{ID: old.ID})
+	again := command.NewPutConnection(old)
+	again.ExpectVersion = 0
+	w.tenant.propose(again)
+	w.want(ann, idpAccount{id: "p2", email: "ann@acme.example", name: "Ann"})
+}
+
+func TestIdentity_invitedUsersNewAddressIsRemembered(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	users := map[string]string{}
+	for _, name := range []string{"ann", "lea"} {
+		address := name + "@acme.example"
+		users[name] = string(w.tenant.addUser(directory.SourceInvited, address, address))
+		w.want(users[name], idpAccount{id: name, email: address})
+		w.want(users[name], idpAccount{id: name, email: name + ".new@acme.example"})
+	}
+	w.deactivate(users["lea"])
+	w.want(oidc.ReasonInactive, idpAccount{id: "recreated", email: "lea.new@acme.example"})
+	w.useSAML("")
+	w.want(oidc.ReasonInactive, idpAccount{id: "p0", email: "lea.new@acme.example"})
+	w.want(oidc.ReasonDifferentAccount, idpAccount{id: "p1", email: "ann@acme.example"})
+	w.want(oidc.ReasonNewcomerTaken, idpAccount{id: "p2", email: "ann.new@acme.example"})
+	w.call("PATCH", "/users/"+users["ann"], `{"email":"ann.new@acme.example"}`, nil)
+	w.want(users["ann"], idpAccount{id: "p2", email: "ann.new@acme.example"})
+}
+
+func TestIdentity_linksFromV019KeepTheirUsers(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann, account := w.addRenamedUser("p1", true)
+	account.response = withQualifier("https://other.example")
+	w.want(ann, account)
+
+	bob := w.putSCIMUser("", true, "e1", "e1@acme.example", "bob@acme.example")
+	w.linkAsOldRelease(bob, "address:bob@acme.example")
+	w.want(bob, idpAccount{nameID: "bob@acme.example", email: "robert@acme.example"})
+
+	// The account may be the user's or the next holder's, so it gets neither the user nor a new one.
+	cat := string(w.tenant.addUser(directory.SourceJIT, "cat@acme.example", "cat@acme.example"))
+	w.linkAsOldRelease(cat, "address:cat@acme.example")
+	w.call("PATCH", "/users/"+cat, `{"email":"cat.new@acme.example"}`, nil)
+	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "cat@acme.example"})
+	w.want(cat, idpAccount{nameID: "cat.new@acme.example"})
+}
+
+func TestIdentity_userWithoutAddressBelongsToTheConnectionOfTheirLink(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	w.call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
+	john := w.putSCIMUser("", true, "jsmith")
+	w.tenant.propose(&command.PutConnection{
+		ID: "parent", Issuer: w.tenant.provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+	})
+	w.tenant.propose(&command.PutLink{Connection: "parent", Subject: "john", User: directory.ResourceID(john)})
+	w.wantNewUser(idpAccount{nameID: "jsmith", email: "jane@acme.example"})
+}
+
+func TestIdentity_internalAddressDoesNotContradictAUserName(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	john := w.putSCIMUser("", true, "jsmith", "john@acme.example")
+	w.want(oidc.ReasonAmbiguousUser, idpAccount{nameID: "jsmith", email: "jane@corp.local"})
+	w.want(john, idpAccount{nameID: "jsmith", email: "jsmith@corp.local"})
+}
+
+func TestIdentity_invitationToAnAliasDoesNotBlockItsUser(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.tenant.propose(&command.CreateUser{
+		ID: directory.ResourceID(seal.NewID()), Source: directory.SourceInvited,
+		UserFields: newUserFields("ann.lee@acme.example", true, "ann.lee@acme.example"),
+	})
+	ann := w.putSCIMUser("", true, "alee@acme.example", "alee@acme.example", "ann.lee@acme.example")
+	w.want(ann, idpAccount{id: "a", nameID: "alee@acme.example", email: "ann.lee@acme.example"})
+}
+
+func TestIdentity_leaversFormerAddressIsFreeForAnotherAccount(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann := w.putSCIMUser("", true, "ann@acme.example", "ann@acme.example")
+	w.linkAsOldRelease(ann, "s1")
+	w.putSCIMUser(ann, false, "ann.lee@acme.example", "ann.lee@acme.example")
+	w.wantNewUser(idpAccount{id: "s2", email: "ann@acme.example"})
+}
+
+func TestIdentity_sameIDFromAnotherIssuerIdentifiesNobody(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.wantNewUser(idpAccount{id: "00u-0123456789abcdef", email: "ann@acme.example"})
+	w.useSAML("")
+	w.want(oidc.ReasonNewcomerTaken, idpAccount{id: "00u-0123456789abcdef", email: "bob@acme.example"})
+}
+
+func TestIdentity_removingADuplicateLeadsToTheProvisionedUser(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	for name, remove := range map[string]func(string){
+		"unlinked": func(id string) { w.call("DELETE", "/users/"+id+"/links", "", nil) }, "deleted": w.deleteUser,
+	} {
+		account := idpAccount{id: "00u-0123456789-" + name, email: name + "@acme.example"}
+		duplicate := w.wantNewUser(account)
+		w.ledger.Clock.Advance(time.Second)
+		account.email = name + ".new@acme.example"
+		provisioned := w.putSCIMUser("", true, account.email, account.email)
+		w.ledger.Clock.Advance(time.Second)
+		remove(duplicate)
+		w.want(provisioned, account)
+	}
+}
+
+func TestIdentity_unlinkedLeaverStaysOut(t *testing.T) {
+	t.Parallel()
+	w, renamed := newWorkforce(t, true), idpAccount{id: "p1", email: "ann.lee@acme.example"}
+	ann := string(w.tenant.addUser(directory.SourceInvited, "ann@acme.example", "ann@acme.example"))
+	w.want(ann, idpAccount{id: "p1", email: "ann@acme.example"})
+	w.call("DELETE", "/users/"+ann+"/links", "", nil)
+	w.deleteUser(ann)
+	w.want(oidc.ReasonInactive, renamed)
+}
+
+func TestIdentity_returningToAClientKeepsUsersWithPairwiseSubjects(t *testing.T) {
+	t.Parallel()
+	w, first := newWorkforce(t, false), idpAccount{id: "ann-1", email: "ann@acme.example"}
+	ann := w.wantNewUser(first)
+	w.useClient("second")
+	bob := w.wantNewUser(idpAccount{id: "bob-2", email: "bob@acme.example"})
+	w.useClient("first")
+	w.want(ann, first)
+	w.want(bob, idpAccount{id: "bob-1", email: "bob@acme.example"})
+}
+
+func TestJustInTime_ownersEditFromV019Stays(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann, account := w.addRenamedUser("s1", true)
+	w.call("PATCH", "/users/"+ann, `{"email":"lee@acme.example"}`, nil)
+	if w.want(ann, account); w.user(ann).Email() != "lee@acme.example" {
+		t.Errorf("the address is %s", w.user(ann).Email())
+	}
+	w.useSAML("")
+	w.want(oidc.ReasonNewcomerTaken, account)
+}
