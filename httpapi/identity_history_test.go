@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -176,4 +177,18 @@ func TestJustInTime_ownersEditFromV019Stays(t *testing.T) {
 	}
 	w.useSAML("")
 	w.want(oidc.ReasonNewcomerTaken, account)
+}
+
+func TestIdentity_erasureRemovesTheAccountsAddressFromTheLog(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	dan := w.tenant.addUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
+	w.want(string(dan), idpAccount{id: "d", email: "dan@acme.example"})
+	w.want(string(dan), idpAccount{id: "d", email: "gil@other.example"})
+	w.want(oidc.ReasonNewcomerDomain, idpAccount{id: "recreated", email: "gil@other.example"})
+	w.flushRefusals()
+	w.tenant.propose(&command.DeleteUser{ID: dan, Erase: true})
+	if log := w.do(adminRequest{method: "GET", path: w.path + "/sign-ins"}); strings.Contains(log.body, "gil@") {
+		t.Errorf("the log has %s", log.body)
+	}
 }

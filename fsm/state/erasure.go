@@ -65,6 +65,9 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 	for former := range o.formerNamesOf(user.ID) {
 		e.addName(personName{value: former.Name, isLogin: !former.External}, successor)
 	}
+	for _, retired := range o.RetiredLinksOf(user.ID) {
+		e.addName(personName{value: retired.Account.Email, isLogin: true}, successor)
+	}
 	// The ledger did not record former names before level 10, so older names must be recovered from the logs.
 	for _, name := range slices.Concat(o.audit.findUserNames(user.ID), o.sync.findUserNames(user.ID)) {
 		e.addName(personName{value: name, isLogin: true}, successor)
