@@ -117,7 +117,7 @@ func (tx *txn) endLink(o *state.Organization, link *directory.Link, cause direct
 // canFollow reports whether a user can take the name and address that a sign-in reports.
 func (tx *txn) canFollow(o *state.Organization, user *directory.User, profile *command.UserFields) bool {
 	next := newUserRecord(tx, user.ID, profile)
-	if user.Source != directory.SourceJIT || !next.Active || checkUserNameAvailable(o, profile, user.ID) != nil {
+	if user.Source != directory.SourceJIT || user.EmailUnverified || !next.Active || checkUserNameAvailable(o, profile, user.ID) != nil {
 		return false
 	}
 	if next.Email() == user.Email() {
@@ -135,7 +135,6 @@ func (tx *txn) canFollow(o *state.Organization, user *directory.User, profile *c
 func (tx *txn) followProvider(o *state.Organization, old *directory.User, profile *command.UserFields) *directory.User {
 	next := newUserRecord(tx, old.ID, profile)
 	next.Source, next.Number, next.Created = old.Source, old.Number, old.Created
-	next.EmailUnverified = isEmailUnverified(o, old, next.Email())
 	o.PutUser(old, next)
 	tx.releaseFormerNames(o, old)
 	tx.audit("user.changed", string(old.ID), "at a sign-in", auditDiff(tx, old, next, userAuditValues)...)

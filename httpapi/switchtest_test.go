@@ -218,7 +218,7 @@ func TestSwitchTest_listsAUserWhoseAccountHasAnotherAddress(t *testing.T) {
 	w.want(ivy, idpAccount{id: "id-ivy", email: "ivy.lee@acme.example"})
 	account := idpAccount{id: "id-bob", email: "bob@acme.example"}
 	s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
-	wantTexts(t, unmatchedSection(s.test(account), "Would get a new, empty user"), "ivy@acme.example")
+	wantTexts(t, unmatchedSection(s.test(account), "Would be rejected"), "ivy@acme.example")
 }
 
 func TestSwitchTest_needsAnExistingUserIfTheTesterHasNone(t *testing.T) {

@@ -136,6 +136,9 @@ func sanitizeDisplayName(name string) string {
 // that differs from the previous sign-in's is a change, so an owner's edit stays. If the user cannot have the new address,
 // follow also returns the address that the user keeps.
 func (m *matcher) follow(user *directory.User, previous directory.Account) (profile *command.UserFields, outdated string) {
+	if user.EmailUnverified {
+		return nil, "" // the user is kept for the holder of the imported address, and the account may be someone else's
+	}
 	if user.Source != directory.SourceJIT {
 		return nil, m.outdatedAddress(user, previous)
 	}
