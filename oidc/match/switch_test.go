@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 )
@@ -56,6 +57,7 @@ func TestCheckSwitch_expectsTheTestersDomainForEveryone(t *testing.T) {
 func BenchmarkLargeOrganization(b *testing.B) {
 	const users = 100_000
 	l := newLedger(b)
+	l.MustApply("", &command.RaiseLevel{Level: command.Level15})
 	for i := range users + directory.MaxDeletedUsers {
 		address, id := fmt.Sprintf("user%d@acme.example", i), fmt.Sprintf("%020d", i)
 		if l.addUser(directory.SourceJIT, address, id, true, address); i >= users {
@@ -69,7 +71,16 @@ func BenchmarkLargeOrganization(b *testing.B) {
 	o, _ := view.Organization(acme)
 	b.Run("switch", func(b *testing.B) {
 		for b.Loop() {
-			l.newSample(newAccount("new", "user0@acme.example")).CheckSwitch(view, "user0@acme.example")
+			_, after := fsm.DryRun(view, command.Command{Organization: acme, Payload: &command.PutConnection{
+				ID: connection, Issuer: "https://next.example", ClientID: "client", Enabled: true,
+				ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, JustInTime: true},
+			}})
+			next, _ := after.Connection(connection)
+			id := newAccount("new", "user0@acme.example")
+			sample := &Sample{after, next, id, Decide(after, next, &id)}
+			if got := sample.CheckSwitch(view, "user0@acme.example"); len(got.Unmatched) != users-1 {
+				b.Fatalf("%d users are unmatched", len(got.Unmatched))
+			}
 		}
 	})
 	b.Run("links", func(b *testing.B) {
