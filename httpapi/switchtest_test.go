@@ -203,11 +203,14 @@ func TestSwitchTest_trustsIDsOnlyIfTheTestersStaysTheSame(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	w.addRenamedUser("id-ann", true)
+	leaver := w.store(directory.SourceJIT, "eve@acme.example", "id-eve", "eve@acme.example")
+	w.linkAsOldRelease(leaver, "id-eve")
+	w.deactivate(leaver)
 	account := idpAccount{id: "id-bob", email: "bob@acme.example"}
 	s := w.requestChange(w.openAsOwner(w.wantNewUser(account), account), `"client_id":"second","client_secret":"secret"`)
 	wantTexts(t, s.test(account), "Sign-in works", "ID from an earlier sign-in", "!may not be matched")
 	account.id = "pairwise-bob"
-	wantTexts(t, unmatchedSection(s.test(account), "Email address not confirmed"), "ann@acme.example")
+	wantTexts(t, unmatchedSection(s.test(account), "Email address not confirmed"), "ann@acme.example", "eve@acme.example")
 }
 
 func TestSwitchTest_listsAUserWhoseAccountHasAnotherAddress(t *testing.T) {

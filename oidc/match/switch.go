@@ -142,7 +142,8 @@ func (c *change) checkUser(p *predictor, deleted deletedIndex, user *directory.U
 	isOwn := func(r Result) bool {
 		return r.User != nil && r.User.ID == user.ID && (r.Refusal == 0 || !user.Active)
 	}
-	switch result := decide(c.View, c.Connection, &id, deleted); {
+	result := decide(c.View, c.Connection, &id, deleted)
+	switch {
 	case isOwn(result):
 	case result.Refusal != 0:
 		return Unmatched{user, Refused, result.Refusal}
@@ -151,13 +152,15 @@ func (c *change) checkUser(p *predictor, deleted deletedIndex, user *directory.U
 	default:
 		return Unmatched{User: user, Outcome: BecomesOtherUser}
 	}
-	if !person.unconfirmed {
+	// The account may have another address by now, so an ID must find the user.
+	if !person.unconfirmed || result.Linked ||
+		result.Evidence == directory.EvidenceExternalID || result.Evidence == directory.EvidenceRetiredLink {
 		return Unmatched{}
 	}
-	// The account may have another address by now, so its IDs alone must find the user.
-	id.NameID, id.UserNames, id.Emails = "", nil, nil
-	if isOwn(decide(c.View, c.Connection, &id, deleted)) {
-		return Unmatched{}
+	if result.Refusal != 0 { // a refusal has no evidence
+		if id.NameID, id.UserNames, id.Emails = "", nil, nil; isOwn(decide(c.View, c.Connection, &id, deleted)) {
+			return Unmatched{}
+		}
 	}
 	return Unmatched{User: user, Outcome: Unconfirmed}
 }
