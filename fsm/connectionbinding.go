@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -77,23 +78,37 @@ func (tx *txn) bindEarlierRequests(o *state.Organization) {
 		connection, _ := o.Connection(request.Connection)
 		noted := *request
 		noted.KeepsDisabled = noted.KeepsDisabled || disabled
-		if request.WasSavedForAnotherProvider(connection) {
+		if request.WasSavedForAnotherProvider(connection) || len(replaced) > 0 && keptClient(request, connection, replaced) {
 			noted.MarkOutdated(request.ToConnection())
-		} else if replaced {
+		} else if len(replaced) > 0 {
 			noted.MarkOutdated(nil)
 		}
 		state.ConnectionRequests.Put(o, &noted)
 	}
 }
 
+// keptClient reports whether a request is for the identity provider that its connection had when the request was saved. The
+// connection is nil if it no longer exists, and replaced is the result of findChangesSinceSaved.
+func keptClient(request *directory.ConnectionRequest, connection *directory.Connection, replaced map[string]string) bool {
+	return !slices.ContainsFunc(directory.ConnectionFields, func(f directory.ConnectionField) bool {
+		earlier, changed := replaced[f.Name]
+		if !changed && connection != nil {
+			earlier = fmt.Sprint(f.Value(connection))
+		}
+		return f.Is(directory.FieldReplacesProvider) && earlier != fmt.Sprint(f.Value(request.ToConnection()))
+	})
+}
+
 // findChangesSinceSaved reads from the audit log whether a request's connection was replaced or disabled after the request
-// was last saved. Creating and deleting the connection count as replacing it.
-func findChangesSinceSaved(o *state.Organization, request *directory.ConnectionRequest) (replaced, disabled bool) {
+// was last saved. For each field whose change replaced the identity provider, it returns the value from that time. Creating and
+// deleting the connection count as replacing it.
+func findChangesSinceSaved(o *state.Organization, request *directory.ConnectionRequest) (replaced map[string]string, disabled bool) {
 	replacesProvider := func(change directory.AuditChange) bool {
 		return slices.ContainsFunc(directory.ConnectionFields, func(f directory.ConnectionField) bool {
 			return f.Name == change.Field && f.Is(directory.FieldReplacesProvider)
 		})
 	}
+	replaced = make(map[string]string)
 	for row := range o.AuditRows() {
 		switch {
 		case row.At < request.Created, row.Event == "request.changed" && row.Subject == string(request.ID):
@@ -103,9 +118,14 @@ func findChangesSinceSaved(o *state.Organization, request *directory.ConnectionR
 			disabled = disabled || ok && other.Connection == request.Connection
 		case row.Subject != string(request.Connection):
 		case row.Event == "connection.deleted":
-			replaced = true
+			replaced["issuer"] = "" // rows from below level 6 list no changes
+			fallthrough
 		case row.Event == "connection.changed":
-			replaced = replaced || slices.ContainsFunc(row.Changes, replacesProvider)
+			for _, change := range row.Changes {
+				if replacesProvider(change) {
+					replaced[change.Field] = change.Old // the log is read backward, so the oldest value remains
+				}
+			}
 			disabled = disabled || slices.Contains(strings.Split(row.Detail, ", "), "disabled")
 		}
 	}

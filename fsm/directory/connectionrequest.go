@@ -180,6 +180,14 @@ func (r *ConnectionRequest) WasSavedForAnotherProvider(c *Connection) bool {
 	return c == nil || c.Issuer != r.Issuer || c.ClientID != r.ClientID
 }
 
+// ConfiguresAnotherProvider reports whether the request sets a value that was meant for another client or identity provider
+// than the connection has, such as a certificate.
+func (r *ConnectionRequest) ConfiguresAnotherProvider(c *Connection) bool {
+	return (r.Issuer != c.Issuer || r.ClientID != c.ClientID) && slices.ContainsFunc(ConnectionFields, func(f ConnectionField) bool {
+		return f.Is(ofProvider|onlySAML) && r.setsField(&f, c, r.ToConnection())
+	})
+}
+
 // Enables reports whether the connection is enabled once the request has been activated. Pass nil if it does not exist yet.
 func (r *ConnectionRequest) Enables(c *Connection) bool {
 	return c == nil || c.Enabled || !r.KeepsDisabled
