@@ -192,3 +192,14 @@ func TestIdentity_erasureRemovesTheAccountsAddressFromTheLog(t *testing.T) {
 		t.Errorf("the log has %s", log.body)
 	}
 }
+
+func TestIdentity_deletedUsersExternalIDTakesNoEarlierInvitation(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	cat := w.putSCIMUser("", true, "cat@acme.example", "cat@acme.example")
+	w.edit(cat, func(f *command.UserFields) { f.ExternalID = "c" })
+	w.tenant.addUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
+	w.ledger.Clock.Advance(time.Second)
+	w.deleteUser(cat)
+	w.want(oidc.ReasonInactive, idpAccount{id: "c", email: "dan@acme.example"})
+}

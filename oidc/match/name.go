@@ -234,7 +234,8 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 	if c.refusal != 0 || !c.user.Active {
 		return c
 	}
-	if deleted := m.findDeletedUserByID(); deleted != nil && isOtherProvisionedUser(c.user, deleted) {
+	if deleted := m.findDeletedUserByID(); deleted != nil &&
+		(isOtherProvisionedUser(c.user, deleted) || !maySucceed(c.user, deleted, m.email)) {
 		return candidate{user: deleted.User, refusal: Inactive}
 	}
 	for _, retired := range m.findRetiredLinks() {
