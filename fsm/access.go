@@ -34,6 +34,9 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 	}
 	tx.dropStaleRoleOverrides(o, drop, put) // do this first, so that a new grant cannot reactivate a stale override
 	for _, grant := range put {
+		tx.dropContradictedOverride(o, grant)
+	}
+	for _, grant := range put {
 		changed = tx.addGrant(o, grant) || changed
 	}
 	tx.dropStaleRoleOverrides(o, drop)
@@ -118,6 +121,18 @@ func (tx *txn) addGrant(o *state.Organization, grant *directory.Grant) bool {
 		tx.state.DropGrant(o, oldConverted)
 	}
 	return true
+}
+
+// dropContradictedOverride removes a held override if a grant adds its user to the team with another role. The caller cannot see
+// the override while the user is not in the team, so it must not replace the role that they chose.
+func (tx *txn) dropContradictedOverride(o *state.Organization, grant *directory.Grant) {
+	override, ok := o.Grant(&directory.Grant{User: grant.User, Team: grant.Team, Override: true})
+	if !ok || override.HeldFor == "" || override.Role == grant.Role {
+		return
+	}
+	if user, ok := o.UserByNumber(grant.User); ok && !o.IsInTeam(user, grant.Team, tx.now) {
+		tx.state.DropGrant(o, override)
+	}
 }
 
 func (tx *txn) dropStaleRoleOverrides(o *state.Organization, lists ...[]*directory.Grant) {
