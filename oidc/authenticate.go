@@ -42,7 +42,8 @@ func (s *Service) authenticateOIDC(
 	id, refusal := s.authenticate(ctx, connection, meta, t, values.Get("code"))
 	if refusal == nil && id.groups.needsUserinfo() && id.userinfo != nil {
 		// Some identity providers list groups only at the UserInfo endpoint. If that request fails, the groups are unknown.
-		if failure := s.fetchUserinfo(ctx, &id); failure != nil && failure.Reason == ReasonUserinfoSubject {
+		// An empty list is an answer, so it stands whatever is wrong with the response.
+		if failure := s.fetchUserinfo(ctx, &id); failure != nil && failure.Reason == ReasonUserinfoSubject && !id.groups.isEmpty() {
 			return identity{}, failure
 		} else if failure != nil {
 			id.groups = id.groups.withUserinfo(groupList{status: directory.GroupsUserinfoFailed})

@@ -88,7 +88,7 @@ func (c claimSet) findByPath(path string) (value json.RawMessage, readable bool)
 	}
 	readable = true
 	for i := len(path) - 1; i > 0; i-- {
-		if path[i] != '.' || isNull(c[path[:i]]) {
+		if path[i] != '.' || isNull(c[path[:i]]) || isEmptyContainer(c[path[:i]]) {
 			continue
 		}
 		var inner claimSet
@@ -104,6 +104,9 @@ func (c claimSet) findByPath(path string) (value json.RawMessage, readable bool)
 	}
 	return nil, readable
 }
+
+// isEmptyContainer reports whether a value is an empty list or object. PHP and Lua write one in place of the other.
+func isEmptyContainer(raw json.RawMessage) bool { return len(bytes.Trim(raw, "[]{} \t\r\n")) == 0 }
 
 // stringClaim returns the value of a string claim. It returns false if the claim is missing or has another type.
 func (c claimSet) stringClaim(name string) (string, bool) {

@@ -21,7 +21,7 @@ import (
 type groupList struct {
 	status directory.GroupStatus
 	groups []command.SignInGroup // sorted by name
-	// informs is set if the list changes no membership, and is sent only because the ledger waits for the claim.
+	// informs is set if the list changes no membership, and is sent only for the connection's group history.
 	informs bool
 }
 
@@ -104,7 +104,7 @@ func readGroupClaim(connection *directory.Connection, claims claimSet) groupList
 // readGroupValues returns the values of a group claim, and reports whether its format is known.
 func readGroupValues(raw json.RawMessage) (values []string, ok bool) {
 	items := []json.RawMessage{raw}
-	if raw == nil {
+	if raw == nil || isEmptyContainer(raw) {
 		return nil, true
 	} else if raw[0] != '"' && json.Unmarshal(raw, &items) != nil {
 		return nil, false
@@ -193,8 +193,16 @@ func (l groupList) compareWith(o *state.Organization, connection directory.Conne
 		return l.forUserWithoutGroups(o, connection, user)
 	case !confirmed:
 		return l
+	case l.status == directory.GroupsJoined && !wasJoinedReported(o, connection):
+		l.informs = true // the group is older than the warning
+		return l
 	}
 	return groupList{status: directory.GroupsUnchanged}
+}
+
+func wasJoinedReported(o *state.Organization, id directory.ConnectionID) bool {
+	connection, ok := o.Connection(id)
+	return !ok || connection.GroupHistory.WasReported(directory.GroupsJoined, 0) // this report never expires
 }
 
 // forUserWithoutGroups returns the update for a user who had no groups and still has none. It avoids a command that revokes access,
@@ -233,6 +241,8 @@ func (l groupList) reading(claim string) Reading {
 func (l groupList) forLevel(level uint64) (directory.GroupStatus, []command.SignInGroup) {
 	switch {
 	case level >= command.Level15:
+	case l.informs && len(l.groups) > 0:
+		return directory.GroupsUnchanged, nil
 	case l.informs:
 		return directory.GroupsIgnored, nil
 	case l.status == directory.GroupsJoined:
