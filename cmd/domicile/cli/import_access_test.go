@@ -70,10 +70,8 @@ func (r realmFixture) acmeOrganization() *state.Organization {
 // canSignIn reports whether signing in with the given IdP account creates a session for the user ann@acme.example.
 func (r realmFixture) canSignIn(login string) bool {
 	r.t.Helper()
-	sessions := func() int {
-		ann, _ := r.acmeOrganization().UserByName("ann@acme.example")
-		return len(slices.Collect(r.acmeOrganization().SessionsOf(ann.Number)))
-	}
+	ann, _ := r.acmeOrganization().UserByName("ann@acme.example") // the sign-in may give her the account's address
+	sessions := func() int { return len(slices.Collect(r.acmeOrganization().SessionsOf(ann.Number))) }
 	before := sessions()
 	connection := slices.Collect(r.acmeOrganization().Connections())[0]
 	r.provider.SetClient(oidctest.Client{
