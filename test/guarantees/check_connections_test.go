@@ -14,7 +14,7 @@ type connectionModel struct {
 // A formerConnection is a connection that was deleted, or whose provider was replaced.
 type formerConnection struct {
 	connection   object
-	domains      []string // the domains that it served
+	domains      []string // the domains that only it served
 	hasSuccessor bool     // another connection has since had its ID or served its domains
 	hasRival     bool     // another connection, perhaps a disabled one, may count as its successor
 }
@@ -34,7 +34,10 @@ func (t *transition) checkProviders() {
 	for _, old := range t.before.resources["connection"] {
 		connection := t.after.findResource("connection", old.id())
 		if incarnationOf(old) != incarnationOf(connection) {
-			served := slices.DeleteFunc(t.domains(), func(domain string) bool { return !t.before.serves(old, domain) })
+			served := slices.DeleteFunc(t.domains(), func(domain string) bool {
+				isShared := slices.ContainsFunc(t.before.connectionsFor(domain), fieldIsNot("id", old.id()))
+				return !t.before.serves(old, domain) || isShared
+			})
 			t.former[incarnationOf(old)] = &formerConnection{connection: old, domains: served}
 		}
 		for _, request := range t.waiting {
@@ -49,7 +52,7 @@ func (t *transition) checkProviders() {
 			overlaps := slices.ContainsFunc(f.domains, func(domain string) bool { return t.after.serves(connection, domain) })
 			hasID := connection.id() == f.connection.id()
 			f.hasSuccessor = f.hasSuccessor || hasID || overlaps && connection.getBool("enabled")
-			f.hasRival = f.hasRival || hasID || overlaps || len(connection.getStrings("domains")) == 0 ||
+			f.hasRival = f.hasRival || hasID || overlaps || len(f.domains) == 0 || len(connection.getStrings("domains")) == 0 ||
 				len(f.connection.getStrings("domains")) == 0
 		}
 	}

@@ -154,7 +154,7 @@ func idAttributeOf(connection object) string {
 func (sc *stepContext) authenticate(browser *oidctest.Browser, to *url.URL, connection object, p *person) (*assertion, response) {
 	a := &assertion{connection: connection.id(), provider: providerOf(connection), groups: p.groups}
 	if usesSAML(connection) {
-		sc.prepareSAMLResponse(a, connection, p)
+		defer sc.prepareSAMLResponse(a, connection, p)()
 	} else {
 		defer sc.prepareIDToken(a, to, p)()
 	}
@@ -194,8 +194,9 @@ func (sc *stepContext) prepareIDToken(a *assertion, to *url.URL, p *person) (rem
 	return func() { provider.RemoveUser(subject) }
 }
 
-// prepareSAMLResponse makes a SAML provider sign in a person with a key that the connection trusts.
-func (sc *stepContext) prepareSAMLResponse(a *assertion, connection object, p *person) {
+// prepareSAMLResponse makes a SAML provider sign in a person with a key that the connection trusts. It returns a function
+// that ends this, because the product may start another sign-in by itself.
+func (sc *stepContext) prepareSAMLResponse(a *assertion, connection object, p *person) (end func()) {
 	a.issuer, a.ids = connection.getObject("saml").getString("entity_id"), map[string]string{}
 	i := slices.IndexFunc(sc.samlProviders[:], func(p *samltest.Provider) bool { return p.Settings().EntityID == a.issuer })
 	f, id := sc.samlFormats[i], strings.Repeat("other.", i)+p.accountID()
@@ -234,6 +235,7 @@ func (sc *stepContext) prepareSAMLResponse(a *assertion, connection object, p *p
 		}
 	}
 	sc.samlProviders[i].Change(func(s *samltest.Settings) { s.Respond = respond })
+	return func() { sc.samlProviders[i].Change(func(s *samltest.Settings) { s.Respond = nil }) }
 }
 
 // A scimMapping says which of a person's values an identity provider sends as userName and externalId.

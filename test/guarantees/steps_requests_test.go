@@ -201,9 +201,10 @@ func (sc *stepContext) replaceConnection() {
 }
 
 // testAndSwitch lets an owner test a switch of protocol in the console. If the test passes, the request is activated, and the
-// owner must keep their user.
+// owner must keep their user. So must a colleague, unless the page names them.
 func (sc *stepContext) testAndSwitch() {
-	p := sc.pickPerson()
+	p, colleague := sc.pickPerson(), pick(sc, sc.employees()...)
+	colleagueID := sc.newSubstep().signIn(colleague)
 	tester := sc.newSubstep().signIn(p)
 	connection := pick(sc, sc.now.connectionsFor(p.mailbox.domain)...)
 	if tester == "" || len(sc.now.connectionsFor(p.mailbox.domain)) > 1 || !sc.mayUseSAML(connection) ||
@@ -233,6 +234,26 @@ func (sc *stepContext) testAndSwitch() {
 		sc.fail(noLockOut, "the tester of a switch has lost their user", "the page announced a new user: %t",
 			bytes.Contains(page.body, []byte("A new user")))
 	}
+	if colleague.mailbox.domain == p.mailbox.domain && colleagueID != tester && !bytes.Contains(page.body, []byte(colleagueID)) {
+		sc.checkUnnamedColleague(colleague, sc.now.findResource("user", colleagueID))
+	}
+}
+
+// checkUnnamedColleague checks that a person whom the test before a switch did not name keeps their user. The test can foresee
+// only what follows from the user's own address, so the person's account must have no other news.
+func (sc *stepContext) checkUnnamedColleague(p *person, user object) {
+	if !isActive(user) || primaryEmail(user) != p.email() || p.account != 0 || len(sc.holders[user.id()]) > 1 ||
+		len(sc.now.filterResources("user", sc.belongsTo(p))) > 1 {
+		return
+	}
+	attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), p, nil)
+	isForeseeable := attempt.sent != nil && (attempt.sent.address != "" || user["source"] != "scim") &&
+		!slices.ContainsFunc(sc.now.allUsers(), func(other object) bool {
+			return other.id() != user.id() && sc.namesOf(other).has(attempt.sent.userName)
+		})
+	if isForeseeable && attempt.user != user.id() && !sc.now.organizationRecord().getBool("suspended") {
+		sc.fail(noLockOut, "the test before a switch did not name a user who is lost", "%s", user.id())
+	}
 }
 
 // requestSteps lists the steps that replace providers and connections, and those in which requests wait.
@@ -252,5 +273,5 @@ var requestSteps = []stepKind{
 		sc.maybeSignIn(p)
 	}},
 	{2, (*stepContext).replaceConnection},
-	{1, fromLevel13((*stepContext).testAndSwitch)},
+	{2, fromLevel13((*stepContext).testAndSwitch)},
 }
