@@ -2,6 +2,7 @@ package guarantees
 
 import (
 	"bytes"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -46,6 +47,8 @@ func (t *transition) checkErasure() {
 		for id, text := range values {
 			if strings.Contains(text, marker) {
 				t.markerHolders[marker][id] = true
+			} else if t.markerHolders[marker][id] && t.mayHaveForgotten(id, marker) {
+				t.markerHolders[marker][noUser] = true
 			}
 		}
 	}
@@ -71,6 +74,19 @@ func (t *transition) checkErasure() {
 		t.erasedMarkers = append(t.erasedMarkers, erased...)
 		t.checkExportsOmit(erased)
 	}
+}
+
+// noUser stands among the holders of a marker that no erasure can be expected to find. It is never erased.
+const noUser = ""
+
+// mayHaveForgotten reports whether the action may have removed the last record that a user had a marker. A link keeps only the
+// address of its last sign-in, and a restore without a copy loses the names that a user had since the backup.
+func (t *transition) mayHaveForgotten(user, marker string) bool {
+	if t.deletedWithoutCopy {
+		return true
+	}
+	names := strings.Join(slices.Collect(maps.Keys(t.everNamed[user])), " ")
+	return t.signIn != nil && t.signIn.user == user && !strings.Contains(names, marker)
 }
 
 func (t *transition) checkExportsOmit(markers []string) {

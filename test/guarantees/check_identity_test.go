@@ -140,7 +140,10 @@ func (t *transition) checkRefusal(own, all []evidence) {
 func (t *transition) checkRefusedNewcomer(all []evidence) {
 	sent := t.signIn.sent
 	isInTheWay := func(e evidence) bool {
-		return e.possible != noEvidence || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {
+		mayStillHaveAddress := slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
+			return (a.state == retired || a.state == left) && a.address == sent.address
+		})
+		return e.possible != noEvidence || mayStillHaveAddress || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {
 			return t.namesOf(e.user).has(name) || name != "" && !isActive(e.user) && t.everNamed[e.user.id()][name]
 		})
 	}

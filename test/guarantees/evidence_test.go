@@ -159,11 +159,17 @@ func (t *transition) weighAlias(e *evidence, alias string) {
 // isPlausible reports whether nothing that was sent speaks against ending the sign-in as this user.
 func (e *evidence) isPlausible(all []evidence, sent *assertion) bool {
 	return e.possible != noEvidence && !e.excluded && !slices.ContainsFunc(all, func(other evidence) bool {
-		// The deleted user may have been replaced by this one, or may have been its duplicate.
-		isReplaced := other.user["deleted"] != nil && (e.wasCreatedAfter(other) || primaryEmail(other.user) == sent.address ||
-			e.user["external_id"] != nil && e.user["external_id"] == other.user["external_id"])
+		isReplaced := other.user["deleted"] != nil && e.mayReplace(other, sent)
 		return other.certain > e.possible && !other.excluded && (other.certain == byID && !isReplaced || isActive(other.user))
 	})
+}
+
+// mayReplace reports whether this user may be a new record of a deleted one, or the duplicate that was kept.
+func (e *evidence) mayReplace(deleted evidence, sent *assertion) bool {
+	isProvisionedLater := e.user["source"] == "scim" && deleted.user["source"] != "scim" &&
+		e.user.getString("created_at") > deleted.user.getString("created_at")
+	return isProvisionedLater || e.wasCreatedAfter(deleted) || primaryEmail(deleted.user) == sent.address ||
+		e.user["external_id"] != nil && e.user["external_id"] == deleted.user["external_id"]
 }
 
 // findReasonToRefuse returns the exception that allows refusing the sign-in although this user is active, or "" if there is
