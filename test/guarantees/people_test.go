@@ -79,7 +79,8 @@ func (p *person) email() string { return p.mailbox.String() }
 
 func (p *person) loginName() string { return p.login.login.String() }
 
-func (p *person) accountID() string { return fmt.Sprint("sub.", p.marker, ".", p.account) }
+// accountID looks generated, like a UUID. An ID with a dot could be a name, which means nothing at another identity provider.
+func (p *person) accountID() string { return fmt.Sprint("id-", p.marker, "-", p.account) }
 
 // staffNumber is the person's number in the personnel system.
 func (p *person) staffNumber() string { return fmt.Sprint(1000 + p.serial) }

@@ -166,9 +166,9 @@ func (sc *stepContext) authenticate(browser *oidctest.Browser, to *url.URL, conn
 // prepareIDToken creates a person's account at an OpenID provider, and returns a function that removes it.
 func (sc *stepContext) prepareIDToken(a *assertion, to *url.URL, p *person) (remove func()) {
 	c := sc.clients[to.Query().Get("client_id")]
-	provider, subject := sc.oidcProviders[c.provider], strings.Repeat("other.", c.provider)+p.accountID()
+	provider, subject := sc.oidcProviders[c.provider], strings.Repeat("other-", c.provider)+p.accountID()
 	if a.pairwise = c.pairwise; c.pairwise {
-		subject = c.ID + "." + subject
+		subject = c.ID + "-" + subject
 	}
 	a.issuer, a.ids, a.idSource, a.userName = provider.Issuer(), map[string]string{"sub": subject}, "sub", c.userName(p)
 	claims := map[string]any{}
@@ -199,7 +199,7 @@ func (sc *stepContext) prepareIDToken(a *assertion, to *url.URL, p *person) (rem
 func (sc *stepContext) prepareSAMLResponse(a *assertion, connection object, p *person) (end func()) {
 	a.issuer, a.ids = connection.getObject("saml").getString("entity_id"), map[string]string{}
 	i := slices.IndexFunc(sc.samlProviders[:], func(p *samltest.Provider) bool { return p.Settings().EntityID == a.issuer })
-	f, id := sc.samlFormats[i], strings.Repeat("other.", i)+p.accountID()
+	f, id := sc.samlFormats[i], strings.Repeat("other-", i)+p.accountID()
 	attributes := []samltest.Attribute{{Name: customIDAttribute, Values: []string{id}}}
 	switch f.format {
 	case samltest.FormatPersistent:
