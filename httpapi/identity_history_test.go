@@ -203,3 +203,16 @@ func TestIdentity_deletedUsersExternalIDTakesNoEarlierInvitation(t *testing.T) {
 	w.deleteUser(cat)
 	w.want(oidc.ReasonInactive, idpAccount{id: "c", email: "dan@acme.example"})
 }
+
+func TestIdentity_leaverOfAnotherConnectionStaysOutByALongName(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
+	w.tenant.propose(&command.PutConnection{
+		ID: "parent", Issuer: w.tenant.provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+	})
+	leaver := w.putSCIMUser("", false, "chris@parent.example", "chris@parent.example")
+	w.edit(leaver, func(f *command.UserFields) { f.ExternalID = "christopher.johnson" })
+	w.want(oidc.ReasonInactive, idpAccount{id: "christopher.johnson", email: "chris@acme.example"})
+}

@@ -45,12 +45,12 @@ func (m *matcher) findLeaverByLink() *directory.User {
 func (m *matcher) findLeaverByID() *directory.User {
 	for _, value := range m.externalIDs() {
 		for user := range m.o.UsersByExternalID(value) {
-			if !user.Active && !m.isCoincidence(user, value) {
+			if !user.Active && m.mayBeOwnID(user, value) {
 				return user
 			}
 		}
 		for former := range m.o.FormerHolders(value) {
-			if user, left := m.findAnyUser(former.User); left && former.External && !m.isCoincidence(user, value) {
+			if user, left := m.findAnyUser(former.User); left && former.External && m.mayBeOwnID(user, value) {
 				return user
 			}
 		}
@@ -61,6 +61,12 @@ func (m *matcher) findLeaverByID() *directory.User {
 	return nil
 }
 
+// mayBeOwnID reports whether a leaver's externalId may be the account's own. A long name is too weak to identify someone at
+// another identity provider, but is enough to keep a leaver out.
+func (m *matcher) mayBeOwnID(leaver *directory.User, value string) bool {
+	return len(value) >= MinUniqueID || !m.isCoincidence(leaver, value)
+}
+
 // findDeletedUserByID returns the deleted user whose externalId is the account's ID, or nil.
 func (m *matcher) findDeletedUserByID() *directory.DeletedUser {
 	values := m.externalIDs()
@@ -68,7 +74,7 @@ func (m *matcher) findDeletedUserByID() *directory.DeletedUser {
 		return nil
 	}
 	for deleted := range m.deletedUsers(values...) {
-		if user := deleted.User; slices.Contains(values, user.ExternalID) && !m.isCoincidence(user, user.ExternalID) {
+		if user := deleted.User; slices.Contains(values, user.ExternalID) && m.mayBeOwnID(user, user.ExternalID) {
 			return deleted
 		}
 	}
