@@ -71,20 +71,3 @@ func (tx *txn) chainAuditRow(row *directory.AuditRow, last func(directory.AuditC
 	}
 	return row
 }
-
-// fieldChanges records whether each field in a list has changed.
-type fieldChanges []struct {
-	field   string
-	changed bool
-}
-
-// names returns the names of the fields that changed.
-func (c fieldChanges) names() []string {
-	var names []string
-	for _, change := range c {
-		if change.changed {
-			names = append(names, change.field)
-		}
-	}
-	return names
-}

@@ -216,3 +216,28 @@ func TestIdentity_leaverOfAnotherConnectionStaysOutByALongName(t *testing.T) {
 	w.edit(leaver, func(f *command.UserFields) { f.ExternalID = "christopher.johnson" })
 	w.want(oidc.ReasonInactive, idpAccount{id: "christopher.johnson", email: "chris@acme.example"})
 }
+
+func TestIdentity_deactivatedUsersNameDoesNotBlockTheHolderOfTheAddress(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		w.putSCIMUser("", false, "cat", "gil@acme.example")
+		account := idpAccount{nameID: "cat", email: "gil@acme.example"}
+		if !w.isSAML {
+			account.id = "c"
+		}
+		w.want(oidc.ReasonInactive, account)
+		w.want(w.putSCIMUser("", true, "e2", "gil@acme.example"), account)
+	})
+}
+
+func TestIdentity_linkAtADisabledConnectionIdentifiesAtItsSuccessor(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.tenant.propose(&command.PutConnection{
+		ID: "old", Issuer: w.tenant.provider.Issuer(), ClientID: "old",
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+	})
+	ann := w.tenant.addUser(directory.SourceInvited, "ann@acme.example", "ann@acme.example")
+	w.tenant.addUser(directory.SourceInvited, "bob@acme.example", "bob@acme.example")
+	w.tenant.propose(&command.PutLink{Connection: "old", Subject: "a", User: ann})
+	w.want(string(ann), idpAccount{id: "a", email: "bob@acme.example"})
+}

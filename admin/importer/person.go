@@ -96,8 +96,9 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 	}
 	// Check for an erased person before matching by email address. Otherwise, a new user with the same email address
 	// would get the erased person's roles.
-	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID,
-		append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)...) {
+	names := append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)
+	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID, names...) ||
+		slices.ContainsFunc(names, func(name string) bool { return p.Draft.view.WasNameErased(p.Organization, name) && !o.IsPrimaryName(name) }) {
 		return nil, conflictErrorf("a user with this ID or email address was erased. If this is a different person, invite them and set their reference ID to the row's ID")
 	}
 	user, err := p.findUserByNameOrEmail(r)

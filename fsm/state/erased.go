@@ -113,6 +113,17 @@ func (t *tables) WasNameErased(org directory.OrganizationID, name string) bool {
 	return t.isErasedSince(org, erasedName, name, 0) || t.isErasedSince(org, erasedShared, name, 0)
 }
 
+// IsPrimaryName reports whether a case-folded name is an existing user's user name or primary address.
+func (o *Organization) IsPrimaryName(name string) bool {
+	for user := range o.UsersByEmail(name) {
+		if user.Email() == name {
+			return true
+		}
+	}
+	_, taken := o.UserByName(name)
+	return taken
+}
+
 // IsNameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a
 // case-folded user name or email address. The result is false if the name is in use again.
 func (t *tables) IsNameErasedSince(o *Organization, name string, since directory.Time) bool {

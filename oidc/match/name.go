@@ -31,6 +31,10 @@ func (m *matcher) findByName() candidate {
 			return pending
 		})
 	}
+	if slices.ContainsFunc(byEmail, func(c namedUser) bool { return c.user.Active }) {
+		// A deactivated user keeps a user name that may have gone to the holder of the address.
+		byName = slices.DeleteFunc(byName, func(c namedUser) bool { return !c.user.Active && !isAddress(c.name) })
+	}
 	all := slices.Concat(byName, byEmail)
 	agreeing := slices.DeleteFunc(slices.Clone(all), func(c namedUser) bool { return !m.agreesWith(c.user, all, byEmail) })
 	if len(agreeing) > 0 {

@@ -123,6 +123,9 @@ func (m *matcher) allLinksOf(user *directory.User) []*directory.Link {
 
 // findByEarlierSignIn returns the user who had the account before the connection changed. The user is nil if there is none.
 func (m *matcher) findByEarlierSignIn() candidate {
+	if user := m.findAtOtherConnection(); user != nil {
+		return candidate{user: user, evidence: directory.EvidenceRetiredLink}
+	}
 	var newest *directory.RetiredLink
 	for _, retired := range m.findRetiredLinks() {
 		_, exists := m.o.User(retired.User)
@@ -142,6 +145,26 @@ func (m *matcher) findByEarlierSignIn() candidate {
 		}
 	}
 	return candidate{}
+}
+
+// findAtOtherConnection returns the user to whom the account is linked at another connection with the same issuer, or nil. An
+// owner may replace a connection by adding one, and only disable the first.
+func (m *matcher) findAtOtherConnection() *directory.User {
+	for other := range m.o.Connections() {
+		if other.ID == m.connection.ID || other.Issuer != m.connection.Issuer || other.IsSAML() != m.connection.IsSAML() {
+			continue
+		}
+		for _, id := range m.id.IDs {
+			link, ok := m.o.Link(other.ID, other.Issuer, id.Subject)
+			if !ok || link.Unverified || !m.sharesID(&link.Retire(other, 0, 0).Link) {
+				continue
+			}
+			if user, _ := m.o.User(link.User); !user.Active || !m.o.BelongsToOtherConnection(user, m.connection) {
+				return user
+			}
+		}
+	}
+	return nil
 }
 
 // wasCreatedFor reports whether a just-in-time user's externalId shows that the user was created for this account, and still

@@ -141,7 +141,7 @@ func (t *transition) checkRefusedNewcomer(all []evidence) {
 	sent := t.signIn.sent
 	isInTheWay := func(e evidence) bool {
 		mayStillHaveAddress := slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
-			return (a.state == retired || a.state == left) && a.address == sent.address
+			return (a.state == retired || a.state == left || a.state == linked && a.connection != sent.connection) && a.address == sent.address
 		})
 		return e.possible != noEvidence || mayStillHaveAddress || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {
 			return t.namesOf(e.user).has(name) || name != "" && !isActive(e.user) && t.everNamed[e.user.id()][name]

@@ -104,6 +104,9 @@ func (sc *stepContext) disableConnection() {
 		listed := slices.ContainsFunc(predicted.decodeJSON().getObjects("people"), func(p object) bool {
 			return p.id() == user.id() && p.getBool("locked_out")
 		})
+		if listed && len(sc.now.connectionsFor(domainOf(primaryEmail(user)))) > 0 {
+			continue // The preview does not assume that the user has an account at the connection that inherits the domain.
+		}
 		if canSignIn(user) == listed {
 			sc.fail(previews, "the users who are locked out differ from the preview", "%s; predicted: %s", user.id(),
 				predicted.body)
