@@ -241,3 +241,16 @@ func TestIdentity_linkAtADisabledConnectionIdentifiesAtItsSuccessor(t *testing.T
 	w.tenant.propose(&command.PutLink{Connection: "old", Subject: "a", User: ann})
 	w.want(string(ann), idpAccount{id: "a", email: "bob@acme.example"})
 }
+
+func TestIdentity_sharedExternalIDRulesOutOtherUsers(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.putSCIMUser("", true, "ann", "ann@acme.example")
+	var twin string
+	for _, name := range []string{"bob", "robert"} {
+		twin = w.putSCIMUser("", true, name, name+"@acme.example")
+		w.edit(twin, func(f *command.UserFields) { f.ExternalID = "b" })
+	}
+	w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "b", email: "ann@acme.example"})
+	w.want(twin, idpAccount{id: "b", email: "robert@acme.example"})
+}

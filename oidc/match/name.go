@@ -238,6 +238,9 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 	if c.refusal != 0 || !c.user.Active {
 		return c
 	}
+	if m.isIDOfOthers(c.user) {
+		return c.refused(Ambiguous)
+	}
 	if deleted := m.findDeletedUserByID(); deleted != nil &&
 		(isOtherProvisionedUser(c.user, deleted) || !maySucceed(c.user, deleted, m.email)) {
 		return candidate{user: deleted.User, refusal: Inactive}

@@ -90,6 +90,17 @@ func ProvisionedUser(o *state.Organization, externalID string) (*directory.User,
 	return active[0], true
 }
 
+// isIDOfOthers reports whether SCIM has given the account's ID to other users than the given one. An ID that several users have
+// identifies none of them, but rules out everyone else.
+func (m *matcher) isIDOfOthers(user *directory.User) bool {
+	values := m.externalIDs()
+	return !slices.Contains(values, user.ExternalID) && slices.ContainsFunc(values, func(value string) bool {
+		return slices.ContainsFunc(slices.Collect(m.o.UsersByExternalID(value)), func(other *directory.User) bool {
+			return other.Source == directory.SourceSCIM && !m.isCoincidence(other, value)
+		})
+	})
+}
+
 // isCoincidence reports whether the account's short ID equals a user's externalId by chance, because the user got that ID from
 // another identity provider.
 func (m *matcher) isCoincidence(user *directory.User, value string) bool {
