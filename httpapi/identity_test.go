@@ -220,6 +220,13 @@ func TestIdentity_newHireGetsTheAddressOfADeactivatedUser(t *testing.T) {
 	w.deactivate(leaver)
 	w.want(oidc.ReasonInactive, account)
 	w.want(w.putSCIMUser("", true, "e2", "dan@acme.example"), account)
+
+	account = idpAccount{nameID: "jsmith", email: "john@acme.example"}
+	leaver = w.putSCIMUser("", true, "jsmith", "john@acme.example")
+	w.want(leaver, account)
+	w.deactivate(leaver)
+	w.want(oidc.ReasonInactive, account)
+	w.want(w.putSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
 }
 
 func TestIdentity_storedSubjectDecidesAfterAChangeOfClient(t *testing.T) {

@@ -98,7 +98,9 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 	// would get the erased person's roles.
 	names := append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)
 	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID, names...) ||
-		slices.ContainsFunc(names, func(name string) bool { return p.Draft.view.WasNameErased(p.Organization, name) && !o.IsPrimaryName(name) }) {
+		slices.ContainsFunc(names, func(name string) bool {
+			return p.Draft.view.WasNameErased(p.Organization, name) && !o.IsPrimaryName(name)
+		}) {
 		return nil, conflictErrorf("a user with this ID or email address was erased. If this is a different person, invite them and set their reference ID to the row's ID")
 	}
 	user, err := p.findUserByNameOrEmail(r)

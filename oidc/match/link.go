@@ -92,7 +92,8 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 	case isOtherUser && named.user.HasEmailAddress(name) && (named.user.Active || user.Active):
 		return true
 	case !user.Active:
-		return false // the link is what keeps a leaver out
+		// The link is what keeps a leaver out, unless the address shows that a new hire has the name.
+		return isOtherUser && named.user.Active && named.user.HasEmailAddress(m.email)
 	case m.email != name && hasName(user, m.email):
 		return false // the address confirms the user
 	case user.Source == directory.SourceJIT && link.Account.Email == user.Email():

@@ -264,9 +264,10 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 }
 
 // hasLeftAddress reports whether the candidate was found by an address that the user still has, but that their account gave up.
+// SCIM may have confirmed the address since, so this never applies to its users.
 func (m *matcher) hasLeftAddress(c candidate) bool {
 	link := m.lastValidLink(c.user)
-	return link != nil && link.Account.Outdated != "" && link.Account.Outdated == m.email && c.user.Email() == m.email &&
+	return link != nil && c.user.Source != directory.SourceSCIM && m.email != "" && link.Account.Outdated == m.email && c.user.Email() == m.email &&
 		!m.sharesID(link)
 }
 

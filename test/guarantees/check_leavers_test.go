@@ -1,9 +1,5 @@
 package guarantees
 
-import (
-	"slices"
-)
-
 // A leaver is a person whose user the identity provider has deactivated or deleted.
 type leaver struct {
 	user object // as it was before the removal
@@ -52,8 +48,8 @@ func (t *transition) checkOtherUserOfLeaver(l *leaver, other object) {
 		return
 	}
 	l.spared[other.id()] = true
-	isCreatedOnPurpose := t.before.findResource("user", other.id()) == nil &&
-		slices.Contains([]string{"SCIM POST Users", do.InviteUser.ID}, t.action.operation)
+	isCreatedOnPurpose := t.action.operation == do.InviteUser.ID && t.before.findResource("user", other.id()) == nil ||
+		t.action.operation == "SCIM POST Users" && t.response.decodeJSON().id() == other.id() // It may reactivate the user.
 	switch {
 	case isCreatedOnPurpose || t.wasExplicitlyRequested(other.id()):
 	case t.signIn != nil: // checkSignIn has more evidence, and has already decided.
