@@ -49,7 +49,8 @@ func (l *livenessTracker) logChanges(m *membership) {
 		case !reachable && !wasUnreachable:
 			l.unreachable[server.ID] = last
 			m.logger.Warn("a node is unreachable", "member", peer.NodeName(server.ID), "since", last.UTC())
-		case reachable && wasUnreachable:
+		case reachable && wasUnreachable && m.contacts.lastContact(server.ID).After(since):
+			// A pause of this node restarts the timer, but says nothing about the other node.
 			delete(l.unreachable, server.ID)
 			m.logger.Info("a node is reachable again", "member", peer.NodeName(server.ID), "silent_for",
 				last.Sub(since).Round(time.Millisecond))
