@@ -76,7 +76,7 @@ func (t *transition) weighAccount(e *evidence, account *knownAccount, sent *asse
 	case account.state != linked:
 		if account.issuer == sent.issuer && hasSameSource && (!sent.pairwise || account.provider == sent.provider) {
 			e.obstacle = cmp.Or(e.obstacle, recreatedAccount)
-			e.excluded = e.excluded || account.provider == sent.provider && !t.hasSignedInWithID(e.user, sent)
+			e.excluded = e.excluded || account.provider == sent.provider && account.since == sent.since && !t.hasSignedInWithID(e.user, sent)
 		}
 	case account.connection != sent.connection:
 		e.obstacle = anotherConnection

@@ -114,6 +114,7 @@ var samlFormats = []samlFormat{
 
 // An assertion is what an identity provider says about a person at a sign-in.
 type assertion struct {
+	since      string // when the connection was created; a new SAML connection may have the ID of a deleted one
 	connection string
 	provider   string // see providerOf
 	issuer     string
@@ -133,7 +134,7 @@ func (a *assertion) String() string {
 
 // externalID returns the ID that can be compared with SCIM's externalId.
 func (a *assertion) externalID() string {
-	if a.idSource == "NameID" {
+	if a.idSource == "NameID" && len(a.ids[a.idSource]) < 16 {
 		return ""
 	}
 	return a.ids[a.idSource]
@@ -153,6 +154,7 @@ func idAttributeOf(connection object) string {
 // back. It returns what the provider said, and the last response.
 func (sc *stepContext) authenticate(browser *oidctest.Browser, to *url.URL, connection object, p *person) (*assertion, response) {
 	a := &assertion{connection: connection.id(), provider: providerOf(connection), groups: p.groups}
+	a.since = connection.getString("created_at")
 	if usesSAML(connection) {
 		defer sc.prepareSAMLResponse(a, connection, p)()
 	} else {

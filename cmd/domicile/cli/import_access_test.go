@@ -389,9 +389,9 @@ func TestImport_refusesAnErasedUserWhoseAddressIsAnAlias(t *testing.T) {
 	s.runJSON(&token, "token", "create", "acme")
 	idp := identityProvider{s, token.SCIMBase, string(token.Token)}
 	idp.call(201, "POST", "/Users", `{"userName":"bob@acme.example"}`)
+	bob := s.getUser("acme", "bob@acme.example").ID
 	idp.call(201, "POST", "/Users",
 		`{"userName":"ann","emails":[{"value":"ann@acme.example","primary":true},{"value":"bob@acme.example"}]}`)
-	bob := s.getUser("acme", "bob@acme.example").ID
 	idp.call(204, "DELETE", "/Users/"+bob, "")
 	s.run("user", "erase", "acme", bob, "--yes")
 	s.runImport(1, writeFile(t, "t.csv", "email\nbob@acme.example\n"), "--organization", "acme").assertFinding(t, "t.csv:2", "was erased")
