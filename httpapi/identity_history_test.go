@@ -22,10 +22,15 @@ func TestIdentity_nameIDOutlastsSeveralAddresses(t *testing.T) {
 
 func TestIdentity_nameIDWithAnotherNameAndAddressIsRefused(t *testing.T) {
 	t.Parallel()
-	w := newWorkforce(t, true)
-	john := w.wantNewUser(idpAccount{nameID: "jsmith", email: "john@acme.example", name: "John Smith"})
-	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "jsmith", email: "jane@acme.example", name: "Jane Smith"})
-	w.want(john, idpAccount{nameID: "jsmith", email: "john.roe@acme.example", name: "Roe, John"})
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		w := newWorkforce(t, true)
+		ann, _ := w.addRenamedUser("aroe", byOldRelease)
+		if !byOldRelease {
+			w.want(ann, idpAccount{nameID: "aroe", email: "ann.lee@acme.example"}) // the NameID is no longer persistent
+		}
+		w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "aroe", email: "alice@acme.example", name: "Alice Roe"})
+		w.want(ann, idpAccount{nameID: "aroe", email: "ann.ng@acme.example", name: "Ng, Ann"})
+	})
 }
 
 func TestIdentity_recreatedSAMLConnectionMayHaveNewNameIDs(t *testing.T) {

@@ -132,8 +132,9 @@ func (m *matcher) checkLinkByName(linked, named candidate) candidate {
 	// A link from before level 15 does not show whether the account has signed in since an owner changed the user's address.
 	isInDoubt := user.Source == directory.SourceSCIM || !last.Recorded && m.o.HadName(user.ID, directory.Fold(m.id.NameID))
 	// Without SCIM, nothing else would notice that a NameID has gone to someone else. A rename keeps the given name.
-	was, is := givenName(last.Name), givenName(m.id.Name)
-	isOtherPerson := user.Source != directory.SourceSCIM && last.Email != "" && m.email != "" && was != "" && is != "" && was != is
+	was, is := givenName(lastName(user, last)), givenName(m.id.Name)
+	isOtherPerson := user.Source != directory.SourceSCIM && (last.Email != "" || !last.Recorded) && m.email != "" &&
+		was != "" && is != "" && was != is
 	if named.user != user && isAddress(m.id.NameID) && !isKnown && isInDoubt || hasOtherUsersAddress || isOtherPerson {
 		return linked.refused(LinkConflict)
 	}

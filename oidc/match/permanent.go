@@ -271,11 +271,16 @@ func (m *matcher) wouldKeepID(user *directory.User, retired *directory.RetiredLi
 	}
 	// Nothing says how this identity provider behaves. SCIM keeps a user's address current, but otherwise only the display name
 	// can tell the user from the next holder of the address.
-	last := retired.Account.Name
-	if !retired.Account.Recorded && user.Source == directory.SourceJIT && user.Modified == user.Created && user.DisplayName != user.UserName {
-		last = user.PersonalName()
+	return user.Source != directory.SourceSCIM && areDifferentNames(lastName(user, &retired.Account), sanitizeDisplayName(m.id.Name))
+}
+
+// lastName returns the display name that a user's account last had, or "". For a link from before level 15, it is known only if
+// the user was created for the account and has not been edited.
+func lastName(user *directory.User, account *directory.Account) string {
+	if !account.Recorded && user.Source == directory.SourceJIT && user.Modified == user.Created && user.DisplayName != user.UserName {
+		return user.PersonalName()
 	}
-	return user.Source != directory.SourceSCIM && areDifferentNames(last, sanitizeDisplayName(m.id.Name))
+	return account.Name
 }
 
 func areDifferentNames(a, b string) bool {
