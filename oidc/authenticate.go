@@ -42,7 +42,7 @@ func (s *Service) authenticateOIDC(
 	id, refusal := s.authenticate(ctx, connection, meta, t, values.Get("code"))
 	if refusal == nil && id.groups.needsUserinfo() && id.userinfo != nil {
 		// Some identity providers list groups only at the UserInfo endpoint. If that request fails, the groups are unknown.
-		// An empty list is an answer, so it stands whatever is wrong with the response.
+		// An empty list is a valid result, so it stands whatever is wrong with the response.
 		if failure := s.fetchUserinfo(ctx, &id); failure != nil && failure.Reason == ReasonUserinfoSubject && !id.groups.isEmpty() {
 			return identity{}, failure
 		} else if failure != nil {

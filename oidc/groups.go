@@ -154,7 +154,7 @@ func (l groupList) isAbsent() bool {
 	return l.status == directory.GroupsAbsent || l.status == directory.GroupsMissing
 }
 
-// withUserinfo combines the ID token's list with what the UserInfo request revealed. An empty list in the ID token is an answer,
+// withUserinfo combines the ID token's list with what the UserInfo request revealed. An empty list in the ID token is a result,
 // so only groups replace it.
 func (l groupList) withUserinfo(userinfo groupList) groupList {
 	if l.needsUserinfo() && (l.isAbsent() || userinfo.status.ListsGroups()) {
