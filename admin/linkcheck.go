@@ -94,6 +94,12 @@ func toAPISuspectLink(o *state.Organization, link *directory.Link, finding match
 	}
 	if other := finding.Other; other != nil {
 		out.OtherUser, out.OtherUserName = string(other.ID), other.UserName
+		user, _ := o.User(link.User)
+		if _, exists := o.User(other.ID); finding.Suspicion == match.OtherUsersID && user.Source == directory.SourceJIT &&
+			!(exists && other.Active) {
+			// The user was created for a leaver, whose account would be matched with it again.
+			out.Repair = fmt.Sprintf("domicile user update %s %s --active false", org.Slug, link.User)
+		}
 	}
 	return out
 }

@@ -60,7 +60,7 @@ func (tx *txn) findRecentDeprovisioning(o *state.Organization, address string) s
 			return "deactivated"
 		}
 	}
-	for deleted := range o.DeletedUsers() {
+	for deleted := range o.DeletedUsersByName(address) {
 		if deleted.Deleted <= since {
 			break
 		}

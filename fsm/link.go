@@ -37,7 +37,7 @@ func (tx *txn) createLink(o *state.Organization, link directory.Link) bool {
 			switch {
 			case retired.User == link.User:
 				link.Unverified = link.Unverified || retired.Unverified
-			case retired.Account.Other != id && (retired.Subject != id.Subject || retired.Account.Source != id.Source):
+			case !retired.HasID(id):
 				continue // another attribute can have the same value for someone else
 			}
 			state.RetiredLinks.Delete(o, retired)

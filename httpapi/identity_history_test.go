@@ -222,29 +222,21 @@ func TestIdentity_leaverOfAnotherConnectionStaysOutByALongName(t *testing.T) {
 	w.want(oidc.ReasonInactive, idpAccount{id: "christopher.johnson", email: "chris@acme.example"})
 }
 
-func TestIdentity_deactivatedUsersNameDoesNotBlockTheHolderOfTheAddress(t *testing.T) {
-	forEachWorkforce(t, func(t *testing.T, w *workforce) {
-		w.putSCIMUser("", false, "cat", "gil@acme.example")
-		account := idpAccount{nameID: "cat", email: "gil@acme.example"}
-		if !w.isSAML {
-			account.id = "c"
-		}
-		w.want(oidc.ReasonInactive, account)
-		w.want(w.putSCIMUser("", true, "e2", "gil@acme.example"), account)
-	})
-}
-
 func TestIdentity_linkAtADisabledConnectionIdentifiesAtItsSuccessor(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	w.tenant.propose(&command.PutConnection{
-		ID: "old", Issuer: w.tenant.provider.Issuer(), ClientID: "old",
-		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
-	})
-	ann := w.tenant.addUser(directory.SourceInvited, "ann@acme.example", "ann@acme.example")
-	w.tenant.addUser(directory.SourceInvited, "bob@acme.example", "bob@acme.example")
-	w.tenant.propose(&command.PutLink{Connection: "old", Subject: "a", User: ann})
-	w.want(string(ann), idpAccount{id: "a", email: "bob@acme.example"})
+	ann := string(w.tenant.addUser(directory.SourceInvited, "ann@acme.example", "ann@acme.example"))
+	bob := string(w.tenant.addUser(directory.SourceInvited, "bob@acme.example", "bob@acme.example"))
+	w.linkAtOldConnection(ann, "a")
+	account := idpAccount{id: "a", email: "bob@acme.example"}
+	w.want(ann, account)
+
+	for _, link := range w.linksOf(ann) {
+		if link.Connection == w.connection.ID {
+			w.call("DELETE", "/users/"+ann+"/links/"+link.ID, "", nil)
+		}
+	}
+	w.want(bob, account)
 }
 
 func TestIdentity_sharedExternalIDRulesOutOtherUsers(t *testing.T) {
@@ -258,4 +250,16 @@ func TestIdentity_sharedExternalIDRulesOutOtherUsers(t *testing.T) {
 	}
 	w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "b", email: "ann@acme.example"})
 	w.want(twin, idpAccount{id: "b", email: "robert@acme.example"})
+}
+
+func TestIdentity_nameThatAnOldReleaseStoredWithoutItsSpaceIsTheSame(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	person, ann := directory.Person{UserName: "ann@acme.example", DisplayName: "AnnLee", Email: "ann@acme.example"}, seal.NewID()
+	w.tenant.propose(&command.CreateUser{ID: directory.ResourceID(ann), Source: directory.SourceJIT, UserFields: command.UserFields{
+		Active: true, UserName: person.UserName, UserNameKey: person.UserName, DisplayName: person.DisplayName,
+		Emails: []string{person.Email}, Attributes: person.Document(),
+	}})
+	w.linkAsOldRelease(ann, "name:alee")
+	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example", name: "Ann\u00a0Lee"})
 }

@@ -263,6 +263,10 @@ func TestLinkCheck_acceptsOrdinaryLinks(t *testing.T) {
 		w.want(kim, idpAccount{id: "id-kim", email: "kim@acme.example"})
 		w.edit(kim, func(f *command.UserFields) { f.Emails = []string{"kim.lee@acme.example"} })
 		w.addRenamedUser("id-ann", true)
+		// SCIM sends a user principal name, and no addresses.
+		ursula := w.provision("u123@acme.example", "u123")
+		w.linkAsOldRelease(ursula, subject("id-ursula"))
+		w.want(ursula, idpAccount{id: "id-ursula", email: "ursula@acme.example"})
 		// The identity provider was replaced, so all just-in-time users have new IDs.
 		for i := range 3 {
 			address := fmt.Sprintf("jit%d@acme.example", i)
@@ -272,4 +276,40 @@ func TestLinkCheck_acceptsOrdinaryLinks(t *testing.T) {
 		}
 		w.wantSuspects(nil)
 	})
+}
+
+func TestLinkCheck_repairKeepsTheWrongAccountFromTheUser(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann, bob := w.provision("1001", "", "ann@acme.example"), idpAccount{id: "1001", email: "bob@acme.example"}
+	w.linkAsOldRelease(ann, "name:1001")
+	w.want(ann, bob)
+	w.wantSuspects(map[string]string{ann: "unknown_address"})
+	w.call("DELETE", "/users/"+ann+"/links", "", nil)
+	w.want(oidc.ReasonAmbiguousUser, bob)
+	w.want(ann, idpAccount{id: "77", email: "ann@acme.example"})
+}
+
+func TestLinkCheck_findsAWrongLinkThatWasInherited(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.deleteUser(w.provision("bob", "bob", "bob@acme.example"))
+	ann := w.provision("ann", "ann", "ann@acme.example", "bob@acme.example")
+	w.linkAsOldRelease(ann, "b")
+	w.useClient("second")
+	w.want(ann, idpAccount{id: "b", email: "bob@acme.example"})
+	w.wantSuspects(map[string]string{ann: "other_users_address"})
+}
+
+func TestLinkCheck_deactivatesAUserWhoWasCreatedForALeaver(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	w.deleteUser(w.provision("x-ann", "0000000000000-ann", "x-ann@acme.example"))
+	duplicate := w.store(directory.SourceJIT, "ann@acme.example", "", "ann@acme.example")
+	w.linkAsOldRelease(duplicate, "name:0000000000000-ann")
+	var suspects api.SuspectLinks
+	w.call("GET", "/suspect-links", "", &suspects)
+	if want := "domicile user update acme " + duplicate + " --active false"; len(suspects.Links) != 1 || suspects.Links[0].Repair != want {
+		t.Errorf("the suspect links are %+v, want the repair %q", suspects.Links, want)
+	}
 }

@@ -260,8 +260,24 @@ func TestSwitchTest_appliesToAConnectionThatTakesOverUsers(t *testing.T) {
 		w.call("POST", "/connection-requests", `{"just_in_time":true,"domains":["`+domain+`"],"saml":{"metadata_url":"`+
 			w.idp.Settings().URL+samltest.PathMetadata+`"}}`, &s.request)
 		wantTexts(t, s.test(idpAccount{id: "id-bob", email: "bob@" + domain}), texts...)
+		if s.request.TakesOver != (domain == "acme.example") {
+			t.Errorf("%s: takes_over_users is %t", domain, s.request.TakesOver)
+		}
+		if s.request.TakesOver {
+			s.wantTested(false)
+		}
 		w.call("DELETE", "/connection-requests/"+s.request.ID, "", nil)
 	}
+}
+
+func TestSwitchTest_isRequiredForAnotherClient(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	account := idpAccount{id: "id-ann", email: "ann@acme.example"}
+	s := w.requestChange(w.openAsOwner(w.wantNewUser(account), account), `"client_id":"second","client_secret":"secret"`)
+	s.wantTested(false)
+	s.test(account)
+	wantTexts(t, s.post("submit").body, "!test sign-in must pass")
 }
 
 func TestSwitchTest_mustBeRepeatedAfterAnInheritedSettingChanges(t *testing.T) {

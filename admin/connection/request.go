@@ -118,6 +118,7 @@ func (s *Service) toAPIConnectionRequest(
 		Version:          r.Version,
 		Tested:           r.Tested.UTCOrNil(),
 		Outdated:         view.IsRequestOutdated(o, r),
+		TakesOver:        takesOverUsers(o, r),
 		Domains: collections.Map(r.Domains, func(name string) api.ConnectionRequestDomain {
 			claim := newDomainClaim(o, name)
 			return api.ConnectionRequestDomain{Name: name, State: claim.state(), Belongs: claim.isOwned}

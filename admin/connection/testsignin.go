@@ -2,10 +2,13 @@ package connection
 
 import (
 	"context"
+	"slices"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/oidc/match"
 )
 
 // prepareTest notes whether the organization is waiting for its users, and which version of a pending request is being
@@ -68,4 +71,13 @@ func (s *Service) RecordTestSignIn(ctx context.Context, call api.Call, sandbox *
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// takesOverUsers reports whether a pending request would move users from another connection to its own.
+func takesOverUsers(o *state.Organization, request *directory.ConnectionRequest) bool {
+	gained := slices.DeleteFunc(slices.Clone(request.Domains), func(domain string) bool {
+		current, ok := o.ConnectionForDomain(domain)
+		return !ok || current.ID == request.Connection
+	})
+	return request.State.IsEditable() && match.TakesOverUsers(o, request.Connection, gained)
 }

@@ -89,9 +89,9 @@ const (
 // MaxRetiredLinks is the maximum number of retired links per user. The oldest are dropped first.
 const MaxRetiredLinks = 20
 
-// Retire returns the retired form of a link at the given connection. If the source of the link's subject was never recorded,
-// it is taken from the connection, whose settings may be about to change.
-func (l Link) Retire(connection *Connection, cause RetirementCause, seq uint64) *RetiredLink {
+// WithSource returns a copy of a link at the given connection. If the source of the link's subject was never recorded, the copy
+// takes it from the connection's settings.
+func (l Link) WithSource(connection *Connection) *Link {
 	switch {
 	case l.Account.Recorded:
 	case !connection.IsSAML():
@@ -99,7 +99,12 @@ func (l Link) Retire(connection *Connection, cause RetirementCause, seq uint64) 
 	case strings.HasPrefix(l.Subject, SubjectID):
 		l.Account.Source = connection.SAML.Attributes.ID
 	}
-	return &RetiredLink{Link: l, ClientID: connection.ClientID, Cause: cause, Seq: seq}
+	return &l
+}
+
+// HasID reports whether the link has the given ID, from the same claim or attribute.
+func (l *Link) HasID(id AccountID) bool {
+	return id == l.Account.Other || id == AccountID{l.Account.Source, l.Subject}
 }
 
 // IsContradicted reports whether a sign-in or a caller has said that the account no longer belongs to the user.

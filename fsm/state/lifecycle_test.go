@@ -72,6 +72,26 @@ func TestLifecycleQueries_returnStoredRecords(t *testing.T) {
 	}
 }
 
+func TestDeletedUsersByName_listsTheNewestFirstUntilTheyAreErased(t *testing.T) {
+	s, o := newSampleState(t)
+	var all []*directory.DeletedUser
+	for i, externalID := range []string{"ann@acme.example", "e1", "e1"} {
+		all = append(all, &directory.DeletedUser{Organization: "acme", Seq: uint64(10 + i), User: &directory.User{
+			ID: directory.ResourceID(fmt.Sprint("ann-", i)), Number: o.NextNumber(), ExternalID: externalID,
+			UserNameKey: fmt.Sprint("ann", i), Emails: []string{"ann@acme.example"},
+		}})
+		s.PutDeletedUser(o, all[i])
+	}
+	s.EraseDeletedUser(o, all[1])
+	for name, want := range map[string][]*directory.DeletedUser{
+		"ann@acme.example": {all[2], all[0]}, "e1": {all[2]}, "ann0": {all[0]}, "ann1": nil, "ann": nil, "": nil,
+	} {
+		if got := slices.Collect(o.DeletedUsersByName(name)); !slices.Equal(got, want) {
+			t.Errorf("%q: %v, want %v", name, got, want)
+		}
+	}
+}
+
 func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 	deletedUser := func(o *Organization) *directory.DeletedUser {
 		found, _ := o.DeletedUser("gone-0")

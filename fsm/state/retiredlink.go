@@ -79,7 +79,7 @@ func (s *State) RetireLink(o *Organization, link *directory.Link, cause director
 	if !ok || s.level < wire.Level15 {
 		return
 	}
-	RetiredLinks.Put(o, link.Retire(connection, cause, s.seq))
+	RetiredLinks.Put(o, &directory.RetiredLink{Link: *link.WithSource(connection), ClientID: connection.ClientID, Cause: cause, Seq: s.seq})
 	if all := o.RetiredLinksOf(link.User); len(all) > directory.MaxRetiredLinks {
 		RetiredLinks.Delete(o, all[len(all)-1])
 	}

@@ -166,6 +166,9 @@ func TestCheck_detectsInconsistentIndexes(t *testing.T) {
 		"missing email": func(_ *State, o *Organization) {
 			tree.Delete(&o.usersByEmail, emailRow{"all@acme.example", user(o)})
 		},
+		"stale name of a deleted user": func(_ *State, o *Organization) {
+			tree.Set(&DeletedUsers.writableSet(&o.sets).names, nameEntry{"old", &directory.DeletedUser{User: user(o)}})
+		},
 		"stale group name": func(_ *State, o *Organization) {
 			tree.Set(&o.groupsByName, &directory.Group{DisplayNameKey: "old"})
 		},

@@ -23,6 +23,7 @@ type table[P any] struct {
 	order   func(a, b P) bool
 	indexes []*index[P]
 	hashes  func(P) []directory.Hash   // returns a record's hashes, which are used for region-wide lookups
+	names   func(P) []string           // returns a record's names, which are used for lookups within its store
 	secrets func(P) []directory.Secret // nil if records have no secrets
 
 	expiry   func(P) directory.Time // returns when a record expires, or 0 if it never does
@@ -93,6 +94,7 @@ type recordSet[P any] struct {
 	rows    tree.Of[P]
 	indexes []tree.Of[P] // one tree for each entry in table.indexes, in the same order
 	hashes  tree.Of[hashRow]
+	names   tree.Of[nameEntry]
 	written uint64 // value of tree.PublishCount when this copy was created
 }
 
@@ -131,6 +133,9 @@ func newRecordSet[P any](t *table[P]) *recordSet[P] {
 	if t.hashes != nil {
 		s.hashes = tree.New(func(a, b hashRow) bool { return lessHash(a.hash, b.hash) })
 	}
+	if t.names != nil {
+		s.names = t.newNameIndex()
+	}
 	return s
 }
 
@@ -154,7 +159,7 @@ func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 		s = t.newSet()
 		s.written = now
 	case s.written != now:
-		s = &recordSet[P]{rows: s.rows, indexes: slices.Clone(s.indexes), hashes: s.hashes, written: now}
+		s = &recordSet[P]{rows: s.rows, indexes: slices.Clone(s.indexes), hashes: s.hashes, names: s.names, written: now}
 	default:
 		return s
 	}
@@ -171,6 +176,9 @@ func (t *table[P]) Put(st writableStore, record P) {
 		})
 	}
 	t.addToIndexes(st, record, false)
+	for _, entry := range t.nameEntries(record) {
+		tree.Set(&t.writableSet(st.ownRecordSets()).names, entry)
+	}
 }
 
 func (t *table[P]) addToIndexes(st writableStore, record P, onlyRegionWide bool) {
@@ -210,6 +218,9 @@ func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func
 		for _, hash := range t.hashes(old) {
 			tree.Delete(&region.hashes, hashRow{hash: hash})
 		}
+	}
+	for _, entry := range t.nameEntries(old) {
+		tree.Delete(&t.writableSet(st.ownRecordSets()).names, entry)
 	}
 }
 
@@ -415,6 +426,7 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), own.indexes[i].Len(), counts[i])
 		}
 	}
+	t.checkNameIndex(c, st)
 	c.assert(t.maxRecords == 0 || own.rows.Len() <= t.maxRecords, "frame %d has too many records",
 		t.frame)
 }

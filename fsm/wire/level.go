@@ -31,6 +31,6 @@ const (
 	// addresses of ended invitations
 	Level14 = 14
 	// v0.20: retired links and the evidence of links; connection requests that are bound to a connection; successors of
-	// connections; more settings for SAML and for groups from sign-ins
+	// connections; more settings for SAML and for groups from sign-ins; absent group claims, and the overrides that they hold
 	Level15 = 15
 )

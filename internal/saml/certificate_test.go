@@ -215,7 +215,7 @@ func TestVerify_refusesExpiredCertificatesIfAsked(t *testing.T) {
 	f.sp.RefuseExpired = true
 	f.wantSignedBy(expired, saml.ExpiredCertificate)
 	f.wantSignedBy(samltest.DefaultKey(), "")
-	f.wantSignedBy(renewed, saml.ExpiredCertificate) // whoever has the key can make such a certificate
+	f.wantSignedBy(renewed, saml.ExpiredCertificate) // anyone with the key can make such a certificate
 	f.trust(expired, renewed)
 	f.wantSignedBy(renewed, "")
 }

@@ -37,13 +37,12 @@ type Finding struct {
 type LinkChecker struct {
 	view       *state.View
 	o          *state.Organization
-	deleted    deletedIndex
 	changedIDs map[directory.ConnectionID]bool // caches haveAllIDsChanged
 }
 
 // NewLinkChecker returns a LinkChecker for an organization in the given view.
 func NewLinkChecker(view *state.View, o *state.Organization) *LinkChecker {
-	return &LinkChecker{view, o, newDeletedIndex(o), map[directory.ConnectionID]bool{}}
+	return &LinkChecker{view, o, map[directory.ConnectionID]bool{}}
 }
 
 // Check compares a link with what is stored about its user and all others. It skips a deactivated user, whose link grants
@@ -58,7 +57,7 @@ func (c *LinkChecker) Check(link *directory.Link) Finding {
 	if connection.Enabled && c.o.BelongsToOtherConnection(user, connection) {
 		return Finding{Suspicion: OtherConnection}
 	}
-	m := &matcher{view: c.view, o: c.o, connection: connection, deleted: c.deleted}
+	m := &matcher{view: c.view, o: c.o, connection: connection}
 	ids := storedIDs(connection, link)
 	if slices.Contains(ids, user.ExternalID) && (isUniqueID(user.ExternalID) || !connection.IsSAML()) {
 		return Finding{} // a permanent ID outranks all names
@@ -110,7 +109,7 @@ func (m *matcher) findOtherUserByID(user *directory.User, link *directory.Link, 
 			return other
 		}
 	}
-	for deleted := range m.deletedUsers(id) {
+	for deleted := range m.o.DeletedUsersByName(id) {
 		// A person who is deleted and provisioned again keeps the account, and a nickname can go to a new hire.
 		if other := deleted.User; other.ExternalID == id && !mayBeChance && !isProvisionedAgain(user, other, link) {
 			return other
@@ -182,7 +181,7 @@ func (m *matcher) checkLinkedAddress(user *directory.User, link *directory.Link)
 	switch {
 	case address == "", address == user.UserNameKey, address == user.Email():
 		return Finding{}
-	case link.Evidence == directory.EvidenceJustInTime, link.Evidence == directory.EvidenceRetiredLink:
+	case link.Evidence == directory.EvidenceJustInTime:
 		return Finding{} // the account is known to be the user's
 	case user.Source == directory.SourceSCIM && m.o.HadName(user.ID, address):
 		return Finding{} // the user was renamed after that sign-in
@@ -190,7 +189,9 @@ func (m *matcher) checkLinkedAddress(user *directory.User, link *directory.Link)
 	if finding := m.findOtherHolder(user, address, OtherUsersAddress); finding.Suspicion != "" {
 		return finding
 	}
-	if user.Source == directory.SourceSCIM && link.Evidence == directory.EvidenceUnknown && hasAddress(user) &&
+	// A link that was inherited from an earlier one is no better than that link.
+	isUnproven := link.Evidence == directory.EvidenceUnknown || link.Evidence == directory.EvidenceRetiredLink
+	if user.Source == directory.SourceSCIM && isUnproven && len(user.Emails) > 0 &&
 		!hasName(user, address) && m.o.IsAuthoritative(m.connection, EmailDomain(address)) {
 		return Finding{Suspicion: UnknownAddress}
 	}

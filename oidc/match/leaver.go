@@ -69,13 +69,11 @@ func (m *matcher) mayBeOwnID(leaver *directory.User, value string) bool {
 
 // findDeletedUserByID returns the deleted user whose externalId is the account's ID, or nil.
 func (m *matcher) findDeletedUserByID() *directory.DeletedUser {
-	values := m.externalIDs()
-	if len(values) == 0 {
-		return nil
-	}
-	for deleted := range m.deletedUsers(values...) {
-		if user := deleted.User; slices.Contains(values, user.ExternalID) && m.mayBeOwnID(user, user.ExternalID) {
-			return deleted
+	for _, value := range m.externalIDs() {
+		for deleted := range m.o.DeletedUsersByName(value) {
+			if deleted.User.ExternalID == value && m.mayBeOwnID(deleted.User, value) {
+				return deleted
+			}
 		}
 	}
 	return nil
@@ -91,7 +89,7 @@ func (m *matcher) findLeaverByName(name string) *directory.User {
 			return user
 		}
 	}
-	for deleted := range m.deletedUsers(name) {
+	for deleted := range m.o.DeletedUsersByName(name) {
 		if hasName(deleted.User, name) && counts(deleted.User) {
 			return deleted.User
 		}
@@ -125,12 +123,18 @@ func (m *matcher) hasOtherID(user *directory.User) bool {
 	if !linked {
 		return m.hadOtherAccount(user)
 	}
-	link = &link.Retire(m.connection, 0, 0).Link
+	link = link.WithSource(m.connection)
 	return m.hasIDSourceOf(link) && !m.sharesID(link)
 }
 
 // hasMovedOn reports whether the user's last sign-in had another address than the given one.
 func (m *matcher) hasMovedOn(user *directory.User, address string) bool {
-	last := m.lastAccount(user, nil).Email
+	last := m.lastAccount(user).Email
 	return last != "" && last != address && (address == m.email || !slices.Contains(m.sentNames(), last))
+}
+
+// joinedAfter reports whether SCIM or an owner created an active user after another was deactivated. Such a user may be the
+// leaver's new record or a new hire. A colleague who was there already can be neither.
+func joinedAfter(user, deactivated *directory.User) bool {
+	return user.Active && !deactivated.Active && user.Source != directory.SourceJIT && user.Created >= deactivated.Modified
 }

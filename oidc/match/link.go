@@ -93,7 +93,7 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 		return true
 	case !user.Active:
 		// The link is what keeps a leaver out, unless the address shows that a new hire has the name.
-		return isOtherUser && named.user.Active && named.user.HasEmailAddress(m.email)
+		return isOtherUser && named.user.HasEmailAddress(m.email) && joinedAfter(named.user, user)
 	case m.email != name && hasName(user, m.email):
 		return false // the address confirms the user
 	case user.Source == directory.SourceJIT && link.Account.Email == user.Email():
@@ -134,7 +134,7 @@ func (m *matcher) checkLinkByName(linked, named candidate) candidate {
 	// Without SCIM, nothing else would notice that a NameID has gone to someone else. A rename keeps the given name.
 	was, is := givenName(lastName(user, last)), givenName(m.id.Name)
 	isOtherPerson := user.Source != directory.SourceSCIM && (last.Email != "" || !last.Recorded) && m.email != "" &&
-		was != "" && is != "" && was != is
+		was != "" && is != "" && was != is && areDifferentNames(lastName(user, last), m.id.Name)
 	if named.user != user && isAddress(m.id.NameID) && !isKnown && isInDoubt || hasOtherUsersAddress || isOtherPerson {
 		return linked.refused(LinkConflict)
 	}
@@ -226,13 +226,22 @@ func (m *matcher) improvesOn(link *directory.Link) bool {
 	return len(m.id.IDs) > 0 && link.Subject != m.subjects[0] && !strings.HasPrefix(link.Subject, directory.SubjectID)
 }
 
-// lastAccount returns what an identity provider last said about a user. The link may be nil.
-func (m *matcher) lastAccount(user *directory.User, link *directory.Link) directory.Account {
-	if link != nil {
-		return link.Account
+// lastValidLink returns a user's current or newest retired link. It returns nil if there is none, or if it was contradicted.
+func (m *matcher) lastValidLink(user *directory.User) *directory.Link {
+	for link := range m.o.LinksOf(user.ID) {
+		return link
 	}
-	if links := m.allLinksOf(user); len(links) > 0 {
-		return links[0].Account
+	if retired := m.o.RetiredLinksOf(user.ID); len(retired) > 0 && !retired[0].IsContradicted() {
+		return &retired[0].Link
+	}
+	return nil
+}
+
+// lastAccount returns what an identity provider last said about a user. A link that was contradicted says nothing, because its
+// account may be someone else's.
+func (m *matcher) lastAccount(user *directory.User) directory.Account {
+	if link := m.lastValidLink(user); link != nil {
+		return link.Account
 	}
 	return directory.Account{}
 }

@@ -44,11 +44,7 @@ type Result struct {
 
 // Decide returns the user of an account that has signed in through the given connection.
 func Decide(view *state.View, connection *directory.Connection, id *Identity) Result {
-	return decide(view, connection, id, nil)
-}
-
-func decide(view *state.View, connection *directory.Connection, id *Identity, deleted deletedIndex) Result {
-	m, ok := newMatcher(view, connection, id, deleted)
+	m, ok := newMatcher(view, connection, id)
 	if !ok || len(m.subjects) == 0 {
 		return refuse(NotProvisioned, nil)
 	}
@@ -81,20 +77,19 @@ type matcher struct {
 	o          *state.Organization
 	connection *directory.Connection
 	id         *Identity
-	deleted    deletedIndex // may be nil
 
 	subjects []string // see Identity.Subjects
 	address  string   // see Identity.Address
 	email    string   // the address, case-folded
 }
 
-func newMatcher(view *state.View, connection *directory.Connection, id *Identity, deleted deletedIndex) (*matcher, bool) {
+func newMatcher(view *state.View, connection *directory.Connection, id *Identity) (*matcher, bool) {
 	o, ok := view.Organization(connection.Organization)
 	if !ok {
 		return nil, false
 	}
 	address := id.Address(o, connection)
-	return &matcher{view, o, connection, id, deleted, id.Subjects(), address, directory.Fold(address)}, true
+	return &matcher{view, o, connection, id, id.Subjects(), address, directory.Fold(address)}, true
 }
 
 // candidate is a user to whom some evidence points. If it has a refusal, the account must not get that user.
@@ -151,7 +146,9 @@ func (m *matcher) accept(c candidate, current *directory.Link) Result {
 func (m *matcher) describe(c candidate, retires []string) Result {
 	result := Result{User: c.user, Evidence: c.evidence, Subject: m.subjects[0]}
 	update := command.LinkUpdate{Evidence: c.evidence, Retires: retires}
+	previous := m.lastAccount(c.user)
 	if c.link != nil {
+		previous = c.link.Account
 		result.Linked, result.Evidence, update.Evidence = true, c.link.Evidence, c.link.Evidence
 		if m.improvesOn(c.link) {
 			update.Continues = c.link.Subject
@@ -159,7 +156,6 @@ func (m *matcher) describe(c candidate, retires []string) Result {
 			result.Subject = c.link.Subject
 		}
 	}
-	previous := m.lastAccount(c.user, c.link)
 	update.Account = m.account(previous, c.link, result.Subject)
 	update.Profile, update.Account.Outdated = m.follow(c.user, previous)
 	if c.link == nil || update.Account != c.link.Account || update.Profile != nil || update.Continues != "" || retires != nil {

@@ -31,10 +31,6 @@ func (m *matcher) findByName() candidate {
 			return pending
 		})
 	}
-	if slices.ContainsFunc(byEmail, func(c namedUser) bool { return c.user.Active }) {
-		// A deactivated user keeps a user name that may have gone to the holder of the address.
-		byName = slices.DeleteFunc(byName, func(c namedUser) bool { return !c.user.Active && !isAddress(c.name) })
-	}
 	all := slices.Concat(byName, byEmail)
 	agreeing := slices.DeleteFunc(slices.Clone(all), func(c namedUser) bool { return !m.agreesWith(c.user, all, byEmail) })
 	if len(agreeing) > 0 {
@@ -83,7 +79,7 @@ func (m *matcher) contradicts(user *directory.User, name string) bool {
 	if m.email == "" || hasName(user, m.email) || local == name && !IsOrganizationDomain(m.o.Record(), domain) {
 		return false
 	}
-	last := m.lastAccount(user, nil).Email
+	last := m.lastAccount(user).Email
 	return last != m.email && (last != "" || hasAddress(user))
 }
 
@@ -211,7 +207,7 @@ func (m *matcher) findPreviousHolders(name string, except *directory.User) (foun
 			found = append(found, user)
 		}
 	}
-	for deleted := range m.deletedUsers(name) {
+	for deleted := range m.o.DeletedUsersByName(name) {
 		if hasName(deleted.User, name) {
 			found = append(found, deleted.User)
 		}
@@ -245,15 +241,17 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 		(isOtherProvisionedUser(c.user, deleted) || !maySucceed(c.user, deleted, m.email)) {
 		return candidate{user: deleted.User, refusal: Inactive}
 	}
+	if leaver := m.findLeaverBehindAlias(c.user); leaver != nil {
+		return candidate{user: leaver, refusal: Inactive}
+	}
 	for _, retired := range m.findRetiredLinks() {
 		if retired.IsContradicted() || retired.User == c.user.ID {
 			continue
 		}
-		deleted, isDeleted := m.o.DeletedUser(retired.User)
-		if !isDeleted {
+		if user, exists := m.o.User(retired.User); exists && !joinedAfter(c.user, user) {
 			return c.refused(Ambiguous) // the account's user was deleted and restored
 		}
-		if !maySucceed(c.user, deleted, m.email) {
+		if deleted, ok := m.o.DeletedUser(retired.User); ok && !maySucceed(c.user, deleted, m.email) {
 			return candidate{user: deleted.User, refusal: Inactive}
 		}
 	}
@@ -263,23 +261,26 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 	return c
 }
 
+// findLeaverBehindAlias returns a deleted user whose address is now an alias of the given user, or nil. The mail of a leaver is
+// often forwarded to a colleague, so such an alias does not confirm a user name that has no domain.
+func (m *matcher) findLeaverBehindAlias(user *directory.User) *directory.User {
+	if isAddress(user.UserNameKey) || user.HasEmailAddress(m.email) || !hasName(user, m.email) {
+		return nil
+	}
+	for deleted := range m.o.DeletedUsersByName(m.email) {
+		if deleted.User.HasEmailAddress(m.email) && !maySucceed(user, deleted, m.email) {
+			return deleted.User
+		}
+	}
+	return nil
+}
+
 // hasLeftAddress reports whether the candidate was found by an address that the user still has, but that their account gave up.
 // SCIM may have confirmed the address since, so this never applies to its users.
 func (m *matcher) hasLeftAddress(c candidate) bool {
 	link := m.lastValidLink(c.user)
 	return link != nil && c.user.Source != directory.SourceSCIM && m.email != "" && link.Account.Outdated == m.email && c.user.Email() == m.email &&
 		!m.sharesID(link)
-}
-
-// lastValidLink returns a user's current or newest retired link. It returns nil if there is none, or if it was contradicted.
-func (m *matcher) lastValidLink(user *directory.User) *directory.Link {
-	for link := range m.o.LinksOf(user.ID) {
-		return link
-	}
-	if retired := m.o.RetiredLinksOf(user.ID); len(retired) > 0 && !retired[0].IsContradicted() {
-		return &retired[0].Link
-	}
-	return nil
 }
 
 // isOtherProvisionedUser reports whether SCIM has said that a user is not the deleted one who has the account's ID. A later user

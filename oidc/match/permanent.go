@@ -24,13 +24,17 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 		return candidate{user: provisioned, evidence: directory.EvidenceExternalID}, true
 	case known.user == nil:
 		return candidate{}, false
-	case !known.user.Active && known.user.ExternalID != "":
+	case known.user.Active:
+		return known, true
+	}
+	switch named := m.findByName(); {
+	case !named.isPrimary() || !named.user.Active:
+	case known.user.ExternalID != "" && named.user.Source == directory.SourceSCIM && named.user.ExternalID == known.user.ExternalID:
 		// Okta can rename a user by deactivating them and creating another with the same externalId. The names must agree too,
 		// because an externalId can be a nickname that has gone to a new hire.
-		if named := m.findByName(); named.isPrimary() && named.user.Active && named.user.Source == directory.SourceSCIM &&
-			named.user.ExternalID == known.user.ExternalID {
-			return named, true
-		}
+		return named, true
+	case known.link == nil && joinedAfter(named.user, known.user):
+		return candidate{}, false // an earlier link never blocks a user who was created later
 	}
 	return known, true
 }
@@ -134,11 +138,9 @@ func (m *matcher) allLinksOf(user *directory.User) []*directory.Link {
 
 // findByEarlierSignIn returns the user who had the account before the connection changed. The user is nil if there is none.
 func (m *matcher) findByEarlierSignIn() candidate {
-	if user := m.findAtOtherConnection(); user != nil {
-		return candidate{user: user, evidence: directory.EvidenceRetiredLink}
-	}
 	var newest *directory.RetiredLink
-	for _, retired := range m.findRetiredLinks() {
+	retiredLinks := m.findRetiredLinks()
+	for _, retired := range retiredLinks {
 		_, exists := m.o.User(retired.User)
 		if exists && retired.Cause == directory.RetiredWithConnection && (newest == nil || retired.Seq > newest.Seq) {
 			newest = retired
@@ -146,6 +148,13 @@ func (m *matcher) findByEarlierSignIn() candidate {
 	}
 	if newest != nil {
 		user, _ := m.o.User(newest.User)
+		return candidate{user: user, evidence: directory.EvidenceRetiredLink}
+	}
+	// After an account was unlinked here, its link at another connection must not bring the same user back.
+	wasUnlinked := slices.ContainsFunc(retiredLinks, func(retired *directory.RetiredLink) bool {
+		return retired.IsContradicted() && retired.Connection == m.connection.ID
+	})
+	if user := m.findAtOtherConnection(); user != nil && !wasUnlinked {
 		return candidate{user: user, evidence: directory.EvidenceRetiredLink}
 	}
 	for _, value := range m.externalIDs() {
@@ -167,7 +176,7 @@ func (m *matcher) findAtOtherConnection() *directory.User {
 		}
 		for _, id := range m.id.IDs {
 			link, ok := m.o.Link(other.ID, other.Issuer, id.Subject)
-			if !ok || link.Unverified || !m.sharesID(&link.Retire(other, 0, 0).Link) {
+			if !ok || link.Unverified || !m.sharesID(link.WithSource(other)) {
 				continue
 			}
 			if user, _ := m.o.User(link.User); !user.Active || !m.o.BelongsToOtherConnection(user, m.connection) {
@@ -211,7 +220,7 @@ func (m *matcher) sharesID(link *directory.Link) bool {
 		if id.Source == directory.SourceNameID && link.Account.Recorded && link.Account.Qualifier != m.id.Qualifier {
 			return false
 		}
-		return id == link.Account.Other || id.Subject == link.Subject && m.hasSource(link, id)
+		return link.HasID(id) || !link.Account.Recorded && id.Subject == link.Subject && m.hasSource(link, id)
 	})
 }
 

@@ -23,7 +23,7 @@ func Predict(o *state.Organization, connection *directory.Connection, user *dire
 	if org := o.Record(); !IsOrganizationDomain(org, id.Domain) && len(org.Domains) > 0 {
 		id.Domain = org.Domains[0] // the account has signed in before, so it must be in one of the organization's domains
 	}
-	last := link.Retire(connection, 0, 0).Account
+	last := link.WithSource(connection).Account
 	id.Qualifier, id.Name = last.Qualifier, cmp.Or(last.Name, id.Name)
 	id.Emails[0] = cmp.Or(last.Email, address)
 	kind, value, _ := strings.Cut(link.Subject, ":")

@@ -26,7 +26,7 @@ type person struct {
 func knownAccounts(o *state.Organization, user *directory.User) (links []directory.Link) {
 	for link := range o.LinksOf(user.ID) {
 		connection, _ := o.Connection(link.Connection)
-		links = append(links, link.Retire(connection, 0, 0).Link)
+		links = append(links, *link.WithSource(connection))
 	}
 	for _, retired := range o.RetiredLinksOf(user.ID) {
 		if !retired.IsContradicted() {

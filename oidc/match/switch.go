@@ -65,12 +65,12 @@ func (s *Sample) CheckSwitch(before *state.View, tester directory.ResourceID) *S
 	if found := s.Result.User; found != nil && s.Result.Refusal == 0 {
 		example, report.Passed = found, report.Tester == nil || report.Tester.ID == found.ID
 	}
-	predictor, deleted := newPredictor(s, c.before, example), newDeletedIndex(c.after)
+	predictor := newPredictor(s, c.before, example)
 	for user := range c.before.AllUsers() {
 		if user == report.Tester || example != nil && user.ID == example.ID || !c.affects(user) {
 			continue
 		}
-		if unmatched := c.checkUser(predictor, deleted, user); unmatched.Outcome != 0 {
+		if unmatched := c.checkUser(predictor, user); unmatched.Outcome != 0 {
 			report.Unmatched = append(report.Unmatched, unmatched)
 		}
 	}
@@ -98,12 +98,19 @@ func (c *change) takesOverUsers() bool {
 	gained := slices.DeleteFunc(slices.Clone(c.after.Record().Domains), func(domain string) bool {
 		return serves(c.before, domain) || !serves(c.after, domain)
 	})
+	return TakesOverUsers(c.before, c.Connection.ID, gained)
+}
+
+// TakesOverUsers reports whether a connection that starts to serve the given domains gets a user who has signed in through
+// another connection. The connection need not exist yet.
+func TakesOverUsers(o *state.Organization, connection directory.ConnectionID, gained []string) bool {
 	if len(gained) == 0 {
 		return false
 	}
-	isElsewhere := func(l directory.Link) bool { return c.previous == nil || l.Connection != c.Connection.ID }
-	for user := range c.before.AllUsers() {
-		if slices.Contains(gained, domainOf(user)) && slices.ContainsFunc(knownAccounts(c.before, user), isElsewhere) {
+	_, exists := o.Connection(connection)
+	isElsewhere := func(l directory.Link) bool { return !exists || l.Connection != connection }
+	for user := range o.AllUsers() {
+		if slices.Contains(gained, domainOf(user)) && slices.ContainsFunc(knownAccounts(o, user), isElsewhere) {
 			return true
 		}
 	}
@@ -136,13 +143,13 @@ func (c *change) canMatch(user *directory.User) bool {
 }
 
 // checkUser decides the predicted sign-in of a user. A deactivated user is matched if the sign-in is refused because of that user.
-func (c *change) checkUser(p *predictor, deleted deletedIndex, user *directory.User) Unmatched {
+func (c *change) checkUser(p *predictor, user *directory.User) Unmatched {
 	person := p.describe(user)
 	id := p.predict(person)
 	isOwn := func(r Result) bool {
 		return r.User != nil && r.User.ID == user.ID && (r.Refusal == 0 || !user.Active)
 	}
-	result := decide(c.View, c.Connection, &id, deleted)
+	result := Decide(c.View, c.Connection, &id)
 	switch {
 	case isOwn(result):
 	case result.Refusal != 0:
@@ -158,7 +165,7 @@ func (c *change) checkUser(p *predictor, deleted deletedIndex, user *directory.U
 		return Unmatched{}
 	}
 	if result.Refusal != 0 { // a refusal has no evidence
-		if id.NameID, id.UserNames, id.Emails = "", nil, nil; isOwn(decide(c.View, c.Connection, &id, deleted)) {
+		if id.NameID, id.UserNames, id.Emails = "", nil, nil; isOwn(Decide(c.View, c.Connection, &id)) {
 			return Unmatched{}
 		}
 	}

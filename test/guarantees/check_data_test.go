@@ -38,6 +38,10 @@ func (t *transition) checkErasure() {
 	}
 	if t.signIn != nil && t.signIn.user != "" { // The link keeps what the identity provider last sent.
 		values[t.signIn.user] += t.signIn.sent.address + t.signIn.person.marker.String()
+		if t.holders[t.signIn.user][0] != t.signIn.person {
+			// The person got someone else's user, whose erasure does not cover requests about this person.
+			values[noUser] = t.signIn.person.marker.String()
+		}
 	}
 	for _, m := range t.markers {
 		marker := m.String()

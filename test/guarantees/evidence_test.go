@@ -24,6 +24,7 @@ type evidence struct {
 	user              object
 	certain, possible rank
 	linked            bool      // the account's last sign-in ended as this user, and nothing has changed since
+	hasUserName       bool      // the user has the name that the account sends
 	obstacle          exception // why weak evidence may not be enough
 	excluded          bool      // something shows that the account is not this user's
 }
@@ -49,6 +50,9 @@ func (t *transition) collectEvidence(sent *assertion) (all []evidence) {
 			e.add(byID, user["source"] == "scim")
 		}
 		t.weighNames(&e, sent)
+		if last := t.lastAddress[user.id()]; user["source"] != "scim" && last != "" && last != sent.address {
+			e.obstacle = cmp.Or(e.obstacle, recreatedAccount) // The user's account has given up the address.
+		}
 		if e.certain == byID {
 			e.excluded = false
 		}
@@ -135,8 +139,8 @@ func (t *transition) weighNames(e *evidence, sent *assertion) {
 	}
 	// A name with a different address can be a rename that SCIM has not sent yet. That does not explain a permanent ID that
 	// happens to equal a name, or a user who signs in under another name.
-	isExplained := sent.address == "" || sent.ids["NameID"] == "" && e.obstacle != recreatedAccount
-	if names.isPrimary(sent.userName) && e.user["source"] == "scim" && isExplained {
+	isExplained := sent.address == "" || names.has(sent.address) || sent.ids["NameID"] == "" && e.obstacle != recreatedAccount
+	if e.hasUserName = names.isPrimary(sent.userName); e.hasUserName && e.user["source"] == "scim" && isExplained {
 		e.add(byName, sent.address == "")
 	}
 }
@@ -159,15 +163,28 @@ func (t *transition) weighAlias(e *evidence, alias string) {
 // isPlausible reports whether nothing that was sent speaks against ending the sign-in as this user.
 func (e *evidence) isPlausible(all []evidence, sent *assertion) bool {
 	return e.possible != noEvidence && !e.excluded && !slices.ContainsFunc(all, func(other evidence) bool {
-		isReplaced := other.user["deleted"] != nil && e.mayReplace(other, sent)
-		return other.certain > e.possible && !other.excluded && (other.certain == byID && !isReplaced || isActive(other.user))
+		isReplaced := other.user["deleted"] != nil && e.mayReplace(other, sent) ||
+			!other.linked && other.user["external_id"] != sent.externalID() && e.joinedAfter(other)
+		return e.yieldsToLeaver(other) && e.possible != byID || other.certain > e.possible && !other.excluded && (other.certain == byID && !isReplaced || isActive(other.user))
 	})
+}
+
+// joinedAfter reports whether SCIM or an owner created this user after another was deactivated.
+func (e *evidence) joinedAfter(other evidence) bool {
+	return !other.user.getBool("active") && e.user["source"] != "jit" && !e.user.getTime("created_at").Before(other.user.getTime("updated_at"))
+}
+
+// yieldsToLeaver reports whether a deactivated user fits the account better than this user, who has only its address. Either the
+// leaver has the account's user name too, or the account is linked to the leaver and this user is no new hire.
+func (e *evidence) yieldsToLeaver(other evidence) bool {
+	return !other.user.getBool("active") && other.user["deleted"] == nil && !e.linked && !e.hasUserName && !other.excluded &&
+		(other.hasUserName && other.certain >= byAddress || other.linked && !e.joinedAfter(other))
 }
 
 // mayReplace reports whether this user may be a new record of a deleted one, or the duplicate that was kept.
 func (e *evidence) mayReplace(deleted evidence, sent *assertion) bool {
 	isProvisionedLater := e.user["source"] == "scim" && deleted.user["source"] != "scim" &&
-		e.user.getString("created_at") > deleted.user.getString("created_at")
+		e.user.getTime("created_at").After(deleted.user.getTime("created_at"))
 	return isProvisionedLater || e.wasCreatedAfter(deleted) || primaryEmail(deleted.user) == sent.address ||
 		e.user["external_id"] != nil && e.user["external_id"] == deleted.user["external_id"]
 }
@@ -185,7 +202,7 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 			if other.possible >= e.certain && !(e.linked && e.certain == byID) || !e.linked && e.certain != byID {
 				return ambiguous
 			}
-		case other.possible == byID && !e.succeeds(other), other.possible > e.certain:
+		case other.possible == byID && !e.succeeds(other), other.possible > e.certain, e.certain != byID && e.yieldsToLeaver(other):
 			return stoppedElsewhere
 		}
 	}
@@ -206,5 +223,5 @@ func (e *evidence) succeeds(removed evidence) bool {
 // wasCreatedAfter reports whether this user was created after another was deleted. A leaver's account never blocks such a user,
 // who may be the same person.
 func (e *evidence) wasCreatedAfter(deleted evidence) bool {
-	return e.user.getString("created_at") > deleted.user.getObject("deleted").getString("at")
+	return e.user.getTime("created_at").After(deleted.user.getObject("deleted").getTime("at"))
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// identityModel records whom each user stands for, and what the product has been told about them. All keys are user IDs.
+// identityModel records whom each user stands for, and what the product has received about them. All keys are user IDs.
 type identityModel struct {
 	// holders lists the person for whom a user was created, followed by those who got the user under an exception.
 	holders  map[string][]*person
@@ -84,7 +84,7 @@ func domainOf(address string) string {
 	return domain
 }
 
-// updateIdentities records what an action has told the product about its users.
+// updateIdentities records what an action has sent to the product about its users.
 func (t *transition) updateIdentities() {
 	if t.signIn != nil && t.signIn.user != "" && t.organization == t.target {
 		t.recordSignIn()

@@ -3,6 +3,7 @@ package guarantees
 import (
 	"bytes"
 	"encoding/json"
+	"time"
 )
 
 // object is a JSON object. The test uses it instead of the product's types so that it also sees fields that are added
@@ -21,6 +22,10 @@ func (o object) getBool(name string) bool { return o[name] == true }
 func (o object) getInt(name string) int {
 	number, _ := o[name].(float64)
 	return int(number)
+}
+
+func (o object) getTime(name string) time.Time {
+	return must(time.Parse(time.RFC3339, o.getString(name)))
 }
 
 func (o object) getObject(name string) object {

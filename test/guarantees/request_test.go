@@ -94,6 +94,8 @@ func (w *world) newStepContext(seed uint64) *stepContext {
 	if sc.randomBool(15) {
 		sc.organization = w.organizations[1]
 	}
+	// The ledger compares times, for example of a user's deletion and another's creation, so each step needs its own.
+	w.advanceClock(time.Millisecond)
 	sc.checkUnchanged(sc.organization)
 	if sc.deleted {
 		sc.restoreDeletedOrganization()

@@ -34,7 +34,7 @@ func (sc *stepContext) usualSCIMMapping() scimMapping {
 	return sc.scimMapping
 }
 
-// updateUser brings a user up to date with the identity provider, through SCIM or by hand.
+// updateUser brings a user up to date with the identity provider, through SCIM or through the admin API.
 func (sc *stepContext) updateUser(user object) {
 	p, s := sc.personOf(user), sc.newSubstep()
 	switch {
@@ -47,7 +47,7 @@ func (sc *stepContext) updateUser(user object) {
 	}
 }
 
-// removeUser deactivates or deletes a user, through SCIM or by hand.
+// removeUser deactivates or deletes a user, through SCIM or through the admin API.
 func (sc *stepContext) removeUser(user object) {
 	s := sc.newSubstep()
 	switch deactivate := sc.randomBool(50); {

@@ -1,0 +1,88 @@
+package httpapi_test
+
+import (
+	"testing"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/oidc"
+)
+
+func TestIdentity_leaverDoesNotGetAColleagueWithTheSameAddress(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		account := idpAccount{nameID: "jsmith", email: "store@acme.example"}
+		if !w.isSAML {
+			account.id = "j"
+		}
+		w.putSCIMUser("", true, "manager", "store@acme.example")
+		w.putSCIMUser("", false, "jsmith", "store@acme.example")
+		w.want(oidc.ReasonInactive, account)
+
+		account.nameID, account.email = "adoe", "ann@acme.example"
+		w.putSCIMUser("", false, "adoe", "ann@acme.example")
+		w.putSCIMUser("", true, "alee", "ann@acme.example")
+		w.want(oidc.ReasonInactive, account)
+	})
+}
+
+func TestIdentity_leaversLinkByNameGivesWayOnlyToANewHire(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	w.putSCIMUser("", true, "e1", "boss@acme.example")
+	leaver := w.putSCIMUser("", true, "e2", "john@acme.example")
+	w.want(leaver, idpAccount{nameID: "jsmith", email: "john@acme.example"})
+	w.ledger.Clock.Advance(time.Second)
+	w.deactivate(leaver)
+	w.want(oidc.ReasonInactive, idpAccount{nameID: "jsmith", email: "boss@acme.example"})
+	w.want(w.putSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
+}
+
+func TestIdentity_forwardedAddressDoesNotConfirmAShortName(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	colleague := w.putSCIMUser("", true, "1004", "fay@acme.example")
+	leaver := w.putSCIMUser("", true, "1005", "eve@acme.example")
+	w.ledger.Clock.Advance(time.Second)
+	w.deleteUser(leaver)
+	w.putSCIMUser(colleague, true, "1004", "fay@acme.example", "eve@acme.example")
+	w.want(oidc.ReasonInactive, idpAccount{id: "1004", email: "eve@acme.example"})
+	w.want(colleague, idpAccount{id: "1004", email: "fay@acme.example"})
+}
+
+// linkAtOldConnection links an account to a user at a disabled connection that has the same issuer as the workforce's.
+func (w *workforce) linkAtOldConnection(user, subject string) {
+	w.tenant.propose(&command.PutConnection{
+		ID: "old", Issuer: w.tenant.provider.Issuer(), ClientID: "old",
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+	})
+	w.tenant.propose(&command.PutLink{Connection: "old", Subject: subject, User: directory.ResourceID(user)})
+}
+
+func TestIdentity_deactivatedUsersEarlierLinkDoesNotBlockALaterUser(t *testing.T) {
+	t.Parallel()
+	for name, link := range map[string]func(w *workforce, user string){
+		"at another connection": func(w *workforce, user string) { w.linkAtOldConnection(user, "a") },
+		"retired": func(w *workforce, user string) {
+			w.want(user, idpAccount{id: "a", email: "ann@acme.example"})
+			w.useClient("second")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkforce(t, false)
+			w.putSCIMUser("", true, "boss", "boss@acme.example")
+			leaver := w.putSCIMUser("", true, "ann", "ann@acme.example")
+			link(w, leaver)
+			w.ledger.Clock.Advance(time.Second)
+			w.deactivate(leaver)
+			rehired := idpAccount{id: "a", email: "ann.ext@acme.example"}
+			w.want(oidc.ReasonInactive, rehired)
+			w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "boss@acme.example"})
+			contractor := string(w.tenant.addUser(directory.SourceInvited, rehired.email, rehired.email))
+			w.want(contractor, rehired)
+			w.useClient("second")
+			w.useClient("first")
+			w.want(contractor, idpAccount{id: "a", email: "renamed@acme.example"})
+		})
+	}
+}
