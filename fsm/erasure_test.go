@@ -342,6 +342,22 @@ func TestErasure_ignoresOtherUsersWithSameName(t *testing.T) {
 	}
 }
 
+func TestErasure_findsARequestByAUserNameThatIsAColleaguesAlias(t *testing.T) {
+	l := newLedgerAt(t, command.Level15)
+	colleague := personFields("bob@acme.example", "", "Bob")
+	colleague.Emails = append(colleague.Emails, "dan@acme.example")
+	l.mustApply("acme", &command.CreateUser{ID: "bob", Source: directory.SourceSCIM, UserFields: colleague})
+	l.mustApply("acme", &command.CreateUser{ID: "dan", Source: directory.SourceSCIM, UserFields: personFields("dan@acme.example", "", "Dan")})
+	l.logFailures(directory.SyncRow{At: l.now, Resource: "User", Name: "dan@acme.example", Document: `{"title":"marker"}`})
+	if len(l.findPersonalDataMarkers()) == 0 {
+		t.Fatal("the request was not logged")
+	}
+	l.mustApply("acme", &command.DeleteUser{ID: "dan", Erase: true})
+	if left := l.findPersonalDataMarkers(); len(left) > 0 {
+		t.Errorf("the snapshot has %q", left)
+	}
+}
+
 // The result of an erasure must not depend on when the sync log index was built. Nodes build it at different times: a
 // restart rebuilds it, and dry runs and rolled-back commands index only a copy of the log.
 func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/tree"
+	"domicile/fsm/wire"
 )
 
 // syncIndex maps values to the sync log rows that mention them. Only erasures use the index, so it is updated lazily
@@ -108,7 +109,7 @@ func eraseFromSyncLog(e *erasure) {
 			case subject == e.user.ID:
 				row.ID = subject
 				row.Anonymize()
-			case !e.refersToPerson(name, row.At, subject):
+			case !e.refersToPerson(name, row.At, subject) && !(subject == "" && e.isUserNameOf(row)):
 				continue
 			case subject != "" || row.Resource == "Group":
 				row.RedactMention(key)
@@ -126,6 +127,13 @@ func eraseFromSyncLog(e *erasure) {
 			l.put(row)
 		}
 	}
+}
+
+// isUserNameOf reports whether a row's request had the erased user's user name while that user existed. A user name is unique, so
+// it counts even if another user has the same value as an address.
+func (e *erasure) isUserNameOf(row *directory.SyncRow) bool {
+	return e.state.level >= wire.Level15 && row.Resource == "User" && row.At >= e.user.Created &&
+		directory.LowerASCII(row.Name) == e.user.UserNameKey
 }
 
 // syncRowUserID returns the ID of the user that a row is about, or "" if the user is unknown. The result is not necessarily

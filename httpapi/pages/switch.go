@@ -100,12 +100,10 @@ func (t TestSignInResult) checkTester() Check {
 		check.Name = "The account belongs to an existing user"
 	}
 	switch {
-	case t.Switch.Passed:
+	case t.Switch.Passed, t.Reason != "": // A refusal fails an earlier check, so this one is not reached.
 		return check
 	case t.Switch.Tester == "":
 		check.Advice = "Test with the account of someone who already has a user here. If there is no such user yet, invite one."
-	case t.Reason != "":
-		check.Advice = "After the switch, this account would be rejected. Fix the cause that is shown above, and test again."
 	case t.CreatesUser:
 		check.Advice = "After the switch, you would lose your user and your roles. Test with your own account. If its email address has changed, correct your user’s address first."
 	default:

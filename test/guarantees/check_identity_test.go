@@ -140,10 +140,11 @@ func (t *transition) checkRefusal(own, all []evidence) {
 func (t *transition) checkRefusedNewcomer(all []evidence) {
 	sent := t.signIn.sent
 	isInTheWay := func(e evidence) bool {
-		mayStillHaveAddress := slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
-			return (a.state == retired || a.state == left || a.state == linked && a.connection != sent.connection) && a.address == sent.address
+		mayBeSameAccount := slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
+			isElsewhere := a.state == retired || a.state == left || a.state == linked && a.connection != sent.connection
+			return isElsewhere && (a.address == sent.address || !isActive(e.user) && a.nameID != "" && a.nameID == sent.nameID)
 		})
-		return e.possible != noEvidence || mayStillHaveAddress || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {
+		return e.possible != noEvidence || mayBeSameAccount || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {
 			return t.namesOf(e.user).has(name) || name != "" && !isActive(e.user) && t.everNamed[e.user.id()][name]
 		})
 	}

@@ -75,7 +75,7 @@ func (t *transition) weighAccount(e *evidence, account *knownAccount, sent *asse
 	case account.state == unlinked:
 	case account.state != linked && sameID:
 		e.add(byID, account.state == retired || isDeleted)
-	case account.state == left && sameName && !account.withdrawn:
+	case account.state == left && sameName && !account.withdrawn && (isDeleted || !hasSameSource):
 		e.add(byName, isDeleted && account.idSource == "" && account.connection == sent.connection)
 	case account.state != linked:
 		if account.issuer == sent.issuer && hasSameSource && (!sent.pairwise || account.provider == sent.provider) {
