@@ -86,3 +86,14 @@ func TestIdentity_deactivatedUsersEarlierLinkDoesNotBlockALaterUser(t *testing.T
 		})
 	}
 }
+
+func TestIdentity_leaverDoesNotGetAnOlderInvitedUserWithTheSameAddress(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.tenant.addUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
+	leaver, account := w.provision("dlee", "id-dan", "dan@acme.example"), idpAccount{id: "id-dan", email: "dan@acme.example"}
+	w.want(leaver, account)
+	w.ledger.Clock.Advance(time.Second)
+	w.deleteUser(leaver)
+	w.want(oidc.ReasonInactive, account)
+}

@@ -300,5 +300,5 @@ func maySucceed(user *directory.User, deleted *directory.DeletedUser, address st
 		return true
 	}
 	return user.Created >= deleted.Deleted || user.ExternalID != "" && user.ExternalID == old.ExternalID ||
-		old.HasEmailAddress(address) && user.UserNameKey == address
+		user.Source == directory.SourceSCIM && old.HasEmailAddress(address) && user.UserNameKey == address
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"domicile/internal/api"
@@ -37,11 +38,10 @@ func (t *transition) checkErasure() {
 		values[link.getString("user")] += link.getString("subject")
 	}
 	if t.signIn != nil && t.signIn.user != "" { // The link keeps what the identity provider last sent.
-		values[t.signIn.user] += t.signIn.sent.address + t.signIn.person.marker.String()
-		if t.holders[t.signIn.user][0] != t.signIn.person {
-			// The person got someone else's user, whose erasure does not cover requests about this person.
-			values[noUser] = t.signIn.person.marker.String()
-		}
+		values[t.signIn.user] += t.signIn.person.email() + t.signIn.person.marker.String()
+	}
+	if t.isUnattributedRequest() {
+		values[noUser] = t.about.marker.String()
 	}
 	for _, m := range t.markers {
 		marker := m.String()
@@ -82,6 +82,18 @@ func (t *transition) checkErasure() {
 
 // noUser stands among the holders of a marker that no erasure can be expected to find. It is never erased.
 const noUser = ""
+
+// isUnattributedRequest reports whether the action is a failed request to create a user, under a user name that is not that of the
+// person's own user. Nothing ties its entry in the sync log to a user who could be erased.
+func (t *transition) isUnattributedRequest() bool {
+	if t.action.operation != "SCIM POST Users" || t.response.isSuccess() || t.about == nil || t.organization != t.target {
+		return false
+	}
+	detail := t.response.decodeJSON().getString("detail")
+	return !slices.ContainsFunc(t.before.filterResources("user", t.belongsTo(t.about)), func(user object) bool {
+		return t.holders[user.id()][0] == t.about && strings.Contains(detail, strconv.Quote(user.getString("user_name")))
+	})
+}
 
 // mayHaveForgotten reports whether the action may have removed the last record that a user had a marker. A link keeps only the
 // address of its last sign-in, and a restore without a copy loses the names that a user had since the backup.

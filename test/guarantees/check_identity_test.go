@@ -123,7 +123,7 @@ func (t *transition) checkRefusal(own, all []evidence) {
 	reason := t.signIn.reason()
 	for _, e := range own {
 		if e.findReasonToRefuse(all) == "" {
-			t.fail(noLockOut, "a known person was refused with "+reason, "%s", t.describe(e))
+			t.fail(noLockOut, "a known person was refused with "+reason, "%s %s", t.describe(e), mustEncodeJSON(t.signIn.refusal))
 		}
 	}
 	best := slices.MaxFunc(own, func(a, b evidence) int { return cmp.Compare(a.certain, b.certain) })

@@ -24,6 +24,7 @@ type evidence struct {
 	user              object
 	certain, possible rank
 	linked            bool      // the account's last sign-in ended as this user, and nothing has changed since
+	hasExternalID     bool      // the user's externalId is the account's ID
 	hasUserName       bool      // the user has the name that the account sends
 	obstacle          exception // why weak evidence may not be enough
 	excluded          bool      // something shows that the account is not this user's
@@ -48,6 +49,7 @@ func (t *transition) collectEvidence(sent *assertion) (all []evidence) {
 		}
 		if id := sent.externalID(); id != "" && user["external_id"] == id {
 			e.add(byID, user["source"] == "scim")
+			e.hasExternalID = true
 		}
 		t.weighNames(&e, sent)
 		if last := t.lastAddress[user.id()]; user["source"] != "scim" && last != "" && last != sent.address {
@@ -164,7 +166,7 @@ func (t *transition) weighAlias(e *evidence, alias string) {
 func (e *evidence) isPlausible(all []evidence, sent *assertion) bool {
 	return e.possible != noEvidence && !e.excluded && !slices.ContainsFunc(all, func(other evidence) bool {
 		isReplaced := other.user["deleted"] != nil && e.mayReplace(other, sent) ||
-			!other.linked && other.user["external_id"] != sent.externalID() && e.joinedAfter(other)
+			!other.linked && !other.hasExternalID && e.joinedAfter(other)
 		return e.yieldsToLeaver(other) && e.possible != byID || other.certain > e.possible && !other.excluded && (other.certain == byID && !isReplaced || isActive(other.user))
 	})
 }
@@ -206,7 +208,9 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 			return stoppedElsewhere
 		}
 	}
-	if e.linked || e.certain == byID && !e.excluded && e.obstacle != anotherConnection && e.user["source"] == "scim" {
+	// Only SCIM can move a user from one account to another.
+	if e.linked || e.certain == byID && !e.excluded && e.obstacle != anotherConnection && e.user["source"] == "scim" &&
+		(e.hasExternalID || e.obstacle != recreatedAccount) {
 		return ""
 	}
 	return e.obstacle

@@ -169,7 +169,9 @@ func (t *transition) recordSignIn() {
 	for user, accounts := range t.accounts {
 		for _, account := range accounts {
 			isSame := account.issuer == sent.issuer && account.subject() == sent.subject()
-			if account.state == linked && account.connection == sent.connection && (user == id || isSame) {
+			// The new link replaces the user's previous one, and says whose account this is from now on.
+			if account.state == linked && account.connection == sent.connection && (user == id || isSame) ||
+				account.state != linked && isSame && account.idSource == sent.idSource {
 				account.state = unlinked
 			}
 		}

@@ -49,7 +49,10 @@ func (sc *stepContext) signInWithBrowser(browser *oidctest.Browser, p *person, m
 	hasAccount := connection != nil && sc.now.serves(connection, p.mailbox.domain)
 	if meanwhile != nil {
 		meanwhile()
-		attempt.overtaken = providerOf(connection) != providerOf(sc.now.findResource("connection", connection.id()))
+		current := sc.now.findResource("connection", connection.id())
+		if attempt.overtaken = providerOf(connection) != providerOf(current); !attempt.overtaken {
+			connection = current // It may trust other certificates now.
+		}
 	}
 	sc.next.about, sc.next.signIn = p, attempt
 	sc.sendAndCheck("sign-in", fmt.Sprint("sign in ", p), nil, func() response {

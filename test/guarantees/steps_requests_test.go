@@ -243,7 +243,7 @@ func (sc *stepContext) testAndSwitch() {
 // only what follows from the user's own address, so the person's account must have no other news.
 func (sc *stepContext) checkUnnamedColleague(p *person, user object) {
 	if !isActive(user) || primaryEmail(user) != p.email() || p.account != 0 || len(sc.holders[user.id()]) > 1 ||
-		len(sc.now.filterResources("user", sc.belongsTo(p))) > 1 {
+		slices.ContainsFunc(sc.now.allUsers(), func(other object) bool { return other.id() != user.id() && sc.belongsTo(p)(other) }) {
 		return
 	}
 	attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), p, nil)

@@ -103,6 +103,11 @@ func (w *world) close() {
 	w.loopback.CloseIdleConnections()
 	w.receiver.Close()
 	w.closeProviders()
+	// The timer of a cached backup keeps the world reachable for minutes, which would add up to gigabytes in a long run.
+	for _, r := range w.regions {
+		r.services, r.handler = nil, nil
+	}
+	w.organizations = nil
 }
 
 // RoundTrip sends a request to a region in this process, or to an identity provider.
