@@ -97,3 +97,16 @@ func TestIdentity_leaverDoesNotGetAnOlderInvitedUserWithTheSameAddress(t *testin
 	w.deleteUser(leaver)
 	w.want(oidc.ReasonInactive, account)
 }
+
+func TestIdentity_newHireWithAnotherIDGetsTheNamesOfADeactivatedUser(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	leaver := w.putSCIMUser("", true, "ann", "ann@acme.example")
+	account := idpAccount{id: "old", nameID: "ann", email: "ann@acme.example"}
+	w.want(leaver, account)
+	w.deactivate(leaver)
+	newHire := w.putSCIMUser("", true, "e2", "ann@acme.example")
+	w.want(oidc.ReasonInactive, account)
+	account.id = "new"
+	w.want(newHire, account)
+}

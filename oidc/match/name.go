@@ -31,6 +31,10 @@ func (m *matcher) findByName() candidate {
 			return pending
 		})
 	}
+	// A deactivated user keeps a user name that may have gone to a new hire. Only an ID can show that the account is not the leaver's.
+	byName = slices.DeleteFunc(byName, func(c namedUser) bool {
+		return slices.ContainsFunc(byEmail, func(holder namedUser) bool { return joinedAfter(holder.user, c.user) }) && m.hasOtherID(c.user)
+	})
 	all := slices.Concat(byName, byEmail)
 	agreeing := slices.DeleteFunc(slices.Clone(all), func(c namedUser) bool { return !m.agreesWith(c.user, all, byEmail) })
 	if len(agreeing) > 0 {

@@ -30,7 +30,11 @@ func (t *transition) checkErasure() {
 		}
 	}
 	values := map[string]string{}
-	for _, user := range slices.Concat(t.before.allUsers(), t.after.allUsers()) {
+	known := t.after.allUsers()
+	if !t.deletedWithoutCopy {
+		known = slices.Concat(t.before.allUsers(), known)
+	}
+	for _, user := range known {
 		values[user.id()] += t.before.facts[fact{"user", user.id(), "attributes"}] + user.getString("display_name") +
 			user.getString("user_name") + user.getString("external_id") + strings.Join(user.getStrings("emails"), " ")
 	}
