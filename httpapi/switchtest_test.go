@@ -101,6 +101,12 @@ func (s *pendingSwitch) wantTested(want bool) {
 	}
 }
 
+// hasWarning reports whether the request's page warns that no test has passed.
+func (s *pendingSwitch) hasWarning() bool {
+	page := s.testEnv.do(s.browser, http.MethodGet, "/console/acme/requests/"+s.request.ID, nil)
+	return strings.Contains(page.body, "No test sign-in has passed")
+}
+
 // unmatchedSection returns the part of a test's page that lists users under the given title.
 func unmatchedSection(page, title string) (all string) {
 	for _, section := range strings.Split(page, title)[1:] {
@@ -260,24 +266,24 @@ func TestSwitchTest_appliesToAConnectionThatTakesOverUsers(t *testing.T) {
 		w.call("POST", "/connection-requests", `{"just_in_time":true,"domains":["`+domain+`"],"saml":{"metadata_url":"`+
 			w.idp.Settings().URL+samltest.PathMetadata+`"}}`, &s.request)
 		wantTexts(t, s.test(idpAccount{id: "id-bob", email: "bob@" + domain}), texts...)
-		if s.request.TakesOver != (domain == "acme.example") {
-			t.Errorf("%s: takes_over_users is %t", domain, s.request.TakesOver)
-		}
-		if s.request.TakesOver {
-			s.wantTested(false)
+		if want := domain == "acme.example"; s.request.TakesOver != want || s.hasWarning() != want {
+			t.Errorf("%s: takes_over_users is %t, and the warning %t", domain, s.request.TakesOver, s.hasWarning())
 		}
 		w.call("DELETE", "/connection-requests/"+s.request.ID, "", nil)
 	}
 }
 
-func TestSwitchTest_isRequiredForAnotherClient(t *testing.T) {
+func TestSwitchTest_endsTheWarningAboutAnotherClient(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	account := idpAccount{id: "id-ann", email: "ann@acme.example"}
 	s := w.requestChange(w.openAsOwner(w.wantNewUser(account), account), `"client_id":"second","client_secret":"secret"`)
-	s.wantTested(false)
-	s.test(account)
-	wantTexts(t, s.post("submit").body, "!test sign-in must pass")
+	if s.test(idpAccount{id: "id-bob", email: "bob@acme.example"}); !s.hasWarning() {
+		t.Error("the page has no warning after a failed test")
+	}
+	if s.test(account); s.hasWarning() {
+		t.Error("the page has a warning after a passed test")
+	}
 }
 
 func TestSwitchTest_mustBeRepeatedAfterAnInheritedSettingChanges(t *testing.T) {

@@ -89,10 +89,13 @@ func (r connectionRequestData) EndsSessions() bool {
 	})
 }
 
-// NeedsTest reports whether the request is a switch, and has not passed a test sign-in.
-func (r connectionRequestData) NeedsTest() bool {
+// IsUntestedSwitch reports whether the request would match existing users again, and has not passed a test sign-in.
+func (r connectionRequestData) IsUntestedSwitch() bool {
 	return (r.EndsSessions() || r.TakesOver) && r.Tested == nil
 }
+
+// NeedsTest reports whether the request switches the protocol, and has not passed a test sign-in.
+func (r connectionRequestData) NeedsTest() bool { return r.changesAny("protocol") && r.Tested == nil }
 
 // afterSwitchIsTested wraps an action on a request. An untested switch could lock out everyone, including the caller.
 func afterSwitchIsTested(action Action) Action {
@@ -102,7 +105,7 @@ func afterSwitchIsTested(action Action) Action {
 			return Result{}, err
 		}
 		if request.NeedsTest() {
-			return Result{}, directory.Errorf(directory.KindConflict, "", "a test sign-in must pass first, because existing users will be matched again")
+			return Result{}, directory.Errorf(directory.KindConflict, "", "a test sign-in must pass before you switch the protocol")
 		}
 		return action(req)
 	}
