@@ -110,3 +110,53 @@ func TestIdentity_newHireWithAnotherIDGetsTheNamesOfADeactivatedUser(t *testing.
 	account.id = "new"
 	w.want(newHire, account)
 }
+
+// provisionNamed creates a SCIM user with a display name, one second after the previous step.
+func (w *workforce) provisionNamed(name, userName string, emails ...string) string {
+	w.ledger.Clock.Advance(time.Second)
+	id := w.provision(userName, "", emails...)
+	w.edit(id, func(f *command.UserFields) {
+		f.DisplayName, f.Attributes = name, directory.WithDisplayName(f.Attributes, name)
+	})
+	return id
+}
+
+func TestIdentity_transferWorksIfTheNewUserIsCreatedFirst(t *testing.T) {
+	t.Parallel()
+	for name, remove := range map[string]func(*workforce, string){"deactivated": (*workforce).deactivate, "deleted": (*workforce).deleteUser} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkforce(t, false)
+			old := w.provisionNamed("Ann Lee", "ann", "ann@acme.example")
+			w.linkAtOldConnection(old, "a")
+			w.provisionNamed("Bob Roe", "bob", "bob@acme.example")
+			transferred := w.provisionNamed("Ann Lee", "alee", "alee@acme.example")
+			w.ledger.Clock.Advance(time.Second)
+			remove(w, old)
+			w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "bob@acme.example"})
+			w.want(transferred, idpAccount{id: "a", email: "alee@acme.example"})
+		})
+	}
+}
+
+func TestIdentity_addressOfARemovedDuplicateWorksAsAnAlias(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann := w.provisionNamed("Ann Lee", "alee", "ann@acme.example")
+	duplicate := w.provisionNamed("Ann Lee", "alee2", "ann.lee@acme.example")
+	w.deleteUser(duplicate)
+	w.edit(ann, func(f *command.UserFields) { f.Emails = []string{"ann@acme.example", "ann.lee@acme.example"} })
+	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
+}
+
+func TestIdentity_unlinkingAtASuccessorKeepsTheUserAndTheLeaver(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann, account := w.provision("ann", "", "ann@acme.example"), idpAccount{id: "a", email: "ann@acme.example"}
+	w.linkAtOldConnection(ann, "a")
+	for range 2 {
+		w.want(ann, account)
+		w.call("POST", "/connections/"+w.connection.ID+"/reset-links", `{}`, nil)
+	}
+	w.deactivate(ann)
+	w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "ann.lee@acme.example"})
+}

@@ -273,6 +273,19 @@ func TestSwitchTest_appliesToAConnectionThatTakesOverUsers(t *testing.T) {
 	}
 }
 
+func TestSwitchTest_warnsIfTheUsersConnectionIsAlreadyDisabled(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.wantNewUser(idpAccount{id: "id-ann", email: "ann@acme.example"})
+	w.call("POST", "/connections/"+w.connection.ID+"/disable", `{}`, nil)
+	s := &pendingSwitch{workforce: w, browser: w.tenant.openAsOperator()}
+	w.call("POST", "/connection-requests", `{"domains":["acme.example"],"saml":{"metadata_url":"`+
+		w.idp.Settings().URL+samltest.PathMetadata+`"}}`, &s.request)
+	if !s.hasWarning() {
+		t.Error("the page has no warning")
+	}
+}
+
 func TestSwitchTest_endsTheWarningAboutAnotherClient(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)

@@ -77,7 +77,7 @@ func (s *Service) RecordTestSignIn(ctx context.Context, call api.Call, sandbox *
 func takesOverUsers(o *state.Organization, request *directory.ConnectionRequest) bool {
 	gained := slices.DeleteFunc(slices.Clone(request.Domains), func(domain string) bool {
 		current, ok := o.ConnectionForDomain(domain)
-		return !ok || current.ID == request.Connection
+		return ok && current.ID == request.Connection
 	})
 	return request.State.IsEditable() && match.TakesOverUsers(o, request.Connection, gained)
 }

@@ -133,8 +133,19 @@ func (m *matcher) hasMovedOn(user *directory.User, address string) bool {
 	return last != "" && last != address && (address == m.email || !slices.Contains(m.sentNames(), last))
 }
 
-// joinedAfter reports whether SCIM or an owner created an active user after another was deactivated. Such a user may be the
-// leaver's new record or a new hire. A colleague who was there already can be neither.
+// joinedAfter reports whether SCIM or an owner created an active user as a deactivated user's new record, or after that user had
+// left. The time of a deactivation is not stored, so the user's last change stands in for it.
 func joinedAfter(user, deactivated *directory.User) bool {
-	return user.Active && !deactivated.Active && user.Source != directory.SourceJIT && user.Created >= deactivated.Modified
+	return user.Active && !deactivated.Active && user.Source != directory.SourceJIT &&
+		(user.Created >= deactivated.Modified || isNewerNamesake(user, deactivated))
+}
+
+// isNewerNamesake reports whether a user has the display name of an older user. When a person is transferred, the new record is
+// often created before the old one is removed.
+func isNewerNamesake(user, old *directory.User) bool {
+	return user.Created > old.Created && haveSameName(user, old)
+}
+
+func haveSameName(a, b *directory.User) bool {
+	return a.PersonalName() != "" && b.PersonalName() != "" && !areDifferentNames(a.PersonalName(), b.PersonalName())
 }

@@ -157,8 +157,11 @@ func (m *matcher) checkOtherLinks(c candidate) (_ candidate, outdated *directory
 		return c.refused(LinkConflict), nil
 	}
 	if c.evidence == directory.EvidenceEmail || c.evidence == directory.EvidenceAlias {
-		for range m.o.LinksOf(c.user.ID) {
-			return c.refused(LinkConflict), nil // one identity provider must not take over the users of another by address
+		for other := range m.o.LinksOf(c.user.ID) {
+			connection, _ := m.o.Connection(other.Connection)
+			if other.Issuer != m.connection.Issuer || !m.sharesID(other.WithSource(connection)) {
+				return c.refused(LinkConflict), nil // one identity provider must not take over the users of another by address
+			}
 		}
 	}
 	return c, nil

@@ -33,7 +33,8 @@ func (m *matcher) findByName() candidate {
 	}
 	// A deactivated user keeps a user name that may have gone to a new hire. Only an ID can show that the account is not the leaver's.
 	byName = slices.DeleteFunc(byName, func(c namedUser) bool {
-		return slices.ContainsFunc(byEmail, func(holder namedUser) bool { return joinedAfter(holder.user, c.user) }) && m.hasOtherID(c.user)
+		isNewer := func(holder namedUser) bool { return holder.user.Active && holder.user.Created >= c.user.Created }
+		return !c.user.Active && slices.ContainsFunc(byEmail, isNewer) && m.hasOtherID(c.user)
 	})
 	all := slices.Concat(byName, byEmail)
 	agreeing := slices.DeleteFunc(slices.Clone(all), func(c namedUser) bool { return !m.agreesWith(c.user, all, byEmail) })
@@ -268,11 +269,12 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 // findLeaverBehindAlias returns a deleted user whose address is now an alias of the given user, or nil. The mail of a leaver is
 // often forwarded to a colleague, so such an alias does not confirm a user name that has no domain.
 func (m *matcher) findLeaverBehindAlias(user *directory.User) *directory.User {
-	if isAddress(user.UserNameKey) || user.HasEmailAddress(m.email) || !hasName(user, m.email) {
+	if isAddress(user.UserNameKey) || user.HasEmailAddress(m.email) || !hasName(user, m.email) ||
+		m.lastAccount(user).Email == m.email {
 		return nil
 	}
 	for deleted := range m.o.DeletedUsersByName(m.email) {
-		if deleted.User.HasEmailAddress(m.email) && !maySucceed(user, deleted, m.email) {
+		if deleted.User.HasEmailAddress(m.email) && !haveSameName(user, deleted.User) && !maySucceed(user, deleted, m.email) {
 			return deleted.User
 		}
 	}
@@ -303,6 +305,7 @@ func maySucceed(user *directory.User, deleted *directory.DeletedUser, address st
 		(old.HasEmailAddress(address) || user.Source == directory.SourceSCIM && user.Created > old.Created) {
 		return true
 	}
-	return user.Created >= deleted.Deleted || user.ExternalID != "" && user.ExternalID == old.ExternalID ||
+	return user.Created >= deleted.Deleted || user.Source != directory.SourceJIT && isNewerNamesake(user, old) ||
+		user.ExternalID != "" && user.ExternalID == old.ExternalID ||
 		user.Source == directory.SourceSCIM && old.HasEmailAddress(address) && user.UserNameKey == address
 }

@@ -154,7 +154,7 @@ func (m *matcher) findByEarlierSignIn() candidate {
 	wasUnlinked := slices.ContainsFunc(retiredLinks, func(retired *directory.RetiredLink) bool {
 		return retired.IsContradicted() && retired.Connection == m.connection.ID
 	})
-	if user := m.findAtOtherConnection(); user != nil && !wasUnlinked {
+	if user := m.findAtOtherConnection(); user != nil && (!wasUnlinked || !user.Active) {
 		return candidate{user: user, evidence: directory.EvidenceRetiredLink}
 	}
 	for _, value := range m.externalIDs() {

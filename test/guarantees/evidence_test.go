@@ -143,7 +143,7 @@ func (t *transition) weighNames(e *evidence, sent *assertion) {
 	// happens to equal a name, or a user who signs in under another name.
 	isExplained := sent.address == "" || names.has(sent.address) || sent.ids["NameID"] == "" && e.obstacle != recreatedAccount
 	if e.hasUserName = names.isPrimary(sent.userName); e.hasUserName && e.user["source"] == "scim" && isExplained {
-		e.add(byName, sent.address == "")
+		e.add(byName, sent.address == "" && (sent.unverifiedAddress == "" || names.has(sent.unverifiedAddress)))
 	}
 }
 

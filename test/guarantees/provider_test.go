@@ -119,13 +119,14 @@ type assertion struct {
 	provider   string // see providerOf
 	issuer     string
 	// ids holds the permanent IDs by claim or attribute, and idSource names the best of them.
-	ids      map[string]string
-	idSource string
-	pairwise bool   // the ID is valid only for this client
-	nameID   string // a NameID that can be given to someone else
-	userName string
-	address  string // empty unless it is verified
-	groups   []string
+	ids               map[string]string
+	idSource          string
+	pairwise          bool   // the ID is valid only for this client
+	nameID            string // a NameID that can be given to someone else
+	userName          string
+	address           string // empty unless it is verified
+	unverifiedAddress string // matches no user, but can speak against a name
+	groups            []string
 }
 
 func (a *assertion) String() string {
@@ -184,7 +185,7 @@ func (sc *stepContext) prepareIDToken(a *assertion, to *url.URL, p *person) (rem
 	}
 	if !c.unverified {
 		a.address = p.email()
-	} else if a.userName == p.email() {
+	} else if a.unverifiedAddress = p.email(); a.userName == p.email() {
 		a.userName = ""
 	}
 	c.RedirectURIs = to.Query()["redirect_uri"]
