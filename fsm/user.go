@@ -135,7 +135,9 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 	if old.Active && !next.Active {
 		tx.deactivatedUser = true
 		tx.state.DeleteSessionsOf(o, old.Number, nil)
-		tx.cancelInvitations(o, old)
+		if !u.KeepInvitations {
+			tx.cancelInvitations(o, old)
+		}
 		tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeactivated}, directory.LostActiveStatus, old)
 	}
 	tx.auditManual("user.changed", string(u.ID), "", auditDiff(tx, old, next, userAuditValues)...)

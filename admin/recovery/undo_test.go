@@ -166,3 +166,41 @@ func TestRecover_keepsPersonErasedIfCopyIsMissing(t *testing.T) {
 		t.Errorf("the ledger has the erased address: %t, and the other one: %t", erased, other)
 	}
 }
+
+func TestRecover_undoKeepsAnInvitationToADeactivatedUsersAddress(t *testing.T) {
+	w := newWorld(t)
+	provisioned := newCreateUserCommand("login", directory.SourceSCIM)
+	provisioned.Emails = []string{"dan@acme.example"}
+	w.applyAsIdP(provisioned)
+	name := w.takeBackup()
+	w.applyAsIdP(&command.ReplaceUser{ID: "login", UserFields: provisioned.WithActive(false)})
+	invited := newCreateUserCommand("dan", directory.SourceInvited)
+	invited.Invitation.Confirmed = true
+	w.MustApply(acme, invited)
+	done := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"login"}})
+	if !w.user("login").Active {
+		t.Fatalf("the user was not activated: %+v", done.Steps)
+	}
+	w.undo(done)
+	if _, pending := w.organization().Invitation("dan"); !pending || w.user("login").Active {
+		t.Errorf("dan is invited: %t; the provisioned user is %+v", pending, w.user("login"))
+	}
+}
+
+func TestRecover_undoGivesAConvertedUserAllAddressesBack(t *testing.T) {
+	w := newWorld(t)
+	provisioned := newCreateUserCommand("dan", directory.SourceSCIM)
+	w.applyAsIdP(provisioned)
+	name := w.takeBackup()
+	renamed := newCreateUserCommand("dlee", directory.SourceSCIM).UserFields
+	renamed.Emails = append(renamed.Emails, "alias@acme.example")
+	w.applyAsIdP(&command.ReplaceUser{ID: "dan", UserFields: renamed})
+	w.MustApply(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"dan"}, To: directory.SourceInvited})
+	done := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"dan"}})
+	if w.user("dan").UserName != provisioned.UserName {
+		t.Fatalf("the user was not renamed: %+v", done.Steps)
+	}
+	if w.undo(done); len(w.user("dan").Emails) != 2 {
+		t.Errorf("the user is %+v", w.user("dan"))
+	}
+}

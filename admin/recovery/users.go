@@ -49,7 +49,7 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	const reasonAddressChanged = "this user now has a different email address"
 	switch {
-	case old.UserNameKey != current.UserNameKey:
+	case old.UserNameKey != current.UserNameKey && len(old.Emails) == 1:
 		move := &command.MoveUser{
 			ID: old.ID, ExpectVersion: current.Version, UserFields: command.UserFieldsOf(old).WithActive(current.Active),
 		}
@@ -57,7 +57,8 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	case old.Source != directory.SourceInvited:
 		// This user was converted to an invited user after the backup. Keep the current data, because the identity
 		// provider may have changed it before the conversion.
-	case !slices.Equal(old.Emails, current.Emails):
+	case old.UserNameKey != current.UserNameKey, !slices.Equal(old.Emails, current.Emails):
+		// A user who was converted from SCIM can have several addresses, which MoveUser does not accept.
 		p.applyStep(newUserStep(changeRevert, old,
 			newReplaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))
 	case directory.WithActive(old.Attributes.Text(), current.Active) != current.Attributes.Text():
@@ -71,7 +72,9 @@ func (p *planner) revertManualUserChanges() {
 	for user := range p.now.AllUsers() {
 		old, deleted := p.findUserInBackup(user.ID)
 		if old != nil && !old.Active && user.Active && (activated[user.ID] || user.Source != directory.SourceSCIM) {
-			p.applyStep(newUserStep(changeRevert, user, newReplaceUserCommand(user, user, false)))
+			deactivation := newReplaceUserCommand(user, user, false)
+			deactivation.KeepInvitations = p.now.region.Level() >= command.Level15
+			p.applyStep(newUserStep(changeRevert, user, deactivation))
 		}
 		current, ok := p.now.User(user.ID)
 		if !ok || old != nil && !deleted || current.Source == directory.SourceRoot {
@@ -163,7 +166,7 @@ func newAccessGainCheck(id directory.ResourceID) func(before, after orgView) boo
 
 // newReplaceUserCommand returns a command that overwrites an existing user's fields with the given data and sets the
 // user's active state.
-func newReplaceUserCommand(current, data *directory.User, active bool) command.Payload {
+func newReplaceUserCommand(current, data *directory.User, active bool) *command.ReplaceUser {
 	return &command.ReplaceUser{
 		ID: current.ID, ExpectVersion: current.Version, UserFields: command.UserFieldsOf(data).WithActive(active),
 	}

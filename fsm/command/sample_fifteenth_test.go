@@ -56,4 +56,5 @@ var level15Samples = []command.Payload{
 			Issuer: "Okta", ClientID: "saml:connection-16", ClientSecret: seal.Sealed("key"), ConnectionSettings: samlSettings,
 		},
 	},
+	&command.ReplaceUser{ID: "user-7", UserFields: importedFields, KeepInvitations: true},
 }

@@ -9,6 +9,8 @@ type connectionModel struct {
 	former   map[string]*formerConnection // by incarnationOf
 	waiting  []*waitingRequest
 	backedUp map[string]*observation // by the name of the backup
+	// hasGap is set once the organization was restored without a copy. The region then cannot rule out a successor.
+	hasGap bool
 }
 
 // A formerConnection is a connection that was deleted, or whose provider was replaced.
@@ -57,7 +59,7 @@ func (t *transition) checkProviders() {
 		}
 	}
 	if t.deletedWithoutCopy {
-		t.waiting = nil
+		t.waiting, t.hasGap = nil, true
 	}
 }
 
@@ -88,7 +90,7 @@ func (sc *stepContext) checkRestoredConnections(backup, before *observation) {
 			}
 			continue
 		}
-		if !f.hasRival && f.connection["updated_at"] == old["updated_at"] {
+		if !f.hasRival && !sc.hasGap && f.connection["updated_at"] == old["updated_at"] {
 			sc.fail(retiredProviders, "a deleted connection without a successor was not restored", "%s", old.id())
 		}
 		for _, domain := range f.domains {

@@ -130,7 +130,7 @@ func (t *transition) checkRefusal(own, all []evidence) {
 	allowed := best.findReasonToRefuse(all)
 	t.allow(allowed)
 	// The refusal must lead to the repair. Unlinking helps one user, but a new format affects all of them.
-	if allowed == recreatedAccount && !t.signIn.asksToUnlink(best.user.id()) ||
+	if allowed == recreatedAccount && best.certain != byAlias && !t.signIn.asksToUnlink(best.user.id()) ||
 		allowed == changedFormat && best.certain == byAddress && reason != "identifier_changed" {
 		t.fail(noLockOut, "the refusal "+reason+" does not name the repair", "%s: %s", allowed, t.describe(best))
 	}
@@ -141,7 +141,7 @@ func (t *transition) checkRefusedNewcomer(all []evidence) {
 	sent := t.signIn.sent
 	isInTheWay := func(e evidence) bool {
 		mayBeSameAccount := slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
-			isElsewhere := a.state == retired || a.state == left || a.state == linked && a.connection != sent.connection
+			isElsewhere := a.state != unlinked && (a.state != linked || a.connection != sent.connection)
 			return isElsewhere && (a.address == sent.address || !isActive(e.user) && a.nameID != "" && a.nameID == sent.nameID)
 		})
 		return e.possible != noEvidence || mayBeSameAccount || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {

@@ -75,6 +75,10 @@ func (t *transition) weighAccount(e *evidence, account *knownAccount, sent *asse
 	isDeleted := e.user["deleted"] != nil
 	switch {
 	case account.state == unlinked:
+	case account.state == unknown:
+		if e.obstacle = cmp.Or(e.obstacle, recreatedAccount); sameID {
+			e.add(byID, false)
+		}
 	case account.state != linked && sameID:
 		e.add(byID, account.state == retired || isDeleted)
 	case account.state == left && sameName && !account.withdrawn && (isDeleted || !hasSameSource):

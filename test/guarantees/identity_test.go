@@ -41,6 +41,7 @@ const (
 	retired              // its connection was changed or deleted
 	left                 // its user was deleted
 	unlinked
+	unknown // the organization was restored without a copy, and may or may not have a retired link
 )
 
 // subject returns the value by which the account is recognized.
@@ -111,7 +112,8 @@ func (t *transition) updateIdentities() {
 			t.everNamed[id][name] = true
 		}
 		for _, account := range t.accounts[id] {
-			account.withdrawn = account.withdrawn || oldNames.isPrimary(account.nameID) && !names.isPrimary(account.nameID)
+			account.withdrawn = account.withdrawn || oldNames.isPrimary(account.nameID) && !names.isPrimary(account.nameID) ||
+				oldNames.has(account.nameID) && !names.has(account.nameID)
 			account.state = t.nextState(account, user)
 		}
 	}
@@ -134,7 +136,7 @@ func (t *transition) nextState(account *knownAccount, user object) accountState 
 			func(link object) bool { return strings.HasSuffix(link.getString("subject"), account.subject()) })) > 0 {
 			return linked
 		}
-		return unlinked
+		return unknown
 	case t.unlinks(account, user):
 		return unlinked
 	case account.state != linked:
