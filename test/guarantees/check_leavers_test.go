@@ -35,10 +35,10 @@ func (t *transition) checkLeavers() {
 				t.checkOtherUserOfLeaver(l, other)
 			}
 		}
-		if t.deletedWithoutCopy && t.after.findUser(id) == nil {
-			// Stop tracking this user, whom the region cannot know about. The user was created and removed after the
-			// backup was taken, and the organization was deleted without saving a copy.
-			delete(t.leavers, id)
+		if t.deletedWithoutCopy { // The region knows only what the backup says about the user, if anything.
+			if l.user = t.after.findUser(id); l.user == nil {
+				delete(t.leavers, id)
+			}
 		}
 	}
 }

@@ -208,7 +208,8 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 			if other.possible >= e.certain && !(e.linked && e.certain == byID) || !e.linked && e.certain != byID {
 				return ambiguous
 			}
-		case other.possible == byID && !e.succeeds(other), other.possible > e.certain, e.certain != byID && e.yieldsToLeaver(other):
+		case other.possible == byID && !e.succeeds(other), other.possible > e.certain, other.possible == byName && e.certain == byName,
+			e.certain != byID && e.yieldsToLeaver(other):
 			return stoppedElsewhere
 		}
 	}
