@@ -89,7 +89,10 @@ func (t *transition) forgetEndedMemberships() {
 	// The backup may have older memberships, but only for an account that is still linked to an unchanged connection.
 	for _, link := range t.after.resources["link"] {
 		a := account{link.getString("connection"), link.getString("user")}
-		if t.after.findResource("connection", a.connection).getBool("enabled") || t.namedGroups[a] != nil {
+		wasDisabled := slices.ContainsFunc(t.backups, func(name string) bool {
+			return t.backedUp[name].findResource("connection", a.connection)["enabled"] == false
+		})
+		if t.after.findResource("connection", a.connection).getBool("enabled") || wasDisabled || t.namedGroups[a] != nil {
 			t.namedGroups[a] = t.after.signInGroupNames(a)
 		}
 	}

@@ -141,8 +141,8 @@ func (t *transition) checkRefusedNewcomer(all []evidence) {
 	sent := t.signIn.sent
 	isInTheWay := func(e evidence) bool {
 		mayBeSameAccount := slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
-			isElsewhere := a.state != unlinked && (a.state != linked || a.connection != sent.connection)
-			return isElsewhere && (a.address == sent.address || !isActive(e.user) && a.nameID != "" && a.nameID == sent.nameID)
+			counts := a.state != unlinked && (a.state != linked || a.connection != sent.connection || !isActive(e.user))
+			return counts && (a.address == sent.address || !isActive(e.user) && a.nameID != "" && a.nameID == sent.nameID)
 		})
 		return e.possible != noEvidence || mayBeSameAccount || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {
 			return t.namesOf(e.user).has(name) || name != "" && !isActive(e.user) && t.everNamed[e.user.id()][name]

@@ -84,7 +84,8 @@ func (t *transition) weighAccount(e *evidence, account *knownAccount, sent *asse
 	case account.state == left && sameName && !account.withdrawn && (isDeleted || !hasSameSource):
 		e.add(byName, isDeleted && account.idSource == "" && account.connection == sent.connection)
 	case account.state != linked:
-		if account.issuer == sent.issuer && hasSameSource && (!sent.pairwise || account.provider == sent.provider) {
+		hasOtherName := e.user["source"] != "scim" && account.displayName != sent.displayName
+		if account.issuer == sent.issuer && hasSameSource && (!sent.pairwise || account.provider == sent.provider || hasOtherName) {
 			e.obstacle = cmp.Or(e.obstacle, recreatedAccount)
 			e.excluded = e.excluded || account.provider == sent.provider && account.since == sent.since && !t.hasSignedInWithID(e.user, sent)
 		}

@@ -31,7 +31,7 @@ func newIdentityModel() identityModel {
 type knownAccount struct {
 	*assertion // of the last sign-in
 	state      accountState
-	withdrawn  bool // SCIM or an owner has since taken the NameID from the user
+	withdrawn  bool // SCIM or an owner has taken the NameID from the user
 }
 
 type accountState int
@@ -178,7 +178,8 @@ func (t *transition) recordSignIn() {
 			}
 		}
 	}
-	t.accounts[id] = append(t.accounts[id], &knownAccount{assertion: sent})
+	isFormerName := t.everNamed[id][sent.nameID] && sent.nameID != "" && !t.namesOf(t.after.findUser(id)).has(sent.nameID)
+	t.accounts[id] = append(t.accounts[id], &knownAccount{assertion: sent, withdrawn: isFormerName})
 	t.addHolder(id, t.signIn.person)
 	if sent.address == "" {
 		return

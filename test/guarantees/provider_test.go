@@ -125,6 +125,7 @@ type assertion struct {
 	nameID            string // a NameID that can be given to someone else
 	userName          string
 	address           string // empty unless it is verified
+	displayName       string
 	unverifiedAddress string // matches no user, but can speak against a name
 	groups            []string
 }
@@ -174,6 +175,7 @@ func (sc *stepContext) prepareIDToken(a *assertion, to *url.URL, p *person) (rem
 		subject = c.ID + "-" + subject
 	}
 	a.issuer, a.ids, a.idSource, a.userName = provider.Issuer(), map[string]string{"sub": subject}, "sub", c.userName(p)
+	a.displayName = "Name " + p.marker.String()
 	claims := map[string]any{}
 	if a.userName != "" {
 		claims["preferred_username"] = a.userName
@@ -191,7 +193,7 @@ func (sc *stepContext) prepareIDToken(a *assertion, to *url.URL, p *person) (rem
 	c.RedirectURIs = to.Query()["redirect_uri"]
 	provider.SetClient(c.Client)
 	provider.AddUser(oidctest.User{
-		Subject: subject, Email: p.email(), EmailVerified: !c.unverified, Name: "Name " + p.marker.String(), Password: "password",
+		Subject: subject, Email: p.email(), EmailVerified: !c.unverified, Name: a.displayName, Password: "password",
 		Claims: claims,
 	})
 	return func() { provider.RemoveUser(subject) }
