@@ -166,7 +166,7 @@ chaos: build strace postgresql ## run two regions under load while killing, paus
 
 .PHONY: guarantees
 guarantees: ## test the access guarantees with random operations and new seeds for DURATION (default 30m)
-	$(GO) test -count=1 -v -timeout 0 ./test/guarantees -first $(or $(FIRST),$(shell date +%s)) -duration $(or $(DURATION),30m)
+	$(GO) test -count=1 -v -timeout 0 ./test/guarantees -first $(or $(FIRST),$(shell date +%s)) -duration $(or $(DURATION),30m) $(ARGS)
 
 .PHONY: message-order
 # Each process runs 100 seeds, because raft leaves goroutines behind that keep their node in memory.

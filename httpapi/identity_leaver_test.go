@@ -160,3 +160,16 @@ func TestIdentity_unlinkingAtASuccessorKeepsTheUserAndTheLeaver(t *testing.T) {
 	w.deactivate(ann)
 	w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "ann.lee@acme.example"})
 }
+
+func TestIdentity_leaverDoesNotGetAnotherAccountsUserWithTheSameNickname(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	colleague := w.provision("e1", "cat", "cat@acme.example")
+	w.want(colleague, idpAccount{id: "c", email: "cat@acme.example"})
+	leaver := w.provision("e2", "hal", "hal@acme.example")
+	w.want(leaver, idpAccount{id: "h", email: "hal@acme.example"})
+	w.useClient("second")
+	w.ledger.Clock.Advance(time.Second)
+	w.edit(leaver, func(f *command.UserFields) { f.ExternalID, f.Emails, f.Active = "cat", []string{"cat@acme.example"}, false })
+	w.want(oidc.ReasonInactive, idpAccount{id: "h", email: "cat@acme.example"})
+}

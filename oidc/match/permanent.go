@@ -29,9 +29,10 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 	}
 	switch named := m.findByName(); {
 	case !named.isPrimary() || !named.user.Active:
-	case known.user.ExternalID != "" && named.user.Source == directory.SourceSCIM && named.user.ExternalID == known.user.ExternalID:
-		// Okta can rename a user by deactivating them and creating another with the same externalId. The names must agree too,
-		// because an externalId can be a nickname that has gone to a new hire.
+	case known.user.ExternalID != "" && named.user.Source == directory.SourceSCIM && named.user.ExternalID == known.user.ExternalID &&
+		m.lastValidLink(named.user) == nil:
+		// Okta can rename a user by deactivating them and creating another with the same externalId. An externalId can also be a
+		// nickname that changes hands, so the names must agree too, and the other user must not have an account of their own.
 		return named, true
 	case known.link == nil && joinedAfter(named.user, known.user):
 		return candidate{}, false // an earlier link never blocks a user who was created later

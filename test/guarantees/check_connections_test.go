@@ -81,7 +81,7 @@ func (t *transition) checkArrivingProvider(old, connection object) {
 
 // checkRestoredConnections checks that a restore without --also brings back the deleted connections that had no successor,
 // and leaves the successors of the others in use.
-func (sc *stepContext) checkRestoredConnections(backup, before *observation) {
+func (sc *stepContext) checkRestoredConnections(backup, before *observation, exactly bool) {
 	for _, old := range backup.filterResources("connection", fieldIs("enabled", true)) {
 		f := sc.former[incarnationOf(old)]
 		if f == nil {
@@ -92,6 +92,9 @@ func (sc *stepContext) checkRestoredConnections(backup, before *observation) {
 		}
 		if !f.hasRival && !sc.hasGap && f.connection["updated_at"] == old["updated_at"] {
 			sc.fail(retiredProviders, "a deleted connection without a successor was not restored", "%s", old.id())
+		}
+		if exactly && before.findResource("connection", old.id()).getBool("enabled") {
+			continue // The connection has only got another provider, and an exact restore gives it its domains back.
 		}
 		for _, domain := range f.domains {
 			for _, successor := range before.connectionsFor(domain) {

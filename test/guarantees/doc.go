@@ -7,12 +7,12 @@
 //
 // A person in the model has an identity apart from all names. People are renamed, get aliases, leave and return, and others
 // get their addresses. SCIM and owners learn of this late, or never. After each sign-in, the model checks that the user is
-// that person's, and that a known person was not refused. It allows an exception only if what the product had been told could
+// that person's, and that a known person was not refused. It allows an exception only if what the product had received could
 // not prevent the result. With -v, the test prints how often each exception applied.
 //
 //	people_test.go      people, and the names that pass between them
 //	provider_test.go    what identity providers send about a person
-//	identity_test.go    whom each user stands for, and what the product has been told about them
+//	identity_test.go    whom each user stands for, and what the product has received about them
 //	evidence_test.go    what connects a sign-in with a user
 //	exceptions_test.go  the exceptions
 //	check_*_test.go     the guarantees
@@ -28,6 +28,7 @@
 //	go test ./test/guarantees                      # the fixed seeds that make test uses
 //	go test ./test/guarantees -seed 17             # one seed
 //	make guarantees                                # new seeds for 30 minutes
+//	make guarantees ARGS="-steps 170 -shorten=false" # longer histories, which find rare faults sooner
 //
 // To cover a new operation, add a row to one of the step tables. TestGuarantees fails unless every write operation
 // succeeds at least once or is listed in notGenerated.

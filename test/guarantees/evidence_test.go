@@ -209,7 +209,7 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 			if other.possible >= e.certain && !(e.linked && e.certain == byID) || !e.linked && e.certain != byID {
 				return ambiguous
 			}
-		case other.possible == byID && !e.succeeds(other), other.possible > e.certain, other.possible == byName && e.certain == byName,
+		case other.possible == byID && !e.succeeds(other), other.possible > e.certain, other.hasUserName && !other.excluded && !e.hasUserName && e.certain != byID,
 			e.certain != byID && e.yieldsToLeaver(other):
 			return stoppedElsewhere
 		}

@@ -21,13 +21,13 @@ var (
 	onlySeed        = flag.Uint64("seed", 0, "run only this seed")
 	firstSeed       = flag.Uint64("first", 1, "the first seed")
 	shortenFailures = flag.Bool("shorten", true, "shorten failing sequences")
+	stepsPerRun     = flag.Int("steps", 80, "the number of steps for each seed")
 	duration        = flag.Duration("duration", 0, "keep running more seeds for this long")
 )
 
 const (
 	quickSeeds         = 24
 	previousLevelSeeds = 6
-	stepsPerRun        = 80
 )
 
 // step is one randomly generated step of a test run.
@@ -64,7 +64,7 @@ func generateSteps(seed uint64) []step {
 		}
 		pool = append(pool, slices.Repeat([]*stepKind{&kinds[i]}, factor*kinds[i].weight)...)
 	}
-	steps := make([]step, stepsPerRun)
+	steps := make([]step, *stepsPerRun)
 	for i := range steps {
 		steps[i] = step{pool[rng.IntN(len(pool))], rng.Uint64()}
 	}
@@ -188,6 +188,8 @@ func TestGuarantees(t *testing.T) {
 					}
 					t.Errorf("seed %d breaks the guarantee %s\n%s\n  %s", seed, r.violation.summary(),
 						r.violation.detail, strings.Join(r.trace, "\n  "))
+				} else if r.violation != nil {
+					t.Errorf("seed %d also breaks the guarantee %s", seed, r.violation.summary())
 				}
 			}
 		})

@@ -53,7 +53,7 @@ func (sc *stepContext) previewAndRestore(request object, also []string) object {
 	}
 	sc.checkWebhookSecrets()
 	if backup := sc.backedUp[request.getString("backup")]; backup != nil && !wasDeleted && len(also) == 0 {
-		sc.checkRestoredConnections(backup, before)
+		sc.checkRestoredConnections(backup, before, request.getBool("exactly"))
 	}
 	if !wasDeleted {
 		sc.checkPredictedCounts(predicted.decodeJSON(), before)
