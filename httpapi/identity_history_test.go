@@ -263,3 +263,27 @@ func TestIdentity_nameThatAnOldReleaseStoredWithoutItsSpaceIsTheSame(t *testing.
 	w.linkAsOldRelease(ann, "name:alee")
 	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example", name: "Ann\u00a0Lee"})
 }
+
+func TestIdentity_formerAddressDoesNotMoveALinkToAnotherNameID(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	bob := w.putSCIMUser("", true, "1002", "bob@acme.example")
+	w.want(bob, idpAccount{nameID: "1001", email: "bob@acme.example"})
+	w.putSCIMUser(bob, true, "1002", "robert@acme.example")
+	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "1002", email: "bob@acme.example"})
+	w.want(bob, idpAccount{nameID: "1001", email: "robert@acme.example"})
+}
+
+func TestIdentity_linkByAFormerNameEndsWhenTheUserMovesToAnotherConnection(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "bob"}
+	w.call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
+	w.tenant.propose(&command.PutConnection{
+		ID: "parent", Issuer: w.tenant.provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+	})
+	bob := w.putSCIMUser("", true, "bob", "bob@acme.example")
+	w.want(bob, account)
+	w.putSCIMUser(bob, true, "rlee", "rlee@parent.example")
+	w.want(oidc.ReasonNewcomerNoEmail, account)
+}

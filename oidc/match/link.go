@@ -98,6 +98,8 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 		return false // the address confirms the user
 	case user.Source == directory.SourceJIT && link.Account.Email == user.Email():
 		return false // only sign-ins through this link have changed the user's address
+	case !hasName(user, name) && m.o.HadName(user.ID, name) && m.o.BelongsToOtherConnection(user, m.connection):
+		return true // the user has left both the name and this identity provider
 	}
 	last := link.Account.Email
 	hasOtherAddress := m.email != name && m.contradicts(user, name) && (last != "" || m.o.HadName(user.ID, name))
@@ -207,7 +209,9 @@ func (m *matcher) wasRenamed(link *directory.Link, c candidate) bool {
 	}
 	wasOwnName := m.hasOrHadName(c.user, old)
 	if c.evidence == directory.EvidenceUserName {
-		return wasOwnName || isAddress(old) || link.Account.Email != "" && link.Account.Email == m.email
+		// An address that the user has given up may belong to someone else by now.
+		hasSameAddress := m.email != "" && link.Account.Email == m.email && (hasName(c.user, m.email) || !m.o.HadName(c.user.ID, m.email))
+		return wasOwnName || isAddress(old) || hasSameAddress
 	}
 	return old != c.user.Email() && c.user.HasEmailAddress(directory.LowerASCII(m.address)) &&
 		(wasOwnName || isAddress(old) && directory.LowerASCII(m.id.NameID) == m.email)

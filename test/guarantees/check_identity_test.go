@@ -142,7 +142,7 @@ func (t *transition) checkRefusedNewcomer(all []evidence) {
 	isInTheWay := func(e evidence) bool {
 		mayBeSameAccount := slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
 			counts := a.state != unlinked && (a.state != linked || a.connection != sent.connection || !isActive(e.user))
-			return counts && (a.address == sent.address || !isActive(e.user) && a.nameID != "" && a.nameID == sent.nameID)
+			return counts && (cmp.Or(a.address, a.unverifiedAddress) == sent.address || !isActive(e.user) && a.nameID != "" && a.nameID == sent.nameID)
 		})
 		return e.possible != noEvidence || mayBeSameAccount || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {
 			return t.namesOf(e.user).has(name) || name != "" && !isActive(e.user) && t.everNamed[e.user.id()][name]
@@ -150,7 +150,7 @@ func (t *transition) checkRefusedNewcomer(all []evidence) {
 	}
 	if t.before.findResource("connection", sent.connection).getBool("just_in_time") && sent.address != "" &&
 		!slices.ContainsFunc(all, isInTheWay) {
-		t.fail(noLockOut, "a new person was refused with "+t.signIn.reason(), "%v", sent)
+		t.fail(noLockOut, "a new person was refused with "+t.signIn.reason(), "%v %s", sent, mustEncodeJSON(t.signIn.refusal))
 	}
 }
 

@@ -19,6 +19,7 @@ func (sc *stepContext) signInRepeatedly() {
 		return sc.now.filterResources("session", func(s object) bool { return before.findResource("session", s.id()) == nil })
 	}
 	var user string
+	var holder *person // whose account opened the user's session
 	var tokens []*accessToken // issued to the current user
 	who := sc.pickPerson()
 	for range 4 {
@@ -28,10 +29,11 @@ func (sc *stepContext) signInRepeatedly() {
 			if slices.ContainsFunc(known, fieldIs("id", session.id())) {
 				continue
 			}
-			if user = session.getString("user"); len(tokens) == 0 {
+			isSamePerson := holder == who // Another account that takes the user over ends the sessions of the first.
+			if user, holder = session.getString("user"), who; len(tokens) == 0 {
 				break
 			}
-			if user == previous {
+			if user == previous && isSamePerson {
 				sc.succeeded["sign-in of the same user"]++
 			} else {
 				sc.succeeded["sign-in of another user"]++
