@@ -212,11 +212,7 @@ func TestIdentity_deletedUsersExternalIDTakesNoEarlierInvitation(t *testing.T) {
 func TestIdentity_leaverOfAnotherConnectionStaysOutByALongName(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	w.call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
-	w.tenant.propose(&command.PutConnection{
-		ID: "parent", Issuer: w.tenant.provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
-		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
-	})
+	w.addParentConnection()
 	leaver := w.putSCIMUser("", false, "chris@parent.example", "chris@parent.example")
 	w.edit(leaver, func(f *command.UserFields) { f.ExternalID = "christopher.johnson" })
 	w.want(oidc.ReasonInactive, idpAccount{id: "christopher.johnson", email: "chris@acme.example"})
@@ -277,13 +273,27 @@ func TestIdentity_formerAddressDoesNotMoveALinkToAnotherNameID(t *testing.T) {
 func TestIdentity_linkByAFormerNameEndsWhenTheUserMovesToAnotherConnection(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "bob"}
+	w.addParentConnection()
+	bob := w.putSCIMUser("", true, "bob", "bob@acme.example")
+	w.want(bob, account)
+	w.putSCIMUser(bob, true, "rlee", "rlee@parent.example")
+	w.want(oidc.ReasonNewcomerNoEmail, account)
+}
+
+func TestIdentity_sameIDAtAnotherConnectionDoesNotTakeALink(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
+	w.addParentConnection()
+	bob := w.wantNewUser(account)
+	w.provision("bob@parent.example", account.id, "bob@parent.example")
+	w.want(bob, account)
+}
+
+// addParentConnection adds the domain parent.example, with a connection of its own.
+func (w *workforce) addParentConnection() {
 	w.call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
 	w.tenant.propose(&command.PutConnection{
 		ID: "parent", Issuer: w.tenant.provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	bob := w.putSCIMUser("", true, "bob", "bob@acme.example")
-	w.want(bob, account)
-	w.putSCIMUser(bob, true, "rlee", "rlee@parent.example")
-	w.want(oidc.ReasonNewcomerNoEmail, account)
 }

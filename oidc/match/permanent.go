@@ -20,7 +20,7 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 	}
 	provisioned := m.findProvisionedUser()
 	switch {
-	case provisioned != nil && (known.user == nil || wasGivenTo(provisioned, known)):
+	case provisioned != nil && (known.user == nil || m.wasGivenTo(provisioned, known)):
 		return candidate{user: provisioned, evidence: directory.EvidenceExternalID}, true
 	case known.user == nil:
 		return candidate{}, false
@@ -42,7 +42,10 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 
 // wasGivenTo reports whether SCIM has taken the account's ID from the user who is known to have the account. A linked user
 // without an externalId keeps the account, because SCIM has said nothing about that user.
-func wasGivenTo(provisioned *directory.User, known candidate) bool {
+func (m *matcher) wasGivenTo(provisioned *directory.User, known candidate) bool {
+	if known.user.Active && known.user.ExternalID == provisioned.ExternalID && m.o.BelongsToOtherConnection(provisioned, m.connection) {
+		return provisioned.ID == known.user.ID // the person has one user at each connection
+	}
 	return provisioned.ID == known.user.ID || !known.user.Active || known.user.ExternalID != ""
 }
 

@@ -97,7 +97,11 @@ func (sc *stepContext) checkRestoredConnections(backup, before *observation, exa
 			continue // The connection has only got another provider, and an exact restore gives it its domains back.
 		}
 		for _, domain := range f.domains {
-			for _, successor := range before.connectionsFor(domain) {
+			successors := before.connectionsFor(domain)
+			if exactly && len(successors) > 1 {
+				continue // An exact restore may remove those to which the sign-in page does not lead.
+			}
+			for _, successor := range successors {
 				if !slices.ContainsFunc(sc.now.connectionsFor(domain), fieldIs("id", successor.id())) {
 					sc.fail(retiredProviders, "a restore took a domain from a successor", "%s from %s", domain, successor.id())
 				}

@@ -185,7 +185,7 @@ func (e *evidence) joinedAfter(other evidence) bool {
 // leaver has the account's user name too, or the account is linked to the leaver and this user is no new hire.
 func (e *evidence) yieldsToLeaver(other evidence) bool {
 	return !other.user.getBool("active") && other.user["deleted"] == nil && !e.linked && !e.hasUserName && !other.excluded &&
-		(other.hasUserName && other.certain >= byAddress || other.linked && !e.joinedAfter(other))
+		(other.hasUserName && other.user["source"] == "scim" && other.certain >= byAddress || other.linked && !e.joinedAfter(other))
 }
 
 // mayReplace reports whether this user may be a new record of a deleted one, or the duplicate that was kept.

@@ -19,7 +19,7 @@ func (sc *stepContext) signInRepeatedly() {
 		return sc.now.filterResources("session", func(s object) bool { return before.findResource("session", s.id()) == nil })
 	}
 	var user string
-	var holder *person // whose account opened the user's session
+	var holder *person        // whose account opened the user's session
 	var tokens []*accessToken // issued to the current user
 	who := sc.pickPerson()
 	for range 4 {
