@@ -454,6 +454,21 @@ func TestErasure_keepsExpiredInvitationOutOfLateAndRestoredLogs(t *testing.T) {
 	}
 }
 
+func TestErasure_clearsTheAddressInARestoredRowAboutAnotherUser(t *testing.T) {
+	const address = "marker@acme.example"
+	l := newLedgerAt(t, command.Level15)
+	l.mustApply("acme", &command.RecordRefusals{
+		Rows: []directory.SignIn{{At: l.now, Method: directory.SignInProvider, Reason: "foreign_user", User: userID(0), Email: address}},
+	})
+	restored, _ := l.fsm.View().Fork().WritableOrganization("acme")
+	l.mustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "", "Ann")})
+	l.mustApply("acme", &command.DeleteUser{ID: "ann", Erase: true})
+	restored.ScrubErasedUsersFromLogs(l.fsm.View())
+	if rows := slices.Collect(restored.Refusals()); len(rows) != 1 || rows[0].Email != "" || rows[0].User != userID(0) {
+		t.Errorf("the restored log has %+v", rows)
+	}
+}
+
 func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
 	l := newLedgerAt(t, command.Level9)
 	l.mustApply("acme", &command.CreateUser{

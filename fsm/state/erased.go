@@ -197,9 +197,17 @@ func (o *Organization) ScrubErasedUsersFromLogs(now *View) {
 	if !now.hasErasures(o.record.ID) {
 		return
 	}
-	signIns.deleteFunc(o, func(row *directory.SignIn) bool {
-		return row.User == "" && now.ShouldRedactName(o, row.Email, row.At)
-	})
+	for _, row := range slices.Collect(signIns.all(o)) {
+		switch {
+		case !now.ShouldRedactName(o, row.Email, row.At):
+		case row.User == "":
+			signIns.Delete(o, row)
+		default: // The row is about another user, so only the address goes.
+			next := *row
+			next.Email = ""
+			signIns.Put(o, &next)
+		}
+	}
 	for _, stored := range slices.Collect(o.sync.rows.All()) {
 		row := o.sync.expandRow(stored)
 		mentions := len(row.SearchKeys())

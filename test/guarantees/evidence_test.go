@@ -84,6 +84,9 @@ func (t *transition) weighAccount(e *evidence, account *knownAccount, sent *asse
 	case account.state == left && sameName && !account.withdrawn && (isDeleted || !hasSameSource):
 		e.add(byName, isDeleted && account.idSource == "" && account.connection == sent.connection)
 	case account.state != linked:
+		if second := account.ids["NameID"]; account.issuer == sent.issuer && second != "" && sent.ids["NameID"] != "" && second != sent.ids["NameID"] {
+			e.obstacle = cmp.Or(e.obstacle, recreatedAccount) // A link also keeps a persistent NameID that is not its subject.
+		}
 		hasOtherName := e.user["source"] != "scim" && account.displayName != sent.displayName
 		if account.issuer == sent.issuer && hasSameSource && (!sent.pairwise || account.provider == sent.provider || hasOtherName) {
 			e.obstacle = cmp.Or(e.obstacle, recreatedAccount)

@@ -175,7 +175,7 @@ func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[
 	}
 	switch c.kind {
 	case "session", "link": // Sessions and account links are deleted with their user or connection, and are never restored.
-		return c.after == ""
+		return c.after == "" || c.field == "user_name" // The name is checked as a field of the user.
 	case "deleted user": // If the restore created or undeleted a user, the undo deletes that user with a new deletion time.
 		return c.before == "" || c.field == "deleted"
 	case "key", "machine client": // The caller who restores an API key or machine client counts as its creator.
