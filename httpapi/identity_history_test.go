@@ -275,18 +275,20 @@ func TestIdentity_linkByAFormerNameEndsWhenTheUserMovesToAnotherConnection(t *te
 	w, account := newWorkforce(t, true), idpAccount{nameID: "bob"}
 	w.addParentConnection()
 	bob := w.putSCIMUser("", true, "bob", "bob@acme.example")
-	w.want(bob, account)
+	withAddress := idpAccount{nameID: "bob", email: "bob@acme.example"}
+	w.want(bob, withAddress)
 	w.putSCIMUser(bob, true, "rlee", "rlee@parent.example")
+	w.want(bob, withAddress)
 	w.want(oidc.ReasonNewcomerNoEmail, account)
 }
 
-func TestIdentity_sameIDAtAnotherConnectionDoesNotTakeALink(t *testing.T) {
+func TestIdentity_leaverAtAnotherConnectionLosesTheJustInTimeUserToo(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	w.addParentConnection()
-	bob := w.wantNewUser(account)
-	w.provision("bob@parent.example", account.id, "bob@parent.example")
-	w.want(bob, account)
+	w.wantNewUser(account)
+	w.deactivate(w.provision("bob@parent.example", account.id, "bob@parent.example"))
+	w.want(oidc.ReasonInactive, account)
 }
 
 // addParentConnection adds the domain parent.example, with a connection of its own.

@@ -170,6 +170,32 @@ func TestIdentity_leaverDoesNotGetAnotherAccountsUserWithTheSameNickname(t *test
 	w.want(leaver, idpAccount{id: "h", email: "hal@acme.example"})
 	w.useClient("second")
 	w.ledger.Clock.Advance(time.Second)
-	w.edit(leaver, func(f *command.UserFields) { f.ExternalID, f.Emails, f.Active = "cat", []string{"cat@acme.example"}, false })
+	w.edit(leaver, func(f *command.UserFields) {
+		f.ExternalID, f.Emails, f.Active = "cat", []string{"cat@acme.example"}, false
+	})
 	w.want(oidc.ReasonInactive, idpAccount{id: "h", email: "cat@acme.example"})
+}
+
+func TestIdentity_leaverDoesNotGetANamesakeIfALinkOrSCIMSaysWhoTheyAre(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		account idpAccount
+		remove  func(*workforce, string)
+	}{
+		"link by name": {idpAccount{nameID: "jsmith"}, (*workforce).deactivate},
+		"externalId":   {idpAccount{id: "0000000000000-john"}, (*workforce).deleteUser},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkforce(t, true)
+			leaver := w.provisionNamed("John Smith", "e1", "john@acme.example")
+			w.edit(leaver, func(f *command.UserFields) { f.ExternalID = c.account.id })
+			c.account.email = "john@acme.example"
+			w.want(leaver, c.account)
+			w.provisionNamed("John Smith", "e2", "john.smith@acme.example")
+			w.ledger.Clock.Advance(time.Second)
+			c.remove(w, leaver)
+			c.account.email = "john.smith@acme.example"
+			w.want(oidc.ReasonInactive, c.account)
+		})
+	}
 }

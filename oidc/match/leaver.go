@@ -133,17 +133,21 @@ func (m *matcher) hasMovedOn(user *directory.User, address string) bool {
 	return last != "" && last != address && (address == m.email || !slices.Contains(m.sentNames(), last))
 }
 
-// joinedAfter reports whether SCIM or an owner created an active user as a deactivated user's new record, or after that user had
-// left. The time of a deactivation is not stored, so the user's last change stands in for it.
+// joinedAfter reports whether SCIM or an owner created an active user after another was deactivated. The time of a deactivation
+// is not stored, so the deactivated user's last change stands in for it.
 func joinedAfter(user, deactivated *directory.User) bool {
-	return user.Active && !deactivated.Active && user.Source != directory.SourceJIT &&
-		(user.Created >= deactivated.Modified || isNewerNamesake(user, deactivated))
+	return user.Active && !deactivated.Active && user.Source != directory.SourceJIT && user.Created >= deactivated.Modified
 }
 
-// isNewerNamesake reports whether a user has the display name of an older user. When a person is transferred, the new record is
-// often created before the old one is removed.
+// mayContinue reports whether an active user may be the new record of a deactivated one.
+func mayContinue(user, deactivated *directory.User) bool {
+	return joinedAfter(user, deactivated) || user.Active && !deactivated.Active && isNewerNamesake(user, deactivated)
+}
+
+// isNewerNamesake reports whether SCIM or an owner created a user with the display name of an older user. When a person is
+// transferred, the new record is often created before the old one is removed.
 func isNewerNamesake(user, old *directory.User) bool {
-	return user.Created > old.Created && haveSameName(user, old)
+	return user.Source != directory.SourceJIT && user.Created > old.Created && haveSameName(user, old)
 }
 
 func haveSameName(a, b *directory.User) bool {

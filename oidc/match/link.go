@@ -98,8 +98,8 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 		return false // the address confirms the user
 	case user.Source == directory.SourceJIT && link.Account.Email == user.Email():
 		return false // only sign-ins through this link have changed the user's address
-	case !hasName(user, name) && m.o.HadName(user.ID, name) && m.o.BelongsToOtherConnection(user, m.connection):
-		return true // the user has left both the name and this identity provider
+	case m.email == "" && !hasName(user, name) && m.o.HadName(user.ID, name) && m.o.BelongsToOtherConnection(user, m.connection):
+		return true // the user has left both the name and this identity provider, and no address says otherwise
 	}
 	last := link.Account.Email
 	hasOtherAddress := m.email != name && m.contradicts(user, name) && (last != "" || m.o.HadName(user.ID, name))

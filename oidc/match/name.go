@@ -253,10 +253,10 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 		if retired.IsContradicted() || retired.User == c.user.ID {
 			continue
 		}
-		if user, exists := m.o.User(retired.User); exists && !joinedAfter(c.user, user) {
+		if user, exists := m.o.User(retired.User); exists && !mayContinue(c.user, user) {
 			return c.refused(Ambiguous) // the account's user was deleted and restored
 		}
-		if deleted, ok := m.o.DeletedUser(retired.User); ok && !maySucceed(c.user, deleted, m.email) {
+		if deleted, ok := m.o.DeletedUser(retired.User); ok && !maySucceed(c.user, deleted, m.email) && !isNewerNamesake(c.user, deleted.User) {
 			return candidate{user: deleted.User, refusal: Inactive}
 		}
 	}
@@ -305,7 +305,6 @@ func maySucceed(user *directory.User, deleted *directory.DeletedUser, address st
 		(old.HasEmailAddress(address) || user.Source == directory.SourceSCIM && user.Created > old.Created) {
 		return true
 	}
-	return user.Created >= deleted.Deleted || user.Source != directory.SourceJIT && isNewerNamesake(user, old) ||
-		user.ExternalID != "" && user.ExternalID == old.ExternalID ||
+	return user.Created >= deleted.Deleted || user.ExternalID != "" && user.ExternalID == old.ExternalID ||
 		user.Source == directory.SourceSCIM && old.HasEmailAddress(address) && user.UserNameKey == address
 }

@@ -20,7 +20,7 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 	}
 	provisioned := m.findProvisionedUser()
 	switch {
-	case provisioned != nil && (known.user == nil || m.wasGivenTo(provisioned, known)):
+	case provisioned != nil && (known.user == nil || wasGivenTo(provisioned, known)):
 		return candidate{user: provisioned, evidence: directory.EvidenceExternalID}, true
 	case known.user == nil:
 		return candidate{}, false
@@ -34,7 +34,7 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 		// Okta can rename a user by deactivating them and creating another with the same externalId. An externalId can also be a
 		// nickname that changes hands, so the names must agree too, and the other user must not have an account of their own.
 		return named, true
-	case known.link == nil && joinedAfter(named.user, known.user):
+	case known.link == nil && mayContinue(named.user, known.user):
 		return candidate{}, false // an earlier link never blocks a user who was created later
 	}
 	return known, true
@@ -42,10 +42,7 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 
 // wasGivenTo reports whether SCIM has taken the account's ID from the user who is known to have the account. A linked user
 // without an externalId keeps the account, because SCIM has said nothing about that user.
-func (m *matcher) wasGivenTo(provisioned *directory.User, known candidate) bool {
-	if known.user.Active && known.user.ExternalID == provisioned.ExternalID && m.o.BelongsToOtherConnection(provisioned, m.connection) {
-		return provisioned.ID == known.user.ID // the person has one user at each connection
-	}
+func wasGivenTo(provisioned *directory.User, known candidate) bool {
 	return provisioned.ID == known.user.ID || !known.user.Active || known.user.ExternalID != ""
 }
 

@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"maps"
 	"slices"
 )
 
@@ -9,8 +10,8 @@ type connectionModel struct {
 	former   map[string]*formerConnection // by incarnationOf
 	waiting  []*waitingRequest
 	backedUp map[string]*observation // by the name of the backup
-	// hasGap is set once the organization was restored without a copy. The region then cannot rule out a successor.
-	hasGap bool
+	// beforeGap holds the backups from before a restore without a copy. The region cannot rule out a successor since then.
+	beforeGap []*observation
 }
 
 // A formerConnection is a connection that was deleted, or whose provider was replaced.
@@ -59,7 +60,7 @@ func (t *transition) checkProviders() {
 		}
 	}
 	if t.deletedWithoutCopy {
-		t.waiting, t.hasGap = nil, true
+		t.waiting, t.beforeGap = nil, slices.Collect(maps.Values(t.backedUp))
 	}
 }
 
@@ -90,7 +91,7 @@ func (sc *stepContext) checkRestoredConnections(backup, before *observation, exa
 			}
 			continue
 		}
-		if !f.hasRival && !sc.hasGap && f.connection["updated_at"] == old["updated_at"] {
+		if !f.hasRival && !slices.Contains(sc.beforeGap, backup) && f.connection["updated_at"] == old["updated_at"] {
 			sc.fail(retiredProviders, "a deleted connection without a successor was not restored", "%s", old.id())
 		}
 		if exactly && before.findResource("connection", old.id()).getBool("enabled") {

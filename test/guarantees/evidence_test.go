@@ -25,6 +25,7 @@ type evidence struct {
 	certain, possible rank
 	linked            bool      // the account's last sign-in ended as this user, and nothing has changed since
 	hasExternalID     bool      // the user's externalId is the account's ID
+	hasAddress        bool      // the user has the account's address, perhaps as an alias
 	hasUserName       bool      // the user has the name that the account sends
 	obstacle          exception // why weak evidence may not be enough
 	excluded          bool      // something shows that the account is not this user's
@@ -141,6 +142,7 @@ func (t *transition) weighNames(e *evidence, sent *assertion) {
 		return
 	}
 	names := t.namesOf(e.user)
+	e.hasAddress = names.has(sent.address)
 	if names.isPrimary(sent.address) {
 		e.add(byAddress, true)
 	}
@@ -209,10 +211,12 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 		switch {
 		case other.user.id() == e.user.id() || other.possible == noEvidence:
 		case isActive(other.user):
-			if other.possible >= e.certain && !(e.linked && e.certain == byID) || !e.linked && e.certain != byID {
+			if other.possible >= e.certain && !(e.linked && e.certain == byID) || !e.linked && e.certain != byID ||
+				other.hasExternalID && other.obstacle == anotherConnection && e.user["source"] != "scim" {
 				return ambiguous
 			}
-		case other.possible == byID && !e.succeeds(other), other.possible > e.certain, other.hasUserName && !other.excluded && !e.hasUserName && e.certain != byID,
+		case other.possible == byID && !e.succeeds(other), other.possible > e.certain, other.hasUserName && other.hasAddress && !other.excluded && !e.hasUserName && e.certain != byID,
+			other.possible == byName && e.certain == byName,
 			e.certain != byID && e.yieldsToLeaver(other):
 			return stoppedElsewhere
 		}
