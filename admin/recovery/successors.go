@@ -58,12 +58,13 @@ func (p *planner) hasSuccessor(old *directory.Connection, facts []*directory.Con
 			domains = []string{directory.AnyDomain}
 		}
 	}
-	succeeds := func(id directory.ConnectionID, domain string) bool {
-		return id != old.ID && directory.OverlapsDomain(domains, domain)
-	}
 	then := p.then.DomainServers()
+	// A connection that already served a domain in the backup does not become a successor by being restored first.
+	succeeds := func(id directory.ConnectionID, domain string) bool {
+		return id != old.ID && id != then[domain] && directory.OverlapsDomain(domains, domain)
+	}
 	for domain, id := range p.now.DomainServers() {
-		if id != then[domain] && succeeds(id, domain) {
+		if succeeds(id, domain) {
 			return true
 		}
 	}

@@ -28,3 +28,18 @@ func TestRecover_requiresOptInBeyondLimitOfConnectionFacts(t *testing.T) {
 		t.Error("the connection was not restored from a backup whose facts are complete")
 	}
 }
+
+func TestRecover_restoresADisabledConnectionWithTheOneThatServedItsDomain(t *testing.T) {
+	w := newWorld(t)
+	w.changeConnection(func(c *command.PutConnection) { c.Domains, c.Enabled = []string{"acme.example"}, false })
+	w.MustApply(acme, &command.PutConnection{
+		ID: "a-first", Issuer: "https://other.example", ClientID: "other", Enabled: true, Domains: []string{"acme.example"},
+	})
+	name := w.takeBackup()
+	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+	w.MustApply(acme, &command.DeleteConnection{ID: "a-first"})
+	w.wantHeldBack(w.restore(api.Recovery{Backup: name}))
+	if w.connection().ID != "entra" || w.connection().Enabled {
+		t.Errorf("the connection is %+v", w.connection())
+	}
+}
