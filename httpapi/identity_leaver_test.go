@@ -199,3 +199,41 @@ func TestIdentity_leaverDoesNotGetANamesakeIfALinkOrSCIMSaysWhoTheyAre(t *testin
 		})
 	}
 }
+
+func TestIdentity_aliasThatIsANewHiresAddressDoesNotConfirmALinkByName(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann := w.provision("ann", "", "ann@acme.example")
+	w.want(ann, idpAccount{nameID: "ann", email: "ann@acme.example"})
+	w.edit(ann, func(f *command.UserFields) {
+		f.UserName, f.UserNameKey, f.Emails = "alee", "alee", []string{"ann.lee@acme.example", "ann@acme.example"}
+	})
+	hire := w.provision("e2", "", "ann@acme.example")
+	w.want(hire, idpAccount{nameID: "ann", email: "ann@acme.example"})
+	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
+}
+
+func TestIdentity_linkByAShortNameEndsOnceSCIMHasTakenTheNameAndTheAddress(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann, account := w.provision("ann", "", "ann@acme.example"), idpAccount{nameID: "ann", email: "ann@acme.example"}
+	w.want(ann, account)
+	w.edit(ann, func(f *command.UserFields) {
+		f.UserName, f.UserNameKey, f.Emails = "alee", "alee", []string{"ann.lee@acme.example"}
+	})
+	w.wantNewUser(account)
+	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
+}
+
+func TestIdentity_leaverDoesNotGetAnOlderColleagueWhoseNicknameTheyTook(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		w.provision("e1", "ann", "ann@acme.example")
+		w.ledger.Clock.Advance(time.Second)
+		leaver := w.provision("e2", "bob", "bob@acme.example")
+		w.want(leaver, idpAccount{id: "b", email: "bob@acme.example"})
+		w.edit(leaver, func(f *command.UserFields) {
+			f.ExternalID, f.Emails, f.Active = "ann", []string{"ann@acme.example"}, false
+		})
+		w.want(oidc.ReasonInactive, idpAccount{id: "b", email: "ann@acme.example"})
+	})
+}

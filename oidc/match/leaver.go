@@ -150,6 +150,13 @@ func isNewerNamesake(user, old *directory.User) bool {
 	return user.Source != directory.SourceJIT && user.Created > old.Created && haveSameName(user, old)
 }
 
+// sharesExternalID reports whether SCIM has said that a user is the same person as an old one. An externalId that does not look
+// generated may be a nickname, which changes hands, so it counts only for a newer user or with the same display name.
+func sharesExternalID(user, old *directory.User) bool {
+	return user.Source == directory.SourceSCIM && user.ExternalID != "" && user.ExternalID == old.ExternalID &&
+		(isUniqueID(user.ExternalID) || user.Created >= old.Created || haveSameName(user, old))
+}
+
 func haveSameName(a, b *directory.User) bool {
 	return a.PersonalName() != "" && b.PersonalName() != "" && !areDifferentNames(a.PersonalName(), b.PersonalName())
 }

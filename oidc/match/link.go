@@ -35,7 +35,7 @@ func (m *matcher) linkedCandidate(link *directory.Link) candidate {
 	otherQualifier := last.Qualifier != m.id.Qualifier
 	otherFormat := last.Recorded && (last.Source != "") != m.isPermanent(link.Subject)
 	switch {
-	case !otherQualifier && !otherFormat, hasName(user, m.email):
+	case !otherQualifier && !otherFormat, m.confirms(user):
 		return c
 	case last.Recorded && last.Email == m.email && (m.email != "" || !otherQualifier):
 		return c
@@ -94,8 +94,8 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 	case !user.Active:
 		// The link is what keeps a leaver out, unless the address shows that a new hire has the name.
 		return isOtherUser && named.user.HasEmailAddress(m.email) && joinedAfter(named.user, user)
-	case m.email != name && hasName(user, m.email):
-		return false // the address confirms the user
+	case m.email != name && m.confirms(user):
+		return false
 	case user.Source == directory.SourceJIT && link.Account.Email == user.Email():
 		return false // only sign-ins through this link have changed the user's address
 	case m.email == "" && !hasName(user, name) && m.o.HadName(user.ID, name) && m.o.BelongsToOtherConnection(user, m.connection):
@@ -103,7 +103,9 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 	}
 	last := link.Account.Email
 	hasOtherAddress := m.email != name && m.contradicts(user, name) && (last != "" || m.o.HadName(user.ID, name))
-	if m.hasOrHadName(user, name) && (hasOtherAddress || m.wasGivenAway(name, user, link)) {
+	gaveUp := func(name string) bool { return !hasName(user, name) && m.o.HadName(user.ID, name) }
+	if m.hasOrHadName(user, name) && (hasOtherAddress || m.wasGivenAway(name, user, link)) ||
+		user.Source == directory.SourceSCIM && gaveUp(name) && m.hasOrHadName(user, m.email) && !m.confirms(user) {
 		return true
 	}
 	sent := m.sentNames()
@@ -113,7 +115,7 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 	if user.Source != directory.SourceSCIM {
 		return link.Account.Recorded && m.o.HadName(user.ID, name)
 	}
-	return isOtherUser || slices.ContainsFunc(sent, func(name string) bool { return m.o.HadName(user.ID, name) })
+	return isOtherUser || slices.ContainsFunc(sent, gaveUp)
 }
 
 // wasGivenAway reports whether another user has a name, or has had it since a link was created.
@@ -125,7 +127,7 @@ func (m *matcher) wasGivenAway(name string, user *directory.User, link *director
 // checkLinkByName refuses a link by a reassignable NameID if the rest of the sign-in describes someone else.
 func (m *matcher) checkLinkByName(linked, named candidate) candidate {
 	user, last := linked.user, &linked.link.Account
-	if !user.Active || hasName(user, m.email) || last.Recorded && last.Email == m.email {
+	if !user.Active || m.confirms(user) || last.Recorded && last.Email == m.email {
 		return linked
 	}
 	hasOtherUsersAddress := last.Email != "" && slices.ContainsFunc(m.findByPrimaryAddress(),

@@ -77,11 +77,21 @@ func (m *matcher) agreesWith(user *directory.User, all, byEmail []namedUser) boo
 	return hasDomain || !m.contradicts(user, user.UserNameKey)
 }
 
+// confirms reports whether the account's address is the user's. An alias confirms nothing if it is another user's user name or
+// primary address, unless that user has merely been invited.
+func (m *matcher) confirms(user *directory.User) bool {
+	return hasName(user, m.email) && (user.HasEmailAddress(m.email) || !slices.ContainsFunc(m.holdersOf(m.email),
+		func(other *directory.User) bool {
+			_, pending := m.o.Invitation(other.ID)
+			return other.HasEmailAddress(m.email) && canMatchByEmail(other) && !pending
+		}))
+}
+
 // contradicts reports whether the account's address speaks against a user who has its name. An address that an account of the
 // user has had does not, and neither does the same name in an internal domain.
 func (m *matcher) contradicts(user *directory.User, name string) bool {
 	local, domain, _ := strings.Cut(m.email, "@")
-	if m.email == "" || hasName(user, m.email) || local == name && !IsOrganizationDomain(m.o.Record(), domain) {
+	if m.email == "" || m.confirms(user) || local == name && !IsOrganizationDomain(m.o.Record(), domain) {
 		return false
 	}
 	last := m.lastAccount(user).Email

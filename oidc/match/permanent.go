@@ -29,11 +29,8 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 	}
 	switch named := m.findByName(); {
 	case !named.isPrimary() || !named.user.Active:
-	case known.user.ExternalID != "" && named.user.Source == directory.SourceSCIM && named.user.ExternalID == known.user.ExternalID &&
-		m.lastValidLink(named.user) == nil:
-		// Okta can rename a user by deactivating them and creating another with the same externalId. An externalId can also be a
-		// nickname that changes hands, so the names must agree too, and the other user must not have an account of their own.
-		return named, true
+	case sharesExternalID(named.user, known.user) && m.lastValidLink(named.user) == nil:
+		return named, true // Okta can rename a user by deactivating them and creating another with the same externalId.
 	case known.link == nil && mayContinue(named.user, known.user):
 		return candidate{}, false // an earlier link never blocks a user who was created later
 	}
