@@ -60,7 +60,11 @@ func listPossibleSignIns(view *state.View, o *state.Organization, user *director
 		fallback := routed != nil && routed.ID == connection.ID && !usable
 		if connection.Enabled && (fallback || o.IsAuthoritative(connection, match.EmailDomain(address))) &&
 			!isLinkedAt(o, connection, user) {
-			attempts = append(attempts, simulatedSignIn{start, connection, predictIdentity(o, connection, user, nil)})
+			identity := predictIdentity(o, connection, user, nil)
+			if usable { // The user's ID and user name come from the linked account, so another may share only the address.
+				identity.ExternalID, identity.UserNames = "", nil
+			}
+			attempts = append(attempts, simulatedSignIn{start, connection, identity})
 		}
 	}
 	return attempts
