@@ -454,18 +454,36 @@ func TestErasure_keepsExpiredInvitationOutOfLateAndRestoredLogs(t *testing.T) {
 	}
 }
 
-func TestErasure_clearsTheAddressInARestoredRowAboutAnotherUser(t *testing.T) {
+func TestErasure_clearsTheAddressInALateOrRestoredRowAboutAnotherUser(t *testing.T) {
 	const address = "marker@acme.example"
 	l := newLedgerAt(t, command.Level15)
-	l.mustApply("acme", &command.RecordRefusals{
+	refusal := &command.RecordRefusals{
 		Rows: []directory.SignIn{{At: l.now, Method: directory.SignInProvider, Reason: "foreign_user", User: userID(0), Email: address}},
-	})
+	}
+	l.mustApply("acme", refusal)
 	restored, _ := l.fsm.View().Fork().WritableOrganization("acme")
 	l.mustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "", "Ann")})
 	l.mustApply("acme", &command.DeleteUser{ID: "ann", Erase: true})
 	restored.ScrubErasedUsersFromLogs(l.fsm.View())
 	if rows := slices.Collect(restored.Refusals()); len(rows) != 1 || rows[0].Email != "" || rows[0].User != userID(0) {
 		t.Errorf("the restored log has %+v", rows)
+	}
+	l.mustApply("acme", refusal)
+	current, _ := l.fsm.View().Organization("acme")
+	if rows := slices.Collect(current.Refusals()); len(rows) != 2 || rows[0].Email != "" || rows[1].Email != "" {
+		t.Errorf("the log has %+v", rows)
+	}
+}
+
+func TestErasure_findsAnExternalIDInALateRequest(t *testing.T) {
+	l := newLedgerAt(t, command.Level15)
+	fields := personFields("ann@acme.example", "marker-id", "Ann")
+	l.mustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: fields})
+	before := l.now
+	l.mustApply("acme", &command.DeleteUser{ID: "ann", Erase: true})
+	l.logFailures(directory.SyncRow{At: before, Resource: "User", Name: "lee", Document: `{"externalId":"marker-id"}`})
+	if found := l.findPersonalDataMarkers(); len(found) > 0 {
+		t.Errorf("the snapshot has %q", found)
 	}
 }
 

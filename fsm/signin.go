@@ -34,8 +34,13 @@ func recordSignInRefusals(tx *txn, o *state.Organization, r *command.RecordRefus
 		if row.User != "" && !userExistsOrIsRestorable(o, row.User) {
 			continue // the user has since been erased, so drop the row
 		}
-		if row.User == "" && tx.state.ShouldRedactName(o, row.Email, row.At) {
-			continue
+		if tx.state.ShouldRedactName(o, row.Email, row.At) {
+			if row.User == "" {
+				continue
+			}
+			if tx.state.Level() >= command.Level15 {
+				row.Email = "" // the row is about another user, so only the address goes
+			}
 		}
 		if tx.state.Level() < command.Level6 && o.Record().AccountKind(row.Email) == directory.AccountNone {
 			row.Email = ""

@@ -36,11 +36,12 @@ const (
 	erasedSCIMID    = "SCIM id"
 	erasedInvitee   = "invited name"
 	erasedShared    = "shared name"
+	erasedExternal  = "external id"
 )
 
 // erasedUserKey hashes an identifier and returns its key in erasedUsers.
 func erasedUserKey(org directory.OrganizationID, kind, value string) *directory.ErasedUser {
-	if kind == erasedName || kind == erasedInvitee || kind == erasedShared {
+	if kind != erasedReference && kind != erasedSCIMID {
 		value = directory.SearchKey(value)
 	}
 	sum := sha256.Sum256([]byte(string(org) + "\x00" + kind + "\x00" + value))
@@ -71,8 +72,12 @@ func (e *erasure) recordIdentifiers() {
 	}
 	e.recordNames(erasedName)
 	for _, name := range e.names {
-		if name.isLogin && name.sharedSince != notShared && e.state.level >= wire.Level15 {
+		switch shared := name.sharedSince != notShared; {
+		case e.state.level < wire.Level15 || name.isDisplayName:
+		case name.isLogin && shared:
 			e.recordHash(erasedShared, name.value)
+		case !name.isLogin && !shared:
+			e.recordHash(erasedExternal, name.value)
 		}
 	}
 }
@@ -130,11 +135,12 @@ func (t *tables) IsNameErasedSince(o *Organization, name string, since directory
 	return t.isErasedSince(o.record.ID, erasedName, name, since) && o.earliestEmailUseTime(name) == notShared
 }
 
-// ShouldRedactName reports whether a log row from the given time must not contain a name, because the person was erased or
-// their invitation ended since then. Such rows come from backups, and from nodes that log failures in batches.
+// ShouldRedactName reports whether a log row from the given time must not contain a name or an external ID, because the person
+// was erased or their invitation ended since then. Such rows come from backups, and from nodes that log failures in batches.
 func (t *tables) ShouldRedactName(o *Organization, name string, at directory.Time) bool {
-	return t.IsNameErasedSince(o, name, at) ||
-		t.level >= wire.Level14 && t.isErasedSince(o.record.ID, erasedInvitee, name, at) && o.earliestEmailUseTime(name) == notShared
+	wasErased := func(kind string) bool { return t.isErasedSince(o.record.ID, kind, name, at) }
+	return (wasErased(erasedName) || wasErased(erasedExternal) || t.level >= wire.Level14 && wasErased(erasedInvitee)) &&
+		o.earliestEmailUseTime(name) == notShared
 }
 
 func (t *tables) isErasedSince(org directory.OrganizationID, kind, value string, since directory.Time) bool {

@@ -129,8 +129,8 @@ func eraseFromSyncLog(e *erasure) {
 	}
 }
 
-// isUserNameOf reports whether a row's request had the erased user's user name while that user existed. A user name is unique, so
-// it counts even if another user has the same value as an address.
+// isUserNameOf reports whether a row's request had the erased user's user name, and came after that user's creation. A user name is
+// unique, so it counts even if another user has the same value as an address.
 func (e *erasure) isUserNameOf(row *directory.SyncRow) bool {
 	return e.state.level >= wire.Level15 && row.Resource == "User" && row.At >= e.user.Created &&
 		directory.LowerASCII(row.Name) == e.user.UserNameKey
