@@ -91,7 +91,11 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 			Version:      tx.seq,
 		})
 	}
-	tx.auditTransfer(arrivalEvents[cmd.Reason], o, &cmd.From)
+	var changes []directory.AuditChange
+	if cmd.WithoutCopy {
+		changes = append(changes, directory.AuditGap)
+	}
+	tx.auditTransfer(arrivalEvents[cmd.Reason], o, &cmd.From, changes...)
 	return tx.resultForChange(o.Record().Created), nil
 }
 

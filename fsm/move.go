@@ -94,7 +94,7 @@ func recordArchiveTransfer(tx *txn, o *state.Organization, a *command.NoteArchiv
 
 // auditTransfer records a transfer of the organization's data to or from another cluster. The row is written to both
 // the organization's and the region's audit log.
-func (tx *txn) auditTransfer(event string, o *state.Organization, other *directory.Cluster) {
-	tx.audit(event, o.Record().Slug, other.Region.ID+"/"+other.ID)
+func (tx *txn) auditTransfer(event string, o *state.Organization, other *directory.Cluster, changes ...directory.AuditChange) {
+	tx.audit(event, o.Record().Slug, other.Region.ID+"/"+other.ID, changes...)
 	tx.auditInRegion = true
 }

@@ -132,6 +132,9 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 	o.PutUser(old, next)
 	tx.releaseFormerNames(o, old)
 	tx.subject = userSyncSubject(next, u.Attributes)
+	if next.Source == directory.SourceInvited && next.Email() != old.Email() && tx.state.Level() >= command.Level15 {
+		tx.state.DeleteSessionsOf(o, old.Number, nil) // the previous email address may belong to someone else
+	}
 	if old.Active && !next.Active {
 		tx.deactivatedUser = true
 		tx.state.DeleteSessionsOf(o, old.Number, nil)

@@ -138,7 +138,10 @@ func (r *recovery) recreateOrganization(
 		return now, err
 	}
 	here := directory.Cluster{Region: directory.Region{ID: now.Identity().Region}, ID: now.Identity().Cluster}
-	if now, err = r.commit(ctx, now, &command.Arrive{Reason: directory.ArrivalRestored, From: here, Parts: parts}); err != nil {
+	arrive := &command.Arrive{
+		Reason: directory.ArrivalRestored, From: here, Parts: parts, WithoutCopy: r.copy == "" && now.Level() >= command.Level15,
+	}
+	if now, err = r.commit(ctx, now, arrive); err != nil {
 		return nil, err
 	}
 	r.result.Applied++

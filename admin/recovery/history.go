@@ -34,6 +34,8 @@ func (p *planner) findDeletionIfUnchanged(kind, id string) (deletion *directory.
 		switch {
 		case row.Subject == id && row.Event == kind+".changed":
 			return nil, false
+		case slices.Contains(row.Changes, directory.AuditGap):
+			return nil, false
 		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."):
 			// Audit rows for connection requests do not name the connection, so assume that the request changed this
 			// connection.

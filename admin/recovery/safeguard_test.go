@@ -120,6 +120,18 @@ func TestRecover_invalidatesCursorOfRestoredWebhook(t *testing.T) {
 	}
 }
 
+func TestRecover_requiresOptInForAWebhookWhoseHistoryMayHaveBeenLost(t *testing.T) {
+	w := newWorld(t)
+	older := w.takeBackup()
+	w.MustApply(acme, &command.DeleteWebhook{ID: "hook"})
+	newer := w.takeBackup()
+	w.restore(api.Recovery{Backup: older})
+	w.changeWebhook(func(hook *command.PutWebhook) { hook.Secret = []byte("rotated") })
+	w.MustApply(acme, &command.DeleteOrganization{})
+	w.restore(api.Recovery{Backup: newer})
+	w.wantHeldBack(w.restore(api.Recovery{Backup: older}), "hook")
+}
+
 func TestRecover_restoresRemovedDomainOnlyIfSelected(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.describeState(), w.takeBackup()

@@ -58,6 +58,11 @@ func (p *planner) hasSuccessor(old *directory.Connection, facts []*directory.Con
 			domains = []string{directory.AnyDomain}
 		}
 	}
+	for _, f := range facts {
+		if f.Kind == directory.FactTookDomain && f.Connection == old.ID { // A connection without domains can inherit one.
+			domains = append(slices.Clip(domains), f.Domain)
+		}
+	}
 	then := p.then.DomainServers()
 	// A connection that already served a domain in the backup does not become a successor by being restored first.
 	succeeds := func(id directory.ConnectionID, domain string) bool {

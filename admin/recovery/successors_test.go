@@ -43,3 +43,19 @@ func TestRecover_restoresADisabledConnectionWithTheOneThatServedItsDomain(t *tes
 		t.Errorf("the connection is %+v", w.connection())
 	}
 }
+
+func TestRecover_countsASuccessorForADomainThatWasInheritedAfterTheBackup(t *testing.T) {
+	w := newWorld(t)
+	put := func(id directory.ConnectionID) {
+		w.MustApply(acme, &command.PutConnection{
+			ID: id, Issuer: "https://other.example", ClientID: string(id), Enabled: true, Domains: []string{"acme.example"},
+		})
+	}
+	w.changeConnection(func(c *command.PutConnection) { c.Domains = nil })
+	put("first")
+	name := w.takeBackup()
+	w.MustApply(acme, &command.DeleteConnection{ID: "first"})
+	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+	put("successor")
+	w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "entra", "first")
+}

@@ -204,3 +204,20 @@ func TestRecover_undoGivesAConvertedUserAllAddressesBack(t *testing.T) {
 		t.Errorf("the user is %+v", w.user("dan"))
 	}
 }
+
+func TestRecover_undoBringsBackAnInvitedUserWhoMadeRoomForAProvisionedOne(t *testing.T) {
+	w := newWorld(t)
+	w.applyAsIdP(newCreateUserCommand("dan", directory.SourceSCIM))
+	name := w.takeBackup()
+	w.applyAsIdP(&command.DeleteUser{ID: "dan"})
+	invited := newCreateUserCommand("dan", directory.SourceInvited)
+	invited.ID, invited.Confirmed = "invited", true
+	w.MustApply(acme, invited)
+	done := w.restore(api.Recovery{Backup: name, RemoveNewer: true, ExtraIDs: []string{"dan"}})
+	if w.user("invited").Active || !w.user("dan").Active {
+		t.Fatalf("the restore did not exchange the users: %+v", done.Steps)
+	}
+	if undone := w.undo(done); !w.user("invited").Active {
+		t.Errorf("the invited user is missing: %+v", undone.Steps)
+	}
+}

@@ -11,11 +11,13 @@ import (
 // restoreUsers restores manually deleted users, provided that the ledger still has their records. It also restores
 // invited users' data. Deactivated users are reactivated only if the caller selects them.
 func (p *planner) restoreUsers() {
-	deprovisioned := p.findDeprovisionedEmails()
+	if p.deprovisioned == nil {
+		p.deprovisioned = p.findDeprovisionedEmails()
+	}
 	restoredBefore := p.findUsersRestoredAfterIdPDeletion()
 	for old := range p.then.AllUsers() {
 		if deleted, ok := p.now.DeletedUser(old.ID); ok && !deleted.Expired(p.now.region.Timestamp()) {
-			p.restoreDeletedUser(deleted, deprovisioned, restoredBefore[old.ID])
+			p.restoreDeletedUser(deleted, restoredBefore[old.ID])
 		}
 		if current, ok := p.now.User(old.ID); ok && old.Active && !current.Active {
 			p.applyStep(newUserStep(changeRevert, current,
@@ -29,7 +31,7 @@ func (p *planner) restoreUsers() {
 
 // restoreDeletedUser plans the step that restores a deleted user. It uses the deletion record, because the backup does
 // not show whether the identity provider managed the user at the time of the deletion.
-func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovisioned map[string]bool, restoredBefore bool) {
+func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, restoredBefore bool) {
 	user := deleted.User
 	s := newUserStep(changeRestore, user, &command.RestoreUser{ID: user.ID})
 	switch {
@@ -37,7 +39,7 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 		s = s.requireOptIn("the identity provider deleted this user")
 	case deleted.Actor == "" || restoredBefore:
 		s = s.requireOptIn("the identity provider may have deleted this user")
-	case slices.ContainsFunc(userNameAndEmails(user), func(address string) bool { return deprovisioned[address] }):
+	case slices.ContainsFunc(userNameAndEmails(user), func(address string) bool { return p.deprovisioned[address] }):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this email address")
 	case slices.ContainsFunc(userNameAndEmails(user), p.wasErasedSinceBackup):
 		// The erased user may have been deleted by the identity provider, but the erasure left no record of that.

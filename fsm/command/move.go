@@ -63,6 +63,8 @@ type Arrive struct {
 	Slug    string // empty to keep the archive's slug
 	Parts   []directory.PartID
 	Secrets []directory.ResealedSecret
+	// WithoutCopy is set if a deleted organization is restored from an older backup, so that its logs have a gap.
+	WithoutCopy bool
 }
 
 func (*Arrive) Kind() Kind { return KindArrive }
@@ -73,4 +75,5 @@ func (cmd *Arrive) fields(f wire.Fields) {
 	wire.Text(f, &cmd.Slug)
 	wire.List(f, &cmd.Parts, func(f wire.Fields, id *directory.PartID) { f.Fixed(id[:]) })
 	wire.List(f, &cmd.Secrets, resealedSecretFields)
+	f.Later(wire.Level15, func(f wire.Fields) { f.Bool(&cmd.WithoutCopy) })
 }

@@ -57,4 +57,5 @@ var level15Samples = []command.Payload{
 		},
 	},
 	&command.ReplaceUser{ID: "user-7", UserFields: importedFields, KeepInvitations: true},
+	&command.Arrive{Reason: directory.ArrivalRestored, Parts: []directory.PartID{{15}}, WithoutCopy: true},
 }

@@ -135,3 +135,6 @@ func (r AuditRow) Truncate() *AuditRow {
 	}
 	return &r
 }
+
+// AuditGap marks the restore of a deleted organization that had no saved copy. The rows between the backup and the deletion are lost.
+var AuditGap = AuditChange{Field: "without_copy", New: "true"}
