@@ -80,8 +80,8 @@ func (t *transition) forgetEndedMemberships() {
 			t.succeeded["expiry of memberships"] += len(t.before.signInGroupNames(a))
 			return true
 		}
-		return identifiesProvider(old) != identifiesProvider(connection) || user["source"] == "scim" ||
-			user != nil && isLinked(t.before) && !isLinked(t.after)
+		return identifiesProvider(old) != identifiesProvider(connection) || idAttributeOf(old) != idAttributeOf(connection) ||
+			user["source"] == "scim" || user != nil && isLinked(t.before) && !isLinked(t.after)
 	})
 	if !t.deletedWithoutCopy {
 		return

@@ -156,10 +156,7 @@ func (t *transition) checkRefusedNewcomer(all []evidence) {
 
 // checkInvitations checks that a user from SCIM replaces only an invitation to their user name or primary address.
 func (t *transition) checkInvitations() {
-	if t.action.operation != "SCIM POST Users" || t.organization != t.target {
-		return
-	}
-	names := t.namesOf(t.after.findResource("user", t.response.decodeJSON().id()))
+	names := t.namesOf(t.after.findResource("user", t.provisionedUser()))
 	for _, invited := range t.before.filterResources("user", fieldIsNot("invitation", nil)) {
 		if t.after.findUser(invited.id()) == nil && slices.Contains(names.aliases, primaryEmail(invited)) &&
 			!t.belongsTo(t.about)(invited) && !t.before.newExpiryPredicate(t.clock.Now())(invited.getObject("invitation")) {

@@ -19,7 +19,7 @@ func (t *transition) checkLeavers() {
 	}
 	for id, l := range t.leavers {
 		// A SCIM POST can create a deleted user again.
-		if t.wasExplicitlyRequested(id) || t.action.operation == "SCIM POST Users" && t.response.decodeJSON().id() == id {
+		if t.wasExplicitlyRequested(id) || t.provisionedUser() == id {
 			delete(t.leavers, id)
 			continue
 		}
@@ -49,7 +49,7 @@ func (t *transition) checkOtherUserOfLeaver(l *leaver, other object) {
 	}
 	l.spared[other.id()] = true
 	isCreatedOnPurpose := t.action.operation == do.InviteUser.ID && t.before.findResource("user", other.id()) == nil ||
-		t.action.operation == "SCIM POST Users" && t.response.decodeJSON().id() == other.id() // It may reactivate the user.
+		t.provisionedUser() == other.id() // It may reactivate the user.
 	switch {
 	case isCreatedOnPurpose || t.wasExplicitlyRequested(other.id()):
 	case t.signIn != nil: // checkSignIn has more evidence, and has already decided.

@@ -74,6 +74,15 @@ func (t *transition) weighAccount(e *evidence, account *knownAccount, sent *asse
 	sameID := account.issuer == sent.issuer && hasSameSource && id == account.subject()
 	sameName := account.provider == sent.provider && account.nameID != "" && account.nameID == sent.nameID
 	isDeleted := e.user["deleted"] != nil
+	// A link also keeps a persistent NameID that is not its subject.
+	if second := account.ids["NameID"]; account.state != unlinked && account.issuer == sent.issuer && second != "" &&
+		sent.ids["NameID"] != "" {
+		if second == sent.ids["NameID"] {
+			e.add(byID, false)
+		} else if account.state != linked && !sameID {
+			e.obstacle = cmp.Or(e.obstacle, recreatedAccount)
+		}
+	}
 	switch {
 	case account.state == unlinked:
 	case account.state == unknown:
@@ -85,9 +94,6 @@ func (t *transition) weighAccount(e *evidence, account *knownAccount, sent *asse
 	case account.state == left && sameName && !account.withdrawn && (isDeleted || !hasSameSource):
 		e.add(byName, isDeleted && account.idSource == "" && account.connection == sent.connection)
 	case account.state != linked:
-		if second := account.ids["NameID"]; account.issuer == sent.issuer && second != "" && sent.ids["NameID"] != "" && second != sent.ids["NameID"] {
-			e.obstacle = cmp.Or(e.obstacle, recreatedAccount) // A link also keeps a persistent NameID that is not its subject.
-		}
 		hasOtherName := e.user["source"] != "scim" && account.displayName != sent.displayName
 		if account.issuer == sent.issuer && hasSameSource && (!sent.pairwise || account.provider == sent.provider || hasOtherName) {
 			e.obstacle = cmp.Or(e.obstacle, recreatedAccount)
@@ -215,7 +221,9 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 				other.hasExternalID && other.obstacle == anotherConnection && e.user["source"] != "scim" {
 				return ambiguous
 			}
-		case other.possible == byID && !e.succeeds(other), other.possible > e.certain, other.hasUserName && other.hasAddress && !other.excluded && !e.hasUserName && e.certain != byID,
+		case other.possible == byID && !e.succeeds(other), other.possible > e.certain,
+			// A leaver's account may have been created again, so another ID makes room only for a newer user.
+			other.hasUserName && other.hasAddress && (!other.excluded || e.isOlderThan(other)) && !e.hasUserName && e.certain != byID,
 			other.possible == byName && e.certain == byName,
 			e.certain != byID && e.yieldsToLeaver(other):
 			return stoppedElsewhere
@@ -235,6 +243,10 @@ func (e *evidence) succeeds(removed evidence) bool {
 		return e.linked || e.wasCreatedAfter(removed)
 	}
 	return e.certain == byID && e.user["source"] == "scim" && e.user["external_id"] == removed.user["external_id"]
+}
+
+func (e *evidence) isOlderThan(other evidence) bool {
+	return e.user.getTime("created_at").Before(other.user.getTime("created_at"))
 }
 
 // wasCreatedAfter reports whether this user was created after another was deleted. A leaver's account never blocks such a user,

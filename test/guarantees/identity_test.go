@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -90,6 +91,9 @@ func (t *transition) updateIdentities() {
 	if t.signIn != nil && t.signIn.user != "" && t.organization == t.target {
 		t.recordSignIn()
 	}
+	if t.deletedWithoutCopy {
+		t.forgetLostUsers()
+	}
 	for _, user := range t.after.allUsers() {
 		id := user.id()
 		if t.about != nil && t.holders[id] == nil {
@@ -117,9 +121,32 @@ func (t *transition) updateIdentities() {
 			account.state = t.nextState(account, user)
 		}
 	}
-	if t.action.operation == "SCIM POST Users" && t.response.isSuccess() && t.organization == t.target {
-		t.addHolder(t.response.decodeJSON().id(), t.about) // SCIM takes over an imported user who has the same name.
+	if id := t.provisionedUser(); id != "" {
+		t.addHolder(id, t.about) // SCIM takes over an imported user who has the same name.
 	}
+}
+
+// forgetLostUsers forgets what was sent about the users who are not in the backup. An import can create them again with their IDs.
+func (t *transition) forgetLostUsers() {
+	for id, names := range t.everNamed {
+		if t.after.findUser(id) != nil {
+			continue
+		}
+		t.forgottenNames[id], t.following[id] = maps.Clone(names), false
+		for _, account := range t.accounts[id] {
+			account.state = unknown
+		}
+	}
+}
+
+// provisionedUser returns the ID of the user that a SCIM POST has created or taken over, or "". SCIM knows an imported user by
+// another ID.
+func (t *transition) provisionedUser() string {
+	if t.action.operation != "SCIM POST Users" || !t.response.isSuccess() || t.organization != t.target {
+		return ""
+	}
+	id := t.response.decodeJSON().id()
+	return cmp.Or(append(t.after.filterResources("user", fieldIs("scim_id", id)), nil)[0].id(), id)
 }
 
 func (m *identityModel) addHolder(user string, p *person) {

@@ -66,6 +66,9 @@ func (t *transition) checkAccessTokens() {
 	for _, token := range t.accessTokens {
 		exists := t.after != nil && t.region == token.region
 		token.ended = token.ended || exists && t.after.findResource(token.kind, token.id) == nil && !t.deletedWithoutCopy
+		if token.kind != "session" && t.wasExplicitlyRequested(token.id) {
+			token.ended = false // The caller has undone the revocation of the machine client.
+		}
 		if !t.clock.Now().Before(token.expires) {
 			continue
 		}
