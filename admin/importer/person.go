@@ -107,10 +107,13 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 	if err != nil {
 		return nil, err
 	}
-	if user == nil {
-		return nil, p.checkNotDeprovisioned(r)
+	if user != nil {
+		return user, p.checkEmailMatch(user, r)
 	}
-	return user, p.checkEmailMatch(user, r)
+	if err := p.checkNotDeprovisioned(r); err != nil {
+		return nil, err
+	}
+	return p.findRenamedUser(r)
 }
 
 // checkSameUser rejects a row whose ID matches one user but whose name or email address matches another, because it

@@ -1,0 +1,61 @@
+package httpapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"domicile/internal/api"
+)
+
+// importAnn imports a row with the address ann@, and with the given account unless it is empty.
+func (w *workforce) importAnn(referenceID, subject string) api.ImportOutcome {
+	w.t.Helper()
+	row := api.ImportPerson{ReferenceID: referenceID, Resource: json.RawMessage(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],
+		"userName":"ann@acme.example","active":true,"emails":[{"value":"ann@acme.example"}]}`)}
+	if subject != "" {
+		row.Accounts = []api.ImportAccount{{Issuer: w.tenant.provider.Issuer(), ClientID: "first", Subject: subject}}
+	}
+	people, err := json.Marshal([]api.ImportPerson{row})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	got := w.do(adminRequest{
+		method: "POST", path: "/api/v1/imports", body: fmt.Sprintf(`{"organization":{"known_as":"acme"},"people":%s}`, people),
+	})
+	var out api.ImportOutcomes
+	if err := json.Unmarshal([]byte(got.body), &out); err != nil || len(out.People) != 1 {
+		w.t.Fatalf("%d\n%s", got.status, got.body)
+	}
+	return out.People[0]
+}
+
+func TestIdentity_importOfARowFromBeforeARename(t *testing.T) {
+	t.Parallel()
+	keep := func(*workforce, string) {}
+	for name, c := range map[string]struct {
+		change               func(*workforce, string)
+		referenceID, subject string
+		want                 string
+	}{
+		"finds the user by their account":        {keep, "", "a", "the user"},
+		"is rejected without an ID":              {keep, "", "", api.ImportRefused},
+		"creates another person who has an ID":   {keep, "7", "b", api.ImportCreated},
+		"does not replace a deactivated user":    {(*workforce).deactivate, "7", "", api.ImportRefused},
+		"does not bring back a deleted user":     {(*workforce).deleteUser, "7", "", api.ImportRefused},
+		"does not link a deleted user's account": {(*workforce).deleteUser, "7", "a", api.ImportRefused},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkforce(t, false)
+			ann, _ := w.addRenamedUser("a", false)
+			c.change(w, ann)
+			got := w.importAnn(c.referenceID, c.subject)
+			if got.ID == ann {
+				got.Outcome = "the user"
+			}
+			if got.Outcome != c.want {
+				t.Errorf("the import returned %+v, want %s", got, c.want)
+			}
+		})
+	}
+}
