@@ -20,7 +20,17 @@ func (p *planner) auditRowsSinceBackup() iter.Seq[*directory.AuditRow] {
 func (p *planner) isAuditCompleteSinceBackup() bool {
 	for row := range p.now.AuditRowsFrom(0) {
 		if row.Chain() == directory.ChainOther {
-			return row.Seq <= p.then.region.Seq()
+			return row.Seq <= p.then.region.Seq() && !p.hasAuditGap()
+		}
+	}
+	return false
+}
+
+// hasAuditGap reports whether the organization was restored without a copy since the backup, which loses a part of its history.
+func (p *planner) hasAuditGap() bool {
+	for row := range p.auditRowsSinceBackup() {
+		if slices.Contains(row.Changes, directory.AuditGap) {
+			return true
 		}
 	}
 	return false
@@ -33,8 +43,6 @@ func (p *planner) findDeletionIfUnchanged(kind, id string) (deletion *directory.
 	for row := range p.auditRowsSinceBackup() {
 		switch {
 		case row.Subject == id && row.Event == kind+".changed":
-			return nil, false
-		case slices.Contains(row.Changes, directory.AuditGap):
 			return nil, false
 		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."):
 			// Audit rows for connection requests do not name the connection, so assume that the request changed this

@@ -23,7 +23,7 @@ func (p *planner) findReasonNotToRestore(old *directory.Connection) string {
 	switch {
 	case p.hasSuccessor(old, facts):
 		return reasonReplaced
-	case !complete:
+	case !complete, p.hasAuditGap():
 		return reasonMayBeOutdated
 	case p.then.region.Level() < command.Level15 && p.mayHaveHadUnrecordedSuccessor(old, facts):
 		return reasonMayBeOutdated
@@ -58,12 +58,12 @@ func (p *planner) hasSuccessor(old *directory.Connection, facts []*directory.Con
 			domains = []string{directory.AnyDomain}
 		}
 	}
+	then := p.then.DomainServers()
 	for _, f := range facts {
 		if f.Kind == directory.FactTookDomain && f.Connection == old.ID { // A connection without domains can inherit one.
-			domains = append(slices.Clip(domains), f.Domain)
+			domains, then[f.Domain] = append(slices.Clip(domains), f.Domain), old.ID
 		}
 	}
-	then := p.then.DomainServers()
 	// A connection that already served a domain in the backup does not become a successor by being restored first.
 	succeeds := func(id directory.ConnectionID, domain string) bool {
 		return id != old.ID && id != then[domain] && directory.OverlapsDomain(domains, domain)

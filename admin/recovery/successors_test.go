@@ -59,3 +59,14 @@ func TestRecover_countsASuccessorForADomainThatWasInheritedAfterTheBackup(t *tes
 	put("successor")
 	w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "entra", "first")
 }
+
+func TestRecover_doesNotBringBackAProviderThatWasRolledBack(t *testing.T) {
+	w := newWorld(t)
+	w.changeConnection(func(c *command.PutConnection) { c.Domains = nil })
+	w.MustApply(acme, &command.PutConnection{ID: "trial", Issuer: "https://other.example", ClientID: "other", Enabled: true})
+	name := w.takeBackup()
+	w.changeConnection(func(c *command.PutConnection) { c.Enabled = false })
+	w.changeConnection(func(c *command.PutConnection) { c.Enabled = true })
+	w.MustApply(acme, &command.DeleteConnection{ID: "trial"})
+	w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "trial")
+}
