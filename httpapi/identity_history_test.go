@@ -278,8 +278,8 @@ func TestIdentity_linkByAFormerNameEndsWhenTheUserMovesToAnotherConnection(t *te
 	withAddress := idpAccount{nameID: "bob", email: "bob@acme.example"}
 	w.want(bob, withAddress)
 	w.putSCIMUser(bob, true, "rlee", "rlee@parent.example")
+	w.want(oidc.ReasonLinkConflict, withAddress)
 	w.want(oidc.ReasonNewcomerNoEmail, account)
-	w.wantNewUser(withAddress)
 }
 
 func TestIdentity_leaverAtAnotherConnectionLosesTheJustInTimeUserToo(t *testing.T) {

@@ -213,18 +213,6 @@ func TestIdentity_aliasThatIsANewHiresAddressDoesNotConfirmALinkByName(t *testin
 	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
 }
 
-func TestIdentity_linkByAShortNameEndsOnceSCIMHasTakenTheNameAndTheAddress(t *testing.T) {
-	t.Parallel()
-	w := newWorkforce(t, true)
-	ann, account := w.provision("ann", "", "ann@acme.example"), idpAccount{nameID: "ann", email: "ann@acme.example"}
-	w.want(ann, account)
-	w.edit(ann, func(f *command.UserFields) {
-		f.UserName, f.UserNameKey, f.Emails = "alee", "alee", []string{"ann.lee@acme.example"}
-	})
-	w.wantNewUser(account)
-	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
-}
-
 func TestIdentity_leaverDoesNotGetAnOlderColleagueWhoseNicknameTheyTook(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		w.provision("e1", "ann", "ann@acme.example")
@@ -236,4 +224,58 @@ func TestIdentity_leaverDoesNotGetAnOlderColleagueWhoseNicknameTheyTook(t *testi
 		})
 		w.want(oidc.ReasonInactive, idpAccount{id: "b", email: "ann@acme.example"})
 	})
+}
+
+func TestIdentity_displayNameDecidesALinkWhoseNameAndAddressSCIMHasTaken(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann := w.provision("ann", "", "ann@acme.example")
+	named := func(name string) idpAccount { return idpAccount{nameID: "ann", email: "ann@acme.example", name: name} }
+	w.want(ann, named("Ann Roe"))
+	w.edit(ann, func(f *command.UserFields) {
+		f.UserName, f.UserNameKey, f.Emails = "alee", "alee", []string{"ann.lee@acme.example"}
+	})
+	w.want(ann, named("Ann Roe"))
+	w.want(oidc.ReasonLinkConflict, named(""))
+	w.wantNewUser(named("Ann Other"))
+	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
+}
+
+func TestIdentity_linkByNameIsRefusedOnceSCIMHasGivenItsAddressToANewUser(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "7", email: "ann@acme.example"}
+	ann := w.provision("e1", "", "ann@acme.example")
+	w.want(ann, account)
+	w.edit(ann, func(f *command.UserFields) { f.Emails = []string{"ann.lee@acme.example"} })
+	w.want(ann, account)
+	w.ledger.Clock.Advance(time.Second)
+	w.provision("e2", "", "ann@acme.example")
+	w.want(oidc.ReasonLinkConflict, account)
+	w.want(ann, idpAccount{nameID: "7", email: "ann.lee@acme.example"})
+}
+
+func TestIdentity_olderDeactivatedRecordDoesNotSpeakAgainstALinkedUsersAlias(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "aroe", email: "ann@acme.example"}
+	w.deactivate(w.provision("contractor", "", "ann@acme.example"))
+	w.ledger.Clock.Advance(time.Second)
+	ann := w.putSCIMUser("", true, "aroe", "ann@acme.example")
+	w.want(ann, account)
+	w.putSCIMUser(ann, true, "alee", "ann.lee@acme.example", "ann@acme.example")
+	w.want(ann, account)
+}
+
+func TestIdentity_leaverWhomSCIMDeletedLosesTheJustInTimeUserToo(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
+	bob := w.wantNewUser(account)
+	twin := directory.ResourceID(w.provision("robert", account.id, "robert@acme.example"))
+	w.ledger.Clock.Advance(time.Second)
+	if _, err := w.ledger.Propose(t.Context(),
+		command.Command{Organization: w.id, Actor: "token:token", Payload: &command.DeleteUser{ID: twin}}); err != nil {
+		t.Fatal(err)
+	}
+	w.want(oidc.ReasonInactive, account)
+	w.tenant.propose(&command.EraseUser{ID: twin})
+	w.want(bob, account)
 }

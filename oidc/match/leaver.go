@@ -67,16 +67,30 @@ func (m *matcher) mayBeOwnID(leaver *directory.User, value string) bool {
 	return len(value) >= MinUniqueID || !m.isCoincidence(leaver, value)
 }
 
-// findDeletedUserByID returns the deleted user whose externalId is the account's ID, or nil.
-func (m *matcher) findDeletedUserByID() *directory.DeletedUser {
+// findDeletedUserByID returns the last deleted user whose externalId is the account's ID, or nil.
+func (m *matcher) findDeletedUserByID() (last *directory.DeletedUser) {
 	for _, value := range m.externalIDs() {
 		for deleted := range m.o.DeletedUsersByName(value) {
-			if deleted.User.ExternalID == value && m.mayBeOwnID(deleted.User, value) {
-				return deleted
+			if deleted.User.ExternalID == value && m.mayBeOwnID(deleted.User, value) && (last == nil || deleted.Seq > last.Seq) {
+				last = deleted
 			}
 		}
 	}
-	return nil
+	return last
+}
+
+// findDeprovisionedTwin returns a user with the account's ID whom SCIM has deleted, or nil. The person has then left, even if they
+// also have an earlier user whom SCIM never managed.
+func (m *matcher) findDeprovisionedTwin(user *directory.User) *directory.User {
+	if user.Source == directory.SourceSCIM {
+		return nil
+	}
+	deleted := m.findDeletedUserByID()
+	if deleted == nil || deleted.User.Source != directory.SourceSCIM || !directory.IsProviderActor(deleted.Actor) ||
+		!isUniqueID(deleted.User.ExternalID) || deleted.Deleted <= user.Created {
+		return nil
+	}
+	return deleted.User
 }
 
 // findLeaverByName returns a leaver who has a case-folded name, or whose account may still have it as its address.
@@ -151,12 +165,10 @@ func isNewerNamesake(user, old *directory.User) bool {
 }
 
 // sharesExternalID reports whether SCIM has said that a user is the same person as an old one. An externalId that does not look
-// generated may be a nickname, which changes hands, so it counts only for a newer user or with the same display name.
+// generated may be a nickname, which changes hands, so it counts only for a newer user or a namesake.
 func sharesExternalID(user, old *directory.User) bool {
 	return user.Source == directory.SourceSCIM && user.ExternalID != "" && user.ExternalID == old.ExternalID &&
 		(isUniqueID(user.ExternalID) || user.Created >= old.Created || haveSameName(user, old))
 }
 
-func haveSameName(a, b *directory.User) bool {
-	return a.PersonalName() != "" && b.PersonalName() != "" && !areDifferentNames(a.PersonalName(), b.PersonalName())
-}
+func haveSameName(a, b *directory.User) bool { return areSameName(a.PersonalName(), b.PersonalName()) }

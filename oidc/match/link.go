@@ -98,14 +98,15 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 		return false
 	case user.Source == directory.SourceJIT && link.Account.Email == user.Email():
 		return false // only sign-ins through this link have changed the user's address
-	case m.email == "" && !hasName(user, name) && m.o.HadName(user.ID, name) && m.o.BelongsToOtherConnection(user, m.connection):
+	case m.email == "" && m.gaveUp(user, name) && m.o.BelongsToOtherConnection(user, m.connection):
 		return true // the user has left both the name and this identity provider, and no address says otherwise
 	}
 	last := link.Account.Email
 	hasOtherAddress := m.email != name && m.contradicts(user, name) && (last != "" || m.o.HadName(user.ID, name))
-	gaveUp := func(name string) bool { return !hasName(user, name) && m.o.HadName(user.ID, name) }
-	if m.hasOrHadName(user, name) && (hasOtherAddress || m.wasGivenAway(name, user, link)) ||
-		user.Source == directory.SourceSCIM && gaveUp(name) && m.hasOrHadName(user, m.email) && !m.confirms(user) {
+	if m.hasOrHadName(user, name) && (hasOtherAddress || m.wasGivenAway(name, user, link)) {
+		return true
+	}
+	if m.mayHaveChangedHands(link, user) && (m.id.Name != "" && link.Account.Name != "" || isOtherUser && m.gaveUp(user, name)) {
 		return true
 	}
 	sent := m.sentNames()
@@ -115,7 +116,23 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 	if user.Source != directory.SourceSCIM {
 		return link.Account.Recorded && m.o.HadName(user.ID, name)
 	}
-	return isOtherUser || slices.ContainsFunc(sent, gaveUp)
+	return isOtherUser || slices.ContainsFunc(sent, func(name string) bool { return m.gaveUp(user, name) })
+}
+
+// mayHaveChangedHands reports whether SCIM says that an account which is linked by name is no longer the user's: it has taken both
+// the name and the address from the user, or has since given the address to a new user. SCIM may merely be ahead of the identity
+// provider, so the user's display name removes the doubt.
+func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User) bool {
+	_, reassignable := m.reassignableName(link)
+	sent := sanitizeDisplayName(m.id.Name)
+	if !reassignable || user.Source != directory.SourceSCIM || m.confirms(user) ||
+		areSameName(sent, link.Account.Name) || areSameName(sent, user.PersonalName()) {
+		return false
+	}
+	return m.gaveUp(user, directory.Fold(m.id.NameID)) && m.hasOrHadName(user, m.email) ||
+		link.Account.Recorded && slices.ContainsFunc(m.findByPrimaryAddress(), func(c namedUser) bool {
+			return c.user.Active && c.user.Source == directory.SourceSCIM && c.user.Created > link.Created
+		})
 }
 
 // wasGivenAway reports whether another user has a name, or has had it since a link was created.
@@ -127,6 +144,9 @@ func (m *matcher) wasGivenAway(name string, user *directory.User, link *director
 // checkLinkByName refuses a link by a reassignable NameID if the rest of the sign-in describes someone else.
 func (m *matcher) checkLinkByName(linked, named candidate) candidate {
 	user, last := linked.user, &linked.link.Account
+	if user.Active && m.mayHaveChangedHands(linked.link, user) {
+		return linked.refused(LinkConflict)
+	}
 	if !user.Active || m.confirms(user) || last.Recorded && last.Email == m.email {
 		return linked
 	}
@@ -212,7 +232,7 @@ func (m *matcher) wasRenamed(link *directory.Link, c candidate) bool {
 	wasOwnName := m.hasOrHadName(c.user, old)
 	if c.evidence == directory.EvidenceUserName {
 		// An address that the user has given up may belong to someone else by now.
-		hasSameAddress := m.email != "" && link.Account.Email == m.email && (hasName(c.user, m.email) || !m.o.HadName(c.user.ID, m.email))
+		hasSameAddress := m.email != "" && link.Account.Email == m.email && !m.gaveUp(c.user, m.email)
 		return wasOwnName || isAddress(old) || hasSameAddress
 	}
 	return old != c.user.Email() && c.user.HasEmailAddress(directory.LowerASCII(m.address)) &&

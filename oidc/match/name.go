@@ -78,12 +78,13 @@ func (m *matcher) agreesWith(user *directory.User, all, byEmail []namedUser) boo
 }
 
 // confirms reports whether the account's address is the user's. An alias confirms nothing if it is another user's user name or
-// primary address, unless that user has merely been invited.
+// primary address, unless that user has merely been invited, or is an older record that was deactivated.
 func (m *matcher) confirms(user *directory.User) bool {
 	return hasName(user, m.email) && (user.HasEmailAddress(m.email) || !slices.ContainsFunc(m.holdersOf(m.email),
 		func(other *directory.User) bool {
 			_, pending := m.o.Invitation(other.ID)
-			return other.HasEmailAddress(m.email) && canMatchByEmail(other) && !pending
+			return other.HasEmailAddress(m.email) && canMatchByEmail(other) && !pending &&
+				(other.Active || other.Created > user.Created)
 		}))
 }
 
@@ -232,6 +233,10 @@ func (m *matcher) findPreviousHolders(name string, except *directory.User) (foun
 
 func (m *matcher) hasOrHadName(user *directory.User, name string) bool {
 	return hasName(user, name) || m.o.HadName(user.ID, name)
+}
+
+func (m *matcher) gaveUp(user *directory.User, name string) bool {
+	return !hasName(user, name) && m.o.HadName(user.ID, name)
 }
 
 // sentNames returns the account's user names and its address, case-folded.

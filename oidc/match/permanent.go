@@ -25,6 +25,9 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 	case known.user == nil:
 		return candidate{}, false
 	case known.user.Active:
+		if leaver := m.findDeprovisionedTwin(known.user); leaver != nil {
+			return candidate{user: leaver, refusal: Inactive}, true
+		}
 		return known, true
 	}
 	switch named := m.findByName(); {
@@ -294,3 +297,5 @@ func areDifferentNames(a, b string) bool {
 	key := func(name string) string { return strings.Join(strings.Fields(directory.Fold(name)), "") }
 	return a != "" && b != "" && key(a) != key(b)
 }
+
+func areSameName(a, b string) bool { return a != "" && b != "" && !areDifferentNames(a, b) }

@@ -141,8 +141,9 @@ func (t *transition) checkRefusedNewcomer(all []evidence) {
 	sent := t.signIn.sent
 	isInTheWay := func(e evidence) bool {
 		mayBeSameAccount := slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
-			counts := a.state != unlinked && (a.state != linked || a.connection != sent.connection || !isActive(e.user))
-			return counts && (cmp.Or(a.address, a.unverifiedAddress) == sent.address || !isActive(e.user) && a.nameID != "" && a.nameID == sent.nameID)
+			hasSameName := a.nameID != "" && a.nameID == sent.nameID
+			counts := a.state != unlinked && (a.state != linked || a.connection != sent.connection || !isActive(e.user) || hasSameName)
+			return counts && (cmp.Or(a.address, a.unverifiedAddress) == sent.address || !isActive(e.user) && hasSameName)
 		})
 		return e.possible != noEvidence || mayBeSameAccount || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {
 			return t.namesOf(e.user).has(name) || name != "" && !isActive(e.user) && t.everNamed[e.user.id()][name]

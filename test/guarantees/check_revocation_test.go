@@ -35,11 +35,6 @@ func (t *transition) checkRevocations() {
 			}
 		}
 	}
-	for _, f := range t.former {
-		if t.deletedWithoutCopy && t.after.findResource("connection", f.connection.id()) == nil {
-			t.forgetSecrets(f.connection.id()) // The region has lost the record that the secret was replaced.
-		}
-	}
 	for _, connection := range t.after.resources["connection"] {
 		if !connection.getBool("enabled") {
 			if t.deletedWithoutCopy {

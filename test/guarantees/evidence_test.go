@@ -74,6 +74,9 @@ func (t *transition) weighAccount(e *evidence, account *knownAccount, sent *asse
 	sameID := account.issuer == sent.issuer && hasSameSource && id == account.subject()
 	sameName := account.provider == sent.provider && account.nameID != "" && account.nameID == sent.nameID
 	isDeleted := e.user["deleted"] != nil
+	if account.isAhead && account.state != unlinked && e.user["source"] != "scim" && account.address != sent.address {
+		e.obstacle = cmp.Or(e.obstacle, recreatedAccount) // One of the user's accounts has given up the address.
+	}
 	// A link also keeps a persistent NameID that is not its subject.
 	if second := account.ids["NameID"]; account.state != unlinked && account.issuer == sent.issuer && second != "" &&
 		sent.ids["NameID"] != "" {
@@ -217,8 +220,10 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 		switch {
 		case other.user.id() == e.user.id() || other.possible == noEvidence:
 		case isActive(other.user):
-			if other.possible >= e.certain && !(e.linked && e.certain == byID) || !e.linked && e.certain != byID ||
-				other.hasExternalID && other.obstacle == anotherConnection && e.user["source"] != "scim" {
+			if other.hasExternalID && other.obstacle == anotherConnection && e.user["source"] != "scim" {
+				return anotherConnection // SCIM has given the account's ID to a user of that connection.
+			}
+			if other.possible >= e.certain && !(e.linked && e.certain == byID) || !e.linked && e.certain != byID {
 				return ambiguous
 			}
 		case other.possible == byID && !e.succeeds(other), other.possible > e.certain,
@@ -240,7 +245,8 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 // succeeds reports whether this user has taken the place of a removed user whom the account also identifies.
 func (e *evidence) succeeds(removed evidence) bool {
 	if removed.user["deleted"] != nil {
-		return e.linked || e.wasCreatedAfter(removed)
+		isDeprovisioned := removed.hasExternalID && removed.user["source"] == "scim" && e.user["source"] != "scim"
+		return e.linked && !isDeprovisioned || e.wasCreatedAfter(removed)
 	}
 	return e.certain == byID && e.user["source"] == "scim" && e.user["external_id"] == removed.user["external_id"]
 }

@@ -33,6 +33,7 @@ type knownAccount struct {
 	*assertion // of the last sign-in
 	state      accountState
 	withdrawn  bool // SCIM or an owner has taken the NameID from the user
+	isAhead    bool // the user did not get the address of the sign-in
 }
 
 type accountState int
@@ -206,7 +207,9 @@ func (t *transition) recordSignIn() {
 		}
 	}
 	isFormerName := t.everNamed[id][sent.nameID] && sent.nameID != "" && !t.namesOf(t.after.findUser(id)).has(sent.nameID)
-	t.accounts[id] = append(t.accounts[id], &knownAccount{assertion: sent, withdrawn: isFormerName})
+	t.accounts[id] = append(t.accounts[id], &knownAccount{
+		assertion: sent, withdrawn: isFormerName, isAhead: sent.address != "" && sent.address != primaryEmail(t.after.findUser(id)),
+	})
 	t.addHolder(id, t.signIn.person)
 	if sent.address == "" {
 		return
