@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"testing"
 
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
@@ -33,17 +35,22 @@ func (w *workforce) importAnn(referenceID, subject string) api.ImportOutcome {
 func TestIdentity_importOfARowFromBeforeARename(t *testing.T) {
 	t.Parallel()
 	keep := func(*workforce, string) {}
+	identify := func(w *workforce, user string) {
+		w.tenant.propose(&command.PutReferences{References: []directory.Reference{{Kind: directory.ReferenceUser, ID: user, Value: "1"}}})
+	}
 	for name, c := range map[string]struct {
 		change               func(*workforce, string)
 		referenceID, subject string
 		want                 string
 	}{
-		"finds the user by their account":        {keep, "", "a", "the user"},
-		"is rejected without an ID":              {keep, "", "", api.ImportRefused},
-		"creates another person who has an ID":   {keep, "7", "b", api.ImportCreated},
-		"does not replace a deactivated user":    {(*workforce).deactivate, "7", "", api.ImportRefused},
-		"does not bring back a deleted user":     {(*workforce).deleteUser, "7", "", api.ImportRefused},
-		"does not link a deleted user's account": {(*workforce).deleteUser, "7", "a", api.ImportRefused},
+		"finds the user by their account":           {keep, "", "a", "the user"},
+		"is rejected without an ID":                 {keep, "", "", api.ImportRefused},
+		"creates a person who has another ID":       {identify, "7", "b", api.ImportCreated},
+		"is rejected if only the row has an ID":     {keep, "7", "", api.ImportRefused},
+		"is rejected if the account has another ID": {identify, "7", "a", api.ImportRefused},
+		"does not replace a deactivated user":       {(*workforce).deactivate, "7", "", api.ImportRefused},
+		"does not bring back a deleted user":        {(*workforce).deleteUser, "7", "", api.ImportRefused},
+		"does not link a deleted user's account":    {(*workforce).deleteUser, "7", "a", api.ImportRefused},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkforce(t, false)

@@ -17,13 +17,14 @@ func (p *Part) findRenamedUser(r *personRow) (*directory.User, error) {
 		user, exists := o.User(former.User)
 		hasOtherID := r.ReferenceID != "" && o.ReferenceID(directory.ReferenceUser, string(former.User)) != ""
 		switch {
-		case former.External || hasOtherID || exists && user.Source == directory.SourceRoot:
+		case former.External || exists && (user.Source == directory.SourceRoot || user.EmailUnverified):
 		case exists && slices.Contains(accountHolders, user.ID) && !r.isUnverified():
 			return user, nil
+		case hasOtherID:
 		case r.Active && (!exists || !user.Active):
 			return nil, conflictErrorf("this email address belonged to a user who was renamed and has left. If this is a different person, invite them and import again")
-		case exists && r.ID+r.ReferenceID+r.SCIMID == "":
-			return nil, conflictErrorf("this email address belonged to the user %s. Correct the address, or give the row an ID if this is a different person", user.UserName)
+		case exists && (r.ID+r.ReferenceID+r.SCIMID == "" || user.Source == directory.SourceJIT):
+			return nil, conflictErrorf("this email address belonged to the user %s. Correct the address. If this is a different person, invite them and import again", user.UserName)
 		}
 	}
 	if r.Active && slices.ContainsFunc(accountHolders, func(id directory.ResourceID) bool {
