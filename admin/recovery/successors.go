@@ -61,7 +61,10 @@ func (p *planner) hasSuccessor(old *directory.Connection, facts []*directory.Con
 	then := p.then.DomainServers()
 	for _, f := range facts {
 		if f.Kind == directory.FactTookDomain && f.Connection == old.ID { // A connection without domains can inherit one.
-			domains, then[f.Domain] = append(slices.Clip(domains), f.Domain), old.ID
+			domains = append(slices.Clip(domains), f.Domain)
+			if _, listed := p.then.ConnectionByListedDomain(f.Domain); !listed {
+				then[f.Domain] = old.ID // Only a connection that lists a domain takes it back without replacing another.
+			}
 		}
 	}
 	// A connection that already served a domain in the backup does not become a successor by being restored first.

@@ -70,3 +70,17 @@ func TestRecover_doesNotBringBackAProviderThatWasRolledBack(t *testing.T) {
 	w.MustApply(acme, &command.DeleteConnection{ID: "trial"})
 	w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "trial")
 }
+
+func TestRecover_restoresAConnectionThatStoodInForAnother(t *testing.T) {
+	w := newWorld(t)
+	w.changeConnection(func(c *command.PutConnection) { c.Domains = []string{"acme.example"} })
+	w.MustApply(acme, &command.PutConnection{ID: "main", Issuer: "https://other.example", ClientID: "other", Enabled: true})
+	name := w.takeBackup()
+	w.changeConnection(func(c *command.PutConnection) { c.Enabled = false })
+	w.changeConnection(func(c *command.PutConnection) { c.Enabled = true })
+	w.MustApply(acme, &command.DeleteConnection{ID: "main"})
+	w.wantHeldBack(w.restore(api.Recovery{Backup: name}))
+	if _, ok := w.organization().Connection("main"); !ok {
+		t.Error("the connection was not restored")
+	}
+}

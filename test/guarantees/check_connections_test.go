@@ -18,6 +18,7 @@ type connectionModel struct {
 type formerConnection struct {
 	connection   object
 	domains      []string // the domains that only it served
+	listers      []string // the connections that listed a domain of their own, if it listed none
 	hasSuccessor bool     // another connection has since had its ID or served its domains
 	hasRival     bool     // another connection, perhaps a disabled one, may count as its successor
 }
@@ -41,7 +42,7 @@ func (t *transition) checkProviders() {
 				isShared := slices.ContainsFunc(t.before.connectionsFor(domain), fieldIsNot("id", old.id()))
 				return !t.before.serves(old, domain) || isShared
 			})
-			t.former[incarnationOf(old)] = &formerConnection{connection: old, domains: served}
+			t.former[incarnationOf(old)] = &formerConnection{connection: old, domains: served, listers: t.findListers(old)}
 		}
 		for _, request := range t.waiting {
 			request.noteChange(old, connection)
@@ -54,7 +55,8 @@ func (t *transition) checkProviders() {
 		for _, connection := range t.after.resources["connection"] {
 			overlaps := slices.ContainsFunc(f.domains, func(domain string) bool { return t.after.serves(connection, domain) })
 			hasID := connection.id() == f.connection.id()
-			f.hasSuccessor = f.hasSuccessor || hasID || overlaps && connection.getBool("enabled")
+			f.hasSuccessor = f.hasSuccessor || hasID ||
+				overlaps && connection.getBool("enabled") && !slices.Contains(f.listers, incarnationOf(connection))
 			f.hasRival = f.hasRival || hasID || overlaps || len(f.domains) == 0 || len(connection.getStrings("domains")) == 0 ||
 				len(f.connection.getStrings("domains")) == 0
 		}
@@ -62,6 +64,21 @@ func (t *transition) checkProviders() {
 	if t.deletedWithoutCopy {
 		t.waiting, t.beforeGap = nil, slices.Collect(maps.Values(t.backedUp))
 	}
+}
+
+// findListers returns the disabled and deleted connections for which one without domains was standing in. They do not replace it by
+// taking their domains back.
+func (t *transition) findListers(standIn object) (listers []string) {
+	connections := t.before.filterResources("connection", fieldIs("enabled", false))
+	for _, f := range t.former {
+		connections = append(connections, f.connection)
+	}
+	for _, connection := range connections {
+		if len(standIn.getStrings("domains")) == 0 && len(connection.getStrings("domains")) > 0 {
+			listers = append(listers, incarnationOf(connection))
+		}
+	}
+	return listers
 }
 
 func (t *transition) checkArrivingProvider(old, connection object) {
