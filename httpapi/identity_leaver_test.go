@@ -226,21 +226,6 @@ func TestIdentity_leaverDoesNotGetAnOlderColleagueWhoseNicknameTheyTook(t *testi
 	})
 }
 
-func TestIdentity_displayNameDecidesALinkWhoseNameAndAddressSCIMHasTaken(t *testing.T) {
-	t.Parallel()
-	w := newWorkforce(t, true)
-	ann := w.provision("ann", "", "ann@acme.example")
-	named := func(name string) idpAccount { return idpAccount{nameID: "ann", email: "ann@acme.example", name: name} }
-	w.want(ann, named("Ann Roe"))
-	w.edit(ann, func(f *command.UserFields) {
-		f.UserName, f.UserNameKey, f.Emails = "alee", "alee", []string{"ann.lee@acme.example"}
-	})
-	w.want(ann, named("Ann Roe"))
-	w.want(oidc.ReasonLinkConflict, named(""))
-	w.wantNewUser(named("Ann Other"))
-	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
-}
-
 func TestIdentity_linkByNameIsRefusedOnceSCIMHasGivenItsAddressToANewUser(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "7", email: "ann@acme.example"}
@@ -278,4 +263,34 @@ func TestIdentity_leaverWhomSCIMDeletedLosesTheJustInTimeUserToo(t *testing.T) {
 	w.want(oidc.ReasonInactive, account)
 	w.tenant.propose(&command.EraseUser{ID: twin})
 	w.want(bob, account)
+}
+
+func TestIdentity_linkWhoseNameAndAddressSCIMHasTakenNeedsTheDisplayName(t *testing.T) {
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		w := newWorkforce(t, true)
+		ann := w.provisionNamed("Ann Roe", "ann", "ann@acme.example")
+		named := func(name string) idpAccount { return idpAccount{nameID: "ann", email: "ann@acme.example", name: name} }
+		if byOldRelease {
+			w.linkAsOldRelease(ann, "name:ann")
+		} else {
+			w.want(ann, named("Ann Roe"))
+		}
+		w.edit(ann, func(f *command.UserFields) {
+			f.UserName, f.UserNameKey, f.Emails = "alee", "alee", []string{"ann.lee@acme.example"}
+		})
+		w.want(oidc.ReasonLinkConflict, named(""))
+		w.want(oidc.ReasonLinkConflict, named("Ann Other"))
+		w.want(ann, named("Ann Roe"))
+		w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
+	})
+}
+
+func TestIdentity_linkByAUserNameKeepsAnAddressThatWasNeverTheUsers(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "adm-ann@acme.example", email: "ann@acme.example"}
+	admin := w.putSCIMUser("", true, account.nameID)
+	w.want(admin, account)
+	w.ledger.Clock.Advance(time.Second)
+	w.provision("ann@acme.example", "", "ann@acme.example")
+	w.want(admin, account)
 }

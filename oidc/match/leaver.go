@@ -79,15 +79,15 @@ func (m *matcher) findDeletedUserByID() (last *directory.DeletedUser) {
 	return last
 }
 
-// findDeprovisionedTwin returns a user with the account's ID whom SCIM has deleted, or nil. The person has then left, even if they
-// also have an earlier user whom SCIM never managed.
+// findDeprovisionedTwin returns a user with the account's ID whom SCIM created after the given one and has deleted, or nil. The
+// account's next sign-in would have moved to that user, so the person has left.
 func (m *matcher) findDeprovisionedTwin(user *directory.User) *directory.User {
-	if user.Source == directory.SourceSCIM {
+	if user.Source == directory.SourceSCIM || user.ExternalID == "" {
 		return nil
 	}
 	deleted := m.findDeletedUserByID()
 	if deleted == nil || deleted.User.Source != directory.SourceSCIM || !directory.IsProviderActor(deleted.Actor) ||
-		!isUniqueID(deleted.User.ExternalID) || deleted.Deleted <= user.Created {
+		!isUniqueID(deleted.User.ExternalID) || deleted.User.Created < user.Created {
 		return nil
 	}
 	return deleted.User

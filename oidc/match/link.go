@@ -35,7 +35,7 @@ func (m *matcher) linkedCandidate(link *directory.Link) candidate {
 	otherQualifier := last.Qualifier != m.id.Qualifier
 	otherFormat := last.Recorded && (last.Source != "") != m.isPermanent(link.Subject)
 	switch {
-	case !otherQualifier && !otherFormat, m.confirms(user):
+	case !otherQualifier && !otherFormat, hasName(user, m.email):
 		return c
 	case last.Recorded && last.Email == m.email && (m.email != "" || !otherQualifier):
 		return c
@@ -101,12 +101,10 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 	case m.email == "" && m.gaveUp(user, name) && m.o.BelongsToOtherConnection(user, m.connection):
 		return true // the user has left both the name and this identity provider, and no address says otherwise
 	}
-	last := link.Account.Email
-	hasOtherAddress := m.email != name && m.contradicts(user, name) && (last != "" || m.o.HadName(user.ID, name))
-	if m.hasOrHadName(user, name) && (hasOtherAddress || m.wasGivenAway(name, user, link)) {
-		return true
-	}
-	if m.mayHaveChangedHands(link, user) && (m.id.Name != "" && link.Account.Name != "" || isOtherUser && m.gaveUp(user, name)) {
+	hasOtherAddress := m.email != name && m.contradicts(user, name) &&
+		(link.Account.Email != "" || m.o.HadName(user.ID, name) && !m.hasOrHadName(user, m.email))
+	if m.hasOrHadName(user, name) && (hasOtherAddress || m.wasGivenAway(name, user, link)) ||
+		isOtherUser && m.gaveUp(user, name) && m.mayHaveChangedHands(link, user) {
 		return true
 	}
 	sent := m.sentNames()
@@ -123,16 +121,18 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 // the name and the address from the user, or has since given the address to a new user. SCIM may merely be ahead of the identity
 // provider, so the user's display name removes the doubt.
 func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User) bool {
-	_, reassignable := m.reassignableName(link)
+	name, reassignable := m.reassignableName(link)
 	sent := sanitizeDisplayName(m.id.Name)
 	if !reassignable || user.Source != directory.SourceSCIM || m.confirms(user) ||
 		areSameName(sent, link.Account.Name) || areSameName(sent, user.PersonalName()) {
 		return false
 	}
-	return m.gaveUp(user, directory.Fold(m.id.NameID)) && m.hasOrHadName(user, m.email) ||
-		link.Account.Recorded && slices.ContainsFunc(m.findByPrimaryAddress(), func(c namedUser) bool {
-			return c.user.Active && c.user.Source == directory.SourceSCIM && c.user.Created > link.Created
-		})
+	hadAddress := m.hasOrHadName(user, m.email)
+	isNewUser := func(c namedUser) bool {
+		return c.user.Active && c.user.Source == directory.SourceSCIM && c.user.Created > link.Created
+	}
+	return m.gaveUp(user, name) && hadAddress ||
+		link.Account.Recorded && (hadAddress || !hasName(user, name)) && slices.ContainsFunc(m.findByPrimaryAddress(), isNewUser)
 }
 
 // wasGivenAway reports whether another user has a name, or has had it since a link was created.

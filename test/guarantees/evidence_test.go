@@ -24,6 +24,7 @@ type evidence struct {
 	user              object
 	certain, possible rank
 	linked            bool      // the account's last sign-in ended as this user, and nothing has changed since
+	isUnchanged       bool      // the linked account sends the user's name, and the same address as last time
 	hasExternalID     bool      // the user's externalId is the account's ID
 	hasAddress        bool      // the user has the account's address, perhaps as an alias
 	hasUserName       bool      // the user has the name that the account sends
@@ -140,6 +141,7 @@ func (t *transition) weighNameLink(e *evidence, account *knownAccount, sent *ass
 	case !account.withdrawn:
 		e.add(byName, true)
 		e.linked = true
+		e.isUnchanged = names.has(sent.nameID) && account.address == sent.address && !t.everNamed[e.user.id()][sent.address]
 	case sent.address == "" || names.has(sent.address):
 		e.add(byName, false) // The identity provider may still use the old name for the same person.
 	}
@@ -183,7 +185,7 @@ func (t *transition) weighAlias(e *evidence, alias string) {
 
 // isPlausible reports whether nothing that was sent speaks against ending the sign-in as this user.
 func (e *evidence) isPlausible(all []evidence, sent *assertion) bool {
-	return e.possible != noEvidence && !e.excluded && !slices.ContainsFunc(all, func(other evidence) bool {
+	return e.isUnchanged || e.possible != noEvidence && !e.excluded && !slices.ContainsFunc(all, func(other evidence) bool {
 		isReplaced := other.user["deleted"] != nil && e.mayReplace(other, sent) ||
 			!other.linked && !other.hasExternalID && e.joinedAfter(other)
 		return e.yieldsToLeaver(other) && e.possible != byID || other.certain > e.possible && !other.excluded && (other.certain == byID && !isReplaced || isActive(other.user))
