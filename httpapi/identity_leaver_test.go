@@ -280,7 +280,7 @@ func TestIdentity_linkWhoseNameAndAddressSCIMHasTakenNeedsTheDisplayName(t *test
 		})
 		w.want(oidc.ReasonLinkConflict, named(""))
 		w.want(oidc.ReasonLinkConflict, named("Ann Other"))
-		w.want(ann, named("Ann Roe"))
+		w.want(ann, named("Roe, Ann"))
 		w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
 	})
 }

@@ -293,8 +293,12 @@ func lastName(user *directory.User, account *directory.Account) string {
 	return account.Name
 }
 
+// areDifferentNames compares two display names, either of which may be unknown. "Lee, Ann" is the same as "Ann Lee".
 func areDifferentNames(a, b string) bool {
-	key := func(name string) string { return strings.Join(strings.Fields(directory.Fold(name)), "") }
+	key := func(name string) string {
+		family, given, _ := strings.Cut(directory.Fold(name), ",")
+		return strings.Join(strings.Fields(given+family), "")
+	}
 	return a != "" && b != "" && key(a) != key(b)
 }
 
