@@ -221,3 +221,16 @@ func TestRecover_undoBringsBackAnInvitedUserWhoMadeRoomForAProvisionedOne(t *tes
 		t.Errorf("the invited user is missing: %+v", undone.Steps)
 	}
 }
+
+func TestRecover_undoGivesADeactivatedAndDeletedUserTheirAddressBack(t *testing.T) {
+	w := newWorld(t)
+	name := w.takeBackup()
+	renamed := newCreateUserCommand("lee", directory.SourceInvited).UserFields
+	w.MustApply(acme, &command.MoveUser{ID: "ann", UserFields: renamed})
+	w.MustApply(acme, &command.ReplaceUser{ID: "ann", UserFields: renamed.WithActive(false)})
+	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
+	undone := w.undo(w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"ann"}}))
+	if deleted, ok := w.organization().DeletedUser("ann"); !ok || deleted.User.Email() != "lee@acme.example" || deleted.User.Active {
+		t.Errorf("the deleted user is %+v; steps: %+v", deleted, undone.Steps)
+	}
+}

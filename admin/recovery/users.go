@@ -73,6 +73,14 @@ func (p *planner) revertManualUserChanges() {
 	activated := p.findManuallyActivatedUsers()
 	for user := range p.now.AllUsers() {
 		old, deleted := p.findUserInBackup(user.ID)
+		if deleted && user.Source == directory.SourceInvited {
+			// Revert the user's data first, so that a later restore brings the user back as they were before the original
+			// deletion. The address of a deactivated user cannot be changed.
+			p.restoreInvitedUser(old, user)
+			if reverted, ok := p.now.User(user.ID); ok {
+				user = reverted
+			}
+		}
 		if old != nil && !old.Active && user.Active && (activated[user.ID] || user.Source != directory.SourceSCIM) {
 			deactivation := newReplaceUserCommand(user, user, false)
 			deactivation.KeepInvitations = p.now.region.Level() >= command.Level15
@@ -81,14 +89,6 @@ func (p *planner) revertManualUserChanges() {
 		current, ok := p.now.User(user.ID)
 		if !ok || old != nil && !deleted || current.Source == directory.SourceRoot {
 			continue
-		}
-		if deleted && current.Source == directory.SourceInvited {
-			// Revert the user's data first, so that a later restore brings the user back as they were before the
-			// original deletion.
-			p.restoreInvitedUser(old, current)
-			if current, ok = p.now.User(user.ID); !ok {
-				continue
-			}
 		}
 		s := newUserStep(changeRemove, current, &command.DeleteUser{
 			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.supportsLevel10(),
