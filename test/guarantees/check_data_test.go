@@ -100,13 +100,18 @@ func (t *transition) isUnattributedRequest() bool {
 }
 
 // mayHaveForgotten reports whether the action may have removed the last record that a user had a marker. A link keeps only the
-// address of its last sign-in, and a restore without a copy loses the names that a user had since the backup.
+// address of its last sign-in, and goes if the account gets another user. A restore without a copy loses the names that a user had since the backup.
 func (t *transition) mayHaveForgotten(user, marker string) bool {
 	if t.deletedWithoutCopy {
 		return true
 	}
+	if t.signIn == nil || t.signIn.user == "" || t.organization != t.target {
+		return false
+	}
 	names := strings.Join(slices.Collect(maps.Keys(t.everNamed[user])), " ")
-	return t.signIn != nil && t.signIn.user == user && !strings.Contains(names, marker)
+	return !strings.Contains(names, marker) && slices.ContainsFunc(t.accounts[user], func(a *knownAccount) bool {
+		return a.issuer == t.signIn.sent.issuer && a.subject() == t.signIn.sent.subject()
+	})
 }
 
 func (t *transition) checkExportsOmit(markers []string) {

@@ -56,7 +56,11 @@ func (t *transition) checkExistingUser(e evidence, all []evidence) {
 		t.fail(rightPerson, "a connection got a user whose address belongs to another", "%s", t.describe(e))
 	case holders[0] == t.signIn.person:
 		t.succeeded["sign-in as the person's own user"]++
-	case slices.Contains(holders, t.signIn.person):
+	case slices.Contains(holders, t.signIn.person), slices.ContainsFunc(all, func(other evidence) bool {
+		// The account was taken for that of the user's person, and SCIM has replaced that user.
+		return other.linked && t.holders[other.user.id()][0] == holders[0] && e.user["external_id"] != nil &&
+			other.user["external_id"] == e.user["external_id"]
+	}):
 		t.allow(mergedUser)
 	case e.isPlausible(all, t.signIn.sent):
 		t.allow(reusedName)
