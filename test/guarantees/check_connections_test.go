@@ -74,7 +74,10 @@ func (t *transition) findListers(standIn object) (listers []string) {
 		connections = append(connections, f.connection)
 	}
 	for _, connection := range connections {
-		if len(standIn.getStrings("domains")) == 0 && len(connection.getStrings("domains")) > 0 {
+		wasEnabled := slices.ContainsFunc(t.backups, func(name string) bool {
+			return t.backedUp[name].findResource("connection", connection.id()).getBool("enabled")
+		})
+		if wasEnabled && len(standIn.getStrings("domains")) == 0 && len(connection.getStrings("domains")) > 0 {
 			listers = append(listers, incarnationOf(connection))
 		}
 	}

@@ -185,10 +185,11 @@ func (t *transition) weighAlias(e *evidence, alias string) {
 
 // isPlausible reports whether nothing that was sent speaks against ending the sign-in as this user.
 func (e *evidence) isPlausible(all []evidence, sent *assertion) bool {
-	return e.isUnchanged || e.possible != noEvidence && !e.excluded && !slices.ContainsFunc(all, func(other evidence) bool {
+	return e.possible != noEvidence && !e.excluded && !slices.ContainsFunc(all, func(other evidence) bool {
 		isReplaced := other.user["deleted"] != nil && e.mayReplace(other, sent) ||
 			!other.linked && !other.hasExternalID && e.joinedAfter(other)
-		return e.yieldsToLeaver(other) && e.possible != byID || other.certain > e.possible && !other.excluded && (other.certain == byID && !isReplaced || isActive(other.user))
+		return e.yieldsToLeaver(other) && e.possible != byID || other.certain > e.possible && !other.excluded &&
+			(other.certain == byID && !isReplaced || isActive(other.user) && (other.certain == byID || !e.isUnchanged))
 	})
 }
 
