@@ -254,14 +254,10 @@ func TestIdentity_leaverWhomSCIMDeletedLosesTheJustInTimeUserToo(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	bob := w.wantNewUser(account)
-	twin := directory.ResourceID(w.provision("robert", account.id, "robert@acme.example"))
-	w.ledger.Clock.Advance(time.Second)
-	if _, err := w.ledger.Propose(t.Context(),
-		command.Command{Organization: w.id, Actor: "token:token", Payload: &command.DeleteUser{ID: twin}}); err != nil {
-		t.Fatal(err)
-	}
+	twin := w.provision("robert", account.id, "robert@acme.example")
+	w.deprovision(twin)
 	w.want(oidc.ReasonInactive, account)
-	w.tenant.propose(&command.EraseUser{ID: twin})
+	w.tenant.propose(&command.EraseUser{ID: directory.ResourceID(twin)})
 	w.want(bob, account)
 }
 
@@ -293,4 +289,35 @@ func TestIdentity_linkByAUserNameKeepsAnAddressThatWasNeverTheUsers(t *testing.T
 	w.ledger.Clock.Advance(time.Second)
 	w.provision("ann@acme.example", "", "ann@acme.example")
 	w.want(admin, account)
+}
+
+func TestIdentity_leaverWhoseOlderUserGotTheirIDLosesTheJustInTimeUserToo(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
+	twin := w.provision("robert", "robert", "robert@acme.example")
+	w.ledger.Clock.Advance(time.Second)
+	w.wantNewUser(account)
+	w.edit(twin, func(f *command.UserFields) { f.ExternalID = account.id })
+	w.deprovision(twin)
+	w.want(oidc.ReasonInactive, account)
+}
+
+// deprovision deletes a user as the identity provider.
+func (w *workforce) deprovision(id string) {
+	w.t.Helper()
+	w.ledger.Clock.Advance(time.Second)
+	deletion := command.Command{Organization: w.id, Actor: "token:token", Payload: &command.DeleteUser{ID: directory.ResourceID(id)}}
+	if _, err := w.ledger.Propose(w.t.Context(), deletion); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func TestIdentity_newHireDoesNotGetAConvertedUserByAnOldLink(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	john := w.putSCIMUser("", true, "jsmith", "jsmith@acme.example")
+	w.linkAsOldRelease(john, "name:jsmith")
+	w.putSCIMUser(john, true, "jlee@acme.example", "jlee@acme.example")
+	w.tenant.propose(&command.ConvertUsers{IDs: []directory.ResourceID{directory.ResourceID(john)}, To: directory.SourceInvited})
+	w.wantNewUser(idpAccount{nameID: "jsmith", email: "jsmith@acme.example", name: "Jane Smith"})
 }

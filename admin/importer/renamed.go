@@ -23,7 +23,7 @@ func (p *Part) findRenamedUser(r *personRow) (*directory.User, error) {
 		case hasOtherID:
 		case r.Active && (!exists || !user.Active):
 			return nil, conflictErrorf("this email address belonged to a user who was renamed and has left. If this is a different person, invite them and import again")
-		case exists && (r.ID+r.ReferenceID+r.SCIMID == "" || user.Source == directory.SourceJIT):
+		case exists && (r.ID+r.ReferenceID+r.SCIMID == "" || r.Active && user.Source == directory.SourceJIT):
 			return nil, conflictErrorf("this email address belonged to the user %s. Correct the address. If this is a different person, invite them and import again", user.UserName)
 		}
 	}

@@ -79,7 +79,7 @@ func (m *matcher) findDeletedUserByID() (last *directory.DeletedUser) {
 	return last
 }
 
-// findDeprovisionedTwin returns a user with the account's ID whom SCIM created after the given one and has deleted, or nil. The
+// findDeprovisionedTwin returns a user with the account's ID whom SCIM has deleted while the given one existed, or nil. The
 // account's next sign-in would have moved to that user, so the person has left.
 func (m *matcher) findDeprovisionedTwin(user *directory.User) *directory.User {
 	if user.Source == directory.SourceSCIM || user.ExternalID == "" {
@@ -87,8 +87,11 @@ func (m *matcher) findDeprovisionedTwin(user *directory.User) *directory.User {
 	}
 	deleted := m.findDeletedUserByID()
 	if deleted == nil || deleted.User.Source != directory.SourceSCIM || !directory.IsProviderActor(deleted.Actor) ||
-		!isUniqueID(deleted.User.ExternalID) || deleted.User.Created < user.Created {
+		!isUniqueID(deleted.User.ExternalID) || deleted.Deleted <= user.Created {
 		return nil
+	}
+	if user.Source != directory.SourceJIT && deleted.User.Created < user.Created {
+		return nil // SCIM replaced the deleted user with this one, whom an owner has since converted
 	}
 	return deleted.User
 }

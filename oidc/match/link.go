@@ -102,7 +102,7 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 		return true // the user has left both the name and this identity provider, and no address says otherwise
 	}
 	hasOtherAddress := m.email != name && m.contradicts(user, name) &&
-		(link.Account.Email != "" || m.o.HadName(user.ID, name) && !m.hasOrHadName(user, m.email))
+		(link.Account.Email != "" || m.o.HadName(user.ID, name) && (user.Source != directory.SourceSCIM || !m.hasOrHadName(user, m.email)))
 	if m.hasOrHadName(user, name) && (hasOtherAddress || m.wasGivenAway(name, user, link)) ||
 		isOtherUser && m.gaveUp(user, name) && m.mayHaveChangedHands(link, user) {
 		return true
