@@ -188,7 +188,7 @@ var replays = []replay{
 	{"replay_14", true, []string{ // an invitation expires during the random entries, which records the hash of its address
 		"raise_level_14", "create_organization", "create_user_6",
 	}},
-	{"replay_15", false, []string{ // a link gets a permanent ID, is replaced, and is retired with its connection
+	{"replay_15", true, []string{ // a link gets a permanent ID, is replaced, and is retired with its connection
 		"raise_level_15", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "open_session_9",
 		"open_session_10", "put_connection_7", "put_request_8", "put_request_9", "delete_link_2", "delete_link_3",
 	}},
