@@ -73,6 +73,24 @@ func TestChangeUserEmail_locksOutOldAddress(t *testing.T) {
 	l.assertAccess("ada", "member", "payments administrator")
 }
 
+func TestReplaceUser_endsSessionsIfAnInvitedUsersAddressChanges(t *testing.T) {
+	l := newEmailChangeLedger(t)
+	l.mustApply("", &command.RaiseLevel{Level: command.Level15})
+	session := l.signInCommand(0, 0)
+	session.User = "ada"
+	l.mustApply("acme", session)
+	renamed := newChangeUserEmailCommand("ada", "ada@acme.example").UserFields
+	renamed.DisplayName = "Ada Lee"
+	l.mustApply("acme", &command.ReplaceUser{ID: "ada", UserFields: renamed})
+	if l.fsm.View().SessionCount() != 1 {
+		t.Fatal("a new display name ended the session")
+	}
+	l.mustApply("acme", &command.ReplaceUser{ID: "ada", UserFields: newChangeUserEmailCommand("ada", "lee@acme.example").UserFields})
+	if l.fsm.View().SessionCount() != 0 {
+		t.Error("the session of the previous address still exists")
+	}
+}
+
 func TestChangeUserEmail_rejectsInvalidChanges(t *testing.T) {
 	l := newEmailChangeLedger(t)
 	l.setRootEmail("root@acme.example")

@@ -50,7 +50,6 @@ func TestIdentity_importOfARowFromBeforeARename(t *testing.T) {
 		"is rejected if the account has another ID": {identify, "7", "a", api.ImportRefused},
 		"does not replace a deactivated user":       {(*workforce).deactivate, "7", "", api.ImportRefused},
 		"does not bring back a deleted user":        {(*workforce).deleteUser, "7", "", api.ImportRefused},
-		"does not link a deleted user's account":    {(*workforce).deleteUser, "7", "a", api.ImportRefused},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkforce(t, false)
@@ -64,5 +63,17 @@ func TestIdentity_importOfARowFromBeforeARename(t *testing.T) {
 				t.Errorf("the import returned %+v, want %s", got, c.want)
 			}
 		})
+	}
+}
+
+func TestIdentity_importRejectsADeletedUsersAccountUnderAnotherAddress(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.deleteUser(w.wantNewUser(idpAccount{id: "a", email: "lee@acme.example", name: "Ann Lee"}))
+	if got := w.importAnn("7", "a"); got.Outcome != api.ImportRefused {
+		t.Errorf("the import of the deleted user's account returned %+v", got)
+	}
+	if got := w.importAnn("7", "b"); got.Outcome != api.ImportCreated {
+		t.Errorf("the import of another account returned %+v", got)
 	}
 }
