@@ -296,9 +296,11 @@ func TestIdentity_leaverWhoseOlderUserGotTheirIDLosesTheJustInTimeUserToo(t *tes
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	twin := w.provision("robert", "robert", "robert@acme.example")
 	w.ledger.Clock.Advance(time.Second)
-	w.wantNewUser(account)
+	bob := w.wantNewUser(account)
 	w.edit(twin, func(f *command.UserFields) { f.ExternalID = account.id })
 	w.deprovision(twin)
+	w.want(oidc.ReasonInactive, account)
+	w.convertToInvited(bob)
 	w.want(oidc.ReasonInactive, account)
 }
 
@@ -312,12 +314,37 @@ func (w *workforce) deprovision(id string) {
 	}
 }
 
-func TestIdentity_newHireDoesNotGetAConvertedUserByAnOldLink(t *testing.T) {
+func TestIdentity_convertedUserIsToldApartFromTheNextHolderOfTheirNames(t *testing.T) {
 	t.Parallel()
-	w := newWorkforce(t, true)
-	john := w.putSCIMUser("", true, "jsmith", "jsmith@acme.example")
-	w.linkAsOldRelease(john, "name:jsmith")
-	w.putSCIMUser(john, true, "jlee@acme.example", "jlee@acme.example")
-	w.tenant.propose(&command.ConvertUsers{IDs: []directory.ResourceID{directory.ResourceID(john)}, To: directory.SourceInvited})
-	w.wantNewUser(idpAccount{nameID: "jsmith", email: "jsmith@acme.example", name: "Jane Smith"})
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		w, account := newWorkforce(t, true), idpAccount{nameID: "jsmith", email: "jsmith@acme.example", name: "John Lee"}
+		john := w.putSCIMUser("", true, "jsmith", "jsmith@acme.example")
+		if byOldRelease {
+			w.linkAsOldRelease(john, "name:jsmith")
+		} else {
+			w.want(john, account)
+		}
+		w.putSCIMUser(john, true, "jlee@acme.example", "jlee@acme.example")
+		w.edit(john, func(f *command.UserFields) { f.DisplayName = "John Lee" })
+		w.convertToInvited(john)
+		w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "jsmith", email: "jsmith@acme.example", name: "Jane Smith"})
+		w.want(john, account)
+	})
+}
+
+func (w *workforce) convertToInvited(id string) {
+	w.tenant.propose(&command.ConvertUsers{IDs: []directory.ResourceID{directory.ResourceID(id)}, To: directory.SourceInvited})
+}
+
+func TestIdentity_leaverDoesNotReturnToAConvertedUserWhoseLinkMoved(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
+	twin := w.provision("robert", "robert", "robert@acme.example")
+	w.ledger.Clock.Advance(time.Second)
+	w.convertToInvited(w.wantNewUser(account))
+	w.edit(twin, func(f *command.UserFields) { f.ExternalID = account.id })
+	w.ledger.Clock.Advance(time.Second)
+	w.want(twin, account)
+	w.deprovision(twin)
+	w.want(oidc.ReasonInactive, account)
 }

@@ -87,13 +87,18 @@ func (m *matcher) findDeprovisionedTwin(user *directory.User) *directory.User {
 	}
 	deleted := m.findDeletedUserByID()
 	if deleted == nil || deleted.User.Source != directory.SourceSCIM || !directory.IsProviderActor(deleted.Actor) ||
-		!isUniqueID(deleted.User.ExternalID) || deleted.Deleted <= user.Created {
+		!isUniqueID(deleted.User.ExternalID) || deleted.Deleted <= user.Created || m.hasReplaced(user, deleted.User) {
 		return nil
 	}
-	if user.Source != directory.SourceJIT && deleted.User.Created < user.Created {
-		return nil // SCIM replaced the deleted user with this one, whom an owner has since converted
-	}
 	return deleted.User
+}
+
+// hasReplaced reports whether SCIM may have replaced an older user with the given one, whom an owner has since converted. It has not
+// if the given user was created just in time, or if the older user was linked while both existed.
+func (m *matcher) hasReplaced(user, old *directory.User) bool {
+	return user.Source != directory.SourceJIT && old.Created < user.Created &&
+		!slices.ContainsFunc(m.allLinksOf(user), func(l *directory.Link) bool { return l.Evidence == directory.EvidenceJustInTime }) &&
+		!slices.ContainsFunc(m.allLinksOf(old), func(l *directory.Link) bool { return l.Created > user.Created })
 }
 
 // findLeaverByName returns a leaver who has a case-folded name, or whose account may still have it as its address.

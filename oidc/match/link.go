@@ -102,7 +102,7 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 		return true // the user has left both the name and this identity provider, and no address says otherwise
 	}
 	hasOtherAddress := m.email != name && m.contradicts(user, name) &&
-		(link.Account.Email != "" || m.o.HadName(user.ID, name) && (user.Source != directory.SourceSCIM || !m.hasOrHadName(user, m.email)))
+		(link.Account.Email != "" || m.o.HadName(user.ID, name) && !m.hasOrHadName(user, m.email))
 	if m.hasOrHadName(user, name) && (hasOtherAddress || m.wasGivenAway(name, user, link)) ||
 		isOtherUser && m.gaveUp(user, name) && m.mayHaveChangedHands(link, user) {
 		return true
@@ -117,13 +117,14 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 	return isOtherUser || slices.ContainsFunc(sent, func(name string) bool { return m.gaveUp(user, name) })
 }
 
-// mayHaveChangedHands reports whether SCIM says that an account which is linked by name is no longer the user's: it has taken both
-// the name and the address from the user, or has since given the address to a new user. SCIM may merely be ahead of the identity
-// provider, so the user's display name removes the doubt.
+// mayHaveChangedHands reports whether an account that is linked by name may no longer be the user's: SCIM or an owner has taken both
+// the name and the address from the user, or SCIM has since given the address to a new user. The change may merely be ahead of the
+// identity provider, so the user's display name removes the doubt.
 func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User) bool {
 	name, reassignable := m.reassignableName(link)
 	sent := sanitizeDisplayName(m.id.Name)
-	if !reassignable || user.Source != directory.SourceSCIM || m.confirms(user) ||
+	isProvisioned := user.Source == directory.SourceSCIM
+	if !reassignable || !isProvisioned && isAddress(name) || m.confirms(user) ||
 		areSameName(sent, link.Account.Name) || areSameName(sent, user.PersonalName()) {
 		return false
 	}
@@ -132,7 +133,8 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 		return c.user.Active && c.user.Source == directory.SourceSCIM && c.user.Created > link.Created
 	}
 	return m.gaveUp(user, name) && hadAddress ||
-		link.Account.Recorded && (hadAddress || !hasName(user, name)) && slices.ContainsFunc(m.findByPrimaryAddress(), isNewUser)
+		isProvisioned && link.Account.Recorded && (hadAddress || !hasName(user, name)) &&
+			slices.ContainsFunc(m.findByPrimaryAddress(), isNewUser)
 }
 
 // wasGivenAway reports whether another user has a name, or has had it since a link was created.

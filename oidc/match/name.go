@@ -1,6 +1,7 @@
 package match
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -261,7 +262,7 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 		(isOtherProvisionedUser(c.user, deleted) || !maySucceed(c.user, deleted, m.email)) {
 		return candidate{user: deleted.User, refusal: Inactive}
 	}
-	if leaver := m.findLeaverBehindAlias(c.user); leaver != nil {
+	if leaver := cmp.Or(m.findDeprovisionedTwin(c.user), m.findLeaverBehindAlias(c.user)); leaver != nil {
 		return candidate{user: leaver, refusal: Inactive}
 	}
 	for _, retired := range m.findRetiredLinks() {
