@@ -146,9 +146,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Now = time.Now
 	}
 	if c.Dial == nil {
-		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return egress.Dial(ctx, egress.ToPeer, "tcp", address)
-		}
+		c.Dial = dialPeer
 	}
 	if c.Bind == nil {
 		c.Bind = func(ctx context.Context, address string) (net.Listener, error) {
@@ -159,6 +157,10 @@ func (c Config) withDefaults() (Config, error) {
 		c.Resolve = net.DefaultResolver.LookupHost
 	}
 	return c, c.Timing.validate()
+}
+
+func dialPeer(ctx context.Context, address string) (net.Conn, error) {
+	return egress.Dial(ctx, egress.ToPeer, "tcp", address)
 }
 
 func (t Timing) withDefaults() Timing {

@@ -36,6 +36,9 @@ const (
 	callChecksum peer.Kind = 13
 	callKeep     peer.Kind = 14 // server ID, actor → empty
 	callPrepare  peer.Kind = 15 // seq to wait for, command → empty
+
+	callFoundingStatus peer.Kind = 16 // describe the node to a Founder → FoundingStatus
+	callFound          peer.Kind = 17 // found a region with the callee as its only voter → empty
 )
 
 // peerSession serves one peer's calls.
@@ -63,6 +66,8 @@ var slowHandlers = map[peer.Kind]func(*peerSession, context.Context, *wire.Reade
 	callChecksum:        (*peerSession).handleChecksum,
 	callKeep:            (*peerSession).handleKeepData,
 	callPrepare:         (*peerSession).handlePrepare,
+	callFoundingStatus:  (*peerSession).handleFoundingStatus,
+	callFound:           (*peerSession).handleFound,
 }
 
 // maxSlowCalls limits the number of concurrent slow calls per peer.

@@ -51,33 +51,36 @@ type Status struct {
 	Divergence  directory.Divergence `json:"divergence,omitempty"`
 	Compared    time.Time            `json:"compared,omitzero"` // when all nodes in service last had the same full state
 	Members     []directory.Member   `json:"members"`
+	// addresses of the other members that are not among this node's seeds
+	MissingSeeds []string `json:"missing_seeds,omitempty"`
 }
 
 // Status returns the node's current status. It never blocks.
 func (n *Node) Status() Status {
 	view := n.fsm.View()
 	s := Status{
-		Node:        n.identity.Node,
-		ID:          string(n.self.ID),
-		Region:      n.identity.Region,
-		Cluster:     n.identity.Cluster,
-		Address:     n.self.Host,
-		Role:        roleNames[n.raft.State()],
-		Leader:      peer.NodeName(n.leadership.current.Load().address.ID),
-		Term:        n.raft.CurrentTerm(),
-		Last:        n.raft.LastIndex(),
-		Commit:      n.raft.CommitIndex(),
-		Applied:     n.fsm.Index(),
-		Seq:         view.Seq(),
-		At:          time.UnixMicro(int64(view.Timestamp())).UTC(),
-		Level:       view.Level(),
-		ClockOffset: n.ledgerClockOffset(),
-		LastContact: n.reads.age(),
-		Draining:    n.draining.Load(),
-		Certificate: n.config.Credentials.NotAfter(),
-		Members:     n.Members(),
-		Divergence:  n.divergence.state(),
-		Compared:    n.comparisons.status().lastMatch.UTC(),
+		Node:         n.identity.Node,
+		ID:           string(n.self.ID),
+		Region:       n.identity.Region,
+		Cluster:      n.identity.Cluster,
+		Address:      n.self.Host,
+		Role:         roleNames[n.raft.State()],
+		Leader:       peer.NodeName(n.leadership.current.Load().address.ID),
+		Term:         n.raft.CurrentTerm(),
+		Last:         n.raft.LastIndex(),
+		Commit:       n.raft.CommitIndex(),
+		Applied:      n.fsm.Index(),
+		Seq:          view.Seq(),
+		At:           time.UnixMicro(int64(view.Timestamp())).UTC(),
+		Level:        view.Level(),
+		ClockOffset:  n.ledgerClockOffset(),
+		LastContact:  n.reads.age(),
+		Draining:     n.draining.Load(),
+		Certificate:  n.config.Credentials.NotAfter(),
+		Members:      n.Members(),
+		Divergence:   n.divergence.state(),
+		Compared:     n.comparisons.status().lastMatch.UTC(),
+		MissingSeeds: n.members.missingSeeds(),
 	}
 	if s.LastContact > neverConfirmed {
 		s.LastContact = -1

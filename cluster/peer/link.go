@@ -57,7 +57,7 @@ type Conn struct {
 type Config struct {
 	Self        Address
 	Credentials *seal.PeerCredentials
-	Listener    net.Listener
+	Listener    net.Listener // nil for a link that only dials
 	// Dial opens a TCP connection to an IP address and port.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Resolve returns the IP addresses of a host name.
@@ -406,7 +406,9 @@ func (l *Link) Fence() {
 	}
 	close(l.stopped)
 	l.mu.Unlock()
-	_ = l.config.Listener.Close()
+	if l.config.Listener != nil {
+		_ = l.config.Listener.Close()
+	}
 	for _, conn := range conns {
 		_ = conn.Close()
 	}
