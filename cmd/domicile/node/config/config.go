@@ -254,6 +254,11 @@ func Load(path string) (Config, error) {
 	if err != nil {
 		return Config{}, fmt.Errorf("read configuration: %w", err)
 	}
+	return Parse(raw, path)
+}
+
+// Parse is like Load, but takes the content of the file. It uses path only in errors.
+func Parse(raw []byte, path string) (Config, error) {
 	c, err := decode(raw)
 	if err != nil {
 		return Config{}, fmt.Errorf("read configuration %s: %w", path, textfile.ExplainYAMLError(raw, err))
