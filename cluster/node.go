@@ -373,11 +373,19 @@ func (n *Node) refreshLoop(ctx context.Context) {
 }
 
 func (n *Node) onStall(op string, d time.Duration) {
+	n.recordExit(storage.ExitDiskStalled)
 	n.dumpStacksAndExit("the disk is not responding", "op", op, "running", d)
 }
 
 func (n *Node) onDiskFailure(op string, err error) {
+	n.recordExit(storage.ExitDiskFailed)
 	n.disconnectAndExit(ExitStalled, "a disk write failed, leaving the stored data in an unknown state", "op", op, "error", err)
+}
+
+// recordExit records the cause for the next process. It disconnects first, so that the peers never wait for this disk.
+func (n *Node) recordExit(cause storage.ExitCause) {
+	n.link.Fence()
+	cause.Record(n.config.DataDir, n.logger)
 }
 
 func (n *Node) onHalt(err error) {

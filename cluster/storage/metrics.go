@@ -18,6 +18,8 @@ type metrics struct {
 	snapshotSeconds prometheus.Histogram
 	slowCalls       *prometheus.CounterVec
 	stalls          prometheus.Counter
+	oldestCall      prometheus.Gauge
+	previousExit    *prometheus.GaugeVec
 }
 
 func newMetrics() *metrics {
@@ -50,6 +52,15 @@ func newMetrics() *metrics {
 			"Number of disk operations that took longer than two seconds."), []string{"op"}),
 		stalls: prometheus.NewCounter(counter("stalls_total",
 			"Number of disk operations that exceeded the stall timeout and caused the node to stop.")),
+		oldestCall: gauge("oldest_call_seconds",
+			"How long the oldest disk operation in progress has been running, or 0 if there is none."),
+		previousExit: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "domicile_storage_previous_exit",
+			Help: "1 if the node's previous process exited because its disk hung (disk_stalled) or a write failed (disk_failed).",
+		}, []string{"cause"}),
+	}
+	for _, cause := range exitCauses {
+		m.previousExit.WithLabelValues(string(cause))
 	}
 	for _, op := range ops {
 		m.slowCalls.WithLabelValues(op)
@@ -60,7 +71,7 @@ func newMetrics() *metrics {
 func (m *metrics) collectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		m.appendSeconds, m.appendBytes, m.fileBytes, m.freePageBytes, m.diskFreeBytes, m.diskLimit,
-		m.snapshotBytes, m.snapshotSeconds, m.slowCalls, m.stalls,
+		m.snapshotBytes, m.snapshotSeconds, m.slowCalls, m.stalls, m.oldestCall, m.previousExit,
 	}
 }
 

@@ -150,6 +150,7 @@ func Open(config Config) (*Storage, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open storage: %w", errors.Join(err, s.Close()))
 	}
+	reportPreviousExit(config, s.metrics)
 	if config.Reseal {
 		s.resealer.start(watched)
 	}

@@ -118,6 +118,7 @@ func (w *watchdog) run() {
 		}
 		lastTick = now
 		op, d := w.checkCalls(now)
+		w.metrics.oldestCall.Set(d.Seconds())
 		if d <= w.stall || reported {
 			continue
 		}

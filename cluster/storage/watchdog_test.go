@@ -83,6 +83,9 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 			if got := <-stalls; got != op {
 				t.Errorf("unexpected stall reported for %s", got)
 			}
+			if got := metricValue(t, s.metrics.oldestCall); got <= bench.stall.Seconds() {
+				t.Errorf("the oldest call is reported as %v s old", got)
+			}
 			select {
 			case err := <-done:
 				t.Fatalf("the hanging call returned early: %v", err)
@@ -91,6 +94,7 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 			disk.release <- struct{}{}
 			assertErrorContains(t, <-done, disk.fail.Error()) // compare the text, because Raft's cache does not wrap errors
 			pollUntil(t, "healthy storage", func() bool { return s.CheckHealth() == nil })
+			pollUntil(t, "no call in progress", func() bool { return metricValue(t, s.metrics.oldestCall) == 0 })
 			if got := metricValue(t, s.metrics.slowCalls.WithLabelValues(op)); got != 1 {
 				t.Errorf("%v slow calls counted", got)
 			}
