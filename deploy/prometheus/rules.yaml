@@ -357,7 +357,7 @@ groups:
         expr: domicile_cluster_divergence{state="excluded"} == 1
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} has data that differs from the majority, and serves no requests until it is replaced."
+          summary: "{{ $labels.instance }} has data that differs from the majority, or writes that the region has lost. It serves no requests. Keep its data."
           runbook_url: file:///usr/share/doc/domicile/docs/divergence.md#replace-an-excluded-node
       - alert: DomicileLeaderUnstable
         # increase extrapolates: without round, the three changes of a rolling restart count as a little more than three.
@@ -394,10 +394,20 @@ groups:
           summary: The disk of {{ $labels.instance }} is stalling for seconds at a time.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileDiskStalled
-        expr: increase(domicile_storage_stalls_total[1h]) > 0
+        # A node can exit and restart between two scrapes, so its next process reports the cause. The second part is for a node
+        # that has not come back, and whose disk was hanging at its last scrape.
+        expr: >-
+          time() - process_start_time_seconds < 900 and ignoring (cause) domicile_storage_previous_exit{cause="disk_stalled"} == 1
+          or up{job="domicile"} == 0 and last_over_time(domicile_storage_oldest_call_seconds[1h]) > 2
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} has stopped using its disk because the disk stalled."
+          summary: "{{ $labels.instance }} stopped because its disk stalled."
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#the-node-exits-with-status-75
+      - alert: DomicileDiskWriteFailed
+        expr: time() - process_start_time_seconds < 900 and ignoring (cause) domicile_storage_previous_exit{cause="disk_failed"} == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} stopped because a write to its disk failed."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#the-node-exits-with-status-75
       - alert: DomicileQueueFull
         expr: increase(domicile_cluster_queue_full_total[5m]) > 0

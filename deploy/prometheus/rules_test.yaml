@@ -1,4 +1,5 @@
 # Tests when each alert fires and when it does not: promtool test rules deploy/prometheus/*_test.yaml
+# The series here are invented, to test thresholds and timing. test/alerts tests the paging alerts against real faults.
 rule_files: [rules.yaml]
 evaluation_interval: 30s
 tests:
@@ -24,41 +25,6 @@ tests:
           - exp_labels: {severity: ticket, job: domicile, region: us, instance: us-1}
             exp_annotations: {summary: "us-1 is down. In a three-node cluster, losing another node stops writes.",
               runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#a-node-stays-down"}
-
-  - name: two of three nodes are dead
-    interval: 30s
-    input_series:
-      - {series: 'up{job="domicile", region="us", instance="us-1"}', values: "0x40"}
-      - {series: 'up{job="domicile", region="us", instance="us-2"}', values: "0x40"}
-      - {series: 'up{job="domicile", region="us", instance="us-3"}', values: "1x40"}
-      - {series: 'domicile_cluster_has_leader{job="domicile", region="us", instance="us-3"}', values: "0x40"}
-      - {series: 'domicile_cluster_ready{job="domicile", region="us", instance="us-3"}', values: "0x40"}
-    alert_rule_test:
-      - eval_time: 10m
-        alertname: DomicileNoLeader
-        exp_alerts:
-          - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "Region us has no leader, so it cannot accept writes.",
-              runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#no-leader"}
-      - eval_time: 10m
-        alertname: DomicileMajorityNotReady
-        exp_alerts:
-          - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "Most nodes of region us are not ready to serve requests.",
-              runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready"}
-
-  - name: nothing can be scraped
-    interval: 30s
-    input_series:
-      - {series: 'up{job="domicile", region="us", instance="us-1"}', values: "0x40"}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: DomicileNoLeader}
-      - eval_time: 10m
-        alertname: DomicileNothingScraped
-        exp_alerts:
-          - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "No node of region us can be scraped, so its health is unknown.",
-              runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}
 
   - name: a small disk with free space, a nearly full disk, and nearly full memory
     interval: 30s
@@ -86,19 +52,6 @@ tests:
           - exp_labels: {severity: ticket, job: domicile, region: us, instance: full}
             exp_annotations: {summary: "full uses 960MiB of memory, over 80% of its limit. At the limit, the system kills the process.",
               runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}
-
-  - name: a move that was interrupted
-    interval: 30s
-    input_series:
-      - {series: 'domicile_cluster_frozen_organizations{region="us", instance="us-1"}', values: "1x20"}
-    alert_rule_test:
-      - {eval_time: 2m, alertname: DomicileOrganizationFrozen}
-      - eval_time: 6m
-        alertname: DomicileOrganizationFrozen
-        exp_alerts:
-          - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "An organization in region us accepts no writes or sign-ins because its move has not finished.",
-              runbook_url: "file:///usr/share/doc/domicile/docs/move.md#if-a-move-is-interrupted"}
 
   - name: a restored region that is still in quiet mode
     interval: 30s
@@ -314,8 +267,6 @@ tests:
       - {series: 'domicile_cluster_ready{instance="us-2"}', values: "1x7 0 1 1"}
       - {series: 'domicile_storage_slow_calls_total{instance="us-1"}', values: "0x4 1x70"}
       - {series: 'domicile_storage_slow_calls_total{instance="us-2"}', values: "1x75"}
-      - {series: 'domicile_storage_stalls_total{instance="us-1"}', values: "0x4 1x70"}
-      - {series: 'domicile_storage_stalls_total{instance="us-2"}', values: "1x4 0x70"}
       - {series: 'domicile_cluster_queue_full_total{instance="us-1"}', values: "0x4 1x70"}
       - {series: 'domicile_cluster_queue_full_total{instance="us-2"}', values: "1x75"}
       - {series: 'domicile_cluster_refused_peers_total{instance="us-1"}', values: "0x4 6x10"}
@@ -331,9 +282,6 @@ tests:
       - {eval_time: 8m, alertname: DomicileDiskHangs, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
           exp_annotations: {summary: "The disk of us-1 is stalling for seconds at a time.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
-      - {eval_time: 8m, alertname: DomicileDiskStalled, exp_alerts: [{exp_labels: {severity: page, instance: us-1},
-          exp_annotations: {summary: "us-1 has stopped using its disk because the disk stalled.",
-            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#the-node-exits-with-status-75"}}]}
       - {eval_time: 8m, alertname: DomicileQueueFull, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
           exp_annotations: {summary: "us-1 rejected writes because the write queue is full.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
@@ -394,20 +342,6 @@ tests:
           exp_annotations: {summary: "Region us rejects writes because its disks are full.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#disk-full"}}]}
 
-  - name: the leader is full, and the node that has free space does not take over
-    interval: 30s
-    input_series:
-      - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-1"}', values: "99x9"}
-      - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="us-1"}', values: "100x9"}
-      - {series: 'domicile_cluster_is_leader{region="us", instance="us-1"}', values: "1x9"}
-      - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-2"}', values: "200x9"}
-      - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="us-2"}', values: "100x9"}
-      - {series: 'domicile_cluster_is_leader{region="us", instance="us-2"}', values: "0x9"}
-    alert_rule_test:
-      - {eval_time: 1m, alertname: DomicileDisksFull, exp_alerts: [{exp_labels: {severity: page, region: us},
-          exp_annotations: {summary: "Region us rejects writes because its disks are full.",
-            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#disk-full"}}]}
-
   - name: a full leader that is scraped once before it hands over does not page
     interval: 1m
     input_series:
@@ -430,17 +364,11 @@ tests:
   - name: nodes hold different data; elsewhere a voter is slow to respond
     interval: 30s
     input_series:
-      - {series: 'domicile_cluster_divergence{region="us", instance="us-1", state="excluded"}', values: "0 1x9"}
-      - {series: 'domicile_cluster_divergence{region="us", instance="us-2", state="excluded"}', values: "0x10"}
       - {series: 'domicile_cluster_divergence{region="us", instance="us-2", state="disputed"}', values: "0 1x9"}
       - {series: 'domicile_cluster_divergence{region="us", instance="us-3", state="mismatched"}', values: "0 1x9"}
       - {series: 'domicile_cluster_divergence{region="eu", instance="eu-1", state="disputed"}', values: "0 0 1 0x7"}
       - {series: 'domicile_cluster_divergence{region="eu", instance="eu-2", state="mismatched"}', values: "0 0 0 1 1 1 0x4"}
     alert_rule_test:
-      - {eval_time: 0s, alertname: DomicileNodeExcluded}
-      - {eval_time: 30s, alertname: DomicileNodeExcluded, exp_alerts: [{exp_labels: {severity: page, region: us, instance: us-1, state: excluded},
-          exp_annotations: {summary: "us-1 has data that differs from the majority, and serves no requests until it is replaced.",
-            runbook_url: "file:///usr/share/doc/domicile/docs/divergence.md#replace-an-excluded-node"}}]}
       - {eval_time: 30s, alertname: DomicileDataDisputed}
       - {eval_time: 1m, alertname: DomicileDataDisputed, exp_alerts: [{exp_labels: {severity: page, region: us},
           exp_annotations: {summary: "The nodes of region us hold different data, and writes are stopped until you choose a version.",

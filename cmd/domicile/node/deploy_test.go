@@ -123,20 +123,23 @@ func TestDeploy_rulesAndDashboardUseExistingMetrics(t *testing.T) {
 	if known["domicile_raft_fsm_saturation_ratio_bucket"] == nil || known["domicile_storage_stalls_total"] == nil {
 		t.Fatalf("the test's registry lacks metrics of the real node: only %d names", len(known))
 	}
-	var alerts []string
+	var alerts, tickets []string
 	for _, rule := range readRules(t) {
 		checkQuery(t, rule.Alert+rule.Record, rule.Expr, known)
 		if rule.Record != "" {
 			continue
 		}
 		alerts = append(alerts, rule.Alert)
+		if rule.Labels["severity"] == "ticket" {
+			tickets = append(tickets, rule.Alert)
+		}
 		if severity := rule.Labels["severity"]; severity != "page" && severity != "ticket" ||
 			rule.Annotations["summary"] == "" {
 			t.Errorf("%s has severity %q and the summary %q", rule.Alert, severity, rule.Annotations["summary"])
 		}
 	}
 	checkAlertsDocumented(t, alerts)
-	checkAlertsTested(t, alerts)
+	checkAlertsTested(t, alerts, tickets)
 
 	ids := make(map[int]bool)
 	for _, panel := range readPanels(t) {
@@ -180,9 +183,9 @@ func checkAlertsDocumented(t *testing.T, alerts []string) {
 	}
 }
 
-// checkAlertsTested checks that each alert fires in a promtool test case. It also checks that no case refers to an
-// unknown alert, because a misspelled alert would never fire.
-func checkAlertsTested(t *testing.T, alerts []string) {
+// checkAlertsTested checks that each ticket fires in a promtool test case; test/alerts covers the pages. It also checks
+// that no case refers to an unknown alert, because a misspelled alert would never fire.
+func checkAlertsTested(t *testing.T, alerts, tickets []string) {
 	t.Helper()
 	var file struct {
 		Tests []struct {
@@ -206,7 +209,7 @@ func checkAlertsTested(t *testing.T, alerts []string) {
 			}
 		}
 	}
-	for _, alert := range alerts {
+	for _, alert := range tickets {
 		if fired[alert] == 0 {
 			t.Errorf("there is no test case in which %s fires", alert)
 		}

@@ -121,7 +121,7 @@ func TestDashboard_showsMetricsUsedInAlerts(t *testing.T) {
 	dashboard := string(readFile(t, "../../../deploy/grafana/domicile.json"))
 	for _, metric := range strings.Fields(`cluster_last_backup_timestamp_seconds backup_proven_timestamp_seconds backup_blocked
 		webhook_refused_seconds cluster_quiet cluster_frozen_organizations public_certificate_expiry_timestamp_seconds
-		cluster_divergence cluster_compared_timestamp_seconds`) {
+		cluster_divergence cluster_compared_timestamp_seconds storage_oldest_call_seconds storage_previous_exit`) {
 		if !strings.Contains(dashboard, "domicile_"+metric+"{") {
 			t.Errorf("no panel shows domicile_%s", metric)
 		}

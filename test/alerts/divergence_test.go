@@ -1,0 +1,111 @@
+package alerts
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"domicile/cluster/storage"
+	"domicile/fsm"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/seal"
+	"domicile/test/region"
+)
+
+const excluded = `domicile_cluster_divergence{state="excluded"}`
+
+func divergeOneNode(t *testing.T) []timeline {
+	const page = "DomicileNodeExcluded us-3"
+	r := startRegion(t, region.Options{})
+	healthy := r.corruptLedgers(changeChecksum, r.Nodes[2])
+	diverged := r.scrapeWhen(sumIs(excluded, 1), sumIs(ready, 2), sumIs(isLeader, 1))
+	// The excluded node is still scraped. It must not hide that the region then loses its leader.
+	check(t, r.Nodes[0].Kill())
+	leaderless := r.scrapeWhen(sumIs(ready, 0), sumIs(hasLeader, 0))
+	return []timeline{
+		{healthy.lasting(longEnough), diverged.lasting(1, page), leaderless.lasting(2, page, noLeader, notReady)},
+	}
+}
+
+func divergeAllChecksums(t *testing.T) []timeline {
+	r := startRegion(t, region.Options{})
+	healthy := r.corruptLedgers(changeChecksum, r.Nodes[1:]...)
+	disputed := r.scrapeWhen(sumIs(`domicile_cluster_divergence{state="disputed"}`, 3), sumIs(ready, 1), sumIs(isLeader, 1))
+	return []timeline{{healthy.lasting(longEnough), disputed.lasting(2, "DomicileDataDisputed", notReady)}}
+}
+
+func divergeAllStates(t *testing.T) []timeline {
+	r := startRegion(t, region.Options{})
+	healthy := r.corruptLedgers(changeRecord, r.Nodes[1:]...)
+	mismatched := r.scrapeHealthy(sumIs(`domicile_cluster_divergence{state="mismatched"}`, 3))
+	return []timeline{{healthy.lasting(longEnough), mismatched.lasting(3, "DomicileDataMismatched")}}
+}
+
+// changeChecksum makes a ledger look as if it had applied an entry that no other node has.
+func changeChecksum(s *state.State, variant int) { s.AddToChecksum([]byte{byte(variant)}) }
+
+// changeRecord makes a ledger look as if the same entries had had a different effect.
+func changeRecord(s *state.State, variant int) {
+	s.PutLatestBackup(&directory.Backup{At: 1, Seq: uint64(variant)})
+}
+
+// corruptLedgers restarts the region after changing the ledger of each given node in a different way. It returns a
+// scrape from before.
+func (r scrapedRegion) corruptLedgers(change func(s *state.State, variant int), nodes ...*region.Node) scrape {
+	r.t.Helper()
+	check(r.t, r.AwaitLevel(r.t.Context(), command.MaxLevel))
+	healthy := r.scrapeHealthy()
+	check(r.t, r.Close())
+	for variant, node := range nodes {
+		committed := uint64(healthy[node.Name]["domicile_cluster_commit_index"])
+		r.writeSnapshot(node, committed, func(s *state.State) { change(s, variant) })
+	}
+	for _, node := range r.Nodes {
+		check(r.t, node.Start())
+	}
+	return healthy
+}
+
+// writeSnapshot applies the log of a stopped node up to an index, changes the result, and stores it as a snapshot.
+func (r scrapedRegion) writeSnapshot(node *region.Node, index uint64, change func(*state.State)) {
+	t := r.t
+	t.Helper()
+	keyring, err := seal.LoadKeyring(r.PKIFile("keyring.json"))
+	check(t, err)
+	credentials, err := seal.LoadPeerCredentials(r.PKIFile(node.Name+".pem"), r.PKIFile(node.Name+".key"), r.PKIFile("ca.pem"))
+	check(t, err)
+	disk, err := storage.Open(storage.Config{
+		Dir: node.DataDir(), Keyring: keyring, Identity: credentials.Identity(), Logger: slog.New(slog.DiscardHandler),
+		Stall: time.Hour, OnFailure: func(string, error) {}, Settings: storage.DefaultSettings(),
+	})
+	check(t, err)
+	defer func() { check(t, disk.Close()) }()
+
+	identity := state.Identity{Region: r.ID, Cluster: credentials.Identity().Cluster}
+	ledger := fsm.New(identity, func(err error) { t.Fatal(err) })
+	var entry, members raft.Log
+	for i := range index {
+		entry = raft.Log{}
+		check(t, disk.Logs.GetLog(i+1, &entry))
+		if entry.Type == raft.LogConfiguration {
+			members = entry
+		}
+		ledger.Apply(&entry)
+	}
+	var original bytes.Buffer
+	check(t, ledger.View().WriteSnapshot(&original))
+	changed, err := state.Restore(&original, identity, command.MaxLevel)
+	check(t, err)
+	change(changed)
+	_, encoder := raft.NewInmemTransport("")
+	sink, err := disk.Snapshots.Create(raft.SnapshotVersionMax, index, entry.Term, raft.DecodeConfiguration(members.Data),
+		members.Index, encoder)
+	check(t, err)
+	check(t, errors.Join(changed.Publish().WriteSnapshot(sink), sink.Close()))
+}
