@@ -81,7 +81,9 @@ func TestMain(m *testing.M) {
 		Pdeathsig:   syscall.SIGKILL,
 	}
 	if err := cmd.Run(); err != nil {
-		fmt.Fprintln(os.Stderr, "run the tests in a user namespace:", err)
+		if cmd.ProcessState == nil {
+			fmt.Fprintln(os.Stderr, "cannot create a user namespace:", err)
+		}
 		os.Exit(1)
 	}
 }
