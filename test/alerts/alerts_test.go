@@ -12,20 +12,21 @@ import (
 	"domicile/test/region"
 )
 
-// faults lists the real faults, and the paging alerts that each one proves. A new paging alert needs a row here.
+// faults lists the real faults, and the paging alerts that each one proves. A new paging alert needs a row here. The
+// slowest faults come first.
 var faults = []struct {
 	name   string
 	cause  func(*testing.T) []timeline
 	proves []string
 }{
 	{"a disk hangs", hangDisk, []string{"DomicileDiskStalled"}},
+	{"all states differ", divergeAllStates, []string{"DomicileDataMismatched"}},
 	{"a disk write fails", failDiskWrite, []string{"DomicileDiskWriteFailed"}},
 	{"disks fill up", fillDisks, []string{"DomicileDiskNearlyFull", "DomicileDisksFull"}},
 	{"requests fail", failRequests, []string{"DomicileFailingRequests"}},
 	{"nodes are killed", killNodes, []string{"DomicileNoLeader", "DomicileMajorityNotReady", "DomicileNothingScraped"}},
 	{"one node diverges", divergeOneNode, []string{"DomicileNodeExcluded"}},
 	{"all checksums differ", divergeAllChecksums, []string{"DomicileDataDisputed"}},
-	{"all states differ", divergeAllStates, []string{"DomicileDataMismatched"}},
 	{"a move is interrupted", interruptMove, []string{"DomicileOrganizationFrozen"}},
 	{"the bucket denies access", denyBucketAccess, []string{"DomicileBackupBlocked"}},
 }
@@ -44,10 +45,13 @@ func TestPagingAlerts_allHaveRealFault(t *testing.T) {
 }
 
 func TestPagingAlerts_fireOnlyDuringRealFault(t *testing.T) {
-	// The faults mostly wait, so they all run at once. t.Parallel would run only one for each core.
+	// The faults mostly wait, so several run at once. t.Parallel would run only one for each core.
 	var running sync.WaitGroup
+	slots := make(chan struct{}, 4)
 	for _, fault := range faults {
+		slots <- struct{}{}
 		running.Go(func() {
+			defer func() { <-slots }()
 			t.Run(fault.name, func(t *testing.T) {
 				timelines := fault.cause(t)
 				for _, alert := range fault.proves {

@@ -118,10 +118,10 @@ func fillDisks(t *testing.T) []timeline {
 		"DomicileDiskNearlyFull us-1", "DomicileDiskNearlyFull us-2", "DomicileDiskNearlyFull us-3"
 	healthy := r.scrapeHealthy(r.leaveFree(one, 25))
 	oneLow := r.scrapeHealthy(r.leaveFree(one, 15))
-	oneFull := r.scrapeWhen(r.leaveFree(one, 5), isBetween(one, isLeader, 0, 0), sumIs(isLeader, 1), sumIs(ready, 2))
+	oneFull := r.scrapeWhen(r.leaveFree(one, 5), isBetween(one, isLeader, 0, 0), hasOneLeader, sumIs(ready, 2))
 	r.Isolate(three) // It has space, but cannot take over.
 	leaderFull := r.scrapeWhen(r.leaveFree(two, 5), isBetween(three, hasLeader, 0, 0), isBetween(three, ready, 0, 0),
-		sumIs(isLeader, 1), sumIs(ready, 2))
+		hasOneLeader, sumIs(ready, 2))
 	r.Reconnect(three)
 	allFull := r.scrapeHealthy(r.leaveFree(three, 5))
 	freed := r.scrapeHealthy(r.leaveFree(one, 50), r.leaveFree(two, 50), r.leaveFree(three, 50))

@@ -24,7 +24,7 @@ func divergeOneNode(t *testing.T) []timeline {
 	const page = "DomicileNodeExcluded us-3"
 	r := startRegion(t, region.Options{})
 	healthy := r.corruptLedgers(changeChecksum, r.Nodes[2])
-	diverged := r.scrapeWhen(sumIs(excluded, 1), sumIs(ready, 2), sumIs(isLeader, 1))
+	diverged := r.scrapeWhen(sumIs(excluded, 1), sumIs(ready, 2), hasOneLeader)
 	// The excluded node is still scraped. It must not hide that the region then loses its leader.
 	check(t, r.Nodes[0].Kill())
 	leaderless := r.scrapeWhen(sumIs(ready, 0), sumIs(hasLeader, 0))
@@ -36,7 +36,7 @@ func divergeOneNode(t *testing.T) []timeline {
 func divergeAllChecksums(t *testing.T) []timeline {
 	r := startRegion(t, region.Options{})
 	healthy := r.corruptLedgers(changeChecksum, r.Nodes[1:]...)
-	disputed := r.scrapeWhen(sumIs(`domicile_cluster_divergence{state="disputed"}`, 3), sumIs(ready, 1), sumIs(isLeader, 1))
+	disputed := r.scrapeWhen(sumIs(`domicile_cluster_divergence{state="disputed"}`, 3), sumIs(ready, 1), hasOneLeader)
 	return []timeline{{healthy.lasting(longEnough), disputed.lasting(2, "DomicileDataDisputed", notReady)}}
 }
 

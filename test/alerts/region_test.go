@@ -42,7 +42,7 @@ func failRequests(t *testing.T) []timeline {
 			if status != wantStatus {
 				t.Fatalf("%s returned status %d, want %d: %s %v", node.Name, status, wantStatus, body, err)
 			}
-			p.minutes = append(p.minutes, r.scrapeWhen(sumIs(ready, readyNodes), sumIs(isLeader, 1)))
+			p.minutes = append(p.minutes, r.scrapeWhen(sumIs(ready, readyNodes), hasOneLeader))
 		}
 		return p
 	}

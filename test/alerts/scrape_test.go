@@ -22,7 +22,7 @@ const (
 	isLeader  = "domicile_cluster_is_leader"
 )
 
-// patience limits every wait. It is generous, because all faults run at once on a machine that may be busy.
+// patience limits every wait. It is generous, because the machine may be busy.
 const patience = 2 * time.Minute
 
 // diskSize is the size of each node's file system. A node stops writing when less than a tenth of it is free.
@@ -106,7 +106,17 @@ func (r scrapedRegion) scrapeWhen(conditions ...condition) scrape {
 // scrapeHealthy waits until all nodes are ready and follow a leader, and the given conditions are met too.
 func (r scrapedRegion) scrapeHealthy(conditions ...condition) scrape {
 	r.t.Helper()
-	return r.scrapeWhen(append(conditions, sumIs(ready, r.Size), sumIs(hasLeader, r.Size), sumIs(isLeader, 1))...)
+	return r.scrapeWhen(append(conditions, sumIs(ready, r.Size), sumIs(hasLeader, r.Size), hasOneLeader)...)
+}
+
+// hasOneLeader is the condition that no election is in progress.
+func hasOneLeader(s scrape) error {
+	for name, node := range s {
+		if node[isLeader] > node[hasLeader] {
+			return fmt.Errorf("%s has only just become the leader", name)
+		}
+	}
+	return sumIs(isLeader, 1)(s)
 }
 
 // sumIs is the condition that the nodes' values of a series add up to want.
