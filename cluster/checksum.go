@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"domicile/cluster/agreement"
+	"domicile/cluster/storage"
 	"domicile/fsm"
 	"domicile/fsm/command"
 )
@@ -42,7 +43,8 @@ func (n *Node) checkpoint() agreement.Checkpoint {
 
 // verifyChecksum waits until this node has reached the leader's checkpoint, and returns an error if its own checksum at
 // that index differs.
-func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) error {
+func (n *Node) verifyChecksum(ctx context.Context, index readIndex) error {
+	leader := index.checkpoint
 	if leader.Index == 0 {
 		return nil
 	}
@@ -62,13 +64,21 @@ func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) 
 		n.logger.Error(errDiffers.Error(), "entry", leader.Index)
 	}
 	if d.differsFromLeader.Load() {
+		d.contradicted.Store(new(index))
 		d.requestPoll()
 		return newUnavailableError(nil, "%s", errDiffers)
 	}
 	return nil
 }
 
-// recordingFSM records the checksum after each entry. It also starts a full-state comparison when a marker entry
+// hasSameChecksum reports whether a node has this node's checksum at this node's latest index. It is true below level 9,
+// where there is nothing to compare.
+func (n *Node) hasSameChecksum(ctx context.Context, server raft.Server) bool {
+	own := n.checkpoint()
+	return own.Index == 0 || n.pollMembers(ctx, subjectEntries, own, []raft.Server{server}, nil).Verdict() == agreement.Confirmed
+}
+
+// recordingFSM records the commit index, and the checksum after each entry. It also starts a full-state comparison when a marker entry
 // requests one.
 type recordingFSM struct {
 	notifyingFSM
@@ -84,6 +94,8 @@ func (f recordingFSM) ApplyBatch(logs []*raft.Log) []any {
 	if i := slices.IndexFunc(logs, isComparisonMarker); i >= 0 && i < len(logs)-1 {
 		return append(f.ApplyBatch(logs[:i+1]), f.ApplyBatch(logs[i+1:])...)
 	}
+	last := logs[len(logs)-1]
+	f.node.commits.advance(storage.Position{Index: last.Index, Term: last.Term})
 	sum := f.View().Checksum()
 	results := f.notifyingFSM.ApplyBatch(logs)
 	for i, log := range logs {
@@ -95,7 +107,7 @@ func (f recordingFSM) ApplyBatch(logs []*raft.Log) []any {
 		}
 		f.node.divergence.history.Add(agreement.Checkpoint{Index: log.Index, Sum: sum})
 	}
-	if last := logs[len(logs)-1]; isComparisonMarker(last) {
+	if isComparisonMarker(last) {
 		f.node.comparisons.schedule(last, f.View())
 	}
 	return results
@@ -106,14 +118,19 @@ func (f recordingFSM) Restore(in io.ReadCloser) error {
 	if err := f.notifyingFSM.Restore(in); err != nil {
 		return err
 	}
-	history := &f.node.divergence.history
-	history.Clear()
+	f.node.divergence.history.Clear()
 	if wrapper, ok := in.(raft.ReadCloserWrapper); ok {
 		if snapshot, ok := wrapper.WrappedReadCloser().(indexedSnapshot); ok {
-			history.Add(agreement.Checkpoint{Index: snapshot.index, Sum: f.View().Checksum()})
+			f.node.recordLoadedSnapshot(snapshot.meta)
 		}
 	}
 	return nil
+}
+
+// recordLoadedSnapshot records the position and the checksum of the snapshot that the state machine has just loaded.
+func (n *Node) recordLoadedSnapshot(meta *raft.SnapshotMeta) {
+	n.divergence.history.Add(agreement.Checkpoint{Index: meta.Index, Sum: n.fsm.View().Checksum()})
+	n.commits.loadSnapshot(storage.Position{Index: meta.Index, Term: meta.Term})
 }
 
 // indexedSnapshotStore makes the index of a snapshot available to FSM.Restore. Raft itself passes only the data.
@@ -121,7 +138,7 @@ type indexedSnapshotStore struct{ raft.SnapshotStore }
 
 type indexedSnapshot struct {
 	io.ReadCloser
-	index uint64
+	meta *raft.SnapshotMeta
 }
 
 // Open implements raft.SnapshotStore.
@@ -130,5 +147,5 @@ func (s indexedSnapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser
 	if err != nil {
 		return nil, nil, err
 	}
-	return meta, indexedSnapshot{data, meta.Index}, nil
+	return meta, indexedSnapshot{data, meta}, nil
 }

@@ -29,11 +29,11 @@ type Config struct {
 	// Advertise.
 	Seeds []string
 	// BootstrapExpect is the number of nodes that bootstrap a new cluster. These nodes, called founders, are chosen by
-	// sorting the Seeds and Advertise addresses and taking the first BootstrapExpect of them. All founders must have
-	// the same seeds, and they wait until every seed has confirmed that it has no data.
+	// sorting the Seeds and Advertise addresses and taking the first BootstrapExpect of them, up to seven. All founders must
+	// have the same seeds, and they wait until every seed has confirmed that it has no data.
 	//
-	// If the value is 1, a single node bootstraps the cluster. If it is 0 (the default), the node only joins an
-	// existing cluster. A node that has data ignores this field.
+	// If the value is 1, a single node bootstraps the cluster. If it is 0 (the default), the node joins an
+	// existing cluster, or waits for a Founder. A node that has data ignores this field.
 	BootstrapExpect int
 	// BootstrapCheck can prevent the region from bootstrapping. By default there is no check.
 	BootstrapCheck *BootstrapCheck
@@ -60,6 +60,8 @@ type Config struct {
 	Logger *slog.Logger   // by default, logs are discarded
 	Tracer trace.Tracer   // by default, nothing is traced
 	Exit   func(code int) // terminates the process after a fatal error; defaults to os.Exit
+	// Restart starts the node again after it has abandoned its data. The default exits with ExitStalled.
+	Restart func()
 	// Now is the clock for deadlines and entry timestamps. The default is time.Now.
 	Now func() time.Time
 	// Describe returns one page of this node's report, which other nodes fetch with Node.Describe. The argument is the
@@ -92,6 +94,8 @@ type Timing struct {
 	Promote   time.Duration // how long a new node must keep up with the log before it becomes a voter; default 2 s
 	Drain     time.Duration // maximum time Shutdown waits for writes in flight; default 10 s
 	Leave     time.Duration // how long a removed node keeps serving, so that load balancers can react; default 30 s
+	// how long a node without data listens for members of an existing region before a founding or a restore; default 3 s
+	Listen time.Duration
 }
 
 // Limits sets the maximum size of the leader's queue. Zero fields get the defaults.
@@ -142,6 +146,9 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Exit == nil {
 		c.Exit = os.Exit
 	}
+	if c.Restart == nil {
+		c.Restart = func() { c.Exit(ExitStalled) }
+	}
 	if c.Now == nil {
 		c.Now = time.Now
 	}
@@ -175,6 +182,7 @@ func (t Timing) withDefaults() Timing {
 	setDefault(&t.Promote, 2*time.Second)
 	setDefault(&t.Drain, 10*time.Second)
 	setDefault(&t.Leave, 30*time.Second)
+	setDefault(&t.Listen, 3*greetInterval)
 	return t
 }
 

@@ -38,7 +38,8 @@ type divergenceTracker struct {
 	history      agreement.History
 	pollRequests chan struct{} // capacity 1; triggers a poll of the running checksum
 
-	differsFromLeader atomic.Bool // true if the checksum last differed from the leader's; reads are then rejected
+	differsFromLeader atomic.Bool               // true if the checksum last differed from the leader's; reads are then rejected
+	contradicted      atomic.Pointer[readIndex] // the leader's last response with a different checksum
 	// The next two fields hold the log index at which no majority of voters agreed on the data, or 0 if there is none.
 	disputedAt   atomic.Uint64 // index at which the running checksums differ; writes are rejected while nonzero
 	mismatchedAt atomic.Uint64 // index at which the full-state digests differ; only raises an alert
@@ -87,7 +88,7 @@ func (n *Node) loadDivergence() error {
 		return err
 	}
 	if len(snapshots) > 0 {
-		d.history.Add(agreement.Checkpoint{Index: snapshots[0].Index, Sum: n.fsm.View().Checksum()})
+		n.recordLoadedSnapshot(snapshots[0])
 	}
 	if index, _ := n.storage.Stable.GetUint64(disputedKey); index != 0 { // The key may not exist.
 		d.disputedAt.Store(index)
@@ -121,7 +122,7 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 	if !ok {
 		return
 	}
-	poll := n.pollMembers(ctx, s, own, n.members.voters(), hasMajority)
+	poll := n.pollMembers(ctx, s, own, n.votersToPoll(), hasMajority)
 	if ctx.Err() != nil {
 		return // Responses are missing because this node is stopping.
 	}
@@ -153,6 +154,20 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 	}
 }
 
+// votersToPoll returns the region's voters. A node that holds the log of another history does not know them, so it
+// takes them from the leader that it differs from.
+func (n *Node) votersToPoll() (voters []raft.Server) {
+	index := n.divergence.contradicted.Load()
+	if index == nil || containsServer(n.members.servers(), index.leader.ID) || !n.divergence.differsFromLeader.Load() {
+		return n.members.voters()
+	}
+	for _, voter := range index.voters {
+		address := raft.ServerAddress(voter)
+		voters = append(voters, raft.Server{Suffrage: raft.Voter, ID: peer.ParseAddress(address).ID, Address: address})
+	}
+	return voters
+}
+
 var subjectNames = map[pollSubject]string{subjectEntries: "running checksum", subjectState: "full state"}
 
 // findDivergenceIndex returns the lowest log index at which all of the given voters are known to differ from this node.
@@ -161,7 +176,7 @@ var subjectNames = map[pollSubject]string{subjectEntries: "running checksum", su
 func (n *Node) findDivergenceIndex(ctx context.Context, last uint64, differing []string) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	rivals := slices.DeleteFunc(n.members.voters(), func(s raft.Server) bool {
+	rivals := slices.DeleteFunc(n.votersToPoll(), func(s raft.Server) bool {
 		return !slices.Contains(differing, string(s.ID))
 	})
 	return uint64(sort.Search(int(last), func(i int) bool {

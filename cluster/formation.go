@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -24,72 +23,13 @@ const (
 	callTimeout  = 2 * time.Second
 )
 
-// helloResponse is the response to callHello. It identifies a node and describes what the node knows about the cluster.
-type helloResponse struct {
-	self      peer.Address
-	members   int    // number of servers in the Raft configuration; 0 for a node without data
-	expect    int    // the node's Config.BootstrapExpect
-	founders  string // addresses of the nodes that may bootstrap the cluster, according to this node's configuration
-	leader    peer.Address
-	addresses []string // known addresses of other nodes; not sent by early releases
-}
-
-// wantAddresses is sent with callHello to request the addresses of other nodes. Early releases reject additional
-// fields, so a request without this value gets a response in the old format.
-const wantAddresses = 1
-
-func (s *peerSession) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer) error {
-	m := s.node.members
-	hello := m.newHelloResponse()
-	if hello.members == 0 {
-		// Returning an error stops every node from bootstrapping the cluster, even nodes that run an earlier release.
-		if err := m.config.BootstrapCheck.helloResponseError(); err != nil {
-			return err
-		}
-	}
-	w.Text(string(hello.self.ServerAddress()))
-	w.Uint(uint64(hello.members))
-	w.Uint(uint64(hello.expect))
-	w.Text(hello.founders)
-	w.Text(string(hello.leader.ServerAddress()))
-	if r.Len() > 0 {
-		wire.TextList(wire.ForWriter(w), &hello.addresses)
-	}
-	return nil
-}
-
-func (m *membership) newHelloResponse() helloResponse {
-	return helloResponse{
-		self:      m.self,
-		members:   len(m.servers()),
-		expect:    m.config.BootstrapExpect,
-		founders:  strings.Join(m.bootstrapAddresses(), ","),
-		leader:    m.leadership.current.Load().address,
-		addresses: m.link.KnownAddresses(),
-	}
-}
-
-func decodeHelloResponse(r *wire.Reader) (helloResponse, error) {
-	hello := helloResponse{
-		self:     peer.ParseAddress(raft.ServerAddress(r.Text())),
-		members:  int(r.Uint()),
-		expect:   int(r.Uint()),
-		founders: r.Text(),
-		leader:   peer.ParseAddress(raft.ServerAddress(r.Text())),
-	}
-	if r.Len() > 0 {
-		wire.TextList(wire.ForReader(r), &hello.addresses)
-	}
-	return hello, r.Finish()
-}
-
 // bootstrapAddresses returns the addresses of the nodes that may bootstrap the cluster. The result depends only on the
 // configuration, never on which nodes respond, so two sets of nodes cannot bootstrap separate clusters.
 func (m *membership) bootstrapAddresses() []string {
 	all := slices.Concat(m.config.Seeds, []string{m.self.Host})
 	slices.Sort(all)
 	all = slices.Compact(all)
-	return all[:min(m.config.BootstrapExpect, len(all))]
+	return all[:min(m.config.BootstrapExpect, maxVoters, len(all))]
 }
 
 // joiningKey is set in Raft's stable store if this node has never been a member. A joining node replays old
@@ -155,29 +95,26 @@ func (m *membership) bootstrapOrJoin(ctx context.Context) {
 	// On return, stop reporting the bootstrap as blocked, because that tells the operator to restore the region.
 	// Another node may have bootstrapped the cluster in the meantime, which makes a restore unnecessary.
 	defer m.config.BootstrapCheck.setBlocked(nil, m.logger)
-	level := slog.LevelInfo
+	defer m.waiting.set(nil, "")
 	for ctx.Err() == nil && !m.isRemoved() {
 		m.clearJoining()
 		entry, member := m.localServer()
 		if member = member && !m.joining.Load(); member && peer.ParseAddress(entry.Address) == m.self {
 			return
 		}
-		if err := m.tryBootstrapOrJoin(ctx); err != nil {
-			msg := "this node has not joined the cluster yet"
-			if member {
-				msg = "the other nodes have not learned this node's new network address yet"
-			}
-			m.logger.Log(ctx, level, msg, "reason", err)
-			level = slog.LevelDebug // Log only the first failure at info level.
+		message := "this node has not joined the cluster yet"
+		if member {
+			message = "the other nodes have not learned this node's new network address yet"
 		}
+		m.waiting.set(m.tryBootstrapOrJoin(ctx), message)
 		_ = pause.For(ctx, formInterval)
 	}
 }
 
-// tryBootstrapOrJoin contacts the seeds and the known members once. Depending on their responses, it bootstraps a
-// cluster or joins one. It also runs on an existing member whose peer address has changed.
+// tryBootstrapOrJoin contacts the seeds, the known members and the members that call this node. Depending on their
+// responses, it bootstraps a cluster or joins one. It also runs on an existing member whose peer address has changed.
 func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
-	responses, objection, callErr := m.broadcastHello(ctx)
+	responses, objection, callErr := m.broadcastHello(ctx, slices.Concat(m.config.Seeds, hostsOf(m.servers()), m.calls.hosts()))
 	clusterExists := len(m.servers()) > 0
 	for _, hello := range responses {
 		clusterExists = clusterExists || hello.members > 0
@@ -190,20 +127,22 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 				if !m.joining.Load() && !containsServer(m.servers(), hello.leader.ID) {
 					return m.announceAddress(ctx, hello.leader)
 				}
-				err := m.requestJoin(ctx, hello.leader)
-				m.admitted.Store(err == nil)
-				return err
+				return m.join(ctx, hello.leader)
 			}
 		}
 		return errors.Join(errors.New("no reachable node knows of a leader"), callErr)
 	}
 	objection = cmp.Or(check.run(ctx), objection)
+	if err := m.checkNoMemberCalls(); err != nil {
+		check.setBlocked(nil, m.logger) // The backups may be those of a region that is still running.
+		return errors.Join(err, callErr)
+	}
 	if callErr != nil {
 		// Do not report the bootstrap as blocked, because that status tells the operator to restore the region. The
 		// unreachable seed may have the data, so a restore could lose writes.
 		check.setBlocked(nil, m.logger)
 		if m.config.BootstrapExpect > 0 {
-			return fmt.Errorf("cannot bootstrap because an unreachable seed node may hold the region's data: %w",
+			return fmt.Errorf("cannot bootstrap until every seed node has confirmed that it does not hold the region's data: %w",
 				callErr)
 		}
 		return errors.Join(m.bootstrap(ctx, responses), callErr)
@@ -212,70 +151,6 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 		return objection
 	}
 	return m.bootstrap(ctx, responses)
-}
-
-// broadcastHello sends callHello to all known peer addresses concurrently, and returns the other nodes' responses,
-// keyed by address. If a node's BootstrapCheck failed, the second result is that node's error.
-func (m *membership) broadcastHello(ctx context.Context) (responses map[string]helloResponse, objection, callErr error) {
-	hosts := slices.Clone(m.config.Seeds)
-	for _, server := range m.servers() {
-		if server.ID != m.self.ID {
-			hosts = append(hosts, peer.ParseAddress(server.Address).Host)
-		}
-	}
-	slices.Sort(hosts)
-	hosts = slices.DeleteFunc(slices.Compact(hosts), func(host string) bool { return host == m.self.Host })
-	type result struct {
-		host string
-		helloResponse
-		err error
-	}
-	results := make(chan result, len(hosts))
-	for _, host := range hosts {
-		go func() {
-			hello, err := m.sendHello(ctx, host)
-			results <- result{host, hello, err}
-		}()
-	}
-	responses = make(map[string]helloResponse)
-	for range hosts {
-		got := <-results
-		if rejection, ok := errors.AsType[*directory.Error](got.err); ok && rejection.Kind == objectionKind {
-			objection = errors.New(rejection.Detail)
-			continue
-		}
-		callErr = errors.Join(callErr, got.err)
-		if got.err == nil && got.self.ID != m.self.ID {
-			responses[got.host] = got.helloResponse
-		}
-	}
-	return responses, objection, callErr
-}
-
-// sendHello sends callHello to a host. It records the address of the responding node and the peer addresses in the
-// response.
-func (m *membership) sendHello(ctx context.Context, host string) (helloResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	var w wire.Writer
-	w.Uint(wantAddresses)
-	body, err := m.callers.Call(ctx, peer.Address{Host: host}, nil, callHello, w.Bytes())
-	if err != nil {
-		return helloResponse{}, fmt.Errorf("seed %s: %w", host, err)
-	}
-	r, err := decodeResponse(body)
-	if err != nil {
-		return helloResponse{}, fmt.Errorf("seed %s: %w", host, err)
-	}
-	hello, err := decodeHelloResponse(r)
-	if err != nil {
-		return helloResponse{}, fmt.Errorf("seed %s: %w", host, err)
-	}
-	m.link.RecordAddress(hello.self)
-	for _, address := range hello.addresses {
-		m.link.RecordAddressIfUnknown(peer.ParseAddress(raft.ServerAddress(address)))
-	}
-	return hello, nil
 }
 
 // bootstrap bootstraps Raft once every seed has confirmed that it has no data. This keeps wiped nodes from creating a
@@ -287,7 +162,7 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 	if !slices.Contains(founders, m.self.Host) {
 		return errors.New("waiting to join an existing cluster")
 	}
-	if len(founders) < m.config.BootstrapExpect {
+	if len(founders) < min(m.config.BootstrapExpect, maxVoters) {
 		return fmt.Errorf("bootstrapping requires %d nodes, but only %d seed addresses are configured",
 			m.config.BootstrapExpect,
 			len(founders))
@@ -331,8 +206,31 @@ func (m *membership) announceAddress(ctx context.Context, leader peer.Address) e
 	if _, err := m.callPeer(ctx, leader, callTerm); err != nil {
 		return fmt.Errorf("contact the leader at %s: %w", leader.Host, err)
 	}
-	return fmt.Errorf("waiting for the leader %s, which this node does not know. If the region was restored while this node was down, stop the node and move its data directory aside",
-		peer.NodeName(leader.ID))
+	return newUnknownLeaderError(leader)
+}
+
+// join asks the leader for admission. If the leader rejects the log of a node that has never been a member, the node
+// starts over. A former member keeps its data, which may be the only copy of acknowledged writes.
+func (m *membership) join(ctx context.Context, leader peer.Address) error {
+	err := m.requestJoin(ctx, leader)
+	m.admitted.Store(err == nil)
+	if m.clearJoining(); directory.KindOf(err) == foreignLogKind && m.joining.Load() {
+		return errors.Join(err, m.startOver())
+	}
+	return err
+}
+
+// startOver restarts this node with an empty data directory, and thus with a new server ID.
+func (n *Node) startOver() error {
+	aside, err := storage.Abandon(n.config.DataDir, n.incarnation)
+	if err != nil {
+		return fmt.Errorf("cannot move the data aside: %w", err)
+	}
+	n.link.Fence()
+	n.logger.Warn("this node never finished joining, and its log may come from before a restore; it moves its data aside and restarts",
+		"directory", aside)
+	n.config.Restart()
+	return nil
 }
 
 // requestJoin asks the leader to add this node to the cluster or to update its address.

@@ -106,6 +106,9 @@ func (s *peerSession) handleFoundingStatus(_ context.Context, _ *wire.Reader, w 
 	}
 	if err := n.members.checkMayFound(); err != nil && len(status.Members) == 0 {
 		status.Objection = err.Error()
+		if objection, ok := errors.AsType[*directory.Error](err); ok {
+			status.Objection = objection.Detail
+		}
 	}
 	foundingStatusFields(wire.ForWriter(w), &status)
 	return nil
@@ -126,5 +129,8 @@ func (s *peerSession) handleFound(ctx context.Context, _ *wire.Reader, _ *wire.W
 
 // checkMayFound returns an error if this node knows that the region may already exist.
 func (m *membership) checkMayFound() error {
+	if err := m.checkNoMemberCalls(); err != nil {
+		return err
+	}
 	return m.config.BootstrapCheck.helloResponseError()
 }

@@ -48,11 +48,17 @@ type membership struct {
 	// none. No node is promoted during such a dispute, because a new voter would always side with the leader.
 	disputedAt func() uint64
 	// compareVoters starts a comparison of the voters' running checksums.
-	compareVoters func()
-	logger        *slog.Logger
+	compareVoters   func()
+	hasSameChecksum func(context.Context, raft.Server) bool
+	startOver       func() error
+	confirmed       *confirmationTracker
+	calls           *memberCalls
+	started         time.Time
+	logger          *slog.Logger
 
 	joining  atomic.Bool // this node has never been a member
 	admitted atomic.Bool // a leader has confirmed that the entry adding this node is committed
+	waiting  waitReason
 
 	// These fields are used only by reconcileLoop.
 	caughtUpSince map[raft.ServerID]time.Time          // when each non-voter caught up
@@ -98,11 +104,13 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 	if term == 0 {
 		return errNotLeader
 	}
-	if m.disputedAt() != 0 && !containsServer(m.servers(), joiner.ID) {
-		return newUnavailableError(nil, "%s", errDisputed)
-	}
 	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()
+	if !containsServer(m.servers(), joiner.ID) {
+		if err := m.checkMayAdd(ctx, joiner); err != nil {
+			return err
+		}
+	}
 	for _, server := range m.servers() {
 		existing := peer.ParseAddress(server.Address)
 		switch {
@@ -118,13 +126,33 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 			}
 			m.logger.Info("a node restarted without its data; removing its old cluster membership", "member",
 				peer.NodeName(joiner.ID))
-			if err := await(ctx, m.raft.RemoveServer(existing.ID, 0, 0)); err != nil {
+			if err := m.removeServer(ctx, server); err != nil {
 				return fmt.Errorf("cannot remove the node's old cluster membership: %w", err)
 			}
 		}
 	}
 	m.logger.Info("a node is joining", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
 	return m.addServer(ctx, raft.Nonvoter, joiner)
+}
+
+// foreignLogKind is the error kind with which a leader rejects a new server ID that already has a log.
+const foreignLogKind = directory.KindConflict
+
+// checkMayAdd returns an error unless a new server ID may join. Raft would trust any entries that the node has, but they
+// may come from a region that has since been restored.
+func (m *membership) checkMayAdd(ctx context.Context, joiner peer.Address) error {
+	if m.disputedAt() != 0 {
+		return newUnavailableError(nil, "%s", errDisputed)
+	}
+	p, err := m.fetchProgress(ctx, joiner)
+	if err != nil {
+		return newUnavailableError(err, "the leader cannot reach this node at %s; check peer.advertise and the firewall", joiner.Host)
+	}
+	if p.last > 0 {
+		return directory.Errorf(foreignLogKind, "",
+			"this node is not a member, but has log entries from an earlier attempt to join. Stop the node and move its data directory aside")
+	}
+	return nil
 }
 
 // awaitCommit waits until this node has committed all entries that are currently in its log. The node must remain the
@@ -248,7 +276,7 @@ func (m *membership) promoteNonvoter(ctx context.Context) {
 	}
 }
 
-// isPromotable reports whether a non-voter has kept up for long enough to be promoted.
+// isPromotable reports whether a non-voter has kept up for long enough to be promoted, and has the leader's data.
 func (m *membership) isPromotable(ctx context.Context, server raft.Server) bool {
 	if p, problem := m.checkProgress(ctx, server); problem != "" || p.Divergence != directory.DivergenceNone {
 		delete(m.caughtUpSince, server.ID)
@@ -261,7 +289,7 @@ func (m *membership) isPromotable(ctx context.Context, server raft.Server) bool 
 		m.caughtUpSince[server.ID] = time.Now()
 		return false
 	}
-	return time.Since(since) >= m.config.Timing.Promote
+	return time.Since(since) >= m.config.Timing.Promote && m.hasSameChecksum(ctx, server)
 }
 
 func (m *membership) voters() []raft.Server {

@@ -61,6 +61,8 @@ type Node struct {
 
 	divergence  divergenceTracker
 	comparisons comparisonTracker
+	commits     *commitGuard
+	calls       memberCalls
 	keeping     chan struct{} // semaphore that is held while KeepDataOf demotes voters
 
 	intercept func(raftfix.Network) raftfix.Network // set by tests to delay individual requests
@@ -153,6 +155,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	n.link = peer.NewLink(peer.Config{
 		Self: n.self, Credentials: config.Credentials, Listener: listener, Dial: config.Dial, Resolve: config.Resolve,
 		Logger: n.logger, OnReject: n.metrics.refusedPeers.Inc, CheckBlocked: n.encodeRejectionIfRemoved,
+		OnMisdirected: n.calls.record,
 	})
 	n.fsm = fsm.New(state.Identity{Region: n.identity.Region, Cluster: n.identity.Cluster}, n.onHalt)
 	n.storage, err = storage.Open(storage.Config{
@@ -180,6 +183,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	if n.comparisons.replayed, err = n.storage.Logs.LastIndex(); err != nil {
 		return err
 	}
+	n.commits = newCommitGuard(n.storage.Logs, storage.ReadCommitted(config.DataDir, n.incarnation))
 	if err := n.loadDivergence(); err != nil {
 		return err
 	}
@@ -288,22 +292,28 @@ func (n *Node) initComponents(joining bool) {
 		self: n.self, logger: n.logger, metrics: n.metrics, watchers: make(map[peer.Conn]struct{}),
 	}
 	n.members = &membership{
-		config:        n.config,
-		identity:      n.identity,
-		raft:          n.raft,
-		self:          n.self,
-		link:          n.link,
-		callers:       n.callers,
-		contacts:      &n.transport.contacts,
-		beginRemoval:  n.transport.idle.beginRemoval,
-		stable:        n.storage.Stable,
-		leadership:    n.leadership,
-		logger:        n.logger,
-		removals:      &removalRecords{view: n.fsm.View, propose: n.Propose, logged: make(map[string]directory.Time)},
-		disputedAt:    n.divergence.disputedAt.Load,
-		compareVoters: n.divergence.requestPoll,
-		caughtUpSince: make(map[raft.ServerID]time.Time),
-		lastAddresses: make(map[raft.ServerID]raft.ServerAddress),
+		config:          n.config,
+		identity:        n.identity,
+		raft:            n.raft,
+		self:            n.self,
+		link:            n.link,
+		callers:         n.callers,
+		contacts:        &n.transport.contacts,
+		beginRemoval:    n.transport.idle.beginRemoval,
+		stable:          n.storage.Stable,
+		leadership:      n.leadership,
+		logger:          n.logger,
+		removals:        &removalRecords{view: n.fsm.View, propose: n.Propose, logged: make(map[string]directory.Time)},
+		disputedAt:      n.divergence.disputedAt.Load,
+		compareVoters:   n.divergence.requestPoll,
+		hasSameChecksum: n.hasSameChecksum,
+		confirmed:       &n.confirmed,
+		startOver:       n.startOver,
+		calls:           &n.calls,
+		waiting:         waitReason{logger: n.logger},
+		started:         time.Now(),
+		caughtUpSince:   make(map[raft.ServerID]time.Time),
+		lastAddresses:   make(map[raft.ServerID]raft.ServerAddress),
 	}
 	n.members.joining.Store(joining)
 	n.monitor = newMonitor(n)
@@ -317,7 +327,11 @@ func (n *Node) startGoroutines() {
 	n.work.Go(func() { n.batcher.run(ctx) })
 	n.work.Go(func() { n.watch.run(ctx) })
 	n.work.Go(func() { n.watch.startFirstElection(ctx) })
-	n.work.Go(func() { n.members.bootstrapOrJoin(ctx) })
+	n.work.Go(func() {
+		n.members.bootstrapOrJoin(ctx)
+		n.members.greetSeeds(ctx)
+	})
+	n.work.Go(func() { n.guardCommits(ctx) })
 	n.work.Go(func() { n.members.reconcileLoop(ctx) })
 	n.work.Go(func() { n.raiseLevelLoop(ctx) })
 	n.work.Go(func() { n.trackReadiness(ctx) })

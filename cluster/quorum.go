@@ -32,7 +32,7 @@ func (q *quorumMonitor) check(ctx context.Context) {
 		age = time.Since(n.reads.started)
 	}
 	switch {
-	case len(n.members.servers()) == 0 || n.members.isRemoved() || n.signedOff.Load() || n.divergence.isExcluded():
+	case n.members.joining.Load() || n.members.isRemoved() || n.signedOff.Load() || n.divergence.isExcluded():
 		q.lostAt = time.Time{}
 	case !q.lostAt.IsZero() && age < unreachableAfter:
 		n.logger.Info("a majority of the voters is reachable again", "lost_for", time.Since(q.lostAt).Round(time.Millisecond))

@@ -51,11 +51,15 @@ func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error)
 }
 
 func (n *Node) waitForConfirmedView(ctx context.Context, seq uint64) (*state.View, error) {
+	committed := n.commits.committed.Load().Index
 	round, err := n.reads.confirm(ctx)
 	if err != nil {
 		return nil, newUnavailableError(err, "this node could not confirm that its data is current; try again")
 	}
-	if err := n.verifyChecksum(ctx, round.checkpoint); err != nil {
+	if err := n.checkNotAhead(ctx, committed, round); err != nil {
+		return nil, err
+	}
+	if err := n.verifyChecksum(ctx, round.readIndex); err != nil {
 		return nil, err
 	}
 	view, err := n.waitForView(ctx, max(seq, round.seq))
@@ -220,6 +224,7 @@ type readIndex struct {
 	voters []string // server addresses
 	// checkpoint is sent only at level 9 or higher, because earlier releases reject additional fields.
 	checkpoint agreement.Checkpoint
+	leader     peer.Address // the node that responded; not sent
 }
 
 func readIndexFields(f wire.Fields, i *readIndex) {
@@ -309,6 +314,7 @@ func (r *readConfirmer) confirmOnce(ctx context.Context, from *leader) (readInde
 	if err != nil {
 		return readIndex{}, err
 	}
+	index.leader = from.address
 	r.onTime(index.at) // Update the clock offset on the leader too, so that a new leader stops using its predecessor's time.
 	return index, nil
 }

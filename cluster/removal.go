@@ -12,6 +12,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/pause"
 )
 
 // When an operator removes a node, the ledger blocks the node's name, so that the removal survives disk replacements,
@@ -124,8 +125,22 @@ func (m *membership) advanceRemoval(ctx context.Context) bool {
 	return false
 }
 
-// removeServer removes a server from the Raft configuration.
+// removeServer removes a server from the Raft configuration. Revocations wait only for members, so it first waits until
+// the server can no longer serve local views.
 func (m *membership) removeServer(ctx context.Context, server raft.Server) error {
+	defer m.confirmed.suspend(server.ID)()
+	for {
+		term, _ := m.leadership.establishedTerm()
+		if term == 0 {
+			return errNotLeader
+		}
+		if m.confirmed.age(term, server.ID) > m.config.Timing.Cutoff {
+			break
+		}
+		if err := pause.For(ctx, startInterval); err != nil {
+			return err
+		}
+	}
 	defer m.beginRemoval(server.ID)()
 	return await(ctx, m.raft.RemoveServer(server.ID, 0, 0))
 }

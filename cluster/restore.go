@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -16,7 +15,6 @@ import (
 	"domicile/fsm"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/seal"
 )
 
 // Restore creates a data directory from a backup, to recover a region after all nodes were lost. The node starts as the
@@ -29,7 +27,7 @@ import (
 //     keyring;
 //   - the node is not one of its own seeds, which would let the empty nodes bootstrap a second cluster without
 //     contacting it; or
-//   - a seed still holds the region's data.
+//   - a seed still holds the region's data, or a member of the region calls this node.
 //
 // If a restore is interrupted, the directory cannot be used to start a node.
 //
@@ -99,50 +97,6 @@ func (c Config) checkDataDirEmpty() error {
 		}
 	}
 	return nil
-}
-
-// checkNoSplitBrainRisk returns an error if restoring the region on this node could create two separate clusters.
-func (c Config) checkNoSplitBrainRisk(ctx context.Context) error {
-	if c.Advertise == "" {
-		return errors.New("an advertise address is required")
-	}
-	if len(c.Seeds) > 0 && !slices.Contains(c.Seeds, c.Advertise) {
-		return fmt.Errorf("%s is not in the seed list, so the other nodes might bootstrap a separate, empty cluster. Run the restore on a seed node, or add this node to every node's seed list", c.Advertise)
-	}
-	return c.checkSeedsHaveNoData(ctx)
-}
-
-// checkSeedsHaveNoData returns an error if any seed still holds the region's data, or is running but cannot be asked.
-// Unreachable seeds are assumed to be lost.
-func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
-	listener, err := c.Bind(ctx, c.Listen)
-	if err != nil {
-		return fmt.Errorf("cannot listen for peer connections (is the node still running?): %w", err)
-	}
-	self := peer.Address{ID: peer.NewServerID(c.Credentials.Identity().Node, seal.NewID()), Host: c.Advertise}
-	link := peer.NewLink(peer.Config{
-		Self: self, Credentials: c.Credentials, Listener: listener, Dial: c.Dial, Resolve: c.Resolve, Logger: c.Logger,
-	})
-	m := &membership{config: c, self: self, link: link, callers: peer.NewClient(link)}
-	defer m.callers.Wait()
-	defer link.Fence()
-	for _, seed := range c.Seeds {
-		if seed == c.Advertise {
-			continue
-		}
-		hello, err := m.sendHello(ctx, seed)
-		if err == nil && hello.members > 0 {
-			return fmt.Errorf("%s at %s is still running with this region's data. To restore, first stop that node and empty its data directory. Otherwise, join the existing cluster", peer.NodeName(hello.self.ID), seed)
-		}
-		rejection := link.CertificateError(callTimeout)
-		if e, ok := errors.AsType[*directory.Error](err); ok && e.Kind == directory.KindUnavailable {
-			rejection = errors.New(e.Detail) // The seed's ledger records this node as removed.
-		}
-		if rejection != nil {
-			return fmt.Errorf("the seed %s is still running and may hold this region's data. To restore, first stop that node. The seed could not be checked: %w", seed, rejection)
-		}
-	}
-	return ctx.Err()
 }
 
 // writeRestoredDataDir creates the data directory. It calls writeLedger to write the initial snapshot.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,12 +24,18 @@ func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.config.Timing.Cutoff)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, server := range n.members.servers() {
-		if server.ID != n.self.ID && n.applied.appliedSeqFor(server.ID).seq.Load() < seq {
-			wg.Go(func() { n.awaitRevocationOnMember(ctx, peer.ParseAddress(server.Address), seq) })
+	awaitMembers := func(except []raft.Server) []raft.Server {
+		servers := n.members.servers()
+		for _, server := range servers {
+			if server.ID != n.self.ID && !containsServer(except, server.ID) && n.applied.appliedSeqFor(server.ID).seq.Load() < seq {
+				wg.Go(func() { n.awaitRevocationOnMember(ctx, peer.ParseAddress(server.Address), seq) })
+			}
 		}
+		return servers
 	}
+	known := awaitMembers(nil)
 	_ = n.fsm.WaitForSeq(ctx, seq) // If this times out, this node is also cut off and rejects local views.
+	awaitMembers(known)            // This node may only now have learned of a new member.
 	wg.Wait()
 }
 
@@ -157,30 +164,48 @@ func (s *peerSession) handleConfirmationAge(_ context.Context, r *wire.Reader, w
 // confirmationTracker records when each of the other nodes last had its state confirmed by this leader. The records cover a
 // single term.
 type confirmationTracker struct {
-	mu   sync.Mutex
-	term uint64
-	last map[raft.ServerID]time.Time
+	mu        sync.Mutex
+	term      uint64
+	since     time.Time // when the records of this term began
+	last      map[raft.ServerID]time.Time
+	suspended []raft.ServerID // nodes that are about to be removed, in any term
 }
 
-func (c *confirmationTracker) record(term uint64, member raft.ServerID) {
+// record records a confirmation, and reports whether the node may get one.
+func (c *confirmationTracker) record(term uint64, member raft.ServerID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if slices.Contains(c.suspended, member) {
+		return false
+	}
 	c.timesForTerm(term)[member] = time.Now()
+	return true
 }
 
-// age returns the time since a node's state was last confirmed. If there is no record for this term, age starts
-// counting now, because the previous leader may have confirmed the node's state just before the term began.
+// suspend denies a node all confirmations until resume is called.
+func (c *confirmationTracker) suspend(member raft.ServerID) (resume func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.suspended = append(c.suspended, member)
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		i := slices.Index(c.suspended, member)
+		c.suspended = slices.Delete(c.suspended, i, i+1)
+	}
+}
+
+// age returns the time since a node's state was last confirmed. If there is no record for this term, age counts from
+// the start of the records, because the previous leader may have confirmed the node's state just before the term began.
 func (c *confirmationTracker) age(term uint64, member raft.ServerID) time.Duration {
 	if term == 0 {
 		return 0 // This node is not the leader.
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	last := c.timesForTerm(term)
-	at, ok := last[member]
+	at, ok := c.timesForTerm(term)[member]
 	if !ok {
-		at = time.Now()
-		last[member] = at
+		at = c.since
 	}
 	return time.Since(at)
 }
@@ -188,7 +213,7 @@ func (c *confirmationTracker) age(term uint64, member raft.ServerID) time.Durati
 // timesForTerm returns the confirmation times for term, discarding those of any other term. The caller must hold mu.
 func (c *confirmationTracker) timesForTerm(term uint64) map[raft.ServerID]time.Time {
 	if c.last == nil || c.term != term {
-		c.term, c.last = term, make(map[raft.ServerID]time.Time)
+		c.term, c.since, c.last = term, time.Now(), make(map[raft.ServerID]time.Time)
 	}
 	return c.last
 }
@@ -221,12 +246,12 @@ func (s *peerSession) handleStoppedServingViews(_ context.Context, r *wire.Reade
 	return nil
 }
 
-// recordConfirmation records that the peer's state is being confirmed with a read index. It does nothing if the peer
-// has announced that it no longer serves views.
-func (s *peerSession) recordConfirmation(term uint64) {
-	if !s.signedOff.Load() {
-		s.node.confirmed.record(term, s.peer.From.ID)
-	}
+// recordConfirmation records that the peer's state is being confirmed with a read index. It reports whether the
+// peer may get one, which only a member may. Nothing is recorded if the peer has announced that it no longer serves views.
+func (s *peerSession) recordConfirmation(term uint64) bool {
+	// The configuration is read last, because a suspension ends only after the node has been removed from it.
+	return (s.signedOff.Load() || s.node.confirmed.record(term, s.peer.From.ID)) &&
+		containsServer(s.node.members.servers(), s.peer.From.ID)
 }
 
 // invalidate records that a node has stopped serving views, so that revocations no longer wait for it.

@@ -11,9 +11,9 @@ import (
 // ConfirmationAgeDuringReadIndex serves a read index request from a node that was cut off. It returns the confirmation
 // age that a revocation would see just after the seq was read. The result is valid only if ok is true.
 func (n *Node) ConfirmationAgeDuringReadIndex() (age time.Duration, ok bool) {
-	from := peer.Address{ID: "returning-1"}
+	from := n.self // Only a member gets a read index.
 	term, _ := n.leadership.establishedTerm()
-	leader := &Node{leadership: n.leadership}
+	leader := &Node{leadership: n.leadership, members: n.members}
 	leader.confirmed.invalidate(term, from.ID)
 	leader.reads = &readConfirmer{
 		raft: n.raft, fsm: n.fsm, leadership: n.leadership, ledgerTime: n.ledgerTime,

@@ -125,8 +125,8 @@ func (s *peerSession) handleNonblockingCall(f peer.Frame) bool {
 	case callIndex:
 		// Record the confirmation before reading the seq. Otherwise a revocation that is committed in between could
 		// skip the peer as cut off, although the peer is about to serve local views at the earlier seq.
-		if term, _ := s.node.leadership.establishedTerm(); term != 0 {
-			s.recordConfirmation(term)
+		if term, _ := s.node.leadership.establishedTerm(); term == 0 || !s.recordConfirmation(term) {
+			return false
 		}
 		index, ok := s.node.reads.tryLocalReadIndex()
 		if !ok {
@@ -209,7 +209,9 @@ func (s *peerSession) handleReadIndex(ctx context.Context, _ *wire.Reader, w *wi
 	if err != nil {
 		return err
 	}
-	s.recordConfirmation(index.term)
+	if !s.recordConfirmation(index.term) {
+		return newUnavailableError(nil, "%s", errRemoved)
+	}
 	index.encode(w)
 	return nil
 }

@@ -35,6 +35,13 @@ func (c *clientHistory) record(seq uint64, acknowledged ...directory.Organizatio
 	c.acknowledged = append(c.acknowledged, acknowledged...)
 }
 
+// reset forgets all responses, because the region has lost some of its writes.
+func (c *clientHistory) reset() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.seen, c.acknowledged = 0, nil
+}
+
 func (c *clientHistory) snapshot() (seen uint64, acknowledged []directory.OrganizationID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -508,20 +508,7 @@ func TestDivergence_isNotReportedAfterRestore(t *testing.T) {
 		for _, m := range w.allMachines() {
 			w.kill(m)
 		}
-		for _, m := range w.machinesExcept(diverged) {
-			w.wipe(m)
-		}
-		// The operator overrules the majority, and restores from the excluded node's disk.
-		_, err := cluster.RestoreData(context.Background(), w.nodeConfig(diverged), diverged.dir,
-			func(storage.BackupSummary) error { return nil })
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		w.resetRegion()
-		w.faults.clear()
-		for _, m := range w.allMachines() {
-			w.revive(m)
-		}
+		w.restoreFromDataDir(diverged) // The operator overrules the majority.
 		w.mustServe(10*time.Second, w.allMachines()...)
 		w.mustConverge()
 		w.mustPassFullComparison()

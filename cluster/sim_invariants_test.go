@@ -20,6 +20,8 @@ type invariantChecker struct {
 	// expectDivergence is set by tests that cause nodes to diverge. In all other tests, no node may report a
 	// divergence.
 	expectDivergence atomic.Bool
+	// expectRollback is set by tests that return a disk to an earlier state, after which a term can have two leaders.
+	expectRollback atomic.Bool
 
 	mu        sync.Mutex
 	recorded  []string
@@ -148,7 +150,7 @@ func (inv *invariantChecker) checkRequest(m message) {
 	}
 	inv.mu.Lock()
 	defer inv.mu.Unlock()
-	if leader, ok := inv.leaders[args.Term]; ok && leader != m.from {
+	if leader, ok := inv.leaders[args.Term]; ok && leader != m.from && !inv.expectRollback.Load() {
 		inv.reportViolationLocked("%s and %s both lead in term %d", leader, m.from, args.Term)
 	}
 	inv.leaders[args.Term] = m.from

@@ -19,8 +19,8 @@ import (
 )
 
 var (
-	firstSeed = flag.Uint64("first-seed", 1, "the first seed of TestSimulation_randomFaults")
-	seedCount = flag.Uint64("seeds", 20, "how many seeds TestSimulation_randomFaults runs")
+	firstSeed = flag.Uint64("first-seed", 1, "the first seed of the random simulations")
+	seedCount = flag.Uint64("seeds", 20, "how many seeds the random simulations run")
 )
 
 const (
@@ -99,6 +99,24 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	if settled {
 		w.mustPassFullComparison()
 	}
+	if settled && plan.trueWithProbability(0.5) {
+		runDisaster(w, plan, pick(plan, disasters))
+	}
+}
+
+// runDisaster lets a disaster happen, and checks that all nodes end up in one region with every acknowledged write.
+// Partitions are left out, because only an explicit founding is safe against them.
+func runDisaster(w *world, plan *lockedRand, d disaster) {
+	w.clients.requests.Wait()
+	w.logger.Info("SIM disaster", "kind", d.name)
+	d.run(w, plan)
+	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Second)
+	defer cancel()
+	w.faults.addTemporarily(8*time.Second, fault{latency: func(_, _ string) time.Duration {
+		return w.durationBetween(100*time.Microsecond, 30*time.Millisecond)
+	}})
+	runClients(ctx, w)
+	w.awaitVoters()
 }
 
 // disableSnapshots prevents new snapshots, because a snapshot could unblock a stuck follower and hide a bug. A real node
@@ -211,7 +229,9 @@ func runMembershipChanges(ctx context.Context, w *world, size int) (settled bool
 		switch m := pick(w.lockedRand, w.allMachines()); {
 		case len(w.allMachines()) > size:
 			removeNode(ctx, w, m)
-		case w.trueWithProbability(0.5):
+		case w.trueWithProbability(0.3):
+			w.interruptJoin(ctx)
+		case w.trueWithProbability(0.3):
 			w.start(w.addMachine())
 		default:
 			w.kill(m)

@@ -23,6 +23,7 @@ import (
 	"domicile/cluster/clustertest"
 	"domicile/cluster/raftfix"
 	"domicile/cluster/storage"
+	"domicile/fsm/command"
 	"domicile/internal/seal"
 )
 
@@ -60,6 +61,7 @@ type machine struct {
 	leaving            atomic.Bool // the node's removal was requested
 	retired            atomic.Bool // the node was removed from the region
 	keepDown           atomic.Bool // the node must not be restarted
+	startedOver        atomic.Bool // the node has moved its data aside
 }
 
 // process is one run of a node.
@@ -229,6 +231,11 @@ func (w *world) start(m *machine) {
 		}
 		w.crash(p)
 	}
+	config.Restart = func() {
+		m.startedOver.Store(true)
+		w.crash(p)
+		w.resetDisk(m)
+	}
 	settings := storage.DefaultSettings()
 	settings.Faults = simDisk{w, p}
 	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 39, 1 << 40, nil }
@@ -291,6 +298,16 @@ func (w *world) retire(m *machine) {
 	m.retired.Store(true)
 	w.kill(m)
 }
+
+// allow lets a retired machine join again.
+func (w *world) allow(m *machine) {
+	_, err := w.leader().node().Propose(context.Background(), command.Command{Payload: &command.AllowNode{Name: m.name}})
+	must(err)
+	m.retired.Store(false)
+	m.leaving.Store(false)
+}
+
+func refuseDial(context.Context, string) (net.Conn, error) { return nil, errDropped }
 
 func (w *world) stop() {
 	w.faults.clear()

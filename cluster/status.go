@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -238,6 +239,9 @@ func (n *Node) checkRecentlyConfirmed() error {
 	}
 	if cause := n.link.CertificateError(min(age, time.Minute)); cause != nil {
 		return fmt.Errorf("%w: %w", err, cause)
+	}
+	if cause := n.members.waiting.get(); cause != nil {
+		return fmt.Errorf("%w: %s", err, strings.ReplaceAll(cause.Error(), "\n", "; "))
 	}
 	return err
 }

@@ -152,7 +152,7 @@ func (c *Cluster) Config(i int) cluster.Config {
 		Seeds:       seeds,
 		Credentials: credentials,
 		Keyring:     c.Keyring,
-		Timing:      cluster.Timing{Promote: 300 * time.Millisecond},
+		Timing:      cluster.Timing{Promote: 300 * time.Millisecond, Listen: time.Millisecond},
 		Logger: slog.New(slog.NewTextHandler(testWriter{c.t},
 			&slog.HandlerOptions{Level: slog.LevelInfo})).With("node", s.name),
 		Exit: func(code int) { s.exits <- code },

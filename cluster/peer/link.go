@@ -64,6 +64,8 @@ type Config struct {
 	Resolve  func(ctx context.Context, host string) ([]string, error)
 	Logger   *slog.Logger
 	OnReject func() // called for each incoming connection that is rejected during the handshake
+	// OnMisdirected, if set, is called when an authenticated node expected another server ID at this address.
+	OnMisdirected func(from Address)
 	// CheckBlocked, if set, is called for each incoming connection. It returns nil to accept the caller. Otherwise the
 	// caller is blocked, and receives the returned bytes as the response to its first call.
 	CheckBlocked func(from Address) []byte
@@ -240,14 +242,17 @@ func (l *Link) serverHandshake(conn *tls.Conn) (Address, error) {
 	if err != nil {
 		return Address{}, err
 	}
+	if NodeName(caller.ID) != identity.Node {
+		return Address{}, fmt.Errorf("caller has a certificate for node %q, but claims the ID %q", identity.Node, caller.ID)
+	}
 	if self := l.config.Self.ID; target.ID != "" && target.ID != self {
+		if l.config.OnMisdirected != nil {
+			l.config.OnMisdirected(caller)
+		}
 		if NodeName(target.ID) == NodeName(self) {
 			return Address{}, fmt.Errorf("%w: expected %s, but this node is %s", errOldIncarnation, target.ID, self)
 		}
 		return Address{}, fmt.Errorf("%w: expected %s, but this node is %s", errWrongNode, target.ID, self)
-	}
-	if NodeName(caller.ID) != identity.Node {
-		return Address{}, fmt.Errorf("caller has a certificate for node %q, but claims the ID %q", identity.Node, caller.ID)
 	}
 	return caller, conn.SetReadDeadline(time.Time{})
 }

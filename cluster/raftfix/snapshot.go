@@ -1,6 +1,7 @@
 package raftfix
 
 import (
+	"errors"
 	"io"
 
 	"github.com/hashicorp/raft"
@@ -35,12 +36,21 @@ func (t *Transport) handleSnapshot(rpc raft.RPC) {
 // may be appended to it before then.
 func (t *Transport) installSnapshot(rpc raft.RPC, args *raft.InstallSnapshotRequest) {
 	response := t.call(rpc)
-	var entry raft.Log
-	result, ok := response.Response.(*raft.InstallSnapshotResponse)
-	if ok && result.Success && t.logs.GetLog(args.LastLogIndex, &entry) == nil && entry.Term != args.LastLogTerm {
+	if result, ok := response.Response.(*raft.InstallSnapshotResponse); ok && result.Success && !t.dropUnverifiedLog(args) {
 		t.onStaleLog()
 		<-t.closed
 		return
 	}
 	rpc.Respond(response.Response, response.Error)
+}
+
+// dropUnverifiedLog deletes a log that ends before an installed snapshot, and reports whether the remaining log agrees
+// with the snapshot. Raft would keep such entries although they may be stale, and send them to others if it later leads.
+func (t *Transport) dropUnverifiedLog(snapshot *raft.InstallSnapshotRequest) bool {
+	var entry raft.Log
+	err := t.logs.GetLog(snapshot.LastLogIndex, &entry)
+	if errors.Is(err, raft.ErrLogNotFound) {
+		return t.logs.DeleteRange(0, snapshot.LastLogIndex) == nil
+	}
+	return err != nil || entry.Term == snapshot.LastLogTerm
 }

@@ -21,6 +21,7 @@ type Transport struct {
 	Network
 	logs       raft.LogStore
 	onStaleLog func()
+	check      RequestCheck
 
 	raft      atomic.Pointer[raft.Raft] // nil until Attach is called
 	voted     atomic.Pointer[time.Time] // when this node last stored a vote
@@ -29,13 +30,18 @@ type Transport struct {
 	closeOnce sync.Once
 }
 
+// A RequestCheck returns an error for an incoming request that Raft must not see. The currentTerm function returns the
+// term of the receiving node.
+type RequestCheck func(request any, currentTerm func() uint64) error
+
 // NewTransport returns a Transport that wraps the given network. The caller must call Attach after raft.NewRaft, and
 // Close when done. If the log conflicts with an installed snapshot, the Transport calls onStaleLog, which must restart
 // the node.
-func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Transport {
+func NewTransport(network Network, logs raft.LogStore, onStaleLog func(), check RequestCheck) *Transport {
 	// The channel's buffer holds one heartbeat while the main loop is busy; see handleHeartbeat.
 	t := &Transport{
-		Network: network, logs: logs, onStaleLog: onStaleLog, requests: make(chan raft.RPC, 1), closed: make(chan struct{}),
+		Network: network, logs: logs, onStaleLog: onStaleLog, check: check,
+		requests: make(chan raft.RPC, 1), closed: make(chan struct{}),
 	}
 	go t.receiveLoop()
 	return t
@@ -61,6 +67,10 @@ func (t *Transport) receiveLoop() {
 	for {
 		select {
 		case rpc := <-incoming:
+			if err := t.check(rpc.Command, t.currentTerm); err != nil {
+				rpc.Respond(nil, err)
+				continue
+			}
 			t.allowUnknownCandidate(rpc)
 			switch args := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest:

@@ -35,6 +35,11 @@ type NodeFile struct {
 // it before Open. It returns an error if the directory belongs to another region, cluster or node, or if it contains a
 // log but no node.json.
 func LoadNodeFile(dir string, id seal.Identity) (incarnation string, created bool, err error) {
+	if isAbandoned(dir) {
+		if err := moveAbandonedData(dir); err != nil {
+			return "", false, fmt.Errorf("cannot move the data of an unfinished join aside: %w", err)
+		}
+	}
 	path := filepath.Join(dir, nodeFile)
 	raw, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -140,7 +145,7 @@ func checkDirectoryIsNew(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
 		return errors.New("a restore was interrupted, and this directory may hold the only copy of the region's data. Run 'domicile restore --from-data' to repeat the restore")
 	}
-	if _, err := os.Stat(filepath.Join(dir, boltFile)); err == nil {
+	if _, err := os.Stat(filepath.Join(dir, boltFile)); err == nil && !isAbandoned(dir) {
 		return fmt.Errorf("the directory contains a log (%s) from an unknown node. Restore %s from a copy, or empty the directory and let this node rejoin the cluster",
 			boltFile, nodeFile)
 	}

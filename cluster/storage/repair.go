@@ -37,6 +37,12 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
 		return fmt.Errorf("cannot read log entry %d: %w", newest.Index, err)
 	}
+	if err != nil && first != 0 && first < newest.Index {
+		// The node stopped between installing a snapshot and deleting the earlier entries, which may be stale.
+		if err := logs.DeleteRange(first, newest.Index); err != nil {
+			return fmt.Errorf("cannot delete the entries before snapshot %s: %w", newest.ID, err)
+		}
+	}
 	if err != nil || entry.Term == newest.Term {
 		return truncateStaleTail(logs, newest.Index, newest.Term, last, logger)
 	}

@@ -20,7 +20,7 @@ func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 		"matches the snapshot":            {newLogEntries(1, 20, 1), 10, 1, 20, ""},
 		"matches the snapshot, compacted": {newLogEntries(11, 20, 1), 10, 1, 20, ""},
 		"only a snapshot":                 {nil, 10, 1, 0, ""},
-		"shorter than the snapshot":       {newLogEntries(1, 5, 1), 10, 2, 5, ""},
+		"shorter than the snapshot":       {newLogEntries(1, 5, 1), 10, 2, 0, ""},
 		"contradicts the snapshot":        {newLogEntries(1, 20, 1), 10, 2, 0, ""},
 		"contradicts at its last entry":   {newLogEntries(1, 10, 1), 10, 2, 0, ""},
 		"contradicts at its first entry":  {newLogEntries(10, 20, 3), 10, 4, 0, ""},
@@ -53,7 +53,7 @@ func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 				t.Errorf("the log ends at %d, %v, want %d", last, err, test.wantLast)
 			}
 			repaired := strings.Contains(bench.log.String(), "deleted a log that conflicted")
-			if want := len(test.entries) > 0 && test.wantLast == 0; repaired != want {
+			if want := strings.HasPrefix(name, "contradicts"); repaired != want {
 				t.Errorf("repaired: %v, want %v", repaired, want)
 			}
 		})
@@ -85,7 +85,6 @@ func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 		"in order":                     {log(1, 1, 2, 5, 5), 0, 0, 5},
 		// the entries may have been committed, so nothing is removed
 		"followed by a newer leader": {log(5, 7, 5, 8), 0, 0, 4},
-		"covered by the snapshot":    {log(5, 7, 5, 5), 9, 9, 4},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"time"
 
+	"domicile/cmd/domicile/node/config"
+
 	"domicile/internal/pause"
 )
 
@@ -37,11 +39,12 @@ type Node struct {
 	data    string
 	client  *http.Client
 
-	mu       sync.Mutex
-	cmd      *exec.Cmd
-	stopping bool // SIGTERM or SIGKILL has been sent
-	done     chan struct{}
-	exit     error
+	mu         sync.Mutex
+	cmd        *exec.Cmd
+	hasNewKeys bool // the region's keys were created for this node's next start
+	stopping   bool // SIGTERM or SIGKILL has been sent
+	done       chan struct{}
+	exit       error
 }
 
 // Status is the response of a node's /status endpoint.
@@ -92,6 +95,9 @@ func (n *Node) Start() error {
 	args := slices.Concat(n.command[1:], []string{"serve", "--config", n.ConfigFile(), "--with-parent"})
 	cmd := exec.Command(n.command[0], args...)
 	cmd.Stdout, cmd.Stderr = log, log
+	if n.hasNewKeys {
+		cmd.Env, n.hasNewKeys = append(os.Environ(), config.NewKeysVariable+"=1"), false
+	}
 	// Use a separate process group, so that only the parent receives Ctrl-C. The parent then stops the nodes
 	// gracefully.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

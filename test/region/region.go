@@ -157,6 +157,9 @@ func (r *Region) writeKeys(ctx context.Context) error {
 		if err := RunBinary(ctx, r.Binary, "pki", "init", "--region", r.ID, "--dir", r.PKIFile("")); err != nil {
 			return err
 		}
+		for _, node := range r.Nodes {
+			node.hasNewKeys = true
+		}
 	}
 	for _, node := range r.Nodes {
 		if exists(r.PKIFile(node.Name + ".pem")) {

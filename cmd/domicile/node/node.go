@@ -72,6 +72,13 @@ func assembleNode(ctx context.Context, cfg config.Config, export telemetry.Setti
 		_ = n.output.Close()
 		os.Exit(code)
 	}
+	clusterCfg.Restart = func() {
+		_ = n.output.Close()
+		restartProcess()
+	}
+	if os.Getenv(config.NewKeysVariable) != "" {
+		clusterCfg.Timing.Listen = time.Nanosecond
+	}
 	if n.cluster, err = cluster.New(clusterCfg); err != nil {
 		return nil, err
 	}
@@ -83,6 +90,14 @@ func assembleNode(ctx context.Context, cfg config.Config, export telemetry.Setti
 	}
 	n.registry.MustRegister(certificateGauge{n.keys.live}, newMemoryGauge())
 	return n, nil
+}
+
+// restartProcess replaces this process with a new run of the same command, so that no supervisor is needed.
+func restartProcess() {
+	if binary, err := os.Executable(); err == nil {
+		_ = syscall.Exec(binary, os.Args, os.Environ()) // Exec returns only if it fails.
+	}
+	os.Exit(cluster.ExitStalled)
 }
 
 // Serve runs a node with the given configuration file until ctx is canceled, and then shuts it down gracefully. It
