@@ -26,6 +26,7 @@ var faults = []struct {
 	{"requests fail", failRequests, []string{"DomicileFailingRequests"}},
 	{"nodes are killed", killNodes, []string{"DomicileNoLeader", "DomicileMajorityNotReady", "DomicileNothingScraped"}},
 	{"one node diverges", divergeOneNode, []string{"DomicileNodeExcluded"}},
+	{"a disk image is started", startDiskImage, []string{"DomicileNodeExcluded"}},
 	{"all checksums differ", divergeAllChecksums, []string{"DomicileDataDisputed"}},
 	{"a move is interrupted", interruptMove, []string{"DomicileOrganizationFrozen"}},
 	{"the bucket denies access", denyBucketAccess, []string{"DomicileBackupBlocked"}},

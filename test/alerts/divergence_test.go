@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"log/slog"
+	"os"
 	"testing"
 	"time"
 
@@ -31,6 +32,32 @@ func divergeOneNode(t *testing.T) []timeline {
 	return []timeline{
 		{healthy.lasting(longEnough), diverged.lasting(1, page), leaderless.lasting(2, page, noLeader, notReady)},
 	}
+}
+
+// startDiskImage rolls one node back, so that the region elects a leader without a write that another node committed.
+func startDiskImage(t *testing.T) []timeline {
+	const term = "domicile_cluster_term"
+	r := startRegion(t, region.Options{Relays: true})
+	witness, rolledBack, behind := r.Nodes[0], r.Nodes[1], r.Nodes[2]
+	healthy, image := r.scrapeHealthy(), rolledBack.DataDir()+".image"
+	check(t, errors.Join(behind.Kill(), rolledBack.Kill(), os.CopyFS(image, os.DirFS(rolledBack.DataDir())), rolledBack.Start()))
+	r.scrapeWhen(isBetween(rolledBack, ready, 1, 1), isBetween(witness, ready, 1, 1))
+	_, err := r.NewOrganization(t.Context(), witness, "acme", "")
+	check(t, err)
+	r.Isolate(witness)
+	check(t, errors.Join(rolledBack.Kill(), os.RemoveAll(rolledBack.DataDir()), os.Rename(image, rolledBack.DataDir())))
+	// Restart the other two until their term is the higher one. Otherwise the witness might become their leader.
+	for {
+		check(t, errors.Join(rolledBack.Start(), behind.Start()))
+		s := r.scrapeWhen(isBetween(rolledBack, ready, 1, 1), isBetween(behind, ready, 1, 1))
+		if s[behind.Name][term] > s[witness.Name][term] {
+			break
+		}
+		check(t, errors.Join(rolledBack.Kill(), behind.Kill()))
+	}
+	r.Reconnect(witness)
+	conflict := r.scrapeWhen(isBetween(witness, excluded, 1, 1), sumIs(ready, 2), hasOneLeader)
+	return []timeline{{healthy.lasting(longEnough), conflict.lasting(1, "DomicileNodeExcluded us-1")}}
 }
 
 func divergeAllChecksums(t *testing.T) []timeline {
