@@ -1,5 +1,6 @@
 # Configuration of one Domicile node. Unknown keys are rejected. `domicile serve --config FILE --check` validates this file and the files
 # that it refers to. Durations are written like "5s". Secrets are paths to files that only the service's user can read.
+# `domicile setup` replaces this example as long as it is unchanged (docs/install.md).
 
 # The hosting region that this node serves. It must match the region in the node's certificate.
 region: us
@@ -50,7 +51,8 @@ peer:
   listen: 0.0.0.0:7946
   advertise: us-1.internal:7946               # the address that other nodes dial; names are resolved on every dial
   seeds: [us-1.internal:7946, us-2.internal:7946, us-3.internal:7946]
-  # The number of nodes that bootstrap a new region, once every seed has confirmed that it has no data. Use 0 on nodes that join later.
+  # The number of nodes that bootstrap a new region, once every seed has confirmed that it has no data. Set it to 0 once the
+  # region exists, and on nodes that join later.
   bootstrap_expect: 3
   certificate_file: /etc/domicile/us-1.pem
   key_file: /etc/domicile/us-1.key
@@ -74,14 +76,14 @@ dns:
 # The mail server for emails to organization owners (such as sync failures and expiring client secrets) and to the operators who review
 # connection requests. Use the same settings on every node: the leader sends notifications, and every node sends sign-in codes. If unset, no
 # email is sent. tls is starttls (default), implicit (usually port 465) or none.
-mail:
-  smtp: smtp.us.domicile.example:587
-  tls: starttls
-  from: Domicile <no-reply@us.domicile.example>
-  username: domicile                          # if empty, no authentication
-  password_file: /etc/domicile/mail-password   # or oauth: docs/configuration.md, "Mail"
-  language: en                                # en or de; for emails that are not triggered from a browser
-  operators: [review@domicile.example]        # notified of requests that need a review
+# mail:
+#   smtp: smtp.us.domicile.example:587
+#   tls: starttls
+#   from: Domicile <no-reply@us.domicile.example>
+#   username: domicile                          # if empty, no authentication
+#   password_file: /etc/domicile/mail-password  # or oauth: docs/configuration.md, "Mail"
+#   language: en                                # en or de; for emails that are not triggered from a browser
+#   operators: [review@domicile.example]        # notified of requests that need a review
 
 # Branding of pages and emails. Use the same settings on every node. Default: the Domicile brand.
 brand:

@@ -8,19 +8,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"domicile/cmd/domicile/bundle"
 	"domicile/cmd/domicile/cli"
 	"domicile/internal/seal"
 	"domicile/internal/textfile"
 )
 
-// nodeValidity is the lifetime of a node certificate. Telemetry warns well before a certificate expires.
-const nodeValidity = 2 * 365 * 24 * time.Hour
-
 func newPKICommand() *cobra.Command {
 	out := new(cli.Output)
-	cmd := cli.NewParentCommand("pki", "Manage a region's CA, node certificates and keyring",
+	cmd := cli.NewParentCommand("pki", "Manage a region's CA, node certificates, keyring and operator token",
 		newPKIInitCommand(out), newPKINodeCommand(out), newPKIRotateCACommand(), newPKIRevokeCommand(out),
-		cli.NewKeyringCommand())
+		cli.NewKeyringCommand(), newPKIRotateTokenCommand(out))
 	out.AddFlag(cmd)
 	return cmd
 }
@@ -58,20 +56,39 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 			if replace {
 				write = func(path string, content []byte) error { return cli.WriteBytes(cmd.Context(), path, content) }
 			}
-			if err := issueNodeCertificate(dir, node, hosts, write); err != nil {
-				return err
-			}
-			return out.PrintResult(cmd.OutOrStdout(), "node %s: wrote %s.pem and %s.key to %s", node, node, node, dir)
+			return cli.ChangeKeys(cmd, out, dir, func() (string, error) {
+				return fmt.Sprintf("node %s: wrote %[1]s.pem and %[1]s.key to %s", node, dir), issueNodeCertificate(dir, node, hosts, write)
+			})
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", ".", "directory that contains ca.pem and ca.key; the new files are written there")
 	cmd.Flags().StringVar(&node, "node", "", "node name, unique in the region, for example us-1")
 	cli.StringsVar(cmd.Flags(), &hosts, "host", "word",
-		"host name or IP address that other nodes use to reach this node (repeatable)")
+		"optional host name or IP address to include for other TLS clients; nodes check only the node name (repeatable)")
 	cmd.Flags().BoolVar(&replace, "replace", false,
 		"overwrite the node's existing files (if the old certificate may be compromised, revoke it first)")
 	must(cmd.MarkFlagRequired("node"))
-	must(cmd.MarkFlagRequired("host"))
+	return cmd
+}
+
+func newPKIRotateTokenCommand(out *cli.Output) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "rotate-operator-token",
+		Short: "Replace the operator token in --dir with a new one",
+		Long:  "Writes a new token to the file operator-token. Copy the file to every node, and reload the nodes. Each node rejects the\nold token from then on.",
+		Args:  cli.ValidateArgs(cobra.NoArgs),
+	}
+	dir := cmd.Flags().String("dir", ".", "directory that contains operator-token")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return cli.ChangeKeys(cmd, out, *dir, func() (string, error) {
+			file := filepath.Join(*dir, bundle.OperatorTokenFile)
+			if _, err := os.Stat(file); err != nil {
+				return "", fmt.Errorf("there is no token to replace: %w", err)
+			}
+			return fmt.Sprintf("wrote a new token; copy %s to every node, and reload the nodes", file),
+				cli.WriteBytes(cmd.Context(), file, bundle.NewOperatorToken())
+		})
+	}
 	return cmd
 }
 
@@ -108,7 +125,7 @@ func issueNodeCertificate(dir, node string, hosts []string, write func(string, [
 	if err != nil {
 		return fmt.Errorf("read the CA key: %w", err)
 	}
-	cert, key, err := seal.IssueNodeCertificate(caCert, caKey, node, hosts, time.Now(), nodeValidity)
+	cert, key, err := seal.IssueNodeCertificate(caCert, caKey, node, hosts, time.Now(), bundle.NodeValidity)
 	if err != nil {
 		return fmt.Errorf("cannot issue a certificate for %s: %w", node, err)
 	}

@@ -31,21 +31,19 @@ func newPKIRotateCACommand() *cobra.Command {
 		if nodes.IsRequested() && !*finish {
 			return cli.UsageErrorf("running nodes can be checked only with --finish")
 		}
-		file := filepath.Join(*dir, "ca.pem")
-		authorities, err := seal.LoadAuthorities(file)
-		if err != nil {
-			return err
-		}
-		var result string
-		if *finish {
-			result, err = removeOldCAs(cmd, *dir, authorities, nodes)
-		} else {
-			result, err = addCA(cmd.Context(), *dir, authorities.Encode())
-		}
-		if err != nil {
-			return err
-		}
-		return nodes.PrintResult(cmd.OutOrStdout(), "%s; copy %s to every node", result, file)
+		return cli.ChangeKeys(cmd, &nodes.Output, *dir, func() (result string, err error) {
+			file := filepath.Join(*dir, "ca.pem")
+			authorities, err := seal.LoadAuthorities(file)
+			if err != nil {
+				return "", err
+			}
+			if *finish {
+				result, err = removeOldCAs(cmd, *dir, authorities, nodes)
+			} else {
+				result, err = addCA(cmd.Context(), *dir, authorities.Encode())
+			}
+			return fmt.Sprintf("%s; copy %s to every node", result, file), err
+		})
 	}
 	return cmd
 }
@@ -108,27 +106,29 @@ func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
 	}
 	dir := cmd.Flags().String("dir", ".", "directory that contains ca.pem and ca.key")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		file := filepath.Join(*dir, "ca.pem")
-		authorities, err := seal.LoadAuthorities(file)
-		if err != nil {
-			return err
-		}
-		key, err := seal.ReadKeyFile(filepath.Join(*dir, "ca.key"))
-		if err != nil {
-			return fmt.Errorf("read the CA key: %w", err)
-		}
-		certificate, err := textfile.Read(args[0])
-		if err != nil {
-			return err
-		}
-		node, err := authorities.Revoke(key, certificate, time.Now())
-		if err != nil {
-			return fmt.Errorf("revoke %s: %w", args[0], err)
-		}
-		if err := cli.WriteBytes(cmd.Context(), file, authorities.Encode()); err != nil {
-			return err
-		}
-		return out.PrintResult(cmd.OutOrStdout(), "revoked the certificate of node %s; copy %s to every node", node.Node, file)
+		return cli.ChangeKeys(cmd, out, *dir, func() (string, error) { return revokeCertificate(cmd.Context(), *dir, args[0]) })
 	}
 	return cmd
+}
+
+func revokeCertificate(ctx context.Context, dir, certificateFile string) (string, error) {
+	file := filepath.Join(dir, "ca.pem")
+	authorities, err := seal.LoadAuthorities(file)
+	if err != nil {
+		return "", err
+	}
+	key, err := seal.ReadKeyFile(filepath.Join(dir, "ca.key"))
+	if err != nil {
+		return "", fmt.Errorf("read the CA key: %w", err)
+	}
+	certificate, err := textfile.Read(certificateFile)
+	if err != nil {
+		return "", err
+	}
+	node, err := authorities.Revoke(key, certificate, time.Now())
+	if err != nil {
+		return "", fmt.Errorf("revoke %s: %w", certificateFile, err)
+	}
+	return fmt.Sprintf("revoked the certificate of node %s; copy %s to every node", node.Node, file),
+		cli.WriteBytes(ctx, file, authorities.Encode())
 }

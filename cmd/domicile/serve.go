@@ -18,7 +18,7 @@ func newServeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run one node of a region",
-		Long:  "Runs one node of a region from a configuration file. See deploy/domicile.yaml for a commented example.\nOn SIGTERM, the node reports that it is not ready, drains requests, transfers leadership and exits.\nOn SIGHUP, it reloads its certificates, the operator token and the log level.",
+		Long:  "Runs one node of a region from a configuration file. See deploy/domicile.yaml for a commented example.\nOn SIGTERM, the node reports that it is not ready, drains requests, transfers leadership and exits.\nOn SIGHUP, it reloads its certificates, the keyring, the operator token, the branding and the log level.",
 		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if check {

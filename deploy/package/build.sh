@@ -41,10 +41,10 @@ Installed-Size: $(find "$deb/usr" -type f -printf '%s\n' | awk '{ sum += $1 } EN
 Depends: adduser, ca-certificates
 Section: net
 Priority: optional
-Description: directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect)
+Description: directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect and SAML)
  One node of a hosting region, which is a Raft cluster that needs no external
  database. Installing does not start the node, which first needs its keys. See
- /usr/share/doc/domicile/docs/operations.md.
+ /usr/share/doc/domicile/docs/install.md.
 CONTROL
 dpkg-deb --root-owner-group -Zgzip --build "$deb" "$OUT/domicile_${version}_$ARCH.deb" >/dev/null
 wait "$archiving"

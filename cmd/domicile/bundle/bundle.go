@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"domicile/cmd/domicile/node/config"
@@ -84,10 +83,6 @@ func (b *Bundle) Config(local netip.Addr) []byte {
 		everywhere = "::"
 	}
 	_, port, _ := net.SplitHostPort(b.Node.Address)
-	seeds := make([]string, len(b.Seeds))
-	for i, seed := range b.Seeds {
-		seeds[i] = strconv.Quote(seed)
-	}
 	return fmt.Appendf(nil, `%s
 
 # The settings of node %s.
@@ -95,13 +90,13 @@ ops_listen: %q
 peer:
   listen: %q
   advertise: %q
-  seeds: [%s]
+  seeds: %s
   bootstrap_expect: 0 # This node never founds a region by itself.
   certificate_file: %s
   key_file: %s
   ca_file: %s
 `, strings.TrimRight(b.Settings, "\r\n"), b.Node.Name, netip.AddrPortFrom(ops, opsPort), net.JoinHostPort(everywhere, port),
-		b.Node.Address, strings.Join(seeds, ", "), onNode(certificateFile(b.Node.Name)), onNode(keyFile(b.Node.Name)), onNode(CAFile))
+		b.Node.Address, formatValue(b.Seeds), onNode(certificateFile(b.Node.Name)), onNode(keyFile(b.Node.Name)), onNode(CAFile))
 }
 
 func (b *Bundle) parseConfig() (config.Config, error) {

@@ -2,11 +2,13 @@ package cli
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"domicile/cmd/domicile/bundle"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )
@@ -36,32 +38,47 @@ func NewKeyringCommand() *cobra.Command {
 		case *status:
 			return t.printKeyringStatus(cmd, api.Do.GetKeyring)
 		}
-		ring, err := seal.LoadKeyring(*file)
-		if err != nil {
-			return err
-		}
-		var result string
-		switch {
-		case f.Changed("remove"):
-			result = "removed key " + *remove
-			ring, err = t.removeUnusedKey(cmd, ring, *remove)
-		case *activate != "":
-			result = "key " + *activate + " is active"
-			ring, err = ring.WithActiveKey(*activate)
-		default:
-			next := ring.WithNewActiveKey()
-			result = fmt.Sprintf("added key %s; %s stays active", next.ActiveID(), ring.ActiveID())
-			ring, err = next.WithActiveKey(ring.ActiveID())
-		}
-		if err == nil {
-			err = WriteBytes(cmd.Context(), *file, ring.Encode())
-		}
-		if err != nil {
-			return err
-		}
-		return t.PrintResult(cmd.OutOrStdout(), "%s", result)
+		return ChangeKeys(cmd, &t.Output, filepath.Dir(*file), func() (result string, err error) {
+			ring, err := seal.LoadKeyring(*file)
+			if err != nil {
+				return "", err
+			}
+			switch {
+			case f.Changed("remove"):
+				result = "removed key " + *remove
+				ring, err = t.removeUnusedKey(cmd, ring, *remove)
+			case *activate != "":
+				result = "key " + *activate + " is active"
+				ring, err = ring.WithActiveKey(*activate)
+			default:
+				next := ring.WithNewActiveKey()
+				result = fmt.Sprintf("added key %s; %s stays active", next.ActiveID(), ring.ActiveID())
+				ring, err = next.WithActiveKey(ring.ActiveID())
+			}
+			if err != nil {
+				return "", err
+			}
+			return result, WriteBytes(cmd.Context(), *file, ring.Encode())
+		})
 	}
 	return cmd
+}
+
+// ChangeKeys calls change, which changes keys in dir, and prints its result. If dir comes from 'domicile init',
+// ChangeKeys also updates the recovery file, and tells the operator to store it again.
+func ChangeKeys(cmd *cobra.Command, out *Output, dir string, change func() (result string, err error)) error {
+	var result string
+	reminder, err := bundle.Update(dir, func() (err error) {
+		result, err = change()
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case reminder != "":
+		return out.PrintLines(cmd.OutOrStdout(), result, reminder)
+	}
+	return out.PrintResult(cmd.OutOrStdout(), "%s", result)
 }
 
 func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None, api.Keyring]) error {

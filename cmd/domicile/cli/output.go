@@ -189,6 +189,11 @@ func (o *Output) PrintResult(w io.Writer, format string, args ...any) error {
 	return o.printMessage(w, text)
 }
 
+// PrintLines is like PrintResult, but for a result of several lines.
+func (o *Output) PrintLines(w io.Writer, lines ...string) error {
+	return o.printMessage(w, strings.Join(lines, "\n"))
+}
+
 // printMessage is like PrintResult, but for a message that may have several lines.
 func (o *Output) printMessage(w io.Writer, text string) error {
 	if o.IsJSON() {

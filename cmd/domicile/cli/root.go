@@ -10,7 +10,7 @@ import (
 // New returns the root command, with this package's subcommands and any others that the caller passes.
 func New(version string, others ...*cobra.Command) *cobra.Command {
 	root := NewParentCommand("domicile",
-		"Directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect), with each region's data kept separate",
+		"Directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect and SAML), with each region's data kept separate",
 		newOrgCommand(), newMoveCommand(), newImportCommand(),
 		newSettingsCommand(),
 		newTokenCommand(),

@@ -47,7 +47,7 @@ func Check(ctx context.Context, file string) (CheckResult, error) {
 	}
 	defer func() { _ = n.close() }()
 	identity := n.keys.credentials.Identity()
-	errs := []error{storage.CheckDataDir(cfg.DataDir, n.keys.keyring, identity), checkCanJoin(cfg)}
+	errs := []error{storage.CheckDataDir(cfg.DataDir, n.keys.keyring, identity)}
 	for _, problem := range checkAllowLists(cfg) {
 		errs = append(errs, errors.New(problem))
 	}
@@ -131,13 +131,26 @@ func checkWritable(directory string) error {
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
 
-// checkCanJoin returns an error if the node would wait forever to join a cluster. That happens if the node has no data,
-// knows no other node, and is not configured to bootstrap a region alone.
-func checkCanJoin(cfg config.Config) error {
-	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
-		return nil
+// checkPeerSettings returns warnings about the settings with which a node founds or joins a region. None is an error,
+// because a node can also join through a member that calls it, and ignores bootstrap_expect once it has data.
+func checkPeerSettings(cfg config.Config) (found []string) {
+	const maxVoters = 7
+	listed, wanted := len(peerAddresses(cfg.Peer)), cfg.Peer.BootstrapExpect
+	switch {
+	case wanted > maxVoters:
+		found = append(found, fmt.Sprintf("peer.bootstrap_expect is %d, but a region has at most %d voters; the other nodes do not vote", wanted, maxVoters))
+	case wanted > 0 && wanted%2 == 0:
+		found = append(found, fmt.Sprintf("peer.bootstrap_expect is %d, but %[1]d voters survive no more failures than %d; use an odd number", wanted, wanted-1))
 	}
-	return fmt.Errorf("this node cannot create or join a region because it has no data and peer.seeds lists no other nodes. Add nodes to peer.seeds, or change peer.bootstrap_expect from %d to 1 to run a single-node region", cfg.Peer.BootstrapExpect)
+	switch {
+	case hasData(cfg):
+	case listed < wanted:
+		found = append(found,
+			fmt.Sprintf("this node can join a region but cannot create one. peer.bootstrap_expect is %d, but peer.seeds and peer.advertise together list only %d nodes", wanted, listed))
+	case wanted == 0 && len(cfg.Peer.Seeds) == 0:
+		found = append(found, "this node has no data and peer.seeds is empty, so it waits until a member or 'domicile region create' calls it. To join a region, list its nodes in peer.seeds")
+	}
+	return found
 }
 
 func hasData(cfg config.Config) bool {
@@ -161,12 +174,7 @@ func (n *node) collectWarnings(now time.Time) []string {
 	if err := checkCAKeyAbsent(n.cfg); err != nil {
 		found = append(found, err.Error())
 	}
-	// Only warn, because the node can still join an existing region. The mismatch can arise when nodes are removed but
-	// bootstrap_expect keeps its original value.
-	if listed, wanted := len(peerAddresses(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; listed < wanted && !hasData(n.cfg) {
-		found = append(found,
-			fmt.Sprintf("this node can join a region but cannot create one. peer.bootstrap_expect is %d, but peer.seeds and peer.advertise together list only %d nodes", wanted, listed))
-	}
+	found = append(found, checkPeerSettings(n.cfg)...)
 	region, _ := n.cfg.ToDirectoryRegions()
 	if pair := n.keys.live.certificate.Load(); pair != nil {
 		for _, address := range []string{region.URL, region.LoginURL} {

@@ -52,22 +52,20 @@ func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
 		return k, err
 	}
 	for _, secret := range []struct {
-		file string
-		dst  *seal.Secret
+		key, file string
+		read      func(string) (seal.Secret, error)
+		dst       *seal.Secret
 	}{
-		{cfg.Mail.PasswordFile, &k.mailPassword}, {cfg.Mail.OAuth.ClientSecretFile, &k.mailClientSecret},
-		{cfg.Backup.S3.SecretKeyFile, &k.backupSecret},
+		{"mail.password_file", cfg.Mail.PasswordFile, seal.ReadSecretFile, &k.mailPassword},
+		{"mail.oauth.client_secret_file", cfg.Mail.OAuth.ClientSecretFile, seal.ReadSecretFile, &k.mailClientSecret},
+		{"backup.s3.secret_key_file", cfg.Backup.S3.SecretKeyFile, seal.ReadSecretFile, &k.backupSecret},
+		{"phone.secret_file", cfg.Phone.SecretFile, seal.ReadKeyFile, &k.phoneSecret},
 	} {
 		if secret.file == "" {
 			continue
 		}
-		if *secret.dst, err = seal.ReadSecretFile(secret.file); err != nil {
-			return k, err
-		}
-	}
-	if cfg.Phone.SecretFile != "" {
-		if k.phoneSecret, err = seal.ReadKeyFile(cfg.Phone.SecretFile); err != nil {
-			return k, err
+		if *secret.dst, err = secret.read(secret.file); err != nil {
+			return k, fmt.Errorf("%s: %w", secret.key, err)
 		}
 	}
 	return k, errors.Join(k.live.loadOperatorToken(cfg), k.live.loadCertificate(cfg), k.live.loadBrand(cfg))
@@ -82,7 +80,7 @@ func (l *liveSettings) loadOperatorToken(cfg config.Config) error {
 	if cfg.OperatorTokenFile != "" {
 		token, err := seal.ReadTokenFile(cfg.OperatorTokenFile)
 		if err != nil {
-			return err
+			return fmt.Errorf("operator_token_file: %w", err)
 		}
 		if len(token.Reveal()) < minOperatorToken {
 			return fmt.Errorf("the operator token in %s is too easy to guess; it must be at least %d characters long",

@@ -130,10 +130,8 @@ func Serve(ctx context.Context, file string) (err error) {
 // open opens the data directory and the listeners.
 func (n *node) open(ctx context.Context) error {
 	n.logger.Info("starting", "version", release.Version(), "commit", release.Commit())
-	if err := checkCanJoin(n.cfg); err != nil {
-		return err
-	}
-	for _, warning := range slices.Concat(checkAllowLists(n.cfg), checkServiceAllowLists(n.cfg), n.export.Warnings) {
+	for _, warning := range slices.Concat(checkPeerSettings(n.cfg), checkAllowLists(n.cfg), checkServiceAllowLists(n.cfg),
+		n.export.Warnings) {
 		n.logger.Warn(warning)
 	}
 	var err error

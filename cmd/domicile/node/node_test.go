@@ -238,12 +238,6 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 		"trace file in missing directory": func(tn *testNode) {
 			tn.replaceInFile("domicile.yaml", "log:", "traces: {file: "+tn.path("none/spans")+"}\nlog:")
 		},
-		"too few seeds to bootstrap": func(tn *testNode) {
-			tn.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 2")
-		},
-		"no seeds to join": func(tn *testNode) {
-			tn.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 0")
-		},
 		"data of another node": func(tn *testNode) {
 			_ = os.Mkdir(tn.path("data"), 0o700)
 			writeFile(tn.t, tn.path("data/node.json"),
@@ -276,11 +270,11 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 func TestCheck_warnsAboutTooFewSeeds(t *testing.T) {
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "seeds: ["+tn.peer+"], bootstrap_expect: 1",
-		`seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 4`)
+		`seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 5`)
 	result, err := Check(t.Context(), tn.configPath())
 	if err != nil || len(result.Warnings) != 1 ||
 		!strings.Contains(result.Warnings[0],
-			"bootstrap_expect is 4, but peer.seeds and peer.advertise together list only 3 nodes") {
+			"bootstrap_expect is 5, but peer.seeds and peer.advertise together list only 3 nodes") {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
 }

@@ -45,7 +45,7 @@ func TestLoad_acceptsExampleFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c.Peer.BootstrapExpect != 3 || len(c.Regions) != 2 || c.Mail.TLS != "starttls" {
+	if c.Peer.BootstrapExpect != 3 || len(c.Regions) != 2 || c.Mail.SMTP != "" {
 		t.Errorf("the example was parsed as %+v", c)
 	}
 }

@@ -1,0 +1,102 @@
+package bundle
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"domicile/internal/seal"
+)
+
+// Init creates a region's directory with a bundle for each of the given nodes. If the directory has keys, Init keeps
+// them, and replaces only the settings and the nodes. Once a founding has begun, it refuses other settings and forgets no
+// node. The settings must have passed Check, and the caller must close the directory.
+func Init(path string, s Settings, nodes []Node) (*Dir, error) {
+	return create(path, func(d *Dir) error { return d.initialize(s, nodes) })
+}
+
+func create(path string, fill func(*Dir) error) (*Dir, error) {
+	if err := os.MkdirAll(path, 0o700); err != nil {
+		return nil, err
+	}
+	d, err := lockDir(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := fill(d); err != nil {
+		d.Close()
+		return nil, err
+	}
+	return d, nil
+}
+
+func (d *Dir) initialize(s Settings, nodes []Node) error {
+	changes, before := s.files(), []Node(nil)
+	var known []Node
+	if isRegionDir(d.Path) {
+		if err := d.load(); err != nil {
+			return err
+		}
+		before = d.Nodes
+		if d.Founding != (Founding{}) {
+			if !bytes.Equal(changes[settingsFile], d.files[settingsFile]) {
+				return fmt.Errorf("region %s has been founded with other settings, which its nodes would keep. To change a setting, edit %s and each node's domicile.yaml. To add a node or change an address, run 'domicile region bundle'", d.Region, d.file(settingsFile))
+			}
+			known = d.Nodes
+		}
+		// This completes the directory if an earlier run was interrupted.
+		for _, name := range []string{CAFile, caKeyFile, KeyringFile, OperatorTokenFile} {
+			changes[name] = d.files[name]
+		}
+	} else if err := d.addMissingKeys(s.Region, changes); err != nil {
+		return err
+	}
+	changes[nodesFile] = encodeJSON(mergeNodes(known, nodes))
+	if _, err := d.saveWithBundles(changes, nodes, false); err != nil {
+		return err
+	}
+	return d.removeStaleBundles(before)
+}
+
+// addMissingKeys generates keys, unless the directory has any, as it does after 'domicile pki init'.
+func (d *Dir) addMissingKeys(region string, changes Files) error {
+	if !exists(d.file(OperatorTokenFile)) {
+		changes[OperatorTokenFile] = NewOperatorToken()
+	}
+	if slices.ContainsFunc([]string{CAFile, caKeyFile, KeyringFile}, func(name string) bool { return exists(d.file(name)) }) {
+		return nil
+	}
+	certificate, key, err := seal.NewAuthority(region, time.Now())
+	changes[CAFile], changes[caKeyFile], changes[KeyringFile] = certificate, []byte(key.Reveal()), seal.GenerateKeyring().Encode()
+	return err
+}
+
+// NewOperatorToken returns the content of a file with a new operator token.
+func NewOperatorToken() []byte { return []byte(seal.RandomText(32) + "\n") }
+
+// Unpack recreates a region's directory from its recovery file. It fails if the directory has a file with other content.
+// The caller must close the directory.
+func Unpack(path string, r *Recovery) (*Dir, error) {
+	return create(path, func(d *Dir) error {
+		d.Recovery = r
+		if exists(d.RecoveryFile()) {
+			other, err := ReadRecovery(d.RecoveryFile())
+			if err != nil || !maps.EqualFunc(other.files, r.files, bytes.Equal) {
+				return newDifferenceError(d.RecoveryFile())
+			}
+		}
+		for _, name := range slices.Sorted(maps.Keys(r.files)) {
+			if old, err := readFile(d.file(name)); exists(d.file(name)) && (err != nil || !bytes.Equal(old, r.files[name])) {
+				return newDifferenceError(d.file(name))
+			}
+		}
+		return d.save(r.files)
+	})
+}
+
+func newDifferenceError(file string) error {
+	return fmt.Errorf("%s exists and differs from the recovery file, so nothing was changed; choose another directory with --dir", file)
+}
