@@ -61,6 +61,10 @@ package: ## build a reproducible .deb and archive in bin/ (needs dpkg-deb and jq
 package-check: package ## install, upgrade and remove the .deb in a temporary root, and run the installed binary
 	deploy/package/check.sh
 
+.PHONY: install-check
+install-check: package jq ## follow docs/install.md with the .deb, on hosts in namespaces (needs root, iproute2, openssl and curl)
+	test/install/check.sh $(ARGS)
+
 .PHONY: run
 run: build ## run two regions, a demo identity provider and a mail sink locally (domicile dev)
 	$(BIN) dev $(ARGS)

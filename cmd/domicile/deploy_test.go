@@ -154,7 +154,7 @@ func TestDeploy_containerfileRunsValidCommand(t *testing.T) {
 // container image.
 func TestDeploy_ignoreFilesExcludeKeys(t *testing.T) {
 	for file, wanted := range map[string][]string{
-		"../.gitignore": {"/deploy/etc/", "/pki/"}, "../.dockerignore": {"deploy/etc", "pki", ".git"},
+		"../.gitignore": {"/deploy/etc/", "/pki/", "/us/"}, "../.dockerignore": {"deploy/etc", "pki", "us", ".git"},
 	} {
 		lines := strings.Split(readDeployFile(t, file), "\n")
 		for _, line := range wanted {

@@ -188,6 +188,6 @@ func describeInit(dir *bundle.Dir, nodes []bundle.Node) []string {
 		fmt.Sprintf("2. Found the region: domicile region create --dir %s", dir.Path), "",
 		fmt.Sprintf("Store:   %s in your vault, now and whenever a command says so. Without it, no backup can be decrypted.", dir.RecoveryFile()),
 		"Delete:  each bundle, here and on its node, once the node is set up. Bundles are secret.",
-		fmt.Sprintf("Keep:    the rest of %s, private. If you delete it after step 2, 'domicile region unpack' recreates it from the recovery file.", dir.Path),
+		fmt.Sprintf("Keep:    the rest of the directory %s, in private. If you delete it after step 2, 'domicile region unpack' recreates it.", dir.Path),
 	)
 }

@@ -20,7 +20,7 @@ func TestUsage_reportsInvalidCommandLines(t *testing.T) {
 		"extra argument":     {[]string{"dev", "stop"}, 2, "accepts 1 arg"},
 		"unknown PKI":        {[]string{"pki", "frobnicate"}, 2, "no subcommand"},
 		"required flag":      {[]string{"pki", "init"}, 2, `required flag(s) "region" not set; usage: domicile pki init`},
-		"two required flags": {[]string{"init", "us", "--dir", dir}, 2, `"node", "url" not set`},
+		"two required flags": {[]string{"init", "us", "--dir", dir}, 2, `"url", "node" not set`},
 		"invalid flag value": {[]string{"dev", "--base-port", "many"}, 2, "invalid argument"},
 		"port out of range":  {[]string{"dev", "--base-port", "70000", "--data", dir}, 2, "must be between 1 and"},
 		"long path":          {[]string{"dev", "--data", strings.Repeat("x", 200)}, 2, "choose a shorter directory"},

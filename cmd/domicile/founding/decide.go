@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"domicile/cluster"
@@ -23,8 +24,10 @@ type observation struct {
 
 func (o observation) hasData() bool { return len(o.Members) > 0 }
 
-// String describes the node's progress.
-func (o observation) String() string {
+// String describes the node's progress in one line.
+func (o observation) String() string { return strings.ReplaceAll(o.describe(), "\n", ": ") }
+
+func (o observation) describe() string {
 	switch {
 	case o.err != nil:
 		return "cannot be inspected: " + o.err.Error()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -44,7 +45,7 @@ type Run struct {
 // Do returns nil once the founding is complete and recorded.
 func (r *Run) Do(ctx context.Context) error {
 	r.shown = make(map[string]string)
-	r.show(fmt.Sprintf("contacting %d nodes", len(r.Nodes)))
+	r.show("contacting the nodes")
 	started := time.Now()
 	lastHealthy := started
 	for {
@@ -118,6 +119,12 @@ func (r *Run) inspect(ctx context.Context) []observation {
 		})
 	}
 	calls.Wait()
+	// Once the region exists, the other nodes rightly object to a founding. That is no problem to report.
+	if slices.ContainsFunc(nodes, observation.hasData) {
+		for i := range nodes {
+			nodes[i].Objection = ""
+		}
+	}
 	return nodes
 }
 
