@@ -66,3 +66,11 @@ run "ssh 10.0.0.11 'sudo -u domicile domicile backup start-over --config /etc/do
 run "domicile region create --dir us --start-over"
 says "is founded"
 refuses "has data of another founding" "domicile region create --dir old"
+
+# A bucket that does not respond stops setup, unless the operator accepts it. So does data of another region.
+eu="domicile init eu --url https://eu.example.com --node eu-1=10.0.0.10 --backup s3://bucket/eu --s3-endpoint https://10.0.0.10:1"
+run "(umask 077; echo secret >secret); $eu --s3-location eu --s3-allow-private 10.0.0.10 --s3-access-key key --s3-secret-key-file secret"
+rejected $operator "s3://bucket/eu.*(connection refused|timed out|respond)" eu/eu-1.bundle
+on 10.0.0.11 "cat /var/lib/domicile/node.json" | on $operator "install -d -o domicile /var/lib/domicile; cat >/var/lib/domicile/node.json"
+rejected $operator "nothing was installed: .*region" "eu/eu-1.bundle --skip-backup-check"
+run "rm /var/lib/domicile/node.json; sudo domicile setup eu/eu-1.bundle --skip-backup-check --no-start"

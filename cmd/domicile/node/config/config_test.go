@@ -48,6 +48,14 @@ func TestLoad_acceptsExampleFile(t *testing.T) {
 	if c.Peer.BootstrapExpect != 3 || len(c.Regions) != 2 || c.Mail.SMTP != "" {
 		t.Errorf("the example was parsed as %+v", c)
 	}
+	var files []string
+	for _, file := range c.Files() {
+		files = append(files, filepath.Base(*file))
+	}
+	// These are the files that "Create a region" in docs/operations.md lists.
+	if got := strings.Join(files, " "); got != "ca.pem us-1.pem us-1.key keyring.json operator-token public.pem public.key" {
+		t.Errorf("the example needs the files %s", got)
+	}
 }
 
 func TestLoad_reportsInvalidSettings(t *testing.T) {
