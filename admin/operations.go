@@ -25,6 +25,7 @@ func (s *Service) regionOperations() []api.Handler {
 		api.Bind(do.GetSettings, s.getSettings),
 		api.Bind(do.PutSettings, s.updateSettings),
 		api.Bind(do.ListMembers, s.listNodes),
+		api.Bind(do.GetDiagnostics, s.getDiagnostics),
 		api.Bind(do.RemoveMember, s.removeNode),
 		api.Bind(do.AllowMember, s.allowNodeToRejoin),
 		api.Bind(do.KeepMember, s.resolveDivergence),

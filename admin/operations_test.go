@@ -22,7 +22,7 @@ var operationsByAuthority = map[api.Authority]string{
 		reviewRequests returnDirectorySync approveDirectorySync listMembers listRegionAudit saveRegionAudit createRole updateRole deleteRole
 		createKey listKeys listKeyDescendants revokeKey createConsoleLink allowMember keepMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup createBackup
 		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
-		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring reseal exportRegionAudit
+		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring getDiagnostics reseal exportRegionAudit
 		listFailingOrganizations listAllSuspectLinks
 		updateBrand deleteBrand importPart putReferenceIds getRegionSnapshot getRegionEventSource
 		createAPI listAPIs getAPI updateAPI deleteAPI rotateAPISecret finishAPIRotation`,

@@ -53,6 +53,14 @@ func (s *Scheduler) BlockReason() BlockReason {
 	return reason
 }
 
+// LastVerified returns the time of the newest backup that this node has verified, or nil if there is none.
+func (s *Scheduler) LastVerified() *time.Time {
+	if seconds := s.lastVerified.Load(); seconds != 0 {
+		return new(time.Unix(seconds, 0).UTC())
+	}
+	return nil
+}
+
 // Run takes a backup if one is due or if the newest backup has disappeared.
 func (s *Scheduler) Run(ctx context.Context) error {
 	if !s.running.CompareAndSwap(false, true) {

@@ -84,7 +84,7 @@ func summarizeKeyUsage(view *state.View, nodes []api.NodeReport, backups backupI
 		key(id).Secrets++
 	}
 	if view.FrozenOrganizationCount() > 0 {
-		ring.Unknown = append(ring.Unknown, "an unfinished organization move")
+		ring.Unknown = append(ring.Unknown, api.UnfinishedMove)
 	}
 	for _, id := range backups.keys {
 		key(id).Backups++

@@ -92,6 +92,9 @@ type Keyring struct {
 	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current keyring from their configured file or command."`
 }
 
+// UnfinishedMove is the entry of Keyring.Unknown that stands for the archives of organizations that are being moved.
+const UnfinishedMove = "an unfinished organization move"
+
 // KeyringError explains why a node is still using its previous keyring.
 type KeyringError struct {
 	Node  string `json:"node"`

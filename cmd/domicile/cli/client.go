@@ -77,10 +77,9 @@ func (t *target) buildClient() (*client, error) {
 	if address == "" || file == "" {
 		return nil, UsageErrorf("specify a region with --url and --token-file (or DOMICILE_URL and DOMICILE_TOKEN_FILE), or with --dev DIR")
 	}
-	address, err := text.ParseURL(address)
-	if base, parseErr := url.Parse(address); err != nil || parseErr != nil || base.Host == "" ||
-		base.Scheme != "https" && base.Scheme != "http" {
-		return nil, UsageErrorf("--url must be a URL such as https://us.example.com")
+	address, err := parseRegionURL(address)
+	if err != nil {
+		return nil, err
 	}
 	token, err := seal.ReadTokenFile(file)
 	if err != nil {
@@ -90,7 +89,17 @@ func (t *target) buildClient() (*client, error) {
 	if strings.ContainsFunc(credential, unicode.IsSpace) {
 		return nil, fmt.Errorf("%s contains more than one word; the file must contain only the token", file)
 	}
-	return newClient(strings.TrimSuffix(strings.TrimRight(address, "/"), "/api/v1"), seal.NewSecret(credential)), nil
+	return newClient(address, seal.NewSecret(credential)), nil
+}
+
+// parseRegionURL returns a region's base URL from the value of --url.
+func parseRegionURL(address string) (string, error) {
+	address, err := text.ParseURL(address)
+	if base, parseErr := url.Parse(address); err != nil || parseErr != nil || base.Host == "" ||
+		base.Scheme != "https" && base.Scheme != "http" {
+		return "", UsageErrorf("--url must be a URL such as https://us.example.com")
+	}
+	return strings.TrimSuffix(strings.TrimRight(address, "/"), "/api/v1"), nil
 }
 
 // clientForOrganization returns an API client and the API path of the named organization.

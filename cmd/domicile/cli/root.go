@@ -40,6 +40,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newBackupCommand(),
 		newRestoreCommand(),
 		newQuietCommand(),
+		newDoctorCommand(),
 		newSimulateCommand(),
 	)
 	root.AddCommand(others...)

@@ -1,0 +1,65 @@
+package api
+
+import "time"
+
+// Diagnostics is what the nodes of a region report about their own configuration and dependencies.
+type Diagnostics struct {
+	_ struct{} `doc:"What each node reports about its configuration and the services that it depends on."`
+
+	At      time.Time         `json:"created_at" doc:"The time on the clock of the node that handled the request."`
+	Region  string            `json:"region"`
+	Cluster string            `json:"cluster"`
+	Founded *time.Time        `json:"founded_at,omitempty" doc:"When the region was founded. Omitted if unknown."`
+	Nodes   []NodeDiagnostics `json:"nodes" doc:"The nodes that responded."`
+	Silent  []string          `json:"silent,omitempty" doc:"The nodes that did not respond, or that run an older release."`
+}
+
+// NodeDiagnostics is one node's part of Diagnostics.
+type NodeDiagnostics struct {
+	_ struct{} `doc:"What one node reports about itself."`
+
+	Node        string `json:"node"`
+	Uptime      int64  `json:"uptime_seconds"`
+	NotReady    string `json:"not_ready,omitempty" doc:"Why the node is not ready. Omitted if it is ready."`
+	Level       uint64 `json:"level" doc:"The level of the node's data."`
+	MaxLevel    uint64 `json:"max_level" doc:"The highest level that the node's release supports."`
+	ClockOffset *int64 `json:"clock_offset_ms,omitempty" doc:"How far the leader's time is ahead of the node's clock. Omitted if the node has no recent contact with a leader."`
+
+	URL      string   `json:"url" doc:"The region's public URL in the node's configuration."`
+	LoginURL string   `json:"login_url"`
+	Warnings []string `json:"warnings,omitempty" doc:"The warnings of 'domicile serve --check' that no other field reports."`
+
+	BootstrapExpect int      `json:"bootstrap_expect"`
+	Seeds           []string `json:"seeds,omitempty" doc:"The node's seeds, without its own address."`
+	MissingSeeds    []string `json:"missing_seeds,omitempty" doc:"The addresses of the members that are not among the node's seeds."`
+
+	Authorities              []CA   `json:"authorities" doc:"The CAs that the node trusts, newest first."`
+	PeerCertificateProblem   string `json:"peer_certificate_problem,omitempty" doc:"Why the node cannot load its certificate, key or CA file from disk."`
+	PublicCertificateProblem string `json:"public_certificate_problem,omitempty"`
+
+	ActiveKey     string `json:"active_key"`
+	KeyringError  string `json:"keyring_error,omitempty" doc:"The error that prevented the node from loading the current keyring."`
+	OperatorToken string `json:"operator_token" is:"enum=none|same|different" doc:"Whether the node accepts no operator token, the same one as the node that handled the request, or a different one."`
+
+	MailServer  string `json:"mail_server,omitempty" doc:"Omitted if the node sends no email."`
+	MailChecked bool   `json:"mail_checked" doc:"Whether the node tried its mail server. A region in quiet mode does not."`
+	MailProblem string `json:"mail_problem,omitempty"`
+
+	BackupLocation string     `json:"backup_location,omitempty" doc:"Omitted if the node takes no scheduled backups."`
+	BackupInterval int64      `json:"backup_interval_seconds,omitempty"`
+	BackupProblem  string     `json:"backup_problem,omitempty" doc:"Why the node cannot use the backup location."`
+	BackupVerified *time.Time `json:"backup_verified_at,omitempty" doc:"The time of the newest backup that the node has verified as the leader since it started."`
+}
+
+// Values of NodeDiagnostics.OperatorToken.
+const (
+	OperatorTokenNone      = "none"
+	OperatorTokenSame      = "same"
+	OperatorTokenDifferent = "different"
+)
+
+// CA is a certificate authority that signs the certificates of a region's nodes.
+type CA struct {
+	ID      string    `json:"id" doc:"The first 16 hex digits of the CA's SHA-256 fingerprint."`
+	Expires time.Time `json:"expires_at"`
+}

@@ -1,0 +1,236 @@
+package e2e
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"domicile/cmd/domicile/doctor"
+	"domicile/cmd/domicile/node/config"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+	"domicile/mail/mailtest"
+	"domicile/test/region"
+)
+
+// patient is a region behind a load balancer with TLS, with a mail server and a backup location.
+type patient struct {
+	*region.Region
+	t        *testing.T
+	balancer *httptest.Server
+	backend  atomic.Pointer[region.Node]
+	sink     mailtest.Sink
+	smtp     net.Listener
+	backups  string
+	env      []string // makes the command trust the load balancer
+}
+
+func newPatient(t *testing.T) *patient {
+	p := &patient{t: t, backups: filepath.Join(t.TempDir(), "backups")}
+	p.balancer = httptest.NewTLSServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		node := p.backend.Load()
+		if !slices.Contains(p.Nodes, node) && r.In.Header.Get("Authorization") != "" {
+			t.Errorf("a token was sent to another region, with %s", r.In.URL)
+		}
+		r.Out.URL.Scheme, r.Out.URL.Host = "http", hostOf(node)
+	}})
+	t.Cleanup(p.balancer.Close)
+	roots := filepath.Join(t.TempDir(), "roots.pem")
+	mustSucceed(t, os.WriteFile(roots, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.balancer.Certificate().Raw}), 0o600))
+	p.env = []string{"SSL_CERT_FILE=" + roots}
+	mustSucceed(t, os.Mkdir(p.backups, 0o700))
+	var err error
+	p.smtp, err = net.Listen("tcp", "127.0.0.1:0")
+	mustSucceed(t, err)
+	server := p.sink.Server()
+	go func() { _ = server.Serve(p.smtp) }()
+	t.Cleanup(func() { _ = server.Close() })
+	p.Region = startRegion(t, func(o *region.Options) {
+		o.Configure = func(_ int, c *config.Config) {
+			c.Regions[0].URL, c.Regions[0].LoginURL, c.Backup.To = p.balancer.URL, "", p.backups
+			c.Mail = config.Mail{SMTP: p.smtp.Addr().String(), TLS: "none", From: "no-reply@us.example.com"}
+		}
+	})
+	p.backend.Store(p.Nodes[1])
+	return p
+}
+
+// writeRecoveryFile writes a recovery file with a region's current keys, and returns its path.
+func writeRecoveryFile(t *testing.T, r *region.Region, url string) string {
+	files := map[string][]byte{
+		"operator-token": []byte(r.Operator), "nodes.json": []byte(`[{"name":"us-1","address":"127.0.0.1:7946"}]`),
+		"settings.yaml": fmt.Appendf(nil, "region: us\nregions: [{id: us, name: US, url: %q}]\ndata_dir: data\nkeyring_file: keyring.json", url),
+	}
+	for _, name := range []string{"ca.pem", "ca.key", "keyring.json"} {
+		content, err := os.ReadFile(r.PKIFile(name))
+		mustSucceed(t, err)
+		files[name] = content
+	}
+	document, err := json.Marshal(map[string]any{"version": 1, "content": files})
+	mustSucceed(t, err)
+	sum, file := sha256.Sum256(document), filepath.Join(t.TempDir(), "us.recovery")
+	mustSucceed(t, os.WriteFile(file,
+		pem.EncodeToMemory(&pem.Block{Type: "DOMICILE RECOVERY FILE", Bytes: append(sum[:], document...)}), 0o600))
+	return file
+}
+
+// run runs "domicile doctor", and returns its standard output and exit status.
+func (p *patient) run(args ...string) (string, int) {
+	cmd := exec.CommandContext(p.t.Context(), binary, append([]string{"doctor"}, args...)...)
+	var stderr bytes.Buffer
+	cmd.Env, cmd.Stderr = p.env, &stderr
+	out, _ := cmd.Output()
+	if strings.Contains(string(out)+stderr.String(), p.Operator) {
+		p.t.Error("the output contains the operator token")
+	}
+	if len(out) == 0 {
+		p.t.Fatalf("no output: %s", &stderr)
+	}
+	return string(out), cmd.ProcessState.ExitCode()
+}
+
+// await runs the command until it has the given exit status, and each wanted text starts one of its findings.
+func (p *patient) await(args []string, wantStatus int, want ...string) {
+	p.t.Helper()
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(300 * time.Millisecond) {
+		out, status := p.run(append(slices.Clone(args), "-o", "json")...)
+		var result struct{ Findings []doctor.Finding }
+		mustSucceed(p.t, json.Unmarshal([]byte(out), &result))
+		var lines string
+		for _, f := range result.Findings {
+			lines += fmt.Sprintf("\n%s %s %v %s", f.Status, f.Check, f.Nodes, f.Message)
+		}
+		if status == wantStatus && !slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(lines, "\n"+w) }) {
+			return
+		}
+		if time.Now().After(deadline) {
+			p.t.Fatalf("got exit status %d and%s\nwant %d and %q", status, lines, wantStatus, want)
+		}
+	}
+}
+
+func TestDoctor_findsRealFaults(t *testing.T) {
+	t.Parallel()
+	p := newPatient(t)
+	recovery := []string{"--recovery", writeRecoveryFile(t, p.Region, p.balancer.URL)}
+	direct := append([]string{"--url", p.Nodes[0].URL}, recovery...)
+
+	// The region is healthy, except that the test keeps all keys in one directory.
+	p.await(recovery, 0, "ok voters [] 3 voters up", "ok seeds", "ok versions", "ok clocks", "ok certificates", "ok url", "ok mail",
+		"ok backups", "ok recovery",
+		"warning config [us-1 us-2 us-3] the CA's private key is on this node")
+	p.await(append(direct, "--strict"), 1, "ok url")
+	checkDiagnosticsOperation(t, p)
+
+	var key struct{ Key string }
+	mustSucceed(t, p.CallAdmin(t.Context(), p.Nodes[0], http.MethodPost, "/keys",
+		map[string]any{"name": "monitor", "rights": []string{"nodes:read"}}, &key))
+	keyFile := filepath.Join(t.TempDir(), "key")
+	mustSucceed(t, os.WriteFile(keyFile, []byte(key.Key), 0o600))
+	p.await([]string{"--url", p.Nodes[0].URL, "--token-file", keyFile}, 1, "ok voters",
+		"unknown mail [] not checked: this API key lacks the region:read permission")
+
+	// The public URL leads to another cluster. That cluster's recovery file is useless here.
+	other := startRegion(t, func(o *region.Options) { o.Size = 1 })
+	mustSucceed(t, other.AwaitSigningKeys(t.Context()))
+	p.backend.Store(other.Nodes[0])
+	p.await([]string{
+		"--url", p.Nodes[0].URL, "--token-file", p.OperatorTokenFile(), "--recovery", writeRecoveryFile(t, other, p.balancer.URL),
+	}, 1, "failed url [] "+p.balancer.URL+" leads to another", "failed recovery [] the file is for cluster")
+	p.await([]string{"--url", other.Nodes[0].URL, "--token-file", other.OperatorTokenFile()}, 0,
+		"note voters", "note mail", "warning backups [] no backup location", "note recovery")
+	mustSucceed(t, other.Close())
+	p.backend.Store(p.Nodes[0])
+
+	// The key and the token are rotated after the file was stored, and the services fail.
+	ring, err := seal.LoadKeyring(p.PKIFile("keyring.json"))
+	mustSucceed(t, err)
+	next := ring.WithNewActiveKey()
+	staged, err := next.WithActiveKey(ring.ActiveID())
+	mustSucceed(t, err)
+	direct = append(direct, "--token-file", p.OperatorTokenFile())
+	p.reloadFile(p.PKIFile("keyring.json"), staged.Encode())
+	p.await(direct, 0, "warning recovery [] the file lacks key "+next.ActiveID())
+	p.reloadFile(p.PKIFile("keyring.json"), next.Encode())
+	p.reloadFile(p.OperatorTokenFile(), []byte(seal.RandomText(32)))
+	mustSucceed(t, p.smtp.Close())
+	mustSucceed(t, os.Rename(p.backups, p.backups+".unmounted"))
+	p.env = []string{}
+	p.await(direct, 1, "failed recovery [] the file lacks key "+next.ActiveID(), "failed recovery [] the region rejects",
+		"failed mail [us-1 us-2 us-3] cannot connect", "failed backups [us-1 us-2 us-3] cannot use the backup location",
+		"failed url [] "+p.balancer.URL+" has a certificate that this machine rejects")
+
+	mustSucceed(t, p.Nodes[2].Kill())
+	p.await(direct, 1, "failed voters [us-3] down", "unknown seeds [us-3] not checked: the node is down")
+	mustSucceed(t, p.Nodes[1].Kill())
+	p.await(direct, 1, "failed voters [] no quorum", "failed mail [us-1]", "failed recovery [us-1] the file lacks the active key")
+	mustSucceed(t, p.Nodes[0].Kill())
+	p.await(direct, 1, "unknown voters", "failed url [] cannot use "+p.Nodes[0].URL)
+	if sent := p.sink.Messages(); len(sent) > 0 {
+		t.Errorf("the mail server received %+v", sent)
+	}
+}
+
+// reloadFile replaces a file that all nodes share, and makes them load it.
+func (p *patient) reloadFile(file string, content []byte) {
+	mustSucceed(p.t, os.WriteFile(file+".new", content, 0o600))
+	mustSucceed(p.t, os.Rename(file+".new", file))
+	for _, node := range p.Nodes {
+		mustSucceed(p.t, node.Signal(syscall.SIGHUP))
+	}
+}
+
+// checkDiagnosticsOperation sends the operation invalid requests, and concurrent and repeated ones.
+func checkDiagnosticsOperation(t *testing.T, p *patient) {
+	node := p.Nodes[0]
+	for _, tc := range []struct {
+		method, path, token string
+		want                int
+	}{
+		{http.MethodGet, "", "", http.StatusUnauthorized},
+		{http.MethodGet, "", "wrong", http.StatusUnauthorized},
+		{http.MethodPost, "", p.Operator, http.StatusMethodNotAllowed},
+		{http.MethodGet, "/us-1", p.Operator, http.StatusNotFound},
+	} {
+		status, body, err := region.SendJSONRequest(t.Context(), p.Client, tc.method, node.URL+"/api/v1/diagnostics"+tc.path, tc.token, "", nil)
+		if err != nil || status != tc.want {
+			t.Errorf("%s %s: got %d %s, %v; want %d", tc.method, tc.path, status, body, err, tc.want)
+		}
+	}
+	var requests sync.WaitGroup
+	for i := range 9 {
+		requests.Go(func() {
+			for range 2 {
+				var raw json.RawMessage
+				var d api.Diagnostics
+				err := p.CallAdmin(t.Context(), p.Nodes[i%3], http.MethodGet, "/diagnostics", nil, &raw)
+				if err != nil || json.Unmarshal(raw, &d) != nil || len(d.Nodes) != 3 || bytes.Contains(raw, []byte("hash")) ||
+					slices.ContainsFunc(d.Nodes, func(n api.NodeDiagnostics) bool { return !n.MailChecked || n.MailProblem != "" }) {
+					t.Errorf("got %s, %v", raw, err)
+				}
+			}
+		})
+	}
+	requests.Wait()
+	eventually(t, "a node reports a verified backup", func() bool {
+		var d api.Diagnostics
+		mustSucceed(t, p.CallAdmin(t.Context(), node, http.MethodGet, "/diagnostics", nil, &d))
+		return slices.ContainsFunc(d.Nodes, func(n api.NodeDiagnostics) bool { return n.BackupVerified != nil })
+	})
+}
