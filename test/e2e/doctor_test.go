@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -21,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/cmd/domicile/bundle"
 	"domicile/cmd/domicile/doctor"
 	"domicile/cmd/domicile/node/config"
 	"domicile/internal/api"
@@ -73,21 +73,14 @@ func newPatient(t *testing.T) *patient {
 
 // writeRecoveryFile writes a recovery file with a region's current keys, and returns its path.
 func writeRecoveryFile(t *testing.T, r *region.Region, url string) string {
-	files := map[string][]byte{
-		"operator-token": []byte(r.Operator), "nodes.json": []byte(`[{"name":"us-1","address":"127.0.0.1:7946"}]`),
-		"settings.yaml": fmt.Appendf(nil, "region: us\nregions: [{id: us, name: US, url: %q}]\ndata_dir: data\nkeyring_file: keyring.json", url),
+	path := t.TempDir()
+	for _, file := range []string{r.PKIFile("ca.pem"), r.PKIFile("ca.key"), r.PKIFile("keyring.json"), r.OperatorTokenFile()} {
+		copyFile(t, file, filepath.Join(path, filepath.Base(file)))
 	}
-	for _, name := range []string{"ca.pem", "ca.key", "keyring.json"} {
-		content, err := os.ReadFile(r.PKIFile(name))
-		mustSucceed(t, err)
-		files[name] = content
-	}
-	document, err := json.Marshal(map[string]any{"version": 1, "content": files})
+	dir, err := bundle.Init(path, bundle.Settings{Region: r.ID, URL: url}, []bundle.Node{{Name: "us-1", Address: r.Nodes[0].Peer}})
 	mustSucceed(t, err)
-	sum, file := sha256.Sum256(document), filepath.Join(t.TempDir(), "us.recovery")
-	mustSucceed(t, os.WriteFile(file,
-		pem.EncodeToMemory(&pem.Block{Type: "DOMICILE RECOVERY FILE", Bytes: append(sum[:], document...)}), 0o600))
-	return file
+	defer dir.Close()
+	return dir.RecoveryFile()
 }
 
 // run runs "domicile doctor", and returns its standard output and exit status.
