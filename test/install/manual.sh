@@ -21,11 +21,13 @@ follow "Check the region"
 
 # key_is FIELD succeeds if three nodes report the new key in that field.
 key_is() { try "domicile pki rotate-keyring --status -o json | jq -e --arg id \"\$KEY\" '.keys[] | select(.id == \$id) | .$1 | length == 3'"; }
+run "cp us/us.recovery before-rotation.recovery"
 follow "Rotate the keyring" 1
 await "all nodes have the key" key_is loaded_on
 follow "Rotate the keyring" 2
 await "all nodes use the key" key_is active_on
 follow "Rotate the keyring" 3
+refuses "FAILED +recovery .*lacks key" "domicile doctor --recovery before-rotation.recovery"
 
 follow "Add a node"
 await "the fourth node votes" has_voters 4
