@@ -62,7 +62,8 @@ package-check: package ## install, upgrade and remove the .deb in a temporary ro
 	deploy/package/check.sh
 
 .PHONY: install-check
-install-check: package jq ## follow docs/install.md with the .deb, on hosts in namespaces (needs root, iproute2, openssl and curl)
+install-check: package jq ## follow docs/install.md with the .deb, on hosts in namespaces (needs root, openssl and curl)
+	@command -v ip >/dev/null || { apt-get update -qq && apt-get install -y -qq iproute2; }
 	test/install/check.sh $(ARGS)
 
 .PHONY: run
@@ -73,7 +74,7 @@ run: build ## run two regions, a demo identity provider and a mail sink locally 
 # Suites that run real processes mostly wait, so they start first and overlap with the others. lint has already run vet.
 test: export GOGC := 300
 test: browser strace jq promtool postgresql pgbouncer nginx build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes
-	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 20m -vet=off -p 4 ./test/e2e ./test/dev ./cluster ./...
+	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 20m -vet=off -p 4 ./test/e2e ./test/alerts ./test/dev ./cluster ./...
 
 .PHONY: race
 race: export CGO_ENABLED := 1
