@@ -29,7 +29,7 @@ func (m *membership) bootstrapAddresses() []string {
 	all := slices.Concat(m.config.Seeds, []string{m.self.Host})
 	slices.Sort(all)
 	all = slices.Compact(all)
-	return all[:min(m.config.BootstrapExpect, maxVoters, len(all))]
+	return all[:min(m.config.BootstrapExpect, MaxVoters, len(all))]
 }
 
 // joiningKey is set in Raft's stable store if this node has never been a member. A joining node replays old
@@ -162,7 +162,7 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 	if !slices.Contains(founders, m.self.Host) {
 		return errors.New("waiting to join an existing cluster")
 	}
-	if len(founders) < min(m.config.BootstrapExpect, maxVoters) {
+	if len(founders) < min(m.config.BootstrapExpect, MaxVoters) {
 		return fmt.Errorf("bootstrapping requires %d nodes, but only %d seed addresses are configured",
 			m.config.BootstrapExpect,
 			len(founders))

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// maxVoters limits the number of voters, because more voters slow down writes and add little safety. Additional
+	// MaxVoters limits the number of voters, because more voters slow down writes and add little safety. Additional
 	// nodes remain non-voters.
-	maxVoters = 7
+	MaxVoters = 7
 	// promoteLag is how many entries a node may lag behind and still count as caught up.
 	promoteLag = 1_000
 
@@ -260,7 +260,7 @@ func (m *membership) updateAddress(ctx context.Context) bool {
 // promoteNonvoter turns a non-voter into a voter once it has kept up for Timing.Promote. Nodes are not added as voters right
 // away, because Raft counts a new voter immediately, no matter how far behind it is. That would endanger the quorum.
 func (m *membership) promoteNonvoter(ctx context.Context) {
-	if len(m.voters()) >= maxVoters || m.disputedAt() != 0 {
+	if len(m.voters()) >= MaxVoters || m.disputedAt() != 0 {
 		return
 	}
 	for _, server := range m.servers() {

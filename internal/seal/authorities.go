@@ -151,6 +151,17 @@ func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identit
 	return node, a.addPEMBlock(&pem.Block{Type: blockRevocations, Bytes: der})
 }
 
+// Revocations returns the serial numbers of the revoked certificates, sorted.
+func (a *Authorities) Revocations() (serials []string) {
+	for _, list := range a.revocations {
+		for _, entry := range list.RevokedCertificateEntries {
+			serials = append(serials, entry.SerialNumber.Text(16))
+		}
+	}
+	slices.Sort(serials)
+	return slices.Compact(serials)
+}
+
 func (a *Authorities) isRevoked(leaf *x509.Certificate) bool {
 	return slices.ContainsFunc(a.revocations, func(list *x509.RevocationList) bool {
 		return slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool {

@@ -127,6 +127,12 @@ func (r *Recovery) issue(node string, validity time.Duration) (certificate, key 
 	return certificate, []byte(secret.Reveal()), err
 }
 
+// CheckCAKey returns an error unless the CA's key can issue node certificates.
+func (r *Recovery) CheckCAKey() error {
+	_, _, err := r.issue("ca", time.Minute)
+	return err
+}
+
 // OperatorCredentials returns credentials for the nodes' peer ports that expire after the given time. They have the name
 // "ca", which no node can have.
 func (r *Recovery) OperatorCredentials(validity time.Duration) (*seal.PeerCredentials, error) {

@@ -12,9 +12,6 @@ import (
 	"domicile/fsm/directory"
 )
 
-// maxVoters is the number of nodes that vote. Further nodes remain learners.
-const maxVoters = 7
-
 // An observation is what one node reported, or why it could not be asked.
 type observation struct {
 	bundle.Node
@@ -95,7 +92,7 @@ func decide(record bundle.Founding, nodes []observation, startOver bool) decisio
 			voters++
 		}
 	}
-	if voters < min(len(nodes), maxVoters) {
+	if voters < min(len(nodes), cluster.MaxVoters) {
 		return decision{action: wait}
 	}
 	record.Founded = int64(nodes[0].Founded)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"domicile/admin/backup"
+	"domicile/cluster"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/config"
 	"domicile/internal/egress"
@@ -134,11 +135,10 @@ func checkWritable(directory string) error {
 // checkPeerSettings returns warnings about the settings with which a node founds or joins a region. None is an error,
 // because a node can also join through a member that calls it, and ignores bootstrap_expect once it has data.
 func checkPeerSettings(cfg config.Config) (found []string) {
-	const maxVoters = 7
 	listed, wanted := len(peerAddresses(cfg.Peer)), cfg.Peer.BootstrapExpect
 	switch {
-	case wanted > maxVoters:
-		found = append(found, fmt.Sprintf("peer.bootstrap_expect is %d, but a region has at most %d voters; the other nodes do not vote", wanted, maxVoters))
+	case wanted > cluster.MaxVoters:
+		found = append(found, fmt.Sprintf("peer.bootstrap_expect is %d, but a region has at most %d voters; the other nodes do not vote", wanted, cluster.MaxVoters))
 	case wanted > 0 && wanted%2 == 0:
 		found = append(found, fmt.Sprintf("peer.bootstrap_expect is %d, but %[1]d voters survive no more failures than %d; use an odd number", wanted, wanted-1))
 	}
