@@ -54,6 +54,9 @@ func newInitCommand() *cobra.Command {
 			return err
 		}
 		defer dir.Close()
+		if dir.ReplacedSettings {
+			cmd.PrintErrln("warning: settings.yaml now has the settings of this command line, without any earlier edits")
+		}
 		for _, warning := range f.warnings(len(dir.Nodes)) {
 			cmd.PrintErrln("warning:", warning)
 		}

@@ -65,7 +65,7 @@ func (w workstation) files(dir string) map[string]string {
 		if info, _ := entry.Info(); info.Mode() != 0o600 {
 			w.Errorf("%s has the mode %s", entry.Name(), info.Mode())
 		}
-		if filepath.Ext(entry.Name()) != ".bundle" {
+		if ext := filepath.Ext(entry.Name()); ext != ".bundle" && ext != ".unpacked" {
 			content, err := os.ReadFile(filepath.Join(dir, entry.Name()))
 			w.check(err)
 			files[entry.Name()] = string(content)
@@ -246,7 +246,7 @@ func TestRecoveryFile_neverLosesKeys(t *testing.T) {
 	w.run("region unpack us/us.recovery --dir stale-ca")
 	w.run("pki rotate-ca --dir us")
 	w.check(os.WriteFile("stale-ca/us.recovery", []byte(w.files("us")["us.recovery"]), 0o600))
-	w.refuses("region bundle --dir stale-ca", "has keys that the other files in stale-ca lack")
+	w.refuses("region bundle --dir stale-ca", "has keys or revocations that the other files in stale-ca lack")
 
 	w.run("region unpack us/us.recovery --dir stale-keyring")
 	caKey := w.files("us")["ca.key"]
@@ -257,7 +257,7 @@ func TestRecoveryFile_neverLosesKeys(t *testing.T) {
 		t.Error("the recovery file lost a key that was deleted from the directory")
 	}
 	w.check(os.WriteFile("stale-keyring/us.recovery", []byte(w.files("us")["us.recovery"]), 0o600))
-	w.refuses("pki rotate-keyring --file stale-keyring/keyring.json", "has keys that the other files in stale-keyring lack")
+	w.refuses("pki rotate-keyring --file stale-keyring/keyring.json", "has keys or revocations that the other files in stale-keyring lack")
 	w.refuses("region unpack us/us.recovery --dir stale", "differs from the recovery file")
 }
 

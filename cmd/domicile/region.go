@@ -32,11 +32,15 @@ func runInDir(cmd *cobra.Command, out *cli.Output, run func(dir *bundle.Dir, arg
 		}
 		defer dir.Close()
 		lines, err := run(dir, args)
+		switch reminder := dir.Reminder(); {
+		case reminder == "":
+		case err != nil:
+			cmd.PrintErrln(reminder + ".")
+		default:
+			lines = append(lines, reminder+".")
+		}
 		if err != nil {
 			return err
-		}
-		if reminder := dir.Reminder(); reminder != "" {
-			lines = append(lines, reminder+".")
 		}
 		return out.PrintLines(cmd.OutOrStdout(), lines...)
 	}
@@ -51,7 +55,10 @@ func newRegionCreateCommand(out *cli.Output) *cobra.Command {
 		Args:    cli.ValidateArgs(cobra.NoArgs),
 	}
 	timeout := cmd.Flags().Duration("timeout", 2*time.Minute, "how long to wait for the nodes")
-	startOver := cmd.Flags().Bool("start-over", false, "found the region again, WITHOUT its data, if all nodes are empty")
+	var choices founding.Choices
+	cmd.Flags().BoolVar(&choices.StartOver, "start-over", false, "found the region again, WITHOUT its data, if all nodes are empty")
+	cmd.Flags().BoolVar(&choices.Adopt, "adopt", false, "found nothing, and record the founding of the region that the nodes are running")
+	cmd.MarkFlagsMutuallyExclusive("start-over", "adopt")
 	runInDir(cmd, out, func(dir *bundle.Dir, _ []string) ([]string, error) {
 		if *timeout <= 0 {
 			return nil, cli.UsageErrorf("--timeout must be positive, such as 2m")
@@ -63,15 +70,19 @@ func newRegionCreateCommand(out *cli.Output) *cobra.Command {
 		founder := cluster.NewFounder(credentials)
 		defer founder.Close()
 		before := dir.Founding
+		choices.MayLackRecord = dir.MayLackFounding()
 		run := founding.Run{
-			Peers: founder, Nodes: dir.Nodes, Record: before, Store: dir.RecordFounding, StartOver: *startOver, Timeout: *timeout,
+			Peers: founder, Nodes: dir.Nodes, Record: before, Store: dir.RecordFounding, Choices: choices, Timeout: *timeout,
 			Progress: progressPrinter(cmd),
 		}
 		if err := run.Do(cmd.Context()); err != nil {
 			return nil, err
 		}
-		if dir.Founding == before {
+		if dir.Founding.Founded == before.Founded {
 			return []string{fmt.Sprintf("The founding of region %s is already complete; nothing was changed.", dir.Region)}, nil
+		}
+		if choices.Adopt {
+			return []string{fmt.Sprintf("Recorded the founding of region %s.", dir.Region)}, nil
 		}
 		return []string{fmt.Sprintf("Region %s is founded, and all its nodes are ready. Its URL is %s.", dir.Region, dir.URL)}, nil
 	})
@@ -114,7 +125,7 @@ func newRegionForgetCommand(out *cli.Output) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "forget NAME",
 		Short:   "Drop a removed node from the region's directory, so that new bundles do not list it as a seed",
-		Long:    "Changes only the region's directory. To remove a node from the running region, use 'domicile member remove'.",
+		Long:    "Changes only the region's directory. To remove a node from the running region, use 'domicile member remove'.\nRevoke its certificate first, because the recovery file no longer holds it afterward.",
 		Example: "domicile region forget us-3 --dir us",
 		Args:    cli.ValidateArgs(cobra.ExactArgs(1)),
 	}
@@ -145,7 +156,7 @@ func newRegionUnpackCommand(out *cli.Output) *cobra.Command {
 		}
 		defer dir.Close()
 		if dir.Founding == (bundle.Founding{}) {
-			cmd.PrintErrln("warning: this recovery file is from before the region was founded. If the region has been in use, restore it; do not run 'domicile region create'")
+			cmd.PrintErrln("warning: this recovery file is from before the region was founded. If the region is running, record that with 'domicile region create --adopt'. If it is lost, restore it")
 		}
 		return out.PrintLines(cmd.OutOrStdout(), fmt.Sprintf("The keys and settings of region %s are in %s.", dir.Region, dir.Path),
 			"To install its nodes again, write their bundles: domicile region bundle --dir "+dir.Path)

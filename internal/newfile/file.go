@@ -24,6 +24,19 @@ func Create(path string) (*File, error) {
 	return &File{File: f, path: path}, nil
 }
 
+// Write creates or replaces a file with the given content.
+func Write(path string, content []byte) error {
+	f, err := Create(path)
+	if err != nil {
+		return err
+	}
+	defer f.Abort()
+	if _, err := f.Write(content); err != nil {
+		return err
+	}
+	return f.Close()
+}
+
 // syncBytes is the number of bytes between syncs. One large sync at the end would delay the syncs of a Raft log on the same
 // disk, and therefore all writes.
 const syncBytes = 4 << 20

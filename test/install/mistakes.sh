@@ -28,6 +28,11 @@ run "ssh 10.0.0.11 'sudo domicile setup us-1.bundle'"
 says "8080 .*plain HTTP"
 rejected 10.0.0.11 "domicile.yaml .*peer.advertise" "us-2.bundle --skip-address-check"
 
+# A node that is running with other files gets the new ones.
+pid=$(on 10.0.0.11 "cat /run/domicile.pid")
+run "ssh 10.0.0.11 'sudo rm /etc/domicile/domicile.yaml && sudo domicile setup us-1.bundle'"
+[ "$(on 10.0.0.11 "cat /run/domicile.pid")" != "$pid" ] || fail "setup did not restart the node"
+
 on 10.0.0.12 "rmdir /run/systemd/system"
 run "ssh 10.0.0.12 'sudo domicile setup us-2.bundle'"
 says "sudo -u domicile /usr/bin/domicile serve --config /etc/domicile/domicile.yaml"
@@ -42,7 +47,7 @@ run 'domicile region create --dir us >first 2>&1 & until grep -q contacting firs
 says "another domicile command is using us"
 says "interrupted; run the command again"
 run "sha256sum us/{ca.*,keyring.json,operator-token,*.key} >keys; $init --node us-3=fd00::13; sha256sum --quiet -c keys"
-run 'for n in 1 3; do scp us/us-$n.bundle 10.0.0.1$n:; done; ssh 10.0.0.11 "sudo domicile setup us-1.bundle"'
+run 'cp us/us.recovery early.recovery; for n in 1 3; do scp us/us-$n.bundle 10.0.0.1$n:; done; ssh 10.0.0.11 "sudo domicile setup us-1.bundle"'
 says "only in peer.seeds"
 
 rejected 10.0.0.13 "user ID 777 on this machine, so it cannot read the other nodes' backups" us-3.bundle
@@ -58,6 +63,7 @@ refuses "has been founded with other settings" "$init --node us-3=fd00::13 --url
 run "domicile backup now --url $url --token-file us/operator-token; cp -R us old"
 lose_disk 10.0.0.11 10.0.0.12 10.0.0.13
 run 'for n in 1 2 3; do ssh 10.0.0.1$n "sudo systemctl start domicile"; done'
+refuses "may have been founded since" "domicile region unpack early.recovery --dir early; domicile region create --dir early"
 refuses "nodes have no data.*domicile restore" "domicile region create --dir us"
 objects() { ! try "domicile region create --dir us --start-over --timeout 1s" && grep "contains backups of an earlier region" "$output"; }
 await "the nodes object because of the backups" objects
@@ -66,6 +72,14 @@ run "ssh 10.0.0.11 'sudo -u domicile domicile backup start-over --config /etc/do
 run "domicile region create --dir us --start-over"
 says "is founded"
 refuses "has data of another founding" "domicile region create --dir old"
+run "domicile region create --dir old --adopt; domicile region create --dir old"
+says "already complete"
+
+# Root must not give away the target of a link that the service has put on the shared volume.
+on $operator "mkdir /run/target && ln -s /run/target /mnt/backups/ca"
+run "domicile init ca --url https://ca.example.com --node ca-1=10.0.0.10 --backup /mnt/backups/ca"
+rejected $operator "nothing was installed" ca/ca-1.bundle
+[ "$(on $operator "stat -c %U /run/target")" = root ] || fail "setup followed a link"
 
 # A bucket that does not respond stops setup, unless the operator accepts it. So does data of another region.
 eu="domicile init eu --url https://eu.example.com --node eu-1=10.0.0.10 --backup s3://bucket/eu --s3-endpoint https://10.0.0.10:1"

@@ -41,8 +41,9 @@ func (d *Dir) initialize(s Settings, nodes []Node) error {
 			return err
 		}
 		before = d.Nodes
+		d.ReplacedSettings = !bytes.Equal(changes[settingsFile], d.files[settingsFile])
 		if d.Founding != (Founding{}) {
-			if !bytes.Equal(changes[settingsFile], d.files[settingsFile]) {
+			if d.ReplacedSettings {
 				return fmt.Errorf("region %s has been founded with other settings, which its nodes would keep. To change a setting, edit %s and each node's domicile.yaml. To add a node or change an address, run 'domicile region bundle'", d.Region, d.file(settingsFile))
 			}
 			known = d.Nodes
@@ -87,10 +88,16 @@ func Unpack(path string, r *Recovery) (*Dir, error) {
 			if err != nil || !maps.EqualFunc(other.files, r.files, bytes.Equal) {
 				return newDifferenceError(d.RecoveryFile())
 			}
+			d.stored = other.files
 		}
 		for _, name := range slices.Sorted(maps.Keys(r.files)) {
 			if old, err := readFile(d.file(name)); exists(d.file(name)) && (err != nil || !bytes.Equal(old, r.files[name])) {
 				return newDifferenceError(d.file(name))
+			}
+		}
+		if r.Founding == (Founding{}) {
+			if err := writeFile(d.file(unpackedFile), nil); err != nil {
+				return err
 			}
 		}
 		return d.save(r.files)

@@ -5,17 +5,12 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
-
-	"domicile/internal/newfile"
-	"domicile/internal/seal"
-	"domicile/internal/textfile"
 )
 
 // baseFiles are the files from which the names of a region's other files follow.
@@ -26,6 +21,8 @@ var baseFiles = []string{CAFile, caKeyFile, KeyringFile, OperatorTokenFile, sett
 type Dir struct {
 	*Recovery
 	Path string
+	// ReplacedSettings is set if Init has replaced other settings.
+	ReplacedSettings bool
 
 	lock    *os.File
 	stored  Files // the content of the recovery file; nil if there is none
@@ -46,23 +43,6 @@ func Open(path string) (*Dir, error) {
 		return nil, err
 	}
 	return d, nil
-}
-
-func isRegionDir(path string) bool {
-	return findRecoveryFile(path) != "" || exists(filepath.Join(path, nodesFile)) && exists(filepath.Join(path, settingsFile))
-}
-
-// findRecoveryFile returns the path of the directory's recovery file, or "" if it has none. Copies with other names are
-// ignored, because they may be kept for their old keys.
-func findRecoveryFile(path string) string {
-	names, _ := fs.Glob(os.DirFS(path), "*"+recoverySuffix)
-	if authorities, err := seal.LoadAuthorities(filepath.Join(path, CAFile)); err == nil {
-		names = slices.DeleteFunc(names, func(name string) bool { return name != authorities.Identity.Region+recoverySuffix })
-	}
-	if len(names) != 1 {
-		return ""
-	}
-	return filepath.Join(path, names[0])
 }
 
 func lockDir(path string) (*Dir, error) {
@@ -113,8 +93,11 @@ func (d *Dir) load() error {
 	}
 	newestCA, _ := pem.Decode(stored.Authorities.Encode())
 	lacksKey := func(id string) bool { return !slices.Contains(d.Keyring.IDs(), id) }
-	if slices.ContainsFunc(stored.Keyring.IDs(), lacksKey) || !bytes.Contains(d.Authorities.Encode(), pem.EncodeToMemory(newestCA)) {
-		return fmt.Errorf("%s has keys that the other files in %s lack. If it is newer than they are, unpack it into a new directory with 'domicile region unpack'; otherwise move it away", file, d.Path)
+	lacksRevocation := func(serial string) bool { return !slices.Contains(d.Authorities.Revocations(), serial) }
+	hasOldToken := stored.OperatorToken.Reveal() != d.OperatorToken.Reveal() && isNewer(file, d.file(OperatorTokenFile))
+	if slices.ContainsFunc(stored.Keyring.IDs(), lacksKey) || !bytes.Contains(d.Authorities.Encode(), pem.EncodeToMemory(newestCA)) ||
+		slices.ContainsFunc(stored.Authorities.Revocations(), lacksRevocation) || hasOldToken {
+		return fmt.Errorf("%s has keys or revocations that the other files in %s lack. If it is newer than they are, unpack it into a new directory with 'domicile region unpack'; otherwise move it away", file, d.Path)
 	}
 	return nil
 }
@@ -146,6 +129,10 @@ func (d *Dir) assemble(changes Files) (*Recovery, error) {
 	if err != nil {
 		return nil, fmt.Errorf("directory %s: %w", d.Path, err)
 	}
+	// An interrupted rotation leaves a key without its CA, which must not replace the key that works.
+	if stored := d.stored[caKeyFile]; stored != nil && r.CheckCAKey() != nil {
+		files[caKeyFile] = stored
+	}
 	names := localFiles(r.config)
 	for _, n := range r.Nodes {
 		names = append(names, certificateFile(n.Name), keyFile(n.Name))
@@ -173,6 +160,9 @@ func (d *Dir) save(changes Files) error {
 		return err
 	}
 	d.Recovery = r
+	if d.stored == nil && exists(d.RecoveryFile()) {
+		return fmt.Errorf("%s exists, and is never replaced with other keys. Open it with 'domicile region unpack', or choose another directory with --dir", d.RecoveryFile())
+	}
 	if !maps.EqualFunc(d.stored, r.files, bytes.Equal) {
 		if err := writeFile(d.RecoveryFile(), r.Encode()); err != nil {
 			return err
@@ -209,7 +199,7 @@ func (d *Dir) refreshBundles() error {
 // Update calls change, which may change the keys in a directory. If that is a region's directory, Update then brings the
 // recovery file and the bundles up to date, and returns the Reminder.
 func Update(path string, change func() error) (reminder string, err error) {
-	if !isRegionDir(path) {
+	if path == "" || !isRegionDir(path) {
 		return "", change()
 	}
 	d, err := Open(path)
@@ -226,45 +216,11 @@ func Update(path string, change func() error) (reminder string, err error) {
 	return d.Reminder(), nil
 }
 
+// MayLackFounding reports whether the directory was unpacked from a recovery file from before any founding. The region
+// may have been founded since.
+func (d *Dir) MayLackFounding() bool {
+	return d.Founding == (Founding{}) && exists(d.file(unpackedFile))
+}
+
 // RecordFounding durably records the progress of the region's founding.
 func (d *Dir) RecordFounding(f Founding) error { return d.save(Files{foundingFile: encodeJSON(f)}) }
-
-func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return err == nil
-}
-
-// readFile does not decode the file, which may be a logo.
-func readFile(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	content, err := io.ReadAll(io.LimitReader(f, textfile.MaxSize+1))
-	if len(content) > textfile.MaxSize {
-		return nil, fmt.Errorf("%s is larger than %d bytes", path, textfile.MaxSize)
-	}
-	return content, err
-}
-
-// writeFile atomically writes a file that only its owner can read, unless it already has this content.
-func writeFile(path string, content []byte) error {
-	if len(content) > textfile.MaxSize {
-		return fmt.Errorf("%s would be larger than %d bytes", path, textfile.MaxSize)
-	}
-	if old, err := readFile(path); err == nil && bytes.Equal(old, content) {
-		return nil
-	}
-	f, err := newfile.Create(path)
-	if err == nil {
-		defer f.Abort()
-		if _, err = f.Write(content); err == nil {
-			err = f.Close()
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	return nil
-}

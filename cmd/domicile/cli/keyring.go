@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -38,7 +37,8 @@ func NewKeyringCommand() *cobra.Command {
 		case *status:
 			return t.printKeyringStatus(cmd, api.Do.GetKeyring)
 		}
-		return ChangeKeys(cmd, &t.Output, filepath.Dir(*file), func() (result string, err error) {
+		dir := bundle.DirOfKeyring(*file)
+		err := ChangeKeys(cmd, &t.Output, dir, func() (result string, err error) {
 			ring, err := seal.LoadKeyring(*file)
 			if err != nil {
 				return "", err
@@ -60,6 +60,10 @@ func NewKeyringCommand() *cobra.Command {
 			}
 			return result, WriteBytes(cmd.Context(), *file, ring.Encode())
 		})
+		if err == nil && dir == "" {
+			cmd.PrintErrf("note: no recovery file was updated, so store %s in your vault\n", *file)
+		}
+		return err
 	}
 	return cmd
 }

@@ -59,12 +59,21 @@ type decision struct {
 
 const (
 	restoreAdvice = "Restore it with 'domicile restore' (see docs/install.md). To found an empty region instead, run 'domicile backup start-over' on a node if there are backups, and add --start-over to this command"
-	reachAdvice   = "Every node must be running, and its peer port must be open to this machine. To correct an address, run 'domicile region bundle NAME=ADDRESS'"
+	reachAdvice   = "Every node must be running, and its peer port must be open to this machine. To correct an address, run 'domicile region bundle NAME=ADDRESS'. For a node that was removed, run 'domicile region forget NAME'"
 )
 
-// decide returns the next step. The nodes are sorted by name. With startOver, nodes that are all empty may found the
-// region again.
-func decide(record bundle.Founding, nodes []observation, startOver bool) decision {
+// Choices say how far the record of the founding is trusted.
+type Choices struct {
+	StartOver     bool // nodes that are all empty may found the region again
+	Adopt         bool // the founding that the nodes report replaces the record
+	MayLackRecord bool // an empty record does not prove that the region was never founded
+}
+
+// decide returns the next step. The nodes are sorted by name.
+func decide(record bundle.Founding, nodes []observation, choices Choices) decision {
+	if choices.Adopt {
+		return decideAdoption(nodes)
+	}
 	if err := checkOrigin(record, nodes); err != nil {
 		return decision{action: refuse, problem: err}
 	}
@@ -75,7 +84,7 @@ func decide(record bundle.Founding, nodes []observation, startOver bool) decisio
 		return decision{action: retry, problem: fmt.Errorf("%w\n%s", err, reachAdvice)}
 	}
 	if !slices.ContainsFunc(nodes, observation.hasData) {
-		return decideForEmptyNodes(record, nodes, startOver)
+		return decideForEmptyNodes(record, nodes, choices)
 	}
 	if record.Founded != 0 {
 		if slices.ContainsFunc(nodes, func(o observation) bool { return o.hasData() && o.Founded == 0 }) {
@@ -99,6 +108,19 @@ func decide(record bundle.Founding, nodes []observation, startOver bool) decisio
 	return decision{action: complete, record: record}
 }
 
+// decideAdoption records the founding that the nodes with data report. Other nodes may be down.
+func decideAdoption(nodes []observation) decision {
+	i := slices.IndexFunc(nodes, func(o observation) bool { return o.Founded != 0 })
+	if i < 0 {
+		return decision{action: retry, problem: errors.Join(errors.New("no node reports a founding"),
+			describeAll(nodes, func(observation) bool { return true }))}
+	}
+	if j := slices.IndexFunc(nodes, func(o observation) bool { return o.Founded != 0 && o.Founded != nodes[i].Founded }); j >= 0 {
+		return decision{action: refuse, problem: fmt.Errorf("%s and %s have data of different foundings", nodes[i].Name, nodes[j].Name)}
+	}
+	return decision{action: complete, record: bundle.Founding{Founded: int64(nodes[i].Founded)}}
+}
+
 // checkOrigin returns an error if a node has data that does not come from the recorded founding.
 func checkOrigin(record bundle.Founding, nodes []observation) error {
 	founded := directory.Time(record.Founded)
@@ -107,7 +129,7 @@ func checkOrigin(record bundle.Founding, nodes []observation) error {
 		// A restore replaces the members, so they identify a founding only until it is complete.
 		lacksFounder := record.Founded == 0 && o.hasData() && !slices.Contains(o.Members, record.Founder)
 		if hasOtherTime || lacksFounder {
-			return fmt.Errorf("%s has data of another founding than the one that this directory records. If that is your region, it needs no founding. Otherwise, stop the node and move its data directory away", o.Name)
+			return fmt.Errorf("%s has data of another founding than the one that this directory records. If that is your region, add --adopt to record it. Move a node's data away only if you are sure that nobody needs it", o.Name)
 		}
 		if o.Founded != 0 {
 			founded = o.Founded
@@ -116,13 +138,15 @@ func checkOrigin(record bundle.Founding, nodes []observation) error {
 	return nil
 }
 
-func decideForEmptyNodes(record bundle.Founding, nodes []observation, startOver bool) decision {
+func decideForEmptyNodes(record bundle.Founding, nodes []observation, choices Choices) decision {
 	// A node keeps its ID as long as its disk, so an empty node with the recorded ID has never founded the region.
 	founder := slices.IndexFunc(nodes, func(o observation) bool { return record.Founded == 0 && o.ID == record.Founder })
 	switch {
 	case founder >= 0:
-	case record == bundle.Founding{} || startOver:
+	case choices.StartOver, record == bundle.Founding{} && !choices.MayLackRecord:
 		founder = 0
+	case record == bundle.Founding{}:
+		return decision{action: refuse, problem: errors.New("this directory comes from a recovery file that does not record a founding, but the region may have been founded since. If so: " + restoreAdvice)}
 	case record.Founded != 0:
 		return decision{action: refuse, problem: fmt.Errorf("the region was founded at %s, but its nodes have no data. %s",
 			formatTime(record), restoreAdvice)}

@@ -30,13 +30,13 @@ type Peers interface {
 
 // A Run is one attempt to found a region, or to complete its founding.
 type Run struct {
-	Peers     Peers
-	Nodes     []bundle.Node // sorted by name
-	Record    bundle.Founding
-	Store     func(bundle.Founding) error // stores the record durably
-	StartOver bool                        // allows empty nodes to found the region again
-	Timeout   time.Duration
-	Progress  func(line string)
+	Peers  Peers
+	Nodes  []bundle.Node // sorted by name
+	Record bundle.Founding
+	Store  func(bundle.Founding) error // stores the record durably
+	Choices
+	Timeout  time.Duration
+	Progress func(line string)
 
 	shown     map[string]string // each node's last progress message
 	lastShown time.Time
@@ -54,7 +54,7 @@ func (r *Run) Do(ctx context.Context) error {
 			return errors.New("interrupted; run the command again to continue")
 		}
 		r.showChanges(nodes)
-		next := decide(r.Record, nodes, r.StartOver)
+		next := decide(r.Record, nodes, r.Choices)
 		switch next.action {
 		case refuse:
 			return next.problem
@@ -64,7 +64,7 @@ func (r *Run) Do(ctx context.Context) error {
 			if err := r.store(next.record); err != nil {
 				return err
 			}
-			r.StartOver = false
+			r.Choices = Choices{}
 			r.show(next.founder.Name + " is founding the region")
 			// The call may have succeeded despite an error, which the next inspection shows.
 			if err := r.Peers.Found(ctx, next.founder.ID, next.founder.Address); err != nil {

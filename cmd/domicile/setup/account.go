@@ -49,7 +49,7 @@ func (a account) installFiles(dir string, files bundle.Files, write []string) er
 	for name, content := range files {
 		path := filepath.Join(dir, name)
 		if slices.Contains(write, name) {
-			if err := writeFile(path, content); err != nil {
+			if err := newfile.Write(path, content); err != nil {
 				return err
 			}
 		}
@@ -87,16 +87,4 @@ func makeDir(path string, uid, gid int, mode fs.FileMode) error {
 		return err
 	}
 	return errors.Join(os.Chown(path, uid, gid), os.Chmod(path, mode))
-}
-
-func writeFile(path string, content []byte) error {
-	f, err := newfile.Create(path)
-	if err != nil {
-		return err
-	}
-	defer f.Abort()
-	if _, err := f.Write(content); err != nil {
-		return err
-	}
-	return f.Close()
 }

@@ -7,11 +7,15 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"domicile/admin/backup"
+	"domicile/internal/newfile"
 )
 
 // markerPrefix starts the name of the file that each node leaves in a backup directory. A marker has the owner and mode
@@ -38,7 +42,7 @@ func (in *installation) checkBackupLocation(ctx context.Context, stage string) e
 		return err
 	}
 	return await(ctx, dir, in.account.accessFiles(func() error {
-		return writeFile(filepath.Join(dir, markerPrefix+in.node.Name),
+		return newfile.Write(filepath.Join(dir, markerPrefix+in.node.Name),
 			[]byte("'domicile setup' reads this file to test whether a node can read the other nodes' backups.\n"))
 	}))
 }
@@ -60,10 +64,27 @@ func await(ctx context.Context, dir string, result <-chan error) error {
 func (in *installation) claimEmptyVolume(ctx context.Context, dir string) error {
 	if _, err := (backup.Directory{Path: dir}).List(ctx); errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s does not exist; mount the file system that all nodes share there", dir)
-	} else if err == nil && !hasEntries(dir) && ownerOf(dir) == 0 && os.Chown(dir, in.account.uid, in.account.gid) == nil {
+	} else if err == nil && in.account.claimIfEmpty(dir) {
 		in.Progress(fmt.Sprintf("gave the empty directory %s to the user %s", dir, serviceUser))
 	}
 	return nil
+}
+
+// claimIfEmpty gives an empty directory of root to the service, and reports whether it did. It follows no symbolic link,
+// because the service or another machine may be able to create one on a shared volume.
+func (a account) claimIfEmpty(dir string) bool {
+	fd, err := unix.Openat2(unix.AT_FDCWD, dir, &unix.OpenHow{
+		Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: unix.RESOLVE_NO_SYMLINKS,
+	})
+	if err != nil {
+		return false
+	}
+	f := os.NewFile(uintptr(fd), dir)
+	defer f.Close()
+	var stat unix.Stat_t
+	entries, err := f.ReadDir(-1)
+	return err == nil && !slices.ContainsFunc(entries, isContent) && unix.Fstat(fd, &stat) == nil && stat.Uid == 0 &&
+		f.Chown(a.uid, a.gid) == nil
 }
 
 // checkReadable returns an error if the calling thread cannot read the files that nodes have written to dir.

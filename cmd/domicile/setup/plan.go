@@ -95,5 +95,7 @@ func differentSettings(file string, wanted []byte) (keys []string) {
 // hasEntries reports whether a directory has more than a new file system does.
 func hasEntries(dir string) bool {
 	entries, _ := os.ReadDir(dir)
-	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
+	return slices.ContainsFunc(entries, isContent)
 }
+
+func isContent(e fs.DirEntry) bool { return e.Name() != "lost+found" }

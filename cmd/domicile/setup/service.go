@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"domicile/cmd/domicile/node/config"
+	"domicile/internal/newfile"
 	"domicile/internal/pause"
 )
 
@@ -57,30 +58,39 @@ func writeDropIn(cfg config.Config) error {
 	if err := os.MkdirAll(filepath.Dir(dropInFile), 0o755); err != nil {
 		return err
 	}
-	if err := writeFile(dropInFile, []byte(text)); err != nil {
+	if err := newfile.Write(dropInFile, []byte(text)); err != nil {
 		return err
 	}
 	return os.Chmod(dropInFile, 0o644)
 }
 
-// start starts the service if it is not running, and returns the end of a sentence about the node's state.
-func (in *installation) start(ctx context.Context) (string, error) {
+// start starts the service, and returns the end of a sentence about the node's state. If files have changed, it
+// restarts a service that is running with the previous ones.
+func (in *installation) start(ctx context.Context, changed bool) (string, error) {
 	if _, err := os.Stat("/run/systemd/system"); err != nil {
 		command := "sudo -u " + serviceUser
 		if needsPrivilegedPort(in.config) {
 			command = fmt.Sprintf("sudo setpriv --reuid %d --regid %d --init-groups --inh-caps +net_bind_service --ambient-caps +net_bind_service", in.account.uid, in.account.gid)
 		}
-		return fmt.Sprintf("is installed. This machine does not run systemd, so start the node with:\n  %s %s serve --config %s",
+		return fmt.Sprintf("is installed. This machine does not run systemd, so start or restart the node with:\n  %s %s serve --config %s",
 			command, in.binary, configFile), nil
 	}
 	if err := systemctl(ctx, "daemon-reload"); err != nil {
 		return "", err
+	}
+	isOutdated := changed && systemctl(ctx, "is-active", unit) == nil
+	if in.NoStart && isOutdated {
+		return "is installed, but is running with its previous files. Restart it with:\n  sudo systemctl restart " + unit, nil
 	}
 	if in.NoStart {
 		return "is installed. Start it with:\n  sudo systemctl enable --now " + unit, nil
 	}
 	in.Progress("starting the service")
 	err := systemctl(ctx, "enable", "--now", unit)
+	if err == nil && isOutdated {
+		in.Progress("restarting the service, because its files have changed")
+		err = systemctl(ctx, "restart", unit)
+	}
 	if err == nil {
 		err = in.awaitListener(ctx)
 	}

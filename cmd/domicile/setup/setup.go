@@ -48,7 +48,7 @@ func Install(ctx context.Context, b *bundle.Bundle, o Options) ([]string, error)
 	if err := in.write(p); err != nil {
 		return nil, fmt.Errorf("the installation is not complete; run the command again once this is fixed: %w", err)
 	}
-	state, err := in.start(ctx)
+	state, err := in.start(ctx, len(p.write) > 0)
 	if err != nil {
 		return nil, err
 	}
