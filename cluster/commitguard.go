@@ -99,10 +99,10 @@ func (n *Node) guardCommits(ctx context.Context) {
 	defer ticker.Stop()
 	var saved storage.Position
 	var failing bool
-	for {
+	for stopping := false; !stopping; {
 		select {
 		case <-ctx.Done():
-			return
+			stopping = true
 		case conflict := <-n.commits.conflicts:
 			n.excludeSelf(ctx, conflict.Error())
 		case <-ticker.C:

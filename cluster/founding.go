@@ -129,8 +129,11 @@ func (s *peerSession) handleFound(ctx context.Context, _ *wire.Reader, _ *wire.W
 
 // checkMayFound returns an error if this node knows that the region may already exist.
 func (m *membership) checkMayFound() error {
-	if err := m.checkNoMemberCalls(); err != nil {
+	switch err := m.checkNoMemberCalls(); {
+	case errors.Is(err, errListening):
 		return err
+	case err != nil:
+		return newUnavailableError(nil, "%s", err) // This kind also stops a restore.
 	}
 	return m.config.BootstrapCheck.helloResponseError()
 }

@@ -70,11 +70,11 @@ func (m *membership) checkSeedsHaveNoData(ctx context.Context) error {
 		if err == nil && hello.members > 0 {
 			return fmt.Errorf("%s at %s is still running with this region's data. To restore, first stop that node and empty its data directory. Otherwise, join the existing cluster", peer.NodeName(hello.self.ID), seed)
 		}
-		rejection := m.link.CertificateError(callTimeout)
 		if e, ok := errors.AsType[*directory.Error](err); ok && e.Kind == directory.KindUnavailable {
-			rejection = errors.New(e.Detail) // The seed's ledger records this node as removed.
+			// The seed's ledger records this node as removed, or members are calling the seed.
+			return fmt.Errorf("the region is still running. To restore, first stop all nodes that have its data. The seed %s reports: %s", seed, e.Detail)
 		}
-		if rejection != nil {
+		if rejection := m.link.CertificateError(callTimeout); rejection != nil {
 			return fmt.Errorf("the seed %s is still running and may hold this region's data. To restore, first stop that node. The seed could not be checked: %w", seed, rejection)
 		}
 	}

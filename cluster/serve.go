@@ -39,6 +39,7 @@ const (
 
 	callFoundingStatus peer.Kind = 16 // describe the node to a Founder → FoundingStatus
 	callFound          peer.Kind = 17 // found a region with the callee as its only voter → empty
+	callEntryDigest    peer.Kind = 18 // log index → entryDigest
 )
 
 // peerSession serves one peer's calls.
@@ -68,6 +69,7 @@ var slowHandlers = map[peer.Kind]func(*peerSession, context.Context, *wire.Reade
 	callPrepare:         (*peerSession).handlePrepare,
 	callFoundingStatus:  (*peerSession).handleFoundingStatus,
 	callFound:           (*peerSession).handleFound,
+	callEntryDigest:     (*peerSession).handleEntryDigest,
 }
 
 // maxSlowCalls limits the number of concurrent slow calls per peer.

@@ -62,10 +62,7 @@ func (w *world) joinHalfway(withSnapshot bool) *machine {
 	}
 	leader := w.leader().node()
 	if withSnapshot {
-		config := leader.Raft().ReloadableConfig()
-		config.TrailingLogs = 2
-		must(leader.Raft().ReloadConfig(config))
-		w.writeAndSnapshot(w.leader(), 1)
+		w.compactLeaderLog(w.leader(), 1)
 	}
 	last, joiner := leader.Raft().LastIndex(), w.addMachine()
 	w.faults.add(newDropEntriesFault(func(m message) bool {
@@ -76,6 +73,15 @@ func (w *world) joinHalfway(withSnapshot bool) *machine {
 	w.waitUntil("the new node has a log", 20*time.Second, func() bool { return joiner.node().Raft().LastIndex() > 0 })
 	time.Sleep(time.Second)
 	return joiner
+}
+
+// compactLeaderLog writes some entries, and deletes nearly all of the leader's log.
+func (w *world) compactLeaderLog(leader *machine, entries int) {
+	w.t.Helper()
+	config := leader.node().Raft().ReloadableConfig()
+	config.TrailingLogs = 2
+	must(leader.node().Raft().ReloadConfig(config))
+	w.writeAndSnapshot(leader, entries)
 }
 
 // restoreRegion takes a backup, empties all nodes except the forgotten one, and restores the region.

@@ -240,6 +240,24 @@ func TestRestore_refusesWhileMembersCall(t *testing.T) {
 	}
 }
 
+func TestRestore_refusesWhileMembersCallAnEmptySeed(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, seed, _ := w.startThreeNodes()
+		var backup bytes.Buffer
+		must(leader.node().WriteBackup(&backup, leader.node().FSM().View()))
+		stranger := w.addMachine()
+		config := w.nodeConfig(stranger)
+		config.Seeds = []string{stranger.address, seed.address}
+		w.configure = func(c *cluster.Config) { c.Dial = refuseDial }
+		w.emptySeed(seed)
+		w.awaitReason(seed, "the region already exists")
+		if _, err := cluster.Restore(w.t.Context(), config, bytes.NewReader(backup.Bytes())); err == nil ||
+			!strings.Contains(err.Error(), "the region already exists") {
+			w.t.Errorf("the restore returned %v", err)
+		}
+	})
+}
+
 func TestBootstrap_createsAtMostSevenVoters(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		nodes := w.bootstrap(9)

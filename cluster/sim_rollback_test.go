@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"domicile/cluster"
+	"domicile/cluster/storage"
 	"domicile/fsm/directory"
 )
 
@@ -25,6 +26,7 @@ type rollback struct {
 	electionsBefore int  // elections between the image and the write
 	snapshot        bool // the survivor takes a snapshot that contains the write
 	writesAfter     int  // writes before the survivor returns
+	leaderHasNoLog  bool // the new leader has compacted its log, so it sends a snapshot
 }
 
 func TestRollback_survivorKeepsTheLostWriteAndIsExcluded(t *testing.T) {
@@ -32,7 +34,7 @@ func TestRollback_survivorKeepsTheLostWriteAndIsExcluded(t *testing.T) {
 		plan := newLockedRand(seed, 2)
 		r := rollback{
 			plan.trueWithProbability(0.5), plan.trueWithProbability(0.5), pick(plan, []int{0, 1, 2}),
-			plan.trueWithProbability(0.3), pick(plan, []int{1, 1, 30}),
+			plan.trueWithProbability(0.3), pick(plan, []int{1, 1, 30}), plan.trueWithProbability(0.3),
 		}
 		t.Run(fmt.Sprintf("%d%+v", seed, r), func(t *testing.T) { simulate(t, seed, r.run) })
 	}
@@ -56,11 +58,16 @@ func (r rollback) run(w *world) {
 	}
 	w.mustServe(recoveryLimit, survivor)
 	_, acknowledged := w.clients.snapshot()
-	lost := acknowledged[len(acknowledged)-1]
+	lost, applied := acknowledged[len(acknowledged)-1], survivor.node().FSM().Index()
 	if r.snapshot {
 		must(survivor.node().Raft().Snapshot().Error())
 	}
-	time.Sleep(1100 * time.Millisecond) // The survivor stores its commit index.
+	time.Sleep(1100 * time.Millisecond)
+	file, err := storage.ReadNodeFile(survivor.dir, survivor.credentials.Identity())
+	must(err)
+	if stored := storage.ReadCommitted(survivor.dir, file.Incarnation); stored.Index < applied {
+		w.t.Fatalf("a second after entry %d, the survivor has stored %+v", applied, stored)
+	}
 
 	w.expectDivergence.Store(true)
 	w.expectRollback.Store(true)
@@ -76,6 +83,10 @@ func (r rollback) run(w *world) {
 	w.revive(stale)
 	for range r.writesAfter {
 		w.mustServe(recoveryLimit, stale)
+	}
+	if r.leaderHasNoLog {
+		time.Sleep(time.Second) // The survivor steps down.
+		w.compactLeaderLog(w.leader(), 20)
 	}
 	heal()
 	w.revive(survivor)
@@ -193,6 +204,20 @@ func TestSimulation_deletesEntriesBelowAnInstalledSnapshot(t *testing.T) {
 		snapshots, _ := old.node().Storage().Snapshots.List()
 		if first, _ := old.node().Storage().Logs.FirstIndex(); first != snapshots[0].Index+1 {
 			w.t.Errorf("the log begins at %d, but the snapshot ends at %d", first, snapshots[0].Index)
+		}
+	})
+}
+
+func TestRollback_nodeStoresItsCommitIndexWhenItStops(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		leader, _, _ := w.startThreeNodes()
+		w.mustServe(time.Second, leader)
+		applied := leader.node().FSM().Index()
+		w.kill(leader) // Unlike a real crash, this ends the node's goroutines in order.
+		file, err := storage.ReadNodeFile(leader.dir, leader.credentials.Identity())
+		must(err)
+		if stored := storage.ReadCommitted(leader.dir, file.Incarnation); stored.Index < applied {
+			w.t.Errorf("the node stored %+v after it had applied entry %d", stored, applied)
 		}
 	})
 }

@@ -38,7 +38,7 @@ func newTransport(n *Node) *transport {
 	fixed := raftfix.NewTransport(network, n.storage.Logs, func() {
 		n.disconnectAndExit(ExitStalled,
 			"the log conflicts with the installed snapshot; the node will repair the log at the next startup")
-	}, n.commits.check)
+	}, n.checkRequest)
 	idle := newIdleSuppressor(n.stopped)
 	return &transport{
 		Transport:      fixed,

@@ -76,7 +76,8 @@ func assembleNode(ctx context.Context, cfg config.Config, export telemetry.Setti
 		_ = n.output.Close()
 		restartProcess()
 	}
-	if os.Getenv(config.NewKeysVariable) != "" {
+	if cfg.Dev && os.Getenv(config.NewKeysVariable) != "" {
+		_ = os.Unsetenv(config.NewKeysVariable) // After a restart, the keys are no longer new.
 		clusterCfg.Timing.Listen = time.Nanosecond
 	}
 	if n.cluster, err = cluster.New(clusterCfg); err != nil {
