@@ -12,6 +12,8 @@ type Diagnostics struct {
 	Founded *time.Time        `json:"founded_at,omitempty" doc:"When the region was founded. Omitted if unknown."`
 	Nodes   []NodeDiagnostics `json:"nodes" doc:"The nodes that responded."`
 	Silent  []string          `json:"silent,omitempty" doc:"The nodes that did not respond, or that run an older release."`
+
+	SecretKeys []string `json:"secret_keys,omitempty" doc:"The IDs of the keys with which the stored secrets are encrypted."`
 }
 
 // NodeDiagnostics is one node's part of Diagnostics.
@@ -33,23 +35,30 @@ type NodeDiagnostics struct {
 	Seeds           []string `json:"seeds,omitempty" doc:"The node's seeds, without its own address."`
 	MissingSeeds    []string `json:"missing_seeds,omitempty" doc:"The addresses of the members that are not among the node's seeds."`
 
-	Authorities              []CA   `json:"authorities" doc:"The CAs that the node trusts, newest first."`
-	PeerCertificateProblem   string `json:"peer_certificate_problem,omitempty" doc:"Why the node cannot load its certificate, key or CA file from disk."`
-	PublicCertificateProblem string `json:"public_certificate_problem,omitempty"`
+	Authorities              []CA     `json:"authorities" doc:"The CAs that the node trusts, newest first."`
+	PeerCertificateProblem   string   `json:"peer_certificate_problem,omitempty" doc:"Why the node cannot load its certificate, key or CA file from disk."`
+	PublicCertificateProblem string   `json:"public_certificate_problem,omitempty"`
+	PublicCertificateInvalid bool     `json:"public_certificate_invalid,omitempty" doc:"Whether the public certificate has expired or is not yet valid."`
+	Revocations              []string `json:"revocations,omitempty" doc:"The serial numbers of the revoked certificates in the node's CA file."`
 
-	ActiveKey     string `json:"active_key"`
-	KeyringError  string `json:"keyring_error,omitempty" doc:"The error that prevented the node from loading the current keyring."`
-	OperatorToken string `json:"operator_token" is:"enum=none|same|different" doc:"Whether the node accepts no operator token, the same one as the node that handled the request, or a different one."`
+	Keys          []string `json:"keys,omitempty" doc:"The IDs of the keys in the node's keyring."`
+	ActiveKey     string   `json:"active_key"`
+	KeyringError  string   `json:"keyring_error,omitempty" doc:"The error that prevented the node from loading the current keyring."`
+	OperatorToken string   `json:"operator_token" is:"enum=none|same|different" doc:"Whether the node accepts no operator token, the same one as the node that handled the request, or a different one."`
 
 	MailServer  string `json:"mail_server,omitempty" doc:"Omitted if the node sends no email."`
 	MailChecked bool   `json:"mail_checked" doc:"Whether the node tried its mail server. A region in quiet mode does not."`
 	MailProblem string `json:"mail_problem,omitempty"`
 
-	BackupLocation string     `json:"backup_location,omitempty" doc:"Omitted if the node takes no scheduled backups."`
-	BackupInterval int64      `json:"backup_interval_seconds,omitempty"`
-	BackupProblem  string     `json:"backup_problem,omitempty" doc:"Why the node cannot use the backup location."`
-	BackupVerified *time.Time `json:"backup_verified_at,omitempty" doc:"The time of the newest backup that the node has verified as the leader since it started."`
+	BackupLocation string      `json:"backup_location,omitempty" doc:"Omitted if the node takes no scheduled backups."`
+	BackupInterval int64       `json:"backup_interval_seconds,omitempty"`
+	BackupProblem  string      `json:"backup_problem,omitempty" doc:"Why the node cannot use the backup location."`
+	BackupVerified *time.Time  `json:"backup_verified_at,omitempty" doc:"The time of the newest backup that the node has verified as the leader since it started."`
+	Backups        []time.Time `json:"backups,omitempty" doc:"The times of the backups that the node sees in the location, newest first. At most 100 are listed."`
 }
+
+// MaxDiagnosedBackups is the maximum length of NodeDiagnostics.Backups.
+const MaxDiagnosedBackups = 100
 
 // Values of NodeDiagnostics.OperatorToken.
 const (

@@ -77,9 +77,18 @@ func writeRecoveryFile(t *testing.T, r *region.Region, url string) string {
 	for _, file := range []string{r.PKIFile("ca.pem"), r.PKIFile("ca.key"), r.PKIFile("keyring.json"), r.OperatorTokenFile()} {
 		copyFile(t, file, filepath.Join(path, filepath.Base(file)))
 	}
-	dir, err := bundle.Init(path, bundle.Settings{Region: r.ID, URL: url}, []bundle.Node{{Name: "us-1", Address: r.Nodes[0].Peer}})
+	var nodes []bundle.Node
+	for i, node := range r.Nodes {
+		nodes = append(nodes, bundle.Node{Name: fmt.Sprint("us-", i+1), Address: node.Peer})
+	}
+	dir, err := bundle.Init(path, bundle.Settings{Region: r.ID, URL: url}, nodes)
 	mustSucceed(t, err)
 	defer dir.Close()
+	var d api.Diagnostics
+	eventually(t, "the region has a founding time", func() bool {
+		return r.CallAdmin(t.Context(), r.Nodes[0], http.MethodGet, "/diagnostics", nil, &d) == nil && d.Founded != nil
+	})
+	mustSucceed(t, dir.RecordFounding(bundle.Founding{Founded: d.Founded.UnixMicro()}))
 	return dir.RecoveryFile()
 }
 
@@ -122,10 +131,10 @@ func TestDoctor_findsRealFaults(t *testing.T) {
 	t.Parallel()
 	p := newPatient(t)
 	recovery := []string{"--recovery", writeRecoveryFile(t, p.Region, p.balancer.URL)}
-	direct := append([]string{"--url", p.Nodes[0].URL}, recovery...)
+	direct := append([]string{"--url", p.Nodes[0].URL, "--token-file", p.OperatorTokenFile()}, recovery...)
 
 	// The region is healthy, except that the test keeps all keys in one directory.
-	p.await(recovery, 0, "ok voters [] 3 voters up", "ok seeds", "ok versions", "ok clocks", "ok certificates", "ok url", "ok mail",
+	p.await(recovery, 0, "ok voters [] 3 voters up", "note seeds", "ok versions", "ok clocks", "ok certificates", "ok url", "ok mail",
 		"ok backups", "ok recovery",
 		"warning config [us-1 us-2 us-3] the CA's private key is on this node")
 	p.await(append(direct, "--strict"), 1, "ok url")
@@ -157,7 +166,6 @@ func TestDoctor_findsRealFaults(t *testing.T) {
 	next := ring.WithNewActiveKey()
 	staged, err := next.WithActiveKey(ring.ActiveID())
 	mustSucceed(t, err)
-	direct = append(direct, "--token-file", p.OperatorTokenFile())
 	p.reloadFile(p.PKIFile("keyring.json"), staged.Encode())
 	p.await(direct, 0, "warning recovery [] the file lacks key "+next.ActiveID())
 	p.reloadFile(p.PKIFile("keyring.json"), next.Encode())
@@ -180,7 +188,46 @@ func TestDoctor_findsRealFaults(t *testing.T) {
 	}
 }
 
-// reloadFile replaces a file that all nodes share, and makes them load it.
+func TestDoctor_findsNodeThatWasLeftBehind(t *testing.T) {
+	t.Parallel()
+	p := &patient{t: t, env: []string{}}
+	p.Region = startRegion(t, func(o *region.Options) {
+		o.Configure = func(n int, c *config.Config) {
+			c.Backup.To = t.TempDir()
+			if n != 2 {
+				return
+			}
+			for _, file := range []*string{&c.KeyringFile, &c.OperatorTokenFile, &c.Peer.CAFile} {
+				own := filepath.Join(t.TempDir(), filepath.Base(*file))
+				copyFile(t, *file, own)
+				*file = own
+			}
+		}
+	})
+	recovery := writeRecoveryFile(t, p.Region, p.Nodes[0].URL)
+	mustSucceed(t, p.AwaitSigningKeys(t.Context()))
+
+	ring, err := seal.LoadKeyring(p.PKIFile("keyring.json"))
+	mustSucceed(t, err)
+	next := ring.WithNewActiveKey()
+	p.reloadFile(p.PKIFile("keyring.json"), next.Encode())
+	p.reloadFile(p.OperatorTokenFile(), []byte(seal.RandomText(32)))
+	authorities, err := seal.LoadAuthorities(p.PKIFile("ca.pem"))
+	mustSucceed(t, err)
+	caKey, err := os.ReadFile(p.PKIFile("ca.key"))
+	mustSucceed(t, err)
+	unused, err := os.ReadFile(filepath.Join(filepath.Dir(recovery), "us-1.pem")) // No node runs with this certificate.
+	mustSucceed(t, err)
+	_, err = authorities.Revoke(seal.NewSecret(string(caKey)), unused, time.Now())
+	mustSucceed(t, err)
+	p.reloadFile(p.PKIFile("ca.pem"), authorities.Encode())
+
+	p.await([]string{"--recovery", recovery, "--token-file", p.OperatorTokenFile()}, 1,
+		"failed config [us-3] lacks key "+next.ActiveID(), "failed config [] the operator token differs",
+		"failed certificates [us-3] still trusts 1 certificate", "failed recovery [] the file lacks the revocation", "failed backups [us-")
+}
+
+// reloadFile replaces a file that nodes share, and makes them load it.
 func (p *patient) reloadFile(file string, content []byte) {
 	mustSucceed(p.t, os.WriteFile(file+".new", content, 0o600))
 	mustSucceed(p.t, os.Rename(file+".new", file))

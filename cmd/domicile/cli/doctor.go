@@ -38,7 +38,7 @@ func newDoctorCommand() *cobra.Command {
 	}
 	t := new(target)
 	t.addFlags(cmd)
-	file := cmd.Flags().String("recovery", "", "recovery `file` to check; supplies the URL and token unless both are given")
+	file := cmd.Flags().String("recovery", "", "recovery `file` to check; supplies the URL, and the token for that URL")
 	strict := cmd.Flags().Bool("strict", false, "exit with status 1 after a warning too")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		var recovery *bundle.Recovery
@@ -67,6 +67,7 @@ func newDoctorCommand() *cobra.Command {
 
 // doctorClient connects like any command if the URL and the token are both given. Otherwise the recovery file supplies
 // what the flags lack. A single environment variable is ignored then, because it may be meant for another region.
+// The file's token is not used with another URL, because nothing shows yet that this URL leads to the file's region.
 func (t *target) doctorClient(recovery *bundle.Recovery) (*client, error) {
 	hasURL := cmp.Or(t.url, os.Getenv("DOMICILE_URL")) != ""
 	hasToken := cmp.Or(t.tokenFile, os.Getenv("DOMICILE_TOKEN_FILE")) != ""
@@ -78,7 +79,13 @@ func (t *target) doctorClient(recovery *bundle.Recovery) (*client, error) {
 		return t.client()
 	}
 	address, err := parseRegionURL(t.url)
-	return newClient(address, recovery.OperatorToken), err
+	if err != nil {
+		return nil, err
+	}
+	if own, _ := parseRegionURL(recovery.URL); !strings.EqualFold(address, own) {
+		return nil, UsageErrorf("the recovery file's operator token is sent only to %s; to use another --url, pass --token-file too", own)
+	}
+	return newClient(address, recovery.OperatorToken), nil
 }
 
 // reportFindings prints the findings, and returns an error if they call for exit status 1.

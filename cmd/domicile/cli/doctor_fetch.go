@@ -25,10 +25,7 @@ import (
 func fetchDoctorReport(ctx context.Context, c *client, recovery *bundle.Recovery) *doctor.Report {
 	r := &doctor.Report{Address: c.base, Members: fetchSettledMembers(ctx, c)}
 	if recovery != nil {
-		r.Recovery = &doctor.Recovery{Region: recovery.Region, Cluster: recovery.Cluster, Keys: recovery.Keyring.IDs()}
-		for id := range recovery.Authorities.Expiries() {
-			r.Recovery.Authorities = append(r.Recovery.Authorities, id)
-		}
+		r.Recovery = describeRecovery(recovery)
 	}
 	if f := r.Members.Failure; f.Problem != "" && f.Status != http.StatusForbidden { // Further requests would fail alike.
 		r.Diagnostics.Failure, r.LastBackup.Failure, r.Quiet.Failure = f, f, f
@@ -41,9 +38,7 @@ func fetchDoctorReport(ctx context.Context, c *client, recovery *bundle.Recovery
 	if recovery != nil {
 		requests.Go(func() { r.Recovery.Keyring = fetchReport(ctx, c, api.Do.GetKeyring) })
 	}
-	r.Asked = time.Now()
-	r.Diagnostics = fetchReport(ctx, c, api.Do.GetDiagnostics)
-	r.Answered = time.Now()
+	fetchSettledDiagnostics(ctx, c, r)
 	if r.Diagnostics.Status == http.StatusNotFound {
 		r.Diagnostics.Problem = "the node that responded runs an older release"
 	}
@@ -64,6 +59,37 @@ func fetchDoctorReport(ctx context.Context, c *client, recovery *bundle.Recovery
 		requests.Go(func() { r.Public[i] = c.visit(ctx, address) })
 	}
 	return r
+}
+
+func describeRecovery(file *bundle.Recovery) *doctor.Recovery {
+	r := &doctor.Recovery{
+		Region: file.Region, Cluster: file.Cluster, Keys: file.Keyring.IDs(), Revocations: file.Authorities.Revocations(),
+	}
+	for id := range file.Authorities.Expiries() {
+		r.Authorities = append(r.Authorities, id)
+	}
+	for _, node := range file.Nodes {
+		r.Nodes = append(r.Nodes, node.Name)
+	}
+	if founded := file.Founding.Founded; founded != 0 {
+		r.Founded = directory.Time(founded).UTC()
+	}
+	if err := file.CheckCAKey(); err != nil {
+		r.CAKeyProblem = err.Error()
+	}
+	return r
+}
+
+// fetchSettledDiagnostics asks up to three times, because a node can miss a backup that is being added or pruned.
+func fetchSettledDiagnostics(ctx context.Context, c *client, r *doctor.Report) {
+	for attempt := 1; ; attempt++ {
+		r.Asked = time.Now()
+		r.Diagnostics = fetchReport(ctx, c, api.Do.GetDiagnostics)
+		r.Answered = time.Now()
+		if len(r.NodesWithoutLastBackup()) == 0 || attempt == 3 || pause.For(ctx, 500*time.Millisecond) != nil {
+			return
+		}
+	}
 }
 
 func fetchReport[Out any](ctx context.Context, c *client, o api.Operation[api.None, Out]) doctor.Fetched[Out] {

@@ -1,14 +1,18 @@
 package cli
 
 import (
+	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"domicile/cmd/domicile/bundle"
 	"domicile/cmd/domicile/doctor"
+	"domicile/internal/api"
 	"domicile/internal/seal"
 )
 
@@ -27,7 +31,8 @@ func TestDoctor_takesMissingFlagsFromRecoveryFile(t *testing.T) {
 	flagToken, envToken := writeFile(t, "flag", "flag"), writeFile(t, "env", "env")
 	for _, tc := range []struct{ url, tokenFile, envURL, envToken, want string }{
 		{"", "", "", "", "https://file.example file"},
-		{" https://flag.example/ ", "", "", "", "https://flag.example file"},
+		{" https://file.example/ ", "", "", "", "https://file.example file"},
+		{"https://flag.example", flagToken, "", "", "https://flag.example flag"},
 		{"", flagToken, "", "", "https://file.example flag"},
 		{"", "", "https://env.example", "", "https://file.example file"},
 		{"", "", "", envToken, "https://file.example file"},
@@ -43,6 +48,37 @@ func TestDoctor_takesMissingFlagsFromRecoveryFile(t *testing.T) {
 		if got := c.base + " " + c.token.Reveal(); got != tc.want {
 			t.Errorf("%+v: got %q", tc, got)
 		}
+	}
+}
+
+func TestDoctor_keepsFileTokenFromOtherURLs(t *testing.T) {
+	t.Setenv("DOMICILE_TOKEN_FILE", "")
+	recovery := &bundle.Recovery{URL: "https://eu.example", OperatorToken: seal.NewSecret("file")}
+	for _, url := range []string{"https://us.example", "http://eu.example", "https://eu.example:8443"} {
+		if c, err := (&target{url: url}).doctorClient(recovery); c != nil || err == nil || !strings.Contains(err.Error(), "--token-file") {
+			t.Errorf("%s: got the error %v", url, err)
+		}
+	}
+}
+
+func TestDoctor_asksAgainWhileBackupIsAdded(t *testing.T) {
+	at := time.Date(2030, 1, 31, 12, 0, 0, 0, time.UTC)
+	for misses, want := range map[int32]int{2: 0, 3: 1} {
+		var requests atomic.Int32
+		region := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			node := api.NodeDiagnostics{BackupLocation: "/mnt/backups", BackupVerified: &at}
+			if requests.Add(1) > misses {
+				node.Backups = []time.Time{at}
+			}
+			w.Header().Set("Content-Type", "application/json")
+			_ = json.NewEncoder(w).Encode(api.Diagnostics{Nodes: []api.NodeDiagnostics{node}})
+		}))
+		var r doctor.Report
+		fetchSettledDiagnostics(t.Context(), newClient(region.URL, seal.NewSecret("token")), &r)
+		if got := r.NodesWithoutLastBackup(); len(got) != want || r.Diagnostics.Problem != "" {
+			t.Errorf("after %d misses: got %q, %q", misses, got, r.Diagnostics.Problem)
+		}
+		region.Close()
 	}
 }
 

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -39,8 +40,14 @@ func checkCertificates(e *examination) string {
 		if n.PeerCertificateProblem != "" {
 			e.add(Failed, n.Node, n.PeerCertificateProblem, "Correct the files now, or the node will not start again.")
 		}
-		if n.PublicCertificateProblem != "" {
+		if n.PublicCertificateInvalid {
+			e.add(Failed, n.Node, cmp.Or(n.PublicCertificateProblem, "the public certificate is not valid"), fixPublicCertificate)
+		} else if n.PublicCertificateProblem != "" {
 			e.add(Warning, n.Node, n.PublicCertificateProblem, fixPublicCertificate)
+		}
+		if missing := missingRevocations(nodes, n.Revocations); missing > 0 {
+			e.add(Failed, n.Node, "still trusts "+count(missing, "certificate")+" that other nodes have revoked",
+				"Copy the current ca.pem to every node (docs/operations.md#revoke-a-node-certificate).")
 		}
 		for i, ca := range n.Authorities {
 			if i == 0 || slices.Contains(issuers, ca.ID) {
@@ -61,6 +68,19 @@ func checkCertificates(e *examination) string {
 	}
 	return fmt.Sprintf("node certificates are valid for %s, the CA for %s",
 		formatDuration(slices.Min(nodesLeft)), formatDuration(slices.Min(authoritiesLeft)))
+}
+
+// missingRevocations counts the certificates that a node has revoked, and that are not among the given ones.
+func missingRevocations(nodes []api.NodeDiagnostics, revoked []string) int {
+	missing := make(map[string]bool)
+	for _, n := range nodes {
+		for _, serial := range n.Revocations {
+			if !slices.Contains(revoked, serial) {
+				missing[serial] = true
+			}
+		}
+	}
+	return len(missing)
 }
 
 // checkExpiry records a certificate that expires soon, and returns the time that it has left.

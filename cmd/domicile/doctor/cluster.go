@@ -112,10 +112,16 @@ func checkDisks(e *examination) string {
 // checkSeeds looks for nodes that could found a second region. A node without data founds one if enough of its seeds
 // have no data either, unless a member reaches it first. So the risk is a member that no seed list would consult.
 func checkSeeds(e *examination) string {
+	summary := "no node can found a second region"
 	for _, n := range e.nodes() {
 		missing := strings.Join(n.MissingSeeds, ", ")
 		fix := "Set peer.bootstrap_expect to 0, add " + missing + " to peer.seeds, and restart one node at a time."
 		switch {
+		case missing == "" && n.BootstrapExpect > 0 && len(n.Seeds) > 0:
+			summary = ""
+			e.add(Note, n.Node, fmt.Sprintf("with peer.bootstrap_expect: %d, nodes without data could found a second region "+
+				"while a network partition cuts them off from the members", n.BootstrapExpect),
+				"To rule this out, set peer.bootstrap_expect to 0, and restart one node at a time.")
 		case missing == "":
 		case n.BootstrapExpect == 0 || n.BootstrapExpect > len(n.Seeds)+1:
 			e.add(Note, n.Node, "peer.seeds lacks "+missing, "Harmless while members keep their addresses. Complete the list at the next restart.")
@@ -125,7 +131,7 @@ func checkSeeds(e *examination) string {
 			e.add(Warning, n.Node, "could found a second region with its seeds if they lost their disks while cut off from "+missing, fix)
 		}
 	}
-	return "no node can found a second region"
+	return summary
 }
 
 func checkVersions(e *examination) string {
@@ -191,26 +197,44 @@ func checkConfig(e *examination) string {
 			e.add(Failed, n.Node, "rejected its new keyring: "+n.KeyringError,
 				"Correct the keyring before the node restarts (docs/operations.md#rotate-the-sealing-key).")
 		}
+		checkNodeKeys(e, n, nodes)
 	}
 	const restart = "Use the same value on every node, and restart one node at a time."
 	for _, setting := range []struct {
+		status    Status
 		name, fix string
 		value     func(api.NodeDiagnostics) string
 	}{
-		{"the region's URL", restart, func(n api.NodeDiagnostics) string { return n.URL }},
-		{"the sign-in URL", restart, func(n api.NodeDiagnostics) string { return n.LoginURL }},
-		{"backup.to", restart, func(n api.NodeDiagnostics) string { return n.BackupLocation }},
-		{"the active key", "Copy the same keyring to every node.", func(n api.NodeDiagnostics) string { return n.ActiveKey }},
+		{Warning, "the region's URL", restart, func(n api.NodeDiagnostics) string { return n.URL }},
+		{Warning, "the sign-in URL", restart, func(n api.NodeDiagnostics) string { return n.LoginURL }},
+		{Warning, "backup.to", restart, func(n api.NodeDiagnostics) string { return n.BackupLocation }},
+		{Warning, "the active key", "Copy the same keyring to every node.", func(n api.NodeDiagnostics) string { return n.ActiveKey }},
 		{
-			"the operator token", "Copy the same token to every node, and run 'systemctl reload domicile' there.",
+			Failed, "the operator token", "Copy the same token to every node, and run 'systemctl reload domicile' there.",
 			func(n api.NodeDiagnostics) string { return n.OperatorToken },
 		},
 	} {
 		if groups := groupNodes(nodes, setting.value); len(groups) > 1 {
-			e.add(Warning, wholeRegion, setting.name+" differs between nodes: "+strings.Join(groups, " versus "), setting.fix)
+			e.add(setting.status, wholeRegion, setting.name+" differs between nodes: "+strings.Join(groups, " versus "), setting.fix)
 		}
 	}
 	return "no warnings, and the nodes agree"
+}
+
+// checkNodeKeys records the keys in use that a node lacks. Such a node still votes, but cannot decrypt the data.
+func checkNodeKeys(e *examination, n api.NodeDiagnostics, nodes []api.NodeDiagnostics) {
+	const fix = "Copy the current keyring to every node (docs/operations.md#rotate-the-sealing-key)."
+	secretKeys := e.Diagnostics.Value.SecretKeys
+	for _, id := range secretKeys {
+		if !slices.Contains(n.Keys, id) {
+			e.add(Failed, n.Node, "lacks key "+id+", which stored secrets need", fix)
+		}
+	}
+	for _, other := range nodes {
+		if id := other.ActiveKey; !slices.Contains(n.Keys, id) && !slices.Contains(secretKeys, id) {
+			e.add(Failed, n.Node, "lacks key "+id+", which is active on another node", fix)
+		}
+	}
 }
 
 // groupNodes returns, for each distinct value, the names of the nodes that have it.

@@ -34,10 +34,11 @@ func newReport(size int) *Report {
 		})
 		r.Diagnostics.Value.Nodes = append(r.Diagnostics.Value.Nodes, api.NodeDiagnostics{
 			Node: name, Uptime: 86400, Level: 15, MaxLevel: 15, ClockOffset: new(int64(2)), URL: publicURL,
-			Authorities: []api.CA{{ID: "ca1", Expires: now.Add(3000 * day)}}, ActiveKey: "k1", OperatorToken: api.OperatorTokenSame,
+			Authorities: []api.CA{{ID: "ca1", Expires: now.Add(3000 * day)}}, Keys: []string{"k1"}, ActiveKey: "k1", OperatorToken: api.OperatorTokenSame,
 			MailServer: "mail.example.com:587", MailChecked: true, BackupLocation: "/mnt/backups", BackupInterval: 3600,
 		})
 	}
+	r.Recovery.Nodes, r.Recovery.Founded = names, *r.Diagnostics.Value.Founded
 	r.Recovery.Keyring.Value.Keys = []api.SealingKey{{ID: "k1", Loaded: names, Active: names}}
 	return r
 }
@@ -73,6 +74,12 @@ func (r *Report) setLastBackup(age time.Duration, by string) {
 	r.LastBackup.Value = api.LastBackup{At: new(now.Add(-age)), By: by, Overdue: age > day}
 }
 
+// shareBackups makes all nodes see a backup that us-2 has verified.
+func (r *Report) shareBackups(at time.Time) {
+	r.forEachNode(func(n *api.NodeDiagnostics) { n.Backups = []time.Time{at} })
+	r.node(2).BackupVerified = &at
+}
+
 func (r *Report) disableBackups() {
 	r.forEachNode(func(n *api.NodeDiagnostics) { n.BackupLocation, n.BackupInterval = "", 0 })
 }
@@ -106,6 +113,10 @@ func runRuleCases(t *testing.T, cases []ruleCase) {
 				if len(own) == 0 || own[0].Status == OK && Worst(own).AtLeast(Warning) {
 					t.Errorf("%s is missing, or passed despite a problem: %+v", check.name, own)
 				}
+			}
+			if slices.ContainsFunc(findings, func(f Finding) bool { return f.Check == "seeds" && f.Status == OK }) &&
+				strings.Contains(tc.want, "could found") {
+				t.Error("the seeds check both rules out and reports a second region")
 			}
 			want := slices.Collect(strings.Lines(tc.want))
 			if !slices.EqualFunc(got, want, func(g, w string) bool { return strings.HasPrefix(g, strings.TrimSpace(w)) }) {
@@ -147,7 +158,11 @@ func TestExamine_cluster(t *testing.T) {
 		{"nearly full disk", 3, func(r *Report) { r.member(2).DiskFree = 3 << 30 }, "warning disks [us-2] the disk is 97% full"},
 		{"unmeasured disk", 3, func(r *Report) { r.member(2).DiskSize = 0 }, "unknown disks [us-2]"},
 
-		{"complete seeds may found", 3, func(r *Report) { r.node(1).BootstrapExpect, r.node(1).Seeds = 3, []string{"b", "c"} }, ""},
+		{
+			"complete seeds may found", 3, func(r *Report) { r.node(1).BootstrapExpect, r.node(1).Seeds = 3, []string{"b", "c"} },
+			"note seeds [us-1] with peer.bootstrap_expect: 3, nodes without data could found",
+		},
+		{"only node may found", 1, func(r *Report) { r.node(1).BootstrapExpect = 1 }, "note voters"},
 		{"missing seed, never founds", 3, setSeeds(0), "note seeds [us-1] peer.seeds lacks c:7946"},
 		{"missing seed, too few to found", 3, setSeeds(3, "b"), "note seeds [us-1]"},
 		{"missing seed, founds with others", 3, setSeeds(2, "b"), "warning seeds [us-1] could found a second region"},
@@ -175,6 +190,22 @@ func TestExamine_cluster(t *testing.T) {
 		{"warning of the check", 3, func(r *Report) { r.node(2).Warnings = []string{"ca.key"} }, "warning config [us-2] ca.key"},
 		{"rejected keyring", 3, func(r *Report) { r.node(2).KeyringError = "damaged" }, "failed config [us-2] rejected its new keyring"},
 		{
+			"rotation in progress", 3, func(r *Report) {
+				r.forEachNode(func(n *api.NodeDiagnostics) { n.Keys = []string{"k1", "k2"} })
+				r.node(1).ActiveKey = "k2"
+			},
+			"warning config [] the active key differs",
+		},
+		{"key being staged", 3, func(r *Report) { r.node(1).Keys = []string{"k1", "k2"} }, ""},
+		{
+			"active key missing", 3, func(r *Report) { r.node(1).Keys, r.node(1).ActiveKey = []string{"k1", "k2"}, "k2" },
+			"failed config [us-2 us-3] lacks key k2, which is active\nwarning config [] the active key differs",
+		},
+		{
+			"key of secrets missing", 3, func(r *Report) { r.node(1).Keys, r.Diagnostics.Value.SecretKeys = []string{"k0", "k1"}, []string{"k0"} },
+			"failed config [us-2 us-3] lacks key k0, which stored secrets need",
+		},
+		{
 			"different URLs", 3, func(r *Report) { r.node(2).URL = "https://old.example.com" },
 			"warning config [] the region's URL differs between nodes: us-1, us-3 versus us-2",
 		},
@@ -197,6 +228,16 @@ func TestExamine_certificatesAndURL(t *testing.T) {
 		{"unknown issuer", 3, func(r *Report) { r.member(2).Issuer = "" }, unknown("[us-2]", "certificates recovery")},
 		{"broken files", 3, func(r *Report) { r.node(2).PeerCertificateProblem = "no PEM" }, "failed certificates [us-2] no PEM"},
 		{"public, on a node", 3, func(r *Report) { r.node(2).PublicCertificateProblem = "ends" }, "warning certificates [us-2] ends"},
+		{
+			"public, expired", 3, func(r *Report) {
+				r.node(2).PublicCertificateProblem, r.node(2).PublicCertificateInvalid = "expired", true
+			},
+			"failed certificates [us-2] expired",
+		},
+		{
+			"revoked on one node", 3, func(r *Report) { r.node(2).Revocations, r.Recovery.Revocations = []string{"7"}, []string{"7"} },
+			"failed certificates [us-1 us-3] still trusts 1 certificate",
+		},
 		{"CA", 3, func(r *Report) { setAuthorities(r, ending) }, "warning certificates [] CA ca1 expires in 100 days"},
 		{
 			"older CA in use", 3, func(r *Report) { setAuthorities(r, current, ending) },
@@ -235,11 +276,31 @@ func TestExamine_mailAndBackups(t *testing.T) {
 		{"late", 3, func(r *Report) { r.setLastBackup(2*time.Hour, "jobs") }, "warning backups [] the last verified backup is 2 hours old"},
 		{"missing", 3, func(r *Report) { r.setLastBackup(4*time.Hour, "jobs") }, "failed backups [] the last verified backup is 4 hours old"},
 		{"daily", 1, func(r *Report) { r.setLastBackup(20*time.Hour, "jobs"); r.node(1).BackupInterval = 86400 }, "note voters"},
-		{"verified before a download", 3, func(r *Report) { r.setLastBackup(0, "operator"); r.node(2).BackupVerified = new(now) }, ""},
+		{"verified before a download", 3, func(r *Report) { r.setLastBackup(0, "operator"); r.shareBackups(now) }, ""},
+		{"unshared volume", 3, func(r *Report) { r.shareBackups(now); r.node(3).Backups = nil }, "failed backups [us-3] does not see"},
+		{
+			"unshared volume with a newer backup", 3, func(r *Report) { r.shareBackups(now.Add(-time.Minute)); r.node(3).Backups = []time.Time{now} },
+			"failed backups [us-3] does not see",
+		},
+		{"unshared volume after a restart", 3, func(r *Report) { r.node(1).Backups = []time.Time{now} }, "failed backups [us-2 us-3] does not see"},
+		{
+			"backups being added and pruned", 3, func(r *Report) {
+				r.shareBackups(now)
+				r.node(1).Backups, r.node(1).BackupVerified = []time.Time{now.Add(time.Second), now, now.Add(-day)}, new(now.Add(-day))
+			}, "",
+		},
+		{
+			"many manual backups", 3, func(r *Report) {
+				r.shareBackups(now.Add(-time.Minute))
+				r.node(1).Backups = slices.Repeat([]time.Time{now}, api.MaxDiagnosedBackups)
+			}, "",
+		},
 		{"a download is not verified", 3, func(r *Report) { r.setLastBackup(0, "operator") }, "failed backups [] no backup has been verified"},
 		{"restarted", 3, func(r *Report) { r.setLastBackup(0, "operator"); r.node(1).Uptime = 5 }, "unknown backups [] no node has verified"},
 		{
-			"new region", 3, func(r *Report) { r.LastBackup.Value, r.Diagnostics.Value.Founded = api.LastBackup{}, new(now) },
+			"new region", 3, func(r *Report) {
+				r.LastBackup.Value, r.Diagnostics.Value.Founded, r.Recovery.Founded = api.LastBackup{}, new(now), now
+			},
 			"note backups [] the region is new",
 		},
 		{"no location", 3, func(r *Report) { r.disableBackups(); r.LastBackup.Value.At = nil }, "warning backups [] no backup location"},
@@ -271,6 +332,15 @@ func TestExamine_recoveryFile(t *testing.T) {
 		{"none", 3, func(r *Report) { r.Recovery = nil }, "note recovery [] not checked"},
 		{"another cluster", 3, func(r *Report) { r.Recovery.Cluster = "c2" }, "failed recovery [] the file is for cluster c2"},
 		{"another region", 3, func(r *Report) { r.Recovery.Region = "eu" }, "failed recovery [] the file is for cluster c1 of region eu"},
+		{"before the founding", 3, func(r *Report) { r.Recovery.Founded = time.Time{} }, "failed recovery [] the file does not record"},
+		{"another founding", 3, func(r *Report) { r.Recovery.Founded = now }, "failed recovery [] the file is for a region founded at 2030-01-31"},
+		{"no founding time", 3, func(r *Report) { r.Recovery.Founded, r.Diagnostics.Value.Founded = time.Time{}, nil }, ""},
+		{"before a node was added", 3, func(r *Report) { r.Recovery.Nodes = []string{"us-1", "us-2", "us-9"} }, "warning recovery [us-3] not among"},
+		{"wrong CA key", 3, func(r *Report) { r.Recovery.CAKeyProblem = "mismatch" }, "failed recovery [] the file cannot issue node certificates: mismatch"},
+		{
+			"before a revocation", 3, func(r *Report) { r.forEachNode(func(n *api.NodeDiagnostics) { n.Revocations = []string{"7"} }) },
+			"failed recovery [] the file lacks the revocation of 1 certificate",
+		},
 		{"extra key", 3, func(r *Report) { r.Recovery.Keys = []string{"k0", "k1"} }, ""},
 		{"active key", 3, addKey(api.SealingKey{ID: "k2", Active: []string{"us-1"}}), "failed" + lacks + "is needed by new data"},
 		{"key of secrets", 3, addKey(api.SealingKey{ID: "k2", Secrets: 1}), "failed" + lacks + "is needed by 1 stored secret"},
@@ -285,7 +355,7 @@ func TestExamine_recoveryFile(t *testing.T) {
 		{"token not tried", 3, func(r *Report) { r.Recovery.Token = Failure{Problem: "slow down", Status: 429} }, "unknown recovery [] not checked: slow down"},
 		{
 			"token on some nodes", 3, func(r *Report) { r.node(2).OperatorToken = api.OperatorTokenDifferent },
-			"warning config [] the operator token differs\nfailed recovery [] not every node accepts",
+			"failed config [] the operator token differs\nfailed recovery [] not every node accepts",
 		},
 	})
 }
@@ -329,7 +399,7 @@ func TestExamine_neverPassesWhatItCouldNotCheck(t *testing.T) {
 				r.stopLastNode()
 				r.stopLastNode()
 				r.Recovery.Keyring = Fetched[api.Keyring]{Failure: Failure{Problem: "no leader", Status: 503}}
-				r.node(1).ActiveKey = "k2"
+				r.node(1).Keys, r.node(1).ActiveKey = []string{"k2"}, "k2"
 			},
 			"failed voters [] no quorum: the region needs 2 of its 3 voters, and has 1\nfailed voters [us-2 us-3] down\n" +
 				unknown("[us-", "disks seeds versions clocks certificates mail backups config recovery") +

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"domicile/internal/api"
 )
@@ -38,7 +39,16 @@ func checkRecovery(e *examination) string {
 		return ""
 	}
 	nodes := e.nodes()
+	checkRecoveryRecords(e)
 	checkRecoveryKeys(e, nodes)
+	if file.CAKeyProblem != "" {
+		e.add(Failed, wholeRegion, "the file cannot issue node certificates: "+file.CAKeyProblem,
+			"Use a recovery file that has the CA's key. If there is none, replace the CA (docs/operations.md#replace-the-ca).")
+	}
+	if missing := missingRevocations(nodes, file.Revocations); missing > 0 {
+		e.add(Failed, wholeRegion, "the file lacks the revocation of "+count(missing, "certificate")+", which a restored region would trust again",
+			"Store the current recovery file from the directory in which 'domicile pki revoke' was run, and check that one.")
+	}
 	for _, m := range e.runningMembers() {
 		if m.Issuer == "" {
 			e.add(Unknown, m.Node, "not checked: the CA of the node's certificate is unknown", "Run the command again.")
@@ -54,6 +64,26 @@ func checkRecovery(e *examination) string {
 	}
 	checkRecoveryToken(e, nodes)
 	return "the file has every key in use, the CA and the operator token"
+}
+
+// checkRecoveryRecords compares the file's founding and nodes with the region's.
+func checkRecoveryRecords(e *examination) {
+	switch file, region := e.Recovery.Founded, e.Diagnostics.Value.Founded; {
+	case region == nil: // A region that was founded below level 9 has no founding time.
+	case file.IsZero():
+		e.add(Failed, wholeRegion, "the file does not record the region's founding, so it could found an empty region in its place",
+			"Store the current recovery file. If that has no record either, first run 'domicile region create --dir DIR --adopt'.")
+	case !file.Equal(*region):
+		e.add(Failed, wholeRegion, fmt.Sprintf("the file is for a region founded at %s, but this one was founded at %s",
+			file.UTC().Format(time.RFC3339), region.UTC().Format(time.RFC3339)),
+			"Store the recovery file from the directory that founded this region, and check that one.")
+	}
+	for _, m := range e.members() {
+		if !slices.Contains(e.Recovery.Nodes, m.Node) {
+			e.add(Warning, m.Node, "not among the file's nodes",
+				"Store the current recovery file. If that lacks the node too, first run 'domicile region bundle NODE=ADDRESS --dir DIR'.")
+		}
+	}
 }
 
 func checkRecoveryKeys(e *examination, nodes []api.NodeDiagnostics) {

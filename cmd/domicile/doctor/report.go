@@ -71,6 +71,10 @@ type Recovery struct {
 	Region, Cluster string
 	Keys            []string
 	Authorities     []string // newest first
+	Revocations     []string // serial numbers
+	Nodes           []string
+	Founded         time.Time // zero if the file records no founding
+	CAKeyProblem    string    // why the file's CA key cannot sign certificates
 
 	Keyring Fetched[api.Keyring] // the keys that the region uses
 	Token   Failure              // the result of a request with the file's operator token; see IsForRegion

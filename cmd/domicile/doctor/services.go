@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +71,10 @@ func checkBackups(e *examination) string {
 	switch last := e.LastBackup.Value; {
 	case len(nodes) == 0 || isQuiet:
 	case interval > 0:
+		for _, node := range e.NodesWithoutLastBackup() {
+			e.add(Failed, node, "does not see the last verified backup",
+				"Give all nodes the same bucket or shared mount, not a volume each. If the backup was deleted, run 'domicile backup now'.")
+		}
 		return checkBackupAge(e, nodes, interval)
 	case last.At == nil || last.Overdue:
 		e.add(Warning, wholeRegion, "no backup location, and no manual backup in the last day", fixBackupLocation)
@@ -91,6 +96,28 @@ func checkBackupWarning(e *examination, w api.BackupWarning) {
 	default: // The leader retries every minute. If the location is still unusable, the nodes report that.
 		e.add(Warning, w.Node, "backups are paused, because the last check of the location failed", fixBackup)
 	}
+}
+
+// NodesWithoutLastBackup returns the nodes that can list the backup location, but do not see the last verified backup.
+// The nodes do not look at the same instant, so a backup that is being added or pruned can cause one wrong result.
+func (r *Report) NodesWithoutLastBackup() (names []string) {
+	var verified, newest time.Time
+	for _, n := range r.Diagnostics.Value.Nodes {
+		if n.BackupVerified != nil && n.BackupVerified.After(verified) {
+			verified = *n.BackupVerified
+		}
+		if len(n.Backups) > 0 && n.Backups[0].After(newest) {
+			newest = n.Backups[0]
+		}
+	}
+	last := cmp.Or(verified, newest) // The nodes forget what they verified when they restart.
+	for _, n := range r.Diagnostics.Value.Nodes {
+		isBeyondList := len(n.Backups) == api.MaxDiagnosedBackups && last.Before(n.Backups[len(n.Backups)-1])
+		if !last.IsZero() && n.BackupLocation != "" && n.BackupProblem == "" && !isBeyondList && !slices.ContainsFunc(n.Backups, last.Equal) {
+			names = append(names, n.Node)
+		}
+	}
+	return names
 }
 
 // schedulerActor is the actor of the backups that the region takes by itself, all of which it reads back.
