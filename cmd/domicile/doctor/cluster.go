@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"domicile/cluster"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
 // These limits agree with the cluster, and with the shipped alerts.
 const (
-	maxVoters         = 7
 	maxLearningTime   = 10 * time.Minute
 	clockWarning      = time.Second
 	clockFailure      = time.Minute // identity providers and applications begin to reject what the node signs
@@ -76,8 +76,8 @@ func checkMember(e *examination, m api.Member, voters int, hasLeader bool) {
 	case m.Divergence != "":
 		e.add(Failed, m.Node, "its data differs from another node's, and no version has a majority",
 			"Start all voters. If that does not help, run 'domicile member keep NODE' (docs/divergence.md#choose-a-version).")
-	case !m.Voter && voters >= maxVoters:
-		e.add(Note, m.Node, fmt.Sprintf("stays a learner, because a region has at most %d voters", maxVoters),
+	case !m.Voter && voters >= cluster.MaxVoters:
+		e.add(Note, m.Node, fmt.Sprintf("stays a learner, because a region has at most %d voters", cluster.MaxVoters),
 			"Remove the node unless you need it to serve requests.")
 	case !m.Voter && seconds(node.Uptime) > maxLearningTime:
 		e.add(Warning, m.Node, "still a learner after running for "+formatDuration(seconds(node.Uptime)),
