@@ -32,7 +32,7 @@ func (s *Service) getDiagnostics(ctx context.Context, _ api.Call, _ api.None) (a
 	out := api.Diagnostics{Region: s.deps.Identity.Region, Cluster: s.deps.Identity.Cluster, Nodes: []api.NodeDiagnostics{}}
 	if view, err := s.deps.Viewer.View(ctx, state.Local()); err == nil {
 		out.Founded = view.BootstrappedAt().UTCOrNil()
-		out.SecretKeys = slices.Compact(slices.Sorted(slices.Values(view.SecretKeyIDs())))
+		out.SecretKeys = slices.Compact(view.SecretKeyIDs())
 	}
 	members := s.deps.Operator.FetchMemberStatus(ctx)
 	ctx, cancel := context.WithTimeout(ctx, diagnosticsTimeout)

@@ -191,6 +191,7 @@ func TestDoctor_findsRealFaults(t *testing.T) {
 func TestDoctor_findsNodeThatWasLeftBehind(t *testing.T) {
 	t.Parallel()
 	p := &patient{t: t, env: []string{}}
+	var ownKeyring string // Node us-3 has its own copies of the keyring, the token and the CA file.
 	p.Region = startRegion(t, func(o *region.Options) {
 		o.Configure = func(n int, c *config.Config) {
 			c.Backup.To = t.TempDir()
@@ -202,6 +203,7 @@ func TestDoctor_findsNodeThatWasLeftBehind(t *testing.T) {
 				copyFile(t, *file, own)
 				*file = own
 			}
+			ownKeyring = c.KeyringFile
 		}
 	})
 	recovery := writeRecoveryFile(t, p.Region, p.Nodes[0].URL)
@@ -210,7 +212,22 @@ func TestDoctor_findsNodeThatWasLeftBehind(t *testing.T) {
 	ring, err := seal.LoadKeyring(p.PKIFile("keyring.json"))
 	mustSucceed(t, err)
 	next := ring.WithNewActiveKey()
+	staged, err := next.WithActiveKey(ring.ActiveID())
+	mustSucceed(t, err)
+	awaitKey := func(loaded, active int) {
+		eventually(t, "the nodes load the keyring", func() bool {
+			var status api.Keyring
+			return p.CallAdmin(t.Context(), p.Nodes[0], http.MethodGet, "/keyring", nil, &status) == nil &&
+				slices.ContainsFunc(status.Keys, func(k api.SealingKey) bool {
+					return k.ID == next.ActiveID() && len(k.Loaded) == loaded && len(k.Active) == active
+				})
+		})
+	}
+	p.reloadFile(ownKeyring, staged.Encode())
+	p.reloadFile(p.PKIFile("keyring.json"), staged.Encode())
+	awaitKey(3, 0)
 	p.reloadFile(p.PKIFile("keyring.json"), next.Encode())
+	awaitKey(3, 2)
 	p.reloadFile(p.OperatorTokenFile(), []byte(seal.RandomText(32)))
 	authorities, err := seal.LoadAuthorities(p.PKIFile("ca.pem"))
 	mustSucceed(t, err)
@@ -221,6 +238,10 @@ func TestDoctor_findsNodeThatWasLeftBehind(t *testing.T) {
 	_, err = authorities.Revoke(seal.NewSecret(string(caKey)), unused, time.Now())
 	mustSucceed(t, err)
 	p.reloadFile(p.PKIFile("ca.pem"), authorities.Encode())
+	// The node starts with the keyring from before the rotation, as it does after an installation from an old bundle.
+	mustSucceed(t, p.Nodes[2].Kill())
+	mustSucceed(t, os.WriteFile(ownKeyring, ring.Encode(), 0o600))
+	mustSucceed(t, p.Nodes[2].Start())
 
 	p.await([]string{"--recovery", recovery, "--token-file", p.OperatorTokenFile()}, 1,
 		"failed config [us-3] lacks key "+next.ActiveID(), "failed config [] the operator token differs",
