@@ -39,7 +39,7 @@ const (
 
 	callFoundingStatus peer.Kind = 16 // describe the node to a Founder → FoundingStatus
 	callFound          peer.Kind = 17 // found a region with the callee as its only voter → empty
-	callEntryDigest    peer.Kind = 18 // log index → entryDigest
+	callEntryDigest    peer.Kind = 18 // log index, index of a snapshot → entryDigest
 )
 
 // peerSession serves one peer's calls.

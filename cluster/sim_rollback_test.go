@@ -43,8 +43,7 @@ func TestRollback_survivorKeepsTheLostWriteAndIsExcluded(t *testing.T) {
 func (r rollback) run(w *world) {
 	survivor, imaged, stale := w.startThreeNodes()
 	w.kill(imaged)
-	image := filepath.Join(w.dir, "image")
-	must(os.CopyFS(image, os.DirFS(imaged.dir)))
+	image := w.copyDisk(imaged)
 	w.revive(imaged)
 	w.mustServe(recoveryLimit, imaged)
 	w.kill(stale)
@@ -69,16 +68,12 @@ func (r rollback) run(w *world) {
 		w.t.Fatalf("a second after entry %d, the survivor has stored %+v", applied, stored)
 	}
 
-	w.expectDivergence.Store(true)
-	w.expectRollback.Store(true)
 	heal := w.isolate(survivor)
 	if !r.survivorRuns {
 		w.kill(survivor)
 	}
 	w.kill(imaged)
-	w.wipe(imaged)
-	must(os.CopyFS(imaged.dir, os.DirFS(image)))
-	w.clients.reset()
+	w.rollBack(imaged, image)
 	w.revive(imaged)
 	w.revive(stale)
 	for range r.writesAfter {
@@ -116,6 +111,49 @@ func (r rollback) run(w *world) {
 	if _, ok := survivor.node().FSM().View().Organization(lost); !ok {
 		w.t.Errorf("the survivor no longer has the write of %s", lost)
 	}
+}
+
+func TestRollback_survivorsDoNotVouchForEachOther(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		nodes := w.bootstrap(5)
+		survivors, imaged, stale := nodes[:2], nodes[2], nodes[3:]
+		w.kill(imaged)
+		image := w.copyDisk(imaged)
+		w.revive(imaged)
+		w.kill(stale[0])
+		w.kill(stale[1])
+		w.mustServe(recoveryLimit, nodes[:3]...)
+		time.Sleep(2 * time.Second)
+		for _, m := range nodes[:3] {
+			w.kill(m)
+		}
+		w.rollBack(imaged, image)
+		for range 10 { // The new leader needs the higher term, or a survivor could win an election.
+			w.restart(nodes[2:]...)
+			w.mustServe(recoveryLimit, imaged)
+		}
+		w.compactLeaderLog(w.leader(), 20)
+		release := w.holdMessages(func(m message) bool { return m.to == survivors[0].name || m.to == survivors[1].name })
+		w.restart(survivors...)
+		release()
+		w.awaitDivergence(recoveryLimit, directory.DivergenceExcluded, survivors...)
+	})
+}
+
+// copyDisk returns an image of a stopped machine's disk.
+func (w *world) copyDisk(m *machine) (image string) {
+	image = filepath.Join(w.dir, "image")
+	must(os.CopyFS(image, os.DirFS(m.dir)))
+	return image
+}
+
+// rollBack replaces a stopped machine's disk with an image.
+func (w *world) rollBack(m *machine, image string) {
+	w.expectDivergence.Store(true)
+	w.expectRollback.Store(true)
+	w.wipe(m)
+	must(os.CopyFS(m.dir, os.DirFS(image)))
+	w.clients.reset()
 }
 
 func (w *world) handOver(to *machine) {

@@ -47,19 +47,21 @@ func (n *Node) checkRequest(request any, currentTerm func() uint64) error {
 	}
 	own := n.commits.digest(committed.Index)
 	agrees := func(d entryDigest) bool { return d.term == committed.Term && (own == entryDigest{} || d == own) }
-	known := n.fetchEntryDigests(raft.DecodeConfiguration(snapshot.Configuration).Servers, committed.Index)
+	known := n.fetchEntryDigests(raft.DecodeConfiguration(snapshot.Configuration).Servers, committed.Index, snapshot.LastLogIndex)
 	if len(known) > 0 && !slices.ContainsFunc(known, agrees) {
 		return n.commits.report(committed.Index)
 	}
 	return nil
 }
 
-// fetchEntryDigests returns the digests of an entry on the other nodes that respond and still have it.
-func (n *Node) fetchEntryDigests(servers []raft.Server, index uint64) []entryDigest {
+// fetchEntryDigests returns the digests of an entry on the other nodes that respond and still have it. Only a
+// node that has committed the snapshot's last index counts, because another one may hold the same lost write as this node.
+func (n *Node) fetchEntryDigests(servers []raft.Server, index, snapshotIndex uint64) []entryDigest {
 	ctx, cancel := context.WithTimeout(context.Background(), pollTimeout)
 	defer cancel()
 	var request wire.Writer
 	request.Uint(index)
+	request.Uint(snapshotIndex)
 	digests := make([]entryDigest, len(servers))
 	var calls sync.WaitGroup
 	for i, server := range servers {
@@ -84,7 +86,8 @@ func (n *Node) fetchEntryDigests(servers []raft.Server, index uint64) []entryDig
 
 func (s *peerSession) handleEntryDigest(_ context.Context, r *wire.Reader, w *wire.Writer) error {
 	var digest entryDigest
-	if index := r.Uint(); !s.node.divergence.isExcluded() {
+	index, snapshotIndex := r.Uint(), r.Uint()
+	if !s.node.divergence.isExcluded() && s.node.commits.committed.Load().Index >= snapshotIndex {
 		digest = s.node.commits.digest(index)
 	}
 	entryDigestFields(wire.ForWriter(w), &digest)

@@ -65,7 +65,7 @@ func (w workstation) files(dir string) map[string]string {
 		if info, _ := entry.Info(); info.Mode() != 0o600 {
 			w.Errorf("%s has the mode %s", entry.Name(), info.Mode())
 		}
-		if ext := filepath.Ext(entry.Name()); ext != ".bundle" && ext != ".unpacked" {
+		if ext := filepath.Ext(entry.Name()); ext != ".bundle" && ext != ".new-keys" {
 			content, err := os.ReadFile(filepath.Join(dir, entry.Name()))
 			w.check(err)
 			files[entry.Name()] = string(content)

@@ -80,3 +80,22 @@ func TestRotateKeyring_saysWhetherTheRecoveryFileWasUpdated(t *testing.T) {
 		}
 	}
 }
+
+func TestRegionCreate_trustsOnlyTheDirectoryThatCreatedTheKeys(t *testing.T) {
+	w := newWorkstation(t)
+	w.run(initUS + "--no-backup")
+	w.run(initUS + "--backup /mnt/backups")
+	w.run("region unpack us/us.recovery --dir unpacked")
+	w.check(os.Mkdir("copied", 0o700))
+	w.copyFile("us/us.recovery", "copied/us.recovery")
+	w.run("pki init --region us --dir manual")
+	w.run(initUS + "--no-backup --dir manual")
+	for path, want := range map[string]bool{"us": false, "unpacked": true, "copied": true, "manual": true} {
+		dir, err := bundle.Open(path)
+		w.check(err)
+		if dir.MayLackFounding() != want {
+			t.Errorf("%s may lack a founding: %t", path, !want)
+		}
+		dir.Close()
+	}
+}

@@ -47,7 +47,10 @@ func startDiskImage(t *testing.T) []timeline {
 	r.Isolate(witness)
 	check(t, errors.Join(rolledBack.Kill(), os.RemoveAll(rolledBack.DataDir()), os.Rename(image, rolledBack.DataDir())))
 	// Restart the other two until their term is the higher one. Otherwise the witness might become their leader.
-	for {
+	for attempt := 0; ; attempt++ {
+		if attempt == 20 {
+			t.Fatal("the witness still has the highest term")
+		}
 		check(t, errors.Join(rolledBack.Start(), behind.Start()))
 		s := r.scrapeWhen(isBetween(rolledBack, ready, 1, 1), isBetween(behind, ready, 1, 1))
 		if s[behind.Name][term] > s[witness.Name][term] {

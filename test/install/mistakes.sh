@@ -30,7 +30,7 @@ rejected 10.0.0.11 "domicile.yaml .*peer.advertise" "us-2.bundle --skip-address-
 
 # A node that is running with other files gets the new ones.
 pid=$(on 10.0.0.11 "cat /run/domicile.pid")
-run "ssh 10.0.0.11 'sudo rm /etc/domicile/domicile.yaml && sudo domicile setup us-1.bundle'"
+run "ssh 10.0.0.11 'sudo rm /etc/domicile/domicile.yaml && sudo domicile setup us-1.bundle --no-start && sudo domicile setup us-1.bundle'"
 [ "$(on 10.0.0.11 "cat /run/domicile.pid")" != "$pid" ] || fail "setup did not restart the node"
 
 on 10.0.0.12 "rmdir /run/systemd/system"

@@ -71,8 +71,15 @@ func (d *Dir) addMissingKeys(region string, changes Files) error {
 		return nil
 	}
 	certificate, key, err := seal.NewAuthority(region, time.Now())
+	if err != nil {
+		return err
+	}
 	changes[CAFile], changes[caKeyFile], changes[KeyringFile] = certificate, []byte(key.Reveal()), seal.GenerateKeyring().Encode()
-	return err
+	authorities, err := seal.ParseAuthorities(certificate)
+	if err != nil {
+		return err
+	}
+	return writeFile(d.file(newKeysFile), []byte(authorities.Identity.Cluster))
 }
 
 // NewOperatorToken returns the content of a file with a new operator token.
@@ -93,11 +100,6 @@ func Unpack(path string, r *Recovery) (*Dir, error) {
 		for _, name := range slices.Sorted(maps.Keys(r.files)) {
 			if old, err := readFile(d.file(name)); exists(d.file(name)) && (err != nil || !bytes.Equal(old, r.files[name])) {
 				return newDifferenceError(d.file(name))
-			}
-		}
-		if r.Founding == (Founding{}) {
-			if err := writeFile(d.file(unpackedFile), nil); err != nil {
-				return err
 			}
 		}
 		return d.save(r.files)

@@ -216,10 +216,11 @@ func Update(path string, change func() error) (reminder string, err error) {
 	return d.Reminder(), nil
 }
 
-// MayLackFounding reports whether the directory was unpacked from a recovery file from before any founding. The region
-// may have been founded since.
+// MayLackFounding reports whether the region may have been founded although the directory records no founding. Only the
+// directory in which Init created the keys is known to have seen every attempt.
 func (d *Dir) MayLackFounding() bool {
-	return d.Founding == (Founding{}) && exists(d.file(unpackedFile))
+	cluster, _ := readFile(d.file(newKeysFile))
+	return d.Founding == (Founding{}) && string(cluster) != d.Cluster
 }
 
 // RecordFounding durably records the progress of the region's founding.

@@ -19,7 +19,7 @@ const (
 	settingsFile          = "settings.yaml"
 	nodesFile             = "nodes.json"
 	foundingFile          = "founding.json"
-	unpackedFile          = ".unpacked" // not in the recovery file
+	newKeysFile           = ".new-keys" // holds the cluster ID; not in the recovery file
 	publicCertificateFile = "public.pem"
 	publicKeyFile         = "public.key"
 	mailPasswordFile      = "mail-password"

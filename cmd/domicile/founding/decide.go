@@ -72,7 +72,7 @@ type Choices struct {
 // decide returns the next step. The nodes are sorted by name.
 func decide(record bundle.Founding, nodes []observation, choices Choices) decision {
 	if choices.Adopt {
-		return decideAdoption(nodes)
+		return decideAdoption(record, nodes)
 	}
 	if err := checkOrigin(record, nodes); err != nil {
 		return decision{action: refuse, problem: err}
@@ -109,7 +109,7 @@ func decide(record bundle.Founding, nodes []observation, choices Choices) decisi
 }
 
 // decideAdoption records the founding that the nodes with data report. Other nodes may be down.
-func decideAdoption(nodes []observation) decision {
+func decideAdoption(record bundle.Founding, nodes []observation) decision {
 	i := slices.IndexFunc(nodes, func(o observation) bool { return o.Founded != 0 })
 	if i < 0 {
 		return decision{action: retry, problem: errors.Join(errors.New("no node reports a founding"),
@@ -118,7 +118,8 @@ func decideAdoption(nodes []observation) decision {
 	if j := slices.IndexFunc(nodes, func(o observation) bool { return o.Founded != 0 && o.Founded != nodes[i].Founded }); j >= 0 {
 		return decision{action: refuse, problem: fmt.Errorf("%s and %s have data of different foundings", nodes[i].Name, nodes[j].Name)}
 	}
-	return decision{action: complete, record: bundle.Founding{Founded: int64(nodes[i].Founded)}}
+	record.Founded = int64(nodes[i].Founded)
+	return decision{action: complete, record: record}
 }
 
 // checkOrigin returns an error if a node has data that does not come from the recorded founding.
@@ -146,7 +147,7 @@ func decideForEmptyNodes(record bundle.Founding, nodes []observation, choices Ch
 	case choices.StartOver, record == bundle.Founding{} && !choices.MayLackRecord:
 		founder = 0
 	case record == bundle.Founding{}:
-		return decision{action: refuse, problem: errors.New("this directory comes from a recovery file that does not record a founding, but the region may have been founded since. If so: " + restoreAdvice)}
+		return decision{action: refuse, problem: errors.New("this directory records no founding, but its keys come from elsewhere, so the region may have been founded since. If so: " + restoreAdvice)}
 	case record.Founded != 0:
 		return decision{action: refuse, problem: fmt.Errorf("the region was founded at %s, but its nodes have no data. %s",
 			formatTime(record), restoreAdvice)}

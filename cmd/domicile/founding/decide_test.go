@@ -70,7 +70,7 @@ func TestDecide(t *testing.T) {
 		"start over with other data":      {none, []status{empty, foreign}, startOver, refuse, none, "another founding"},
 		"unpacked from before a founding": {none, []status{empty, empty}, unpacked, refuse, none, "may have been founded since"},
 		"unpacked, and start over":        {none, []status{empty}, Choices{MayLackRecord: true, StartOver: true}, found, begun, ""},
-		"adopt":                           {lost, []status{down, empty, restored}, adopt, complete, bundle.Founding{Founded: 5}, ""},
+		"adopt":                           {none, []status{down, empty, restored}, adopt, complete, bundle.Founding{Founded: 5}, ""},
 		"adopt without a region":          {none, []status{empty, empty}, adopt, retry, none, "no node reports a founding"},
 		"adopt two regions":               {none, []status{voter, foreign}, adopt, refuse, none, "different foundings"},
 	} {

@@ -22,6 +22,8 @@ const (
 	unit         = "domicile"
 	dropInFile   = "/etc/systemd/system/domicile.service.d/setup.conf"
 	startTimeout = time.Minute
+	// outdatedFile exists while the service is running with files that have since changed. A later run may have to restart it.
+	outdatedFile = "/run/domicile-setup.outdated"
 )
 
 // writablePaths are the directories to which the package's unit lets the service write.
@@ -66,7 +68,7 @@ func writeDropIn(cfg config.Config) error {
 
 // start starts the service, and returns the end of a sentence about the node's state. If files have changed, it
 // restarts a service that is running with the previous ones.
-func (in *installation) start(ctx context.Context, changed bool) (string, error) {
+func (in *installation) start(ctx context.Context) (string, error) {
 	if _, err := os.Stat("/run/systemd/system"); err != nil {
 		command := "sudo -u " + serviceUser
 		if needsPrivilegedPort(in.config) {
@@ -78,7 +80,8 @@ func (in *installation) start(ctx context.Context, changed bool) (string, error)
 	if err := systemctl(ctx, "daemon-reload"); err != nil {
 		return "", err
 	}
-	isOutdated := changed && systemctl(ctx, "is-active", unit) == nil
+	_, err := os.Stat(outdatedFile)
+	isOutdated := err == nil
 	if in.NoStart && isOutdated {
 		return "is installed, but is running with its previous files. Restart it with:\n  sudo systemctl restart " + unit, nil
 	}
@@ -86,10 +89,12 @@ func (in *installation) start(ctx context.Context, changed bool) (string, error)
 		return "is installed. Start it with:\n  sudo systemctl enable --now " + unit, nil
 	}
 	in.Progress("starting the service")
-	err := systemctl(ctx, "enable", "--now", unit)
+	err = systemctl(ctx, "enable", "--now", unit)
 	if err == nil && isOutdated {
 		in.Progress("restarting the service, because its files have changed")
-		err = systemctl(ctx, "restart", unit)
+		if err = systemctl(ctx, "restart", unit); err == nil {
+			err = os.Remove(outdatedFile)
+		}
 	}
 	if err == nil {
 		err = in.awaitListener(ctx)

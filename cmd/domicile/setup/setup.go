@@ -45,10 +45,10 @@ func Install(ctx context.Context, b *bundle.Bundle, o Options) ([]string, error)
 	if err != nil {
 		return nil, fmt.Errorf("nothing was installed: %w", err)
 	}
-	if err := in.write(p); err != nil {
+	if err := in.write(ctx, p); err != nil {
 		return nil, fmt.Errorf("the installation is not complete; run the command again once this is fixed: %w", err)
 	}
-	state, err := in.start(ctx, len(p.write) > 0)
+	state, err := in.start(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,12 @@ func (in *installation) check(ctx context.Context) (plan, error) {
 	return p, nil
 }
 
-func (in *installation) write(p plan) error {
+func (in *installation) write(ctx context.Context, p plan) error {
+	if len(p.write) > 0 && systemctl(ctx, "is-active", unit) == nil {
+		if err := os.WriteFile(outdatedFile, nil, 0o600); err != nil {
+			return err
+		}
+	}
 	if err := in.account.installFiles(bundle.ConfigDir, in.files, p.write); err != nil {
 		return err
 	}
