@@ -57,7 +57,10 @@ func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup
 func (l backupLocation) read(cmd *cobra.Command, name string, f func(*backupReader) error) error {
 	r := &backupReader{open: func() (io.ReadCloser, error) { return l.store.Location.Open(cmd.Context(), name) }}
 	defer showProgress(cmd.ErrOrStderr(), func() string {
-		return fmt.Sprintf("reading %s: %s", name, formatBytes(r.offset.Load()))
+		if offset := r.offset.Load(); offset > 0 {
+			return fmt.Sprintf("reading %s: %s", name, formatBytes(offset))
+		}
+		return "preparing to read " + name // A restore first listens for running nodes.
 	})()
 	defer r.close()
 	return f(r)

@@ -104,7 +104,7 @@ func TestRestore_rejectsLatestBackupFromEmptyRegion(t *testing.T) {
 	if _, err := os.Stat(n.path("data")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the rejected restore created a data directory: %v", err)
 	}
-	n.assertResult(0, `^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
+	n.assertResult(0, `(?m)^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
 	n.assertResult(1, "is not empty", "restore", "--from", empty)
 }
 
@@ -291,5 +291,5 @@ func TestRestore_rejectsCopyOfDeletedOrganization(t *testing.T) {
 	n.writeBackup(real, 5)
 	n.writeBackup(saved, 8)
 	n.assertResult(1, "copy of one deleted organization", "restore", "--backup", n.path(saved))
-	n.assertResult(0, `^file +`+real, "restore", "--from", "latest")
+	n.assertResult(0, `(?m)^file +`+real, "restore", "--from", "latest")
 }

@@ -84,5 +84,5 @@ func TestRestore_waitsForKubernetesPermissions(t *testing.T) {
 	})
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
-	n.assertResult(0, "^file +"+guardedBackup, restore("--from", "latest")...)
+	n.assertResult(0, "(?m)^file +"+guardedBackup, restore("--from", "latest")...)
 }
