@@ -125,14 +125,15 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
-	err = s.deliver(ctx, to, message)
+	err = s.converse(ctx, func(client *smtp.Client, conn net.Conn) error { return s.submit(client, conn, to, message) })
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("cannot send an email to the mail server: %w", ctx.Err())
 	}
 	return err
 }
 
-func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
+// converse connects to the mail server, authenticates, and calls send.
+func (s *Sender) converse(ctx context.Context, send func(*smtp.Client, net.Conn) error) error {
 	conn, err := s.dial(egress.WithConnectionCounting(ctx, egress.ToMail, s.config.Server), "tcp", s.config.Server)
 	if err != nil {
 		return fmt.Errorf("cannot connect to the mail server: %w", err)
@@ -146,11 +147,11 @@ func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
 	if err := s.authenticate(ctx, client); err != nil {
 		return err
 	}
-	if err := s.submit(client, conn, to, message); err != nil {
+	if err := send(client, conn); err != nil {
 		return err
 	}
 	client.CommandTimeout = quitTimeout
-	_ = client.Quit() // the email has already been accepted
+	_ = client.Quit() // the server has already accepted everything
 	return nil
 }
 
