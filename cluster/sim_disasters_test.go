@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -84,8 +85,10 @@ func (w *world) compactLeaderLog(leader *machine, entries int) {
 	w.writeAndSnapshot(leader, entries)
 }
 
-// restoreRegion takes a backup, empties all nodes except the forgotten one, and restores the region.
-func (w *world) restoreRegion(forgotten *machine) {
+// restoreRegion takes a backup, empties all nodes except the forgotten one, and restores the region. It stops the
+// forgotten node only if the restore asks for that, and reports whether it did. A joining node calls the old voters, for
+// example, after it has replayed a comparison.
+func (w *world) restoreRegion(forgotten *machine) (stopped bool) {
 	w.t.Helper()
 	w.logger.Info("SIM restore", "forgotten", forgotten.name)
 	emptied := w.machinesExcept(forgotten)
@@ -108,12 +111,18 @@ func (w *world) restoreRegion(forgotten *machine) {
 	w.resetRegion()
 	config := w.nodeConfig(emptied[0])
 	config.Seeds = slices.DeleteFunc(config.Seeds, func(seed string) bool { return seed == forgotten.address })
-	if _, err := cluster.Restore(context.Background(), config, bytes.NewReader(backup.Bytes())); err != nil {
+	_, err = cluster.Restore(context.Background(), config, bytes.NewReader(backup.Bytes()))
+	if stopped = err != nil && strings.Contains(err.Error(), forgotten.address+" is still running"); stopped {
+		w.kill(forgotten)
+		_, err = cluster.Restore(context.Background(), config, bytes.NewReader(backup.Bytes()))
+	}
+	if err != nil {
 		w.t.Fatal(err)
 	}
 	for _, m := range emptied {
 		w.revive(m)
 	}
+	return stopped
 }
 
 // restoreFromDataDir restores a stopped region from one node's disk, and starts all nodes.

@@ -64,7 +64,9 @@ func TestJoin_halfJoinedNodeStartsOverAfterRestore(t *testing.T) {
 				if stopped {
 					w.kill(joiner)
 				}
-				w.restoreRegion(joiner)
+				if w.restoreRegion(joiner) {
+					w.t.Error("the restore did not accept the running node")
+				}
 				w.revive(joiner)
 				w.awaitVoters()
 				aside, _ := filepath.Glob(filepath.Join(joiner.dir, "abandoned-*", "raft.db"))
