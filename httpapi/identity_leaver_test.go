@@ -348,3 +348,38 @@ func TestIdentity_leaverDoesNotReturnToAConvertedUserWhoseLinkMoved(t *testing.T
 	w.deprovision(twin)
 	w.want(oidc.ReasonInactive, account)
 }
+
+func TestIdentity_leaverLosesAConvertedUserWhomAnOldReleaseCreatedJustInTime(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
+	twin := w.provision("robert", "robert", "robert@acme.example")
+	w.ledger.Clock.Advance(time.Second)
+	bob := w.store(directory.SourceJIT, account.email, account.id, account.email)
+	w.linkAsOldRelease(bob, account.id)
+	w.convertToInvited(bob)
+	w.want(bob, account)
+	w.ledger.Clock.Advance(time.Second)
+	w.edit(twin, func(f *command.UserFields) { f.ExternalID = account.id })
+	w.deprovision(twin)
+	w.want(oidc.ReasonInactive, account)
+	w.tenant.propose(&command.EraseUser{ID: directory.ResourceID(twin)})
+	w.want(bob, account)
+}
+
+func TestIdentity_convertedUserOutlivesTheUserWhomSCIMReplacedWithThem(t *testing.T) {
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
+		old := w.provision("robert", account.id, "robert@acme.example")
+		w.deactivate(old)
+		w.ledger.Clock.Advance(time.Second)
+		bob := w.provision("bob", account.id, account.email)
+		if byOldRelease {
+			w.linkAsOldRelease(bob, account.id)
+		} else {
+			w.want(bob, account)
+		}
+		w.convertToInvited(bob)
+		w.deprovision(old)
+		w.want(bob, account)
+	})
+}

@@ -93,10 +93,10 @@ func (m *matcher) findDeprovisionedTwin(user *directory.User) *directory.User {
 	return deleted.User
 }
 
-// hasReplaced reports whether SCIM may have replaced an older user with the given one, whom an owner has since converted. It has not
-// if the given user was created just in time, or if the older user was linked while both existed.
+// hasReplaced reports whether SCIM has replaced an older user with the given one, whom an owner has since converted. A conversion
+// hides how a user was created, but no sign-in creates a user with an externalId that another user already has.
 func (m *matcher) hasReplaced(user, old *directory.User) bool {
-	return user.Source != directory.SourceJIT && old.Created < user.Created &&
+	return user.Source != directory.SourceJIT && old.ExternalID == user.ExternalID && old.Modified < user.Created &&
 		!slices.ContainsFunc(m.allLinksOf(user), func(l *directory.Link) bool { return l.Evidence == directory.EvidenceJustInTime }) &&
 		!slices.ContainsFunc(m.allLinksOf(old), func(l *directory.Link) bool { return l.Created > user.Created })
 }
