@@ -83,7 +83,7 @@ func (r scrapedRegion) injectIntoSyncs(node *region.Node, fault string) {
 // awaitExitAndRestart acts as the supervisor of a node that is about to exit because of its disk.
 func (r scrapedRegion) awaitExitAndRestart(node *region.Node) (down, restarted scrape) {
 	r.t.Helper()
-	exit, err := node.Wait(patience)
+	exit, err := node.Wait(waitTimeout)
 	check(r.t, err)
 	if failed, ok := errors.AsType[*exec.ExitError](exit); !ok || failed.ExitCode() != cluster.ExitStalled {
 		r.t.Fatalf("%s exited with %v, want status %d", node.Name, exit, cluster.ExitStalled)

@@ -22,8 +22,8 @@ const (
 	isLeader  = "domicile_cluster_is_leader"
 )
 
-// patience limits every wait. It is generous, because the machine may be busy.
-const patience = 2 * time.Minute
+// waitTimeout limits every wait. It is generous, because the machine may be busy.
+const waitTimeout = 2 * time.Minute
 
 // diskSize is the size of each node's file system. A node stops writing when less than a tenth of it is free.
 const diskSize = 32 << 20
@@ -87,7 +87,7 @@ type condition func(scrape) error
 // scrapeWhen returns the first scrape that meets all conditions.
 func (r scrapedRegion) scrapeWhen(conditions ...condition) scrape {
 	r.t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(250 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(250 * time.Millisecond) {
 		s := r.scrapeNow()
 		unmet := slices.IndexFunc(conditions, func(c condition) bool { return c(s) != nil })
 		if unmet < 0 {

@@ -29,8 +29,8 @@ import (
 	"domicile/test/region"
 )
 
-// patient is a region behind a load balancer with TLS, with a mail server and a backup location.
-type patient struct {
+// doctorFixture is a region behind a load balancer with TLS, with a mail server and a backup location.
+type doctorFixture struct {
 	*region.Region
 	t        *testing.T
 	balancer *httptest.Server
@@ -41,8 +41,8 @@ type patient struct {
 	env      []string // makes the command trust the load balancer
 }
 
-func newPatient(t *testing.T) *patient {
-	p := &patient{t: t, backups: filepath.Join(t.TempDir(), "backups")}
+func newDoctorFixture(t *testing.T) *doctorFixture {
+	p := &doctorFixture{t: t, backups: filepath.Join(t.TempDir(), "backups")}
 	p.balancer = httptest.NewTLSServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		node := p.backend.Load()
 		if !slices.Contains(p.Nodes, node) && r.In.Header.Get("Authorization") != "" {
@@ -93,7 +93,7 @@ func writeRecoveryFile(t *testing.T, r *region.Region, url string) string {
 }
 
 // run runs "domicile doctor", and returns its standard output and exit status.
-func (p *patient) run(args ...string) (string, int) {
+func (p *doctorFixture) run(args ...string) (string, int) {
 	cmd := exec.CommandContext(p.t.Context(), binary, append([]string{"doctor"}, args...)...)
 	var stderr bytes.Buffer
 	cmd.Env, cmd.Stderr = p.env, &stderr
@@ -108,7 +108,7 @@ func (p *patient) run(args ...string) (string, int) {
 }
 
 // await runs the command until it has the given exit status, and each wanted text starts one of its findings.
-func (p *patient) await(args []string, wantStatus int, want ...string) {
+func (p *doctorFixture) await(args []string, wantStatus int, want ...string) {
 	p.t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(300 * time.Millisecond) {
 		out, status := p.run(append(slices.Clone(args), "-o", "json")...)
@@ -129,7 +129,7 @@ func (p *patient) await(args []string, wantStatus int, want ...string) {
 
 func TestDoctor_findsRealFaults(t *testing.T) {
 	t.Parallel()
-	p := newPatient(t)
+	p := newDoctorFixture(t)
 	recovery := []string{"--recovery", writeRecoveryFile(t, p.Region, p.balancer.URL)}
 	direct := append([]string{"--url", p.Nodes[0].URL, "--token-file", p.OperatorTokenFile()}, recovery...)
 
@@ -190,7 +190,7 @@ func TestDoctor_findsRealFaults(t *testing.T) {
 
 func TestDoctor_findsNodeThatWasLeftBehind(t *testing.T) {
 	t.Parallel()
-	p := &patient{t: t, env: []string{}}
+	p := &doctorFixture{t: t, env: []string{}}
 	var ownKeyring string // Node us-3 has its own copies of the keyring, the token and the CA file.
 	p.Region = startRegion(t, func(o *region.Options) {
 		o.Configure = func(n int, c *config.Config) {
@@ -249,7 +249,7 @@ func TestDoctor_findsNodeThatWasLeftBehind(t *testing.T) {
 }
 
 // reloadFile replaces a file that nodes share, and makes them load it.
-func (p *patient) reloadFile(file string, content []byte) {
+func (p *doctorFixture) reloadFile(file string, content []byte) {
 	mustSucceed(p.t, os.WriteFile(file+".new", content, 0o600))
 	mustSucceed(p.t, os.Rename(file+".new", file))
 	for _, node := range p.Nodes {
@@ -258,7 +258,7 @@ func (p *patient) reloadFile(file string, content []byte) {
 }
 
 // checkDiagnosticsOperation sends the operation invalid requests, and concurrent and repeated ones.
-func checkDiagnosticsOperation(t *testing.T, p *patient) {
+func checkDiagnosticsOperation(t *testing.T, p *doctorFixture) {
 	node := p.Nodes[0]
 	for _, tc := range []struct {
 		method, path, token string

@@ -30,7 +30,7 @@ func checkMail(e *examination) string {
 				"Check the mail settings, and that the node may connect to "+n.MailServer+" (docs/configuration.md#mail).")
 		}
 	}
-	return strings.Join(servers, ", ") + " accepts mail from every node"
+	return strings.Join(servers, ", ") + " accepts email from every node"
 }
 
 // backupGrace is how long a backup may take, or be late.

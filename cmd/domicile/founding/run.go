@@ -15,9 +15,9 @@ import (
 
 const (
 	pollInterval = 250 * time.Millisecond
-	// patience is how long a problem may last. A node that has just started listens for members and checks the backup
+	// problemTimeout is how long a problem may last. A node that has just started listens for members and checks the backup
 	// location, which can take 11 seconds.
-	patience = 15 * time.Second
+	problemTimeout = 15 * time.Second
 	// reminderInterval is the longest time without a progress message.
 	reminderInterval = 5 * time.Second
 )
@@ -73,7 +73,7 @@ func (r *Run) Do(ctx context.Context) error {
 		}
 		timedOut := time.Since(started) > r.Timeout
 		switch {
-		case next.problem != nil && (timedOut || time.Since(lastHealthy) > patience):
+		case next.problem != nil && (timedOut || time.Since(lastHealthy) > problemTimeout):
 			return r.explain(next.problem)
 		case next.problem != nil:
 		case timedOut:

@@ -116,7 +116,7 @@ func TestRun_waitsForObjectionOnlyBriefly(t *testing.T) {
 		if err := w.newRun().Do(t.Context()); err == nil || !strings.Contains(err.Error(), "still checking") || w.steps > 0 {
 			t.Fatalf("got %v after %d steps", err, w.steps)
 		}
-		time.AfterFunc(patience/2, func() { _ = w.step(func() error { w.objection = ""; return nil }) })
+		time.AfterFunc(problemTimeout/2, func() { _ = w.step(func() error { w.objection = ""; return nil }) })
 		if err := w.newRun().Do(t.Context()); err != nil {
 			t.Fatal(err)
 		}
