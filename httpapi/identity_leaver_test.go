@@ -383,3 +383,44 @@ func TestIdentity_convertedUserOutlivesTheUserWhomSCIMReplacedWithThem(t *testin
 		w.want(bob, account)
 	})
 }
+
+func TestIdentity_convertedUserOutlivesAnOlderUserWhomSCIMRemovedAfterCreatingThem(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
+	old := w.provision("robert", account.id, "robert@acme.example")
+	w.want(old, account)
+	w.ledger.Clock.Advance(time.Second)
+	bob := w.provision("bob", account.id, account.email)
+	w.deactivate(old)
+	w.want(bob, account)
+	w.deprovision(old)
+	w.edit(bob, func(f *command.UserFields) { f.ExternalID = "E1234" })
+	w.convertToInvited(bob)
+	w.want(bob, account)
+}
+
+func TestIdentity_leaverLosesAJustInTimeUserWithoutAnExternalID(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
+	bob := w.wantNewUser(account)
+	w.edit(bob, func(f *command.UserFields) { f.ExternalID = "" }) // as with a persistent NameID
+	twin := w.provision("robert", account.id, "robert@acme.example")
+	w.want(bob, account)
+	w.deactivate(twin)
+	w.want(oidc.ReasonInactive, account)
+	w.edit(twin, func(f *command.UserFields) { f.Active = true })
+	w.want(bob, account)
+	w.deprovision(twin)
+	w.want(oidc.ReasonInactive, account)
+}
+
+func TestIdentity_leaverDoesNotReturnWhenAnOwnerDeletesAnotherDuplicate(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
+	w.wantNewUser(account)
+	twin, duplicate := w.provision("robert", account.id, "robert@acme.example"), w.provision("rob", account.id, "rob@acme.example")
+	w.deprovision(twin)
+	w.convertToInvited(duplicate)
+	w.deleteUser(duplicate)
+	w.want(oidc.ReasonInactive, account)
+}

@@ -1,6 +1,7 @@
 package match
 
 import (
+	"cmp"
 	"slices"
 
 	"domicile/fsm/directory"
@@ -55,8 +56,8 @@ func (m *matcher) findLeaverByID() *directory.User {
 			}
 		}
 	}
-	if deleted := m.findDeletedUserByID(); deleted != nil {
-		return deleted.User
+	if deleted := m.findDeletedUsersByID(); len(deleted) > 0 {
+		return deleted[0].User
 	}
 	return nil
 }
@@ -67,37 +68,43 @@ func (m *matcher) mayBeOwnID(leaver *directory.User, value string) bool {
 	return len(value) >= MinUniqueID || !m.isCoincidence(leaver, value)
 }
 
-// findDeletedUserByID returns the last deleted user whose externalId is the account's ID, or nil.
-func (m *matcher) findDeletedUserByID() (last *directory.DeletedUser) {
+// findDeletedUsersByID returns the deleted users whose externalId is the account's ID, the last one first.
+func (m *matcher) findDeletedUsersByID() (found []*directory.DeletedUser) {
 	for _, value := range m.externalIDs() {
 		for deleted := range m.o.DeletedUsersByName(value) {
-			if deleted.User.ExternalID == value && m.mayBeOwnID(deleted.User, value) && (last == nil || deleted.Seq > last.Seq) {
-				last = deleted
+			if deleted.User.ExternalID == value && m.mayBeOwnID(deleted.User, value) {
+				found = append(found, deleted)
 			}
 		}
 	}
-	return last
+	slices.SortStableFunc(found, func(a, b *directory.DeletedUser) int { return cmp.Compare(b.Seq, a.Seq) })
+	return found
 }
 
 // findDeprovisionedTwin returns a user with the account's ID whom SCIM has deleted while the given one existed, or nil. The
-// account's next sign-in would have moved to that user, so the person has left.
+// person has then left. An invited user without an externalId is the owners' to remove, because SCIM has said nothing about them.
 func (m *matcher) findDeprovisionedTwin(user *directory.User) *directory.User {
-	if user.Source == directory.SourceSCIM || user.ExternalID == "" {
+	if user.Source == directory.SourceSCIM || user.Source != directory.SourceJIT && user.ExternalID == "" {
 		return nil
 	}
-	deleted := m.findDeletedUserByID()
-	if deleted == nil || deleted.User.Source != directory.SourceSCIM || !directory.IsProviderActor(deleted.Actor) ||
-		!isUniqueID(deleted.User.ExternalID) || deleted.Deleted <= user.Created || m.hasReplaced(user, deleted.User) {
-		return nil
+	for _, deleted := range m.findDeletedUsersByID() {
+		if deleted.User.Source == directory.SourceSCIM && directory.IsProviderActor(deleted.Actor) &&
+			isUniqueID(deleted.User.ExternalID) && deleted.Deleted > user.Created && !m.hasReplaced(user, deleted.User) {
+			return deleted.User
+		}
 	}
-	return deleted.User
+	return nil
 }
 
 // hasReplaced reports whether SCIM has replaced an older user with the given one, whom an owner has since converted. A conversion
-// hides how a user was created, but no sign-in creates a user with an externalId that another user already has.
+// hides how a user was created. But only a SCIM user is linked by externalId, and no sign-in creates a user with an externalId that
+// another user already has.
 func (m *matcher) hasReplaced(user, old *directory.User) bool {
-	return user.Source != directory.SourceJIT && old.ExternalID == user.ExternalID && old.Modified < user.Created &&
-		!slices.ContainsFunc(m.allLinksOf(user), func(l *directory.Link) bool { return l.Evidence == directory.EvidenceJustInTime }) &&
+	isLinkedBy := func(evidence directory.Evidence) bool {
+		return slices.ContainsFunc(m.allLinksOf(user), func(l *directory.Link) bool { return l.Evidence == evidence })
+	}
+	wasProvisioned := isLinkedBy(directory.EvidenceExternalID) || old.ExternalID == user.ExternalID && old.Modified < user.Created
+	return user.Source != directory.SourceJIT && old.Created < user.Created && wasProvisioned && !isLinkedBy(directory.EvidenceJustInTime) &&
 		!slices.ContainsFunc(m.allLinksOf(old), func(l *directory.Link) bool { return l.Created > user.Created })
 }
 

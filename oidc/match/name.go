@@ -258,9 +258,9 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 	if m.isIDOfOthers(c.user) {
 		return c.refused(Ambiguous)
 	}
-	if deleted := m.findDeletedUserByID(); deleted != nil &&
-		(isOtherProvisionedUser(c.user, deleted) || !maySucceed(c.user, deleted, m.email)) {
-		return candidate{user: deleted.User, refusal: Inactive}
+	if deleted := m.findDeletedUsersByID(); len(deleted) > 0 &&
+		(isOtherProvisionedUser(c.user, deleted[0]) || !maySucceed(c.user, deleted[0], m.email)) {
+		return candidate{user: deleted[0].User, refusal: Inactive}
 	}
 	if leaver := cmp.Or(m.findDeprovisionedTwin(c.user), m.findLeaverBehindAlias(c.user)); leaver != nil {
 		return candidate{user: leaver, refusal: Inactive}

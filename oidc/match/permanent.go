@@ -41,9 +41,11 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 }
 
 // wasGivenTo reports whether SCIM has taken the account's ID from the user who is known to have the account. A linked user
-// without an externalId keeps the account, because SCIM has said nothing about that user.
+// without an externalId keeps the account, because SCIM has said nothing about that user. A just-in-time user keeps it only until
+// SCIM deactivates the person.
 func wasGivenTo(provisioned *directory.User, known candidate) bool {
-	return provisioned.ID == known.user.ID || !known.user.Active || known.user.ExternalID != ""
+	return provisioned.ID == known.user.ID || !known.user.Active || known.user.ExternalID != "" ||
+		known.user.Source == directory.SourceJIT && !provisioned.Active
 }
 
 func (m *matcher) isPermanent(subject string) bool {
