@@ -21,14 +21,15 @@ const commitSaveInterval = time.Second
 type commitGuard struct {
 	logs      raft.LogStore
 	committed atomic.Pointer[storage.Position]
-	// snapshot is the index of the last snapshot that was loaded. Earlier releases may have left stale entries below it.
-	snapshot  atomic.Uint64
+	// snapshot is the last snapshot that was loaded. While one is being installed, the entries below it may be stale.
+	snapshot  atomic.Pointer[storage.Position]
 	conflicts chan error // capacity 1; makes guardCommits exclude this node
 }
 
 func newCommitGuard(logs raft.LogStore, stored storage.Position) *commitGuard {
 	g := &commitGuard{logs: logs, conflicts: make(chan error, 1)}
 	g.committed.Store(&stored)
+	g.snapshot.Store(new(storage.Position))
 	return g
 }
 
@@ -40,7 +41,7 @@ func (g *commitGuard) advance(p storage.Position) {
 }
 
 func (g *commitGuard) loadSnapshot(p storage.Position) {
-	g.snapshot.Store(p.Index)
+	g.snapshot.Store(&p)
 	g.advance(p)
 }
 
@@ -80,7 +81,7 @@ func (g *commitGuard) contradicts(claim, committed storage.Position) bool {
 		return true
 	}
 	var own raft.Log
-	return claim.Index > g.snapshot.Load() && g.logs.GetLog(claim.Index, &own) == nil && own.Term != claim.Term
+	return claim.Index > g.snapshot.Load().Index && g.logs.GetLog(claim.Index, &own) == nil && own.Term != claim.Term
 }
 
 // report requests this node's exclusion because the leader lacks the given entry, and returns the reason.

@@ -29,7 +29,13 @@ func entryDigestFields(f wire.Fields, d *entryDigest) {
 // digest returns the digest of a committed entry that this node's log holds.
 func (g *commitGuard) digest(index uint64) entryDigest {
 	var entry raft.Log
-	if index > g.committed.Load().Index || g.logs.GetLog(index, &entry) != nil {
+	if index > g.committed.Load().Index {
+		return entryDigest{}
+	}
+	if s := g.snapshot.Load(); index <= s.Index && (g.logs.GetLog(s.Index, &entry) != nil || entry.Term != s.Term) {
+		return entryDigest{} // The log does not lead to the snapshot, so the entry may be stale.
+	}
+	if g.logs.GetLog(index, &entry) != nil {
 		return entryDigest{}
 	}
 	return entryDigest{entry.Term, sha256.Sum256(entry.Data)}

@@ -37,13 +37,10 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
 		return fmt.Errorf("cannot read log entry %d: %w", newest.Index, err)
 	}
-	if err != nil && first != 0 && first < newest.Index {
-		// The node stopped between installing a snapshot and deleting the earlier entries, which may be stale.
-		if err := logs.DeleteRange(first, newest.Index); err != nil {
-			return fmt.Errorf("cannot delete the entries before snapshot %s: %w", newest.ID, err)
-		}
-	}
 	if err != nil || entry.Term == newest.Term {
+		if err := deleteBelowGap(logs, first, newest.Index); err != nil {
+			return fmt.Errorf("cannot delete stale entries before snapshot %s: %w", newest.ID, err)
+		}
 		return truncateStaleTail(logs, newest.Index, newest.Term, last, logger)
 	}
 	if err := logs.DeleteRange(first, last); err != nil {
@@ -51,6 +48,19 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 	}
 	logger.Warn("deleted a log that conflicted with the newest snapshot; no committed entries were lost",
 		"first", first, "last", last, "snapshot", newest.ID, "entry_term", entry.Term, "snapshot_term", newest.Term)
+	return nil
+}
+
+// deleteBelowGap deletes the entries below the last gap at or before an index. The node has installed a snapshot over them, so
+// they may be stale. They remain if the node stopped just then, or ran a release before v0.21.
+func deleteBelowGap(logs raft.LogStore, first, index uint64) error {
+	for ; first != 0 && index > first; index-- {
+		if err := logs.GetLog(index, new(raft.Log)); errors.Is(err, raft.ErrLogNotFound) {
+			return logs.DeleteRange(first, index)
+		} else if err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

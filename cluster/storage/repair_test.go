@@ -60,6 +60,24 @@ func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 	}
 }
 
+// A release before v0.21 kept the entries below an installed snapshot, even after the node had taken a later one.
+func TestOpen_deletesEntriesBelowAGap(t *testing.T) {
+	for _, test := range []struct{ resumesAt, snapshot, wantFirst uint64 }{{10, 30, 1}, {11, 30, 11}, {21, 20, 21}, {21, 21, 21}, {21, 30, 21}} {
+		bench := newFixture(t)
+		s := bench.open(t)
+		storeEntries(t, s.Logs, append(newLogEntries(1, 9, 1), newLogEntries(test.resumesAt, 40, 2)...))
+		takeSnapshot(t, s.Snapshots, test.snapshot, 2, []byte("state"))
+		closeStorage(t, s)
+
+		s = bench.open(t)
+		first, _ := s.Logs.FirstIndex()
+		if last, _ := s.Logs.LastIndex(); first != test.wantFirst || last != 40 {
+			t.Errorf("%+v: the log has entries %d to %d", test, first, last)
+		}
+		closeStorage(t, s)
+	}
+}
+
 // A failed write can leave stale entries at the end of the log. They must be removed, because elections compare logs by
 // their last entry.
 func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
