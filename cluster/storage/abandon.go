@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // abandonedFile is the name of node.json from the moment that a node gives up its data until the data has been moved.
@@ -19,8 +20,22 @@ func Abandon(dir, incarnation string) (aside string, err error) {
 	return asideDirectory(dir, incarnation), syncDirectory(dir)
 }
 
+// asidePrefix starts the name of each subdirectory that holds abandoned data.
+const asidePrefix = "abandoned-"
+
 func asideDirectory(dir, incarnation string) string {
-	return filepath.Join(dir, "abandoned-"+incarnation)
+	return filepath.Join(dir, asidePrefix+incarnation)
+}
+
+// ListAbandoned returns the subdirectories of a data directory that hold abandoned data.
+func ListAbandoned(dir string) (found []string) {
+	entries, _ := os.ReadDir(dir) // CheckDataDir reports a directory that cannot be read.
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), asidePrefix) {
+			found = append(found, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return found
 }
 
 func isAbandoned(dir string) bool {

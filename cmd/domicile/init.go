@@ -187,8 +187,12 @@ func describeInit(dir *bundle.Dir, nodes []bundle.Node) []string {
 	for _, n := range nodes {
 		lines = append(lines, fmt.Sprintf("     %s  to  %s", dir.BundleFile(n.Name), n.Host()))
 	}
+	found := "2. Found the region: domicile region create --dir " + dir.Path
+	if dir.Founding.Founded != 0 {
+		found = "2. This region has already been founded, so the nodes join it. For a separate cluster, run 'domicile init' with another --dir."
+	}
 	return append(lines,
-		fmt.Sprintf("2. Found the region: domicile region create --dir %s", dir.Path), "",
+		found, "",
 		fmt.Sprintf("Store:   %s in your vault, now and whenever a command says so. Without it, no backup can be decrypted.", dir.RecoveryFile()),
 		"Delete:  each bundle, here and on its node, once the node is set up. Bundles are secret.",
 		fmt.Sprintf("Keep:    the rest of the directory %s, in private. If you delete it after step 2, 'domicile region unpack' recreates it.", dir.Path),

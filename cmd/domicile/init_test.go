@@ -196,7 +196,9 @@ func TestInit_keepsSettingsAndNodesOnceFounded(t *testing.T) {
 	w.run("region bundle us-4=10.0.0.14 --dir us")
 	before := w.files("us")
 	w.refuses(initUS+"--no-backup", "founded with other settings")
-	w.run(initUS + "--backup /mnt/backups")
+	if out := w.run(initUS + "--backup /mnt/backups"); !strings.Contains(out, "has already been founded") {
+		t.Errorf("init printed %q", out)
+	}
 	if !reflect.DeepEqual(w.files("us"), before) {
 		t.Error("the directory has changed")
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -84,13 +85,21 @@ func TestRotateKeyring_saysWhetherTheRecoveryFileWasUpdated(t *testing.T) {
 func TestRegionCreate_trustsOnlyTheDirectoryThatCreatedTheKeys(t *testing.T) {
 	w := newWorkstation(t)
 	w.run(initUS + "--no-backup")
-	w.run(initUS + "--backup /mnt/backups")
 	w.run("region unpack us/us.recovery --dir unpacked")
 	w.check(os.Mkdir("copied", 0o700))
 	w.copyFile("us/us.recovery", "copied/us.recovery")
+	w.recordFounding()
+	visible, err := filepath.Glob("us/[^.]*")
+	w.check(err)
+	for _, file := range visible {
+		w.check(os.Remove(file))
+	}
+	w.run("region unpack copied/us.recovery --dir us")
+	w.run(initUS + "--no-backup --dir new")
+	w.run(initUS + "--backup /mnt/backups --dir new")
 	w.run("pki init --region us --dir manual")
 	w.run(initUS + "--no-backup --dir manual")
-	for path, want := range map[string]bool{"us": false, "unpacked": true, "copied": true, "manual": true} {
+	for path, want := range map[string]bool{"new": false, "us": true, "unpacked": true, "copied": true, "manual": true} {
 		dir, err := bundle.Open(path)
 		w.check(err)
 		if dir.MayLackFounding() != want {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -57,6 +58,10 @@ func TestJoin_halfJoinedNodeRestartsItselfWithTheRestoredData(t *testing.T) {
 	}
 	if aside, _ := filepath.Glob(filepath.Join(forgotten.DataDir(), "abandoned-*", "raft.db")); len(aside) != 1 {
 		t.Errorf("the node moved %v aside", aside)
+	}
+	out, err := exec.CommandContext(t.Context(), binary, "serve", "--check", "--config", forgotten.ConfigFile()).CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "erasures and moves do not reach") {
+		t.Errorf("serve --check printed %q, %v", out, err)
 	}
 }
 

@@ -26,12 +26,18 @@ rejected 10.0.0.11 "/mnt/backups does not exist" us-1.bundle
 on 10.0.0.11 "mkdir /mnt/backups && mount --bind $WORLD/backups /mnt/backups"
 run "ssh 10.0.0.11 'sudo domicile setup us-1.bundle'"
 says "8080 .*plain HTTP"
+run "domicile init eu --url https://eu.example.com --node eu-1=10.0.0.12 --backup /mnt/backups && scp eu/eu-1.bundle 10.0.0.12:"
+rejected 10.0.0.12 "/mnt/backups is the backup location of region .us" eu-1.bundle
 rejected 10.0.0.11 "domicile.yaml .*peer.advertise" "us-2.bundle --skip-address-check"
 
 # A node that is running with other files gets the new ones.
 pid=$(on 10.0.0.11 "cat /run/domicile.pid")
 run "ssh 10.0.0.11 'sudo rm /etc/domicile/domicile.yaml && sudo domicile setup us-1.bundle --no-start && sudo domicile setup us-1.bundle'"
 [ "$(on 10.0.0.11 "cat /run/domicile.pid")" != "$pid" ] || fail "setup did not restart the node"
+run "ssh 10.0.0.11 'sudo rm /etc/domicile/domicile.yaml && sudo domicile setup us-1.bundle --no-start && sudo systemctl restart domicile'"
+pid=$(on 10.0.0.11 "cat /run/domicile.pid")
+run "ssh 10.0.0.11 'sudo domicile setup us-1.bundle'"
+[ "$(on 10.0.0.11 "cat /run/domicile.pid")" = "$pid" ] || fail "setup restarted a node that had its files"
 
 on 10.0.0.12 "rmdir /run/systemd/system"
 run "ssh 10.0.0.12 'sudo domicile setup us-2.bundle'"

@@ -224,4 +224,9 @@ func (d *Dir) MayLackFounding() bool {
 }
 
 // RecordFounding durably records the progress of the region's founding.
-func (d *Dir) RecordFounding(f Founding) error { return d.save(Files{foundingFile: encodeJSON(f)}) }
+func (d *Dir) RecordFounding(f Founding) error {
+	if err := d.save(Files{foundingFile: encodeJSON(f)}); err != nil {
+		return err
+	}
+	return os.RemoveAll(d.file(newKeysFile)) // The file would outlive 'rm DIR/*', and vouch for an older recovery file.
+}

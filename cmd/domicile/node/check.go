@@ -175,6 +175,9 @@ func (n *node) collectWarnings(now time.Time) []string {
 		found = append(found, err.Error())
 	}
 	found = append(found, checkPeerSettings(n.cfg)...)
+	for _, dir := range storage.ListAbandoned(n.cfg.DataDir) {
+		found = append(found, dir+" holds data from before this node joined again, which erasures and moves do not reach. Delete it if you no longer need it")
+	}
 	region, _ := n.cfg.ToDirectoryRegions()
 	if pair := n.keys.live.certificate.Load(); pair != nil {
 		for _, address := range []string{region.URL, region.LoginURL} {

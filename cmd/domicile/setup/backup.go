@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -19,8 +20,11 @@ import (
 )
 
 // markerPrefix starts the name of the file that each node leaves in a backup directory. A marker has the owner and mode
-// of the node's backups, so the next node can test its access before there is a backup.
+// of the node's backups, so the next node can test its access before there is a backup. It also names the region.
 const markerPrefix = "domicile-node-"
+
+// markerText is followed by the region's ID.
+const markerText = "'domicile setup' reads this file to test whether a node can read the other nodes' backups.\nregion: "
 
 func (in *installation) checkBackupLocation(ctx context.Context, stage string) error {
 	probe := func() error {
@@ -35,15 +39,14 @@ func (in *installation) checkBackupLocation(ctx context.Context, stage string) e
 	if err := await(ctx, dir, claimed); err != nil {
 		return err
 	}
-	if err := await(ctx, dir, in.account.accessFiles(func() error { return checkReadable(dir, in.account.uid) })); err != nil {
+	if err := await(ctx, dir, in.account.accessFiles(func() error { return checkOtherNodesFiles(dir, in.config.Region, in.account.uid) })); err != nil {
 		return err
 	}
 	if err := probe(); err != nil {
 		return err
 	}
 	return await(ctx, dir, in.account.accessFiles(func() error {
-		return newfile.Write(filepath.Join(dir, markerPrefix+in.node.Name),
-			[]byte("'domicile setup' reads this file to test whether a node can read the other nodes' backups.\n"))
+		return newfile.Write(filepath.Join(dir, markerPrefix+in.node.Name), []byte(markerText+in.config.Region+"\n"))
 	}))
 }
 
@@ -87,8 +90,9 @@ func (a account) claimIfEmpty(dir string) bool {
 		f.Chown(a.uid, a.gid) == nil
 }
 
-// checkReadable returns an error if the calling thread cannot read the files that nodes have written to dir.
-func checkReadable(dir string, uid int) error {
+// checkOtherNodesFiles returns an error if the calling thread cannot read the files that nodes have written to dir, or if one of
+// those nodes belongs to another region.
+func checkOtherNodesFiles(dir, region string, uid int) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrPermission) {
 		return newOwnerError(dir, uid)
@@ -100,8 +104,13 @@ func checkReadable(dir string, uid int) error {
 			if errors.Is(err, fs.ErrPermission) {
 				return newOwnerError(path, uid)
 			}
-			if err == nil {
-				_ = f.Close()
+			if err != nil {
+				continue
+			}
+			start, _ := io.ReadAll(io.LimitReader(f, 1024))
+			_ = f.Close()
+			if other, isMarker := strings.CutPrefix(strings.TrimSpace(string(start)), markerText); isMarker && other != region {
+				return fmt.Errorf("%s is the backup location of region %q; give region %q one of its own. If that region no longer uses it, delete %s", dir, other, region, path)
 			}
 		}
 	}

@@ -22,7 +22,7 @@ const (
 	unit         = "domicile"
 	dropInFile   = "/etc/systemd/system/domicile.service.d/setup.conf"
 	startTimeout = time.Minute
-	// outdatedFile exists while the service is running with files that have since changed. A later run may have to restart it.
+	// outdatedFile holds the ID of a process that was running when its files changed. A later run may have to restart it.
 	outdatedFile = "/run/domicile-setup.outdated"
 )
 
@@ -80,8 +80,8 @@ func (in *installation) start(ctx context.Context) (string, error) {
 	if err := systemctl(ctx, "daemon-reload"); err != nil {
 		return "", err
 	}
-	_, err := os.Stat(outdatedFile)
-	isOutdated := err == nil
+	outdated, err := os.ReadFile(outdatedFile)
+	isOutdated := err == nil && string(outdated) == serviceProcess(ctx)
 	if in.NoStart && isOutdated {
 		return "is installed, but is running with its previous files. Restart it with:\n  sudo systemctl restart " + unit, nil
 	}
@@ -92,9 +92,7 @@ func (in *installation) start(ctx context.Context) (string, error) {
 	err = systemctl(ctx, "enable", "--now", unit)
 	if err == nil && isOutdated {
 		in.Progress("restarting the service, because its files have changed")
-		if err = systemctl(ctx, "restart", unit); err == nil {
-			err = os.Remove(outdatedFile)
-		}
+		err = systemctl(ctx, "restart", unit)
 	}
 	if err == nil {
 		err = in.awaitListener(ctx)
@@ -124,6 +122,12 @@ func (in *installation) awaitListener(ctx context.Context) error {
 			return errors.Join(err, dialErr)
 		}
 	}
+}
+
+// serviceProcess returns the ID of the service's process, as systemd prints it.
+func serviceProcess(ctx context.Context) string {
+	output, _ := exec.CommandContext(ctx, "systemctl", "show", "--property=MainPID", unit).Output()
+	return string(output)
 }
 
 func systemctl(ctx context.Context, args ...string) error {
