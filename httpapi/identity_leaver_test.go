@@ -412,6 +412,10 @@ func TestIdentity_leaverLosesAJustInTimeUserWithoutAnExternalID(t *testing.T) {
 	w.want(bob, account)
 	w.deprovision(twin)
 	w.want(oidc.ReasonInactive, account)
+	rehired := w.provision("robert", account.id, "robert@acme.example")
+	w.want(bob, account)
+	w.deactivate(rehired)
+	w.want(oidc.ReasonInactive, account)
 }
 
 func TestIdentity_leaverDoesNotReturnWhenAnOwnerDeletesAnotherDuplicate(t *testing.T) {
