@@ -2,18 +2,12 @@ package storage
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
-	bolterrors "go.etcd.io/bbolt/errors"
 )
 
 // logFile wraps raft.db. It forwards calls to the open file, and lets a logCopy replace that file while Raft is
@@ -26,45 +20,13 @@ type logFile struct {
 	journal *writeJournal
 }
 
-// openLogFile opens raft.db, creating it if necessary.
-func openLogFile(config Config) (*logFile, error) {
-	keys, err := readStableStoreKeys(filepath.Join(config.Dir, boltFile), config.Settings.lockTimeout)
-	if err != nil {
-		return nil, err
-	}
+// openLogFile opens raft.db, creating it if necessary. The keys are those of its stable store.
+func openLogFile(config Config, keys map[string]bool) (*logFile, error) {
 	store, err := openBolt(config.Settings, config.Dir, config.Logger)
 	if err != nil {
 		return nil, err
 	}
 	return &logFile{store: store, replaced: make(chan struct{}), journal: &writeJournal{keys: keys}}, nil
-}
-
-// readStableStoreKeys returns all keys in the stable store, so that a copy of the log can include keys that were
-// written before this process started. It reads the file directly, because raft-boltdb cannot list keys. The file must
-// not be open.
-func readStableStoreKeys(path string, lockTimeout time.Duration) (map[string]bool, error) {
-	keys := make(map[string]bool)
-	if file, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {
-		return keys, nil
-	}
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
-	if errors.Is(err, bolterrors.ErrTimeout) {
-		return nil, newInUseError(path, lockTimeout)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", path, err)
-	}
-	err = db.View(func(tx *bbolt.Tx) error {
-		bucket := tx.Bucket([]byte("conf")) // bucket name used by raft-boltdb
-		if bucket == nil {
-			return nil
-		}
-		return bucket.ForEach(func(key, _ []byte) error {
-			keys[string(key)] = true
-			return nil
-		})
-	})
-	return keys, errors.Join(err, db.Close())
 }
 
 // FirstIndex implements raft.LogStore.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"github.com/hashicorp/raft"
 )
@@ -13,7 +14,7 @@ import (
 // If the log entry at the snapshot's index has a different term than the snapshot, neither that entry nor any later one
 // was committed. The snapshot covers all earlier entries, so the whole log is deleted. Without this repair, Raft would
 // install the leader's snapshot repeatedly and never catch up (hashicorp/raft issue 697).
-func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logger) error {
+func repairLog(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta, logger *slog.Logger) error {
 	first, err := logs.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("cannot read the log: %w", err)
@@ -38,8 +39,8 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 		return fmt.Errorf("cannot read log entry %d: %w", newest.Index, err)
 	}
 	if err != nil || entry.Term == newest.Term {
-		if err := deleteBelowGap(logs, first, newest.Index); err != nil {
-			return fmt.Errorf("cannot delete stale entries before snapshot %s: %w", newest.ID, err)
+		if err := deleteBelowGap(logs, runEnds, newest.Index, logger); err != nil {
+			return err
 		}
 		return truncateStaleTail(logs, newest.Index, newest.Term, last, logger)
 	}
@@ -53,14 +54,16 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 
 // deleteBelowGap deletes the entries below the last gap at or before an index. The node has installed a snapshot over them, so
 // they may be stale. They remain if the node stopped just then, or ran a release before v0.21.
-func deleteBelowGap(logs raft.LogStore, first, index uint64) error {
-	for ; first != 0 && index > first; index-- {
-		if err := logs.GetLog(index, new(raft.Log)); errors.Is(err, raft.ErrLogNotFound) {
-			return logs.DeleteRange(first, index)
-		} else if err != nil {
-			return err
-		}
+func deleteBelowGap(logs raft.LogStore, runEnds []uint64, index uint64, logger *slog.Logger) error {
+	runs, _ := slices.BinarySearch(runEnds, index)
+	if runs == 0 {
+		return nil
 	}
+	last := runEnds[runs-1]
+	if err := logs.DeleteRange(0, last); err != nil {
+		return fmt.Errorf("cannot delete the log entries up to %d, which a snapshot has replaced: %w", last, err)
+	}
+	logger.Info("deleted log entries that a snapshot had replaced", "last", last)
 	return nil
 }
 

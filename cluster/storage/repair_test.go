@@ -1,10 +1,13 @@
 package storage
 
 import (
+	"errors"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"go.etcd.io/bbolt"
 )
 
 func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
@@ -129,4 +132,21 @@ func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOpen_ignoresADamagedEntryBelowTheSnapshot(t *testing.T) {
+	bench := newFixture(t)
+	s := bench.open(t)
+	storeEntries(t, s.Logs, newLogEntries(1, 20, 1))
+	takeSnapshot(t, s.Snapshots, 10, 1, []byte("state"))
+	closeStorage(t, s)
+	db, err := bbolt.Open(filepath.Join(bench.dir, boltFile), 0o600, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = db.Update(func(tx *bbolt.Tx) error { return tx.Bucket([]byte("logs")).Put([]byte{7: 5}, []byte("damaged")) })
+	if err := errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	closeStorage(t, bench.open(t))
 }

@@ -173,7 +173,11 @@ func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.bolt, err = openLogFile(config)
+	keys, err := readLogKeys(filepath.Join(config.Dir, boltFile), config.Settings.lockTimeout)
+	if err != nil {
+		return nil, err
+	}
+	s.bolt, err = openLogFile(config, keys.stable)
 	if err != nil {
 		return nil, err
 	}
@@ -181,7 +185,7 @@ func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 		// Fail if the directory cannot be synced, because a crash could then lose raft.db and the vote stored in it.
 		return nil, err
 	}
-	return snapshots, repairLog(s.bolt, newest, config.Logger)
+	return snapshots, repairLog(s.bolt, keys.runEnds, newest, config.Logger)
 }
 
 // Close stops the background goroutines and closes the files. It must be called only once. It waits for calls in

@@ -110,7 +110,7 @@ func checkOtherNodesFiles(dir, region string, uid int) error {
 			start, _ := io.ReadAll(io.LimitReader(f, 1024))
 			_ = f.Close()
 			if other, isMarker := strings.CutPrefix(strings.TrimSpace(string(start)), markerText); isMarker && other != region {
-				return fmt.Errorf("%s is the backup location of region %q; give region %q one of its own. If that region no longer uses it, delete %s", dir, other, region, path)
+				return fmt.Errorf("%s is the backup location of region %q; give region %q one of its own. If that region no longer uses it, delete %s*", dir, other, region, filepath.Join(dir, markerPrefix))
 			}
 		}
 	}
