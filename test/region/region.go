@@ -71,10 +71,16 @@ func Start(ctx context.Context, o Options) (*Region, error) {
 	if err := r.StartNodes(ctx, r.Nodes...); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	if err := r.AdminAPI(r.Nodes[0]).ApplyDevSettings(ctx); err != nil {
-		return nil, errors.Join(err, r.Close())
+	// On a busy machine, an election can follow the first.
+	for deadline := time.Now().Add(startTimeout); ; time.Sleep(100 * time.Millisecond) {
+		err := r.AdminAPI(r.Nodes[0]).ApplyDevSettings(ctx)
+		if err == nil {
+			return r, nil
+		}
+		if ctx.Err() != nil || time.Now().After(deadline) {
+			return nil, errors.Join(err, r.Close())
+		}
 	}
-	return r, nil
 }
 
 // Prepare rewrites the configuration files and creates any missing keys. It does not start the nodes.
