@@ -156,6 +156,11 @@ func TestExamine_cluster(t *testing.T) {
 		},
 		{"full disk", 3, func(r *Report) { r.member(2).DiskFull, r.node(2).NotReady = true, "full" }, "failed disks [us-2] the disk is full"},
 		{"nearly full disk", 3, func(r *Report) { r.member(2).DiskFree = 3 << 30 }, "warning disks [us-2] the disk is 97% full"},
+		{"nodes in any order", 3, func(r *Report) {
+			r.node(1).NotReady, r.node(2).NotReady = "draining", "draining"
+			*r.member(1), *r.member(2) = *r.member(2), *r.member(1)
+			slices.Reverse(r.Diagnostics.Value.Nodes)
+		}, "failed voters [us-1 us-2] not ready"},
 		{"unmeasured disk", 3, func(r *Report) { r.member(2).DiskSize = 0 }, "unknown disks [us-2]"},
 
 		{

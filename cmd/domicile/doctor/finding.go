@@ -100,6 +100,7 @@ func (e *examination) add(status Status, node, message, fix string) {
 	}
 	if f := &e.findings[i]; node != wholeRegion && !slices.Contains(f.Nodes, node) {
 		f.Nodes = append(f.Nodes, node)
+		slices.Sort(f.Nodes)
 	}
 }
 
