@@ -286,18 +286,28 @@ func (r *Region) AwaitSigningKeys(ctx context.Context) error {
 	return nil
 }
 
-// AwaitMatchingState waits until every node has confirmed that its full state matches that of every other node.
+// AwaitMatchingState waits until a node has confirmed that all nodes have the same full state, and none is excluded. One node's word
+// is enough, because a node that restarts with the same release forgets the last comparison, and may wait a day for the next.
 func (r *Region) AwaitMatchingState(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	for _, node := range r.Nodes {
-		for status, err := node.FetchStatus(ctx); err != nil || status.Compared.IsZero(); status, err = node.FetchStatus(ctx) {
-			if pause.For(ctx, 100*time.Millisecond) != nil {
-				return errors.Join(fmt.Errorf("%s has not confirmed that all nodes have the same state; its divergence status is %q", node.Name, status.Divergence), err)
+	for {
+		var compared bool
+		var problem error
+		for _, node := range r.Nodes {
+			status, err := node.FetchStatus(ctx)
+			if err == nil && status.Divergence != "" {
+				err = fmt.Errorf("the divergence status of %s is %q", node.Name, status.Divergence)
 			}
+			compared, problem = compared || !status.Compared.IsZero(), errors.Join(problem, err)
+		}
+		if compared && problem == nil {
+			return nil
+		}
+		if pause.For(ctx, 100*time.Millisecond) != nil {
+			return errors.Join(errors.New("the nodes have not confirmed that they have the same state"), problem)
 		}
 	}
-	return nil
 }
 
 // AwaitLeader returns the current leader, waiting for an election if necessary.
