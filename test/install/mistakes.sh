@@ -32,7 +32,10 @@ rejected 10.0.0.11 "domicile.yaml .*peer.advertise" "us-2.bundle --skip-address-
 
 # A node that is running with other files gets the new ones.
 pid=$(on 10.0.0.11 "cat /run/domicile.pid")
-run "ssh 10.0.0.11 'sudo rm /etc/domicile/domicile.yaml && sudo domicile setup us-1.bundle --no-start && sudo domicile setup us-1.bundle'"
+on 10.0.0.11 "rm /etc/domicile/domicile.yaml && touch /run/bus-is-down"
+rejected 10.0.0.11 "cannot tell whether the service needs a restart" us-1.bundle
+on 10.0.0.11 "rm /run/bus-is-down"
+run "ssh 10.0.0.11 'sudo domicile setup us-1.bundle --no-start && sudo domicile setup us-1.bundle'"
 [ "$(on 10.0.0.11 "cat /run/domicile.pid")" != "$pid" ] || fail "setup did not restart the node"
 run "ssh 10.0.0.11 'sudo rm /etc/domicile/domicile.yaml && sudo domicile setup us-1.bundle --no-start && sudo systemctl restart domicile'"
 pid=$(on 10.0.0.11 "cat /run/domicile.pid")

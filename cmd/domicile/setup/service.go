@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"os/exec"
@@ -80,8 +81,10 @@ func (in *installation) start(ctx context.Context) (string, error) {
 	if err := systemctl(ctx, "daemon-reload"); err != nil {
 		return "", err
 	}
-	outdated, err := os.ReadFile(outdatedFile)
-	isOutdated := err == nil && string(outdated) == serviceProcess(ctx)
+	isOutdated, err := isServiceOutdated(ctx)
+	if err != nil {
+		return "", err
+	}
 	if in.NoStart && isOutdated {
 		return "is installed, but is running with its previous files. Restart it with:\n  sudo systemctl restart " + unit, nil
 	}
@@ -124,10 +127,38 @@ func (in *installation) awaitListener(ctx context.Context) error {
 	}
 }
 
+// markServiceOutdated records that the service's process, if it has one, is running with files that are about to change.
+func markServiceOutdated(ctx context.Context) error {
+	if systemctl(ctx, "is-active", unit) != nil {
+		return nil
+	}
+	process, err := serviceProcess(ctx)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(outdatedFile, []byte(process), 0o600)
+}
+
+// isServiceOutdated reports whether the process that markServiceOutdated recorded is still running.
+func isServiceOutdated(ctx context.Context) (bool, error) {
+	outdated, err := os.ReadFile(outdatedFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	process, err := serviceProcess(ctx)
+	return process == string(outdated), err
+}
+
 // serviceProcess returns the ID of the service's process, as systemd prints it.
-func serviceProcess(ctx context.Context) string {
-	output, _ := exec.CommandContext(ctx, "systemctl", "show", "--property=MainPID", unit).Output()
-	return string(output)
+func serviceProcess(ctx context.Context) (string, error) {
+	output, err := exec.CommandContext(ctx, "systemctl", "show", "--property=MainPID", unit).Output()
+	if err != nil {
+		return "", fmt.Errorf("cannot tell whether the service needs a restart: systemctl show: %w", err)
+	}
+	return string(output), nil
 }
 
 func systemctl(ctx context.Context, args ...string) error {

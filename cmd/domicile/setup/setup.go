@@ -102,8 +102,8 @@ func (in *installation) check(ctx context.Context) (plan, error) {
 }
 
 func (in *installation) write(ctx context.Context, p plan) error {
-	if len(p.write) > 0 && systemctl(ctx, "is-active", unit) == nil {
-		if err := os.WriteFile(outdatedFile, []byte(serviceProcess(ctx)), 0o600); err != nil {
+	if len(p.write) > 0 {
+		if err := markServiceOutdated(ctx); err != nil {
 			return err
 		}
 	}
