@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"domicile/fsm/command"
+	build "domicile/internal/release"
 	"domicile/test/region"
 )
 
@@ -142,8 +143,11 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	if err != nil {
 		return err
 	}
-	writes := 0
-	for _, step := range upgradeSteps(clients, users, leader, old, s.binary, before.Level) {
+	writes, witnesses := 0, len(r.Nodes)
+	if from.version == build.Version() {
+		witnesses = 1 // A node that restarts with the same release forgets the last comparison, and may wait a day for the next.
+	}
+	for _, step := range upgradeSteps(clients, users, leader, old, s.binary, before.Level, witnesses) {
 		if older := before.Level < command.MaxLevel; step.condition == ifLowerLevel && !older ||
 			step.condition == ifSameLevel && older {
 			continue
@@ -171,7 +175,7 @@ func gomaxprocsCommandPrefix(node int) []string {
 
 // upgradeSteps returns the steps of the upgrade test in order. The leader is upgraded last.
 func upgradeSteps(
-	clients *testCluster, users *signInFixture, leader *testNode, old, current string, level uint64,
+	clients *testCluster, users *signInFixture, leader *testNode, old, current string, level uint64, witnesses int,
 ) []upgradeStep {
 	r, followers := clients.region, clients.nodesExcept(leader)
 	restartWith := func(tn *testNode, binary string) func(context.Context) error {
@@ -214,7 +218,10 @@ func upgradeSteps(
 		{"features of the current level work", func(ctx context.Context) error {
 			return errors.Join(endQuietMode(ctx, r, r.Nodes[0], http.StatusNoContent), users.signInAll(ctx))
 		}, always},
-		{"the nodes compare their full state and find no difference", r.AwaitMatchingState, always},
+		{
+			"the nodes compare their full state and find no difference",
+			func(ctx context.Context) error { return r.AwaitMatchingState(ctx, witnesses) }, always,
+		},
 		{"the nodes agree and have every acknowledged write exactly once", audit, always},
 		{"the data survives a restart of all nodes", func(ctx context.Context) error {
 			err := killAllNodes(ctx, &trial{cluster: clients})

@@ -286,26 +286,28 @@ func (r *Region) AwaitSigningKeys(ctx context.Context) error {
 	return nil
 }
 
-// AwaitMatchingState waits until a node has confirmed that all nodes have the same full state, and none is excluded. One node's word
-// is enough, because a node that restarts with the same release forgets the last comparison, and may wait a day for the next.
-func (r *Region) AwaitMatchingState(ctx context.Context) error {
+// AwaitMatchingState waits until the given number of nodes have confirmed that all nodes have the same full state, and no node
+// is excluded.
+func (r *Region) AwaitMatchingState(ctx context.Context, witnesses int) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
-		var compared bool
+		confirmed := 0
 		var problem error
 		for _, node := range r.Nodes {
 			status, err := node.FetchStatus(ctx)
 			if err == nil && status.Divergence != "" {
 				err = fmt.Errorf("the divergence status of %s is %q", node.Name, status.Divergence)
 			}
-			compared, problem = compared || !status.Compared.IsZero(), errors.Join(problem, err)
+			if problem = errors.Join(problem, err); !status.Compared.IsZero() {
+				confirmed++
+			}
 		}
-		if compared && problem == nil {
+		if confirmed >= witnesses && problem == nil {
 			return nil
 		}
 		if pause.For(ctx, 100*time.Millisecond) != nil {
-			return errors.Join(errors.New("the nodes have not confirmed that they have the same state"), problem)
+			return errors.Join(fmt.Errorf("%d nodes have confirmed that all have the same state, want %d", confirmed, witnesses), problem)
 		}
 	}
 }
