@@ -18,6 +18,9 @@ LDFLAGS := $(if $(DEBUG),,-w) -X domicile/internal/release.commit=$(COMMIT)
 PREFIX ?= /usr/local
 DESTDIR ?=
 UNITS := domicile.service domicile-mirror.service
+# Slow tests live in these suites, or in files with the build tag slow. They mostly wait, so make test starts them first.
+SLOW_SUITES := test/e2e test/alerts test/dev test/simulate
+SLOW := -tags=nomsgpack,slow
 STATICCHECK := $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 .PHONY: help
@@ -74,7 +77,7 @@ run: build ## run two regions, a demo identity provider and a mail sink locally 
 # Suites that run real processes mostly wait, so they start first and overlap with the others. lint has already run vet.
 test: export GOGC := 300
 test: browser strace jq promtool postgresql pgbouncer nginx build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes
-	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 20m -vet=off -p 4 ./test/e2e ./test/alerts ./test/dev ./cluster ./...
+	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test $(SLOW) -count=1 -timeout 20m -vet=off -p 4 $(addprefix ./,$(SLOW_SUITES)) ./cluster ./...
 
 .PHONY: race
 race: export CGO_ENABLED := 1
@@ -86,8 +89,8 @@ race: SKIP += TestImportArchive_reproducesOrganization TestPrepare_mappingChange
 race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded
 race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync
 race: ## test the concurrent packages with the race detector
-	$(GO) test -race -count=1 -timeout 20m -skip '^($(subst $() ,|,$(SKIP)))$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
-	$(GO) test -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
+	$(GO) test $(SLOW) -race -count=1 -timeout 20m -skip '^($(subst $() ,|,$(SKIP)))$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
+	$(GO) test $(SLOW) -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
 
 .PHONY: lint
 lint: ## run gofmt, vet and staticcheck on every module
