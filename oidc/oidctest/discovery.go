@@ -140,7 +140,7 @@ func (p *Provider) handleJWKS(w http.ResponseWriter, r *http.Request) {
 	}
 	if p.shouldInject(KeysDecoys) {
 		for range 3 {
-			decoy, err := newKey("ES256")
+			decoy, err := p.newKey("ES256")
 			if err != nil {
 				http.Error(w, "cannot generate decoy key", http.StatusInternalServerError)
 				return

@@ -162,7 +162,7 @@ func (p *Provider) signPayload(s signOptions, payload []byte) (*jose.JSONWebSign
 	}
 	kid := key.kid
 	if s.unpublished {
-		if key, err = newKey(s.key); err != nil {
+		if key, err = p.newKey(s.key); err != nil {
 			return nil, err
 		}
 	}

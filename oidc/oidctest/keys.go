@@ -68,7 +68,7 @@ func (p *Provider) findOrCreateKey(name keyName) (*signingKey, error) {
 	if ok {
 		return key, nil
 	}
-	generated, err := newKey(name)
+	generated, err := p.newKey(name)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (p *Provider) findOrCreateKey(name keyName) (*signingKey, error) {
 	return generated, nil
 }
 
-func newKey(name keyName) (*signingKey, error) {
+func (p *Provider) newKey(name keyName) (*signingKey, error) {
 	key := &signingKey{kid: newSecret(), alg: jose.SignatureAlgorithm(name), use: "sig"}
 	var err error
 	switch name {
@@ -95,7 +95,7 @@ func newKey(name keyName) (*signingKey, error) {
 		_, key.private, err = ed25519.GenerateKey(rand.Reader)
 	case keyName(jose.RS256), keyName(jose.RS384), keyName(jose.RS512),
 		keyName(jose.PS256), keyName(jose.PS384), keyName(jose.PS512):
-		key.private, err = rsa.GenerateKey(rand.Reader, 2048)
+		key.private, err = p.takeRSAKey()
 	case keyWeak:
 		key.alg = jose.RS256
 		key.private, err = rsa.GenerateKey(rand.Reader, 1024)
@@ -109,6 +109,38 @@ func newKey(name keyName) (*signingKey, error) {
 		return nil, fmt.Errorf("cannot generate %s key: %w", name, err)
 	}
 	return key, nil
+}
+
+// spareRSAKeys holds the RSA keys of closed providers, because generating one takes longer than most tests. No two
+// running providers share a key, and no provider gets the same key twice.
+var spareRSAKeys = make(chan *rsa.PrivateKey, 32)
+
+// takeRSAKey returns a key that belongs to the provider until it is closed.
+func (p *Provider) takeRSAKey() (key *rsa.PrivateKey, err error) {
+	select {
+	case key = <-spareRSAKeys:
+	default:
+		if key, err = rsa.GenerateKey(rand.Reader, 2048); err != nil {
+			return nil, err
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.rsaKeys = append(p.rsaKeys, key)
+	return key, nil
+}
+
+// releaseRSAKeys leaves the provider's RSA keys to later providers.
+func (p *Provider) releaseRSAKeys() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, key := range p.rsaKeys {
+		select {
+		case spareRSAKeys <- key:
+		default:
+		}
+	}
+	p.rsaKeys = nil
 }
 
 // publicKeys returns the published keys in a stable order.

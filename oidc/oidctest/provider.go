@@ -3,6 +3,7 @@ package oidctest
 import (
 	"context"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -101,6 +102,7 @@ type Provider struct {
 	advertised     []jose.SignatureAlgorithm
 	caching        map[Endpoint]string // Cache-Control values that override no-store
 	keys           map[keyName]*signingKey
+	rsaKeys        []*rsa.PrivateKey // all that it has taken, including those that are not published
 	users          []User
 	clients        map[string]Client
 	codes          map[string]grant
@@ -252,6 +254,7 @@ func (p *Provider) Close() {
 	_ = p.server.Close()
 	<-p.served
 	p.outbound.CloseIdleConnections()
+	p.releaseRSAKeys()
 }
 
 // AddUser adds a user, replacing any existing user with the same subject.
