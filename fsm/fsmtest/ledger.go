@@ -21,6 +21,8 @@ const (
 	RetryAfter = 3 * time.Second
 	// lifetime is the interval between a command's timestamp and its deadline.
 	lifetime = 10 * time.Second
+	// commandsPerEntry is the size of the batches of MustApplyMany.
+	commandsPerEntry = 250
 )
 
 // Underlying causes of KindUnavailable errors. Services never expose them to callers.
@@ -120,30 +122,54 @@ func (l *Ledger) MustApply(org directory.OrganizationID, p command.Payload) comm
 	return result
 }
 
+// MustApplyMany is like calling MustApply with payload(0) to payload(n-1). It is faster, because it puts many commands into
+// each log entry.
+func (l *Ledger) MustApplyMany(org directory.OrganizationID, n int, payload func(i int) command.Payload) {
+	l.t.Helper()
+	for from := 0; from < n; from += commandsPerEntry {
+		commands := make([]command.Command, min(commandsPerEntry, n-from))
+		for i := range commands {
+			commands[i] = command.Command{Organization: org, Actor: "operator", Payload: payload(from + i)}
+		}
+		results, err := l.applyEntry(commands)
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		for i, result := range results {
+			if err := result.Err(); err != nil {
+				l.t.Fatalf("%s %d: %v", commands[i].Payload.Kind(), from+i, err)
+			}
+		}
+	}
+}
+
 func (l *Ledger) apply(c command.Command) (command.Result, error) {
+	results, err := l.applyEntry([]command.Command{c})
+	if err != nil {
+		return command.Result{}, err
+	}
+	return results[0], results[0].Err()
+}
+
+func (l *Ledger) applyEntry(commands []command.Command) ([]command.Result, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.Now()
-	c.Deadline = directory.Time(now.Add(lifetime).UnixMicro())
-	if c.RequestID == (command.RequestID{}) {
-		c.RequestID = seal.NewRequestID()
-	}
-	encoded, level := c.EncodeWithLevel()
-	if level > l.FSM.View().Level() {
-		return command.Result{}, newUnavailableError(errLevel)
-	}
-	entry := command.Entry{
-		Region:   l.identity.Region,
-		Cluster:  l.identity.Cluster,
-		At:       directory.Time(now.UnixMicro()),
-		Commands: [][]byte{encoded},
+	entry := command.Entry{Region: l.identity.Region, Cluster: l.identity.Cluster, At: directory.Time(now.UnixMicro())}
+	for _, c := range commands {
+		c.Deadline = directory.Time(now.Add(lifetime).UnixMicro())
+		if c.RequestID == (command.RequestID{}) {
+			c.RequestID = seal.NewRequestID()
+		}
+		encoded, level := c.EncodeWithLevel()
+		if level > l.FSM.View().Level() {
+			return nil, newUnavailableError(errLevel)
+		}
+		entry.Commands = append(entry.Commands, encoded)
 	}
 	l.index++
 	applied := l.FSM.Apply(&raft.Log{Index: l.index, Type: raft.LogCommand, Data: entry.Encode()}).(fsm.ApplyResult)
-	if applied.Err != nil {
-		return command.Result{}, applied.Err
-	}
-	return applied.Results[0], applied.Results[0].Err()
+	return applied.Results, applied.Err
 }
 
 // View implements state.Viewer. There is no replication, so every view is a confirmed view. If the requested seq has
