@@ -250,7 +250,7 @@ func (c *codebase) parse() {
 		if err != nil {
 			c.Fatal(err)
 		}
-		tree, err := parser.ParseFile(c.fset, name, text, parser.ParseComments)
+		tree, err := parser.ParseFile(c.fset, name, text, parser.ParseComments|parser.SkipObjectResolution)
 		if err != nil {
 			c.Errorf("%v", err)
 			return
@@ -587,12 +587,21 @@ func isTestingParam(x ast.Expr) bool {
 }
 
 // machineSpecific matches strings that are specific to one developer's setup: package registry hosts and absolute paths
-// of working copies. The pattern is assembled from parts so that it does not match its own source.
-var machineSpecific = regexp.MustCompile(strings.Join([]string{
-	`\b(proxy|sum|index)\.golang` + `\.org\b`, `\bgoproxy` + `\.(io|cn)\b`, `\bregistry\.(npmjs|yarnpkg)` + `\.(org|com)\b`,
-	`\b(pypi|files\.pythonhosted|rubygems)` + `\.org\b`, `\b(static\.)?crates` + `\.io\b`, `\brepo1?\.maven` + `\.`,
-	`(^|[\s"'=(:` + "`" + `])/(work|root|home/[a-z]+|Users/[a-z]+)/`,
-}, "|"))
+// of working copies. A pattern is tried only on lines that contain its key, because a plain search is much faster.
+var machineSpecific = map[string]*regexp.Regexp{
+	".golang":   regexp.MustCompile(`\b(proxy|sum|index)\.golang\.org\b`),
+	"goproxy":   regexp.MustCompile(`\bgoproxy\.(io|cn)\b`),
+	"registry.": regexp.MustCompile(`\bregistry\.(npmjs|yarnpkg)\.(org|com)\b`),
+	".org":      regexp.MustCompile(`\b(pypi|files\.pythonhosted|rubygems)\.org\b`),
+	"crates":    regexp.MustCompile(`\bcrates\.io\b`),
+	".maven":    regexp.MustCompile(`\brepo1?\.maven\.`),
+	"work/":     workingCopy,
+	"root/":     workingCopy,
+	"home/":     workingCopy,
+	"Users/":    workingCopy,
+}
+
+var workingCopy = regexp.MustCompile(`(^|[\s"'=(:\x60])/(work|root|home/[a-z]+|Users/[a-z]+)/`)
 
 func (c codebase) checkNoMachineSpecificStrings() {
 	c.walk(func(name string) {
@@ -603,10 +612,15 @@ func (c codebase) checkNoMachineSpecificStrings() {
 		if bytes.IndexByte(text, 0) >= 0 || len(text) > 4<<20 || name == "go.sum" {
 			return
 		}
-		for i, line := range bytes.Split(text, []byte("\n")) {
-			if found := machineSpecific.Find(line); found != nil {
-				c.Errorf("%s:%d: %q is specific to one machine and does not belong in the project", name, i+1,
-					strings.TrimSpace(string(found)))
+		for key, pattern := range machineSpecific {
+			if !bytes.Contains(text, []byte(key)) {
+				continue
+			}
+			for i, line := range bytes.Split(text, []byte("\n")) {
+				if bytes.Contains(line, []byte(key)) && pattern.Match(line) {
+					c.Errorf("%s:%d: %q is specific to one machine and does not belong in the project", name, i+1,
+						bytes.TrimSpace(pattern.Find(line)))
+				}
 			}
 		}
 	})

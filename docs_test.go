@@ -11,7 +11,7 @@ import (
 var (
 	namedTest = regexp.MustCompile("`((?:Test|Fuzz|Benchmark)[A-Z]\\w*[A-Za-z0-9])[`/]")
 	textLink  = regexp.MustCompile(`\]\(([^)#:\s]*)(?:#([^)\s]+))?\)`)
-	heading   = regexp.MustCompile(`(?m)^#+ +(.+)$`)
+	heading   = regexp.MustCompile(`^#+ +(.+)`)
 	notInID   = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
@@ -57,8 +57,9 @@ func TestDocumentation(t *testing.T) {
 // hasHeading reports whether a page has a heading with the given anchor ID. The ID is the heading's text in lower case,
 // with hyphens instead of spaces.
 func hasHeading(page, id string) bool {
-	for _, found := range heading.FindAllStringSubmatch(page, -1) {
-		if strings.ReplaceAll(notInID.ReplaceAllString(strings.ToLower(found[1]), ""), " ", "-") == id {
+	for line := range strings.Lines(page) {
+		found := heading.FindStringSubmatch(line)
+		if found != nil && strings.ReplaceAll(notInID.ReplaceAllString(strings.ToLower(found[1]), ""), " ", "-") == id {
 			return true
 		}
 	}
