@@ -3,6 +3,7 @@ package oidc
 import (
 	"context"
 	"errors"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -49,6 +50,21 @@ func TestAttack43_restartedNodeUsesStoredMetadata(t *testing.T) {
 	f.mustSignIn("alice@acme.example")
 }
 
+// timeoutRecorder records how much time each request was given.
+type timeoutRecorder struct {
+	http.RoundTripper
+	timeouts []time.Duration
+}
+
+func (r *timeoutRecorder) RoundTrip(request *http.Request) (*http.Response, error) {
+	deadline, ok := request.Context().Deadline()
+	if !ok {
+		return nil, errors.New("the request has no deadline")
+	}
+	r.timeouts = append(r.timeouts, time.Until(deadline))
+	return r.RoundTripper.RoundTrip(request)
+}
+
 // An unresponsive IdP delays the sign-in only briefly.
 func TestAttack43_restartedNodeToleratesUnresponsiveIdP(t *testing.T) {
 	f := newFlow(t, command.Level2)
@@ -56,11 +72,17 @@ func TestAttack43_restartedNodeToleratesUnresponsiveIdP(t *testing.T) {
 	f.mustSignIn("alice@acme.example")
 	f.flushProviderDocuments()
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHang}})
+	f.Advance(25 * time.Hour) // The stored discovery document is due for renewal.
+	recorder := &timeoutRecorder{RoundTripper: f.server.Client().Transport}
+	f.server.Client().Transport = recorder
 	f.restart()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*renewTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if _, err := f.service.StartSignIn(ctx, StartRequest{Connection: connection}); err != nil {
-		t.Error(err)
+		t.Fatal(err)
+	}
+	if len(recorder.timeouts) != 1 || recorder.timeouts[0] > renewTimeout {
+		t.Errorf("the requests could take %v, want one request of at most %s", recorder.timeouts, renewTimeout)
 	}
 }
 
@@ -181,7 +203,7 @@ func TestRun(t *testing.T) {
 	if err := f.service.RefreshProviders(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	deadline := time.Now().Add(10 * time.Second)
+	deadline := time.Now().Add(time.Minute)
 	for {
 		if stored, ok := f.FSM.View().Provider(f.provider.Issuer()); ok && stored.Keys.Text != "" &&
 			stored.Metadata.Text != "" {

@@ -32,9 +32,10 @@ func TestReminders_areSentOncePerStage(t *testing.T) {
 	env.createConnection("acme", "unknown", 0)
 	o := env.newOutbox(nil)
 	reminded := map[int]bool{}
+	deps := env.deps()
 	for hour := range 45 * 24 {
 		before := len(env.sink.Messages())
-		env.runReminders(reminderJob{env.deps()}, o)
+		env.runReminders(reminderJob{deps}, o)
 		if now := len(env.sink.Messages()); now != before {
 			reminded[40-hour/24] = now == before+1
 		}

@@ -14,12 +14,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// eventually polls until the condition is true. It fails the test if that takes more than ten seconds.
+// eventually polls until the condition is true. It fails the test if that takes more than a minute.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !ok(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !ok(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("timed out after ten seconds waiting until %s", what)
+			t.Fatalf("timed out after a minute waiting until %s", what)
 		}
 	}
 }

@@ -18,17 +18,34 @@ import (
 	"domicile/internal/seal"
 )
 
-func newWebhook(t *testing.T, address, secret string) *phone.Webhook {
-	t.Helper()
-	client := egress.New(egress.Config{
-		AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond,
-		BeforeConnect: egresstest.AllowLoopbackOnly(t),
+func newClient(t *testing.T, timeout time.Duration) *egress.Client {
+	return egress.New(egress.Config{
+		AllowLoopback: true, AllowHTTP: true, TotalTimeout: timeout, BeforeConnect: egresstest.AllowLoopbackOnly(t),
 	})
+}
+
+func newWebhook(t *testing.T, client *egress.Client, address, secret string) *phone.Webhook {
+	t.Helper()
 	hook, err := phone.NewWebhook(address, seal.NewSecret(secret), client, time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return hook
+}
+
+// attemptCounter counts finished requests. It ends the caller's context after the second, as a deadline would.
+type attemptCounter struct {
+	http.RoundTripper
+	cancel   context.CancelFunc
+	attempts int
+}
+
+func (c *attemptCounter) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := c.RoundTripper.RoundTrip(request)
+	if c.attempts++; c.attempts == 2 {
+		c.cancel()
+	}
+	return response, err
 }
 
 // The receiver accepts the signature and gets the message exactly once, even if the first attempt fails.
@@ -46,20 +63,20 @@ func TestWebhook_signsAndRetries(t *testing.T) {
 	}))
 	defer server.Close()
 	want := phone.Message{ID: "one", To: own, Text: "1234 5678 <is> your code", Code: "12345678"}
-	if err := newWebhook(t, server.URL, "whsec_"+secret).Send(t.Context(), want); err != nil || len(got) != 1 ||
+	client := newClient(t, time.Minute)
+	if err := newWebhook(t, client, server.URL, "whsec_"+secret).Send(t.Context(), want); err != nil || len(got) != 1 ||
 		got[0] != want {
 		t.Errorf("%v, %+v", err, got)
 	}
-	if err := newWebhook(t, server.URL, seal.RandomText(32)).Send(t.Context(), want); err == nil || len(got) != 1 {
+	if err := newWebhook(t, client, server.URL, seal.RandomText(32)).Send(t.Context(), want); err == nil || len(got) != 1 {
 		t.Errorf("with another secret: %v, %+v", err, got)
 	}
 }
 
-// For every kind of receiver failure, Send returns before the deadline, and its error reveals neither the message nor
-// the URL.
+// For every kind of receiver failure, Send returns when its context ends, and its error reveals neither the message
+// nor the URL.
 func TestWebhook_handlesReceiverFailures(t *testing.T) {
 	secret := seal.RandomText(32)
-	var requests atomic.Int32
 	respondWith := func(status int) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Location", "/elsewhere")
@@ -83,18 +100,22 @@ func TestWebhook_handlesReceiverFailures(t *testing.T) {
 		"hangs":          {hang, true, egress.ErrTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {
-			requests.Store(0)
-			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				requests.Add(1)
-				test.handle(w, r)
-			}))
+			t.Parallel()
+			server := httptest.NewServer(test.handle)
 			defer server.Close()
-			ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
+			timeout := time.Minute
+			if test.want == egress.ErrTimeout {
+				timeout = 50 * time.Millisecond
+			}
+			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			err := newWebhook(t, server.URL+"/?key=hidden", secret).Send(ctx,
+			client := newClient(t, timeout)
+			counter := &attemptCounter{RoundTripper: client.HTTPClient().Transport, cancel: cancel}
+			client.HTTPClient().Transport = counter
+			err := newWebhook(t, client, server.URL+"/?key=hidden", secret).Send(ctx,
 				phone.Message{ID: "one", To: own, Code: "12345678"})
-			if err == nil || test.want != nil && !errors.Is(err, test.want) || (requests.Load() > 1) != test.retried {
-				t.Errorf("%v after %d attempts", err, requests.Load())
+			if err == nil || test.want != nil && !errors.Is(err, test.want) || (counter.attempts == 2) != test.retried {
+				t.Fatalf("%v after %d attempts", err, counter.attempts)
 			}
 			for _, canary := range []string{"hidden", own, "12345678"} {
 				if strings.Contains(err.Error(), canary) {

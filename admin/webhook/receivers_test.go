@@ -32,11 +32,9 @@ type dedupReceiver struct {
 	reject  func(api.Event) bool
 }
 
-func newDedupReceiver(t *testing.T) (*dedupReceiver, *receiver) {
+func (w *world) newDedupReceiver() (*dedupReceiver, *receiver) {
 	d := &dedupReceiver{seen: make(map[string]bool), active: make(map[string]bool)}
-	server := httptest.NewServer(d)
-	t.Cleanup(server.Close)
-	return d, &receiver{Server: server}
+	return d, &receiver{URL: w.serve(d)}
 }
 
 func (d *dedupReceiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -89,128 +87,132 @@ func (w *world) replaceUser(name, title string, active bool) {
 // A deactivated user stays deactivated even if the receiver drops duplicates. This works because the early copy of the
 // event has its own ID, and the event is later sent again in order.
 func TestWebhook_userStaysDeactivatedIfReceiverDropsDuplicates(t *testing.T) {
-	w := newWorld(t)
-	d, r := newDedupReceiver(t)
-	poison := map[string]bool{"poison": true, "venom": true}
-	d.reject = func(e api.Event) bool { return poison[e.User.ID] }
-	w.createUser("ada")
-	w.createUser("alan")
-	w.createWebhook(t, r, "user.")
-	w.createUser("poison")
-	w.replaceUser("ada", "Ada", true) // this event reports Ada as active
-	w.replaceUser("alan", "Alan", true)
-	w.replaceUser("alan", "Alan", false)
-	w.createUser("venom")
-	w.replaceUser("ada", "Ada", false)
-	w.replaceUser("alan", "Alan", true) // Alan is reactivated, so his deactivation must not be expedited
-	w.startSenders(t)
-	d.waitFor(t, "the deactivation overtakes the rejected event", func() bool { return d.last == "user.deactivated ada" })
-	d.mu.Lock()
-	delete(poison, "poison")
-	d.mu.Unlock()
-	// The older event briefly reactivates Ada. The receiver then rejects the next event, which blocks the queue, so the
-	// sender resends her deactivation ahead of that event.
-	d.waitFor(t, "the older event arrives", func() bool { return slices.Contains(d.changes, "user.updated ada") })
-	d.waitFor(t, "the deactivation is expedited again", func() bool { return !d.active["ada"] })
-	d.mu.Lock()
-	delete(poison, "venom")
-	d.mu.Unlock()
-	d.waitFor(t, "all events arrive", func() bool { return d.last == "user.activated alan" })
-	if d.active["ada"] || !d.active["alan"] || !d.active["poison"] || !d.active["venom"] {
-		t.Errorf("final state: %v after %q", d.active, d.changes)
-	}
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		d, r := w.newDedupReceiver()
+		poison := map[string]bool{"poison": true, "venom": true}
+		d.reject = func(e api.Event) bool { return poison[e.User.ID] }
+		w.createUser("ada")
+		w.createUser("alan")
+		w.createWebhook(t, r, "user.")
+		w.createUser("poison")
+		w.replaceUser("ada", "Ada", true) // this event reports Ada as active
+		w.replaceUser("alan", "Alan", true)
+		w.replaceUser("alan", "Alan", false)
+		w.createUser("venom")
+		w.replaceUser("ada", "Ada", false)
+		w.replaceUser("alan", "Alan", true) // Alan is reactivated, so his deactivation must not be expedited
+		w.startSenders(t)
+		d.waitFor(t, "the deactivation overtakes the rejected event", func() bool { return d.last == "user.deactivated ada" })
+		d.mu.Lock()
+		delete(poison, "poison")
+		d.mu.Unlock()
+		// The older event briefly reactivates Ada. The receiver then rejects the next event, which blocks the queue, so the
+		// sender resends her deactivation ahead of that event.
+		d.waitFor(t, "the older event arrives", func() bool { return slices.Contains(d.changes, "user.updated ada") })
+		d.waitFor(t, "the deactivation is expedited again", func() bool { return !d.active["ada"] })
+		d.mu.Lock()
+		delete(poison, "venom")
+		d.mu.Unlock()
+		d.waitFor(t, "all events arrive", func() bool { return d.last == "user.activated alan" })
+		if d.active["ada"] || !d.active["alan"] || !d.active["poison"] || !d.active["venom"] {
+			t.Errorf("final state: %v after %q", d.active, d.changes)
+		}
+	})
 }
 
 // A client that resumes the feed from the ID of an expedited event misses nothing.
 func TestWebhook_expeditedEventIDIsValidCursor(t *testing.T) {
-	w := newWorld(t)
-	ids := make(chan string, 100)
-	server := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		ids <- r.Header.Get("Webhook-Id")
-		rw.WriteHeader(http.StatusInternalServerError)
-	}))
-	t.Cleanup(server.Close)
-	w.createUser("ada")
-	w.createWebhook(t, &receiver{Server: server}, "user.")
-	w.createUser("poison")
-	w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
-	w.startSenders(t)
-	for id := range ids {
-		if !strings.Contains(id, "~") {
-			continue
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		ids := make(chan string, 100)
+		url := w.serve(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+			ids <- r.Header.Get("Webhook-Id")
+			rw.WriteHeader(http.StatusInternalServerError)
+		}))
+		w.createUser("ada")
+		w.createWebhook(t, &receiver{URL: url}, "user.")
+		w.createUser("poison")
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
+		w.startSenders(t)
+		for id := range ids {
+			if !strings.Contains(id, "~") {
+				continue
+			}
+			page, err := w.Events.List(t.Context(), w.call, api.EventQuery{After: id})
+			if err != nil || len(page.Events) == 0 || page.Events[0].User.ID != "poison" {
+				t.Errorf("after %s: %+v, %v", id, page, err)
+			}
+			return
 		}
-		page, err := w.Events.List(t.Context(), w.call, api.EventQuery{After: id})
-		if err != nil || len(page.Events) == 0 || page.Events[0].User.ID != "poison" {
-			t.Errorf("after %s: %+v, %v", id, page, err)
-		}
-		return
-	}
+	})
 }
 
 // newFixedResponseReceiver returns a receiver that always responds with the given status and headers. The returned channel
 // receives the time of each request. If a header value is a duration, it is added to the current time and sent as a
 // date.
-func newFixedResponseReceiver(t *testing.T, status int, header ...string) (*receiver, chan time.Time) {
+func (w *world) newFixedResponseReceiver(status int, header ...string) (*receiver, chan time.Time) {
 	requests := make(chan time.Time, 100)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	url := w.serve(http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) {
 		requests <- time.Now()
 		for i := 0; i < len(header); i += 2 {
 			value := header[i+1]
 			if in, err := time.ParseDuration(value); err == nil {
 				value = time.Now().Add(in).UTC().Format(http.TimeFormat)
 			}
-			w.Header().Set(header[i], value)
+			rw.Header().Set(header[i], value)
 		}
-		w.WriteHeader(status)
+		rw.WriteHeader(status)
 	}))
-	t.Cleanup(server.Close)
-	return &receiver{Server: server}, requests
+	return &receiver{URL: url}, requests
 }
 
 // After a 410 response, the webhook is paused and its owner is notified. A single update resumes it.
 func TestWebhook_pausesAfter410Response(t *testing.T) {
-	w := newWorld(t)
-	r, requests := newFixedResponseReceiver(t, http.StatusGone)
-	created := w.createWebhook(t, r, "user.")
-	call := api.Call{Organization: acme, ID: created.ID}
-	w.createUser("ada")
-	w.startSenders(t)
-	<-requests
-	var hook api.Webhook
-	for range 500 {
-		if hook, _ = w.Get(t.Context(), call, api.None{}); hook.GoneSince != nil {
-			break
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r, requests := w.newFixedResponseReceiver(http.StatusGone)
+		created := w.createWebhook(t, r, "user.")
+		call := api.Call{Organization: acme, ID: created.ID}
+		w.createUser("ada")
+		w.startSenders(t)
+		<-requests
+		var hook api.Webhook
+		for range 500 {
+			if hook, _ = w.Get(t.Context(), call, api.None{}); hook.GoneSince != nil {
+				break
+			}
+			time.Sleep(10 * time.Millisecond)
 		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	if hook.GoneSince == nil || !hook.Paused {
-		t.Fatalf("after 410: %+v", hook)
-	}
-	notifications := 0
-	for m := range w.ledger.FSM.View().Messages() {
-		if m.Kind == directory.MessageWebhook && m.Subject == created.ID && m.Detail == directory.DetailGone {
-			notifications++
+		if hook.GoneSince == nil || !hook.Paused {
+			t.Fatalf("after 410: %+v", hook)
 		}
-	}
-	if notifications != 1 {
-		t.Errorf("the owner was notified %d times, want 1", notifications)
-	}
-	w.createUser("alan")
-	select {
-	case <-requests:
-		t.Error("an event was sent after the 410 response")
-	case <-time.After(1500 * time.Millisecond):
-	}
-	resume, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if hook, err = w.Update(t.Context(), call, resume); err != nil || hook.GoneSince != nil || hook.FailingSince != nil ||
-		hook.Paused || hook.Cursor != created.Cursor {
-		t.Errorf("after resuming: %+v, %v", hook, err)
-	}
-	w.startSenders(t)
-	<-requests
+		notifications := 0
+		for m := range w.ledger.FSM.View().Messages() {
+			if m.Kind == directory.MessageWebhook && m.Subject == created.ID && m.Detail == directory.DetailGone {
+				notifications++
+			}
+		}
+		if notifications != 1 {
+			t.Errorf("the owner was notified %d times, want 1", notifications)
+		}
+		w.createUser("alan")
+		select {
+		case <-requests:
+			t.Error("an event was sent after the 410 response")
+		case <-time.After(time.Minute):
+		}
+		resume, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if hook, err = w.Update(t.Context(), call, resume); err != nil || hook.GoneSince != nil || hook.FailingSince != nil ||
+			hook.Paused || hook.Cursor != created.Cursor {
+			t.Errorf("after resuming: %+v, %v", hook, err)
+		}
+		w.startSenders(t)
+		<-requests
+	})
 }
 
 // Retry-After delays all events, including those that end access, and survives a leader change. Updating the webhook
@@ -227,43 +229,44 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 		"above the limit": {http.StatusTooManyRequests, "99999999999999999999", time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t)
-			r, requests := newFixedResponseReceiver(t, c.status, "Retry-After", c.after)
-			w.createUser("ada")
-			created := w.createWebhook(t, r, "user.")
-			call := api.Call{Organization: acme, ID: created.ID}
-			w.createUser("alan")
-			stop := w.startStoppableSenders(t)
-			first := <-requests
-			var hook api.Webhook
-			for range 500 {
-				if hook, _ = w.Get(t.Context(), call, api.None{}); hook.ResumeAt != nil {
-					break
+			runWithFakeClock(t, func(t *testing.T) {
+				w := newWorld(t)
+				r, requests := w.newFixedResponseReceiver(c.status, "Retry-After", c.after)
+				w.createUser("ada")
+				created := w.createWebhook(t, r, "user.")
+				call := api.Call{Organization: acme, ID: created.ID}
+				w.createUser("alan")
+				stop := w.startStoppableSenders(t)
+				first := <-requests
+				var hook api.Webhook
+				for range 500 {
+					if hook, _ = w.Get(t.Context(), call, api.None{}); hook.ResumeAt != nil {
+						break
+					}
+					time.Sleep(10 * time.Millisecond)
 				}
-				time.Sleep(10 * time.Millisecond)
-			}
-			if hook.ResumeAt == nil || hook.ResumeAt.Sub(w.Now()) > c.minDelay+time.Second {
-				t.Fatalf("resumes at %v, want a delay of %s", hook.ResumeAt, c.minDelay)
-			}
-			stop()
-			w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"}) // would normally be expedited
-			w.startStoppableSenders(t)                               // simulates the next leader
-			if c.minDelay == time.Hour {
-				select {
-				case <-requests:
-					t.Error("retried immediately")
-				case <-time.After(2500 * time.Millisecond):
+				if hook.ResumeAt == nil || hook.ResumeAt.Sub(w.Now()) > c.minDelay+time.Second {
+					t.Fatalf("resumes at %v, want a delay of %s", hook.ResumeAt, c.minDelay)
 				}
-				if _, err := w.Replay(t.Context(), call, api.WebhookReplay{After: created.Cursor}); err != nil {
-					t.Fatal(err)
+				stop()
+				w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"}) // would normally be expedited
+				w.startStoppableSenders(t)                               // simulates the next leader
+				if c.minDelay == time.Hour {
+					select {
+					case <-requests:
+						t.Error("retried before the hour had passed")
+					case <-time.After(time.Hour - time.Minute):
+					}
+					if _, err := w.Replay(t.Context(), call, api.WebhookReplay{After: created.Cursor}); err != nil {
+						t.Fatal(err)
+					}
+					<-requests
+					return
 				}
-				<-requests
-				return
-			}
-			if second := <-requests; second.Sub(first) < c.minDelay || second.Sub(first) > c.minDelay+3*time.Second {
-				t.Errorf("retried after %s, want %s", second.Sub(first), c.minDelay)
-			}
+				if second := <-requests; second.Sub(first) < c.minDelay || second.Sub(first) > c.minDelay+3*time.Second {
+					t.Errorf("retried after %s, want %s", second.Sub(first), c.minDelay)
+				}
+			})
 		})
 	}
 }
@@ -272,9 +275,9 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	w := newWorld(t)
 	// Like the egress client, this client does not follow redirects.
-	w.HTTP = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	target := newReceiver(t)
-	r, _ := newFixedResponseReceiver(t, http.StatusMovedPermanently, "Location",
+	w.HTTP.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	target := w.newReceiver()
+	r, _ := w.newFixedResponseReceiver(http.StatusMovedPermanently, "Location",
 		strings.Replace(target.URL, "//", "//us:er@", 1)+"/events?key=1")
 	created := w.createWebhook(t, r)
 	delivery, err := w.SendTestEvent(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
@@ -287,7 +290,8 @@ func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 // A URL with a username or password is rejected when a webhook is created or updated. An existing webhook with such a
 // URL can still be paused.
 func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
-	w, r := newWorld(t), newReceiver(t)
+	w := newWorld(t)
+	r := w.newReceiver()
 	created := w.createWebhook(t, r)
 	for _, address := range []string{
 		strings.Replace(r.URL, "//", "//user:password@", 1) + "/events", strings.Replace(r.URL, "//", "//user@", 1),
@@ -337,8 +341,9 @@ func TestWebhook_signsRawBody(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
+	w.HTTP = server.Client()
 	w.createUser("ada")
-	created := w.createWebhook(t, &receiver{Server: server}, "user.")
+	created := w.createWebhook(t, &receiver{URL: server.URL}, "user.")
 	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(string(created.Secret), "whsec_"))
 	if err != nil {
 		t.Fatal(err)

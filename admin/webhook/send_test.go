@@ -14,7 +14,9 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"domicile/admin/admintest"
@@ -31,17 +33,16 @@ import (
 
 // receiver is a webhook endpoint that verifies signatures and records events.
 type receiver struct {
-	*httptest.Server
+	URL     string
 	mu      sync.Mutex
 	secrets []string
 	got     []string // type and user ID of each accepted event
 	reject  func(event api.Event) int
 }
 
-func newReceiver(t *testing.T) *receiver {
+func (w *world) newReceiver() *receiver {
 	r := new(receiver)
-	r.Server = httptest.NewServer(r)
-	t.Cleanup(r.Close)
+	r.URL = w.serve(r)
 	return r
 }
 
@@ -106,6 +107,8 @@ type world struct {
 	*webhook.Service
 	ledger *fsmtest.Ledger
 	call   api.Call
+
+	handlers map[string]http.Handler // by URL
 }
 
 const acme = "acme"
@@ -113,10 +116,40 @@ const acme = "acme"
 func newWorld(t *testing.T) *world {
 	log := admintest.NewLedger(t)
 	log.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
-	return &world{ledger: log, call: api.Call{Organization: acme}, Service: webhook.New(webhook.Deps{
+	w := &world{ledger: log, call: api.Call{Organization: acme}, handlers: make(map[string]http.Handler)}
+	w.Service = webhook.New(webhook.Deps{
 		Ledger: ledger.Ledger{Proposer: log, Viewer: log}, Events: events.New(log), Keyring: seal.GenerateKeyring(),
-		Identity: admintest.Identity, HTTP: http.DefaultClient, Dev: true, NewID: seal.NewID, Now: log.Now,
-	})}
+		Identity: admintest.Identity, HTTP: &http.Client{Transport: w}, Dev: true, NewID: seal.NewID, Now: log.Now,
+	})
+	return w
+}
+
+// runWithFakeClock runs a test on a fake clock, so that retry delays take no time and can be measured exactly.
+func runWithFakeClock(t *testing.T, test func(*testing.T)) {
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // The feed stops watching the ledger shortly after its last reader.
+		test(t)
+	})
+}
+
+// serve returns a URL at which the senders reach the handler. Call it before the senders start.
+func (w *world) serve(handler http.Handler) string {
+	url := "http://127.0.0.1/" + seal.NewID()
+	w.handlers[url] = handler
+	return url
+}
+
+// RoundTrip calls a handler directly, because a fake clock stands still while a goroutine waits for the network.
+func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
+	handler, ok := w.handlers[request.URL.String()]
+	if !ok {
+		return nil, syscall.ECONNREFUSED
+	}
+	recorder := httptest.NewRecorder()
+	handler.ServeHTTP(recorder, request)
+	response := recorder.Result()
+	response.Request = request
+	return response, nil
 }
 
 // startSenders runs the senders until the test ends.
@@ -162,70 +195,76 @@ func (w *world) createUser(name string) {
 
 // Subscribed events are sent in order. A rejected event is retried, and only events that end access may overtake it.
 func TestWebhook_deliversInOrder(t *testing.T) {
-	w, r := newWorld(t), newReceiver(t)
-	w.createUser("before")
-	created := w.createWebhook(t, r, "user.")
-	w.startSenders(t)
-	w.createUser("ada")
-	w.createUser("alan")
-	r.waitForEvents(t, "user.created ada", "user.created alan")
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		w.createUser("before")
+		created := w.createWebhook(t, r, "user.")
+		w.startSenders(t)
+		w.createUser("ada")
+		w.createUser("alan")
+		r.waitForEvents(t, "user.created ada", "user.created alan")
 
-	r.withLock(func() {
-		r.reject = func(e api.Event) int {
-			if e.Type == "user.created" {
-				return http.StatusInternalServerError
+		r.withLock(func() {
+			r.reject = func(e api.Event) int {
+				if e.Type == "user.created" {
+					return http.StatusInternalServerError
+				}
+				return 0
 			}
-			return 0
+		})
+		w.createUser("grace")
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
+		r.waitForEvents(t, "user.created ada", "user.created alan", "user.deleted ada")
+		hook, err := w.Get(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
+		if err != nil || hook.FailingSince == nil ||
+			!slices.ContainsFunc(hook.Deliveries, func(d api.Delivery) bool { return d.Status == http.StatusInternalServerError }) {
+			t.Errorf("while an event is being rejected: %+v, %v", hook, err)
 		}
+		r.withLock(func() { r.reject = nil })
+		r.waitForEvents(t, "user.created ada", "user.created alan", "user.deleted ada", "user.created grace", "user.deleted ada")
 	})
-	w.createUser("grace")
-	w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
-	r.waitForEvents(t, "user.created ada", "user.created alan", "user.deleted ada")
-	hook, err := w.Get(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
-	if err != nil || hook.FailingSince == nil ||
-		!slices.ContainsFunc(hook.Deliveries, func(d api.Delivery) bool { return d.Status == http.StatusInternalServerError }) {
-		t.Errorf("while an event is being rejected: %+v, %v", hook, err)
-	}
-	r.withLock(func() { r.reject = nil })
-	r.waitForEvents(t, "user.created ada", "user.created alan", "user.deleted ada", "user.created grace", "user.deleted ada")
 }
 
 // An event that ends a user's access is sent immediately, no matter how many events are queued behind a rejected one.
 // Normal delivery resumes as soon as the rejected event is skipped.
 func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
-	w, r := newWorld(t), newReceiver(t)
-	tries := 0
-	r.reject = func(e api.Event) int {
-		if e.User != nil && e.User.ID == "poison" {
-			tries++
-			return http.StatusInternalServerError
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		tries := 0
+		r.reject = func(e api.Event) int {
+			if e.User != nil && e.User.ID == "poison" {
+				tries++
+				return http.StatusInternalServerError
+			}
+			return 0
 		}
-		return 0
-	}
-	created := w.createWebhook(t, r, "user.")
-	w.createUser("poison")
-	for i := range 250 {
-		w.createUser("p" + strconv.Itoa(i))
-	}
-	w.startSenders(t)
-	w.ledger.MustApply(acme, &command.DeleteUser{ID: "p0"})
-	r.waitForEvents(t, "user.deleted p0")
-	for pausing := false; !pausing; time.Sleep(10 * time.Millisecond) {
-		r.withLock(func() { pausing = tries == 4 }) // the next retry delay is 4 seconds
-	}
-	w.ledger.MustApply(acme, &command.DeleteUser{ID: "p1"})
-	began := time.Now()
-	r.waitForEvents(t, "user.deleted p0", "user.deleted p1")
-	if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: created.ID},
-		api.WebhookReplay{Skip: true}); err != nil {
-		t.Fatal(err)
-	}
-	for got := 0; got < 3; time.Sleep(time.Millisecond) {
-		r.withLock(func() { got = len(r.got) })
-	}
-	if took := time.Since(began); took > 2*time.Second {
-		t.Errorf("it took %s", took)
-	}
+		created := w.createWebhook(t, r, "user.")
+		w.createUser("poison")
+		for i := range 250 {
+			w.createUser("p" + strconv.Itoa(i))
+		}
+		w.startSenders(t)
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "p0"})
+		r.waitForEvents(t, "user.deleted p0")
+		for pausing := false; !pausing; time.Sleep(10 * time.Millisecond) {
+			r.withLock(func() { pausing = tries == 4 }) // the next retry delay is 4 seconds
+		}
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "p1"})
+		began := time.Now()
+		r.waitForEvents(t, "user.deleted p0", "user.deleted p1")
+		if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: created.ID},
+			api.WebhookReplay{Skip: true}); err != nil {
+			t.Fatal(err)
+		}
+		for got := 0; got < 3; time.Sleep(time.Millisecond) {
+			r.withLock(func() { got = len(r.got) })
+		}
+		if took := time.Since(began); took > 2*time.Second {
+			t.Errorf("it took %s", took)
+		}
+	})
 }
 
 // hookedViewer calls a hook before each read of the ledger.
@@ -241,137 +280,151 @@ func (v hookedViewer) View(ctx context.Context, fresh state.Freshness) (*state.V
 
 // A deletion is expedited even if it happens after the sender reads the webhook but before it reads the feed.
 func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
-	w, r := newWorld(t), newReceiver(t)
-	r.reject = func(e api.Event) int {
-		if e.Type == "user.created" {
-			return http.StatusInternalServerError
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		r.reject = func(e api.Event) int {
+			if e.Type == "user.created" {
+				return http.StatusInternalServerError
+			}
+			return 0
 		}
-		return 0
-	}
-	w.createWebhook(t, r, "user.")
-	w.createUser("ada")
-	var reads atomic.Int32
-	w.Events = events.New(hookedViewer{w.ledger, func() {
-		if reads.Add(1) == 2 { // the first read returned the rejected event
-			w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
-		}
-	}})
-	w.startSenders(t)
-	r.waitForEvents(t, "user.deleted ada")
+		w.createWebhook(t, r, "user.")
+		w.createUser("ada")
+		var reads atomic.Int32
+		w.Events = events.New(hookedViewer{w.ledger, func() {
+			if reads.Add(1) == 2 { // the first read returned the rejected event
+				w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
+			}
+		}})
+		w.startSenders(t)
+		r.waitForEvents(t, "user.deleted ada")
+	})
 }
 
 // If the receiver rejects one expedited event, the expedited events for other users are still sent. Expedited attempts
 // appear in the delivery log.
 func TestWebhook_expeditesOtherEventsAfterOneIsRejected(t *testing.T) {
-	w, r := newWorld(t), newReceiver(t)
-	healed := false
-	r.reject = func(e api.Event) int {
-		if e.User != nil && (e.User.ID == "poison" || e.User.ID == "ill" && !healed) {
-			return http.StatusInternalServerError
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		healed := false
+		r.reject = func(e api.Event) int {
+			if e.User != nil && (e.User.ID == "poison" || e.User.ID == "ill" && !healed) {
+				return http.StatusInternalServerError
+			}
+			return 0
 		}
-		return 0
-	}
-	created := w.createWebhook(t, r, "user.deleted")
-	for _, name := range []string{"poison", "ill", "ada"} {
-		w.createUser(name)
-		w.ledger.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(name)})
-	}
-	w.startSenders(t)
-	r.waitForEvents(t, "user.deleted ada")
-	r.withLock(func() { healed = true })
-	r.waitForEvents(t, "user.deleted ada", "user.deleted ill")
-	for range 1000 {
-		hook, err := w.Get(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
-		if err != nil {
-			t.Fatal(err)
+		created := w.createWebhook(t, r, "user.deleted")
+		for _, name := range []string{"poison", "ill", "ada"} {
+			w.createUser(name)
+			w.ledger.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(name)})
 		}
-		if slices.ContainsFunc(hook.Deliveries, func(d api.Delivery) bool { return d.Status == http.StatusOK }) {
-			return
+		w.startSenders(t)
+		r.waitForEvents(t, "user.deleted ada")
+		r.withLock(func() { healed = true })
+		r.waitForEvents(t, "user.deleted ada", "user.deleted ill")
+		for range 1000 {
+			hook, err := w.Get(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if slices.ContainsFunc(hook.Deliveries, func(d api.Delivery) bool { return d.Status == http.StatusOK }) {
+				return
+			}
+			time.Sleep(10 * time.Millisecond)
 		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	t.Error("the delivery log has no successful attempt")
+		t.Error("the delivery log has no successful attempt")
+	})
 }
 
 // A new leader retries immediately, and then continues with the previous leader's backoff.
 func TestWebhook_newLeaderKeepsBackoff(t *testing.T) {
-	w, r := newWorld(t), newReceiver(t)
-	tries := make(chan time.Time, 100)
-	r.reject = func(api.Event) int {
-		tries <- time.Now()
-		return http.StatusInternalServerError
-	}
-	w.createWebhook(t, r, "user.")
-	w.createUser("ada")
-	ctx, cancel := context.WithCancel(t.Context())
-	if err := w.Run(ctx, func() bool { return true }); err != nil {
-		t.Fatal(err)
-	}
-	<-tries
-	<-tries // by now, the first failure is recorded in the ledger
-	cancel()
-	w.Wait()
-	w.ledger.Advance(time.Minute)
-	w.startSenders(t)
-	<-tries
-	select {
-	case <-tries:
-		t.Error("retried within two seconds, although the receiver has been failing for a minute")
-	case <-time.After(2 * time.Second):
-	}
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		tries := make(chan time.Time, 100)
+		r.reject = func(api.Event) int {
+			tries <- time.Now()
+			return http.StatusInternalServerError
+		}
+		w.createWebhook(t, r, "user.")
+		w.createUser("ada")
+		ctx, cancel := context.WithCancel(t.Context())
+		if err := w.Run(ctx, func() bool { return true }); err != nil {
+			t.Fatal(err)
+		}
+		<-tries
+		<-tries // by now, the first failure is recorded in the ledger
+		cancel()
+		w.Wait()
+		w.ledger.Advance(time.Minute)
+		w.startSenders(t)
+		<-tries
+		select {
+		case <-tries:
+			t.Error("retried within two seconds, although the receiver has been failing for a minute")
+		case <-time.After(2 * time.Second):
+		}
+	})
 }
 
 // A receiver that is down does not delay other receivers.
 func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
-	w := newWorld(t)
-	down := newReceiver(t)
-	up := newReceiver(t)
-	w.createWebhook(t, down)
-	w.createWebhook(t, up, "user.created")
-	down.Close()
-	w.startSenders(t)
-	w.createUser("ada")
-	up.waitForEvents(t, "user.created ada")
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		down := w.newReceiver()
+		up := w.newReceiver()
+		w.createWebhook(t, down)
+		w.createWebhook(t, up, "user.created")
+		delete(w.handlers, down.URL)
+		w.startSenders(t)
+		w.createUser("ada")
+		up.waitForEvents(t, "user.created ada")
+	})
 }
 
 // During a rotation, events are signed with both secrets. Events can be replayed, but only a rejected event can be
 // skipped.
 func TestWebhook_supportsRotationAndReplay(t *testing.T) {
-	w, r := newWorld(t), newReceiver(t)
-	created := w.createWebhook(t, r, "user.created")
-	call := api.Call{Organization: acme, ID: created.ID}
-	w.startSenders(t)
-	w.createUser("ada")
-	r.waitForEvents(t, "user.created ada")
-	rotated, err := w.RotateSecret(t.Context(), call, api.None{})
-	if err != nil || !rotated.Rotating || rotated.Secret == created.Secret {
-		t.Fatalf("%+v, %v", rotated, err)
-	}
-	if _, err := w.RotateSecret(t.Context(), call, api.None{}); directory.KindOf(err) != directory.KindConflict {
-		t.Errorf("a second rotation: %v", err)
-	}
-	r.withLock(func() { r.secrets = append(r.secrets, string(rotated.Secret)) })
-	w.createUser("alan")
-	r.waitForEvents(t, "user.created ada", "user.created alan")
-	if _, err := w.FinishRotation(t.Context(), call, api.None{}); err != nil {
-		t.Fatal(err)
-	}
-	r.withLock(func() { r.secrets = r.secrets[1:] })
-	if _, err := w.Replay(t.Context(), call, api.WebhookReplay{Skip: true}); directory.KindOf(err) != directory.KindConflict {
-		t.Errorf("skip without a rejected event: %v", err)
-	}
-	if _, err := w.Replay(t.Context(), call, api.WebhookReplay{}); directory.KindOf(err) != directory.KindInvalid {
-		t.Errorf("empty replay request: %v", err)
-	}
-	if _, err := w.Replay(t.Context(), call, api.WebhookReplay{After: created.Cursor}); err != nil {
-		t.Fatal(err)
-	}
-	w.createUser("grace")
-	r.waitForEvents(t, "user.created ada", "user.created alan", "user.created ada", "user.created alan", "user.created grace")
-	if delivery, err := w.SendTestEvent(t.Context(), call, api.None{}); err != nil || delivery.Status != http.StatusOK ||
-		delivery.Type != "webhook.test" {
-		t.Errorf("a test event: %+v, %v", delivery, err)
-	}
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		created := w.createWebhook(t, r, "user.created")
+		call := api.Call{Organization: acme, ID: created.ID}
+		w.startSenders(t)
+		w.createUser("ada")
+		r.waitForEvents(t, "user.created ada")
+		rotated, err := w.RotateSecret(t.Context(), call, api.None{})
+		if err != nil || !rotated.Rotating || rotated.Secret == created.Secret {
+			t.Fatalf("%+v, %v", rotated, err)
+		}
+		if _, err := w.RotateSecret(t.Context(), call, api.None{}); directory.KindOf(err) != directory.KindConflict {
+			t.Errorf("a second rotation: %v", err)
+		}
+		r.withLock(func() { r.secrets = append(r.secrets, string(rotated.Secret)) })
+		w.createUser("alan")
+		r.waitForEvents(t, "user.created ada", "user.created alan")
+		if _, err := w.FinishRotation(t.Context(), call, api.None{}); err != nil {
+			t.Fatal(err)
+		}
+		r.withLock(func() { r.secrets = r.secrets[1:] })
+		if _, err := w.Replay(t.Context(), call, api.WebhookReplay{Skip: true}); directory.KindOf(err) != directory.KindConflict {
+			t.Errorf("skip without a rejected event: %v", err)
+		}
+		if _, err := w.Replay(t.Context(), call, api.WebhookReplay{}); directory.KindOf(err) != directory.KindInvalid {
+			t.Errorf("empty replay request: %v", err)
+		}
+		if _, err := w.Replay(t.Context(), call, api.WebhookReplay{After: created.Cursor}); err != nil {
+			t.Fatal(err)
+		}
+		w.createUser("grace")
+		r.waitForEvents(t, "user.created ada", "user.created alan", "user.created ada", "user.created alan", "user.created grace")
+		if delivery, err := w.SendTestEvent(t.Context(), call, api.None{}); err != nil || delivery.Status != http.StatusOK ||
+			delivery.Type != "webhook.test" {
+			t.Errorf("a test event: %+v, %v", delivery, err)
+		}
+	})
 }
 
 func TestWebhook_rejectsInvalidFields(t *testing.T) {

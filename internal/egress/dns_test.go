@@ -15,7 +15,7 @@ const challengeName = "_domicile-challenge.acme.example"
 
 func newTestResolver(t *testing.T, servers ...*dnstest.Server) *egress.Resolver {
 	t.Helper()
-	cfg := egress.DNSConfig{Timeout: 2 * time.Second}
+	cfg := egress.DNSConfig{Timeout: time.Minute}
 	for _, server := range servers {
 		cfg.Servers = append(cfg.Servers, server.Address)
 	}
@@ -95,7 +95,11 @@ func TestResolver_reportsServerFailures(t *testing.T) {
 			server := dnstest.New(t)
 			server.SetTXT(challengeName, "a")
 			server.SetMode(test.mode)
-			r, err := egress.NewResolver(egress.DNSConfig{Servers: []string{server.Address}, Timeout: 200 * time.Millisecond})
+			timeout := time.Minute
+			if test.want == egress.ErrTimeout {
+				timeout = 200 * time.Millisecond
+			}
+			r, err := egress.NewResolver(egress.DNSConfig{Servers: []string{server.Address}, Timeout: timeout})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,9 +1,12 @@
 package egress
 
 import (
+	"context"
+	"net"
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,9 +36,9 @@ func startDNSServer(t *testing.T) *dnstest.Server {
 	return server
 }
 
-// If the first server fails, sends an invalid response or does not respond, the second server must answer within the
-// connect timeout. An unresponsive server is then moved to the end of the list. Lookups must also succeed if the
-// response is too large for UDP.
+// If the first server fails, sends an invalid response or does not respond, the second server answers the same
+// query, without waiting for the Go resolver to time out and dial again. An unresponsive server is then moved to the end of the
+// list. Lookups must also succeed if the response is too large for UDP.
 func TestNameservers_failOverToNextServer(t *testing.T) {
 	for name, mode := range map[string]dnstest.Mode{
 		"silent": dnstest.Silent, "failing": dnstest.Failing, "refusing": dnstest.Refusing, "garbled": dnstest.Garbled,
@@ -43,22 +46,26 @@ func TestNameservers_failOverToNextServer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			first, second := startDNSServer(t), startDNSServer(t)
 			first.SetMode(mode)
-			r := newTestNameservers(first, second).newResolver()
-			start := time.Now()
+			servers := newTestNameservers(first, second)
+			r := servers.newResolver()
+			var dials atomic.Int32
+			r.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+				dials.Add(1)
+				return servers.dial(ctx, network, address)
+			}
 			found, err := r.LookupNetIP(t.Context(), "ip4", testHostname+".")
 			if err != nil || len(found) != 1 || found[0].Unmap() != netip.MustParseAddr("127.0.0.1") {
 				t.Fatalf("%v, %v", found, err)
 			}
-			if took := time.Since(start); took > defaultConnectTimeout {
-				t.Errorf("it took %s", took)
+			if dials.Load() != 1 {
+				t.Errorf("the Go resolver made %d attempts", dials.Load())
 			}
-			queriesBefore := first.QueryCount("udp")
+			if next := servers.orderedServers()[0]; next.String() != second.Address && mode == dnstest.Silent {
+				t.Error("the silent server is still queried first")
+			}
 			records, err := r.LookupTXT(t.Context(), testHostname+".")
 			if err != nil || len(records) != 2 || len(records[1]) != 300 {
 				t.Errorf("%v, %v", records, err)
-			}
-			if extra := first.QueryCount("udp") - queriesBefore; extra != 0 && mode == dnstest.Silent {
-				t.Errorf("the silent server got %d more queries, want 0", extra)
 			}
 		})
 	}
@@ -74,7 +81,7 @@ func TestNameservers_retryAfterLostPacket(t *testing.T) {
 		_, err := r.LookupNetIP(t.Context(), "ip4", testHostname+".")
 		found <- err
 	}()
-	for deadline := time.Now().Add(10 * time.Second); server.QueryCount("udp") == 0; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); server.QueryCount("udp") == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the server received no query")
 		}

@@ -155,7 +155,7 @@ func TestRaftSink(t *testing.T) {
 		"domicile_raft_boltdb_batch_entries{}_sum":        7,
 		"domicile_raft_fsm_apply_seconds{}_count":         0,
 	})
-	if sum := got["domicile_raft_commit_seconds{}_sum"]; sum < 0.05 || sum > 5 {
+	if sum := got["domicile_raft_commit_seconds{}_sum"]; sum < 0.05 || sum > time.Since(begin).Seconds()+0.001 {
 		t.Errorf("commit time %v s, want about 0.05", sum)
 	}
 	for series := range got {

@@ -9,15 +9,15 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 )
 
 // fakeCollector records exported data, or responds with 404 while it is down.
 type fakeCollector struct {
 	*httptest.Server
-	mu    sync.Mutex
-	paths map[string]string // maps each path to the last request body received
-	down  bool
+	mu       sync.Mutex
+	paths    map[string]string // maps each path to the last request body received
+	down     bool
+	rejected int // number of requests while it was down
 }
 
 func newFakeCollector(t *testing.T) *fakeCollector {
@@ -27,6 +27,7 @@ func newFakeCollector(t *testing.T) *fakeCollector {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if c.down {
+			c.rejected++
 			w.WriteHeader(http.StatusNotFound)
 			return
 		}
@@ -140,9 +141,8 @@ func TestExport_sendsMetricsAndLogs(t *testing.T) {
 	if stopMetrics, err = StartMetricExport(t.Context(), config, NewRegistry()); err != nil {
 		t.Fatal(err)
 	}
-	start := time.Now()
-	if err := stopMetrics(t.Context()); err != nil || time.Since(start) > 15*time.Second ||
+	if err := stopMetrics(t.Context()); err != nil || c.rejected != 1 ||
 		!strings.Contains(output.String(), "metrics could not be exported") {
-		t.Errorf("without a collector: %v after %s", err, time.Since(start))
+		t.Errorf("without a collector: %v after %d attempts", err, c.rejected)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -36,39 +37,34 @@ func (s *fakeSink) String() string {
 	return s.buf.String()
 }
 
-// waitUntil polls until ok returns true, and fails the test after 5 seconds.
-func waitUntil(t *testing.T, description string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(5 * time.Second)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", description)
-		}
-		time.Sleep(time.Millisecond)
-	}
-}
-
 func TestBufferedWriter_flushesPeriodically(t *testing.T) {
-	var s fakeSink
-	w := NewBufferedWriter(&s, WriterConfig{FlushEvery: 5 * time.Millisecond})
-	defer w.Close()
-	for i := range 3 {
-		line := fmt.Sprintf("line %d\n", i)
-		fmt.Fprint(w, line)
-		waitUntil(t, line, func() bool { return strings.HasSuffix(s.String(), line) })
-	}
+	synctest.Test(t, func(t *testing.T) {
+		var s fakeSink
+		w := NewBufferedWriter(&s, WriterConfig{FlushEvery: time.Second})
+		defer w.Close()
+		for i := range 3 {
+			line := fmt.Sprintf("line %d\n", i)
+			fmt.Fprint(w, line)
+			time.Sleep(time.Second)
+			synctest.Wait()
+			if !strings.HasSuffix(s.String(), line) {
+				t.Fatalf("a second after %q, the sink has %q", line, s.String())
+			}
+		}
+	})
 }
 
 func TestBufferedWriter_flushesEarlyWhenHalfFull(t *testing.T) {
-	var s fakeSink
-	w := NewBufferedWriter(&s, WriterConfig{Bytes: 100, FlushEvery: time.Second})
-	defer w.Close()
-	begin := time.Now()
-	fmt.Fprint(w, strings.Repeat("x", 60))
-	waitUntil(t, "flush", func() bool { return len(s.String()) == 60 })
-	if took := time.Since(begin); took > 900*time.Millisecond {
-		t.Errorf("flushed after %s", took)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		var s fakeSink
+		w := NewBufferedWriter(&s, WriterConfig{Bytes: 100, FlushEvery: time.Second})
+		defer w.Close()
+		fmt.Fprint(w, strings.Repeat("x", 60))
+		synctest.Wait()
+		if flushed := len(s.String()); flushed != 60 {
+			t.Errorf("%d bytes were flushed before the interval ended, want 60", flushed)
+		}
+	})
 }
 
 func TestBufferedWriter_dropsWholeLines(t *testing.T) {

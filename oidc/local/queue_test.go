@@ -158,7 +158,10 @@ func TestMailSetup_deliveryContinuesAfterTimeout(t *testing.T) {
 	h := newHarness(t)
 	unblock := make(chan struct{})
 	deliver := h.deps.Mail
+	ctx, endRequest := context.WithCancel(t.Context())
+	defer endRequest()
 	h.deps.Mail = func(ctx context.Context, msg mail.Message) error {
+		endRequest()
 		select {
 		case <-unblock:
 			return deliver(ctx, msg)
@@ -166,8 +169,6 @@ func TestMailSetup_deliveryContinuesAfterTimeout(t *testing.T) {
 			return ctx.Err()
 		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
 	err := h.sendEnrollmentEmail(ctx, acme, guestAddress, "operator")
 	if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Kind != directory.KindUnavailable ||
 		dirErr.Detail == "" {

@@ -313,10 +313,8 @@ func TestTokenEndpointFaults(t *testing.T) {
 	t.Run("hang", func(t *testing.T) {
 		code := rp.obtainAuthorizationCode(t)
 		rp.idp.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.TokenHang}})
-		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-		defer cancel()
-		if _, err := rp.config.Exchange(ctx, code, oauth2.VerifierOption(rp.verifier)); !errors.Is(err,
-			context.DeadlineExceeded) {
+		ctx := cancelAfterNextRequest(t, rp.idp)
+		if _, err := rp.config.Exchange(ctx, code, oauth2.VerifierOption(rp.verifier)); !errors.Is(err, context.Canceled) {
 			t.Errorf("exchange: %v", err)
 		}
 	})
@@ -441,11 +439,24 @@ func TestDiscoveryFaults(t *testing.T) {
 			oidctest.KeysHang: "/keys", oidctest.DiscoveryHang: "/.well-known/openid-configuration",
 		}[f]
 		p.SetFaults(oidctest.Faults{Once: []oidctest.Fault{f}})
-		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
-		req, _ := http.NewRequestWithContext(ctx, "GET", p.Issuer()+path, nil)
+		req, _ := http.NewRequestWithContext(cancelAfterNextRequest(t, p), "GET", p.Issuer()+path, nil)
 		if _, err := http.DefaultClient.Do(req); err == nil {
 			t.Errorf("%s: got a response, want a timeout", f)
 		}
-		cancel()
 	}
+}
+
+// cancelAfterNextRequest returns a context that ends shortly after the provider has received its next request. A plain
+// timeout could expire before that, which would leave a one-time fault for a later request.
+func cancelAfterNextRequest(t *testing.T, p *oidctest.Provider) context.Context {
+	ctx, cancel := context.WithCancel(t.Context())
+	before := len(p.Requests())
+	go func() {
+		defer cancel()
+		for len(p.Requests()) == before && ctx.Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		time.Sleep(30 * time.Millisecond)
+	}()
+	return ctx
 }

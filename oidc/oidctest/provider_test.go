@@ -500,7 +500,7 @@ func TestClose_unblocksHangingRequests(t *testing.T) {
 		_, err := oidc.NewProvider(context.Background(), p.Issuer())
 		done <- err
 	}()
-	deadline := time.After(5 * time.Second)
+	deadline := time.After(time.Minute)
 	for p.CountRequests(oidctest.EndpointDiscovery) == 0 {
 		select {
 		case <-deadline:

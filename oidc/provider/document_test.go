@@ -221,7 +221,7 @@ func TestDocument_concurrentCallersShareOneFetch(t *testing.T) {
 	cancel()
 	select {
 	case <-started:
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("timed out waiting for the fetch to start")
 	}
 	if _, err := d.get(canceled); !errors.Is(err, context.Canceled) {

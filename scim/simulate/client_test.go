@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"domicile/internal/seal"
@@ -101,14 +102,16 @@ func TestClient_computesBackoff(t *testing.T) {
 		{"auth0", 1, 7 * time.Second, 250 * time.Millisecond}, // ignores Retry-After
 	} {
 		d, _ := FindDialect(c.dialect)
-		start := time.Now()
-		ctx, cancel := context.WithCancel(t.Context())
-		cancel()
 		client := &scimClient{httpBehavior: d.httpBehavior, maxWait: time.Hour}
-		if err := client.waitForRetry(ctx, c.attempt, c.retryAfter); !errors.Is(err, context.Canceled) ||
-			time.Since(start) > time.Second {
-			t.Errorf("%s keeps waiting after the context is canceled: %v", c.dialect, err)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			cancel()
+			start := time.Now()
+			if err := client.waitForRetry(ctx, c.attempt, c.retryAfter); !errors.Is(err, context.Canceled) ||
+				time.Since(start) > 0 {
+				t.Errorf("%s keeps waiting after the context is canceled: %v", c.dialect, err)
+			}
+		})
 		if got := client.backoffDelay(c.attempt, c.retryAfter); got != c.want {
 			t.Errorf("%s waits %s before attempt %d with Retry-After %s, want %s", c.dialect, got, c.attempt+1,
 				c.retryAfter, c.want)
@@ -124,16 +127,29 @@ func TestClient_computesBackoff(t *testing.T) {
 	}
 }
 
-func TestClient_retriesAfterTimeout(t *testing.T) {
-	var calls atomic.Int64
-	release := make(chan struct{})
-	w := newTestClient(t, "auth0",
-		handlerSequence(&calls, func(w http.ResponseWriter, r *http.Request) { <-release }, respondWith(200)))
-	t.Cleanup(func() { close(release) }) // runs before the server is closed
-	w.timeout = 30 * time.Millisecond
-	if a, err := w.send(t.Context(), newGet("/Users/1")); err != nil || a.status != 200 || !a.retried || calls.Load() != 2 {
-		t.Errorf("%d after %d requests, %v", a.status, calls.Load(), err)
+// hangingOnceTransport never responds to the first request, and accepts all later ones.
+type hangingOnceTransport struct{ calls int }
+
+func (h *hangingOnceTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if h.calls++; h.calls == 1 {
+		<-r.Context().Done()
+		return nil, r.Context().Err()
 	}
+	return httptest.NewRecorder().Result(), nil
+}
+
+func TestClient_retriesAfterTimeout(t *testing.T) {
+	client := newTestClient(t, "auth0", respondWith(500))
+	transport := new(hangingOnceTransport)
+	client.httpClient = &http.Client{Transport: transport}
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		resp, err := client.send(t.Context(), newGet("/Users/1"))
+		if took := time.Since(start); err != nil || resp.status != 200 || !resp.retried || transport.calls != 2 ||
+			took != client.timeout+client.retryDelay {
+			t.Errorf("%d after %d requests and %s, %v", resp.status, transport.calls, took, err)
+		}
+	})
 }
 
 // Each dialect sends the headers that its IdP is known to send.
@@ -198,16 +214,18 @@ func TestClient_decompressesGzip(t *testing.T) {
 }
 
 func TestRateLimiter_spacesRequests(t *testing.T) {
-	r := newRateLimiter(200)
-	start := time.Now()
-	for range 11 {
-		if err := r.wait(t.Context()); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		r := newRateLimiter(200)
+		start := time.Now()
+		for range 11 {
+			if err := r.wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	if elapsed := time.Since(start); elapsed < 45*time.Millisecond {
-		t.Errorf("11 requests at 200 a second took only %s", elapsed)
-	}
+		if elapsed := time.Since(start); elapsed < 45*time.Millisecond {
+			t.Errorf("11 requests at 200 a second took only %s", elapsed)
+		}
+	})
 }
 
 // If a run cannot start, it returns an error immediately and sends no further requests.

@@ -357,33 +357,35 @@ func TestRecorder_flushWaitsForLeader(t *testing.T) {
 
 // Run flushes periodically, and a final Flush writes the remaining data.
 func TestRecorder_flushesInBackground(t *testing.T) {
-	s := newSpyLedger(t, "acme")
-	createToken(s, "acme", "one")
-	r := NewRecorder(s, time.Now, nil)
-	ctx, stop := context.WithCancel(t.Context())
-	var running sync.WaitGroup
-	running.Go(func() { r.Run(ctx) })
-	var writing sync.WaitGroup
-	for range 4 {
-		writing.Go(func() {
-			for i := range 50 {
-				r.Add("acme", failureRow(i))
-				r.RecordTokenUse("acme", "one", directory.Time(time.Now().Add(-time.Second).UnixMicro()), "192.0.2.1")
-			}
-		})
-	}
-	writing.Wait()
-	for deadline := time.Now().Add(10 * time.Second); len(s.syncLogRows("acme")) == 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("nothing was flushed")
+	synctest.Test(t, func(t *testing.T) {
+		s := newSpyLedger(t, "acme")
+		createToken(s, "acme", "one")
+		r := NewRecorder(s, time.Now, nil)
+		ctx, stop := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		running.Go(func() { r.Run(ctx) })
+		var writing sync.WaitGroup
+		for range 4 {
+			writing.Go(func() {
+				for i := range 50 {
+					r.Add("acme", failureRow(i))
+					r.RecordTokenUse("acme", "one", directory.Time(time.Now().Add(-time.Second).UnixMicro()), "192.0.2.1")
+				}
+			})
 		}
-	}
-	stop()
-	running.Wait()
-	r.Flush(t.Context())
-	if one, _ := s.FSM.View().TokenByHash(seal.HashToken("one")); one.LastUsed == 0 {
-		t.Error("the final flush did not write the token use")
-	}
+		writing.Wait()
+		for deadline := time.Now().Add(10 * time.Second); len(s.syncLogRows("acme")) == 0; time.Sleep(time.Millisecond) {
+			if time.Now().After(deadline) {
+				t.Fatal("nothing was flushed")
+			}
+		}
+		stop()
+		running.Wait()
+		r.Flush(t.Context())
+		if one, _ := s.FSM.View().TokenByHash(seal.HashToken("one")); one.LastUsed == 0 {
+			t.Error("the final flush did not write the token use")
+		}
+	})
 }
 
 func TestRecorder_acceptsNilReceiver(t *testing.T) {
