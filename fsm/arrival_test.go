@@ -13,6 +13,7 @@ import (
 	"domicile/fsm/state"
 	"domicile/fsm/wire"
 	"domicile/internal/seal"
+	"domicile/test/tier"
 )
 
 // newRandomRegion creates an FSM at the latest level and applies the given number of random entries. It returns the FSM
@@ -57,7 +58,8 @@ func splitArchiveFrames(archive []byte) (frames []string) {
 // An organization that is archived, deleted and imported again must have byte-for-byte identical data. A node that
 // restores a snapshot at any step must stay in sync with the other nodes.
 func TestImportArchive_reproducesOrganization(t *testing.T) {
-	for seed := range uint64(8) {
+	t.Parallel()
+	for seed := range tier.Count[uint64](1, 8) {
 		f, gen := newRandomRegion(t, seed, 200)
 		twin := cloneViaSnapshot(t, f)
 		step := func(data []byte) []command.Result {

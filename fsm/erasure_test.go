@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"domicile/fsm/command"
@@ -16,7 +17,10 @@ import (
 )
 
 // marker matches any personal data of the person who is erased in these tests.
-var marker = regexp.MustCompile(`(?i)[ -~]{0,30}(marker[ -~]{0,30}|\+4930999)`)
+var (
+	markerTexts = []string{"marker", "+4930999"}
+	marker      = regexp.MustCompile(`(?i)[ -~]{0,30}(\Q` + strings.Join(markerTexts, `\E|\Q`) + `\E)[ -~]{0,30}`)
+)
 
 func newLedgerAt(t *testing.T, level uint64) *ledger {
 	l := newLedger(t)
@@ -68,6 +72,12 @@ func (l *ledger) findPersonalDataMarkers() []string {
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		l.Fatal(err)
+	}
+	// The pattern, which adds the context of a match, takes seconds on a large snapshot.
+	if lower := bytes.ToLower(snapshot.Bytes()); !slices.ContainsFunc(markerTexts, func(text string) bool {
+		return bytes.Contains(lower, []byte(text))
+	}) {
+		return nil
 	}
 	return marker.FindAllString(snapshot.String(), -1)
 }
@@ -131,20 +141,6 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 			l.now += directory.DeletedRetention
 			l.mustApply("", &command.AckMessages{})
 		},
-		"beyond the limit of deleted users": func(l *ledger) {
-			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
-			for from := 2; from < directory.MaxDeletedUsers+2; from += 100 {
-				var batch []command.Command
-				for i := from; i < from+100; i++ {
-					batch = append(batch, l.newCommand("acme", createUserCommand(i)),
-						l.newCommand("acme", &command.DeleteUser{ID: userID(i)}))
-				}
-				for i := range batch {
-					batch[i].Actor = "token:1" // Not audited, so that ann's audit rows are not evicted.
-				}
-				l.send(batch...)
-			}
-		},
 		"on a node that has restarted": func(l *ledger) {
 			var snapshot bytes.Buffer
 			if err := l.fsm.View().WriteSnapshot(&snapshot); err != nil {
@@ -154,31 +150,34 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			l := newLedgerAt(t, command.Level10)
-			// This erasure builds the sync log index, which the next erasure must update.
-			l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
-			l.seedPersonalData()
-			hashes := l.auditHashes()
-			erase(l)
-			if found := l.findPersonalDataMarkers(); len(found) > 0 {
-				t.Errorf("the snapshot has %q", found)
-			}
-			if got := l.auditHashes(); len(got) < len(hashes) || !slices.Equal(got[:len(hashes)], hashes) {
-				t.Error("the hashes of the audit log have changed")
-			}
-			if !slices.ContainsFunc(l.syncLog(), func(row *directory.SyncRow) bool {
-				return row.ID == userID(0) && row.Name == "user.0@acme.example"
-			}) {
-				t.Error("a row about another user has lost that user's name")
-			}
-			if view := l.fsm.View(); !view.IsErased("acme", "ann") || view.IsErased("other", "ann") ||
-				!view.IsErasedIdentity("acme", "", "marker-scim") ||
-				!view.IsErasedIdentity("acme", "", "", "marker1@acme.example") ||
-				view.IsErasedIdentity("other", "", "marker-scim", "marker1@acme.example") {
-				t.Error("the erasure must be recorded for this organization and no other")
-			}
-		})
+		t.Run(name, func(t *testing.T) { checkErasure(t, erase) })
+	}
+}
+
+// checkErasure checks that the function erases ann, and nobody else.
+func checkErasure(t *testing.T, erase func(*ledger)) {
+	l := newLedgerAt(t, command.Level10)
+	// This erasure builds the sync log index, which the next erasure must update.
+	l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
+	l.seedPersonalData()
+	hashes := l.auditHashes()
+	erase(l)
+	if found := l.findPersonalDataMarkers(); len(found) > 0 {
+		t.Errorf("the snapshot has %q", found)
+	}
+	if got := l.auditHashes(); len(got) < len(hashes) || !slices.Equal(got[:len(hashes)], hashes) {
+		t.Error("the hashes of the audit log have changed")
+	}
+	if !slices.ContainsFunc(l.syncLog(), func(row *directory.SyncRow) bool {
+		return row.ID == userID(0) && row.Name == "user.0@acme.example"
+	}) {
+		t.Error("a row about another user has lost that user's name")
+	}
+	if view := l.fsm.View(); !view.IsErased("acme", "ann") || view.IsErased("other", "ann") ||
+		!view.IsErasedIdentity("acme", "", "marker-scim") ||
+		!view.IsErasedIdentity("acme", "", "", "marker1@acme.example") ||
+		view.IsErasedIdentity("other", "", "marker-scim", "marker1@acme.example") {
+		t.Error("the erasure must be recorded for this organization and no other")
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
 	"domicile/fsm/state"
+	"domicile/test/tier"
 )
 
 // A mirror is an application's copy of a region, built only from the feed. It applies every event without checking it.
@@ -162,6 +163,9 @@ func (m *mirror) diff(want *mirror) string {
 		{m.users, want.users}, {m.groups, want.groups}, {m.members, want.members}, {m.teams, want.teams},
 		{m.teamRoles, want.teamRoles}, {m.connections, want.connections},
 	} {
+		if maps.Equal(pair[0], pair[1]) {
+			continue
+		}
 		kind := [...]string{"person", "group", "member", "team", "team member", "connection"}[i]
 		for _, key := range slices.Sorted(maps.Keys(pair[1])) {
 			if got, ok := pair[0][key]; !ok || got != pair[1][key] {
@@ -180,13 +184,14 @@ func (m *mirror) diff(want *mirror) string {
 // After every entry, a consumer of the feed has the same data as the region. This holds even if snapshots are restored
 // between entries.
 func TestFeed_reproducesState(t *testing.T) {
-	for seed := range uint64(12) {
+	t.Parallel()
+	for seed := range tier.Count[uint64](2, 12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			f := newFSM(t)
 			gen := newGenerator(seed)
 			m := newMirror()
 			gen.level = []uint64{command.Level5, command.MaxLevel}[seed%2]
-			for i := range 400 {
+			for i := range tier.Count(150, 400) {
 				data, commands := gen.nextEntry(f.View())
 				apply(t, f, uint64(i+1), data)
 				if f.View().Level() < command.Level5 {

@@ -15,6 +15,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/test/tier"
 )
 
 func TestHandlers_coverEveryKind(t *testing.T) {
@@ -166,7 +167,7 @@ func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 func TestApply_isAtomicForCorruptEntries(t *testing.T) {
 	h := recordHistory(t, 42, 30)
 	r := rand.New(rand.NewPCG(3, 4))
-	for i := range 1500 {
+	for i := range tier.Count(300, 1500) {
 		halted := false
 		f := New(testIdentity, func(error) { halted = true })
 		n := r.IntN(len(h.entries))

@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/test/tier"
 )
 
 // model is a reference implementation of the ledger. It uses plain maps instead of indexes, and checks every rule with
@@ -76,7 +77,8 @@ func newModel() *model {
 }
 
 func TestModel(t *testing.T) {
-	for seed := range uint64(10) {
+	t.Parallel()
+	for seed := range tier.Count[uint64](1, 10) {
 		f := newFSM(t)
 		gen := newGenerator(100 + seed)
 		m := newModel()

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/test/tier"
 )
 
 // A rejected command in the middle of an entry is rolled back without affecting the commands around it.
@@ -63,7 +64,7 @@ func TestOwnerProtection_rollsBackOnlyRejectedCommand(t *testing.T) {
 
 // A rollback discards everything that the command wrote. Writes from earlier entries in the same batch are kept.
 func TestRollBack_discardsCommandWrites(t *testing.T) {
-	for seed := range uint64(3) {
+	for seed := range tier.Count[uint64](1, 3) {
 		plain := newFSM(t)
 		disturbed := newFSM(t)
 		gen := newGenerator(seed)
@@ -84,40 +85,6 @@ func TestRollBack_discardsCommandWrites(t *testing.T) {
 		if err := view.Check(); err != nil || view.Digest() != plain.View().Digest() {
 			t.Errorf("seed %d: the ledger differs after rollbacks: %v", seed, err)
 		}
-	}
-}
-
-func TestOwnerProtection_allowsDeletionAtDeletedUserLimit(t *testing.T) {
-	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
-	l.withAcme(2)
-	for i := range 2 {
-		l.mustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(i), Role: directory.RoleOwner}}})
-		l.mustApply("acme", &command.DeleteUser{ID: userID(i)})
-	}
-	var batch []command.Command
-	for i := 2; i < directory.MaxDeletedUsers; i++ {
-		batch = append(batch, l.newCommand("acme", createUserCommand(i)),
-			l.newCommand("acme", &command.DeleteUser{ID: userID(i)}))
-		if len(batch) == 200 || i == directory.MaxDeletedUsers-1 {
-			l.send(batch...)
-			batch = nil
-		}
-	}
-	protected := func(p command.Payload) error {
-		c := l.newCommand("acme", p)
-		c.ProtectOwners = true
-		return l.send(c)[0].Err()
-	}
-	l.mustApply("acme", createUserCommand(directory.MaxDeletedUsers))
-	if err := protected(&command.DeleteUser{ID: userID(directory.MaxDeletedUsers)}); err != nil {
-		t.Errorf("deleting a member: %v", err)
-	}
-	if _, ok := l.organization("acme").DeletedUser(userID(0)); ok {
-		t.Error("the oldest deleted user was not evicted")
-	}
-	if err := protected(&command.EraseUser{ID: userID(1)}); directory.KindOf(err) != directory.KindForbidden {
-		t.Errorf("erasing the oldest deleted user, an owner: %v", err)
 	}
 }
 

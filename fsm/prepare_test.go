@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/seal"
+	"domicile/test/tier"
 )
 
 // twins are two ledgers that apply the same log. Only the first one prepares commands.
@@ -44,8 +45,9 @@ func (tw twins) applyCommand(c command.Command) command.Result {
 }
 
 func TestPrepare_mappingChangeHasSameEffectAfterAnyWrites(t *testing.T) {
+	t.Parallel()
 	used, outdated := 0, 0
-	for seed := range uint64(4) {
+	for seed := range tier.Count[uint64](1, 4) {
 		f, gen := newRandomRegion(t, seed, 150)
 		tw := twins{t, f, cloneViaSnapshot(t, f)}
 		for range 150 {
@@ -70,7 +72,7 @@ func TestPrepare_mappingChangeHasSameEffectAfterAnyWrites(t *testing.T) {
 			t.Errorf("seed %d: %d preparations are left: %v", seed, len(f.prepared.results), err)
 		}
 	}
-	if used < 15 || outdated < 15 {
+	if want := tier.Count(1, 15); used < want || outdated < want {
 		t.Errorf("only %d preparations with losses were used, and %d were outdated", used, outdated)
 	}
 }
@@ -103,8 +105,9 @@ func (gen *generator) randomSyncCommand() command.Payload {
 }
 
 func TestPrepare_mappingChangeHasSameEffectDuringSync(t *testing.T) {
+	t.Parallel()
 	used := uint64(0)
-	for seed := range uint64(8) {
+	for seed := range tier.Count[uint64](1, 8) {
 		l, gen := newLedger(t), newGenerator(seed)
 		l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 		for _, role := range []directory.RoleID{"role0", "role1", "role2"} {
@@ -134,7 +137,7 @@ func TestPrepare_mappingChangeHasSameEffectDuringSync(t *testing.T) {
 		}
 		used += l.fsm.PreparedCount()
 	}
-	if used < 120 {
+	if used < tier.Count[uint64](10, 120) {
 		t.Errorf("only %d preparations were used", used)
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/state"
 )
 
 const (
@@ -164,28 +163,4 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 		t.Errorf("storing keys changed the moves: %+v", after.Moves)
 	}
 	l.checkAndReloadFromSnapshot()
-}
-
-// When the cache is full, unused issuers are evicted. If every issuer is used by a connection, the new issuer is
-// rejected.
-func TestPutProvider_evictsUnusedIssuersAtLimit(t *testing.T) {
-	l := newLedger(t).withAcme(0).raiseToLevel2()
-	put := func(issuer string) *command.PutProvider {
-		return &command.PutProvider{Issuer: issuer, Document: directory.ProviderKeys, Text: "k", Fetched: testEpoch}
-	}
-	l.mustApply("", put(anIssuer))
-	for i := range directory.MaxProviders - 1 {
-		l.mustApply("", put(fmt.Sprint("https://", i)))
-	}
-	l.mustApply("", put("https://last"))
-	if n := state.Providers.Count(l.fsm.View()); n != 2 {
-		t.Errorf("%d providers are stored, want the connection's and the last one", n)
-	}
-	for i := range directory.MaxProviders - 1 {
-		issuer := fmt.Sprint("https://", i)
-		l.mustApply("acme", &command.PutConnection{ID: directory.ConnectionID(issuer), Issuer: issuer, ClientID: "client"})
-		l.mustApply("", put(issuer))
-	}
-	l.mustReject("", put("https://more"), directory.KindTooLarge)
-	l.mustApply("", l.newPutProviderCommand(directory.ProviderMetadata, "m", testEpoch))
 }

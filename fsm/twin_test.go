@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"domicile/fsm/command"
+	"domicile/test/tier"
 )
 
 // history holds a random log, with the results and the digest that one FSM produced for each entry.
@@ -41,9 +42,11 @@ func recordHistory(t *testing.T, seed uint64, length int) history {
 // The same log must always produce the same results and digests, regardless of the batch size. Taking and restoring
 // snapshots between entries must not affect them either.
 func TestFSM_isDeterministic(t *testing.T) {
-	for seed := range uint64(12) {
+	t.Parallel()
+	// Seed 11 reaches the newest level, and seed 5 favors connections.
+	for _, seed := range []uint64{11, 5, 0, 1, 2, 3, 4, 6, 7, 8, 9, 10}[:tier.Count(2, 12)] {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			h := recordHistory(t, seed, 250)
+			h := recordHistory(t, seed, tier.Count(100, 250))
 			t.Run("one by one", func(t *testing.T) { h.replay(t, 1, 0, seed) })
 			t.Run("batches", func(t *testing.T) { h.replay(t, 20, 0, seed) })
 			t.Run("restores", func(t *testing.T) { h.replay(t, 4, 5, seed) })

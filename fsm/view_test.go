@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"domicile/fsm/state"
+	"domicile/test/tier"
 )
 
 // A view's digest must not change when the writer applies more entries. Run this test with -race, because it reads
 // published views concurrently with the writer.
 func TestView_isImmutable(t *testing.T) {
+	t.Parallel()
 	type published struct {
 		view   *state.View
 		digest [32]byte
@@ -29,7 +31,7 @@ func TestView_isImmutable(t *testing.T) {
 	}
 	f, gen := newFSM(t), newGenerator(7)
 	var sampled []published
-	for i := range 400 {
+	for i := range tier.Count(100, 400) {
 		data, _ := gen.nextEntry(f.View())
 		apply(t, f, uint64(i+1), data)
 		m := published{f.View(), f.View().Digest()}

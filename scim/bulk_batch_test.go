@@ -13,6 +13,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/scim"
+	"domicile/test/tier"
 )
 
 // Unrelated users are created concurrently. If two users have the same name, the first one wins.
@@ -20,7 +21,7 @@ func TestBulk_createsUnrelatedUsersConcurrently(t *testing.T) {
 	env := newTestEnv(t)
 	const users = 20
 	var arrived atomic.Int32
-	all, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	all, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	env.ledger.SetBeforeApplyHook(func(command.Command) error {
 		if arrived.Add(1) == users {
@@ -61,7 +62,7 @@ func (env *testEnv) userID(t *testing.T, name string) string {
 // TestBulk_matchesSequentialExecution checks that a bulk request has the same effect as running its operations one by
 // one, regardless of the order in which concurrent operations reach the Raft log.
 func TestBulk_matchesSequentialExecution(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range tier.Count[uint64](10, 60) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		operations := randomOperations(rng)
 		limit := rng.IntN(3) * rng.IntN(8)

@@ -12,6 +12,7 @@ import (
 	"domicile/scim"
 	"domicile/scim/filter"
 	"domicile/scim/schema"
+	"domicile/test/tier"
 )
 
 // randomEnv is a testEnv with random users and groups. It includes the random number generator that created them.
@@ -203,7 +204,7 @@ func (env *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) stri
 
 // TestList_matchesFullScan checks that indexed filtering and sorting give the same results as a full scan.
 func TestList_matchesFullScan(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range tier.Count[uint64](2, 8) {
 		checkAgainstFullScan(t, seed)
 	}
 }
@@ -411,7 +412,7 @@ func TestList_substringSearchMatchesFullScan(t *testing.T) {
 		env.create(t, scim.Users, string(schema.Marshal(env.types[scim.Users], o)))
 	}
 	all, found := env.listAllResources(t, scim.Users), 0
-	for range 800 {
+	for range tier.Count(100, 800) {
 		text := fmt.Sprintf("%s %s %s", env.randomChoice("displayName", "userName", "emails.value", "emails"),
 			env.randomChoice("co", "sw", "ew"),
 			schema.AppendString(nil, env.randomEdgeCaseString(1)))

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,24 +17,14 @@ import (
 func (env *testEnv) seedUsers(t testing.TB, n int) []string {
 	t.Helper()
 	ids := make([]string, n)
-	var next atomic.Int64
-	var wg sync.WaitGroup
-	for range 16 {
-		wg.Go(func() {
-			for i := next.Add(1) - 1; i < int64(n); i = next.Add(1) - 1 {
-				id := directory.ResourceID(fmt.Sprintf("%036d", i))
-				ids[i] = string(id)
-				name := fmt.Sprintf("u%d", i)
-				env.ledger.MustApply(env.org, &command.CreateUser{
-					ID: id, Source: directory.SourceSCIM,
-					UserFields: command.UserFields{
-						Active: true, UserName: name, UserNameKey: name, Attributes: userJSON(name),
-					},
-				})
-			}
-		})
-	}
-	wg.Wait()
+	env.ledger.MustApplyMany(env.org, n, func(i int) command.Payload {
+		ids[i] = fmt.Sprintf("%036d", i)
+		name := fmt.Sprintf("u%d", i)
+		return &command.CreateUser{
+			ID: directory.ResourceID(ids[i]), Source: directory.SourceSCIM,
+			UserFields: command.UserFields{Active: true, UserName: name, UserNameKey: name, Attributes: userJSON(name)},
+		}
+	})
 	return ids
 }
 

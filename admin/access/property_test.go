@@ -14,12 +14,13 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/test/tier"
 )
 
 // checkProperty verifies that a property holds for randomly generated organizations, at several points in each
 // organization's history.
 func checkProperty(t *testing.T, property func(r *randomOrg)) {
-	for seed := range uint64(25) {
+	for seed := range tier.Count[uint64](3, 25) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := newRandomOrg(t, seed)
 			for range 8 {
@@ -112,11 +113,16 @@ func deriveExpectedAccess(
 	return found
 }
 
+// filterPatterns holds the compiled form of each group filter.
+var filterPatterns = map[string]*regexp.Regexp{}
+
 func shouldCreateTeam(s *directory.AccessSettings, group *directory.Group) bool {
 	passes := len(s.Auto.Filter) == 0
 	for _, name := range s.Auto.Filter {
-		pattern := strings.ReplaceAll(regexp.QuoteMeta(name), `\*`, ".*")
-		passes = passes || regexp.MustCompile("^(?s:"+pattern+")$").MatchString(group.DisplayNameKey)
+		if filterPatterns[name] == nil {
+			filterPatterns[name] = regexp.MustCompile("^(?s:" + strings.ReplaceAll(regexp.QuoteMeta(name), `\*`, ".*") + ")$")
+		}
+		passes = passes || filterPatterns[name].MatchString(group.DisplayNameKey)
 	}
 	return passes && s.Mode == directory.AccessAuto && !s.Waiting
 }

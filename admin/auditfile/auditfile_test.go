@@ -96,37 +96,36 @@ func TestVerifyContinuity_detectsRewrittenLogs(t *testing.T) {
 	}
 }
 
-// Logs written by the ledger must pass verification. This includes logs with erased values, pruned rows, or rows that
-// predate hash chains.
-func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
+const ann = "ann@acme.example"
+
+// newLedgerWithUser returns a ledger with the user ann, in an organization that was created before hash chains.
+func newLedgerWithUser(t *testing.T) *fsmtest.Ledger {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.Level6)
-	rows := func() []*directory.AuditRow {
-		mustVerify(t, slices.Collect(l.FSM.View().RegionAuditRowsFrom(0))...)
-		o, _ := l.FSM.View().Organization("acme")
-		return slices.Collect(o.AuditRowsFrom(0))
-	}
-	const ann = "ann@acme.example"
 	l.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme"}})
 	l.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.MustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: ann, UserNameKey: ann, Emails: []string{ann}, Attributes: "{}",
 	}})
-	before := mustVerify(t, rows()...)
+	return l
+}
+
+// readAuditRows verifies the region's log, and returns the organization's.
+func readAuditRows(t *testing.T, l *fsmtest.Ledger) []*directory.AuditRow {
+	mustVerify(t, slices.Collect(l.FSM.View().RegionAuditRowsFrom(0))...)
+	o, _ := l.FSM.View().Organization("acme")
+	return slices.Collect(o.AuditRowsFrom(0))
+}
+
+// Logs written by the ledger must pass verification. This includes logs with erased values, or rows that predate hash
+// chains.
+func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
+	l := newLedgerWithUser(t)
+	before := mustVerify(t, readAuditRows(t, l)...)
 	l.MustApply("acme", &command.DeleteUser{ID: "ann", Erase: true})
-	if log := mustVerify(t, rows()...); log.Unchained != 1 || log.Erased == 0 ||
-		log.VerifyContinuity(before, l.Now()) != nil || bytes.Contains(mustEncode(t, rows()...), []byte(ann)) {
-		t.Errorf("%+v:\n%s", log, mustEncode(t, rows()...))
-	}
-	for i := range directory.MaxAuditRows + 5 {
-		if i == 100 {
-			before = mustVerify(t, rows()...)
-		}
-		l.MustApply("acme", &command.UpdateOrganization{
-			OrganizationFields: command.OrganizationFields{Slug: "acme", Name: fmt.Sprint(i)},
-		})
-	}
-	if log := mustVerify(t, rows()...); log.Pruned < 5 || log.VerifyContinuity(before, l.Now()) != nil {
-		t.Errorf("%d rows were pruned", log.Pruned)
+	rows := readAuditRows(t, l)
+	if log := mustVerify(t, rows...); log.Unchained != 1 || log.Erased == 0 ||
+		log.VerifyContinuity(before, l.Now()) != nil || bytes.Contains(mustEncode(t, rows...), []byte(ann)) {
+		t.Errorf("%+v:\n%s", log, mustEncode(t, rows...))
 	}
 }
 

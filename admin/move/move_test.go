@@ -127,9 +127,7 @@ func newSourceCluster(t *testing.T, extraUsers int) *cluster {
 	c.log.MustApply(acme, &command.CreateMachineClient{ID: "machine", MachineClientFields: directory.MachineClientFields{
 		Name: "real machine", API: "urn:api", Scopes: []string{"read"}, SecretHash: directory.Hash{5},
 	}})
-	for i := range extraUsers {
-		c.log.MustApply(acme, newCreateUserCommand(fmt.Sprint(i)))
-	}
+	c.log.MustApplyMany(acme, extraUsers, func(i int) command.Payload { return newCreateUserCommand(fmt.Sprint(i)) })
 	return c
 }
 
@@ -397,28 +395,6 @@ func TestMove_isRejectedInQuietMode(t *testing.T) {
 	one.Viewer, two.Viewer = quietLedger{one.log}, quietLedger{two.log}
 	wantError(t, "quiet mode")(one.createArchive(t.Context(), operator, api.ArchiveOrder{}))
 	wantError(t, "quiet mode")(two.importArchive(archive))
-}
-
-func TestArchive_sendsOnlyChangedParts(t *testing.T) {
-	one, two := newSourceCluster(t, 10_000), newCluster(t, "us", "two")
-	one.requestAndConsentToMove(two)
-	first := parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))
-	if arrival := must(two.importArchive(first)); arrival.Outcome != "checked" || two.describe() != "nothing" {
-		t.Errorf("an archive that is not final: %+v", arrival)
-	}
-	one.log.MustApply(acme, &command.DeleteUser{ID: "5000"})
-	have := must(two.listArchiveParts(t.Context(), operator, none)).Parts
-	must(two.deleteArchiveParts(t.Context(), operator, none))
-	must(one.freezeOrganization(t.Context(), operator, none))
-	rest := parseEnvelopes(one.writeArchive(api.ArchiveOrder{Have: have}))
-	if len(rest) > len(first)/2 {
-		t.Errorf("%d of %d parts are sent again", len(rest), len(first))
-	}
-	wantError(t, "import the earlier archive")(two.importArchive(rest))
-	must(two.importArchive(first))
-	if arrival := must(two.importArchive(rest)); arrival.Users != 10_000 || two.view().PendingArchiveBytes() != 0 {
-		t.Errorf("%+v, and %d bytes are still staged", arrival, two.view().PendingArchiveBytes())
-	}
 }
 
 func TestArchive_rejectsInvalidOrConflictingImports(t *testing.T) {

@@ -59,7 +59,8 @@ AAAA")}.st0{clip-path:url(#SVGID_2_);}]]></style>
 // number of rows.
 func new16BitPNG(side, rows int) string {
 	var pixels bytes.Buffer
-	compressor, row := zlib.NewWriter(&pixels), make([]byte, 1+8*side)
+	compressor, _ := zlib.NewWriterLevel(&pixels, zlib.BestSpeed)
+	row := make([]byte, 1+8*side)
 	for range rows {
 		_, _ = compressor.Write(row)
 	}

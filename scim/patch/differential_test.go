@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	"domicile/scim/schema"
+	"domicile/test/tier"
 )
 
 // TestApply_matchesReference applies random PATCH documents and compares the results with those of a reference
 // implementation. It uses the strict dialect, which follows the RFC.
 func TestApply_matchesReference(t *testing.T) {
-	for seed := range uint64(400) {
+	for seed := range tier.Count[uint64](50, 400) {
 		compareWithReference(t, seed)
 	}
 }

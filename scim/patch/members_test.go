@@ -9,6 +9,7 @@ import (
 
 	"domicile/scim/filter"
 	"domicile/scim/schema"
+	"domicile/test/tier"
 )
 
 // formatMembersChange returns a one-line summary of c.
@@ -139,7 +140,7 @@ func TestMembersChange_matchesModel(t *testing.T) {
 	rt := schema.Group()
 	current := mustParseResource(t, rt, `{"displayName":"G"}`)
 	rng := rand.New(rand.NewPCG(1, 2))
-	for round := range 2000 {
+	for round := range tier.Count(300, 2000) {
 		model := map[string]bool{}
 		for range rng.IntN(5) {
 			model[randomID(rng)] = true

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"domicile/scim/schema"
+	"domicile/test/tier"
 )
 
 // model is a simplified user with a few simple attributes and a list of emails.
@@ -85,7 +86,7 @@ func formatAsModel(o schema.Object) string {
 func TestApply_matchesModel(t *testing.T) {
 	rt := schema.User()
 	rng := rand.New(rand.NewPCG(7, 11))
-	for round := range 3000 {
+	for round := range tier.Count(300, 3000) {
 		m := model{simple: map[string]string{}}
 		o := mustParseResource(t, rt, `{"userName":"u"}`)
 		for range 4 {

@@ -3,7 +3,6 @@ package guarantees
 import (
 	"bytes"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -212,7 +211,7 @@ func (w *world) checkLedgerAndLog(r *region) {
 		if i := bytes.Index(state, []byte(o.markerPrefix())); i >= 0 && o.region != r {
 			w.fail(isolation, "another region has personal data", "%q", state[max(0, i-120):min(len(state), i+120)])
 		}
-		if strings.Contains(r.log.String(), o.markerPrefix()) {
+		if bytes.Contains(r.log.Bytes(), []byte(o.markerPrefix())) {
 			w.fail(erasure, "the node's log has personal data", "%s", &r.log)
 		}
 	}

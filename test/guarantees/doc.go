@@ -26,10 +26,11 @@
 // stays valid when steps are removed, which lets the test shorten a failing sequence.
 //
 //	go test ./test/guarantees                      # the fixed seeds that make test uses
+//	go test ./test/guarantees -short               # the first few of them, as in make check
 //	go test ./test/guarantees -seed 17             # one seed
 //	make guarantees                                # new seeds for 30 minutes
 //	make guarantees ARGS="-steps 170 -shorten=false" # longer histories, which find rare faults sooner
 //
-// To cover a new operation, add a row to one of the step tables. TestGuarantees fails unless every write operation
-// succeeds at least once or is listed in notGenerated.
+// To cover a new operation, add a row to one of the step tables. Without -short, TestGuarantees fails unless every write
+// operation succeeds at least once or is listed in notGenerated.
 package guarantees

@@ -15,6 +15,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/internal/api"
+	"domicile/test/tier"
 )
 
 var (
@@ -25,10 +26,8 @@ var (
 	duration        = flag.Duration("duration", 0, "keep running more seeds for this long")
 )
 
-const (
-	quickSeeds         = 24
-	previousLevelSeeds = 6
-)
+// coveringSeeds is about the number of seeds after which every operation has succeeded.
+const coveringSeeds = 24
 
 // step is one randomly generated step of a test run.
 type step struct {
@@ -166,14 +165,15 @@ func (totals *resultTotals) add(r runResult) bool {
 
 func TestGuarantees(t *testing.T) {
 	t.Parallel()
-	first, count := *firstSeed, uint64(quickSeeds)
+	first, count := *firstSeed, tier.Count[uint64](3, coveringSeeds)
 	if *onlySeed != 0 {
 		first, count = *onlySeed, 1
 	}
+	mustCover := count == coveringSeeds
 	total := &resultTotals{succeeded: map[string]int{}, exceptions: map[exception]int{}, reported: map[string]bool{}}
 	end := time.Now().Add(*duration)
 	more := func(n uint64) bool { // Run a few extra seeds if a rare operation has not succeeded yet.
-		return n <= count || time.Now().Before(end) || *onlySeed == 0 && n <= 4*count && len(total.uncoveredOperations()) > 0
+		return n <= count || time.Now().Before(end) || mustCover && n <= 4*count && len(total.uncoveredOperations()) > 0
 	}
 	var started atomic.Uint64
 	var workers sync.WaitGroup
@@ -199,11 +199,10 @@ func TestGuarantees(t *testing.T) {
 	t.Logf("%d sign-ins ended as the person's own user, and %d as a new user. Exceptions:\n%s",
 		total.succeeded["sign-in as the person's own user"], total.succeeded["sign-in as a new user"],
 		formatExceptions(total.exceptions))
-	if *onlySeed != 0 {
-		return
-	}
-	for _, operation := range total.uncoveredOperations() {
-		t.Errorf("%s never succeeded: add a step for it, or list it in notGenerated", operation)
+	if mustCover {
+		for _, operation := range total.uncoveredOperations() {
+			t.Errorf("%s never succeeded: add a step for it, or list it in notGenerated", operation)
+		}
 	}
 	for operation := range total.succeeded {
 		if isExcludedOperation(operation) {
@@ -217,7 +216,7 @@ func TestGuarantees(t *testing.T) {
 func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 	t.Parallel()
 	end := time.Now().Add(*duration / 10)
-	for seed := *firstSeed; seed < *firstSeed+previousLevelSeeds || time.Now().Before(end); seed++ {
+	for seed := *firstSeed; seed < *firstSeed+tier.Count[uint64](1, 6) || time.Now().Before(end); seed++ {
 		if r := runSequence(t, command.MaxLevel-1, seed, generateSteps(seed)); r.violation != nil {
 			t.Fatalf("seed %d: %s\n%s\n  %s", seed, r.violation.summary(), r.violation.detail, strings.Join(r.trace, "\n  "))
 		}

@@ -60,8 +60,10 @@ type response struct {
 func (r response) isSuccess() bool { return r.status/100 == 2 }
 
 // decodeJSON decodes the body. It returns nil if the body is not a JSON object.
-func (r response) decodeJSON() (o object) {
-	_ = json.Unmarshal(r.body, &o)
+func (r response) decodeJSON() object {
+	var value any // Decoding into an interface needs no reflection.
+	_ = json.Unmarshal(r.body, &value)
+	o, _ := value.(map[string]any)
 	return o
 }
 

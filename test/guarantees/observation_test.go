@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -61,13 +60,13 @@ var volatileFields = []string{
 
 // observe reads an organization as the operator. It returns nil if the organization does not exist.
 func (w *world) observe(o *organization) *observation {
-	if w.send(o.region, operator, http.MethodGet, operationPath(do.GetOrganization.Spec, o.id),
-		nil).status == http.StatusNotFound {
-		return nil
-	}
 	seen := &observation{resources: map[string][]object{}, facts: map[fact]string{}, access: map[string][]byte{}}
 	for _, list := range observedKinds {
-		body := w.runAsOperator(o.region, list.row, nil, o.id).decodeJSON()
+		received := w.send(o.region, operator, http.MethodGet, operationPath(list.row, o.id), nil)
+		if list.kind == "organization" && received.status == http.StatusNotFound {
+			return nil
+		}
+		body := w.requireSuccess(received).decodeJSON()
 		if list.field == "" {
 			body["id"] = cmp.Or(body.id(), list.kind)
 			seen.resources[list.kind] = []object{body}
@@ -219,11 +218,14 @@ func (c factChange) String() string {
 
 // diffFacts returns the differences between two sets of facts, sorted by kind and field.
 func diffFacts(before, after map[fact]string) (all []factChange) {
-	keys := maps.Clone(before)
-	maps.Copy(keys, after)
-	for key := range keys {
-		if before[key] != after[key] {
-			all = append(all, factChange{key, before[key], after[key]})
+	for key, value := range before {
+		if after[key] != value {
+			all = append(all, factChange{key, value, after[key]})
+		}
+	}
+	for key, value := range after {
+		if _, existed := before[key]; !existed && value != "" {
+			all = append(all, factChange{key, "", value})
 		}
 	}
 	slices.SortFunc(all, func(a, b factChange) int {

@@ -2,7 +2,9 @@ package guarantees
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"io/fs"
@@ -34,6 +36,7 @@ type region struct {
 	handler  http.Handler
 	location *memoryLocation
 	log      bytes.Buffer
+	state    bytes.Buffer // the last snapshot
 	mirror   mirror
 	checked  uint64 // the ledger's seq at the last check
 	// application is the client ID of a public application that receives listedAttributes.
@@ -73,9 +76,14 @@ func (w *world) newRegion(description directory.Region) *region {
 
 // serve handles a request and then flushes the sync and sign-in logs, which a real node would do in the background.
 func (r *region) serve(request *http.Request) *http.Response {
-	incoming := httptest.NewRequestWithContext(request.Context(), request.Method, request.URL.String(), request.Body)
-	incoming.Header, incoming.RequestURI = request.Header, request.URL.RequestURI()
-	incoming.ContentLength = request.ContentLength
+	// This is what httptest.NewRequest returns, without the cost of formatting and parsing the request.
+	incoming, address := request.WithContext(request.Context()), *request.URL
+	incoming.URL, incoming.Host, incoming.RequestURI = &address, address.Host, address.RequestURI()
+	incoming.Proto, incoming.ProtoMajor, incoming.ProtoMinor = "HTTP/1.1", 1, 1
+	incoming.Body, incoming.RemoteAddr = cmp.Or[io.ReadCloser](request.Body, http.NoBody), "192.0.2.1:1234"
+	if address.Scheme == "https" {
+		incoming.TLS = &tls.ConnectionState{Version: tls.VersionTLS12, HandshakeComplete: true, ServerName: address.Host}
+	}
 	recorder := httptest.NewRecorder()
 	r.handler.ServeHTTP(noDeadlineRecorder{recorder}, incoming)
 	r.services.Recorder.Flush(request.Context())
@@ -91,11 +99,11 @@ func (noDeadlineRecorder) SetReadDeadline(time.Time) error { return nil }
 
 func (noDeadlineRecorder) SetWriteDeadline(time.Time) error { return nil }
 
-// snapshot returns the entire state of the ledger as bytes.
+// snapshot returns the entire state of the ledger as bytes, which are valid until the next call.
 func (r *region) snapshot() []byte {
-	var snapshot bytes.Buffer
-	must(0, r.ledger.FSM.View().WriteSnapshot(&snapshot))
-	return snapshot.Bytes()
+	r.state.Reset()
+	must(0, r.ledger.FSM.View().WriteSnapshot(&r.state))
+	return r.state.Bytes()
 }
 
 type roundTripper func(*http.Request) (*http.Response, error)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package fsm
 
 import (
@@ -80,6 +82,7 @@ func newMixedLedger(t *testing.T) *ledger {
 // The writes share an entry with the mapping change, so no view is published between them. Time jumps far enough for grants,
 // groups from sign-ins, invitations, deleted users and losses to expire.
 func TestPrepare_mappingChangeHasSameEffectAfterMixedWritesAndExpiry(t *testing.T) {
+	t.Parallel()
 	const day = 24 * 3600
 	pauses := []directory.Time{1, 1, 1, 1, 5, 5, 20, 20, 61, 601, 3601, 16 * day}
 	survived := make(map[command.Kind]int)
@@ -91,10 +94,11 @@ func TestPrepare_mappingChangeHasSameEffectAfterMixedWritesAndExpiry(t *testing.
 			binary.BigEndian.PutUint64(c.RequestID[:], gen.Uint64())
 			return c
 		}
+		digest := l.fsm.View().Digest()
 		for round := range 50 {
 			l.now += pauses[gen.IntN(len(pauses))] * 1_000_000
 			gen.view, gen.now = l.fsm.View(), l.now
-			digest, used := gen.view.Digest(), l.fsm.PreparedCount()
+			earlierDigest, used := digest, l.fsm.PreparedCount()
 			change := newCommand([]string{"token:1", "user:1", "user:2"}[gen.IntN(3)], gen.randomMappingChange(l))
 			change.ProtectOwners = gen.IntN(5) == 0
 			l.fsm.Prepare(&change)
@@ -111,10 +115,10 @@ func TestPrepare_mappingChangeHasSameEffectAfterMixedWritesAndExpiry(t *testing.
 			}
 			entry.Commands = append(entry.Commands, change.Encode())
 			results := tw.applyEntry(entry.Encode())
-			if tw.prepared.View().Digest() != tw.plain.View().Digest() {
+			if digest = tw.prepared.View().Digest(); digest != tw.plain.View().Digest() {
 				t.Fatalf("seed %d, round %d: the ledgers differ after %v", seed, round, kinds)
 			}
-			if gen.view.Digest() != digest {
+			if gen.view.Digest() != earlierDigest {
 				t.Fatalf("seed %d, round %d: a published view has changed", seed, round)
 			}
 			for i, kind := range kinds {

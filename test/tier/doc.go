@@ -1,0 +1,3 @@
+// Package tier sizes generated and large tests for the two tiers: make check runs a few seeds, and make test runs all of
+// them. It never decides whether a test runs. A test that is too slow for make check belongs in a file with the build tag slow.
+package tier
