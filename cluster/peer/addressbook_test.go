@@ -31,10 +31,10 @@ func mustDial(t *testing.T, from *Link, to Address) {
 func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 	var dnsDown atomic.Bool
 	eu := newTestCA(t, "eu")
-	eu.resolve = func(ctx context.Context, _ string) ([]string, error) {
+	eu.resolve = func(context.Context, string) ([]string, error) {
 		if dnsDown.Load() {
-			<-ctx.Done()
-			return nil, ctx.Err()
+			<-t.Context().Done() // A dial that waited for this lookup would time out.
+			return nil, t.Context().Err()
 		}
 		return []string{"127.0.0.1"}, nil
 	}
@@ -42,18 +42,12 @@ func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	mustDial(t, a, withHostName(b.config.Self))
 	dnsDown.Store(true)
-	start := time.Now()
 	mustDial(t, a, withHostName(b.config.Self))
-	if took := time.Since(start); took > time.Second {
-		t.Errorf("it took %s to reach a node whose address is known", took)
-	}
 	// Dialing a stopped node must fail quickly, because crash detection depends on it.
 	b.Fence()
-	if _, err := a.Dial(t.Context(), ProtocolWatch, withHostName(b.config.Self)); !errors.Is(err, syscall.ECONNREFUSED) {
-		t.Errorf("dial to a stopped node: %v, want connection refused", err)
-	}
-	if took := time.Since(start); took > 2*time.Second {
-		t.Errorf("it took %s to detect that the node has stopped", took)
+	_, err := a.Dial(t.Context(), ProtocolWatch, withHostName(b.config.Self))
+	if !errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("dial to a stopped node: %v, want connection refused before the timeout", err)
 	}
 }
 
@@ -64,22 +58,28 @@ func TestDial_cachesLateDNSResponse(t *testing.T) {
 	var lookups atomic.Int64
 	eu := newTestCA(t, "eu")
 	eu.resolve = func(context.Context, string) ([]string, error) {
-		lookups.Add(1)
+		if lookups.Add(1) > 1 {
+			<-t.Context().Done() // Only the first lookup ever gets a response.
+			return nil, t.Context().Err()
+		}
 		<-release
 		return []string{"127.0.0.1"}, nil
 	}
 	calls := make(chan Conn, 8)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	if _, err := a.Dial(ctx, ProtocolCall, withHostName(b.config.Self)); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("dial without an address: %v, want a timeout", err)
+	for range 2 {
+		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		_, err := a.Dial(ctx, ProtocolCall, withHostName(b.config.Self))
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("dial without an address: %v, want a timeout", err)
+		}
+	}
+	if n := lookups.Load(); n > 1 {
+		t.Errorf("got %d lookups, want 1 shared by both dials", n)
 	}
 	time.AfterFunc(50*time.Millisecond, func() { close(release) })
 	mustDial(t, a, withHostName(b.config.Self))
-	if n := lookups.Load(); n != 1 {
-		t.Errorf("got %d lookups, want 1 shared by both dials", n)
-	}
 }
 
 // If the cached address fails, Dial uses the result of the new DNS lookup.

@@ -59,6 +59,7 @@ func TestReadBackupKeyIDs_includesKeysUsedForSecrets(t *testing.T) {
 }
 
 func TestBackup_roundTrip(t *testing.T) {
+	t.Parallel()
 	ring := seal.GenerateKeyring()
 	for _, organizations := range []int{0, 1, 5000} {
 		t.Run(fmt.Sprint(organizations), func(t *testing.T) {
@@ -163,6 +164,7 @@ func TestWriteBackup_rejectsLedgerOfAnotherRegion(t *testing.T) {
 }
 
 func TestBackup_detectsCorruption(t *testing.T) {
+	t.Parallel()
 	ring := seal.GenerateKeyring()
 	backup := mustWriteBackup(t, newBackupView(t, testIdentity, 3000), ring)
 	line := bytes.IndexByte(backup, '\n') + 1
@@ -217,6 +219,7 @@ func TestReadBackup_checksDigest(t *testing.T) {
 }
 
 func TestWriteBackup_returnsWriteError(t *testing.T) {
+	t.Parallel()
 	view := newBackupView(t, testIdentity, 3000)
 	for _, room := range []int64{0, 50, 200, 70_000} {
 		err := WriteBackup(&shortWriter{room}, view, seal.GenerateKeyring(), testIdentity)

@@ -41,6 +41,7 @@ func createMostlyEmptyLog(t *testing.T, bench *fixture) {
 }
 
 func TestOpen_compactsMostlyEmptyLog(t *testing.T) {
+	t.Parallel()
 	bench := newFixture(t)
 	createMostlyEmptyLog(t, bench)
 	before := boltSize(t, bench.dir)
@@ -78,6 +79,7 @@ func TestOpen_compactsMostlyEmptyLog(t *testing.T) {
 }
 
 func TestOpen_skipsCompactionBelowThresholds(t *testing.T) {
+	t.Parallel()
 	tests := map[string]struct{ free, ratio int64 }{
 		"too few free bytes":  {1 << 30, 0},
 		"too many used bytes": {0, 1 << 30},
@@ -99,6 +101,7 @@ func TestOpen_skipsCompactionBelowThresholds(t *testing.T) {
 
 // If compaction fails, the log is unchanged and the node still starts.
 func TestOpen_succeedsIfCompactionFails(t *testing.T) {
+	t.Parallel()
 	bench := newFixture(t)
 	createMostlyEmptyLog(t, bench)
 	bench.settings.compactFree, bench.settings.compactRatio = 1<<20, 1

@@ -11,6 +11,7 @@ import (
 )
 
 func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
+	t.Parallel()
 	tests := map[string]struct {
 		entries  []*raft.Log
 		index    uint64 // snapshot index, or 0 for no snapshot

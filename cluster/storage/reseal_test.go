@@ -103,6 +103,7 @@ func requireNoError(t *testing.T, errs ...error) {
 }
 
 func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
+	t.Parallel()
 	bench := newResealFixture(t)
 	s, model := bench.open(t), raft.NewInmemStore()
 	requireNoError(t, s.Stable.Set([]byte("LastVoteCand"), []byte("eu-2")))
@@ -163,6 +164,7 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 
 // The copy must include writes that happen after the affected entries were copied but before the files are swapped.
 func TestLogCopy_replaysConcurrentWrites(t *testing.T) {
+	t.Parallel()
 	type store interface {
 		raft.LogStore
 		raft.StableStore

@@ -169,6 +169,7 @@ func waitForEqualStates(t *testing.T, a, trn *testRaftNode) {
 }
 
 func TestFollower_installsSnapshot(t *testing.T) {
+	t.Parallel()
 	leaderBench, followerBench := newFixture(t), newFixture(t)
 	leader := startLeader(t, leaderBench)
 	// The follower has a different keyring, which affects only its own disk.
@@ -214,6 +215,7 @@ func readNewestSnapshot(t *testing.T, s *Storage) (*raft.SnapshotMeta, []byte) {
 // If a follower's uncommitted entries conflict with the leader's snapshot, the follower reinstalls that snapshot
 // forever. Repairing the log at startup must break this loop.
 func TestRepair_preventsRepeatedSnapshotInstalls(t *testing.T) {
+	t.Parallel()
 	leader := startLeader(t, newFixture(t))
 	bench := newFixture(t)
 	s := bench.open(t)
@@ -239,6 +241,7 @@ func TestRepair_preventsRepeatedSnapshotInstalls(t *testing.T) {
 
 // A backup can be restored with Raft's Restore method, which streams it through the snapshot sink and checks its size.
 func TestBackup_canBeRestoredThroughRaft(t *testing.T) {
+	t.Parallel()
 	ring := seal.GenerateKeyring()
 	bench := newFixture(t)
 	bench.ring = ring

@@ -184,6 +184,7 @@ func tamperWithSnapshot(t *testing.T, dir, id string, change func(state []byte) 
 }
 
 func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
+	t.Parallel()
 	flip := func(at int) func([]byte) []byte {
 		return func(state []byte) []byte {
 			state[(at+len(state))%len(state)] ^= 1

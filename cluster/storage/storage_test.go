@@ -196,6 +196,7 @@ func assertNoPlaintext(t *testing.T, dir string) {
 }
 
 func TestStorage_writesNoPlaintext(t *testing.T) {
+	t.Parallel()
 	bench := newFixture(t)
 	if _, _, err := LoadNodeFile(bench.dir, bench.id); err != nil {
 		t.Fatal(err)

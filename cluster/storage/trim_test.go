@@ -18,6 +18,7 @@ func (c *deletionCounter) Call(op string, call func() error) error {
 }
 
 func TestDeleteRange_splitsOnlyDeletionsOfOldEntries(t *testing.T) {
+	t.Parallel()
 	// The log has a gap, as it does after a node has installed a snapshot.
 	const beforeGap, afterGap, last = 3 * trimEntries, 20 * trimEntries, 22 * trimEntries
 	tests := map[string]struct {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -69,87 +70,92 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 	}
 	for op, call := range calls {
 		t.Run(op, func(t *testing.T) {
-			disk := &hangingDisk{op: op, release: make(chan struct{}), fail: errors.New("released")}
-			bench, stalls := newWatchdogFixture(t, disk)
-			s := bench.open(t)
-			defer closeStorage(t, s)
-			if err := s.CheckHealth(); err != nil {
-				t.Fatal(err)
-			}
-			done := make(chan error)
-			go func() { done <- call(s) }()
-			pollUntil(t, "unhealthy storage", func() bool { return errors.Is(s.CheckHealth(), ErrStalled) })
-			assertErrorContains(t, s.CheckHealth(), "storage_stalled", op)
-			if got := <-stalls; got != op {
-				t.Errorf("unexpected stall reported for %s", got)
-			}
-			if got := metricValue(t, s.metrics.oldestCall); got <= bench.stall.Seconds() {
-				t.Errorf("the oldest call is reported as %v s old", got)
-			}
-			select {
-			case err := <-done:
-				t.Fatalf("the hanging call returned early: %v", err)
-			default:
-			}
-			disk.release <- struct{}{}
-			assertErrorContains(t, <-done, disk.fail.Error()) // compare the text, because Raft's cache does not wrap errors
-			pollUntil(t, "healthy storage", func() bool { return s.CheckHealth() == nil })
-			pollUntil(t, "no call in progress", func() bool { return metricValue(t, s.metrics.oldestCall) == 0 })
-			if got := metricValue(t, s.metrics.slowCalls.WithLabelValues(op)); got != 1 {
-				t.Errorf("%v slow calls counted", got)
-			}
-			if got := metricValue(t, s.metrics.stalls); got != 1 {
-				t.Errorf("%v stalls counted", got)
-			}
-			if !strings.Contains(bench.log.String(), "the disk is not responding") {
-				t.Error("nothing was logged")
-			}
+			synctest.Test(t, func(t *testing.T) {
+				disk := &hangingDisk{op: op, release: make(chan struct{}), fail: errors.New("released")}
+				bench, stalls := newWatchdogFixture(t, disk)
+				s := bench.open(t)
+				defer closeStorage(t, s)
+				if err := s.CheckHealth(); err != nil {
+					t.Fatal(err)
+				}
+				done := make(chan error)
+				go func() { done <- call(s) }()
+				pollUntil(t, "unhealthy storage", func() bool { return errors.Is(s.CheckHealth(), ErrStalled) })
+				assertErrorContains(t, s.CheckHealth(), "storage_stalled", op)
+				if got := <-stalls; got != op {
+					t.Errorf("unexpected stall reported for %s", got)
+				}
+				if got := metricValue(t, s.metrics.oldestCall); got <= bench.stall.Seconds() {
+					t.Errorf("the oldest call is reported as %v s old", got)
+				}
+				select {
+				case err := <-done:
+					t.Fatalf("the hanging call returned early: %v", err)
+				default:
+				}
+				disk.release <- struct{}{}
+				assertErrorContains(t, <-done, disk.fail.Error()) // compare the text, because Raft's cache does not wrap errors
+				pollUntil(t, "healthy storage", func() bool { return s.CheckHealth() == nil })
+				pollUntil(t, "no call in progress", func() bool { return metricValue(t, s.metrics.oldestCall) == 0 })
+				if got := metricValue(t, s.metrics.slowCalls.WithLabelValues(op)); got != 1 {
+					t.Errorf("%v slow calls counted", got)
+				}
+				if got := metricValue(t, s.metrics.stalls); got != 1 {
+					t.Errorf("%v stalls counted", got)
+				}
+				if !strings.Contains(bench.log.String(), "the disk is not responding") {
+					t.Error("nothing was logged")
+				}
+			})
 		})
 	}
 }
 
 func TestWatchdog_reportsStallOnlyOnce(t *testing.T) {
-	disk := &hangingDisk{op: OpStoreLogs, release: make(chan struct{})}
-	bench, stalls := newWatchdogFixture(t, disk)
-	s := bench.open(t)
-	defer closeStorage(t, s)
-	for range 2 {
-		done := make(chan error)
-		go func() { done <- s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]) }()
-		before := metricValue(t, s.metrics.slowCalls.WithLabelValues(OpStoreLogs))
-		pollUntil(t, "a slow call", func() bool {
-			return metricValue(t, s.metrics.slowCalls.WithLabelValues(OpStoreLogs)) > before
-		})
-		start := time.Now()
-		pollUntil(t, "the stall timeout to pass", func() bool { return time.Since(start) > 2*bench.stall })
-		disk.release <- struct{}{}
-		if err := <-done; err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		disk := &hangingDisk{op: OpStoreLogs, release: make(chan struct{})}
+		bench, stalls := newWatchdogFixture(t, disk)
+		s := bench.open(t)
+		defer closeStorage(t, s)
+		for range 2 {
+			done := make(chan error)
+			go func() { done <- s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]) }()
+			before := metricValue(t, s.metrics.slowCalls.WithLabelValues(OpStoreLogs))
+			pollUntil(t, "a slow call", func() bool {
+				return metricValue(t, s.metrics.slowCalls.WithLabelValues(OpStoreLogs)) > before
+			})
+			time.Sleep(2 * bench.stall)
+			disk.release <- struct{}{}
+			if err := <-done; err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	if len(stalls) != 1 {
-		t.Errorf("OnStall was called %d times, want 1", len(stalls))
-	}
+		if len(stalls) != 1 {
+			t.Errorf("OnStall was called %d times, want 1", len(stalls))
+		}
+	})
 }
 
 // A slow call that finishes before the stall timeout does not trigger OnStall.
 func TestWatchdog_toleratesSlowCall(t *testing.T) {
-	disk := &hangingDisk{op: OpStoreLogs, release: make(chan struct{})}
-	bench, stalls := newWatchdogFixture(t, disk)
-	bench.stall = time.Hour
-	s := bench.open(t)
-	defer closeStorage(t, s)
-	done := make(chan error)
-	go func() { done <- s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]) }()
-	pollUntil(t, "a slow call", func() bool { return s.CheckHealth() != nil })
-	disk.release <- struct{}{}
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
-	pollUntil(t, "healthy storage", func() bool { return s.CheckHealth() == nil })
-	if len(stalls) != 0 {
-		t.Errorf("unexpected stall reported for %s", <-stalls)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		disk := &hangingDisk{op: OpStoreLogs, release: make(chan struct{})}
+		bench, stalls := newWatchdogFixture(t, disk)
+		bench.stall = time.Hour
+		s := bench.open(t)
+		defer closeStorage(t, s)
+		done := make(chan error)
+		go func() { done <- s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]) }()
+		pollUntil(t, "a slow call", func() bool { return s.CheckHealth() != nil })
+		disk.release <- struct{}{}
+		if err := <-done; err != nil {
+			t.Fatal(err)
+		}
+		pollUntil(t, "healthy storage", func() bool { return s.CheckHealth() == nil })
+		if len(stalls) != 0 {
+			t.Errorf("unexpected stall reported for %s", <-stalls)
+		}
+	})
 }
 
 // A process that was paused for longer than the stall timeout keeps running, because its disk did not hang.
