@@ -45,8 +45,8 @@ func otherNodes(node int) []int { return []int{(node + 1) % 3, (node + 2) % 3} }
 func (c *skewedCluster) awaitOffset(t *testing.T, node int, want time.Duration) {
 	t.Helper()
 	clustertest.Eventually(t, "the offset of "+c.Name(node)+" is "+want.String(), func() bool {
-		off := metricValue(t, c.Node(node), "domicile_cluster_clock_offset_seconds")
-		return math.Abs(off-want.Seconds()) < 10 && (c.Node(node).Status().ClockOffset-want).Abs() < 10*time.Second
+		return (c.Node(node).Status().ClockOffset-want).Abs() < 10*time.Second &&
+			math.Abs(metricValue(t, c.Node(node), "domicile_cluster_clock_offset_seconds")-want.Seconds()) < 10
 	}, func() any { return metricValue(t, c.Node(node), "domicile_cluster_clock_offset_seconds") })
 }
 
@@ -79,21 +79,23 @@ func (c *skewedCluster) checkServing(t *testing.T, number int) (at directory.Tim
 func TestAttack60_followerReportsClockSkew(t *testing.T) {
 	for name, skew := range map[string]time.Duration{"behind": -clockSkew, "ahead": clockSkew} {
 		t.Run(name, func(t *testing.T) {
-			c := newSkewedCluster(t, 0)
-			leader := c.WaitForLeader()
-			node, otherFollower := otherNodes(leader)[0], otherNodes(leader)[1]
-			c.skew[node].Store(int64(skew))
-			c.awaitOffset(t, node, -skew)
-			c.awaitWarning(t, node)
-			c.checkServing(t, 60)
-			for _, good := range []int{leader, otherFollower} {
-				c.awaitOffset(t, good, 0)
-				if c.skewWarningCondition(good)() {
-					t.Errorf("%s has a correct clock, but logged:\n%s", c.Name(good), c.logs[good].String())
+			clustertest.OnFakeClock(t, func(t *testing.T) {
+				c := newSkewedCluster(t, 0)
+				leader := c.WaitForLeader()
+				node, otherFollower := otherNodes(leader)[0], otherNodes(leader)[1]
+				c.skew[node].Store(int64(skew))
+				c.awaitOffset(t, node, -skew)
+				c.awaitWarning(t, node)
+				c.checkServing(t, 60)
+				for _, good := range []int{leader, otherFollower} {
+					c.awaitOffset(t, good, 0)
+					if c.skewWarningCondition(good)() {
+						t.Errorf("%s has a correct clock, but logged:\n%s", c.Name(good), c.logs[good].String())
+					}
 				}
-			}
-			c.skew[node].Store(0)
-			c.awaitOffset(t, node, 0)
+				c.skew[node].Store(0)
+				c.awaitOffset(t, node, 0)
+			})
 		})
 	}
 }
@@ -102,36 +104,40 @@ func TestAttack60_followerReportsClockSkew(t *testing.T) {
 // keeps working. A new leader corrects the ledger's time, but never moves it backward.
 func TestAttack60_regionSurvivesSkewedLeader(t *testing.T) {
 	t.Run("behind", func(t *testing.T) {
-		c := newSkewedCluster(t, -clockSkew)
-		leader := c.WaitForLeader()
-		for _, node := range otherNodes(leader) {
-			c.skew[node].Store(0)
-		}
-		for _, node := range otherNodes(leader) {
-			c.awaitOffset(t, node, -clockSkew)
-			c.awaitWarning(t, node)
-		}
-		c.checkServing(t, 60)
-		c.replaceLeader(t, leader)
-		c.awaitOffset(t, leader, clockSkew)
-		for _, node := range otherNodes(leader) {
-			c.awaitOffset(t, node, 0)
-		}
-		c.checkServing(t, 70)
+		clustertest.OnFakeClock(t, func(t *testing.T) {
+			c := newSkewedCluster(t, -clockSkew)
+			leader := c.WaitForLeader()
+			for _, node := range otherNodes(leader) {
+				c.skew[node].Store(0)
+			}
+			for _, node := range otherNodes(leader) {
+				c.awaitOffset(t, node, -clockSkew)
+				c.awaitWarning(t, node)
+			}
+			c.checkServing(t, 60)
+			c.replaceLeader(t, leader)
+			c.awaitOffset(t, leader, clockSkew)
+			for _, node := range otherNodes(leader) {
+				c.awaitOffset(t, node, 0)
+			}
+			c.checkServing(t, 70)
+		})
 	})
 	t.Run("ahead", func(t *testing.T) {
-		c := newSkewedCluster(t, 0)
-		leader := c.WaitForLeader()
-		c.skew[leader].Store(int64(clockSkew))
-		for _, node := range otherNodes(leader) {
-			c.awaitOffset(t, node, clockSkew)
-			c.awaitWarning(t, node)
-		}
-		before := c.checkServing(t, 60)
-		c.replaceLeader(t, leader)
-		if after := c.checkServing(t, 70); after <= before {
-			t.Errorf("the ledger's time went backwards from %d to %d", before, after)
-		}
+		clustertest.OnFakeClock(t, func(t *testing.T) {
+			c := newSkewedCluster(t, 0)
+			leader := c.WaitForLeader()
+			c.skew[leader].Store(int64(clockSkew))
+			for _, node := range otherNodes(leader) {
+				c.awaitOffset(t, node, clockSkew)
+				c.awaitWarning(t, node)
+			}
+			before := c.checkServing(t, 60)
+			c.replaceLeader(t, leader)
+			if after := c.checkServing(t, 70); after <= before {
+				t.Errorf("the ledger's time went backwards from %d to %d", before, after)
+			}
+		})
 	})
 }
 

@@ -1,9 +1,11 @@
+// The simulations spend most of their time on TLS handshakes. The post-quantum key exchange makes those slower, and no
+// test here depends on it.
+//go:debug tlsmlkem=0
+
 package cluster_test
 
 import (
-	"context"
 	"testing"
-	"time"
 
 	"domicile/cluster"
 	"domicile/cluster/clustertest"
@@ -39,33 +41,33 @@ func hasOrganization(t *testing.T, node *cluster.Node, number int) bool {
 }
 
 func TestCluster_replicatesWritesFromAnyNode(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{})
-	c.WaitReady()
-	for writer := range 3 {
-		propose(t, c.Node(writer), clustertest.CreateOrganizationCommand(writer))
-		for reader := range 3 {
-			if !hasOrganization(t, c.Node(reader), writer) {
-				t.Errorf("node %d does not see what node %d wrote", reader, writer)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := clustertest.New(t, 3, clustertest.Options{})
+		c.WaitReady()
+		for writer := range 3 {
+			propose(t, c.Node(writer), clustertest.CreateOrganizationCommand(writer))
+			for reader := range 3 {
+				if !hasOrganization(t, c.Node(reader), writer) {
+					t.Errorf("node %d does not see what node %d wrote", reader, writer)
+				}
 			}
 		}
-	}
-	_, err := c.Node(1).Propose(t.Context(), clustertest.CreateOrganizationCommand(0))
-	if directory.KindOf(err) != directory.KindConflict {
-		t.Errorf("creating an organization with a duplicate name: %v, want a conflict", err)
-	}
-	c.WaitForEqualDigests()
+		_, err := c.Node(1).Propose(t.Context(), clustertest.CreateOrganizationCommand(0))
+		if directory.KindOf(err) != directory.KindConflict {
+			t.Errorf("creating an organization with a duplicate name: %v, want a conflict", err)
+		}
+		c.WaitForEqualDigests()
+	})
 }
 
 func TestCluster_worksWithSingleNode(t *testing.T) {
-	c := clustertest.New(t, 1, clustertest.Options{})
+	c := clustertest.New(t, 1, clustertest.Options{Loopback: true})
 	c.WaitReady()
 	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
 	if !hasOrganization(t, c.Node(0), 1) {
 		t.Error("the only node does not see its own write")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	if _, err := c.Node(0).View(ctx, state.Local()); err != nil {
+	if _, err := c.Node(0).View(t.Context(), state.Local()); err != nil {
 		t.Errorf("local view: %v", err)
 	}
 }

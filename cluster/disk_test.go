@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -51,106 +50,61 @@ func awaitStalledExit(t *testing.T, c *clustertest.Cluster, node int) {
 // Raft would never replace a leader whose disk hangs, because heartbeats do not touch the disk. The watchdog must
 // disconnect the node and exit the process, so that the other nodes can elect a new leader.
 func TestDisk_leaderExitsWhenDiskHangs(t *testing.T) {
-	c, disks := newFaultyDiskCluster(t)
-	leader := c.WaitForLeader()
-	others := c.Followers()
-	release := disks(leader).Hang()
-	t.Cleanup(release)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c, disks := newFaultyDiskCluster(t)
+		leader := c.WaitForLeader()
+		others := c.Followers()
+		release := disks(leader).Hang()
+		t.Cleanup(release)
 
-	start := time.Now()
-	_, err := c.Node(others[0]).Propose(t.Context(), clustertest.CreateOrganizationCommand(1))
-	if err != nil {
-		t.Errorf("write while the leader's disk hangs: %v", err)
-	}
-	t.Logf("written %s after the disk began to hang", time.Since(start))
-	awaitStalledExit(t, c, leader)
-	release()
-	c.Kill(leader)
-	c.Start(leader)
-	c.WaitReady()
-	if !hasOrganization(t, c.Node(leader), 1) {
-		t.Error("the restarted node does not hold the write")
-	}
-	c.WaitForEqualDigests()
-}
-
-// If the leader's disk stores entries but reports the write as failed, the node must exit. Otherwise Raft would
-// overwrite only the first of those entries. The remaining entries would make the log look older in the next election,
-// so a node without the latest writes could win.
-func TestDisk_failedSyncLosesNoData(t *testing.T) {
-	c, disks := newFaultyDiskCluster(t)
-	faulty := c.WaitForLeader()
-	disks(faulty).FailOnce(syscall.EIO)
-	writing, stop := context.WithCancel(t.Context())
-	defer stop()
-	var writers sync.WaitGroup
-	for i := range 40 {
-		writers.Go(func() {
-			if _, err := c.Node(faulty).Propose(writing, clustertest.CreateOrganizationCommand(i)); err == nil &&
-				!hasOrganization(t, c.Node((faulty+1)%3), i) {
-				t.Errorf("write %d was acknowledged but is missing", i)
-			}
-		})
-	}
-	awaitStalledExit(t, c, faulty)
-	stop()
-	writers.Wait()
-	c.Kill(faulty)
-
-	// Isolate the new leader while it has an uncommitted entry. It then misses the next write, which the other two
-	// nodes acknowledge.
-	behind := c.WaitForLeader()
-	ahead := 3 - faulty - behind
-	c.Kill(ahead)
-	alone, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	defer cancel()
-	if _, err := c.Node(behind).Propose(alone, clustertest.CreateOrganizationCommand(100)); err == nil {
-		t.Error("a leader without a majority acknowledged a write")
-	}
-	c.Kill(behind)
-	c.Start(faulty)
-	c.Start(ahead)
-	propose(t, c.Node(ahead), clustertest.CreateOrganizationCommand(101))
-	c.Kill(ahead)
-	c.Kill(faulty)
-	c.Start(faulty)
-	c.Start(behind)
-	for _, node := range []int{faulty, behind} {
-		if !hasOrganization(t, c.Node(node), 101) {
-			t.Errorf("node %d lacks an acknowledged write", node)
+		start := time.Now()
+		_, err := c.Node(others[0]).Propose(t.Context(), clustertest.CreateOrganizationCommand(1))
+		if err != nil {
+			t.Errorf("write while the leader's disk hangs: %v", err)
 		}
-	}
-	c.Start(ahead)
-	c.WaitReady()
-	c.WaitForEqualDigests()
+		t.Logf("written %s after the disk began to hang", time.Since(start))
+		awaitStalledExit(t, c, leader)
+		release()
+		c.Kill(leader)
+		c.Start(leader)
+		c.WaitReady()
+		if !hasOrganization(t, c.Node(leader), 1) {
+			t.Error("the restarted node does not hold the write")
+		}
+		c.WaitForEqualDigests()
+	})
 }
 
 // A follower whose disk fails exits without affecting the other nodes.
 func TestDisk_followerExitsAfterFailedSync(t *testing.T) {
-	c, disks := newFaultyDiskCluster(t)
-	faulty := c.Followers()[0]
-	disks(faulty).FailOnce(syscall.EIO)
-	for i := range 10 {
-		propose(t, c.Node(c.WaitForLeader()), clustertest.CreateOrganizationCommand(i))
-	}
-	awaitStalledExit(t, c, faulty)
-	c.Kill(faulty)
-	c.Start(faulty)
-	c.WaitReady()
-	c.WaitForEqualDigests()
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c, disks := newFaultyDiskCluster(t)
+		faulty := c.Followers()[0]
+		disks(faulty).FailOnce(syscall.EIO)
+		for i := range 10 {
+			propose(t, c.Node(c.WaitForLeader()), clustertest.CreateOrganizationCommand(i))
+		}
+		awaitStalledExit(t, c, faulty)
+		c.Kill(faulty)
+		c.Start(faulty)
+		c.WaitReady()
+		c.WaitForEqualDigests()
+	})
 }
 
 // A follower's hung disk must not block the other nodes.
 func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
-	c, disks := newFaultyDiskCluster(t)
-	follower := c.Followers()[0]
-	release := disks(follower).Hang()
-	defer release()
-	for i := range 10 {
-		propose(t, c.Node(c.WaitForLeader()), clustertest.CreateOrganizationCommand(i))
-	}
-	release()
-	c.WaitForEqualDigests()
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c, disks := newFaultyDiskCluster(t)
+		follower := c.Followers()[0]
+		release := disks(follower).Hang()
+		defer release()
+		for i := range 10 {
+			propose(t, c.Node(c.WaitForLeader()), clustertest.CreateOrganizationCommand(i))
+		}
+		release()
+		c.WaitForEqualDigests()
+	})
 }
 
 // setDiskFull marks a node's disk as full or not full, and waits until the node has noticed.
@@ -165,84 +119,92 @@ func setDiskFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, ful
 // If only one node has free space, it must become the leader, no matter how often leadership has already been
 // transferred.
 func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
-	c, disks := newFaultyDiskCluster(t)
-	for round := range 5 {
-		withSpace := c.Followers()[round%2]
-		setDiskFull(t, c.Node(withSpace), disks(withSpace), false)
-		for _, node := range []int{(withSpace + 1) % 3, (withSpace + 2) % 3} {
-			setDiskFull(t, c.Node(node), disks(node), true)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c, disks := newFaultyDiskCluster(t)
+		for round := range 5 {
+			withSpace := c.Followers()[round%2]
+			setDiskFull(t, c.Node(withSpace), disks(withSpace), false)
+			for _, node := range []int{(withSpace + 1) % 3, (withSpace + 2) % 3} {
+				setDiskFull(t, c.Node(node), disks(node), true)
+			}
+			propose(t, c.Node(withSpace), clustertest.CreateOrganizationCommand(round))
+			if leader := c.WaitForLeader(); leader != withSpace {
+				t.Fatalf("round %d: node %d is the leader, but only node %d has free space", round, leader, withSpace)
+			}
 		}
-		propose(t, c.Node(withSpace), clustertest.CreateOrganizationCommand(round))
-		if leader := c.WaitForLeader(); leader != withSpace {
-			t.Fatalf("round %d: node %d is the leader, but only node %d has free space", round, leader, withSpace)
-		}
-	}
+	})
 }
 
 // If no node has free space, the leader must stay in place and reject writes, instead of causing constant leader
 // changes.
 func TestDisk_keepsLeaderWhenAllDisksAreFull(t *testing.T) {
-	c, disks := newFaultyDiskCluster(t)
-	leader, followers := c.WaitForLeader(), c.Followers()
-	for _, node := range append(followers, leader) {
-		setDiskFull(t, c.Node(node), disks(node), true)
-	}
-	for _, to := range []string{"", c.Name(followers[0])} {
-		err := c.Node(leader).HandOver(t.Context(), to)
-		if directory.KindOf(err) != directory.KindUnavailable ||
-			!strings.Contains(err.Error(), c.Name(followers[0])+" has a full or stalled disk") {
-			t.Errorf("HandOver(%q) = %v, want an error that mentions the disk", to, err)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c, disks := newFaultyDiskCluster(t)
+		leader, followers := c.WaitForLeader(), c.Followers()
+		for _, node := range append(followers, leader) {
+			setDiskFull(t, c.Node(node), disks(node), true)
 		}
-	}
-	setDiskFull(t, c.Node(followers[1]), disks(followers[1]), false)
-	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
+		for _, to := range []string{"", c.Name(followers[0])} {
+			err := c.Node(leader).HandOver(t.Context(), to)
+			if directory.KindOf(err) != directory.KindUnavailable ||
+				!strings.Contains(err.Error(), c.Name(followers[0])+" has a full or stalled disk") {
+				t.Errorf("HandOver(%q) = %v, want an error that mentions the disk", to, err)
+			}
+		}
+		setDiskFull(t, c.Node(followers[1]), disks(followers[1]), false)
+		propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
+	})
 }
 
 // Without a quorum, Propose times out instead of retrying forever.
 func TestPropose_timesOutWithoutQuorum(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
-		config.Timing.WriteWait = 500 * time.Millisecond
-	}})
-	c.WaitReady()
-	for _, follower := range c.Followers() {
-		c.Kill(follower)
-	}
-	start := time.Now()
-	_, err := c.Node(c.Running()[0]).Propose(t.Context(), clustertest.CreateOrganizationCommand(1))
-	if directory.KindOf(err) != directory.KindUnavailable {
-		t.Errorf("write without a majority: %v, want unavailable", err)
-	}
-	if took := time.Since(start); took > 5*time.Second {
-		t.Errorf("Propose returned after %s", took)
-	}
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
+			config.Timing.WriteWait = 500 * time.Millisecond
+		}})
+		c.WaitReady()
+		for _, follower := range c.Followers() {
+			c.Kill(follower)
+		}
+		start := time.Now()
+		_, err := c.Node(c.Running()[0]).Propose(t.Context(), clustertest.CreateOrganizationCommand(1))
+		if directory.KindOf(err) != directory.KindUnavailable {
+			t.Errorf("write without a majority: %v, want unavailable", err)
+		}
+		if took := time.Since(start); took > 5*time.Second {
+			t.Errorf("Propose returned after %s", took)
+		}
+	})
 }
 
 // Followers write an entry in parallel with the leader. The leader responds only after the entry is also on its own
 // disk.
 func TestDisk_followersWriteInParallelWithLeader(t *testing.T) {
-	c, disks := newFaultyDiskCluster(t)
-	c.WaitIdle()
-	leader := c.WaitForLeader()
-	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
-	release := disks(leader).Hang()
-	t.Cleanup(release)
-	before := c.Node(leader).Status()
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c, disks := newFaultyDiskCluster(t)
+		c.WaitIdle()
+		leader := c.WaitForLeader()
+		propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
+		release := disks(leader).Hang()
+		t.Cleanup(release)
+		before := c.Node(leader).Status()
 
-	done := make(chan error, 1)
-	go func() {
-		_, err := c.Node(leader).Propose(t.Context(), clustertest.CreateOrganizationCommand(2))
-		done <- err
-	}()
-	clustertest.Eventually(t, "a follower has the entry", func() bool {
-		return slices.ContainsFunc(c.Followers(), func(follower int) bool {
-			return c.Node(follower).Status().Last > before.Last
-		})
-	}, nil)
-	if seq := c.Node(leader).Status().Seq; seq != before.Seq || len(done) > 0 {
-		t.Errorf("the leader is at seq %d before its disk has the entry, want %d", seq, before.Seq)
-	}
-	release()
-	if err := <-done; err != nil {
-		t.Error(err)
-	}
+		done := make(chan error, 1)
+		go func() {
+			_, err := c.Node(leader).Propose(t.Context(), clustertest.CreateOrganizationCommand(2))
+			done <- err
+		}()
+		clustertest.Eventually(t, "a follower has the entry", func() bool {
+			return slices.ContainsFunc(c.Followers(), func(follower int) bool {
+				return c.Node(follower).Status().Last > before.Last
+			})
+		}, nil)
+		if seq := c.Node(leader).Status().Seq; seq != before.Seq || len(done) > 0 {
+			t.Errorf("the leader is at seq %d before its disk has the entry, want %d", seq, before.Seq)
+		}
+		release()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
 }

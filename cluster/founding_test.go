@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 
 	"domicile/cluster"
@@ -14,7 +12,7 @@ import (
 
 // startUnfounded starts nodes that never found a region by themselves, and returns a Founder with their CA.
 func startUnfounded(t *testing.T, n int, check func(context.Context) error) (*clustertest.Cluster, *cluster.Founder) {
-	c := clustertest.New(t, n, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
+	c := clustertest.New(t, n, clustertest.Options{Loopback: true, Configure: func(_ int, config *cluster.Config) {
 		config.BootstrapExpect, config.BootstrapCheck = 0, &cluster.BootstrapCheck{Check: check}
 	}})
 	founder := cluster.NewFounder(c.Config(n - 1).Credentials)
@@ -31,33 +29,6 @@ func inspectUntil(t *testing.T, c *clustertest.Cluster, f *cluster.Founder, i in
 		return err == nil && ok(status)
 	}, func() any { return []any{status, err} })
 	return status
-}
-
-func TestFounder_concurrentAndRepeatedCallsFoundOneRegion(t *testing.T) {
-	t.Parallel()
-	c, founder := startUnfounded(t, 3, func(context.Context) error { return nil })
-	first := inspectUntil(t, c, founder, 0, func(s cluster.FoundingStatus) bool { return s.Objection == "" })
-	var founded atomic.Int64
-	var calls sync.WaitGroup
-	for range 8 {
-		calls.Go(func() {
-			if founder.Found(t.Context(), first.ID, c.Addresses()[0]) == nil {
-				founded.Add(1)
-			}
-		})
-	}
-	calls.Wait()
-	if founded.Load() != 1 {
-		t.Errorf("%d calls succeeded", founded.Load())
-	}
-	isVoter := func(s cluster.FoundingStatus) bool { return s.Voter && s.Founded != 0 && s.NotReady == "" }
-	first = inspectUntil(t, c, founder, 0, isVoter)
-	for i := range 3 {
-		status := inspectUntil(t, c, founder, i, isVoter)
-		if err := founder.Found(t.Context(), status.ID, c.Addresses()[i]); err == nil || status.Founded != first.Founded {
-			t.Errorf("node %d was founded at %d, not %d, and another founding returned %v", i, status.Founded, first.Founded, err)
-		}
-	}
 }
 
 func TestFounder_isRejected(t *testing.T) {

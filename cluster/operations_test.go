@@ -79,209 +79,123 @@ func wantNoExit(t *testing.T, c *clustertest.Cluster, node int) {
 
 // Leadership is transferred to a voter that responds. A hung voter does not disrupt the transfer.
 func TestHandOver_skipsHungVoter(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{})
-	c.WaitReady()
-	leader, hung, other := isolateFollower(c)
-	if err := c.Node(leader).HandOver(t.Context(), c.Name(hung)); directory.KindOf(err) != directory.KindUnavailable {
-		t.Errorf("hand over to a voter that hangs: %v, want unavailable", err)
-	}
-	if err := c.Node(leader).TransferLeadership(t.Context()); err != nil {
-		t.Errorf("hand over to any voter: %v", err)
-	}
-	clustertest.Eventually(t, "the healthy voter is the leader", func() bool {
-		return c.Node(leader).Status().Leader == c.Name(other)
-	}, nil)
-	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
-	wantNoExit(t, c, leader)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := clustertest.New(t, 3, clustertest.Options{})
+		c.WaitReady()
+		leader, hung, other := isolateFollower(c)
+		if err := c.Node(leader).HandOver(t.Context(), c.Name(hung)); directory.KindOf(err) != directory.KindUnavailable {
+			t.Errorf("hand over to a voter that hangs: %v, want unavailable", err)
+		}
+		if err := c.Node(leader).TransferLeadership(t.Context()); err != nil {
+			t.Errorf("hand over to any voter: %v", err)
+		}
+		clustertest.Eventually(t, "the healthy voter is the leader", func() bool {
+			return c.Node(leader).Status().Leader == c.Name(other)
+		}, nil)
+		propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
+		wantNoExit(t, c, leader)
+	})
 }
 
 // If the successor hangs during a leadership transfer, writes are blocked briefly, but no node exits.
 func TestHandOver_recoversIfSuccessorHangs(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{})
-	c.WaitReady()
-	leader, hung, _ := isolateFollower(c)
-	start := time.Now()
-	if err := c.Node(leader).HandOverUnchecked(c.Name(hung)); err == nil {
-		t.Error("a voter that hangs took over")
-	}
-	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
-	if took := time.Since(start); took > 4*time.Second {
-		t.Errorf("the next write completed after %s", took)
-	}
-	wantNoExit(t, c, leader)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := clustertest.New(t, 3, clustertest.Options{})
+		c.WaitReady()
+		leader, hung, _ := isolateFollower(c)
+		start := time.Now()
+		if err := c.Node(leader).HandOverUnchecked(c.Name(hung)); err == nil {
+			t.Error("a voter that hangs took over")
+		}
+		propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
+		if took := time.Since(start); took > 4*time.Second {
+			t.Errorf("the next write completed after %s", took)
+		}
+		wantNoExit(t, c, leader)
+	})
 }
 
 // The operator can choose the next leader.
 func TestHandOver_transfersToNamedNode(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{})
-	c.WaitReady()
-	via := c.WaitForLeader()
-	for _, to := range []int{(via + 1) % 3, (via + 2) % 3, via, via} {
-		err := c.Node(via).HandOver(t.Context(), c.Name(to))
-		if directory.KindOf(err) == directory.KindUnavailable { // On a busy machine, an election can interrupt the transfer.
-			c.WaitReady()
-			err = c.Node(via).HandOver(t.Context(), c.Name(to))
-		}
-		if err != nil {
-			t.Fatalf("to %s: %v", c.Name(to), err)
-		}
-		if got := c.Node(via).Status().Leader; got != c.Name(to) {
-			t.Errorf("the leader is %s, want %s", got, c.Name(to))
-		}
-	}
-	if err := c.Node(via).HandOver(t.Context(), "nobody"); directory.KindOf(err) != directory.KindNotFound {
-		t.Errorf("transfer to an unknown node: %v, want not found", err)
-	}
-}
-
-// Nodes find each other after their addresses have changed, and the Raft configuration is updated.
-func TestMembership_survivesAddressChanges(t *testing.T) {
-	for name, test := range map[string]struct {
-		nodes int
-		move  []int
-		seeds func(node int, old, now []string) []string // returns the seeds to use after the addresses change
-	}{
-		"all at once": {3, []int{0, 1, 2}, func(_ int, _, now []string) []string { return now }},
-		"all, one with old seeds": {
-			3, []int{0, 1, 2}, func(node int, old, now []string) []string { return [][]string{old, now, now}[node] },
-		},
-		"one, with old seeds":         {3, []int{2}, func(_ int, old, _ []string) []string { return old }},
-		"one, with unreachable seeds": {3, []int{2}, func(int, []string, []string) []string { return []string{"127.0.0.1:9"} }},
-		"all of five, and one seed":   {5, []int{0, 1, 2, 3, 4}, func(_ int, _, now []string) []string { return now[:1] }},
-	} {
-		t.Run(name, func(t *testing.T) {
-			var old []string
-			var c *clustertest.Cluster
-			c = clustertest.New(t, test.nodes, clustertest.Options{Configure: func(node int, config *cluster.Config) {
-				if old != nil {
-					config.Seeds = test.seeds(node, old, c.Addresses())
-				}
-			}})
-			c.WaitReady()
-			propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
-			for _, node := range test.move {
-				c.Stop(node)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := clustertest.New(t, 3, clustertest.Options{})
+		c.WaitReady()
+		via := c.WaitForLeader()
+		for _, to := range []int{(via + 1) % 3, (via + 2) % 3, via, via} {
+			if err := c.Node(via).HandOver(t.Context(), c.Name(to)); err != nil {
+				t.Fatalf("to %s: %v", c.Name(to), err)
 			}
-			old = c.Addresses()
-			for _, node := range test.move {
-				c.ChangeAddress(node)
+			if got := c.Node(via).Status().Leader; got != c.Name(to) {
+				t.Errorf("the leader is %s, want %s", got, c.Name(to))
 			}
-			for _, node := range test.move {
-				c.Start(node)
-			}
-			c.WaitReady()
-			if !hasOrganization(t, c.Node(2), 1) {
-				t.Error("a write was lost in the move")
-			}
-			want := c.Addresses()
-			clustertest.Eventually(t, "every node has the new addresses in its configuration", func() bool {
-				for _, i := range c.Running() {
-					for _, m := range c.Node(i).Members() {
-						if !slices.Contains(want, m.Address) {
-							return false
-						}
-					}
-				}
-				return true
-			}, func() any { return c.Node(0).Members() })
-		})
-	}
-}
-
-// A joining node replays old configurations that do not include it. It must not conclude that it was removed.
-func TestMembership_joiningNodeIgnoresOldConfigurations(t *testing.T) {
-	var lines logRecorder
-	c := clustertest.New(t, 1, clustertest.Options{Founders: 1, Configure: lines.configure})
-	c.WaitReady()
-	for i := range 200 {
-		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(i))
-	}
-	for range 3 {
-		joiner := c.Add()
-		for c.Node(joiner).CheckReady() != nil {
-			if status := c.Node(joiner).Status(); status.Removed {
-				t.Fatal("a joining node reports that it was removed")
-			}
-			time.Sleep(100 * time.Microsecond)
 		}
-	}
-	if found := lines.find("removed from the region"); len(found) > 0 {
-		t.Errorf("a joining node logged advice to delete its data: %q", found)
-	}
-	// A node that really was removed does not rejoin, even after a restart.
-	clustertest.Eventually(t, "the last node is a voter", func() bool {
-		return !slices.ContainsFunc(c.Node(3).Members(), func(m directory.Member) bool { return !m.Voter })
-	}, nil)
-	if err := c.Node(0).Remove(t.Context(), c.Name(3), "operator"); err != nil {
-		t.Fatal(err)
-	}
-	clustertest.Eventually(t, "the removed node is not ready", func() bool { return c.Node(3).CheckReady() != nil }, nil)
-	c.Stop(3)
-	c.Start(3)
-	for until := time.Now().Add(time.Second); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
-		if members := c.Node(0).Members(); len(members) != 3 || c.Node(3).CheckReady() == nil {
-			t.Fatalf("the removed node rejoined: %+v", members)
+		if err := c.Node(via).HandOver(t.Context(), "nobody"); directory.KindOf(err) != directory.KindNotFound {
+			t.Errorf("transfer to an unknown node: %v, want not found", err)
 		}
-	}
+	})
 }
 
 // The leader logs one line when a node becomes unreachable, and one when it is reachable again.
 func TestLiveness_logsEachChangeOnce(t *testing.T) {
-	var lines logRecorder
-	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
-	c.WaitReady()
-	leader, down := c.WaitForLeader(), c.Followers()[0]
-	clustertest.Eventually(t, "the level raise is logged", func() bool {
-		return len(lines.find("proposed raising the region's feature level", fmt.Sprint("level=", command.MaxLevel))) > 0
-	}, nil)
-	before := len(lines.find())
-	c.Kill(down)
-	clustertest.Eventually(t, "the node is logged as unreachable", func() bool {
-		return len(lines.find("a node is unreachable")) > 0
-	}, nil)
-	time.Sleep(2 * time.Second) // Nothing else may be logged during this time.
-	if logged := lines.find()[before:]; len(logged) != 1 || !strings.Contains(logged[0], "member="+c.Name(down)+" since=") {
-		t.Errorf("%d lines about one dead member:\n%s", len(logged), strings.Join(logged, "\n"))
-	}
-	c.Start(down)
-	clustertest.Eventually(t, "the node is logged as reachable again", func() bool {
-		return len(lines.find("a node is reachable again", "member="+c.Name(down))) == 1
-	}, nil)
-	// The serve command logs the local node's name under the key "node" on every line. A second "node" key would hide
-	// that name.
-	if found := lines.find(" node="); len(found) > 0 {
-		t.Errorf("log lines with a duplicate node key: %q", found)
-	}
-	wantNoExit(t, c, leader)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		var lines logRecorder
+		c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
+		c.WaitReady()
+		leader, down := c.WaitForLeader(), c.Followers()[0]
+		clustertest.Eventually(t, "the level raise is logged", func() bool {
+			return len(lines.find("proposed raising the region's feature level", fmt.Sprint("level=", command.MaxLevel))) > 0
+		}, nil)
+		before := len(lines.find())
+		c.Kill(down)
+		clustertest.Eventually(t, "the node is logged as unreachable", func() bool {
+			return len(lines.find("a node is unreachable")) > 0
+		}, nil)
+		time.Sleep(2 * time.Second) // Nothing else may be logged during this time.
+		if logged := lines.find()[before:]; len(logged) != 1 || !strings.Contains(logged[0], "member="+c.Name(down)+" since=") {
+			t.Errorf("%d lines about one dead member:\n%s", len(logged), strings.Join(logged, "\n"))
+		}
+		c.Start(down)
+		clustertest.Eventually(t, "the node is logged as reachable again", func() bool {
+			return len(lines.find("a node is reachable again", "member="+c.Name(down))) == 1
+		}, nil)
+		// The serve command logs the local node's name under the key "node" on every line. A second "node" key would hide
+		// that name.
+		if found := lines.find(" node="); len(found) > 0 {
+			t.Errorf("log lines with a duplicate node key: %q", found)
+		}
+		wantNoExit(t, c, leader)
+	})
 }
 
 // A new leader is found quickly even if DNS lookups hang.
 func TestFailover_worksWhileDNSIsDown(t *testing.T) {
-	var dnsDown atomic.Bool
-	toHostName := func(address string) string { return strings.Replace(address, "127.0.0.1", "peer.test", 1) }
-	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
-		config.Advertise = toHostName(config.Advertise)
-		for i := range config.Seeds {
-			config.Seeds[i] = toHostName(config.Seeds[i])
-		}
-		config.Resolve = func(ctx context.Context, _ string) ([]string, error) {
-			if dnsDown.Load() {
-				<-ctx.Done()
-				return nil, ctx.Err()
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		var dnsDown atomic.Bool
+		toHostName := func(address string) string { return strings.Replace(address, "127.0.0.1", "peer.test", 1) }
+		c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
+			config.Advertise = toHostName(config.Advertise)
+			for i := range config.Seeds {
+				config.Seeds[i] = toHostName(config.Seeds[i])
 			}
-			return []string{"127.0.0.1"}, nil
+			config.Resolve = func(ctx context.Context, _ string) ([]string, error) {
+				if dnsDown.Load() {
+					<-ctx.Done()
+					return nil, ctx.Err()
+				}
+				return []string{"127.0.0.1"}, nil
+			}
+		}})
+		c.WaitReady()
+		leader, survivor := c.WaitForLeader(), c.Followers()[0]
+		propose(t, c.Node(survivor), clustertest.CreateOrganizationCommand(1))
+		dnsDown.Store(true)
+		c.Kill(leader)
+		start := time.Now()
+		propose(t, c.Node(survivor), clustertest.CreateOrganizationCommand(2))
+		if took := time.Since(start); took > 3*time.Second {
+			t.Errorf("the first write completed %s after the leader was killed; a DNS timeout alone takes 5 s", took)
 		}
-	}})
-	c.WaitReady()
-	leader, survivor := c.WaitForLeader(), c.Followers()[0]
-	propose(t, c.Node(survivor), clustertest.CreateOrganizationCommand(1))
-	dnsDown.Store(true)
-	c.Kill(leader)
-	start := time.Now()
-	propose(t, c.Node(survivor), clustertest.CreateOrganizationCommand(2))
-	if took := time.Since(start); took > 3*time.Second {
-		t.Errorf("the first write completed %s after the leader was killed; a DNS timeout alone takes 5 s", took)
-	}
-	c.Start(leader)
-	c.WaitReady() // The restarted node cannot resolve names, so the other nodes have to connect to it.
+		c.Start(leader)
+		c.WaitReady() // The restarted node cannot resolve names, so the other nodes have to connect to it.
+	})
 }

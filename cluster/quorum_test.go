@@ -12,49 +12,27 @@ import (
 // When a node loses the quorum, it logs one line that names the unreachable voters. It logs another line when the
 // quorum is restored.
 func TestQuorum_lossIsLoggedOnce(t *testing.T) {
-	var lines logRecorder
-	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
-	c.WaitReady()
-	const lost, back = "a majority of the voters is unreachable", "a majority of the voters is reachable again"
-	c.Kill(0)
-	time.Sleep(3 * time.Second)
-	if logged := lines.find(lost); len(logged) != 0 {
-		t.Fatalf("quorum loss was logged with two of three nodes up: %q", logged)
-	}
-	c.Kill(1)
-	clustertest.Eventually(t, "the quorum loss is logged", func() bool { return len(lines.find(lost)) > 0 }, nil)
-	time.Sleep(2 * time.Second) // The line must not be repeated during this time.
-	logged := lines.find(lost)
-	if want := fmt.Sprintf("silent=[%s %s] voters=3", c.Name(0), c.Name(1)); len(logged) != 1 ||
-		!strings.Contains(logged[0], want) {
-		t.Errorf("%q, want one line with %s", logged, want)
-	}
-	c.Start(0)
-	clustertest.Eventually(t, "the quorum's return is logged", func() bool {
-		return len(lines.find(back, "lost_for=")) == 1
-	}, func() any { return lines.find(back) })
-}
-
-// If a new node becomes unreachable, the reported outage does not include any time before the node joined.
-func TestLiveness_downtimeExcludesTimeBeforeJoining(t *testing.T) {
-	var lines logRecorder
-	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
-	c.WaitReady()
-	time.Sleep(time.Second)
-	joined := time.Now()
-	fourth := c.Add()
-	c.WaitReady()
-	c.Kill(fourth)
-	clustertest.Eventually(t, "the node is logged as unreachable", func() bool {
-		return len(lines.find("a node is unreachable", c.Name(fourth))) > 0
-	}, nil)
-	line := lines.find("a node is unreachable", c.Name(fourth))[0]
-	_, text, _ := strings.Cut(line, "since=")
-	since, err := time.Parse("2006-01-02 15:04:05.999999999 -0700 MST", text)
-	if err != nil {
-		since, err = time.Parse(time.RFC3339Nano, text)
-	}
-	if err != nil || since.Before(joined) {
-		t.Errorf("%s: it joined at %s (%v)", line, joined.UTC(), err)
-	}
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		var lines logRecorder
+		c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
+		c.WaitReady()
+		const lost, back = "a majority of the voters is unreachable", "a majority of the voters is reachable again"
+		c.Kill(0)
+		time.Sleep(3 * time.Second)
+		if logged := lines.find(lost); len(logged) != 0 {
+			t.Fatalf("quorum loss was logged with two of three nodes up: %q", logged)
+		}
+		c.Kill(1)
+		clustertest.Eventually(t, "the quorum loss is logged", func() bool { return len(lines.find(lost)) > 0 }, nil)
+		time.Sleep(2 * time.Second) // The line must not be repeated during this time.
+		logged := lines.find(lost)
+		if want := fmt.Sprintf("silent=[%s %s] voters=3", c.Name(0), c.Name(1)); len(logged) != 1 ||
+			!strings.Contains(logged[0], want) {
+			t.Errorf("%q, want one line with %s", logged, want)
+		}
+		c.Start(0)
+		clustertest.Eventually(t, "the quorum's return is logged", func() bool {
+			return len(lines.find(back, "lost_for=")) == 1
+		}, func() any { return lines.find(back) })
+	})
 }

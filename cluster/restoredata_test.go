@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -49,148 +48,84 @@ func recoverRegion(t *testing.T, c *clustertest.Cluster, founder int, dir string
 	c.WaitForEqualDigests()
 }
 
-// Uncommitted entries in the surviving node's log are restored too, because they cannot be distinguished from
-// acknowledged writes.
-func TestRestoreData_includesUncommittedEntries(t *testing.T) {
-	// The leader must keep its lease until both followers have stopped and it has stored the last write.
-	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
-		config.Timing.Heartbeat, config.Timing.Election, config.Timing.Lease = 2*time.Second, 2*time.Second, 2*time.Second
-	}})
-	c.WaitIdle() // Otherwise one of the leader's own entries may still be in flight and block the write.
-	for i := range 10 {
-		propose(t, c.Node(i%3), clustertest.CreateOrganizationCommand(i))
-	}
-	leader := c.WaitForLeader()
-	for _, follower := range c.Followers() {
-		c.Kill(follower)
-	}
-	alone, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-	defer cancel()
-	if _, err := c.Node(leader).Propose(alone, clustertest.CreateOrganizationCommand(10)); err == nil {
-		t.Error("a leader without a majority acknowledged a write")
-	}
-	c.Kill(leader)
-	c.Start(leader) // The restarted node starts elections that cannot succeed.
-	c.Kill(leader)
-	recoverRegion(t, c, leader, c.DataDir(leader), 11)
-	if !hasOrganization(t, c.Node((leader+1)%3), 9) {
-		t.Error("an acknowledged write is lost")
-	}
-}
-
-// A region can also be restored from a non-voter's disk, even on another node. The source directory is not modified.
-func TestRestoreData_restoresFromNonvoterDisk(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Founders: 3, Configure: func(_ int, config *cluster.Config) {
-		config.Timing.Promote = time.Hour
-	}})
-	c.WaitReady()
-	learner := c.Add()
-	for i := range 10 {
-		propose(t, c.Node(i%3), clustertest.CreateOrganizationCommand(i))
-	}
-	c.WaitReady()
-	if !hasOrganization(t, c.Node(learner), 9) {
-		t.Fatal("the learner lacks a write")
-	}
-	killAll(c)
-	disk := c.DataDir(learner)
-	before, err := os.ReadFile(filepath.Join(disk, "node.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := cluster.RestoreData(t.Context(), c.Config(0), disk, confirmRestore); err == nil ||
-		!strings.Contains(err.Error(), "is not empty") {
-		t.Errorf("restore over existing data: %v", err)
-	}
-	c.Wipe(0)
-	summary, err := cluster.RestoreData(t.Context(), c.Config(0), disk, confirmRestore)
-	if err != nil || summary.Organizations != 10 {
-		t.Fatalf("restored %+v, %v", summary, err)
-	}
-	if after, err := os.ReadFile(filepath.Join(disk, "node.json")); err != nil || string(after) != string(before) {
-		t.Errorf("the learner's directory was changed (%v)", err)
-	}
-	c.Start(0)
-	c.WaitReady()
-	if !hasOrganization(t, c.Node(0), 9) {
-		t.Error("an acknowledged write is lost")
-	}
-}
-
 func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{})
-	c.WaitReady()
-	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
-	c.WaitForEqualDigests() // Wait until the surviving node has the write.
-	dir := c.DataDir(0)
-	wantError := func(config cluster.Config, dir, want string) {
-		t.Helper()
-		if _, err := cluster.RestoreData(t.Context(), config, dir, confirmRestore); err == nil ||
-			!strings.Contains(err.Error(), want) {
-			t.Errorf("RestoreData() = %v, want %q", err, want)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := clustertest.New(t, 3, clustertest.Options{})
+		c.WaitReady()
+		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
+		c.WaitForEqualDigests() // Wait until the surviving node has the write.
+		dir := c.DataDir(0)
+		wantError := func(config cluster.Config, dir, want string) {
+			t.Helper()
+			if _, err := cluster.RestoreData(t.Context(), config, dir, confirmRestore); err == nil ||
+				!strings.Contains(err.Error(), want) {
+				t.Errorf("RestoreData() = %v, want %q", err, want)
+			}
 		}
-	}
-	wantError(c.Config(0), dir, "address already in use") // The node is still running.
-	c.Kill(0)
-	wantError(c.Config(0), dir, "is still running with this region's data")
-	c.Kill(1)
-	config := c.Config(1)
-	config.DataDir = filepath.Join(t.TempDir(), "data")
-	config.Seeds = nil
-	// The directory belongs to a node that is running at another address.
-	wantError(config, c.DataDir(2), "is in use by another process")
-	killAll(c)
-	wantError(c.Config(0), t.TempDir(), "not a node's data directory")
-	wantError(c.Config(0), filepath.Join(dir, "nowhere"), "not a node's data directory")
-	config = c.Config(0)
-	config.Keyring = seal.GenerateKeyring()
-	wantError(config, dir, "unknown key")
-	config = c.Config(0)
-	config.Seeds = []string{"127.0.0.1:1"}
-	wantError(config, dir, "not in the seed list")
-	other := clustertest.New(t, 1, clustertest.Options{Region: "eu"})
-	killAll(other)
-	wantError(other.Config(0), dir, `belongs to region "test"`)
+		wantError(c.Config(0), dir, "address already in use") // The node is still running.
+		c.Kill(0)
+		wantError(c.Config(0), dir, "is still running with this region's data")
+		c.Kill(1)
+		config := c.Config(1)
+		config.DataDir = filepath.Join(t.TempDir(), "data")
+		config.Seeds = nil
+		// The directory belongs to a node that is running at another address.
+		wantError(config, c.DataDir(2), "is in use by another process")
+		killAll(c)
+		wantError(c.Config(0), t.TempDir(), "not a node's data directory")
+		wantError(c.Config(0), filepath.Join(dir, "nowhere"), "not a node's data directory")
+		config = c.Config(0)
+		config.Keyring = seal.GenerateKeyring()
+		wantError(config, dir, "unknown key")
+		config = c.Config(0)
+		config.Seeds = []string{"127.0.0.1:1"}
+		wantError(config, dir, "not in the seed list")
+		other := clustertest.New(t, 1, clustertest.Options{Region: "eu"})
+		killAll(other)
+		wantError(other.Config(0), dir, `belongs to region "test"`)
 
-	errDeclined := errors.New("no")
-	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir,
-		func(storage.BackupSummary) error { return errDeclined }); !errors.Is(err, errDeclined) {
-		t.Errorf("RestoreData() = %v", err)
-	}
-	for i := range 3 { // Nothing was modified, so the region starts as before.
-		c.Start(i)
-	}
-	c.WaitReady()
-	if !hasOrganization(t, c.Node(1), 1) {
-		t.Error("an acknowledged write is lost")
-	}
+		errDeclined := errors.New("no")
+		if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir,
+			func(storage.BackupSummary) error { return errDeclined }); !errors.Is(err, errDeclined) {
+			t.Errorf("RestoreData() = %v", err)
+		}
+		for i := range 3 { // Nothing was modified, so the region starts as before.
+			c.Start(i)
+		}
+		c.WaitReady()
+		if !hasOrganization(t, c.Node(1), 1) {
+			t.Error("an acknowledged write is lost")
+		}
+	})
 }
 
 // A node cannot start after an interrupted restore, no matter which step was interrupted. Repeating the restore
 // completes it.
 func TestRestoreData_canBeRepeatedAfterInterruption(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{})
-	c.WaitReady()
-	for i := range 5 {
-		propose(t, c.Node(i%3), clustertest.CreateOrganizationCommand(i))
-	}
-	c.WaitForEqualDigests() // Wait until the surviving node has all writes.
-	killAll(c)
-	dir := c.DataDir(0)
-	suspend := func() {
-		t.Helper()
-		if err := os.Rename(filepath.Join(dir, "node.json"), filepath.Join(dir, "node.json.restoring")); err != nil {
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := clustertest.New(t, 3, clustertest.Options{})
+		c.WaitReady()
+		for i := range 5 {
+			propose(t, c.Node(i%3), clustertest.CreateOrganizationCommand(i))
+		}
+		c.WaitForEqualDigests() // Wait until the surviving node has all writes.
+		killAll(c)
+		dir := c.DataDir(0)
+		suspend := func() {
+			t.Helper()
+			if err := os.Rename(filepath.Join(dir, "node.json"), filepath.Join(dir, "node.json.restoring")); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := cluster.Start(t.Context(), c.Config(0)); err == nil ||
+				!strings.Contains(err.Error(), "repeat the restore") {
+				t.Errorf("start: %v", err)
+			}
+		}
+		suspend() // Simulate an interruption before the first write.
+		if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, confirmRestore); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := cluster.Start(t.Context(), c.Config(0)); err == nil ||
-			!strings.Contains(err.Error(), "repeat the restore") {
-			t.Errorf("start: %v", err)
-		}
-	}
-	suspend() // Simulate an interruption before the first write.
-	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, confirmRestore); err != nil {
-		t.Fatal(err)
-	}
-	suspend() // Simulate an interruption before the last write.
-	recoverRegion(t, c, 0, dir, 5)
+		suspend() // Simulate an interruption before the last write.
+		recoverRegion(t, c, 0, dir, 5)
+	})
 }

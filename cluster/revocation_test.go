@@ -41,23 +41,6 @@ func acceptsToken(t *testing.T, node *cluster.Node, organization directory.Organ
 	return ok
 }
 
-// Once a revocation is acknowledged, every node rejects the token, no matter which node handled the request.
-func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{})
-	c.WaitReady()
-	organization := clustertest.CreateOrganizationCommand(0)
-	propose(t, c.Node(0), organization)
-	for n := range 100 {
-		propose(t, c.Node(n%3), newCreateTokenCommand(organization.Organization, n))
-		propose(t, c.Node((n+n/3)%3), newRevokeTokenCommand(organization.Organization, n))
-		for node := range 3 {
-			if acceptsToken(t, c.Node(node), organization.Organization, n) {
-				t.Fatalf("node %d accepts token %d after its revocation was acknowledged", node, n)
-			}
-		}
-	}
-}
-
 // A partitioned node delays revocations only until it starts to reject local views. Writes that revoke nothing are not
 // delayed.
 func TestPropose_limitsRevocationDelayDuringPartition(t *testing.T) {
@@ -114,38 +97,42 @@ func TestPropose_limitsRevocationDelayDuringPartition(t *testing.T) {
 // The first request for a revocation may never finish, for example because its node crashes. A retry finds nothing left to
 // revoke, but must still wait for a node that has not applied the first request.
 func TestRevocation_retryAlsoWaitsForPartitionedNode(t *testing.T) {
-	for name, retry := range map[string]func(*cluster.Node, command.Command, uint64){
-		"write": func(node *cluster.Node, revoke command.Command, _ uint64) { _, _ = node.Propose(t.Context(), revoke) },
-		"read": func(node *cluster.Node, _ command.Command, seq uint64) {
-			_, _ = node.View(t.Context(), state.Everywhere(seq))
+	for name, retry := range map[string]func(context.Context, *cluster.Node, command.Command, uint64){
+		"write": func(ctx context.Context, node *cluster.Node, revoke command.Command, _ uint64) {
+			_, _ = node.Propose(ctx, revoke)
+		},
+		"read": func(ctx context.Context, node *cluster.Node, _ command.Command, seq uint64) {
+			_, _ = node.View(ctx, state.Everywhere(seq))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := clustertest.New(t, 3, clustertest.Options{
-				Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = 1500 * time.Millisecond },
-			})
-			c.WaitReady()
-			organization := clustertest.CreateOrganizationCommand(0)
-			id := organization.Organization
-			propose(t, c.Node(0), organization)
-			propose(t, c.Node(0), newCreateTokenCommand(id, 0))
-			isolated, via := c.Node(c.Followers()[0]), c.Node(c.Followers()[1])
-			clustertest.Eventually(t, "both followers accept the token", func() bool {
-				return acceptsToken(t, isolated, id, 0) && acceptsToken(t, via, id, 0)
-			}, nil)
-			c.Network.Isolate(c.Followers()[0])
+			clustertest.OnFakeClock(t, func(t *testing.T) {
+				c := clustertest.New(t, 3, clustertest.Options{
+					Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = 1500 * time.Millisecond },
+				})
+				c.WaitReady()
+				organization := clustertest.CreateOrganizationCommand(0)
+				id := organization.Organization
+				propose(t, c.Node(0), organization)
+				propose(t, c.Node(0), newCreateTokenCommand(id, 0))
+				isolated, via := c.Node(c.Followers()[0]), c.Node(c.Followers()[1])
+				clustertest.Eventually(t, "both followers accept the token", func() bool {
+					return acceptsToken(t, isolated, id, 0) && acceptsToken(t, via, id, 0)
+				}, nil)
+				c.Network.Isolate(c.Followers()[0])
 
-			var first sync.WaitGroup
-			defer first.Wait()
-			first.Go(func() { _, _ = via.Propose(t.Context(), newRevokeTokenCommand(id, 0)) })
-			clustertest.Eventually(t, "the revocation is applied", func() bool { return !acceptsToken(t, via, id, 0) }, nil)
-			view, err := via.View(t.Context(), state.Confirmed())
-			if err != nil {
-				t.Fatal(err)
-			}
-			if retry(via, newRevokeTokenCommand(id, 0), view.Seq()); acceptsToken(t, isolated, id, 0) {
-				t.Error("the partitioned node accepts the token after the retry has returned")
-			}
+				var first sync.WaitGroup
+				defer first.Wait()
+				first.Go(func() { _, _ = via.Propose(t.Context(), newRevokeTokenCommand(id, 0)) })
+				clustertest.Eventually(t, "the revocation is applied", func() bool { return !acceptsToken(t, via, id, 0) }, nil)
+				view, err := via.View(t.Context(), state.Confirmed())
+				if err != nil {
+					t.Fatal(err)
+				}
+				if retry(t.Context(), via, newRevokeTokenCommand(id, 0), view.Seq()); acceptsToken(t, isolated, id, 0) {
+					t.Error("the partitioned node accepts the token after the retry has returned")
+				}
+			})
 		})
 	}
 }

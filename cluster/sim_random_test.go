@@ -23,6 +23,17 @@ var (
 	seedCount = flag.Uint64("seeds", 20, "how many seeds the random simulations run")
 )
 
+// chooseSeeds returns the seeds of the random simulations. With -short, it returns only the first.
+func chooseSeeds() (seeds []uint64) {
+	if testing.Short() {
+		return []uint64{*firstSeed}
+	}
+	for i := range *seedCount {
+		seeds = append(seeds, *firstSeed+i)
+	}
+	return seeds
+}
+
 const (
 	faultPhase    = 15 * time.Second
 	recoveryLimit = 30 * time.Second
@@ -32,7 +43,7 @@ const (
 // fault. Once the faults stop, the region must resume serving, even if a minority of the nodes stays down. In the end,
 // all nodes must have every acknowledged write.
 func TestSimulation_randomFaults(t *testing.T) {
-	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
+	for _, seed := range chooseSeeds() {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			simulate(t, seed, func(w *world) { runRandomFaults(w, newLockedRand(seed, 2)) })
 		})

@@ -14,7 +14,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -23,7 +22,6 @@ import (
 	"domicile/cluster/clustertest"
 	"domicile/cluster/raftfix"
 	"domicile/cluster/storage"
-	"domicile/fsm/command"
 	"domicile/internal/seal"
 )
 
@@ -87,27 +85,21 @@ func (m *machine) node() *cluster.Node {
 // timers are not seeded.
 func simulate(t *testing.T, seed uint64, test func(*world)) {
 	t.Helper()
-	file, err := os.CreateTemp("", "domicile-"+strings.ReplaceAll(t.Name(), "/", "-")+"-*.log")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir, finished := t.TempDir(), false
-	defer func() {
-		// Raft does not resolve its futures at shutdown, so some goroutines wait forever. synctest reports this as a
-		// deadlock.
-		if p := recover(); p != nil && !(finished && strings.HasPrefix(fmt.Sprint(p), "deadlock")) {
-			t.Errorf("panic: %v", p)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		file, err := os.CreateTemp("", "domicile-"+strings.ReplaceAll(t.Name(), "/", "-")+"-*.log")
+		if err != nil {
+			t.Fatal(err)
 		}
-		_ = file.Close()
-		if t.Failed() {
-			t.Logf("the full log is in %s", file.Name())
-		} else {
-			_ = os.Remove(file.Name())
-		}
-	}()
-	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() {
+			_ = file.Close()
+			if t.Failed() {
+				t.Logf("the full log is in %s", file.Name())
+			} else {
+				_ = os.Remove(file.Name())
+			}
+		})
 		logger := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
-		w := &world{lockedRand: newLockedRand(seed, 1), t: t, dir: dir, logger: logger, keyring: seal.GenerateKeyring()}
+		w := &world{lockedRand: newLockedRand(seed, 1), t: t, dir: t.TempDir(), logger: logger, keyring: seal.GenerateKeyring()}
 		w.invariantChecker = newInvariantChecker(logger)
 		w.network = clustertest.NewMemoryNetwork(w.latency)
 		if w.ca, w.caKey, err = seal.NewAuthority("test", time.Now()); err != nil {
@@ -118,7 +110,6 @@ func simulate(t *testing.T, seed uint64, test func(*world)) {
 			for _, violation := range w.violations() {
 				t.Error(violation)
 			}
-			finished = true
 		}()
 		test(w)
 	})
@@ -297,14 +288,6 @@ func (w *world) wipe(m *machine) {
 func (w *world) retire(m *machine) {
 	m.retired.Store(true)
 	w.kill(m)
-}
-
-// allow lets a retired machine join again.
-func (w *world) allow(m *machine) {
-	_, err := w.leader().node().Propose(context.Background(), command.Command{Payload: &command.AllowNode{Name: m.name}})
-	must(err)
-	m.retired.Store(false)
-	m.leaving.Store(false)
 }
 
 func refuseDial(context.Context, string) (net.Conn, error) { return nil, errDropped }

@@ -17,33 +17,35 @@ import (
 
 // A forwarded write produces a single trace, from the node that received it to the leader's log.
 func TestTrace_propagatesToLeader(t *testing.T) {
-	dir := t.TempDir()
-	tracings := map[int]*telemetry.Tracing{}
-	path := func(node int) string { return filepath.Join(dir, fmt.Sprint(node)) }
-	c := clustertest.New(t, 3, clustertest.Options{Configure: func(node int, config *cluster.Config) {
-		tracing, err := telemetry.NewTracing(context.Background(), telemetry.TraceConfig{Sample: 1, File: path(node)})
-		if err != nil {
-			t.Fatalf("tracing: %v", err)
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		dir := t.TempDir()
+		tracings := map[int]*telemetry.Tracing{}
+		path := func(node int) string { return filepath.Join(dir, fmt.Sprint(node)) }
+		c := clustertest.New(t, 3, clustertest.Options{Configure: func(node int, config *cluster.Config) {
+			tracing, err := telemetry.NewTracing(context.Background(), telemetry.TraceConfig{Sample: 1, File: path(node)})
+			if err != nil {
+				t.Fatalf("tracing: %v", err)
+			}
+			tracings[node] = tracing
+			config.Tracer = tracing.Tracer("cluster")
+		}})
+		c.WaitReady()
+		leader, follower := c.WaitForLeader(), c.Followers()[0]
+		propose(t, c.Node(follower), clustertest.CreateOrganizationCommand(1))
+		for node, tracing := range tracings {
+			if err := tracing.Shutdown(context.Background()); err != nil {
+				t.Fatalf("flush node %d: %v", node, err)
+			}
 		}
-		tracings[node] = tracing
-		config.Tracer = tracing.Tracer("cluster")
-	}})
-	c.WaitReady()
-	leader, follower := c.WaitForLeader(), c.Followers()[0]
-	propose(t, c.Node(follower), clustertest.CreateOrganizationCommand(1))
-	for node, tracing := range tracings {
-		if err := tracing.Shutdown(context.Background()); err != nil {
-			t.Fatalf("flush node %d: %v", node, err)
+		received := readTraceIDs(t, path(follower), "cluster.propose")
+		if len(received) != 1 {
+			t.Fatalf("the receiving node has %d traces", len(received))
 		}
-	}
-	received := readTraceIDs(t, path(follower), "cluster.propose")
-	if len(received) != 1 {
-		t.Fatalf("the receiving node has %d traces", len(received))
-	}
-	if leaderTraces := readTraceIDs(t, path(leader), "cluster.commit"); !slices.Contains(leaderTraces, received[0]) {
-		// The leader also has traces for its own commands, so only one trace has to match.
-		t.Errorf("the leader's spans belong to traces %v, want one with trace %s", leaderTraces, received[0])
-	}
+		if leaderTraces := readTraceIDs(t, path(leader), "cluster.commit"); !slices.Contains(leaderTraces, received[0]) {
+			// The leader also has traces for its own commands, so only one trace has to match.
+			t.Errorf("the leader's spans belong to traces %v, want one with trace %s", leaderTraces, received[0])
+		}
+	})
 }
 
 // readTraceIDs returns the trace IDs of all spans with the given name in the file at path.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,12 +23,18 @@ import (
 // Timeout is how long the helpers in this package wait before they fail the test.
 const Timeout = 20 * time.Second
 
+// The latency of each write to the in-memory network is random within these limits.
+const minLatency, maxLatency = 200 * time.Microsecond, 2 * time.Millisecond
+
 // Options configures the cluster that New creates. The zero value selects the production timing settings.
 type Options struct {
 	Region string // default "test"
 	// Founders is the number of nodes that bootstrap the cluster. The remaining nodes join it. By default, all nodes
 	// are founders.
 	Founders int
+	// Loopback connects the nodes with TCP sockets, which work only on the real clock, and gives them longer timeouts.
+	// By default, the nodes use a MemoryNetwork.
+	Loopback bool
 	// Configure, if set, can modify a node's configuration each time the node starts.
 	Configure func(node int, config *cluster.Config)
 	// Start starts a node. It defaults to cluster.Start.
@@ -40,6 +48,7 @@ type Cluster struct {
 
 	t       testing.TB
 	options Options
+	memory  *MemoryNetwork // nil if the nodes use the loopback interface
 	nodes   []*nodeSlot
 	caPEM   []byte
 	caKey   seal.Secret
@@ -68,12 +77,15 @@ func New(t testing.TB, n int, options Options) *Cluster {
 		options.Start = cluster.Start
 	}
 	c := &Cluster{t: t, options: options, Network: newNetwork(), Keyring: seal.GenerateKeyring()}
+	if !options.Loopback {
+		c.memory = NewMemoryNetwork(func(_, _ string) time.Duration { return minLatency + rand.N(maxLatency-minLatency) })
+	}
 	var err error
 	c.caPEM, c.caKey, err = seal.NewAuthority(options.Region, time.Now())
 	if err != nil {
 		t.Fatalf("create CA: %v", err)
 	}
-	for _, address := range findFreeAddresses(t, n) {
+	for _, address := range c.findFreeAddresses(n) {
 		c.addSlot(address)
 	}
 	t.Cleanup(c.stopAll)
@@ -86,7 +98,7 @@ func New(t testing.TB, n int, options Options) *Cluster {
 // Add starts an additional node that joins the cluster, and returns the node's index.
 func (c *Cluster) Add() int {
 	c.t.Helper()
-	c.addSlot(findFreeAddresses(c.t, 1)[0])
+	c.addSlot(c.findFreeAddresses(1)[0])
 	c.Start(len(c.nodes) - 1)
 	return len(c.nodes) - 1
 }
@@ -119,7 +131,7 @@ func (c *Cluster) setAddress(i int, address string) {
 // ChangeAddress assigns a new address to node i, which must be stopped.
 func (c *Cluster) ChangeAddress(i int) {
 	c.t.Helper()
-	c.setAddress(i, findFreeAddresses(c.t, 1)[0])
+	c.setAddress(i, c.findFreeAddresses(1)[0])
 }
 
 // Addresses returns the addresses of all nodes.
@@ -156,7 +168,19 @@ func (c *Cluster) Config(i int) cluster.Config {
 		Logger: slog.New(slog.NewTextHandler(testWriter{c.t},
 			&slog.HandlerOptions{Level: slog.LevelInfo})).With("node", s.name),
 		Exit: func(code int) { s.exits <- code },
-		Dial: c.Network.dialer(i),
+	}
+	dial := func(ctx context.Context, to string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", to)
+	}
+	if c.memory != nil {
+		config.Bind = c.memory.Bind
+		dial = func(ctx context.Context, to string) (net.Conn, error) { return c.memory.Dial(ctx, config.Listen, to) }
+	}
+	config.Dial = c.Network.dialer(i, dial)
+	if c.options.Loopback && len(c.nodes) > 1 {
+		// With the default timeouts, a busy machine would cause one election after another.
+		config.Timing.Heartbeat, config.Timing.Election = time.Second, time.Second
+		config.Timing.WriteWait, config.Timing.ReadWait = 9*time.Second, Timeout
 	}
 	if i < founders {
 		config.BootstrapExpect = founders
@@ -331,11 +355,18 @@ func Eventually(t testing.TB, what string, cond func() bool, state func() any) {
 	}
 }
 
-func findFreeAddresses(t testing.TB, n int) []string {
-	t.Helper()
+// findFreeAddresses returns addresses that no node has had.
+func (c *Cluster) findFreeAddresses(n int) (addresses []string) {
+	c.t.Helper()
+	if c.memory != nil {
+		for range n {
+			addresses = append(addresses, c.memory.newAddress())
+		}
+		return addresses
+	}
 	addresses, err := port.FindFreeAddresses(n)
 	if err != nil {
-		t.Fatal(err)
+		c.t.Fatal(err)
 	}
 	return addresses
 }

@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -19,6 +20,7 @@ type MemoryNetwork struct {
 	listeners map[string]*memoryListener // by address; guarded by mu
 	refused   map[string]time.Time       // when each address stops refusing connections; guarded by mu
 	dialed    map[*memoryConn]struct{}   // the dialing end of each open connection; guarded by mu
+	addresses int                        // how many addresses newAddress has returned; guarded by mu
 }
 
 // NewMemoryNetwork returns a new network. The delay function returns the latency of each write from one address to
@@ -32,12 +34,27 @@ func NewMemoryNetwork(delay func(from, to string) time.Duration) *MemoryNetwork 
 	}
 }
 
-// Bind listens on an address.
-func (n *MemoryNetwork) Bind(_ context.Context, address string) (net.Listener, error) {
-	l := &memoryListener{address: address, conns: make(chan net.Conn), closed: make(chan struct{})}
-	l.close = sync.OnceFunc(func() { close(l.closed) })
+func (n *MemoryNetwork) newAddress() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.addresses++
+	return fmt.Sprint("127.0.0.1:", 7000+n.addresses)
+}
+
+// Bind listens on an address. It fails if another listener has the address.
+func (n *MemoryNetwork) Bind(_ context.Context, address string) (net.Listener, error) {
+	l := &memoryListener{address: address, conns: make(chan net.Conn), closed: make(chan struct{})}
+	l.close = sync.OnceFunc(func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		delete(n.listeners, address)
+		close(l.closed)
+	})
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.listeners[address] != nil {
+		return nil, syscall.EADDRINUSE
+	}
 	n.listeners[address] = l
 	return l, nil
 }

@@ -94,8 +94,10 @@ func (n *Network) isBlocked(from, to int) (bool, <-chan struct{}) {
 	return n.blocked[[2]int{from, to}], n.changed
 }
 
-// dialer returns the dial function for the node with the given index.
-func (n *Network) dialer(from int) func(context.Context, string) (net.Conn, error) {
+type dialFunc = func(ctx context.Context, address string) (net.Conn, error)
+
+// dialer adds the faults to the dial function of the node with the given index.
+func (n *Network) dialer(from int, dial dialFunc) dialFunc {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		n.mu.Lock()
 		to, known := n.hosts[address]
@@ -116,7 +118,7 @@ func (n *Network) dialer(from int) func(context.Context, string) (net.Conn, erro
 				}
 			}
 		}
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		conn, err := dial(ctx, address)
 		if err != nil {
 			return nil, err
 		}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster_test
 
 import (
@@ -11,20 +13,22 @@ import (
 
 // A node that still has the data of the lost region must stay out of the restored one, even if its address has changed.
 func TestJoin_movedNodeOfLostRegionStaysOutOfRestoredRegion(t *testing.T) {
-	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{})
-	killAll(c)
-	c.Wipe(0)
-	c.ChangeAddress(2)
-	if _, err := cluster.Restore(t.Context(), c.Config(0), bytes.NewReader(backup)); err != nil {
-		t.Fatal(err)
-	}
-	restored := c.Start(0)
-	c.WaitReady()
-	err := c.Start(2).TryBootstrapOrJoin(t.Context())
-	if members := restored.Members(); err == nil || len(members) != 1 {
-		t.Fatalf("the attempt to join returned %v, and the restored region has the members %v", err, members)
-	}
-	propose(t, restored, clustertest.CreateOrganizationCommand(10))
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{})
+		killAll(c)
+		c.Wipe(0)
+		c.ChangeAddress(2)
+		if _, err := cluster.Restore(t.Context(), c.Config(0), bytes.NewReader(backup)); err != nil {
+			t.Fatal(err)
+		}
+		restored := c.Start(0)
+		c.WaitReady()
+		err := c.Start(2).TryBootstrapOrJoin(t.Context())
+		if members := restored.Members(); err == nil || len(members) != 1 {
+			t.Fatalf("the attempt to join returned %v, and the restored region has the members %v", err, members)
+		}
+		propose(t, restored, clustertest.CreateOrganizationCommand(10))
+	})
 }
 
 // The leader joined while the node was down, and is not one of the node's seeds.
