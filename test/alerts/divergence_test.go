@@ -89,7 +89,8 @@ func changeRecord(s *state.State, variant int) {
 // scrape from before.
 func (r scrapedRegion) corruptLedgers(change func(s *state.State, variant int), nodes ...*region.Node) scrape {
 	r.t.Helper()
-	check(r.t, r.AwaitLevel(r.t.Context(), command.MaxLevel))
+	// AwaitLevel gives up if a node responds slowly, so retry it.
+	r.scrapeWhen(func(scrape) error { return r.AwaitLevel(r.t.Context(), command.MaxLevel) })
 	healthy := r.scrapeHealthy()
 	check(r.t, r.Close())
 	for variant, node := range nodes {

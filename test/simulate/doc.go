@@ -8,5 +8,5 @@
 //
 // The leader is killed when the write load is highest: first after a third of the users are provisioned, and again
 // after a third of the groups have their members. The second kill is postponed to the next sync cycle if the dialect
-// has no groups, or if the previous leader is still restarting when the groups are written.
+// has no groups. If the previous leader is still restarting at that point, the simulation waits for it.
 package main

@@ -24,9 +24,8 @@ type leaderKiller struct {
 	wg      sync.WaitGroup
 
 	mu    sync.Mutex
-	kills []leaderKillResult // guarded by mu, as are the fields below
-	busy  bool
-	err   error
+	kills []leaderKillResult // guarded by mu
+	err   error              // guarded by mu
 }
 
 func newLeaderKiller(r *region.Region, planned int) *leaderKiller {
@@ -39,15 +38,14 @@ func (k *leaderKiller) newProgressCallback(ctx context.Context) func(simulate.Pr
 	killedIn := make(map[string]bool)
 	return func(p simulate.Progress) {
 		if !strings.HasSuffix(p.Phase, ": users") && !strings.HasSuffix(p.Phase, ": memberships") ||
-			strings.HasPrefix(p.Phase, "verify") || killedIn[p.Phase] || p.Done < p.Total/3 {
+			strings.HasPrefix(p.Phase, "verify") || killedIn[p.Phase] || p.Done < p.Total/3 || len(killedIn) == k.planned {
 			return
 		}
-		k.mu.Lock()
-		defer k.mu.Unlock()
-		if k.busy || k.err != nil || len(k.kills) == k.planned {
+		// Hold up the simulation until the previous leader is back. Otherwise the run could end before this kill.
+		if _, err := k.wait(); err != nil {
 			return
 		}
-		killedIn[p.Phase], k.busy = true, true
+		killedIn[p.Phase] = true
 		k.wg.Go(func() { k.killAndRecord(ctx, p.Phase) })
 	}
 }
@@ -57,7 +55,6 @@ func (k *leaderKiller) killAndRecord(ctx context.Context, phase string) {
 	done, err := k.killLeader(ctx, phase)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.busy = false
 	if err != nil {
 		k.err = errors.Join(k.err, err)
 		return

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"sync"
 	"testing"
 	"time"
 
@@ -70,12 +71,54 @@ func requireNoDifferences(t *testing.T, r *simulate.Report) {
 	}
 }
 
+// A subtestGroup runs several subtests at once, so that their writes share log entries and disk flushes. t.Parallel
+// would run only one for each core.
+type subtestGroup struct {
+	sync.WaitGroup
+	t     *testing.T
+	slots chan struct{}
+}
+
+func newSubtestGroup(t *testing.T) *subtestGroup {
+	return &subtestGroup{t: t, slots: make(chan struct{}, 4)}
+}
+
+func (g *subtestGroup) run(name string, test func(*testing.T)) {
+	g.slots <- struct{}{}
+	g.Go(func() {
+		defer func() { <-g.slots }()
+		g.t.Run(name, test)
+	})
+}
+
+// Provisioning a small directory must succeed even if the leader is killed twice along the way.
+func TestSimulate_survivesLeaderFailure(t *testing.T) {
+	t.Parallel()
+	r := startRegion(t)
+	s := settings{users: 200, groups: 20, cycles: 2, kills: 2, seed: 1, concurrency: 8, rate: 250}
+	for _, name := range []string{"entra", "okta", "authentik"} {
+		t.Run(name, func(t *testing.T) {
+			d, _ := simulate.FindDialect(name)
+			result, err := s.runDialect(t.Context(), r, d)
+			if err != nil {
+				t.Fatal(err)
+			}
+			requireNoDifferences(t, result.report)
+			if len(result.kills) != s.kills {
+				t.Errorf("the leader was killed %d times", len(result.kills))
+			}
+		})
+	}
+}
+
 // For every dialect, the server's data exactly matches the directory that was written, and cleanup deletes all of that
 // data.
 func TestSimulate_succeedsForEveryDialect(t *testing.T) {
-	r := startRegion(t)
+	t.Parallel()
+	r, group := startRegion(t), newSubtestGroup(t)
+	defer group.Wait()
 	for _, d := range simulate.Dialects() {
-		t.Run(d.Name, func(t *testing.T) {
+		group.run(d.Name, func(t *testing.T) {
 			f := newFixture(t, r, d.Name)
 			c := f.config(d, 200, 20)
 			report := runSimulation(t, c)
@@ -102,9 +145,11 @@ func TestSimulate_succeedsForEveryDialect(t *testing.T) {
 // No data may be lost or duplicated if the network drops responses to requests that the server has already processed,
 // or injects rate limit and gateway errors. Each simulated identity provider recovers as the real one would.
 func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
-	r := startRegion(t)
+	t.Parallel()
+	r, group := startRegion(t), newSubtestGroup(t)
+	defer group.Wait()
 	for _, d := range simulate.Dialects() {
-		t.Run(d.Name, func(t *testing.T) {
+		group.run(d.Name, func(t *testing.T) {
 			f := newFixture(t, r, d.Name)
 			c := f.config(d, 60, 8)
 			c.Base = startProxy(t, r, f, simulateUnreliableNetwork())
@@ -120,9 +165,11 @@ func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 
 // The simulation detects a server whose data does not match what its responses claim.
 func TestSimulate_detectsServerDefects(t *testing.T) {
-	r := startRegion(t)
+	t.Parallel()
+	r, group := startRegion(t), newSubtestGroup(t)
+	defer group.Wait()
 	for i, defect := range serverDefects() {
-		t.Run(defect.name, func(t *testing.T) {
+		group.run(defect.name, func(t *testing.T) {
 			d, ok := simulate.FindDialect(defect.dialect)
 			if !ok {
 				t.Fatal("no dialect", defect.dialect)
@@ -134,25 +181,6 @@ func TestSimulate_detectsServerDefects(t *testing.T) {
 			report := runSimulation(t, c)
 			if report.Equal || report.CountDifferences(defect.kind) == 0 {
 				t.Errorf("equal: %t; no difference of kind %q among %v", report.Equal, defect.kind, report.Differences)
-			}
-		})
-	}
-}
-
-// Provisioning a small directory must succeed even if the leader is killed twice along the way.
-func TestSimulate_survivesLeaderFailure(t *testing.T) {
-	r := startRegion(t)
-	s := settings{users: 200, groups: 20, cycles: 2, kills: 2, seed: 1, concurrency: 8, rate: 250}
-	for _, name := range []string{"entra", "okta", "authentik"} {
-		t.Run(name, func(t *testing.T) {
-			d, _ := simulate.FindDialect(name)
-			result, err := s.runDialect(t.Context(), r, d)
-			if err != nil {
-				t.Fatal(err)
-			}
-			requireNoDifferences(t, result.report)
-			if len(result.kills) != s.kills {
-				t.Errorf("the leader was killed %d times", len(result.kills))
 			}
 		})
 	}
