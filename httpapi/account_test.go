@@ -11,44 +11,44 @@ import (
 
 // In a break-glass session, pages show the person who actually signed in, not the root user.
 func TestBreakGlass_showsAccountHolder(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
 	checkIdentity := func(name, email string) {
 		t.Helper()
-		user := env.mustDo(http.StatusOK,
-			adminRequest{method: "GET", path: "/api/v1/session", session: f.breakGlass})["user"].(map[string]any)
+		user := env.MustDo(http.StatusOK,
+			AdminRequest{Method: "GET", Path: "/api/v1/session", Session: f.BreakGlass})["user"].(map[string]any)
 		if user["displayName"] != name || user["email"] != email {
 			t.Errorf("signed in as %v, want %s, %s", user, name, email)
 		}
 		for _, path := range []string{"/", "/logout"} {
-			page := env.do(adminRequest{method: "GET", path: path, session: f.breakGlass})
-			if page.status != http.StatusOK || !strings.Contains(page.body, name) || strings.Contains(page.body, "root@") {
-				t.Errorf("%s: %d\n%s", path, page.status, page.body)
+			page := env.Do(AdminRequest{Method: "GET", Path: path, Session: f.BreakGlass})
+			if page.Status != http.StatusOK || !strings.Contains(page.Body, name) || strings.Contains(page.Body, "root@") {
+				t.Errorf("%s: %d\n%s", path, page.Status, page.Body)
 			}
 		}
 	}
 	checkIdentity("help@acme.example", "help@acme.example")
-	f.createResource("/users", `{"email":"help@acme.example","display_name":"Helen Help"}`)
+	f.CreateResource("/users", `{"email":"help@acme.example","display_name":"Helen Help"}`)
 	checkIdentity("Helen Help", "help@acme.example")
 }
 
 // After a break-glass sign-in, the user lands on the page for repairing single sign-on.
 func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	if got := env.do(adminRequest{method: "GET", path: "/", session: f.breakGlass}); got.status != http.StatusOK ||
-		!strings.Contains(got.body, "Replace secret") {
-		t.Errorf("%d\n%s", got.status, got.body)
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	if got := env.Do(AdminRequest{Method: "GET", Path: "/", Session: f.BreakGlass}); got.Status != http.StatusOK ||
+		!strings.Contains(got.Body, "Replace secret") {
+		t.Errorf("%d\n%s", got.Status, got.Body)
 	}
-	done := env.do(adminRequest{
-		method: "POST", path: "/console/acme/sign-in", session: f.breakGlass, site: "same-origin", contentType: formContentType,
-		body: url.Values{"do": {"replace-secret"}, "connection": {f.params["connection"]}, "client_secret": {"new"}}.Encode(),
+	done := env.Do(AdminRequest{
+		Method: "POST", Path: "/console/acme/sign-in", Session: f.BreakGlass, Site: "same-origin", ContentType: FormType,
+		Body: url.Values{"do": {"replace-secret"}, "connection": {f.Params["connection"]}, "client_secret": {"new"}}.Encode(),
 	})
-	if done.status != http.StatusOK {
-		t.Fatalf("%d\n%s", done.status, done.body)
+	if done.Status != http.StatusOK {
+		t.Fatalf("%d\n%s", done.Status, done.Body)
 	}
-	if rotated := env.mustDo(http.StatusOK, adminRequest{
-		method: "GET", path: f.path + "/connections/" + f.params["connection"],
+	if rotated := env.MustDo(http.StatusOK, AdminRequest{
+		Method: "GET", Path: f.Path + "/connections/" + f.Params["connection"],
 	}); rotated["rotating"] != true {
 		t.Errorf("%v", rotated)
 	}
@@ -56,34 +56,34 @@ func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
 
 // Users can end their sessions and change their phone number on the account page.
 func TestAccount_managesSessionsAndPhoneNumber(t *testing.T) {
-	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
-	b, otherBrowser := env.testEnv.newBrowser(), env.testEnv.newBrowser()
-	env.testEnv.signIn(otherBrowser, appUserEmail)
-	env.testEnv.signIn(b, appUserEmail)
-	accountURL := env.testEnv.server.URL + "/account"
+	env := NewPhoneEnv(t, directory.PhonePolicy{MayChange: true})
+	b, otherBrowser := env.Env.NewBrowser(), env.Env.NewBrowser()
+	env.Env.SignIn(otherBrowser, AppUserEmail)
+	env.Env.SignIn(b, AppUserEmail)
+	accountURL := env.Env.Server.URL + "/account"
 	submit := func(status int, wantText string, fields ...string) {
 		t.Helper()
 		form := url.Values{}
 		for i := 0; i < len(fields); i += 2 {
 			form.Set(fields[i], fields[i+1])
 		}
-		resp := env.testEnv.do(b, http.MethodPost, accountURL, form)
-		if resp.status == http.StatusSeeOther {
-			resp = env.testEnv.get(b, accountURL)
+		resp := env.Env.Do(b, http.MethodPost, accountURL, form)
+		if resp.Status == http.StatusSeeOther {
+			resp = env.Env.Get(b, accountURL)
 		}
-		if resp.status != status || !strings.Contains(resp.body, wantText) {
-			t.Errorf("%v: %d, want %d with %q\n%s", fields, resp.status, status, wantText, resp.body)
+		if resp.Status != status || !strings.Contains(resp.Body, wantText) {
+			t.Errorf("%v: %d, want %d with %q\n%s", fields, resp.Status, status, wantText, resp.Body)
 		}
 	}
 	submit(http.StatusOK, "You were signed out of all other sessions.", "do", "end-others")
-	env.testEnv.wantSignedIn(otherBrowser, false)
-	env.testEnv.wantSignedIn(b, true)
+	env.Env.WantSignedIn(otherBrowser, false)
+	env.Env.WantSignedIn(b, true)
 	submit(http.StatusBadRequest, `role="status"`, "do", "phone", "number", "<b>")
 	submit(http.StatusOK, chosenPhone[1:], "do", "phone", "number", "+44 20 7946 0958")
 	submit(http.StatusOK, "Code sent to your phone", "do", "code")
 	submit(http.StatusBadRequest, "Code sent to your phone", "do", "confirm", "code", "1")
-	submit(http.StatusOK, "Your phone number is confirmed.", "do", "confirm", "code", env.phoneSender.messages[0].Code)
-	submit(http.StatusOK, idpPhone[1:], "do", "no-phone")
+	submit(http.StatusOK, "Your phone number is confirmed.", "do", "confirm", "code", env.PhoneSender.Messages[0].Code)
+	submit(http.StatusOK, IdPPhone[1:], "do", "no-phone")
 	submit(http.StatusNotFound, `role="status"`, "do", "end", "session", "nothing")
 	submit(http.StatusBadRequest, "does not support the requested action", "do", "nothing")
 }

@@ -12,9 +12,9 @@ import (
 func TestClientIP_comesOnlyFromConfiguredHeader(t *testing.T) {
 	env := newRateLimitedEnv(t)
 	newSender := func(header string) func(headers ...string) int {
-		env.parts.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
-		env.parts.ClientHeader = header
-		env.replaceNodes(1)
+		env.Parts.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+		env.Parts.ClientHeader = header
+		env.ReplaceNodes(1)
 		return func(headers ...string) int {
 			r := httptest.NewRequest(http.MethodGet, "/auth/start?rd=/", http.NoBody)
 			r.RemoteAddr = "127.0.0.1:9"
@@ -22,7 +22,7 @@ func TestClientIP_comesOnlyFromConfiguredHeader(t *testing.T) {
 				r.Header.Add(headers[i], headers[i+1])
 			}
 			w := httptest.NewRecorder()
-			env.nodes[0].ServeHTTP(w, r)
+			env.Nodes[0].ServeHTTP(w, r)
 			return w.Code
 		}
 	}

@@ -13,10 +13,10 @@ const newApplication = `{"name":"Billing","redirect_uris":["https://billing.exam
 
 // An application can be created, updated and deleted. Its secret is returned only on creation.
 func TestApplications_canBeCreatedUpdatedAndDeleted(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	body := `{"name":" Billing ","redirect_uris":["https://billing.example/callback","http://localhost:9000/"],` +
 		`"post_logout_redirect_uris":["https://billing.example/"],"backchannel_logout_uri":"https://billing.example/logout"}`
-	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: body})
+	created := env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: applicationsPath, Body: body})
 	secret, _ := created["client_secret"].(string)
 	id, _ := created["id"].(string)
 	if !strings.HasPrefix(secret, "dom_us_app_") || created["name"] != "Billing" ||
@@ -24,81 +24,81 @@ func TestApplications_canBeCreatedUpdatedAndDeleted(t *testing.T) {
 		created["public"] != false || created["rotating"] != false {
 		t.Errorf("created application = %v", created)
 	}
-	got := env.do(adminRequest{method: "GET", path: applicationsPath + "/" + id})
-	if got.status != http.StatusOK || strings.Contains(got.body, secret) || strings.Contains(got.body, "secret") {
-		t.Errorf("%d %s", got.status, got.body)
+	got := env.Do(AdminRequest{Method: "GET", Path: applicationsPath + "/" + id})
+	if got.Status != http.StatusOK || strings.Contains(got.Body, secret) || strings.Contains(got.Body, "secret") {
+		t.Errorf("%d %s", got.Status, got.Body)
 	}
-	list := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: applicationsPath})
+	list := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: applicationsPath})
 	if all, _ := list["applications"].([]any); len(all) != 1 {
 		t.Errorf("listed %v", list)
 	}
-	changed := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: applicationsPath + "/" + id, body: newApplication})
+	changed := env.MustDo(http.StatusOK, AdminRequest{Method: "PUT", Path: applicationsPath + "/" + id, Body: newApplication})
 	if changed["backchannel_logout_uri"] != created["backchannel_logout_uri"] ||
 		len(changed["post_logout_redirect_uris"].([]any)) != 1 ||
 		len(changed["redirect_uris"].([]any)) != 1 || changed["created_at"] != created["created_at"] {
 		t.Errorf("changed %v", changed)
 	}
-	emptied := env.mustDo(http.StatusOK, adminRequest{
-		method: "PUT", path: applicationsPath + "/" + id,
-		body: strings.TrimSuffix(newApplication, "}") +
+	emptied := env.MustDo(http.StatusOK, AdminRequest{
+		Method: "PUT", Path: applicationsPath + "/" + id,
+		Body: strings.TrimSuffix(newApplication, "}") +
 			`,"post_logout_redirect_uris":[],"backchannel_logout_uri":""}`,
 	})
 	if emptied["backchannel_logout_uri"] != "" || len(emptied["post_logout_redirect_uris"].([]any)) != 0 {
 		t.Errorf("emptied %v", emptied)
 	}
-	if a := env.do(adminRequest{method: "DELETE", path: applicationsPath + "/" + id}); a.status != http.StatusNoContent {
-		t.Errorf("deleted: %d", a.status)
+	if a := env.Do(AdminRequest{Method: "DELETE", Path: applicationsPath + "/" + id}); a.Status != http.StatusNoContent {
+		t.Errorf("deleted: %d", a.Status)
 	}
-	for _, a := range []adminRequest{
-		{method: "GET", path: applicationsPath + "/" + id}, {method: "DELETE", path: applicationsPath + "/" + id},
-		{method: "PUT", path: applicationsPath + "/" + id, body: newApplication},
-		{method: "POST", path: applicationsPath + "/" + id + "/rotate-secret"},
-		{method: "POST", path: applicationsPath + "/" + id + "/finish-rotation"},
-		{method: "GET", path: applicationsPath + "/" + strings.Repeat("x", 200)},
+	for _, a := range []AdminRequest{
+		{Method: "GET", Path: applicationsPath + "/" + id}, {Method: "DELETE", Path: applicationsPath + "/" + id},
+		{Method: "PUT", Path: applicationsPath + "/" + id, Body: newApplication},
+		{Method: "POST", Path: applicationsPath + "/" + id + "/rotate-secret"},
+		{Method: "POST", Path: applicationsPath + "/" + id + "/finish-rotation"},
+		{Method: "GET", Path: applicationsPath + "/" + strings.Repeat("x", 200)},
 	} {
-		env.wantProblem(a, http.StatusNotFound, "")
+		env.WantProblem(a, http.StatusNotFound, "")
 	}
-	if strings.Contains(env.logs.String(), secret) {
+	if strings.Contains(env.Logs.String(), secret) {
 		t.Error("the secret is in the logs")
 	}
 }
 
 // A secret is rotated in two steps. A public application has no secret to rotate.
 func TestApplications_supportTwoStepSecretRotation(t *testing.T) {
-	env := newAdminEnv(t)
-	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
+	env := NewAdminEnv(t)
+	created := env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: applicationsPath, Body: newApplication})
 	path := applicationsPath + "/" + created["id"].(string)
-	rotate := adminRequest{method: "POST", path: path + "/rotate-secret"}
-	finish := adminRequest{method: "POST", path: path + "/finish-rotation"}
-	rotated := env.mustDo(http.StatusOK, rotate)
+	rotate := AdminRequest{Method: "POST", Path: path + "/rotate-secret"}
+	finish := AdminRequest{Method: "POST", Path: path + "/finish-rotation"}
+	rotated := env.MustDo(http.StatusOK, rotate)
 	if rotated["client_secret"] == created["client_secret"] || rotated["client_secret"] == "" || rotated["rotating"] != true {
 		t.Errorf("rotated %v", rotated)
 	}
-	env.wantProblem(rotate, http.StatusConflict, "")
+	env.WantProblem(rotate, http.StatusConflict, "")
 	for range 2 { // finishing a rotation is idempotent
-		if done := env.mustDo(http.StatusOK, finish); done["rotating"] != false || done["client_secret"] != nil {
+		if done := env.MustDo(http.StatusOK, finish); done["rotating"] != false || done["client_secret"] != nil {
 			t.Errorf("finished %v", done)
 		}
 	}
-	env.mustDo(http.StatusOK, rotate)
+	env.MustDo(http.StatusOK, rotate)
 
-	public := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: applicationsPath, body: strings.Replace(newApplication, "{", `{"public":true,`, 1),
+	public := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: applicationsPath, Body: strings.Replace(newApplication, "{", `{"public":true,`, 1),
 	})
 	if public["client_secret"] != nil || public["public"] != true {
 		t.Errorf("public %v", public)
 	}
-	env.wantProblem(adminRequest{
-		method: "POST", path: applicationsPath + "/" + public["id"].(string) + "/rotate-secret",
+	env.WantProblem(AdminRequest{
+		Method: "POST", Path: applicationsPath + "/" + public["id"].(string) + "/rotate-secret",
 	}, http.StatusConflict, "")
 }
 
 // Invalid input is rejected with an error that names the field. Requests without a valid token are rejected with 401.
 func TestApplications_rejectInvalidRequests(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	with := func(field string) string { return strings.Replace(newApplication, "{", "{"+field+",", 1) }
 	uris := func(uri string) string { return `{"name":"B","redirect_uris":["` + uri + `"]}` }
-	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
+	created := env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: applicationsPath, Body: newApplication})
 	for name, test := range map[string]struct {
 		body   string
 		status int
@@ -131,46 +131,46 @@ func TestApplications_rejectInvalidRequests(t *testing.T) {
 		"huge":             {with(`"x":"` + strings.Repeat("x", 70_000) + `"`), http.StatusRequestEntityTooLarge, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env.t = t
+			env.T = t
 			contentType := "application/json"
 			if test.body == "" {
 				contentType = "text/plain"
 			}
-			env.wantProblem(adminRequest{
-				method: "POST", path: applicationsPath, body: test.body, contentType: contentType,
+			env.WantProblem(AdminRequest{
+				Method: "POST", Path: applicationsPath, Body: test.body, ContentType: contentType,
 			}, test.status, test.field)
 		})
 	}
-	env.t = t
+	env.T = t
 	path := applicationsPath + "/" + created["id"].(string)
 	// the "public" field is immutable
-	env.wantProblem(adminRequest{method: "PUT", path: path, body: with(`"public":true`)}, http.StatusBadRequest, "public")
-	env.wantProblem(adminRequest{method: "POST", path: path + "/rotate-secret", body: `{"client_secret":"mine"}`},
+	env.WantProblem(AdminRequest{Method: "PUT", Path: path, Body: with(`"public":true`)}, http.StatusBadRequest, "public")
+	env.WantProblem(AdminRequest{Method: "POST", Path: path + "/rotate-secret", Body: `{"client_secret":"mine"}`},
 		http.StatusBadRequest, "")
 	for _, token := range []string{"-", "Bearer wrong", "Basic eDp5"} {
-		for _, a := range []adminRequest{
-			{method: "POST", path: applicationsPath, body: newApplication, token: token},
-			{method: "GET", path: applicationsPath, token: token},
-			{method: "GET", path: path, token: token},
-			{method: "PUT", path: path, body: newApplication, token: token},
-			{method: "DELETE", path: path, token: token},
-			{method: "POST", path: path + "/rotate-secret", token: token},
-			{method: "POST", path: path + "/finish-rotation", token: token},
+		for _, a := range []AdminRequest{
+			{Method: "POST", Path: applicationsPath, Body: newApplication, Token: token},
+			{Method: "GET", Path: applicationsPath, Token: token},
+			{Method: "GET", Path: path, Token: token},
+			{Method: "PUT", Path: path, Body: newApplication, Token: token},
+			{Method: "DELETE", Path: path, Token: token},
+			{Method: "POST", Path: path + "/rotate-secret", Token: token},
+			{Method: "POST", Path: path + "/finish-rotation", Token: token},
 		} {
-			env.wantProblem(a, http.StatusUnauthorized, "")
+			env.WantProblem(a, http.StatusUnauthorized, "")
 		}
 	}
 }
 
 // If several requests rotate a secret concurrently, exactly one succeeds.
 func TestApplications_concurrentRotationSucceedsOnce(t *testing.T) {
-	env := newAdminEnv(t)
-	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
+	env := NewAdminEnv(t)
+	created := env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: applicationsPath, Body: newApplication})
 	path := applicationsPath + "/" + created["id"].(string)
 	statuses := make([]int, 16)
 	var wg sync.WaitGroup
 	for i := range statuses {
-		wg.Go(func() { statuses[i] = env.do(adminRequest{method: "POST", path: path + "/rotate-secret"}).status })
+		wg.Go(func() { statuses[i] = env.Do(AdminRequest{Method: "POST", Path: path + "/rotate-secret"}).Status })
 	}
 	wg.Wait()
 	rotated := 0

@@ -20,46 +20,46 @@ import (
 	"domicile/internal/api"
 )
 
-// enableBackups configures a backup location for the region and returns its directory.
-func (env *adminEnv) enableBackups() string {
-	dir := env.t.TempDir()
-	env.parts.Backups = &backup.Store{
+// EnableBackups configures a backup location for the region and returns its directory.
+func (env *AdminEnv) EnableBackups() string {
+	dir := env.T.TempDir()
+	env.Parts.Backups = &backup.Store{
 		Location: backup.Directory{Path: dir, AllowLocalDisk: true}, Identity: admintest.Identity,
 		Open: func(r io.Reader) (io.Reader, error) { return r, nil },
 	}
-	env.replaceNodes(1)
+	env.ReplaceNodes(1)
 	return dir
 }
 
-var createBackupRequest = adminRequest{method: "POST", path: "/api/v1/backups"}
+var CreateBackupRequest = AdminRequest{Method: "POST", Path: "/api/v1/backups"}
 
-// parseBackupName returns the name of the backup from the last line of a response.
-func parseBackupName(t *testing.T, got reply) string {
+// ParseBackupName returns the name of the backup from the last line of a response.
+func ParseBackupName(t *testing.T, got Reply) string {
 	t.Helper()
-	lines := strings.Split(strings.TrimSpace(got.body), "\n")
+	lines := strings.Split(strings.TrimSpace(got.Body), "\n")
 	var last api.BackupProgress
-	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &last); err != nil || got.status != http.StatusOK ||
+	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &last); err != nil || got.Status != http.StatusOK ||
 		last.Backup == nil || last.Size == 0 {
-		t.Fatalf("status %d: %s", got.status, got.body)
+		t.Fatalf("status %d: %s", got.Status, got.Body)
 	}
 	return last.Backup.Name
 }
 
 func TestCreateBackup_handlesRepeatedAndConcurrentRequests(t *testing.T) {
-	env := newAdminEnv(t)
-	dir := env.enableBackups()
+	env := NewAdminEnv(t)
+	dir := env.EnableBackups()
 	names := map[string]bool{
-		parseBackupName(t, env.do(createBackupRequest)): true, parseBackupName(t, env.do(createBackupRequest)): true,
+		ParseBackupName(t, env.Do(CreateBackupRequest)): true, ParseBackupName(t, env.Do(CreateBackupRequest)): true,
 	}
-	replies, succeeded := make([]reply, 8), 2
+	replies, succeeded := make([]Reply, 8), 2
 	var requests sync.WaitGroup
 	for i := range replies {
-		requests.Go(func() { replies[i] = env.do(createBackupRequest) })
+		requests.Go(func() { replies[i] = env.Do(CreateBackupRequest) })
 	}
 	requests.Wait()
 	for _, got := range replies {
-		if got.status != http.StatusServiceUnavailable {
-			names[parseBackupName(t, got)] = true
+		if got.Status != http.StatusServiceUnavailable {
+			names[ParseBackupName(t, got)] = true
 			succeeded++
 		}
 	}
@@ -70,11 +70,11 @@ func TestCreateBackup_handlesRepeatedAndConcurrentRequests(t *testing.T) {
 }
 
 func TestCreateBackup_reportsErrors(t *testing.T) {
-	env := newAdminEnv(t)
-	env.wantProblem(createBackupRequest, http.StatusConflict, "")
-	dir := env.enableBackups()
-	reader := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: "/api/v1/keys", body: `{"name":"Reader","rights":["region:read"]}`,
+	env := NewAdminEnv(t)
+	env.WantProblem(CreateBackupRequest, http.StatusConflict, "")
+	dir := env.EnableBackups()
+	reader := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: "/api/v1/keys", Body: `{"name":"Reader","rights":["region:read"]}`,
 	})
 	for name, test := range map[string]struct {
 		token, body string
@@ -85,29 +85,29 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 		"malformed": {body: "{", want: http.StatusRequestEntityTooLarge},
 		"oversized": {body: strings.Repeat(" ", 1<<17), want: http.StatusRequestEntityTooLarge},
 	} {
-		a := createBackupRequest
-		a.token, a.body = test.token, test.body
-		if got := env.do(a); got.status != test.want {
-			t.Errorf("%s: status %d, want %d: %s", name, got.status, test.want, got.body)
+		a := CreateBackupRequest
+		a.Token, a.Body = test.token, test.body
+		if got := env.Do(a); got.Status != test.want {
+			t.Errorf("%s: status %d, want %d: %s", name, got.Status, test.want, got.Body)
 		}
 	}
-	env.cluster.SetError(errors.New("injected fault"))
-	if problem := env.wantProblem(createBackupRequest, http.StatusServiceUnavailable,
+	env.Cluster.SetError(errors.New("injected fault"))
+	if problem := env.WantProblem(CreateBackupRequest, http.StatusServiceUnavailable,
 		""); !strings.Contains(problem["detail"].(string), "injected fault") {
 		t.Errorf("a failed backup: %v", problem)
 	}
-	env.cluster.SetError(nil)
+	env.Cluster.SetError(nil)
 
-	view, err := env.ledger.View(t.Context(), state.Local())
+	view, err := env.Ledger.View(t.Context(), state.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 	var snapshot bytes.Buffer
 	if err := errors.Join(view.WithQuietSince(1).WriteSnapshot(&snapshot),
-		env.ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
+		env.Ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
-	if problem := env.wantProblem(createBackupRequest, http.StatusConflict,
+	if problem := env.WantProblem(CreateBackupRequest, http.StatusConflict,
 		""); !strings.Contains(problem["detail"].(string), "quiet") {
 		t.Errorf("in quiet mode: %v", problem)
 	}
@@ -118,7 +118,7 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	if problem := env.wantProblem(adminRequest{method: "GET", path: "/api/v1/backups"}, http.StatusServiceUnavailable,
+	if problem := env.WantProblem(AdminRequest{Method: "GET", Path: "/api/v1/backups"}, http.StatusServiceUnavailable,
 		""); !strings.Contains(problem["detail"].(string), "no such file") {
 		t.Errorf("a missing directory: %v", problem)
 	}
@@ -135,20 +135,20 @@ func (c clusterWithWarnings) Describe(_ context.Context, member directory.Member
 }
 
 func TestConsole_showsBackupWarnings(t *testing.T) {
-	env := newAdminEnv(t)
-	env.parts.Operator = clusterWithWarnings{
-		env.cluster, map[string][]string{
+	env := NewAdminEnv(t)
+	env.Parts.Operator = clusterWithWarnings{
+		env.Cluster, map[string][]string{
 			"us-1": {"data_volume", "earlier_backups"}, "us-2": {"unchecked"}, "us-3": {"data_volume"},
 		},
 	}
-	env.enableBackups()
+	env.EnableBackups()
 	for language, texts := range map[string][]string{
 		"en": {"same volume as the data of us-1, us-3,", "run this on us-2:", "backups of an earlier region"},
 		"de": {"wie die Daten von us-1, us-3 und", "dieser Befehl auf us-2:", "Backups einer früheren Region"},
 	} {
-		page := env.do(adminRequest{
-			method: "GET", path: "/region", linkCookie: env.signInAsOperator(), language: language,
-		}).body
+		page := env.Do(AdminRequest{
+			Method: "GET", Path: "/region", LinkCookie: env.SignInAsOperator(), Language: language,
+		}).Body
 		for _, text := range texts {
 			if !strings.Contains(page, text) {
 				t.Errorf("the page does not contain %q", text)

@@ -17,30 +17,30 @@ import (
 )
 
 // newEventsFixture creates an organization with one group that has two users.
-func newEventsFixture(t *testing.T) (env *adminEnv, path string, organization directory.OrganizationID) {
-	env = newAdminEnv(t)
-	path = env.createOrganization("acme")
-	organization = directory.OrganizationID(path[len(organizationsPath)+1:])
+func newEventsFixture(t *testing.T) (env *AdminEnv, path string, organization directory.OrganizationID) {
+	env = NewAdminEnv(t)
+	path = env.CreateOrganization("acme")
+	organization = directory.OrganizationID(path[len(OrganizationsPath)+1:])
 	for _, name := range []string{"ada", "alan"} {
-		env.ledger.MustApply(organization, &command.CreateUser{
+		env.Ledger.MustApply(organization, &command.CreateUser{
 			ID:     directory.ResourceID(name),
 			Source: directory.SourceSCIM, UserFields: command.UserFields{
 				Active: true, UserName: name, UserNameKey: name, DisplayName: strings.ToUpper(name), Attributes: "{}",
 			},
 		})
 	}
-	env.ledger.MustApply(organization, &command.CreateGroup{
+	env.Ledger.MustApply(organization, &command.CreateGroup{
 		ID: "sales", Source: directory.SourceSCIM, Members: []directory.ResourceID{"ada", "alan"},
 		GroupFields: command.GroupFields{DisplayName: "Sales", DisplayNameKey: "sales", ExternalID: "sales"},
 	})
 	return env, path, organization
 }
 
-func (env *adminEnv) listEvents(path string) (page api.Events) {
-	env.t.Helper()
-	got := env.do(adminRequest{method: "GET", path: path})
-	if err := json.Unmarshal([]byte(got.body), &page); err != nil || got.status != http.StatusOK {
-		env.t.Fatalf("%s: %d %v\n%s", path, got.status, err, got.body)
+func listEvents(env *AdminEnv, path string) (page api.Events) {
+	env.T.Helper()
+	got := env.Do(AdminRequest{Method: "GET", Path: path})
+	if err := json.Unmarshal([]byte(got.Body), &page); err != nil || got.Status != http.StatusOK {
+		env.T.Fatalf("%s: %d %v\n%s", path, got.Status, err, got.Body)
 	}
 	return page
 }
@@ -87,24 +87,24 @@ func TestEvents_paginatesInOrder(t *testing.T) {
 		var all []api.Event
 		page := api.Events{More: true}
 		for after := ""; page.More; after = page.Next {
-			page = env.listEvents(path + "/events?page_size=" + size + "&after=" + after)
+			page = listEvents(env, path+"/events?page_size="+size+"&after="+after)
 			all = append(all, page.Events...)
 		}
 		if got := formatEvents(all); got != firstEvents {
 			t.Fatalf("in pages of %s:\n%s", size, got)
 		}
 	}
-	last := env.listEvents(path + "/events")
-	if again := env.listEvents(path + "/events?after=" + last.Next); len(again.Events) != 0 || again.Next != last.Next ||
+	last := listEvents(env, path+"/events")
+	if again := listEvents(env, path+"/events?after="+last.Next); len(again.Events) != 0 || again.Next != last.Next ||
 		again.More {
 		t.Errorf("after the end: %+v", again)
 	}
-	env.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
-	next := env.listEvents(path + "/events?after=" + last.Next)
+	env.Ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
+	next := listEvents(env, path+"/events?after="+last.Next)
 	if got := formatEvents(next.Events); got != "group.member.removed Sales ada\nrole.changed ada\nteam.member.removed Sales ada\nuser.deleted ada" {
 		t.Errorf("after a deletion:\n%s", got)
 	}
-	if all := env.listEvents("/api/v1/events"); formatEvents(all.Events) != firstEvents+"\n"+formatEvents(next.Events) {
+	if all := listEvents(env, "/api/v1/events"); formatEvents(all.Events) != firstEvents+"\n"+formatEvents(next.Events) {
 		t.Errorf("the region's feed:\n%s", formatEvents(all.Events))
 	}
 }
@@ -117,39 +117,39 @@ func TestEvents_rejectsInvalidRequests(t *testing.T) {
 		"?after=.": "after", "?page_size=1001": "page_size", "?wait=31": "wait",
 		"?after=" + strings.Repeat("1", 61): "after",
 	} {
-		env.wantProblem(adminRequest{method: "GET", path: path + "/events" + query}, http.StatusBadRequest, field)
+		env.WantProblem(AdminRequest{Method: "GET", Path: path + "/events" + query}, http.StatusBadRequest, field)
 	}
 	for _, cursor := range []string{"99999999.0.k", "2.0.1", "1.0.0"} { // cursors from another region, or from before a restore
-		env.wantProblem(adminRequest{method: "GET", path: path + "/events?after=" + cursor}, http.StatusGone, "after")
-		env.wantProblem(adminRequest{method: "GET", path: "/api/v1/events?after=" + cursor}, http.StatusGone, "after")
+		env.WantProblem(AdminRequest{Method: "GET", Path: path + "/events?after=" + cursor}, http.StatusGone, "after")
+		env.WantProblem(AdminRequest{Method: "GET", Path: "/api/v1/events?after=" + cursor}, http.StatusGone, "after")
 	}
-	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nobody/events"}, http.StatusNotFound, "")
-	env.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "-"}, http.StatusUnauthorized, "")
-	env.wantProblem(adminRequest{method: "GET", path: path + "/events/snapshot", token: "-"}, http.StatusUnauthorized, "")
-	created := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`,
+	env.WantProblem(AdminRequest{Method: "GET", Path: OrganizationsPath + "/nobody/events"}, http.StatusNotFound, "")
+	env.WantProblem(AdminRequest{Method: "GET", Path: path + "/events", Token: "-"}, http.StatusUnauthorized, "")
+	env.WantProblem(AdminRequest{Method: "GET", Path: path + "/events/snapshot", Token: "-"}, http.StatusUnauthorized, "")
+	created := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: path + "/keys", Body: `{"name":"mirror","rights":["events:read"]}`,
 	})
 	key := "Bearer " + created["key"].(string)
-	env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/events", token: key})
-	env.wantProblem(adminRequest{method: "GET", path: "/api/v1/events", token: key}, http.StatusForbidden, "")
-	env.wantProblem(adminRequest{method: "GET", path: path + "/users", token: key}, http.StatusForbidden, "")
-	created = env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: path + "/keys", body: `{"name":"other","rights":["people:read"]}`,
+	env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path + "/events", Token: key})
+	env.WantProblem(AdminRequest{Method: "GET", Path: "/api/v1/events", Token: key}, http.StatusForbidden, "")
+	env.WantProblem(AdminRequest{Method: "GET", Path: path + "/users", Token: key}, http.StatusForbidden, "")
+	created = env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: path + "/keys", Body: `{"name":"other","rights":["people:read"]}`,
 	})
-	env.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "Bearer " + created["key"].(string)},
+	env.WantProblem(AdminRequest{Method: "GET", Path: path + "/events", Token: "Bearer " + created["key"].(string)},
 		http.StatusForbidden, "")
 }
 
 // A snapshot consists of events that recreate the current state, and ends with a cursor into the feed.
 func TestEvents_snapshotEndsWithFeedCursor(t *testing.T) {
 	env, path, organization := newEventsFixture(t)
-	env.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
-	got := env.do(adminRequest{method: "GET", path: path + "/events/snapshot"})
-	if got.status != http.StatusOK || got.header.Get("Content-Type") != "application/x-ndjson" {
-		t.Fatalf("%d %s", got.status, got.header)
+	env.Ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
+	got := env.Do(AdminRequest{Method: "GET", Path: path + "/events/snapshot"})
+	if got.Status != http.StatusOK || got.Header.Get("Content-Type") != "application/x-ndjson" {
+		t.Fatalf("%d %s", got.Status, got.Header)
 	}
 	var all []api.Event
-	for line := range strings.Lines(got.body) {
+	for line := range strings.Lines(got.Body) {
 		var event api.Event
 		if err := json.Unmarshal([]byte(line), &event); err != nil {
 			t.Fatal(err)
@@ -162,11 +162,11 @@ func TestEvents_snapshotEndsWithFeedCursor(t *testing.T) {
 		t.Errorf("the snapshot is\n%s", formatEvents(all))
 	}
 	end := all[len(all)-1].ID
-	if next := env.listEvents(path + "/events?after=" + end); len(next.Events) != 0 {
+	if next := listEvents(env, path+"/events?after="+end); len(next.Events) != 0 {
 		t.Errorf("unexpected events right after the snapshot:\n%s", formatEvents(next.Events))
 	}
-	env.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
-	if next := env.listEvents(path + "/events?after=" + end); len(next.Events) == 0 {
+	env.Ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
+	if next := listEvents(env, path+"/events?after="+end); len(next.Events) == 0 {
 		t.Error("no events for a change after the snapshot")
 	}
 }
@@ -174,32 +174,32 @@ func TestEvents_snapshotEndsWithFeedCursor(t *testing.T) {
 // A long poll returns as soon as an event occurs. A stream resumes from Last-Event-ID and delivers new events.
 func TestEvents_supportLongPollingAndStreaming(t *testing.T) {
 	env, path, organization := newEventsFixture(t)
-	env.server = httptest.NewUnstartedServer(env.nodes[0])
-	env.server.Config.ReadTimeout = 100 * time.Millisecond // a long poll must outlast the read timeout
-	env.server.Start()
-	t.Cleanup(env.server.Close)
-	end := env.listEvents(path + "/events").Next
+	env.Server = httptest.NewUnstartedServer(env.Nodes[0])
+	env.Server.Config.ReadTimeout = 100 * time.Millisecond // a long poll must outlast the read timeout
+	env.Server.Start()
+	t.Cleanup(env.Server.Close)
+	end := listEvents(env, path+"/events").Next
 	result := make(chan api.Events, 1)
-	go func() { result <- env.listEvents(path + "/events?wait=20&after=" + end) }()
+	go func() { result <- listEvents(env, path+"/events?wait=20&after="+end) }()
 	time.Sleep(300 * time.Millisecond)
 	start := time.Now()
-	env.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
+	env.Ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
 	if got := <-result; len(got.Events) == 0 || time.Since(start) > 5*time.Second {
 		t.Errorf("%d events after %v", len(got.Events), time.Since(start))
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, env.server.URL+path+"/events", nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, env.Server.URL+path+"/events", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, value := range map[string]string{
-		"Authorization": "Bearer " + operatorToken, "Accept": "text/event-stream", "Last-Event-ID": end,
+		"Authorization": "Bearer " + OperatorToken, "Accept": "text/event-stream", "Last-Event-ID": end,
 	} {
 		req.Header.Set(name, value)
 	}
-	resp, err := env.server.Client().Do(req)
+	resp, err := env.Server.Client().Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,7 +218,7 @@ func TestEvents_supportLongPollingAndStreaming(t *testing.T) {
 		t.Fatalf("the stream ended before %q: %v", want, lines.Err())
 	}
 	await("event: user.deleted")
-	env.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
+	env.Ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
 	await("event: user.deleted")
 }
 
@@ -226,17 +226,17 @@ func TestEvents_supportLongPollingAndStreaming(t *testing.T) {
 // streams and long polls that use the key.
 func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
 	env, path, organization := newEventsFixture(t)
-	key := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`,
+	key := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: path + "/keys", Body: `{"name":"mirror","rights":["events:read"]}`,
 	})
-	token, end := "Bearer "+key["key"].(string), env.listEvents(path+"/events").Next
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, env.server.URL+path+"/events?after=latest", nil)
+	token, end := "Bearer "+key["key"].(string), listEvents(env, path+"/events").Next
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, env.Server.URL+path+"/events?after=latest", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	req.Header.Set("Authorization", token)
 	req.Header.Set("Accept", "text/event-stream")
-	resp, err := env.server.Client().Do(req)
+	resp, err := env.Server.Client().Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,15 +245,15 @@ func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
 	if line, err := stream.ReadString('\n'); line != "id: "+end+"\n" {
 		t.Errorf("the stream begins with %q, %v", line, err)
 	}
-	result := make(chan reply, 1)
+	result := make(chan Reply, 1)
 	go func() {
-		result <- env.do(adminRequest{method: "GET", path: path + "/events?wait=20&after=" + end, token: token})
+		result <- env.Do(AdminRequest{Method: "GET", Path: path + "/events?wait=20&after=" + end, Token: token})
 	}()
 	time.Sleep(200 * time.Millisecond)
-	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path + "/keys/" + key["id"].(string)})
-	env.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
-	if got := <-result; got.status != http.StatusUnauthorized {
-		t.Errorf("the long poll returned status %d: %s", got.status, got.body)
+	env.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: path + "/keys/" + key["id"].(string)})
+	env.Ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
+	if got := <-result; got.Status != http.StatusUnauthorized {
+		t.Errorf("the long poll returned status %d: %s", got.Status, got.Body)
 	}
 	if rest, err := io.ReadAll(stream); strings.Contains(string(rest), "user.") {
 		t.Errorf("the stream continued after the revocation: %s, %v", rest, err)

@@ -12,126 +12,126 @@ import (
 	"domicile/fsm/fsmtest"
 )
 
-const operatorToken = servicestest.OperatorToken
+const OperatorToken = servicestest.OperatorToken
 
-// adminEnv is a test region for calling the admin API. It has a single node and cannot send email. The node is
+// AdminEnv is a test region for calling the admin API. It has a single node and cannot send email. The node is
 // configured with the region's public URL, as if it were behind a load balancer.
-type adminEnv struct{ *testEnv }
+type AdminEnv struct{ *Env }
 
-func newAdminEnv(t testing.TB) *adminEnv {
+func NewAdminEnv(t testing.TB) *AdminEnv {
 	t.Helper()
-	return newAdminEnvWithLedger(t, admintest.NewLedger(t))
+	return NewAdminEnvWithLedger(t, admintest.NewLedger(t))
 }
 
-func newAdminEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger) *adminEnv {
+func NewAdminEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger) *AdminEnv {
 	t.Helper()
-	env := &adminEnv{newTestEnvWithLedger(t, ledger, true)}
-	env.parts.Dev = false
-	env.parts.Mail = nil
-	env.parts.Phone = nil
+	env := &AdminEnv{NewEnvWithLedger(t, ledger, true)}
+	env.Parts.Dev = false
+	env.Parts.Mail = nil
+	env.Parts.Phone = nil
 	env.setPublicURLs("https://us.example.com", "https://us.example.com")
-	env.replaceNodes(1)
+	env.ReplaceNodes(1)
 	return env
 }
 
-// adminRequest describes a request to an adminEnv. By default, it is sent as JSON with the operator token.
-type adminRequest struct {
-	method, path, body string
-	contentType        string // defaults to application/json if there is a body
-	token              string // Authorization header; defaults to the operator token, and "-" omits the header
-	session            string // session token, sent instead of the operator token
-	linkCookie         string // cookie set by opening a link, sent instead of the operator token
-	site               string // Sec-Fetch-Site header; omitted if empty
-	origin             string // Origin header; omitted if empty
-	host               string // Host header; defaults to the server's address
-	language           string // Accept-Language header; omitted if empty
-	etag               string // If-None-Match header; omitted if empty
-	noRedirect         bool   // return redirects instead of following them
+// AdminRequest describes a request to an AdminEnv. By default, it is sent as JSON with the operator token.
+type AdminRequest struct {
+	Method, Path, Body string
+	ContentType        string // defaults to application/json if there is a body
+	Token              string // Authorization header; defaults to the operator token, and "-" omits the header
+	Session            string // session token, sent instead of the operator token
+	LinkCookie         string // cookie set by opening a link, sent instead of the operator token
+	Site               string // Sec-Fetch-Site header; omitted if empty
+	Origin             string // Origin header; omitted if empty
+	Host               string // Host header; defaults to the server's address
+	Language           string // Accept-Language header; omitted if empty
+	ETag               string // If-None-Match header; omitted if empty
+	NoRedirect         bool   // return redirects instead of following them
 }
 
-func (env *adminEnv) do(a adminRequest) reply {
-	env.t.Helper()
-	if a.contentType == "" && a.body != "" {
-		a.contentType = "application/json"
+func (env *AdminEnv) Do(a AdminRequest) Reply {
+	env.T.Helper()
+	if a.ContentType == "" && a.Body != "" {
+		a.ContentType = "application/json"
 	}
-	if a.token == "" && a.session == "" && a.linkCookie == "" {
-		a.token = "Bearer " + operatorToken
+	if a.Token == "" && a.Session == "" && a.LinkCookie == "" {
+		a.Token = "Bearer " + OperatorToken
 	}
-	req := env.newRequest(a.method, a.path, a.body)
-	req.Host = a.host
+	req := env.NewRequest(a.Method, a.Path, a.Body)
+	req.Host = a.Host
 	for name, value := range map[string]string{
-		"Content-Type": a.contentType, "Authorization": strings.TrimPrefix(a.token, "-"), "Sec-Fetch-Site": a.site,
-		"Origin":          a.origin,
-		"Accept-Language": a.language, "If-None-Match": a.etag,
+		"Content-Type": a.ContentType, "Authorization": strings.TrimPrefix(a.Token, "-"), "Sec-Fetch-Site": a.Site,
+		"Origin":          a.Origin,
+		"Accept-Language": a.Language, "If-None-Match": a.ETag,
 	} {
 		if value != "" {
 			req.Header.Set(name, value)
 		}
 	}
-	for name, value := range map[string]string{"__Host-domicile_session": a.session, "__Host-domicile_visit": a.linkCookie} {
+	for name, value := range map[string]string{"__Host-domicile_session": a.Session, "__Host-domicile_visit": a.LinkCookie} {
 		if value != "" {
 			req.AddCookie(&http.Cookie{Name: name, Value: value})
 		}
 	}
-	client := *env.server.Client()
-	if a.noRedirect {
+	client := *env.Server.Client()
+	if a.NoRedirect {
 		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
-	return env.roundTrip(client.Do, req)
+	return env.RoundTrip(client.Do, req)
 }
 
-// mustDo sends a request, fails the test unless the response has the given status, and returns the decoded JSON body.
-func (env *adminEnv) mustDo(status int, a adminRequest) map[string]any {
-	env.t.Helper()
-	got := env.do(a)
-	if got.status != status {
-		env.t.Fatalf("%s %s: %d, want %d\n%s", a.method, a.path, got.status, status, got.body)
+// MustDo sends a request, fails the test unless the response has the given status, and returns the decoded JSON body.
+func (env *AdminEnv) MustDo(status int, a AdminRequest) map[string]any {
+	env.T.Helper()
+	got := env.Do(a)
+	if got.Status != status {
+		env.T.Fatalf("%s %s: %d, want %d\n%s", a.Method, a.Path, got.Status, status, got.Body)
 	}
 	decoded := make(map[string]any)
-	if got.body != "" {
-		if err := json.Unmarshal([]byte(got.body), &decoded); err != nil {
-			env.t.Fatalf("%s %s: %v\n%s", a.method, a.path, err, got.body)
+	if got.Body != "" {
+		if err := json.Unmarshal([]byte(got.Body), &decoded); err != nil {
+			env.T.Fatalf("%s %s: %v\n%s", a.Method, a.Path, err, got.Body)
 		}
 	}
 	return decoded
 }
 
-// wantProblem sends a request and checks that the response is a problem document with the given status and field. It
+// WantProblem sends a request and checks that the response is a problem document with the given status and field. It
 // returns the decoded document.
-func (env *adminEnv) wantProblem(a adminRequest, status int, field string) map[string]any {
-	env.t.Helper()
-	got := env.do(a)
+func (env *AdminEnv) WantProblem(a AdminRequest, status int, field string) map[string]any {
+	env.T.Helper()
+	got := env.Do(a)
 	var problem map[string]any
-	if err := json.Unmarshal([]byte(got.body), &problem); err != nil {
-		env.t.Fatalf("%s %s: response with status %d is not a problem document: %v\n%s", a.method, a.path, got.status,
-			err, got.body)
+	if err := json.Unmarshal([]byte(got.Body), &problem); err != nil {
+		env.T.Fatalf("%s %s: response with status %d is not a problem document: %v\n%s", a.Method, a.Path, got.Status,
+			err, got.Body)
 	}
-	if got.status != status || problem["status"] != float64(status) ||
-		got.header.Get("Content-Type") != "application/problem+json" {
-		env.t.Fatalf("%s %s: %d, want %d\n%s", a.method, a.path, got.status, status, got.body)
+	if got.Status != status || problem["status"] != float64(status) ||
+		got.Header.Get("Content-Type") != "application/problem+json" {
+		env.T.Fatalf("%s %s: %d, want %d\n%s", a.Method, a.Path, got.Status, status, got.Body)
 	}
 	if f, _ := problem["field"].(string); f != field {
-		env.t.Fatalf("%s %s: field = %q, want %q\n%s", a.method, a.path, f, field, got.body)
+		env.T.Fatalf("%s %s: field = %q, want %q\n%s", a.Method, a.Path, f, field, got.Body)
 	}
-	if problem["type"] == "" || problem["title"] == "" || problem["request_id"] != got.header.Get("X-Request-Id") {
-		env.t.Fatalf("incomplete problem document: %s", got.body)
+	if problem["type"] == "" || problem["title"] == "" || problem["request_id"] != got.Header.Get("X-Request-Id") {
+		env.T.Fatalf("incomplete problem document: %s", got.Body)
 	}
 	return problem
 }
 
-// createOrganization creates an organization with SCIM enabled and returns its API path.
-func (env *adminEnv) createOrganization(slug string) string {
-	env.t.Helper()
-	created := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"Acme","scim":"active"}`,
+// CreateOrganization creates an organization with SCIM enabled and returns its API path.
+func (env *AdminEnv) CreateOrganization(slug string) string {
+	env.T.Helper()
+	created := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: OrganizationsPath, Body: `{"slug":"` + slug + `","name":"Acme","scim":"active"}`,
 	})
-	return organizationsPath + "/" + created["id"].(string)
+	return OrganizationsPath + "/" + created["id"].(string)
 }
 
-const organizationsPath = "/api/v1/organizations"
+const OrganizationsPath = "/api/v1/organizations"
 
-// equalJSON reports whether a and b have the same JSON encoding.
-func equalJSON(a, b any) bool {
+// EqualJSON reports whether a and b have the same JSON encoding.
+func EqualJSON(a, b any) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && bytes.Equal(x, y)

@@ -12,30 +12,30 @@ import (
 // Redirect URIs are compared exactly, so normalization removes only surrounding white space and quotes. A value with
 // several URIs or a wildcard is rejected, because saving it would make every sign-in fail.
 func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
-	env := newAdminEnv(t)
-	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",
-		body: `{"name":"Shop","redirect_uris":["http://127.0.0.1/cb ","\"https://Shop.example/cb\""],"post_logout_redirect_uris":["\u201chttps://shop.example/\u201d"]}`})
-	if !equalJSON(created["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) ||
-		!equalJSON(created["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
+	env := NewAdminEnv(t)
+	created := env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: "/api/v1/applications",
+		Body: `{"name":"Shop","redirect_uris":["http://127.0.0.1/cb ","\"https://Shop.example/cb\""],"post_logout_redirect_uris":["\u201chttps://shop.example/\u201d"]}`})
+	if !EqualJSON(created["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) ||
+		!EqualJSON(created["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
 		t.Errorf("created application = %v", created)
 	}
 	for uri, reason := range map[string]string{
 		"https://a.example/cb https://b.example/cb": "multiple URLs",
 		"https://a.example/cb,https://b.example/cb": "multiple URLs", "https://a.example/*": "contains a wildcard",
 	} {
-		problem := env.wantProblem(adminRequest{
-			method: "POST", path: "/api/v1/applications", body: `{"name":"Shop","redirect_uris":["` + uri + `"]}`,
+		problem := env.WantProblem(AdminRequest{
+			Method: "POST", Path: "/api/v1/applications", Body: `{"name":"Shop","redirect_uris":["` + uri + `"]}`,
 		}, http.StatusBadRequest, "redirect_uris[0]")
 		if !strings.Contains(problem["detail"].(string), reason) {
 			t.Errorf("%s: %v", uri, problem["detail"])
 		}
 	}
-	link := adminRequest{
-		method: "POST", path: env.createOrganization("acme") + "/setup-links",
-		body: `{"steps":["Sign_In, domains"],"return_url":"'https://app.example/settings' "}`,
+	link := AdminRequest{
+		Method: "POST", Path: env.CreateOrganization("acme") + "/setup-links",
+		Body: `{"steps":["Sign_In, domains"],"return_url":"'https://app.example/settings' "}`,
 	}
-	if created := env.mustDo(http.StatusCreated, link); created["return_url"] != "https://app.example/settings" ||
-		!equalJSON(created["steps"], []string{"domains", "sign-in"}) {
+	if created := env.MustDo(http.StatusCreated, link); created["return_url"] != "https://app.example/settings" ||
+		!EqualJSON(created["steps"], []string{"domains", "sign-in"}) {
 		t.Errorf("the link is %v", created)
 	}
 }
@@ -43,11 +43,11 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 // Filters and group mappings ignore case, quotes and white space when they match group names. If a filter's syntax is
 // not supported, the error shows the correct syntax.
 func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
-	env := newAdminEnv(t)
-	path := env.createOrganization("rep")
-	rep := directory.OrganizationID(path[len(organizationsPath)+1:])
+	env := NewAdminEnv(t)
+	path := env.CreateOrganization("rep")
+	rep := directory.OrganizationID(path[len(OrganizationsPath)+1:])
 	for _, name := range []string{"eng-web", "IT", "Ops ", "Site\u00a0A", "Sales, EMEA"} {
-		env.ledger.MustApply(rep, &command.CreateGroup{
+		env.Ledger.MustApply(rep, &command.CreateGroup{
 			ID:     directory.ResourceID(directory.Fold(name)),
 			Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 				DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
@@ -55,11 +55,11 @@ func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 		})
 	}
 	put := func(rules string) map[string]any {
-		preview := env.mustDo(http.StatusOK, adminRequest{
-			method: "POST", path: path + "/access/preview", body: `{"mode":"auto","auto":` + rules + `}`,
+		preview := env.MustDo(http.StatusOK, AdminRequest{
+			Method: "POST", Path: path + "/access/preview", Body: `{"mode":"auto","auto":` + rules + `}`,
 		})["preview"].(string)
-		return env.mustDo(http.StatusOK, adminRequest{
-			method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":` + rules + `,"preview":"` + preview + `"}`,
+		return env.MustDo(http.StatusOK, AdminRequest{
+			Method: "PUT", Path: path + "/access", Body: `{"mode":"auto","auto":` + rules + `,"preview":"` + preview + `"}`,
 		})
 	}
 	for filter, teams := range map[string]string{
@@ -69,7 +69,7 @@ func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 	} {
 		access := put(`{"filter":["` + filter + `"]}`)
 		var names []string
-		for _, team := range env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/teams"})["teams"].([]any) {
+		for _, team := range env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path + "/teams"})["teams"].([]any) {
 			names = append(names, team.(map[string]any)["name"].(string))
 		}
 		if got := strings.Join(names, " "); got != teams {
@@ -77,8 +77,8 @@ func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 		}
 	}
 	for _, filter := range []string{"^eng-.*$", "eng%"} {
-		problem := env.wantProblem(adminRequest{
-			method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":{"filter":["it","` + filter + `"]}}`,
+		problem := env.WantProblem(AdminRequest{
+			Method: "PUT", Path: path + "/access", Body: `{"mode":"auto","auto":{"filter":["it","` + filter + `"]}}`,
 		}, http.StatusBadRequest, "auto.filter[1]")
 		if detail := problem["detail"].(string); !strings.Contains(detail, `"eng-*"`) && !strings.Contains(detail, `"eng*"`) {
 			t.Errorf("%s: %s", filter, detail)

@@ -26,9 +26,9 @@ func newProvisionedOrg(t *testing.T, userCount int) *provisionedOrg {
 }
 
 func (p *provisionedOrg) mustSendSCIM(status int, method, path, body string) map[string]any {
-	p.t.Helper()
-	return p.mustDo(status, adminRequest{
-		method: method, path: p.base + path, body: body, token: p.token, contentType: "application/scim+json",
+	p.T.Helper()
+	return p.MustDo(status, AdminRequest{
+		Method: method, Path: p.base + path, Body: body, Token: p.token, ContentType: "application/scim+json",
 	})
 }
 
@@ -42,35 +42,35 @@ func buildSCIMGroupJSON(name string, userIDs []string) string {
 }
 
 func (p *provisionedOrg) createGroup(name string, userIDs []string) string {
-	p.t.Helper()
+	p.T.Helper()
 	return p.mustSendSCIM(http.StatusCreated, "POST", "/Groups", buildSCIMGroupJSON(name, userIDs))["id"].(string)
 }
 
 // applyMappings previews the group mappings and then applies them.
 func (p *provisionedOrg) applyMappings(rules string) {
-	p.t.Helper()
-	preview := p.mustDo(http.StatusOK,
-		adminRequest{method: "POST", path: p.path + "/access/preview", body: rules})["preview"].(string)
-	p.mustDo(http.StatusOK, adminRequest{
-		method: "PUT", path: p.path + "/access", body: strings.TrimSuffix(rules, "}") + `,"preview":"` + preview + `"}`,
+	p.T.Helper()
+	preview := p.MustDo(http.StatusOK,
+		AdminRequest{Method: "POST", Path: p.path + "/access/preview", Body: rules})["preview"].(string)
+	p.MustDo(http.StatusOK, AdminRequest{
+		Method: "PUT", Path: p.path + "/access", Body: strings.TrimSuffix(rules, "}") + `,"preview":"` + preview + `"}`,
 	})
 }
 
 func (p *provisionedOrg) getUserAccess(index int) map[string]any {
-	p.t.Helper()
-	return p.mustDo(http.StatusOK, adminRequest{method: "GET", path: p.path + "/users/" + p.users[index] + "/access"})
+	p.T.Helper()
+	return p.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: p.path + "/users/" + p.users[index] + "/access"})
 }
 
 func (p *provisionedOrg) listLosses() []any {
-	p.t.Helper()
-	return p.mustDo(http.StatusOK, adminRequest{method: "GET", path: p.path + "/losses"})["losses"].([]any)
+	p.T.Helper()
+	return p.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: p.path + "/losses"})["losses"].([]any)
 }
 
 // getLatestLoss returns the API path of the most recent loss. It also returns the lost items, grouped by user.
 func (p *provisionedOrg) getLatestLoss() (path string, byUser map[string][]map[string]any) {
-	p.t.Helper()
+	p.T.Helper()
 	path, byUser = p.path+"/losses/"+p.listLosses()[0].(map[string]any)["id"].(string), make(map[string][]map[string]any)
-	for _, user := range p.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "?page_size=200"})["users"].([]any) {
+	for _, user := range p.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path + "?page_size=200"})["users"].([]any) {
 		user := user.(map[string]any)
 		for _, item := range user["lost"].([]any) {
 			byUser[user["id"].(string)] = append(byUser[user["id"].(string)], item.(map[string]any))
@@ -105,12 +105,12 @@ func TestGroupRename_recordsLossIfFilteredOut(t *testing.T) {
 		t.Errorf("groups without a team: %v", unmapped)
 	}
 
-	p.wantProblem(adminRequest{method: "POST", path: path + "/restore", body: `{"groups":["site-b"]}`},
+	p.WantProblem(AdminRequest{Method: "POST", Path: path + "/restore", Body: `{"groups":["site-b"]}`},
 		http.StatusBadRequest, "groups.0")
 	partial := fmt.Sprintf(`{"users":[%q,%q],"groups":["Standort A"]}`, p.users[3], p.users[4])
 	for range 2 {
-		if got := p.mustDo(http.StatusOK,
-			adminRequest{method: "POST", path: path + "/restore", body: partial}); got["restored"] != 2.0 {
+		if got := p.MustDo(http.StatusOK,
+			AdminRequest{Method: "POST", Path: path + "/restore", Body: partial}); got["restored"] != 2.0 {
 			t.Fatalf("restored %v", got)
 		}
 	}
@@ -145,13 +145,13 @@ func TestLosses_areRecordedWhenMappingsChange(t *testing.T) {
 	if item["what"] != "role" || item["role"] != "administrator" || item["why"] != "the mapping of the group IT was changed" {
 		t.Errorf("lost %v", item)
 	}
-	p.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/restore", body: `{"groups":["IT"]}`})
+	p.MustDo(http.StatusOK, AdminRequest{Method: "POST", Path: path + "/restore", Body: `{"groups":["IT"]}`})
 	if p.getUserAccess(2)["role"] != "administrator" || len(p.getUserAccess(0)["teams"].([]any)) != 0 {
 		t.Error("want only the access lost through the group IT to be restored")
 	}
-	if got := p.do(adminRequest{method: "DELETE", path: path + "/restore"}); got.status != http.StatusNoContent ||
+	if got := p.Do(AdminRequest{Method: "DELETE", Path: path + "/restore"}); got.Status != http.StatusNoContent ||
 		p.getUserAccess(2)["role"] != "member" {
-		t.Errorf("ending the restoration: status %d, role %v", got.status, p.getUserAccess(2)["role"])
+		t.Errorf("ending the restoration: status %d, role %v", got.Status, p.getUserAccess(2)["role"])
 	}
 	if losses := p.listLosses(); len(losses) != 1 {
 		t.Errorf("ending a restoration was recorded as a loss: %v", losses)
@@ -167,8 +167,8 @@ func TestMappings_canSwitchToRecreatedGroup(t *testing.T) {
 	p.mustSendSCIM(http.StatusNoContent, "DELETE", "/Groups/"+old, "")
 	getMapping := func() map[string]any {
 		t.Helper()
-		return p.mustDo(http.StatusOK,
-			adminRequest{method: "GET", path: p.path + "/access"})["auto"].(map[string]any)["roles"].([]any)[0].(map[string]any)
+		return p.MustDo(http.StatusOK,
+			AdminRequest{Method: "GET", Path: p.path + "/access"})["auto"].(map[string]any)["roles"].([]any)[0].(map[string]any)
 	}
 	if got := getMapping(); got["group_name"] != "IT" || got["group_gone"] != true || got["group_now"] != nil {
 		t.Errorf("mapping of the deleted group: %v", got)
@@ -177,14 +177,14 @@ func TestMappings_canSwitchToRecreatedGroup(t *testing.T) {
 		t.Errorf("lost %v", byUser)
 	}
 	takeOver := p.path + "/access/take-over"
-	p.wantProblem(adminRequest{method: "POST", path: takeOver, body: `{"groups":["IT"]}`}, http.StatusBadRequest, "groups")
+	p.WantProblem(AdminRequest{Method: "POST", Path: takeOver, Body: `{"groups":["IT"]}`}, http.StatusBadRequest, "groups")
 	next := p.createGroup("IT", p.users)
 	if got := getMapping(); got["group_now"] != next || p.getUserAccess(0)["role"] != "member" {
 		t.Errorf("mapping of the recreated group: %v", got)
 	}
-	p.wantProblem(adminRequest{method: "POST", path: takeOver, body: `{"groups":["Sales"]}`}, http.StatusBadRequest, "groups")
+	p.WantProblem(AdminRequest{Method: "POST", Path: takeOver, Body: `{"groups":["Sales"]}`}, http.StatusBadRequest, "groups")
 	for range 2 {
-		p.mustDo(http.StatusOK, adminRequest{method: "POST", path: takeOver, body: `{}`})
+		p.MustDo(http.StatusOK, AdminRequest{Method: "POST", Path: takeOver, Body: `{}`})
 		if got := getMapping(); got["group"] != next || got["group_gone"] != nil ||
 			p.getUserAccess(0)["role"] != "administrator" {
 			t.Errorf("mapping after switching to the new group: %v", got)
@@ -207,12 +207,12 @@ func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 		t.Errorf("on purpose %v, by accident %v", first, later)
 	}
 	for _, body := range []string{`{"since":"yesterday"}`, `{"groups":"Staff"}`, `{"sinse":"2026-01-01T00:00:00Z"}`} {
-		if got := p.do(adminRequest{method: "POST", path: path + "/restore", body: body}); got.status != http.StatusBadRequest {
-			t.Errorf("%s: %d", body, got.status)
+		if got := p.Do(AdminRequest{Method: "POST", Path: path + "/restore", Body: body}); got.Status != http.StatusBadRequest {
+			t.Errorf("%s: %d", body, got.Status)
 		}
 	}
-	got := p.mustDo(http.StatusOK, adminRequest{
-		method: "POST", path: path + "/restore", body: fmt.Sprintf(`{"since":%q}`, later["at"]),
+	got := p.MustDo(http.StatusOK, AdminRequest{
+		Method: "POST", Path: path + "/restore", Body: fmt.Sprintf(`{"since":%q}`, later["at"]),
 	})
 	if got["restored"] != 13.0 || len(p.getUserAccess(0)["teams"].([]any)) != 0 ||
 		len(p.getUserAccess(13)["teams"].([]any)) != 1 {
@@ -229,19 +229,19 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+staff, buildSCIMGroupJSON("Staff", p.users[1:]))
 	p.mustSendSCIM(http.StatusNoContent, "DELETE", "/Groups/"+site, "")
 	path, _ := p.getLatestLoss()
-	page, cookie := "/console/acme/restore"+path[strings.LastIndex(path, "/"):], p.signInAsOperator()
-	got := p.do(adminRequest{method: "GET", path: page, linkCookie: cookie}).body
+	page, cookie := "/console/acme/restore"+path[strings.LastIndex(path, "/"):], p.SignInAsOperator()
+	got := p.Do(AdminRequest{Method: "GET", Path: page, LinkCookie: cookie}).Body
 	for _, want := range []string{"removed from the group Staff", "the group Site was deleted", "Restore"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the page does not contain %q\n%s", want, got)
 		}
 	}
-	if got := p.do(adminRequest{
-		method: "GET", path: page, linkCookie: cookie, language: "de",
-	}).body; !strings.Contains(got, "die Gruppe Site wurde gelöscht") {
+	if got := p.Do(AdminRequest{
+		Method: "GET", Path: page, LinkCookie: cookie, Language: "de",
+	}).Body; !strings.Contains(got, "die Gruppe Site wurde gelöscht") {
 		t.Errorf("the German page does not say what happened\n%s", got)
 	}
-	steps := p.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["steps"].([]any)
+	steps := p.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path})["steps"].([]any)
 	step := steps[1].(map[string]any)
 	if len(steps) != 2 || step["people"] != 4.0 {
 		t.Fatalf("steps %v", steps)
@@ -250,16 +250,16 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 		"do=restore-step", "since=" + step["at"].(string), "until=" + step["last_at"].(string),
 		"group=" + step["group_id"].(string),
 	}
-	if got := p.postFormWithLinkCookie(page, cookie, fields...); got.status != http.StatusOK {
-		t.Errorf("restoring a step: status %d\n%s", got.status, got.body)
+	if got := p.PostFormWithLinkCookie(page, cookie, fields...); got.Status != http.StatusOK {
+		t.Errorf("restoring a step: status %d\n%s", got.Status, got.Body)
 	}
 	if teams := p.getUserAccess(0)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "Site" {
 		t.Errorf("teams of the first user: %v", teams)
 	}
-	if got := p.postFormWithLinkCookie(page, cookie, "do=restore-step", "since=now"); got.status != http.StatusBadRequest {
-		t.Errorf("with an invalid time: status %d", got.status)
+	if got := p.PostFormWithLinkCookie(page, cookie, "do=restore-step", "since=now"); got.Status != http.StatusBadRequest {
+		t.Errorf("with an invalid time: status %d", got.Status)
 	}
-	p.postFormWithLinkCookie(page, cookie, "do=restore", "users="+p.users[0])
+	p.PostFormWithLinkCookie(page, cookie, "do=restore", "users="+p.users[0])
 	if teams := p.getUserAccess(0)["teams"].([]any); len(teams) != 2 {
 		t.Errorf("teams of the first user: %v", teams)
 	}
@@ -267,14 +267,14 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	p.applyMappings(`{"auto":{"roles":[{"group":"Staff","role":"administrator"}]}}`)
 	p.mustSendSCIM(http.StatusNoContent, "DELETE", "/Groups/"+staff, "")
 	p.createGroup("Staff", p.users)
-	if got := p.do(adminRequest{
-		method: "GET", path: "/console/acme/rules", linkCookie: cookie,
-	}).body; !strings.Contains(got, "Use the new groups in the mappings") {
+	if got := p.Do(AdminRequest{
+		Method: "GET", Path: "/console/acme/rules", LinkCookie: cookie,
+	}).Body; !strings.Contains(got, "Use the new groups in the mappings") {
 		t.Errorf("the mappings page does not offer the recreated group\n%s", got)
 	}
-	if got := p.postFormWithLinkCookie("/console/acme/rules", cookie, "do=take-over"); got.status != http.StatusOK ||
+	if got := p.PostFormWithLinkCookie("/console/acme/rules", cookie, "do=take-over"); got.Status != http.StatusOK ||
 		p.getUserAccess(3)["role"] != "administrator" {
-		t.Errorf("switching to the new group: status %d", got.status)
+		t.Errorf("switching to the new group: status %d", got.Status)
 	}
 }
 
@@ -285,12 +285,12 @@ func TestMappings_rejectMismatchedGroupNameAndID(t *testing.T) {
 	p.createGroup("Interns", p.users[:1])
 	p.createGroup("Admins", p.users[1:])
 	p.applyMappings(`{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`)
-	mapping := p.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: p.path + "/access"})["auto"].(map[string]any)["roles"].([]any)[0].(map[string]any)
+	mapping := p.MustDo(http.StatusOK,
+		AdminRequest{Method: "GET", Path: p.path + "/access"})["auto"].(map[string]any)["roles"].([]any)[0].(map[string]any)
 	edited := fmt.Sprintf(`{"auto":{"roles":[{"group":%q,"group_name":"Admins","role":"administrator"}]}}`, mapping["group"])
-	got := p.do(adminRequest{method: "POST", path: p.path + "/access/preview", body: edited})
-	if got.status != http.StatusBadRequest || !strings.Contains(got.body, "Interns") || !strings.Contains(got.body, "Admins") {
-		t.Errorf("an edited name: %d %v", got.status, got.body)
+	got := p.Do(AdminRequest{Method: "POST", Path: p.path + "/access/preview", Body: edited})
+	if got.Status != http.StatusBadRequest || !strings.Contains(got.Body, "Interns") || !strings.Contains(got.Body, "Admins") {
+		t.Errorf("an edited name: %d %v", got.Status, got.Body)
 	}
 	p.applyMappings(`{"auto":{"roles":[{"group":"Admins","role":"administrator"}]}}`)
 	p.applyMappings(fmt.Sprintf(`{"auto":{"roles":[{"group":%q,"group_name":" interns ","role":"administrator"}]}}`,

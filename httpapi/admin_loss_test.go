@@ -9,7 +9,7 @@ import (
 // restore can be undone later. Throughout, SCIM returns the data that the identity provider sent.
 func TestRestoreLoss_isReversible(t *testing.T) {
 	p := newProvisionedOrg(t, 0)
-	env := p.adminEnv
+	env := p.AdminEnv
 	path := p.path
 	scim := p.mustSendSCIM
 	user := scim(http.StatusCreated, "POST", "/Users",
@@ -20,24 +20,24 @@ func TestRestoreLoss_isReversible(t *testing.T) {
 	scim(http.StatusOK, "PUT", "/Groups/"+group,
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Staff","members":[]}`)
 
-	losses := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/losses"})["losses"].([]any)
+	losses := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path + "/losses"})["losses"].([]any)
 	if len(losses) != 1 {
 		t.Fatalf("losses: %v", losses)
 	}
 	loss := path + "/losses/" + losses[0].(map[string]any)["id"].(string)
 	teams := func() int {
 		t.Helper()
-		return len(env.mustDo(http.StatusOK,
-			adminRequest{method: "GET", path: path + "/users/" + user + "/access"})["teams"].([]any))
+		return len(env.MustDo(http.StatusOK,
+			AdminRequest{Method: "GET", Path: path + "/users/" + user + "/access"})["teams"].([]any))
 	}
-	env.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":["nobody"]}`},
+	env.WantProblem(AdminRequest{Method: "POST", Path: loss + "/restore", Body: `{"users":["nobody"]}`},
 		http.StatusBadRequest, "users")
-	env.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":"all"}`}, http.StatusBadRequest,
+	env.WantProblem(AdminRequest{Method: "POST", Path: loss + "/restore", Body: `{"users":"all"}`}, http.StatusBadRequest,
 		"users")
-	env.wantProblem(adminRequest{method: "POST", path: path + "/losses/x/restore", body: `{}`}, http.StatusNotFound, "")
+	env.WantProblem(AdminRequest{Method: "POST", Path: path + "/losses/x/restore", Body: `{}`}, http.StatusNotFound, "")
 	for range 2 {
-		if got := env.mustDo(http.StatusOK,
-			adminRequest{method: "POST", path: loss + "/restore", body: `{}`}); got["restored"] != 1.0 || teams() != 1 {
+		if got := env.MustDo(http.StatusOK,
+			AdminRequest{Method: "POST", Path: loss + "/restore", Body: `{}`}); got["restored"] != 1.0 || teams() != 1 {
 			t.Fatalf("restored: %v, %d teams", got, teams())
 		}
 	}
@@ -45,9 +45,9 @@ func TestRestoreLoss_isReversible(t *testing.T) {
 		t.Errorf("SCIM returned restored members: %v", members)
 	}
 	for range 2 {
-		if got := env.do(adminRequest{method: "DELETE", path: loss + "/restore"}); got.status != http.StatusNoContent ||
+		if got := env.Do(AdminRequest{Method: "DELETE", Path: loss + "/restore"}); got.Status != http.StatusNoContent ||
 			teams() != 0 {
-			t.Fatalf("ended: %d, %d teams", got.status, teams())
+			t.Fatalf("ended: %d, %d teams", got.Status, teams())
 		}
 	}
 }

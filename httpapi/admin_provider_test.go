@@ -14,15 +14,15 @@ import (
 	"domicile/internal/seal"
 )
 
-// signInWithAlgorithm opens a session for the fixture's user, as if the ID token had been signed with the given
+// SignInWithAlgorithm opens a session for the fixture's user, as if the ID token had been signed with the given
 // algorithm.
-func (f *orgFixture) signInWithAlgorithm(algorithm string) {
-	f.env.t.Helper()
-	connection, _ := f.readView().Connection(directory.ConnectionID(f.params["connection"]))
+func (f *OrgFixture) SignInWithAlgorithm(algorithm string) {
+	f.Env.T.Helper()
+	connection, _ := f.ReadView().Connection(directory.ConnectionID(f.Params["connection"]))
 	_, hash := seal.MintToken("dom_us_session_")
 	_, transaction := seal.MintToken("t")
-	f.propose(&command.OpenSession{
-		ID: directory.SessionID(seal.NewID()), Hash: hash, User: directory.ResourceID(f.params["user"]),
+	f.Propose(&command.OpenSession{
+		ID: directory.SessionID(seal.NewID()), Hash: hash, User: directory.ResourceID(f.Params["user"]),
 		Connection:        connection.ID,
 		ConnectionVersion: connection.Version, Transaction: transaction,
 		TransactionExpiry: directory.Time(time.Now().Add(time.Minute).UnixMicro()),
@@ -30,18 +30,18 @@ func (f *orgFixture) signInWithAlgorithm(algorithm string) {
 	})
 }
 
-func (f *orgFixture) recordOfferedAlgorithm(algorithm string) {
-	f.env.t.Helper()
-	f.propose(&command.OfferAlgorithm{Connection: directory.ConnectionID(f.params["connection"]), Algorithm: algorithm})
+func recordOfferedAlgorithm(f *OrgFixture, algorithm string) {
+	f.Env.T.Helper()
+	f.Propose(&command.OfferAlgorithm{Connection: directory.ConnectionID(f.Params["connection"]), Algorithm: algorithm})
 }
 
 func TestConnection_pinsSigningAlgorithm(t *testing.T) {
-	env := newAdminEnv(t)
-	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
-	path := f.path + "/connections/" + f.params["connection"]
-	pin := func(session, algorithm string) adminRequest {
-		return adminRequest{
-			method: "POST", path: path + "/algorithm", session: session, body: fmt.Sprintf(`{"algorithm":%q}`, algorithm),
+	env := NewAdminEnv(t)
+	f, other := env.NewOrgFixture("acme"), env.NewOrgFixture("other")
+	path := f.Path + "/connections/" + f.Params["connection"]
+	pin := func(session, algorithm string) AdminRequest {
+		return AdminRequest{
+			Method: "POST", Path: path + "/algorithm", Session: session, Body: fmt.Sprintf(`{"algorithm":%q}`, algorithm),
 		}
 	}
 	checkAlgorithm := func(got map[string]any, algorithm, offered string) {
@@ -50,49 +50,49 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 			t.Errorf("algorithm %v, offered %v; want %q, %q", got["algorithm"], got["algorithm_offered"], algorithm, offered)
 		}
 	}
-	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "", "")
-	env.wantProblem(pin(f.owner, "RS256"), http.StatusConflict, "algorithm")
-	f.signInWithAlgorithm("RS256")
-	f.recordOfferedAlgorithm("ES256")
-	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path, session: f.owner}), "RS256", "ES256")
+	checkAlgorithm(env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path}), "", "")
+	env.WantProblem(pin(f.Owner, "RS256"), http.StatusConflict, "algorithm")
+	f.SignInWithAlgorithm("RS256")
+	recordOfferedAlgorithm(f, "ES256")
+	checkAlgorithm(env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path, Session: f.Owner}), "RS256", "ES256")
 
-	env.wantProblem(pin(f.owner, "PS256"), http.StatusConflict, "algorithm")
-	env.wantProblem(pin(f.owner, strings.Repeat("x", 17)), http.StatusBadRequest, "algorithm")
+	env.WantProblem(pin(f.Owner, "PS256"), http.StatusConflict, "algorithm")
+	env.WantProblem(pin(f.Owner, strings.Repeat("x", 17)), http.StatusBadRequest, "algorithm")
 	for body, field := range map[string]string{
 		`{}`: "algorithm", `{"algorithm":null}`: "algorithm", `{"algorithm":["ES256"]}`: "algorithm",
 		`{"algorithm":"ES256","alg":"x"}`: "alg",
 	} {
-		env.wantProblem(adminRequest{method: "POST", path: path + "/algorithm", session: f.owner, body: body},
+		env.WantProblem(AdminRequest{Method: "POST", Path: path + "/algorithm", Session: f.Owner, Body: body},
 			http.StatusBadRequest, field)
 	}
-	env.wantProblem(pin(other.owner, "ES256"), http.StatusNotFound, "")
-	env.wantProblem(pin(f.member, "ES256"), http.StatusForbidden, "")
-	foreign := adminRequest{
-		method: "POST", path: f.path + "/connections/" + other.params["connection"] + "/algorithm", session: f.owner,
-		body: `{"algorithm":""}`,
+	env.WantProblem(pin(other.Owner, "ES256"), http.StatusNotFound, "")
+	env.WantProblem(pin(f.Member, "ES256"), http.StatusForbidden, "")
+	foreign := AdminRequest{
+		Method: "POST", Path: f.Path + "/connections/" + other.Params["connection"] + "/algorithm", Session: f.Owner,
+		Body: `{"algorithm":""}`,
 	}
-	env.wantProblem(foreign, http.StatusNotFound, "")
-	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "RS256", "ES256")
+	env.WantProblem(foreign, http.StatusNotFound, "")
+	checkAlgorithm(env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path}), "RS256", "ES256")
 
 	// pinning RS256 again dismisses the proposed switch to ES256
-	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.owner, "RS256")), "RS256", "")
-	f.recordOfferedAlgorithm("ES256")
-	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.breakGlass, "ES256")), "ES256", "")
-	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.breakGlass, "ES256")), "ES256", "") // repeating the request changes nothing
-	checkAlgorithm(env.mustDo(http.StatusOK, pin("", "")), "", "")
-	f.signInWithAlgorithm("EdDSA")
+	checkAlgorithm(env.MustDo(http.StatusOK, pin(f.Owner, "RS256")), "RS256", "")
+	recordOfferedAlgorithm(f, "ES256")
+	checkAlgorithm(env.MustDo(http.StatusOK, pin(f.BreakGlass, "ES256")), "ES256", "")
+	checkAlgorithm(env.MustDo(http.StatusOK, pin(f.BreakGlass, "ES256")), "ES256", "") // repeating the request changes nothing
+	checkAlgorithm(env.MustDo(http.StatusOK, pin("", "")), "", "")
+	f.SignInWithAlgorithm("EdDSA")
 	put := func(client string) map[string]any {
 		t.Helper()
-		issuer := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["issuer"]
-		return env.mustDo(http.StatusOK, adminRequest{
-			method: "PUT", path: path, body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"x"}`, issuer, client),
+		issuer := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path})["issuer"]
+		return env.MustDo(http.StatusOK, AdminRequest{
+			Method: "PUT", Path: path, Body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"x"}`, issuer, client),
 		})
 	}
 	checkAlgorithm(put("acme"), "EdDSA", "")
 	checkAlgorithm(put("another"), "", "")
-	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "", "")
+	checkAlgorithm(env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path}), "", "")
 
-	rows := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/audit", session: f.owner})["audit"].([]any)
+	rows := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: f.Path + "/audit", Session: f.Owner})["audit"].([]any)
 	var details []string
 	for _, row := range rows {
 		if row := row.(map[string]any); row["event"] == "connection.algorithm" {
@@ -106,26 +106,26 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 }
 
 func TestListProviders_returnsStoredMetadata(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	list := func(query string) []any {
 		t.Helper()
-		return env.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/providers" + query})["providers"].([]any)
+		return env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: "/api/v1/providers" + query})["providers"].([]any)
 	}
 	if all := list(""); len(all) != 0 {
 		t.Fatalf("providers %v", all)
 	}
-	f := env.newOrgFixture("acme")
-	connection, _ := f.readView().Connection(directory.ConnectionID(f.params["connection"]))
+	f := env.NewOrgFixture("acme")
+	connection, _ := f.ReadView().Connection(directory.ConnectionID(f.Params["connection"]))
 	fetched := directory.Time(time.Now().Add(-time.Hour).UnixMicro())
 	putMetadata := func(issuer, text string, moves ...directory.EndpointMove) {
 		t.Helper()
 		put := &command.PutProvider{
 			Issuer: issuer, Document: directory.ProviderMetadata, Text: text, Fetched: fetched, Moves: moves,
 		}
-		if p, ok := f.readView().Provider(issuer); ok {
+		if p, ok := f.ReadView().Provider(issuer); ok {
 			put.Seen = p.Metadata.Hash()
 		}
-		env.ledger.MustApply("", put)
+		env.Ledger.MustApply("", put)
 		fetched++
 	}
 	putMetadata(connection.Issuer, "{}")
@@ -145,8 +145,8 @@ func TestListProviders_returnsStoredMetadata(t *testing.T) {
 		return time.UnixMicro(int64(fetched - back)).UTC().Format(time.RFC3339Nano)
 	}
 	if got["connection_count"] != 1.0 || got["keys_fetched_at"] != nil || got["fetched_at"] == nil ||
-		!equalJSON(got["connections"], []map[string]any{{"organization": f.id, "id": connection.ID, "enabled": true}}) ||
-		!equalJSON(got["moves"], []map[string]any{
+		!EqualJSON(got["connections"], []map[string]any{{"organization": f.ID, "id": connection.ID, "enabled": true}}) ||
+		!EqualJSON(got["moves"], []map[string]any{
 			{"endpoint": "token_endpoint", "from": "one.example", "to": "", "at": stamp(3)},
 			{"endpoint": "jwks_uri", "from": "one.example", "to": "two.example", "at": stamp(4)},
 		}) || strings.Contains(fmt.Sprint(got), "canary") {
@@ -154,8 +154,8 @@ func TestListProviders_returnsStoredMetadata(t *testing.T) {
 	}
 	var issuers []any
 	for token := ""; ; {
-		page := env.mustDo(http.StatusOK, adminRequest{
-			method: "GET", path: "/api/v1/providers?page_size=1&page_token=" + url.QueryEscape(token),
+		page := env.MustDo(http.StatusOK, AdminRequest{
+			Method: "GET", Path: "/api/v1/providers?page_size=1&page_token=" + url.QueryEscape(token),
 		})
 		for _, p := range page["providers"].([]any) {
 			issuers = append(issuers, p.(map[string]any)["issuer"])
@@ -171,14 +171,14 @@ func TestListProviders_returnsStoredMetadata(t *testing.T) {
 	if unknown := list("?issuer=https%3A%2F%2Funknown.example"); len(unknown) != 0 {
 		t.Errorf("providers %v", unknown)
 	}
-	env.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers?page_size=0x"}, http.StatusBadRequest, "page_size")
-	env.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers?page_token=%25"}, http.StatusBadRequest, "page_token")
-	for _, session := range []string{f.owner, f.breakGlass, f.member} {
-		env.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers", session: session}, http.StatusUnauthorized, "")
+	env.WantProblem(AdminRequest{Method: "GET", Path: "/api/v1/providers?page_size=0x"}, http.StatusBadRequest, "page_size")
+	env.WantProblem(AdminRequest{Method: "GET", Path: "/api/v1/providers?page_token=%25"}, http.StatusBadRequest, "page_token")
+	for _, session := range []string{f.Owner, f.BreakGlass, f.Member} {
+		env.WantProblem(AdminRequest{Method: "GET", Path: "/api/v1/providers", Session: session}, http.StatusUnauthorized, "")
 	}
-	if got := env.do(adminRequest{
-		method: "GET", path: "/api/v1/providers", token: "-",
-	}); got.status != http.StatusUnauthorized {
-		t.Errorf("without a token: status %d, want 401", got.status)
+	if got := env.Do(AdminRequest{
+		Method: "GET", Path: "/api/v1/providers", Token: "-",
+	}); got.Status != http.StatusUnauthorized {
+		t.Errorf("without a token: status %d, want 401", got.Status)
 	}
 }

@@ -12,21 +12,21 @@ import (
 
 // The sign-in log supports every filter, and only authorized callers may read it.
 func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	// Each organization has three sessions, one each for the root user, a break-glass account and an invited user.
-	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
-	f.propose(&command.RecordRefusals{Rows: []directory.SignIn{
+	f, other := env.NewOrgFixture("acme"), env.NewOrgFixture("other")
+	f.Propose(&command.RecordRefusals{Rows: []directory.SignIn{
 		{
 			At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInProvider, Reason: "not_provisioned",
 			Reference: "4F2A9C01", More: 2,
-			Connection: directory.ConnectionID(f.params["connection"]), Agent: "Firefox on Linux", Address: "192.0.2.7",
+			Connection: directory.ConnectionID(f.Params["connection"]), Agent: "Firefox on Linux", Address: "192.0.2.7",
 		},
-		{Method: directory.SignInLocal, Reason: "code_wrong", User: directory.ResourceID(f.params["user"])},
+		{Method: directory.SignInLocal, Reason: "code_wrong", User: directory.ResourceID(f.Params["user"])},
 	}})
 	list := func(query string) (rows []map[string]any) {
 		t.Helper()
-		for _, row := range env.mustDo(http.StatusOK, adminRequest{
-			method: "GET", path: f.path + "/sign-ins" + query, session: f.owner,
+		for _, row := range env.MustDo(http.StatusOK, AdminRequest{
+			Method: "GET", Path: f.Path + "/sign-ins" + query, Session: f.Owner,
 		})["sign_ins"].([]any) {
 			rows = append(rows, row.(map[string]any))
 		}
@@ -41,8 +41,8 @@ func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 	if want := map[string]any{
 		"way": "provider", "outcome": "refused", "reason": "not_provisioned", "exact_reason": "not_provisioned",
 		"reference": "4F2A9C01", "more": 2.0,
-		"connection": f.params["connection"], "linked": false, "agent": "Firefox on Linux", "address": "192.0.2.7",
-	}; !equalJSON(newest, want) {
+		"connection": f.Params["connection"], "linked": false, "agent": "Firefox on Linux", "address": "192.0.2.7",
+	}; !EqualJSON(newest, want) {
 		t.Errorf("row %v, want %v", newest, want)
 	}
 	if parsed, err := time.Parse(time.RFC3339, at.(string)); err != nil || time.Since(parsed) > time.Hour {
@@ -51,7 +51,7 @@ func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 	for query, want := range map[string]int{
 		"?outcome=refused": 2, "?outcome=signed_in": successful, "?reference=4f2a9c01": 1, "?reference=nothing": 0,
 		"?user=nobody": 0,
-		"?outcome=refused&user=" + f.params["user"]: 1, "?user=help%40acme.example": 1,
+		"?outcome=refused&user=" + f.Params["user"]: 1, "?user=help%40acme.example": 1,
 	} {
 		if got := len(list(query)); got != want {
 			t.Errorf("%s: %d rows, want %d", query, got, want)
@@ -64,8 +64,8 @@ func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 	}
 	paged := make(map[any]bool)
 	for token := ""; ; {
-		page := env.mustDo(http.StatusOK, adminRequest{
-			method: "GET", path: f.path + "/sign-ins?page_size=1&page_token=" + url.QueryEscape(token), session: f.owner,
+		page := env.MustDo(http.StatusOK, AdminRequest{
+			Method: "GET", Path: f.Path + "/sign-ins?page_size=1&page_token=" + url.QueryEscape(token), Session: f.Owner,
 		})
 		for _, row := range page["sign_ins"].([]any) {
 			paged[row.(map[string]any)["id"]] = true
@@ -78,23 +78,23 @@ func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 	if len(paged) != len(all) {
 		t.Errorf("got %d rows with page size 1, but %d in a single page", len(paged), len(all))
 	}
-	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?page_token=AAAA"}, http.StatusBadRequest,
+	env.WantProblem(AdminRequest{Method: "GET", Path: f.Path + "/sign-ins?page_token=AAAA"}, http.StatusBadRequest,
 		"page_token")
-	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?page_size=201"}, http.StatusBadRequest, "page_size")
-	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?outcome=late"}, http.StatusBadRequest, "outcome")
-	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nowhere/sign-ins"}, http.StatusNotFound, "")
+	env.WantProblem(AdminRequest{Method: "GET", Path: f.Path + "/sign-ins?page_size=201"}, http.StatusBadRequest, "page_size")
+	env.WantProblem(AdminRequest{Method: "GET", Path: f.Path + "/sign-ins?outcome=late"}, http.StatusBadRequest, "outcome")
+	env.WantProblem(AdminRequest{Method: "GET", Path: OrganizationsPath + "/nowhere/sign-ins"}, http.StatusNotFound, "")
 	for name, session := range map[string]string{
-		"break glass": f.breakGlass, "regular user": f.member, "owner of another organization": other.owner,
+		"break glass": f.BreakGlass, "regular user": f.Member, "owner of another organization": other.Owner,
 	} {
-		if got := env.do(adminRequest{
-			method: "GET", path: f.path + "/sign-ins", session: session,
-		}); got.status < http.StatusForbidden || got.status > http.StatusNotFound {
-			t.Errorf("%s: status %d", name, got.status)
+		if got := env.Do(AdminRequest{
+			Method: "GET", Path: f.Path + "/sign-ins", Session: session,
+		}); got.Status < http.StatusForbidden || got.Status > http.StatusNotFound {
+			t.Errorf("%s: status %d", name, got.Status)
 		}
 	}
-	if got := env.do(adminRequest{
-		method: "GET", path: f.path + "/sign-ins", session: "none",
-	}); got.status != http.StatusUnauthorized {
-		t.Errorf("invalid session: status %d", got.status)
+	if got := env.Do(AdminRequest{
+		Method: "GET", Path: f.Path + "/sign-ins", Session: "none",
+	}); got.Status != http.StatusUnauthorized {
+		t.Errorf("invalid session: status %d", got.Status)
 	}
 }

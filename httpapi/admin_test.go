@@ -19,17 +19,17 @@ import (
 )
 
 func TestOrganizations_canBeCreatedUpdatedAndDeleted(t *testing.T) {
-	env := newAdminEnv(t)
-	created := env.do(adminRequest{
-		method: "POST", path: organizationsPath,
-		body: `{"slug":"acme","name":"Acme","domains":["Acme.example"],` +
+	env := NewAdminEnv(t)
+	created := env.Do(AdminRequest{
+		Method: "POST", Path: OrganizationsPath,
+		Body: `{"slug":"acme","name":"Acme","domains":["Acme.example"],` +
 			`"root":{"email":"Root@acme.example"}}`,
 	})
-	if created.status != http.StatusCreated {
-		t.Fatalf("%d: %s", created.status, created.body)
+	if created.Status != http.StatusCreated {
+		t.Fatalf("%d: %s", created.Status, created.Body)
 	}
-	path := created.header.Get("Location")
-	got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})
+	path := created.Header.Get("Location")
+	got := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path})
 	want := map[string]any{
 		"id": got["id"], "slug": "acme", "name": "Acme", "domains": []string{"acme.example"},
 		"root": map[string]string{"email": "root@acme.example"}, "scim_profile": "interop",
@@ -39,45 +39,45 @@ func TestOrganizations_canBeCreatedUpdatedAndDeleted(t *testing.T) {
 		"break_glass": []string{}, "phone": map[string]any{"may_change": false, "must_confirm": false},
 		"created_at": got["created_at"], "updated_at": got["created_at"],
 	}
-	if path != organizationsPath+"/"+got["id"].(string) || !equalJSON(got, want) {
+	if path != OrganizationsPath+"/"+got["id"].(string) || !EqualJSON(got, want) {
 		t.Fatalf("at %s: %v", path, got)
 	}
 	if _, err := time.Parse(time.RFC3339, got["created_at"].(string)); err != nil {
 		t.Fatal(err)
 	}
 
-	changed := env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_profile":"entra"}`})
+	changed := env.MustDo(http.StatusOK, AdminRequest{Method: "PATCH", Path: path, Body: `{"scim_profile":"entra"}`})
 	if changed["scim_profile"] != "entra" || changed["name"] != "Acme" ||
-		!equalJSON(changed["domains"], []string{"acme.example"}) {
+		!EqualJSON(changed["domains"], []string{"acme.example"}) {
 		t.Fatalf("changed to %v", changed)
 	}
-	changed = env.mustDo(http.StatusOK, adminRequest{
-		method: "PATCH", path: path, body: `{"name":"Acme 2","domains":[],"root":{"email":""}}`,
+	changed = env.MustDo(http.StatusOK, AdminRequest{
+		Method: "PATCH", Path: path, Body: `{"name":"Acme 2","domains":[],"root":{"email":""}}`,
 	})
-	if changed["name"] != "Acme 2" || !equalJSON(changed["domains"], []string{}) || changed["root"] != nil ||
+	if changed["name"] != "Acme 2" || !EqualJSON(changed["domains"], []string{}) || changed["root"] != nil ||
 		changed["scim_profile"] != "entra" {
 		t.Fatalf("changed to %v", changed)
 	}
-	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{}`})
+	env.MustDo(http.StatusOK, AdminRequest{Method: "PATCH", Path: path, Body: `{}`})
 
-	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
-	env.wantProblem(adminRequest{method: "DELETE", path: path}, http.StatusNotFound, "")
-	env.wantProblem(adminRequest{method: "GET", path: path}, http.StatusNotFound, "")
-	env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"name":"x"}`}, http.StatusNotFound, "")
+	env.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: path})
+	env.WantProblem(AdminRequest{Method: "DELETE", Path: path}, http.StatusNotFound, "")
+	env.WantProblem(AdminRequest{Method: "GET", Path: path}, http.StatusNotFound, "")
+	env.WantProblem(AdminRequest{Method: "PATCH", Path: path, Body: `{"name":"x"}`}, http.StatusNotFound, "")
 }
 
 func TestListOrganizations_paginates(t *testing.T) {
-	env := newAdminEnv(t)
-	if got := env.do(adminRequest{method: "GET", path: organizationsPath}); got.body != `{"organizations":[]}` {
-		t.Fatalf("an empty list is %s", got.body)
+	env := NewAdminEnv(t)
+	if got := env.Do(AdminRequest{Method: "GET", Path: OrganizationsPath}); got.Body != `{"organizations":[]}` {
+		t.Fatalf("an empty list is %s", got.Body)
 	}
 	for i := range 5 {
-		env.createOrganization(fmt.Sprintf("org-%d", i))
+		env.CreateOrganization(fmt.Sprintf("org-%d", i))
 	}
 	seen, token := make(map[string]bool), ""
 	for range 3 {
-		page := env.mustDo(http.StatusOK, adminRequest{
-			method: "GET", path: organizationsPath + "?page_size=2&page_token=" + token,
+		page := env.MustDo(http.StatusOK, AdminRequest{
+			Method: "GET", Path: OrganizationsPath + "?page_size=2&page_token=" + token,
 		})
 		for _, org := range page["organizations"].([]any) {
 			seen[org.(map[string]any)["slug"].(string)] = true
@@ -87,26 +87,26 @@ func TestListOrganizations_paginates(t *testing.T) {
 	if len(seen) != 5 || token != "" {
 		t.Fatalf("listed %v, final page token %q", seen, token)
 	}
-	bySlug := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath + "?slug=org-3"})
+	bySlug := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: OrganizationsPath + "?slug=org-3"})
 	if found := bySlug["organizations"].([]any); len(found) != 1 {
 		t.Fatalf("found %v", found)
 	}
-	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=201"}, http.StatusBadRequest, "page_size")
-	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=many"}, http.StatusBadRequest,
+	env.WantProblem(AdminRequest{Method: "GET", Path: OrganizationsPath + "?page_size=201"}, http.StatusBadRequest, "page_size")
+	env.WantProblem(AdminRequest{Method: "GET", Path: OrganizationsPath + "?page_size=many"}, http.StatusBadRequest,
 		"page_size")
 	for _, token := range []string{"%25", "zz", "AAAA", "e30", "AA=="} {
-		env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_token=" + token},
+		env.WantProblem(AdminRequest{Method: "GET", Path: OrganizationsPath + "?page_token=" + token},
 			http.StatusBadRequest, "page_token")
 	}
 }
 
 func TestOrganizations_concurrentCreatesConflict(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	body := `{"slug":"acme","name":"Acme"}`
 	statuses := make([]int, 12)
 	var group sync.WaitGroup
 	for i := range statuses {
-		group.Go(func() { statuses[i] = env.do(adminRequest{method: "POST", path: organizationsPath, body: body}).status })
+		group.Go(func() { statuses[i] = env.Do(AdminRequest{Method: "POST", Path: OrganizationsPath, Body: body}).Status })
 	}
 	group.Wait()
 	count := make(map[int]int)
@@ -116,20 +116,20 @@ func TestOrganizations_concurrentCreatesConflict(t *testing.T) {
 	if count[http.StatusCreated] != 1 || count[http.StatusConflict] != len(statuses)-1 {
 		t.Fatalf("statuses %v", count)
 	}
-	env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body}, http.StatusConflict, "slug")
+	env.WantProblem(AdminRequest{Method: "POST", Path: OrganizationsPath, Body: body}, http.StatusConflict, "slug")
 }
 
 func TestSCIMTokens_canBeCreatedAndRevoked(t *testing.T) {
-	env := newAdminEnv(t)
-	path := env.createOrganization("acme") + "/scim-tokens"
-	created := env.do(adminRequest{
-		method: "POST", path: path, body: `{"name":"Okta","expires_at":"2099-01-31T12:00:00+02:00"}`,
+	env := NewAdminEnv(t)
+	path := env.CreateOrganization("acme") + "/scim-tokens"
+	created := env.Do(AdminRequest{
+		Method: "POST", Path: path, Body: `{"name":"Okta","expires_at":"2099-01-31T12:00:00+02:00"}`,
 	})
-	token := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: path, body: `{"name":"Entra","expires_at":null}`,
+	token := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: path, Body: `{"name":"Entra","expires_at":null}`,
 	})
-	if created.status != http.StatusCreated || !strings.HasPrefix(created.header.Get("Location"), path+"/") {
-		t.Fatalf("%d at %q: %s", created.status, created.header.Get("Location"), created.body)
+	if created.Status != http.StatusCreated || !strings.HasPrefix(created.Header.Get("Location"), path+"/") {
+		t.Fatalf("%d at %q: %s", created.Status, created.Header.Get("Location"), created.Body)
 	}
 	text := token["token"].(string)
 	if !strings.HasPrefix(text, "dom_us_") ||
@@ -137,36 +137,36 @@ func TestSCIMTokens_canBeCreatedAndRevoked(t *testing.T) {
 		token["expires_at"] != nil || !strings.HasSuffix(text, token["hint"].(string)) {
 		t.Fatalf("created token = %v", token)
 	}
-	view, err := env.ledger.View(t.Context(), state.Local())
+	view, err := env.Ledger.View(t.Context(), state.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if stored, ok := view.TokenByHash(seal.HashToken(text)); !ok || string(stored.ID) != token["id"] {
 		t.Fatal("the token is not stored in the ledger")
 	}
-	list := env.do(adminRequest{method: "GET", path: path})
-	if !strings.Contains(list.body, `"2099-01-31T10:00:00Z"`) || !strings.Contains(list.body, "Entra") {
-		t.Fatalf("listed %s", list.body)
+	list := env.Do(AdminRequest{Method: "GET", Path: path})
+	if !strings.Contains(list.Body, `"2099-01-31T10:00:00Z"`) || !strings.Contains(list.Body, "Entra") {
+		t.Fatalf("listed %s", list.Body)
 	}
-	if strings.Contains(list.body, text) || strings.Contains(list.body, `"token"`) ||
-		strings.Contains(env.logs.String(), text) {
+	if strings.Contains(list.Body, text) || strings.Contains(list.Body, `"token"`) ||
+		strings.Contains(env.Logs.String(), text) {
 		t.Fatal("the token appears in the list or in the logs")
 	}
 	tokenPath := path + "/" + token["id"].(string)
-	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: tokenPath})
-	env.wantProblem(adminRequest{method: "DELETE", path: tokenPath}, http.StatusNotFound, "")
-	env.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"2001-01-01T00:00:00Z"}`},
+	env.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: tokenPath})
+	env.WantProblem(AdminRequest{Method: "DELETE", Path: tokenPath}, http.StatusNotFound, "")
+	env.WantProblem(AdminRequest{Method: "POST", Path: path, Body: `{"name":"x","expires_at":"2001-01-01T00:00:00Z"}`},
 		http.StatusBadRequest, "expires_at")
-	env.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"tomorrow"}`},
+	env.WantProblem(AdminRequest{Method: "POST", Path: path, Body: `{"name":"x","expires_at":"tomorrow"}`},
 		http.StatusBadRequest, "expires_at")
 }
 
 func TestConnections_canBeCreatedUpdatedAndDeleted(t *testing.T) {
-	env, issuer := newAdminEnv(t), admintest.NewIssuer(t)
-	path := env.createOrganization("acme") + "/connections"
+	env, issuer := NewAdminEnv(t), admintest.NewIssuer(t)
+	path := env.CreateOrganization("acme") + "/connections"
 	body := func(more string) string { return `{"issuer":"` + issuer.URL + `/","client_id":"domicile"` + more + `}` }
-	created := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: path, body: body(`,"client_secret":"hush-hush","scopes":["groups"]`),
+	created := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: path, Body: body(`,"client_secret":"hush-hush","scopes":["groups"]`),
 	})
 	connPath := path + "/" + created["id"].(string)
 	discovery := created["discovery"].(map[string]any)
@@ -175,72 +175,72 @@ func TestConnections_canBeCreatedUpdatedAndDeleted(t *testing.T) {
 		created["auth_method"] != "client_secret_basic" {
 		t.Fatalf("created connection = %v", created)
 	}
-	put := env.mustDo(http.StatusOK, adminRequest{
-		method: "PUT", path: connPath, body: body(`,"auth_method":"client_secret_post","enabled":false`),
+	put := env.MustDo(http.StatusOK, AdminRequest{
+		Method: "PUT", Path: connPath, Body: body(`,"auth_method":"client_secret_post","enabled":false`),
 	})
-	if put["enabled"] != false || put["auth_method"] != "client_secret_post" || !equalJSON(put["scopes"], []string{}) {
+	if put["enabled"] != false || put["auth_method"] != "client_secret_post" || !EqualJSON(put["scopes"], []string{}) {
 		t.Fatalf("put %v", put)
 	}
-	got := env.do(adminRequest{method: "GET", path: connPath})
-	list := env.do(adminRequest{method: "GET", path: path})
-	for _, text := range []string{got.body, list.body, env.logs.String()} {
+	got := env.Do(AdminRequest{Method: "GET", Path: connPath})
+	list := env.Do(AdminRequest{Method: "GET", Path: path})
+	for _, text := range []string{got.Body, list.Body, env.Logs.String()} {
 		if strings.Contains(text, "hush") || strings.Contains(text, "client_secret\"") || strings.Contains(text, "sealed") {
 			t.Fatalf("the client secret is exposed in plain or encrypted form: %s", text)
 		}
 	}
-	if !strings.Contains(list.body, created["id"].(string)) {
-		t.Fatalf("listed %s", list.body)
+	if !strings.Contains(list.Body, created["id"].(string)) {
+		t.Fatalf("listed %s", list.Body)
 	}
-	env.wantProblem(adminRequest{method: "PUT", path: connPath, body: strings.Replace(body(""), "domicile", "other", 1)},
+	env.WantProblem(AdminRequest{Method: "PUT", Path: connPath, Body: strings.Replace(body(""), "domicile", "other", 1)},
 		http.StatusBadRequest, "client_secret")
-	env.wantProblem(adminRequest{method: "PUT", path: connPath, body: body(`,"client_secret":"[redacted]"`)},
+	env.WantProblem(AdminRequest{Method: "PUT", Path: connPath, Body: body(`,"client_secret":"[redacted]"`)},
 		http.StatusBadRequest, "client_secret")
-	env.wantProblem(adminRequest{method: "POST", path: path, body: body(`,"client_secret":"x"`)}, http.StatusConflict,
+	env.WantProblem(AdminRequest{Method: "POST", Path: path, Body: body(`,"client_secret":"x"`)}, http.StatusConflict,
 		"client_id")
-	env.wantProblem(adminRequest{
-		method: "POST", path: path, body: `{"issuer":"https://10.0.0.1","client_id":"x","client_secret":"x"}`,
+	env.WantProblem(AdminRequest{
+		Method: "POST", Path: path, Body: `{"issuer":"https://10.0.0.1","client_id":"x","client_secret":"x"}`,
 	}, http.StatusBadRequest, "issuer")
-	env.wantProblem(adminRequest{method: "PUT", path: path + "/unknown", body: body("")}, http.StatusNotFound, "")
-	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: connPath})
-	env.wantProblem(adminRequest{method: "DELETE", path: connPath}, http.StatusNotFound, "")
-	env.wantProblem(adminRequest{method: "GET", path: connPath}, http.StatusNotFound, "")
+	env.WantProblem(AdminRequest{Method: "PUT", Path: path + "/unknown", Body: body("")}, http.StatusNotFound, "")
+	env.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: connPath})
+	env.WantProblem(AdminRequest{Method: "DELETE", Path: connPath}, http.StatusNotFound, "")
+	env.WantProblem(AdminRequest{Method: "GET", Path: connPath}, http.StatusNotFound, "")
 }
 
 // operatorRequests returns requests for the routes that require the operator token. Each request has a valid body if
 // the route needs one.
-func operatorRequests(organization string) []adminRequest {
-	return []adminRequest{
-		{method: "POST", path: organizationsPath, body: `{"slug":"other","name":"x"}`},
-		{method: "GET", path: organizationsPath},
-		{method: "GET", path: organization},
-		{method: "PATCH", path: organization, body: `{"name":"x"}`},
-		{method: "DELETE", path: organization},
-		{method: "POST", path: organization + "/scim-tokens", body: `{"name":"x"}`},
-		{method: "GET", path: organization + "/scim-tokens"},
-		{method: "DELETE", path: organization + "/scim-tokens/x"},
-		{method: "POST", path: organization + "/connections", body: `{"issuer":"https://x.example","client_id":"x"}`},
-		{method: "GET", path: organization + "/connections"},
-		{method: "GET", path: organization + "/connections/x"},
-		{method: "PUT", path: organization + "/connections/x", body: `{"issuer":"https://x.example","client_id":"x"}`},
-		{method: "DELETE", path: organization + "/connections/x"},
-		{method: "PUT", path: "/api/v1/settings", body: `{"plans":[],"request_rate":5}`},
-		{method: "POST", path: organization + "/scim-clients", body: `{"name":"x"}`},
-		{method: "DELETE", path: organization + "/scim-clients/x"},
-		{method: "DELETE", path: organization + "/schemas/urn:example:x"},
-		{method: "POST", path: organization + "/users", body: `{"email":"a@b.example"}`},
-		{method: "DELETE", path: organization + "/users/x"},
-		{method: "POST", path: organization + "/users/convert", body: `{"ids":["x"],"to":"scim"}`},
-		{method: "POST", path: organization + "/users/rename", body: `{"dry_run":true}`},
-		{method: "DELETE", path: organization + "/deleted-users/x"},
-		{method: "POST", path: organization + "/scim/dry-run", body: `{"method":"GET","path":"/Users"}`},
+func operatorRequests(organization string) []AdminRequest {
+	return []AdminRequest{
+		{Method: "POST", Path: OrganizationsPath, Body: `{"slug":"other","name":"x"}`},
+		{Method: "GET", Path: OrganizationsPath},
+		{Method: "GET", Path: organization},
+		{Method: "PATCH", Path: organization, Body: `{"name":"x"}`},
+		{Method: "DELETE", Path: organization},
+		{Method: "POST", Path: organization + "/scim-tokens", Body: `{"name":"x"}`},
+		{Method: "GET", Path: organization + "/scim-tokens"},
+		{Method: "DELETE", Path: organization + "/scim-tokens/x"},
+		{Method: "POST", Path: organization + "/connections", Body: `{"issuer":"https://x.example","client_id":"x"}`},
+		{Method: "GET", Path: organization + "/connections"},
+		{Method: "GET", Path: organization + "/connections/x"},
+		{Method: "PUT", Path: organization + "/connections/x", Body: `{"issuer":"https://x.example","client_id":"x"}`},
+		{Method: "DELETE", Path: organization + "/connections/x"},
+		{Method: "PUT", Path: "/api/v1/settings", Body: `{"plans":[],"request_rate":5}`},
+		{Method: "POST", Path: organization + "/scim-clients", Body: `{"name":"x"}`},
+		{Method: "DELETE", Path: organization + "/scim-clients/x"},
+		{Method: "DELETE", Path: organization + "/schemas/urn:example:x"},
+		{Method: "POST", Path: organization + "/users", Body: `{"email":"a@b.example"}`},
+		{Method: "DELETE", Path: organization + "/users/x"},
+		{Method: "POST", Path: organization + "/users/convert", Body: `{"ids":["x"],"to":"scim"}`},
+		{Method: "POST", Path: organization + "/users/rename", Body: `{"dry_run":true}`},
+		{Method: "DELETE", Path: organization + "/deleted-users/x"},
+		{Method: "POST", Path: organization + "/scim/dry-run", Body: `{"method":"GET","path":"/Users"}`},
 	}
 }
 
 // Every route that accepts the operator token must reject unauthenticated requests. The routes come from the OpenAPI
 // document, so new ones are covered automatically.
 func TestAdmin_everyRouteRequiresAuthentication(t *testing.T) {
-	env := newAdminEnv(t)
-	document := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/openapi.json", token: "-"})
+	env := NewAdminEnv(t)
+	document := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: "/api/v1/openapi.json", Token: "-"})
 	checked := 0
 	for path, item := range document["paths"].(map[string]any) {
 		for method, op := range item.(map[string]any) {
@@ -249,7 +249,7 @@ func TestAdmin_everyRouteRequiresAuthentication(t *testing.T) {
 				continue
 			}
 			path := regexp.MustCompile(`\{[a-z]+\}`).ReplaceAllString(path, "urn:example:x")
-			env.wantProblem(adminRequest{method: strings.ToUpper(method), path: path, token: "-"}, http.StatusUnauthorized, "")
+			env.WantProblem(AdminRequest{Method: strings.ToUpper(method), Path: path, Token: "-"}, http.StatusUnauthorized, "")
 			checked++
 		}
 	}
@@ -259,31 +259,31 @@ func TestAdmin_everyRouteRequiresAuthentication(t *testing.T) {
 }
 
 func TestAdmin_rejectsInvalidOperatorTokens(t *testing.T) {
-	env := newAdminEnv(t)
-	for _, a := range operatorRequests(env.createOrganization("acme")) {
+	env := NewAdminEnv(t)
+	for _, a := range operatorRequests(env.CreateOrganization("acme")) {
 		for name, token := range map[string]string{
-			"none": "-", "wrong": "Bearer dom_us_wrong", "basic": "Basic " + operatorToken, "bare": operatorToken,
-			"empty": "Bearer ", "two": "Bearer " + operatorToken + " x", "longer": "Bearer " + operatorToken + "x",
+			"none": "-", "wrong": "Bearer dom_us_wrong", "basic": "Basic " + OperatorToken, "bare": OperatorToken,
+			"empty": "Bearer ", "two": "Bearer " + OperatorToken + " x", "longer": "Bearer " + OperatorToken + "x",
 		} {
-			t.Run(a.method+" "+a.path+" "+name, func(t *testing.T) {
-				a.token = token
-				env.wantProblem(a, http.StatusUnauthorized, "")
-				if got := env.do(a).header.Get("WWW-Authenticate"); !strings.HasPrefix(got, "Bearer realm=") {
+			t.Run(a.Method+" "+a.Path+" "+name, func(t *testing.T) {
+				a.Token = token
+				env.WantProblem(a, http.StatusUnauthorized, "")
+				if got := env.Do(a).Header.Get("WWW-Authenticate"); !strings.HasPrefix(got, "Bearer realm=") {
 					t.Fatalf("challenge %q", got)
 				}
 			})
 		}
 	}
-	env.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath, token: "bearer " + operatorToken})
+	env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: OrganizationsPath, Token: "bearer " + OperatorToken})
 }
 
 func TestAdmin_validatesRequestBodies(t *testing.T) {
-	env := newAdminEnv(t)
-	for _, a := range operatorRequests(env.createOrganization("acme")) {
-		if a.body == "" {
+	env := NewAdminEnv(t)
+	for _, a := range operatorRequests(env.CreateOrganization("acme")) {
+		if a.Body == "" {
 			continue
 		}
-		first := strings.SplitN(a.body, `"`, 3)[1] // name of the first JSON field
+		first := strings.SplitN(a.Body, `"`, 3)[1] // name of the first JSON field
 		for name, test := range map[string]struct {
 			body, contentType string
 			status            int
@@ -291,8 +291,8 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 		}{
 			"no body":           {"", "application/json", http.StatusBadRequest, ""},
 			"not JSON":          {"slug=acme", "", http.StatusBadRequest, ""},
-			"truncated":         {a.body[:len(a.body)-1], "", http.StatusBadRequest, ""},
-			"two values":        {a.body + a.body, "", http.StatusBadRequest, ""},
+			"truncated":         {a.Body[:len(a.Body)-1], "", http.StatusBadRequest, ""},
+			"two values":        {a.Body + a.Body, "", http.StatusBadRequest, ""},
 			"array":             {"[]", "", http.StatusBadRequest, ""},
 			"null":              {"null", "", http.StatusBadRequest, ""},
 			"unknown key":       {`{"color":"red"}`, "", http.StatusBadRequest, "color"},
@@ -303,27 +303,27 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 			"oversized": {
 				`{"` + first + `":"` + strings.Repeat("x", 2<<20) + `"}`, "", http.StatusRequestEntityTooLarge, "",
 			},
-			"form":            {a.body, "application/x-www-form-urlencoded", http.StatusUnsupportedMediaType, ""},
-			"text":            {a.body, "text/plain", http.StatusUnsupportedMediaType, ""},
-			"no content type": {a.body, " ", http.StatusUnsupportedMediaType, ""},
+			"form":            {a.Body, "application/x-www-form-urlencoded", http.StatusUnsupportedMediaType, ""},
+			"text":            {a.Body, "text/plain", http.StatusUnsupportedMediaType, ""},
+			"no content type": {a.Body, " ", http.StatusUnsupportedMediaType, ""},
 		} {
-			t.Run(a.method+" "+a.path+" "+name, func(*testing.T) {
-				env.wantProblem(adminRequest{
-					method: a.method, path: a.path, body: test.body, contentType: test.contentType,
+			t.Run(a.Method+" "+a.Path+" "+name, func(*testing.T) {
+				env.WantProblem(AdminRequest{
+					Method: a.Method, Path: a.Path, Body: test.body, ContentType: test.contentType,
 				}, test.status, test.field)
 			})
 		}
 	}
-	env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"name":"x"}`}, http.StatusBadRequest, "slug")
-	env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","root":{}}`},
+	env.WantProblem(AdminRequest{Method: "POST", Path: OrganizationsPath, Body: `{"name":"x"}`}, http.StatusBadRequest, "slug")
+	env.WantProblem(AdminRequest{Method: "POST", Path: OrganizationsPath, Body: `{"slug":"x","name":"x","root":{}}`},
 		http.StatusBadRequest, "root.email")
-	env.wantProblem(adminRequest{
-		method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","domains":["a.b",5]}`,
+	env.WantProblem(AdminRequest{
+		Method: "POST", Path: OrganizationsPath, Body: `{"slug":"x","name":"x","domains":["a.b",5]}`,
 	}, http.StatusBadRequest, "domains[1]")
-	env.wantProblem(adminRequest{
-		method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","scim_profile":"lax"}`,
+	env.WantProblem(AdminRequest{
+		Method: "POST", Path: OrganizationsPath, Body: `{"slug":"x","name":"x","scim_profile":"lax"}`,
 	}, http.StatusBadRequest, "scim_profile")
-	env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"up!","name":"x"}`},
+	env.WantProblem(AdminRequest{Method: "POST", Path: OrganizationsPath, Body: `{"slug":"up!","name":"x"}`},
 		http.StatusBadRequest, "slug")
 	for body, want := range map[string]string{
 		"{\"slug\":\"x\",\"name\":\"\xff\"}":     "the request body must be valid UTF-8",
@@ -335,7 +335,7 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 		if strings.HasPrefix(want, "the request body") {
 			field = ""
 		}
-		problem := env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body},
+		problem := env.WantProblem(AdminRequest{Method: "POST", Path: OrganizationsPath, Body: body},
 			http.StatusBadRequest, field)
 		if problem["detail"] != want {
 			t.Errorf("%q was rejected with %q, want %q", body, problem["detail"], want)
@@ -346,13 +346,13 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 // If an operation takes no body, a request with a body is rejected. Ignoring the body could have effects that the
 // caller did not intend.
 func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
-	env := newAdminEnv(t)
-	requests := []adminRequest{
-		{method: "POST", path: "/api/v1/leader/transfer"},
-		{method: "DELETE", path: "/api/v1/members/us-1"},
+	env := NewAdminEnv(t)
+	requests := []AdminRequest{
+		{Method: "POST", Path: "/api/v1/leader/transfer"},
+		{Method: "DELETE", Path: "/api/v1/members/us-1"},
 	}
-	for _, a := range operatorRequests(env.createOrganization("acme")) {
-		if a.method == "DELETE" {
+	for _, a := range operatorRequests(env.CreateOrganization("acme")) {
+		if a.Method == "DELETE" {
 			requests = append(requests, a)
 		}
 	}
@@ -363,75 +363,75 @@ func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 		for name, body := range map[string]string{
 			"members": `{"to":"us-2"}`, "array": "[]", "null": "null", "no JSON": "us-2", "two": "{}{}", "control": "{}\x00",
 		} {
-			t.Run(a.method+" "+a.path+" "+name, func(t *testing.T) {
-				a.body = body
-				if problem := env.wantProblem(a, http.StatusBadRequest,
+			t.Run(a.Method+" "+a.Path+" "+name, func(t *testing.T) {
+				a.Body = body
+				if problem := env.WantProblem(a, http.StatusBadRequest,
 					""); problem["detail"] != "this operation does not accept a request body" {
 					t.Errorf("rejected with %v", problem["detail"])
 				}
 			})
 		}
-		a.body = strings.Repeat(" ", 70<<10)
-		env.wantProblem(a, http.StatusRequestEntityTooLarge, "")
+		a.Body = strings.Repeat(" ", 70<<10)
+		env.WantProblem(a, http.StatusRequestEntityTooLarge, "")
 	}
-	if members := env.cluster.FetchMemberStatus(t.Context()); len(members) != 3 || !members[0].Leader {
+	if members := env.Cluster.FetchMemberStatus(t.Context()); len(members) != 3 || !members[0].Leader {
 		t.Errorf("a request with an unexpected body was executed: %+v", members)
 	}
 	for _, body := range []string{"", "{}", " { }\n"} {
-		env.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer", body: body})
+		env.MustDo(http.StatusNoContent, AdminRequest{Method: "POST", Path: "/api/v1/leader/transfer", Body: body})
 	}
-	env.mustDo(http.StatusNoContent, adminRequest{
-		method: "DELETE", path: "/api/v1/members/us-1", body: "{}", contentType: "text/plain",
+	env.MustDo(http.StatusNoContent, AdminRequest{
+		Method: "DELETE", Path: "/api/v1/members/us-1", Body: "{}", ContentType: "text/plain",
 	})
 }
 
 func TestAdmin_honorsIfNoneMatch(t *testing.T) {
-	env := newAdminEnv(t)
-	path := env.createOrganization("acme")
+	env := NewAdminEnv(t)
+	path := env.CreateOrganization("acme")
 	for person, readPath := range map[string]string{"ada": path, "ben": path + "/users"} {
-		first := env.do(adminRequest{method: "GET", path: readPath})
-		tag := first.header.Get("ETag")
+		first := env.Do(AdminRequest{Method: "GET", Path: readPath})
+		tag := first.Header.Get("ETag")
 		for _, ifNoneMatch := range []string{tag, `"other", W/` + tag, "*"} {
-			if same := env.do(adminRequest{
-				method: "GET", path: readPath, etag: ifNoneMatch,
-			}); same.status != http.StatusNotModified || same.body != "" || same.header.Get("ETag") != tag {
-				t.Errorf("%s with %s: %d, %q: %s", readPath, ifNoneMatch, same.status, same.header.Get("ETag"), same.body)
+			if same := env.Do(AdminRequest{
+				Method: "GET", Path: readPath, ETag: ifNoneMatch,
+			}); same.Status != http.StatusNotModified || same.Body != "" || same.Header.Get("ETag") != tag {
+				t.Errorf("%s with %s: %d, %q: %s", readPath, ifNoneMatch, same.Status, same.Header.Get("ETag"), same.Body)
 			}
 		}
-		env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"name":"Acme of ` + person + `"}`})
-		env.mustDo(http.StatusCreated, adminRequest{
-			method: "POST", path: path + "/users", body: `{"email":"` + person + `@acme.example"}`,
+		env.MustDo(http.StatusOK, AdminRequest{Method: "PATCH", Path: path, Body: `{"name":"Acme of ` + person + `"}`})
+		env.MustDo(http.StatusCreated, AdminRequest{
+			Method: "POST", Path: path + "/users", Body: `{"email":"` + person + `@acme.example"}`,
 		})
-		if changed := env.do(adminRequest{method: "GET", path: readPath, etag: tag}); changed.status != http.StatusOK ||
-			changed.header.Get("ETag") == tag || changed.body == first.body {
-			t.Errorf("%s after a change: %d, %s", readPath, changed.status, changed.body)
+		if changed := env.Do(AdminRequest{Method: "GET", Path: readPath, ETag: tag}); changed.Status != http.StatusOK ||
+			changed.Header.Get("ETag") == tag || changed.Body == first.Body {
+			t.Errorf("%s after a change: %d, %s", readPath, changed.Status, changed.Body)
 		}
 	}
 }
 
 func TestAdmin_returnsNotFoundForMalformedIDs(t *testing.T) {
-	env := newAdminEnv(t)
-	path := env.createOrganization("acme")
+	env := NewAdminEnv(t)
+	path := env.CreateOrganization("acme")
 	for _, id := range []string{
 		"unknown", "..", ".", "%2e%2e", "..%2f..%2fetc", "%00", "a%0ab", "a%20b", "a+b", strings.Repeat("x", 5000),
 		"%ff", "%5c", "'--", "{id}",
 	} {
-		for _, a := range []adminRequest{
-			{method: "GET", path: organizationsPath + "/" + id},
-			{method: "DELETE", path: organizationsPath + "/" + id},
-			{method: "GET", path: organizationsPath + "/" + id + "/scim-tokens"},
-			{method: "GET", path: path + "/connections/" + id},
-			{method: "DELETE", path: path + "/scim-tokens/" + id},
+		for _, a := range []AdminRequest{
+			{Method: "GET", Path: OrganizationsPath + "/" + id},
+			{Method: "DELETE", Path: OrganizationsPath + "/" + id},
+			{Method: "GET", Path: OrganizationsPath + "/" + id + "/scim-tokens"},
+			{Method: "GET", Path: path + "/connections/" + id},
+			{Method: "DELETE", Path: path + "/scim-tokens/" + id},
 		} {
-			t.Run(a.method+" "+a.path, func(*testing.T) { env.wantProblem(a, http.StatusNotFound, "") })
+			t.Run(a.Method+" "+a.Path, func(*testing.T) { env.WantProblem(a, http.StatusNotFound, "") })
 		}
 	}
-	env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}) // none of the requests above deleted the organization
+	env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path}) // none of the requests above deleted the organization
 }
 
 func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
-	env := newAdminEnv(t)
-	create := adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`}
+	env := NewAdminEnv(t)
+	create := AdminRequest{Method: "POST", Path: OrganizationsPath, Body: `{"slug":"acme","name":"x"}`}
 	for name, test := range map[string]struct {
 		err    error
 		status int
@@ -447,37 +447,37 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env.ledger.SetBeforeApplyHook(func(command.Command) error { return test.err })
-			env.wantProblem(create, test.status, "")
-			got := env.do(create)
-			if got.header.Get("Retry-After") != test.retry || strings.Contains(got.body, "secret-detail") {
-				t.Fatalf("retry after %q: %s", got.header.Get("Retry-After"), got.body)
+			env.Ledger.SetBeforeApplyHook(func(command.Command) error { return test.err })
+			env.WantProblem(create, test.status, "")
+			got := env.Do(create)
+			if got.Header.Get("Retry-After") != test.retry || strings.Contains(got.Body, "secret-detail") {
+				t.Fatalf("retry after %q: %s", got.Header.Get("Retry-After"), got.Body)
 			}
 		})
 	}
-	if !strings.Contains(env.logs.String(), "secret-detail") {
+	if !strings.Contains(env.Logs.String(), "secret-detail") {
 		t.Fatal("the cause of the internal error was not logged")
 	}
 	t.Run("panic", func(t *testing.T) {
-		env.ledger.SetBeforeApplyHook(func(command.Command) error { panic("someone@acme.example") })
-		problem := env.wantProblem(create, http.StatusInternalServerError, "")
-		if logs := env.logs.String(); strings.Contains(logs, "someone@") || !strings.Contains(logs, "handler panicked") {
+		env.Ledger.SetBeforeApplyHook(func(command.Command) error { panic("someone@acme.example") })
+		problem := env.WantProblem(create, http.StatusInternalServerError, "")
+		if logs := env.Logs.String(); strings.Contains(logs, "someone@") || !strings.Contains(logs, "handler panicked") {
 			t.Fatalf("%v logged as %s", problem, logs)
 		}
 	})
-	env.ledger.SetBeforeApplyHook(nil)
-	env.mustDo(http.StatusCreated, create)
+	env.Ledger.SetBeforeApplyHook(nil)
+	env.MustDo(http.StatusCreated, create)
 }
 
 // When the operator makes a request, the resulting command records the operator as its actor.
 func TestAdmin_recordsOperatorAsActor(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	var actors []string
-	env.ledger.SetBeforeApplyHook(func(c command.Command) error {
+	env.Ledger.SetBeforeApplyHook(func(c command.Command) error {
 		actors = append(actors, c.Actor)
 		return nil
 	})
-	env.createOrganization("acme")
+	env.CreateOrganization("acme")
 	if len(actors) == 0 || slices.ContainsFunc(actors, func(actor string) bool { return actor != "operator" }) {
 		t.Errorf("actors = %q, want only the operator", actors)
 	}

@@ -7,8 +7,8 @@ import (
 	"domicile/internal/api"
 )
 
-// apiRoutes returns the API routes that require a permission.
-func apiRoutes() []*openapi.Route {
+// APIRoutes returns the API routes that require a permission.
+func APIRoutes() []*openapi.Route {
 	var routes []*openapi.Route
 	for _, operation := range api.Specs() {
 		if operation.Scope != "" {
@@ -20,8 +20,8 @@ func apiRoutes() []*openapi.Route {
 
 // Every operation must be bound to a service method that implements it.
 func TestAPI_everyOperationIsImplemented(t *testing.T) {
-	services := newAdminEnv(t).nodes[0].services()
-	for _, r := range apiRoutes() {
+	services := NewAdminEnv(t).Nodes[0].Services()
+	for _, r := range APIRoutes() {
 		call := api.Call{Caller: api.Caller{Authority: api.Operator}, Organization: "acme"}
 		if operation, err := services.Console.Authorize(r.Spec, call); err != nil || operation.ID != r.ID {
 			t.Errorf("operation %s has no implementation: %v", r.ID, err)

@@ -23,46 +23,46 @@ const (
 	machineSecret = "secret of the machine"
 )
 
-func (env *appEnv) registerAPI() {
-	env.proposeForRegion(&command.PutAPI{
+func registerAPI(env *AppEnv) {
+	env.ProposeForRegion(&command.PutAPI{
 		ID: "invoices", Identifier: invoicesURI, SecretHash: seal.HashToken(apiSecret),
 		APIFields: directory.APIFields{
 			Name: "Invoices", Scopes: []string{"read"}, MachineScopes: []string{"read"},
-			Applications: []directory.ApplicationID{env.app},
+			Applications: []directory.ApplicationID{env.App},
 		},
 	})
 }
 
-func (env *appEnv) addMachineClient(id directory.MachineClientID) {
-	env.propose(&command.CreateMachineClient{ID: id, MachineClientFields: directory.MachineClientFields{
+func addMachineClient(env *AppEnv, id directory.MachineClientID) {
+	env.Propose(&command.CreateMachineClient{ID: id, MachineClientFields: directory.MachineClientFields{
 		Name: "Robot", API: invoicesURI, Scopes: []string{"read"}, SecretHash: seal.HashToken(machineSecret),
 	}})
 }
 
-func (env *appEnv) updateApp(change func(*directory.ApplicationFields)) {
-	a, _ := env.ledger.FSM.View().Application(env.app)
+func (env *AppEnv) UpdateApp(change func(*directory.ApplicationFields)) {
+	a, _ := env.Ledger.FSM.View().Application(env.App)
 	p := &command.PutApplication{
 		ID: a.ID, ExpectVersion: a.Version, SecretHash: a.SecretHash, ApplicationFields: a.ApplicationFields,
 	}
 	change(&p.ApplicationFields)
-	env.proposeForRegion(p)
+	env.ProposeForRegion(p)
 }
 
 func introspectionForm(token string, pairs ...string) url.Values {
-	return withOverrides(url.Values{"client_id": {"invoices"}, "client_secret": {apiSecret}, "token": {token}}, pairs...)
+	return WithOverrides(url.Values{"client_id": {"invoices"}, "client_secret": {apiSecret}, "token": {token}}, pairs...)
 }
 
 func TestAttack61_standardVerifierRejectsOtherAudiences(t *testing.T) {
-	env := newAppEnv(t, false)
-	env.registerAPI()
-	ctx, provider, _ := env.newStandardClient(oauth2.AuthStyleInHeader)
-	access, id := env.redeemCode(env.obtainCode(env.newSignedInBrowser(appUserEmail), "resource", invoicesURI))
+	env := NewAppEnv(t, false)
+	registerAPI(env)
+	ctx, provider, _ := newStandardClient(env, oauth2.AuthStyleInHeader)
+	access, id := env.RedeemCode(env.ObtainCode(env.NewSignedInBrowser(AppUserEmail), "resource", invoicesURI))
 	for _, c := range []struct {
 		token, audience string
 		valid           bool
 	}{
-		{access, invoicesURI, true}, {access, "https://reports.example", false}, {access, string(env.app), false},
-		{id, string(env.app), true}, {id, invoicesURI, false},
+		{access, invoicesURI, true}, {access, "https://reports.example", false}, {access, string(env.App), false},
+		{id, string(env.App), true}, {id, invoicesURI, false},
 	} {
 		if _, err := provider.Verifier(&oidc.Config{ClientID: c.audience}).Verify(ctx, c.token); (err == nil) != c.valid {
 			t.Errorf("audience %s: %v, want valid = %v", c.audience, err, c.valid)
@@ -71,10 +71,10 @@ func TestAttack61_standardVerifierRejectsOtherAudiences(t *testing.T) {
 }
 
 func TestIntrospection_respondsAsRFC7662Requires(t *testing.T) {
-	env := newAppEnv(t, false)
-	env.registerAPI()
-	env.addMachineClient("robot")
-	ctx, provider, _ := env.newStandardClient(oauth2.AuthStyleInHeader)
+	env := NewAppEnv(t, false)
+	registerAPI(env)
+	addMachineClient(env, "robot")
+	ctx, provider, _ := newStandardClient(env, oauth2.AuthStyleInHeader)
 	config := clientcredentials.Config{ClientID: "robot", ClientSecret: machineSecret, TokenURL: provider.Endpoint().TokenURL}
 	token, err := config.Token(ctx)
 	if err != nil || token.Extra("id_token") != nil || token.Extra("scope") != "read" {
@@ -94,53 +94,53 @@ func TestIntrospection_respondsAsRFC7662Requires(t *testing.T) {
 		"two tokens":   {repeated, http.StatusBadRequest, "must not be repeated"},
 		"oversized":    {introspectionForm(strings.Repeat("a", 100_000)), http.StatusRequestEntityTooLarge, "invalid_request"},
 	} {
-		a := env.sendBackendRequest(http.MethodPost, apps.PathIntrospect, c.form)
-		if a.status != c.status || !strings.Contains(a.body, c.body) || a.header.Get("Cache-Control") != "no-store" ||
-			a.header.Get("Access-Control-Allow-Origin") != "" {
-			t.Errorf("%s: %d %v %s", name, a.status, a.header, a.body)
+		a := env.SendBackendRequest(http.MethodPost, apps.PathIntrospect, c.form)
+		if a.Status != c.status || !strings.Contains(a.Body, c.body) || a.Header.Get("Cache-Control") != "no-store" ||
+			a.Header.Get("Access-Control-Allow-Origin") != "" {
+			t.Errorf("%s: %d %v %s", name, a.Status, a.Header, a.Body)
 		}
 	}
 }
 
 func TestConfirmation_requiresFormFromOwnPage(t *testing.T) {
-	env := newAppEnv(t, false)
-	env.updateApp(func(a *directory.ApplicationFields) { a.RequireConfirmation = true })
-	b := env.newSignedInBrowser(appUserEmail)
-	page := env.get(b, env.authorizePath())
-	field := regexp.MustCompile(`name="confirm" value="([^"]+)"`).FindStringSubmatch(page.body)
-	if page.status != http.StatusOK || field == nil || !strings.Contains(page.body, "Sign in to The &lt;shop&gt;?") ||
-		page.header.Get("X-Frame-Options") != "DENY" {
-		t.Fatalf("%d %v\n%s", page.status, page.header, page.body)
+	env := NewAppEnv(t, false)
+	env.UpdateApp(func(a *directory.ApplicationFields) { a.RequireConfirmation = true })
+	b := env.NewSignedInBrowser(AppUserEmail)
+	page := env.Get(b, env.AuthorizePath())
+	field := regexp.MustCompile(`name="confirm" value="([^"]+)"`).FindStringSubmatch(page.Body)
+	if page.Status != http.StatusOK || field == nil || !strings.Contains(page.Body, "Sign in to The &lt;shop&gt;?") ||
+		page.Header.Get("X-Frame-Options") != "DENY" {
+		t.Fatalf("%d %v\n%s", page.Status, page.Header, page.Body)
 	}
 	form := url.Values{"confirm": {field[1]}}
-	if a := env.do(b, http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site"); a.status != http.StatusForbidden {
-		t.Errorf("a form from another site: %d to %q", a.status, a.header.Get("Location"))
+	if a := env.Do(b, http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site"); a.Status != http.StatusForbidden {
+		t.Errorf("a form from another site: %d to %q", a.Status, a.Header.Get("Location"))
 	}
-	if a := env.get(b, apps.PathAuthorize+"?resume="+field[1]+"&confirm="+field[1]); a.status != http.StatusOK {
-		t.Errorf("a link: %d to %q", a.status, a.header.Get("Location"))
+	if a := env.Get(b, apps.PathAuthorize+"?resume="+field[1]+"&confirm="+field[1]); a.Status != http.StatusOK {
+		t.Errorf("a link: %d to %q", a.Status, a.Header.Get("Location"))
 	}
-	if got := env.appCallbackParams(env.get(b, apps.PathAuthorize+"?abandon=yes&resume="+field[1])); got.Get("error") != "access_denied" {
+	if got := env.AppCallbackParams(env.Get(b, apps.PathAuthorize+"?abandon=yes&resume="+field[1])); got.Get("error") != "access_denied" {
 		t.Errorf("after canceling: %v", got)
 	}
-	env.ledger.SetUnavailable(true)
-	if a := env.do(b, http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "same-origin"); !strings.HasSuffix(
-		a.header.Get("Location"), "?resume="+field[1]) {
-		t.Errorf("an outage loses the request: %d to %q", a.status, a.header.Get("Location"))
+	env.Ledger.SetUnavailable(true)
+	if a := env.Do(b, http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "same-origin"); !strings.HasSuffix(
+		a.Header.Get("Location"), "?resume="+field[1]) {
+		t.Errorf("an outage loses the request: %d to %q", a.Status, a.Header.Get("Location"))
 	}
-	env.ledger.SetUnavailable(false)
-	confirmed := env.do(b, http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "same-origin")
-	env.redeemCode(env.appCallbackParams(confirmed).Get("code"))
+	env.Ledger.SetUnavailable(false)
+	confirmed := env.Do(b, http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "same-origin")
+	env.RedeemCode(env.AppCallbackParams(confirmed).Get("code"))
 }
 
 func TestApplication_isHiddenFromOtherOrganizations(t *testing.T) {
-	env := newAppEnv(t, false)
-	for organization, visible := range map[string]bool{string(env.tenant.id): true, "another": false} {
-		env.updateApp(func(a *directory.ApplicationFields) {
+	env := NewAppEnv(t, false)
+	for organization, visible := range map[string]bool{string(env.Tenant.ID): true, "another": false} {
+		env.UpdateApp(func(a *directory.ApplicationFields) {
 			a.Default, a.InitiateURI, a.Organizations = true, "https://shop.example/start", []string{organization}
 		})
-		b := env.newBrowser()
-		landing := env.signIn(b, appUserEmail).header.Get("Location")
-		if home := env.get(b, "/").body; strings.Contains(home, "shop.example") != visible ||
+		b := env.NewBrowser()
+		landing := env.SignIn(b, AppUserEmail).Header.Get("Location")
+		if home := env.Get(b, "/").Body; strings.Contains(home, "shop.example") != visible ||
 			strings.Contains(landing, "shop.example") != visible {
 			t.Errorf("want visible = %v; the sign-in led to %s\n%s", visible, landing, home)
 		}

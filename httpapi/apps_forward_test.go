@@ -21,79 +21,79 @@ var proxyMethods = []string{
 
 // checkIdentity checks that the response has each identity header exactly once, and that the headers contain the given
 // user and role.
-func (env *appEnv) checkIdentity(a reply, user, role string) {
-	env.testEnv.t.Helper()
+func checkIdentity(env *AppEnv, a Reply, user, role string) {
+	env.Env.T.Helper()
 	for _, name := range apps.IdentityHeaderNames() {
 		optional := name == apps.HeaderTeams || name == apps.HeaderPhone || name == apps.HeaderPhoneVerified
-		if values, ok := a.header[name]; !ok || len(values) != 1 || (values[0] != "") != (user != "" && !optional) {
-			env.testEnv.t.Errorf("%s is %q", name, values)
+		if values, ok := a.Header[name]; !ok || len(values) != 1 || (values[0] != "") != (user != "" && !optional) {
+			env.Env.T.Errorf("%s is %q", name, values)
 		}
 	}
-	if a.header.Get(apps.HeaderUser) != user || a.header.Get(apps.HeaderRole) != role ||
-		a.header.Get("Cache-Control") != "no-store" {
-		env.testEnv.t.Errorf("headers %v", a.header)
+	if a.Header.Get(apps.HeaderUser) != user || a.Header.Get(apps.HeaderRole) != role ||
+		a.Header.Get("Cache-Control") != "no-store" {
+		env.Env.T.Errorf("headers %v", a.Header)
 	}
 }
 
 // The forward-auth endpoint identifies the user for every HTTP method. It returns 503 if the node is cut off from the
 // cluster.
 func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
-	env := newAppEnv(t, false)
-	b := env.newSignedInBrowser(appUserEmail)
+	env := NewAppEnv(t, false)
+	b := env.NewSignedInBrowser(AppUserEmail)
 	for _, method := range proxyMethods {
-		a := env.do(b, method, apps.PathVerify, nil)
-		if a.status != http.StatusOK || a.body != "" || a.header.Get(apps.HeaderStart) != "" {
-			t.Errorf("%s: %d %q", method, a.status, a.body)
+		a := env.Do(b, method, apps.PathVerify, nil)
+		if a.Status != http.StatusOK || a.Body != "" || a.Header.Get(apps.HeaderStart) != "" {
+			t.Errorf("%s: %d %q", method, a.Status, a.Body)
 		}
-		env.checkIdentity(a, string(env.appUserID), "member")
-		if email, err := url.PathUnescape(a.header.Get(apps.HeaderEmail)); email != appUserEmail || err != nil {
+		checkIdentity(env, a, string(env.AppUserID), "member")
+		if email, err := url.PathUnescape(a.Header.Get(apps.HeaderEmail)); email != AppUserEmail || err != nil {
 			t.Errorf("email %q, %v", email, err)
 		}
-		anonymous := env.do(env.newBrowser(), method, apps.PathVerify, nil)
-		if anonymous.status != http.StatusUnauthorized ||
-			anonymous.header.Get(apps.HeaderStart) != env.server.URL+apps.PathStart {
-			t.Errorf("%s: status %d, start URL %q", method, anonymous.status, anonymous.header.Get(apps.HeaderStart))
+		anonymous := env.Do(env.NewBrowser(), method, apps.PathVerify, nil)
+		if anonymous.Status != http.StatusUnauthorized ||
+			anonymous.Header.Get(apps.HeaderStart) != env.Server.URL+apps.PathStart {
+			t.Errorf("%s: status %d, start URL %q", method, anonymous.Status, anonymous.Header.Get(apps.HeaderStart))
 		}
-		env.checkIdentity(anonymous, "", "")
-		if method != http.MethodHead && !strings.Contains(anonymous.body, env.server.URL+apps.PathStart) {
-			t.Errorf("%s: the page has no sign-in link: %s", method, anonymous.body)
+		checkIdentity(env, anonymous, "", "")
+		if method != http.MethodHead && !strings.Contains(anonymous.Body, env.Server.URL+apps.PathStart) {
+			t.Errorf("%s: the page has no sign-in link: %s", method, anonymous.Body)
 		}
 	}
-	env.ledger.SetUnavailable(true)
-	a := env.get(b, apps.PathVerify)
-	if a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
-		t.Errorf("cut off: %d", a.status)
+	env.Ledger.SetUnavailable(true)
+	a := env.Get(b, apps.PathVerify)
+	if a.Status != http.StatusServiceUnavailable || a.Header.Get("Retry-After") == "" {
+		t.Errorf("cut off: %d", a.Status)
 	}
-	env.checkIdentity(a, "", "")
-	env.ledger.SetUnavailable(false)
-	env.deactivateAppUser()
-	if a := env.get(b, apps.PathVerify); a.status != http.StatusUnauthorized {
-		t.Errorf("deactivated: %d", a.status)
+	checkIdentity(env, a, "", "")
+	env.Ledger.SetUnavailable(false)
+	deactivateAppUser(env)
+	if a := env.Get(b, apps.PathVerify); a.Status != http.StatusUnauthorized {
+		t.Errorf("deactivated: %d", a.Status)
 	}
 }
 
 // A break-glass session cannot access applications. This applies to both forward auth and OpenID Connect.
 func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
-	env := newAppEnv(t, false)
-	env.setBreakGlassAddresses("fire@acme.example")
-	b := env.newBreakGlassBrowser("fire@acme.example")
-	a := env.get(b, apps.PathVerify)
-	if a.status != http.StatusForbidden {
-		t.Errorf("verify: %d", a.status)
+	env := NewAppEnv(t, false)
+	env.SetBreakGlassAddresses("fire@acme.example")
+	b := env.NewBreakGlassBrowser("fire@acme.example")
+	a := env.Get(b, apps.PathVerify)
+	if a.Status != http.StatusForbidden {
+		t.Errorf("verify: %d", a.Status)
 	}
-	env.checkIdentity(a, "", "")
-	if params := env.appCallbackParams(env.get(b,
-		env.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
+	checkIdentity(env, a, "", "")
+	if params := env.AppCallbackParams(env.Get(b,
+		env.AuthorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
 		t.Errorf("the application received %v", params)
 	}
 }
 
-// newBreakGlassBrowser returns a browser that is signed in with the given break-glass address.
-func (env *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
-	env.testEnv.t.Helper()
-	token, _ := env.openLocalSession(env.tenant.id, address, "root")
-	b := env.newBrowser()
-	b.SetCookies(env.serverURL(), []*http.Cookie{{Name: "__Host-domicile_session", Value: token, Path: "/", Secure: true}})
+// NewBreakGlassBrowser returns a browser that is signed in with the given break-glass address.
+func (env *AppEnv) NewBreakGlassBrowser(address string) *oidctest.Browser {
+	env.Env.T.Helper()
+	token, _ := env.OpenLocalSession(env.Tenant.ID, address, "root")
+	b := env.NewBrowser()
+	b.SetCookies(env.ServerURL(), []*http.Cookie{{Name: "__Host-domicile_session", Value: token, Path: "/", Secure: true}})
 	return b
 }
 
@@ -101,7 +101,7 @@ func (env *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
 // that a proxy or health check might send. The response sets every identity header, so a proxy that copies them
 // overwrites any values from the client.
 func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
-	env := newAppEnv(t, false)
+	env := NewAppEnv(t, false)
 	spoofs := map[string][]string{
 		"X-Forwarded-Uri":          {"X-Forwarded-Uri", "/static/style.css"},
 		"X-Forwarded-Uri fragment": {"X-Forwarded-Uri", "/admin#/static/"},
@@ -124,7 +124,7 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 		"identity, underscores":    {"X_Auth_User", "root", "X_Auth_Organization_Role", "owner"},
 		"preflight":                {"Origin", "https://evil.example", "Access-Control-Request-Method", "GET"},
 		"basic":                    {"Authorization", "Basic cm9vdDpyb290"},
-		"operator":                 {"Authorization", "Bearer " + operatorToken},
+		"operator":                 {"Authorization", "Bearer " + OperatorToken},
 	}
 	paths := []string{
 		apps.PathVerify, apps.PathVerify + "/", apps.PathVerify + "/static/style.css", apps.PathVerify + "/healthz?x=/login",
@@ -133,64 +133,64 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 	}
 	for name, header := range spoofs {
 		t.Run(name, func(t *testing.T) {
-			env.testEnv.t = t
+			env.Env.T = t
 			for _, method := range proxyMethods {
-				a := env.do(env.newBrowser(), method, paths[0], nil, header...)
-				if a.status != http.StatusUnauthorized || a.header.Get(apps.HeaderStart) != env.server.URL+apps.PathStart {
-					t.Errorf("%s: status %d, start URL %s", method, a.status, a.header.Get(apps.HeaderStart))
+				a := env.Do(env.NewBrowser(), method, paths[0], nil, header...)
+				if a.Status != http.StatusUnauthorized || a.Header.Get(apps.HeaderStart) != env.Server.URL+apps.PathStart {
+					t.Errorf("%s: status %d, start URL %s", method, a.Status, a.Header.Get(apps.HeaderStart))
 				}
-				env.checkIdentity(a, "", "")
+				checkIdentity(env, a, "", "")
 			}
-			b := env.newSignedInBrowser(appUserEmail)
-			env.checkIdentity(env.do(b, http.MethodGet, paths[0], nil, header...), string(env.appUserID), "member")
+			b := env.NewSignedInBrowser(AppUserEmail)
+			checkIdentity(env, env.Do(b, http.MethodGet, paths[0], nil, header...), string(env.AppUserID), "member")
 		})
 	}
-	env.testEnv.t = t
+	env.Env.T = t
 	for _, path := range paths {
 		for _, method := range proxyMethods {
-			a := env.do(env.newBrowser(), method, path, nil)
-			if a.status != http.StatusUnauthorized {
-				t.Errorf("%s %s: %d", method, path, a.status)
+			a := env.Do(env.NewBrowser(), method, path, nil)
+			if a.Status != http.StatusUnauthorized {
+				t.Errorf("%s %s: %d", method, path, a.Status)
 			}
-			env.checkIdentity(a, "", "")
+			checkIdentity(env, a, "", "")
 		}
 	}
-	env.checkSpoofedCookiesAreIgnored()
-	env.checkHeadersBehindProxy()
+	checkSpoofedCookiesAreIgnored(env)
+	checkHeadersBehindProxy(env)
 }
 
 // checkSpoofedCookiesAreIgnored checks that the session token is ignored unless the cookie name matches exactly.
-func (env *appEnv) checkSpoofedCookiesAreIgnored() {
-	env.testEnv.t.Helper()
-	b := env.newSignedInBrowser(appUserEmail)
-	session := env.cookiesMatching(b, "domicile_session")[0]
+func checkSpoofedCookiesAreIgnored(env *AppEnv) {
+	env.Env.T.Helper()
+	b := env.NewSignedInBrowser(AppUserEmail)
+	session := env.CookiesMatching(b, "domicile_session")[0]
 	for _, name := range []string{
 		"domicile_session", "__Host-Domicile_session", "__host-domicile_session", "__Secure-domicile_session",
 	} {
-		a := env.do(env.newBrowser(), http.MethodGet, apps.PathVerify, nil, "Cookie", name+"="+session.Value)
-		if a.status != http.StatusUnauthorized {
-			env.testEnv.t.Errorf("cookie %s: %d", name, a.status)
+		a := env.Do(env.NewBrowser(), http.MethodGet, apps.PathVerify, nil, "Cookie", name+"="+session.Value)
+		if a.Status != http.StatusUnauthorized {
+			env.Env.T.Errorf("cookie %s: %d", name, a.Status)
 		}
 	}
 	for _, header := range []string{"Authorization", "X-Auth-Session", "X-Session"} {
-		a := env.do(env.newBrowser(), http.MethodGet, apps.PathVerify, nil, header, "Bearer "+session.Value)
-		if a.status != http.StatusUnauthorized {
-			env.testEnv.t.Errorf("session token in header %s: status %d", header, a.status)
+		a := env.Do(env.NewBrowser(), http.MethodGet, apps.PathVerify, nil, header, "Bearer "+session.Value)
+		if a.Status != http.StatusUnauthorized {
+			env.Env.T.Errorf("session token in header %s: status %d", header, a.Status)
 		}
 	}
 }
 
 // checkHeadersBehindProxy checks which headers an application receives through a proxy. Like the proxies in
 // deploy/examples, the test proxy copies our identity headers.
-func (env *appEnv) checkHeadersBehindProxy() {
-	env.testEnv.t.Helper()
+func checkHeadersBehindProxy(env *AppEnv) {
+	env.Env.T.Helper()
 	var received http.Header
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		authReq, _ := http.NewRequestWithContext(r.Context(), http.MethodGet, env.server.URL+apps.PathVerify, nil)
+		authReq, _ := http.NewRequestWithContext(r.Context(), http.MethodGet, env.Server.URL+apps.PathVerify, nil)
 		authReq.Header = r.Header.Clone()
-		authResp, err := env.server.Client().Do(authReq)
+		authResp, err := env.Server.Client().Do(authReq)
 		if err != nil {
-			env.testEnv.t.Error(err)
+			env.Env.T.Error(err)
 			return
 		}
 		authResp.Body.Close()
@@ -201,10 +201,10 @@ func (env *appEnv) checkHeadersBehindProxy() {
 		w.WriteHeader(authResp.StatusCode)
 	}))
 	defer proxy.Close()
-	session := env.cookiesMatching(env.newSignedInBrowser(appUserEmail), "domicile_session")[0]
-	request, err := http.NewRequestWithContext(env.testEnv.t.Context(), http.MethodGet, proxy.URL+"/app/", nil)
+	session := env.CookiesMatching(env.NewSignedInBrowser(AppUserEmail), "domicile_session")[0]
+	request, err := http.NewRequestWithContext(env.Env.T.Context(), http.MethodGet, proxy.URL+"/app/", nil)
 	if err != nil {
-		env.testEnv.t.Fatal(err)
+		env.Env.T.Fatal(err)
 	}
 	request.AddCookie(session)
 	for _, name := range apps.IdentityHeaderNames() {
@@ -212,24 +212,24 @@ func (env *appEnv) checkHeadersBehindProxy() {
 	}
 	resp, err := http.DefaultClient.Do(request)
 	if err != nil {
-		env.testEnv.t.Fatal(err)
+		env.Env.T.Fatal(err)
 	}
 	resp.Body.Close()
 	for _, values := range maps.All(received) {
 		if slices.Contains(values, "spoofed") {
-			env.testEnv.t.Errorf("a spoofed header reached the application: %v", received)
+			env.Env.T.Errorf("a spoofed header reached the application: %v", received)
 		}
 	}
-	if received.Get(apps.HeaderUser) != string(env.appUserID) {
-		env.testEnv.t.Errorf("the application received user %q", received.Get(apps.HeaderUser))
+	if received.Get(apps.HeaderUser) != string(env.AppUserID) {
+		env.Env.T.Errorf("the application received user %q", received.Get(apps.HeaderUser))
 	}
 }
 
 // After sign-in, the user is redirected to the requested URL only if that URL belongs to us or to a registered
 // application. Otherwise the user is redirected to the home page.
 func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
-	env := newAppEnv(t, false)
-	signedIn := env.newSignedInBrowser(appUserEmail)
+	env := NewAppEnv(t, false)
+	signedIn := env.NewSignedInBrowser(AppUserEmail)
 	long := "https://shop.example/" + strings.Repeat("x", 600)
 	for rd, want := range map[string]string{
 		"rd=/app/x":                                     "/app/x",
@@ -237,7 +237,7 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 		"rd=%2Fapp%2Fx%3Fa%3D1%26b%3D2":                 "/app/x?a=1&b=2",
 		"rd=https://shop.example/y?a=1&b":               "https://shop.example/y?a=1&b",
 		"rd=" + url.QueryEscape(long):                   long,
-		"rd=" + url.QueryEscape(env.server.URL+"/app/"): env.server.URL + "/app/",
+		"rd=" + url.QueryEscape(env.Server.URL+"/app/"): env.Server.URL + "/app/",
 		"":                                         "/",
 		"rd=":                                      "/",
 		"rd=//evil.example":                        "/",
@@ -253,38 +253,38 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 		"rd=https://shop.example/" + strings.Repeat("x", 700):   "/",
 		"x=1;rd=https://shop.example/":                          "/",
 	} {
-		a := env.get(signedIn, apps.PathStart+"?"+rd)
-		if a.status != http.StatusSeeOther || a.header.Get("Location") != want {
-			t.Errorf("%s: signed in, %d to %q, want %q", rd, a.status, a.header.Get("Location"), want)
+		a := env.Get(signedIn, apps.PathStart+"?"+rd)
+		if a.Status != http.StatusSeeOther || a.Header.Get("Location") != want {
+			t.Errorf("%s: signed in, %d to %q, want %q", rd, a.Status, a.Header.Get("Location"), want)
 		}
-		b := env.newBrowser()
-		a = env.get(b, apps.PathStart+"?"+rd)
-		location, err := url.Parse(a.header.Get("Location"))
-		if err != nil || a.status != http.StatusSeeOther || location.Path != "/login" {
-			t.Fatalf("%s: %d to %q", rd, a.status, location)
+		b := env.NewBrowser()
+		a = env.Get(b, apps.PathStart+"?"+rd)
+		location, err := url.Parse(a.Header.Get("Location"))
+		if err != nil || a.Status != http.StatusSeeOther || location.Path != "/login" {
+			t.Fatalf("%s: %d to %q", rd, a.Status, location)
 		}
-		if got := env.followFinalRedirects(b,
-			env.obtainCallbackURL(b, appUserEmail, location.Query().Get("return_to"))); got != want {
+		if got := followFinalRedirects(env, b,
+			env.ObtainCallbackURL(b, AppUserEmail, location.Query().Get("return_to"))); got != want {
 			t.Errorf("%s: redirected to %q after sign-in, want %q", rd, got, want)
 		}
 	}
-	a := env.get(env.newBrowser(), apps.PathVerify+"/app/x?a=1&b=2")
-	if start := a.header.Get(apps.HeaderStart); start != env.server.URL+apps.PathStart+"?rd="+
+	a := env.Get(env.NewBrowser(), apps.PathVerify+"/app/x?a=1&b=2")
+	if start := a.Header.Get(apps.HeaderStart); start != env.Server.URL+apps.PathStart+"?rd="+
 		url.QueryEscape("/app/x?a=1&b=2") {
 		t.Errorf("with the original path appended to the verify path, start URL = %q", start)
 	}
-	env.ledger.SetUnavailable(true)
-	if a := env.get(signedIn, apps.PathStart+"?rd=/app/"); a.status != http.StatusServiceUnavailable {
-		t.Errorf("cut off: %d", a.status)
+	env.Ledger.SetUnavailable(true)
+	if a := env.Get(signedIn, apps.PathStart+"?rd=/app/"); a.Status != http.StatusServiceUnavailable {
+		t.Errorf("cut off: %d", a.Status)
 	}
 }
 
 // followFinalRedirects follows the intermediate redirects at the end of a sign-in, and returns the URL that they lead
 // to.
-func (env *appEnv) followFinalRedirects(b *oidctest.Browser, address string) string {
-	env.testEnv.t.Helper()
+func followFinalRedirects(env *AppEnv, b *oidctest.Browser, address string) string {
+	env.Env.T.Helper()
 	for range 5 {
-		location := env.get(b, address).header.Get("Location")
+		location := env.Get(b, address).Header.Get("Location")
 		if !strings.HasPrefix(location, apps.PathStart) && !strings.HasPrefix(location, "/login/back/") {
 			return location
 		}

@@ -15,100 +15,100 @@ import (
 )
 
 const (
-	shopSecret    = "a secret+with/odd characters"
-	shopCallback  = "https://shop.example/callback"
-	shopLogoutURI = "https://shop.example/bye?x=1"
+	ShopSecret    = "a secret+with/odd characters"
+	ShopCallback  = "https://shop.example/callback"
+	ShopLogoutURI = "https://shop.example/bye?x=1"
 
-	shopVerifier  = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk" // RFC 7636 appendix B
-	shopChallenge = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"
+	ShopVerifier  = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk" // RFC 7636 appendix B
+	ShopChallenge = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"
 )
 
-// appEnv is a test region with one organization, one user, and a registered application with the client ID "shop".
-type appEnv struct {
-	*testEnv
-	*tenant
-	appUserID directory.ResourceID
-	app       directory.ApplicationID
+// AppEnv is a test region with one organization, one user, and a registered application with the client ID "shop".
+type AppEnv struct {
+	*Env
+	*Tenant
+	AppUserID directory.ResourceID
+	App       directory.ApplicationID
 }
 
-const appUserEmail = "rosa@acme.example"
+const AppUserEmail = "rosa@acme.example"
 
-func newAppEnv(t *testing.T, dev bool) *appEnv {
+func NewAppEnv(t *testing.T, dev bool) *AppEnv {
 	t.Helper()
-	return newAppEnvFrom(newTestEnv(t, dev))
+	return NewAppEnvFrom(NewEnv(t, dev))
 }
 
-func newAppEnvFrom(e *testEnv) *appEnv {
-	e.t.Helper()
-	env := &appEnv{testEnv: e, app: "shop"}
-	env.tenant = env.testEnv.addTenant("acme", "acme.example")
-	env.appUserID = env.addProvisionedUser("rosa", appUserEmail)
-	env.addSigningKey()
-	env.registerApp("shop", shopSecret, "", shopCallback)
+func NewAppEnvFrom(e *Env) *AppEnv {
+	e.T.Helper()
+	env := &AppEnv{Env: e, App: "shop"}
+	env.Tenant = env.Env.AddTenant("acme", "acme.example")
+	env.AppUserID = env.AddProvisionedUser("rosa", AppUserEmail)
+	env.AddSigningKey()
+	env.RegisterApp("shop", ShopSecret, "", ShopCallback)
 	return env
 }
 
-// proposeForRegion proposes a command that applies to the region rather than to an organization.
-func (env *appEnv) proposeForRegion(p command.Payload) {
-	env.testEnv.t.Helper()
-	env.ledger.MustApply("", p)
+// ProposeForRegion proposes a command that applies to the region rather than to an organization.
+func (env *AppEnv) ProposeForRegion(p command.Payload) {
+	env.Env.T.Helper()
+	env.Ledger.MustApply("", p)
 }
 
-// addSigningKey adds an ID token signing key, as the leader's background job does.
-func (env *appEnv) addSigningKey() {
-	env.testEnv.t.Helper()
+// AddSigningKey adds an ID token signing key, as the leader's background job does.
+func (env *AppEnv) AddSigningKey() {
+	env.Env.T.Helper()
 	expect := ""
-	if keys := env.ledger.FSM.View().SigningKeys(directory.KeyIDToken); len(keys) > 0 {
+	if keys := env.Ledger.FSM.View().SigningKeys(directory.KeyIDToken); len(keys) > 0 {
 		expect = keys[len(keys)-1].ID
 	}
-	key, err := oidc.NewSigningKey(env.parts.Keyring, testIdentity, env.ledger.Now(), directory.KeyIDToken, expect)
+	key, err := oidc.NewSigningKey(env.Parts.Keyring, Identity, env.Ledger.Now(), directory.KeyIDToken, expect)
 	if err != nil {
-		env.testEnv.t.Fatal(err)
+		env.Env.T.Fatal(err)
 	}
-	env.proposeForRegion(&key)
+	env.ProposeForRegion(&key)
 }
 
-// registerApp creates or replaces an application. If the secret is empty, the application is a public client. The
+// RegisterApp creates or replaces an application. If the secret is empty, the application is a public client. The
 // application's home page is registered as a post-logout redirect URI.
-func (env *appEnv) registerApp(id directory.ApplicationID, secret, backChannel string, redirects ...string) {
-	env.testEnv.t.Helper()
+func (env *AppEnv) RegisterApp(id directory.ApplicationID, secret, backChannel string, redirects ...string) {
+	env.Env.T.Helper()
 	p := &command.PutApplication{
 		ID: id,
 		ApplicationFields: directory.ApplicationFields{
 			Name: "The <shop>", RedirectURIs: redirects, BackChannelURI: backChannel,
-			LogoutURIs: []string{shopLogoutURI, strings.TrimSuffix(redirects[0], "callback")},
+			LogoutURIs: []string{ShopLogoutURI, strings.TrimSuffix(redirects[0], "callback")},
 		},
 	}
 	if secret != "" {
 		p.SecretHash = seal.HashToken(secret)
 	}
-	if old, ok := env.ledger.FSM.View().Application(id); ok {
+	if old, ok := env.Ledger.FSM.View().Application(id); ok {
 		p.ExpectVersion = old.Version
 	}
-	env.proposeForRegion(p)
+	env.ProposeForRegion(p)
 }
 
-// newSignedInBrowser returns a new browser in which the given user is signed in.
-func (env *appEnv) newSignedInBrowser(email string) *oidctest.Browser {
-	env.testEnv.t.Helper()
-	b := env.newBrowser()
-	if a := env.signIn(b, email); a.status != http.StatusSeeOther {
-		env.testEnv.t.Fatalf("the sign-in ended with %d\n%s", a.status, a.body)
+// NewSignedInBrowser returns a new browser in which the given user is signed in.
+func (env *AppEnv) NewSignedInBrowser(email string) *oidctest.Browser {
+	env.Env.T.Helper()
+	b := env.NewBrowser()
+	if a := env.SignIn(b, email); a.Status != http.StatusSeeOther {
+		env.Env.T.Fatalf("the sign-in ended with %d\n%s", a.Status, a.Body)
 	}
 	return b
 }
 
-// authorizePath returns the path of a valid authorization request. The name-value pairs override its parameters, and an
+// AuthorizePath returns the path of a valid authorization request. The name-value pairs override its parameters, and an
 // empty value removes a parameter.
-func (env *appEnv) authorizePath(pairs ...string) string {
-	return apps.PathAuthorize + "?" + withOverrides(url.Values{
-		"response_type": {"code"}, "client_id": {string(env.app)}, "redirect_uri": {shopCallback},
+func (env *AppEnv) AuthorizePath(pairs ...string) string {
+	return apps.PathAuthorize + "?" + WithOverrides(url.Values{
+		"response_type": {"code"}, "client_id": {string(env.App)}, "redirect_uri": {ShopCallback},
 		"scope": {"openid profile email"},
-		"state": {"the state"}, "nonce": {"the nonce"}, "code_challenge": {shopChallenge}, "code_challenge_method": {"S256"},
+		"state": {"the state"}, "nonce": {"the nonce"}, "code_challenge": {ShopChallenge}, "code_challenge_method": {"S256"},
 	}, pairs...).Encode()
 }
 
-func withOverrides(values url.Values, pairs ...string) url.Values {
+func WithOverrides(values url.Values, pairs ...string) url.Values {
 	for i := 0; i < len(pairs); i += 2 {
 		values.Set(pairs[i], pairs[i+1])
 		if pairs[i+1] == "" {
@@ -118,50 +118,50 @@ func withOverrides(values url.Values, pairs ...string) url.Values {
 	return values
 }
 
-// appCallbackParams checks that the response redirects to the application's callback, and returns the query parameters
+// AppCallbackParams checks that the response redirects to the application's callback, and returns the query parameters
 // of the redirect.
-func (env *appEnv) appCallbackParams(a reply) url.Values {
-	env.testEnv.t.Helper()
-	redirectURI, query, _ := strings.Cut(a.header.Get("Location"), "?")
+func (env *AppEnv) AppCallbackParams(a Reply) url.Values {
+	env.Env.T.Helper()
+	redirectURI, query, _ := strings.Cut(a.Header.Get("Location"), "?")
 	values, err := url.ParseQuery(query)
-	if a.status != http.StatusSeeOther || redirectURI != shopCallback || err != nil {
-		env.testEnv.t.Fatalf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
+	if a.Status != http.StatusSeeOther || redirectURI != ShopCallback || err != nil {
+		env.Env.T.Fatalf("%d to %q\n%s", a.Status, a.Header.Get("Location"), a.Body)
 	}
-	if values.Get("iss") != env.server.URL+"/oidc" || values.Get("state") != "the state" {
-		env.testEnv.t.Errorf("the application received %v", values)
+	if values.Get("iss") != env.Server.URL+"/oidc" || values.Get("state") != "the state" {
+		env.Env.T.Errorf("the application received %v", values)
 	}
 	return values
 }
 
-func (env *appEnv) obtainCode(b *oidctest.Browser, pairs ...string) string {
-	env.testEnv.t.Helper()
-	code := env.appCallbackParams(env.get(b, env.authorizePath(pairs...))).Get("code")
+func (env *AppEnv) ObtainCode(b *oidctest.Browser, pairs ...string) string {
+	env.Env.T.Helper()
+	code := env.AppCallbackParams(env.Get(b, env.AuthorizePath(pairs...))).Get("code")
 	if code == "" {
-		env.testEnv.t.Fatal("no code")
+		env.Env.T.Fatal("no code")
 	}
 	return code
 }
 
-// tokenRequestForm returns the form values for a valid token request. The name-value pairs override individual values.
-func tokenRequestForm(code string, pairs ...string) url.Values {
-	return withOverrides(url.Values{
-		"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {shopCallback}, "code_verifier": {shopVerifier},
-		"client_id": {"shop"}, "client_secret": {shopSecret},
+// TokenRequestForm returns the form values for a valid token request. The name-value pairs override individual values.
+func TokenRequestForm(code string, pairs ...string) url.Values {
+	return WithOverrides(url.Values{
+		"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {ShopCallback}, "code_verifier": {ShopVerifier},
+		"client_id": {"shop"}, "client_secret": {ShopSecret},
 	}, pairs...)
 }
 
-// sendBackendRequest sends a request without cookies, as the application's server does.
-func (env *appEnv) sendBackendRequest(method, path string, form url.Values, header ...string) reply {
-	env.testEnv.t.Helper()
-	return env.do(env.newBrowser(), method, path, form, header...)
+// SendBackendRequest sends a request without cookies, as the application's server does.
+func (env *AppEnv) SendBackendRequest(method, path string, form url.Values, header ...string) Reply {
+	env.Env.T.Helper()
+	return env.Do(env.NewBrowser(), method, path, form, header...)
 }
 
 // deactivateAppUser deactivates the test user, as SCIM does when an employee leaves.
-func (env *appEnv) deactivateAppUser() {
-	env.testEnv.t.Helper()
-	o, _ := env.ledger.FSM.View().Organization(env.tenant.id)
-	user, _ := o.User(env.appUserID)
-	env.propose(&command.ReplaceUser{
-		ID: env.appUserID, ExpectVersion: user.Version, UserFields: newUserFields(appUserEmail, false, appUserEmail),
+func deactivateAppUser(env *AppEnv) {
+	env.Env.T.Helper()
+	o, _ := env.Ledger.FSM.View().Organization(env.Tenant.ID)
+	user, _ := o.User(env.AppUserID)
+	env.Propose(&command.ReplaceUser{
+		ID: env.AppUserID, ExpectVersion: user.Version, UserFields: NewUserFields(AppUserEmail, false, AppUserEmail),
 	})
 }

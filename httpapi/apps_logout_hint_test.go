@@ -13,91 +13,91 @@ import (
 
 // openAnonymousLogoutPage sends a logout request and checks that the confirmation page does not identify the user. It
 // returns the page's hidden form fields.
-func (env *appEnv) openAnonymousLogoutPage(b *oidctest.Browser, hint string) url.Values {
-	env.testEnv.t.Helper()
-	a := env.get(b, appLogoutPath(hint))
-	if a.status != http.StatusOK || !strings.Contains(a.body, "Other sessions stay open") ||
-		strings.Contains(a.body, "this device") ||
-		strings.Contains(a.body, "acme.example") || strings.Contains(a.body, hint) {
-		env.testEnv.t.Fatalf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
+func openAnonymousLogoutPage(env *AppEnv, b *oidctest.Browser, hint string) url.Values {
+	env.Env.T.Helper()
+	a := env.Get(b, appLogoutPath(hint))
+	if a.Status != http.StatusOK || !strings.Contains(a.Body, "Other sessions stay open") ||
+		strings.Contains(a.Body, "this device") ||
+		strings.Contains(a.Body, "acme.example") || strings.Contains(a.Body, hint) {
+		env.Env.T.Fatalf("%d to %q\n%s", a.Status, a.Header.Get("Location"), a.Body)
 	}
-	return extractHiddenFields(a.body)
+	return ExtractHiddenFields(a.Body)
 }
 
-func (env *appEnv) wantPostLogoutRedirect(a reply) {
-	env.testEnv.t.Helper()
-	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
-		env.testEnv.t.Errorf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
+func wantPostLogoutRedirect(env *AppEnv, a Reply) {
+	env.Env.T.Helper()
+	if a.Status != http.StatusSeeOther || a.Header.Get("Location") != ShopLogoutURI+"&state=a%26b" {
+		env.Env.T.Errorf("%d to %q\n%s", a.Status, a.Header.Get("Location"), a.Body)
 	}
 }
 
 func TestAppLogout_usesHintWhenCookieIsMissing(t *testing.T) {
-	env := newAppEnv(t, false)
-	phone := env.newSignedInBrowser(appUserEmail)
-	laptop := env.newSignedInBrowser(appUserEmail)
-	cookieless := env.newBrowser()
-	_, hint := env.redeemCode(env.obtainCode(phone))
-	env.ledger.Advance(10 * time.Minute) // The ID token hint has expired, but the session has not.
-	access, _ := env.redeemCode(env.obtainCode(phone))
-	form := env.openAnonymousLogoutPage(cookieless, hint)
+	env := NewAppEnv(t, false)
+	phone := env.NewSignedInBrowser(AppUserEmail)
+	laptop := env.NewSignedInBrowser(AppUserEmail)
+	cookieless := env.NewBrowser()
+	_, hint := env.RedeemCode(env.ObtainCode(phone))
+	env.Ledger.Advance(10 * time.Minute) // The ID token hint has expired, but the session has not.
+	access, _ := env.RedeemCode(env.ObtainCode(phone))
+	form := openAnonymousLogoutPage(env, cookieless, hint)
 	for name, header := range map[string][]string{
 		"another site": {"Sec-Fetch-Site", "cross-site"}, "a sibling": {"Sec-Fetch-Site", "same-site"},
 		"an old browser": {"Sec-Fetch-Site", "", "Origin", "https://shop.example"},
 	} {
-		if a := env.do(cookieless, http.MethodPost, apps.PathLogout, form, header...); a.status != http.StatusForbidden {
-			t.Errorf("POST from %s: status %d", name, a.status)
+		if a := env.Do(cookieless, http.MethodPost, apps.PathLogout, form, header...); a.Status != http.StatusForbidden {
+			t.Errorf("POST from %s: status %d", name, a.Status)
 		}
 	}
-	if a := env.do(cookieless, http.MethodPost, apps.PathLogout,
-		withFormValues(form, "session", "made-up")); a.status != http.StatusBadRequest {
-		t.Errorf("tampered form: status %d", a.status)
+	if a := env.Do(cookieless, http.MethodPost, apps.PathLogout,
+		WithFormValues(form, "session", "made-up")); a.Status != http.StatusBadRequest {
+		t.Errorf("tampered form: status %d", a.Status)
 	}
-	env.get(cookieless, apps.PathLogout+"?"+form.Encode())
-	env.wantSignedIn(phone, true)
+	env.Get(cookieless, apps.PathLogout+"?"+form.Encode())
+	env.WantSignedIn(phone, true)
 
-	env.wantPostLogoutRedirect(env.do(cookieless, http.MethodPost, apps.PathLogout, form))
-	env.wantSignedIn(phone, false)
-	env.wantSignedIn(laptop, true)
-	if a := env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
-		"Bearer "+access); a.status != http.StatusUnauthorized {
-		t.Errorf("userinfo after the logout: %d", a.status)
+	wantPostLogoutRedirect(env, env.Do(cookieless, http.MethodPost, apps.PathLogout, form))
+	env.WantSignedIn(phone, false)
+	env.WantSignedIn(laptop, true)
+	if a := env.SendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
+		"Bearer "+access); a.Status != http.StatusUnauthorized {
+		t.Errorf("userinfo after the logout: %d", a.Status)
 	}
-	env.wantPostLogoutRedirect(env.get(cookieless, appLogoutPath(hint))) // The session has ended, so no confirmation is needed.
+	wantPostLogoutRedirect(env, env.Get(cookieless, appLogoutPath(hint))) // The session has ended, so no confirmation is needed.
 }
 
 func TestAppLogout_keepsOtherUserSignedIn(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
-	env.addProvisionedUser("sam", "sam@acme.example")
-	sam := env.newSignedInBrowser("sam@acme.example")
-	form := env.openAnonymousLogoutPage(sam, hint)
+	env.AddProvisionedUser("sam", "sam@acme.example")
+	sam := env.NewSignedInBrowser("sam@acme.example")
+	form := openAnonymousLogoutPage(env, sam, hint)
 	for range 2 { // simulate a double click
-		env.wantPostLogoutRedirect(env.do(sam, http.MethodPost, apps.PathLogout, form))
-		env.wantSignedIn(phone, false)
-		env.wantSignedIn(sam, true)
+		wantPostLogoutRedirect(env, env.Do(sam, http.MethodPost, apps.PathLogout, form))
+		env.WantSignedIn(phone, false)
+		env.WantSignedIn(sam, true)
 	}
 }
 
 func TestAppLogout_reportsSignOutAccurately(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
-	env.addProvisionedUser("sam", "sam@acme.example")
-	sam := env.newSignedInBrowser("sam@acme.example")
-	form := env.openAnonymousLogoutPage(sam, hint)
+	env.AddProvisionedUser("sam", "sam@acme.example")
+	sam := env.NewSignedInBrowser("sam@acme.example")
+	form := openAnonymousLogoutPage(env, sam, hint)
 	form.Del("post_logout_redirect_uri")
-	a := env.do(sam, http.MethodPost, apps.PathLogout, form)
-	if a.status != http.StatusOK || strings.Contains(a.body, "You are signed out") ||
-		!strings.Contains(a.body, "remains signed in") {
-		t.Errorf("%d\n%s", a.status, a.body)
+	a := env.Do(sam, http.MethodPost, apps.PathLogout, form)
+	if a.Status != http.StatusOK || strings.Contains(a.Body, "You are signed out") ||
+		!strings.Contains(a.Body, "remains signed in") {
+		t.Errorf("%d\n%s", a.Status, a.Body)
 	}
-	env.wantSignedIn(phone, false)
-	env.wantSignedIn(sam, true)
+	env.WantSignedIn(phone, false)
+	env.WantSignedIn(sam, true)
 }
 
 func TestAppLogout_endsCookieAndHintSessions(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
-	b := env.newSignedInBrowser(appUserEmail)
-	laptop := env.newSignedInBrowser(appUserEmail)
-	env.wantProviderLogoutRedirect(b,
-		env.do(b, http.MethodPost, apps.PathLogout, extractHiddenFields(env.get(b, appLogoutPath(hint)).body)))
-	env.wantSignedIn(phone, false)
-	env.wantSignedIn(laptop, true)
+	b := env.NewSignedInBrowser(AppUserEmail)
+	laptop := env.NewSignedInBrowser(AppUserEmail)
+	wantProviderLogoutRedirect(env, b,
+		env.Do(b, http.MethodPost, apps.PathLogout, ExtractHiddenFields(env.Get(b, appLogoutPath(hint)).Body)))
+	env.WantSignedIn(phone, false)
+	env.WantSignedIn(laptop, true)
 }

@@ -11,72 +11,72 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// newAppLogoutEnv returns an appEnv, a signed-in browser, and an ID token for that browser's session. The identity
+// newAppLogoutEnv returns an AppEnv, a signed-in browser, and an ID token for that browser's session. The identity
 // provider is configured to redirect back after a logout.
-func newAppLogoutEnv(t *testing.T) (env *appEnv, b *oidctest.Browser, hint string) {
+func newAppLogoutEnv(t *testing.T) (env *AppEnv, b *oidctest.Browser, hint string) {
 	t.Helper()
-	env = newAppEnv(t, false)
-	env.registerLogoutURIs()
-	b = env.newSignedInBrowser(appUserEmail)
-	_, hint = env.redeemCode(env.obtainCode(b))
+	env = NewAppEnv(t, false)
+	env.RegisterLogoutURIs()
+	b = env.NewSignedInBrowser(AppUserEmail)
+	_, hint = env.RedeemCode(env.ObtainCode(b))
 	return env, b, hint
 }
 
 // appLogoutPath returns the path of a logout request that has a post-logout redirect URI. The name-value pairs override
 // its parameters.
 func appLogoutPath(hint string, pairs ...string) string {
-	return apps.PathLogout + "?" + withOverrides(url.Values{
-		"id_token_hint": {hint}, "post_logout_redirect_uri": {shopLogoutURI}, "state": {"a&b"},
+	return apps.PathLogout + "?" + WithOverrides(url.Values{
+		"id_token_hint": {hint}, "post_logout_redirect_uri": {ShopLogoutURI}, "state": {"a&b"},
 	}, pairs...).Encode()
 }
 
 // wantProviderLogoutRedirect checks that the response redirects to the identity provider's logout endpoint, and that the
 // browser's session has ended on both nodes. It returns the redirect URL.
-func (env *appEnv) wantProviderLogoutRedirect(b *oidctest.Browser, a reply) *url.URL {
-	env.testEnv.t.Helper()
-	location := mustParseURL(env.testEnv.t, a.header.Get("Location"))
+func wantProviderLogoutRedirect(env *AppEnv, b *oidctest.Browser, a Reply) *url.URL {
+	env.Env.T.Helper()
+	location := MustParseURL(env.Env.T, a.Header.Get("Location"))
 	query := location.Query()
-	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), env.provider.Issuer()+"/logout?") ||
-		query.Get("post_logout_redirect_uri") != env.server.URL+directory.PathSignedOut ||
+	if a.Status != http.StatusSeeOther || !strings.HasPrefix(location.String(), env.Provider.Issuer()+"/logout?") ||
+		query.Get("post_logout_redirect_uri") != env.Server.URL+directory.PathSignedOut ||
 		query.Get("client_id") != "client-acme" ||
 		strings.Count(query.Get("id_token_hint"), ".") != 2 || len(query.Get("state")) < 43 {
-		env.testEnv.t.Fatalf("%d to %s\n%s", a.status, location, a.body)
+		env.Env.T.Fatalf("%d to %s\n%s", a.Status, location, a.Body)
 	}
-	env.wantSignedIn(b, false)
+	env.WantSignedIn(b, false)
 	return location
 }
 
 // completeProviderLogout signs out at the identity provider, follows its redirect back to the second node, and returns that
 // node's response.
-func (env *appEnv) completeProviderLogout(b *oidctest.Browser, logoutURL *url.URL) reply {
-	env.testEnv.t.Helper()
+func completeProviderLogout(env *AppEnv, b *oidctest.Browser, logoutURL *url.URL) Reply {
+	env.Env.T.Helper()
 	b.StopAt = func(u *url.URL) bool { return u.Path == directory.PathSignedOut }
-	resp, _, err := b.SignIn(env.testEnv.t.Context(), logoutURL.String(), "", "")
+	resp, _, err := b.SignIn(env.Env.T.Context(), logoutURL.String(), "", "")
 	b.StopAt = nil
 	if err != nil {
-		env.testEnv.t.Fatal(err)
+		env.Env.T.Fatal(err)
 	}
-	env.activeNode.Store(1)
-	defer env.activeNode.Store(0)
-	return env.get(b, resp.Header.Get("Location"))
+	env.ActiveNode.Store(1)
+	defer env.ActiveNode.Store(0)
+	return env.Get(b, resp.Header.Get("Location"))
 }
 
 // A logout started by an application continues at the identity provider. Whichever node the browser then returns to
 // must redirect to the application with the original state parameter.
 func TestAppLogout_continuesAtIdP(t *testing.T) {
 	env, b, hint := newAppLogoutEnv(t)
-	a := env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint))))
-	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
-		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
+	a := completeProviderLogout(env, b, wantProviderLogoutRedirect(env, b, env.Get(b, appLogoutPath(hint))))
+	if a.Status != http.StatusSeeOther || a.Header.Get("Location") != ShopLogoutURI+"&state=a%26b" {
+		t.Errorf("after the IdP logout: %d to %q", a.Status, a.Header.Get("Location"))
 	}
 	for _, name := range []string{"domicile_goodbye", "domicile_logout", "domicile_hint", "domicile_session"} {
-		if left := env.cookiesMatching(b, name); len(left) != 0 {
+		if left := env.CookiesMatching(b, name); len(left) != 0 {
 			t.Errorf("cookies were not deleted: %v", left)
 		}
 	}
 	// The IdP session has ended too, so the identity provider asks for the password.
-	idpURL, _ := env.startSignIn(b, url.Values{"email": {appUserEmail}})
-	if page, _, err := b.SignIn(t.Context(), idpURL, appUserEmail, "wrong"); err != nil ||
+	idpURL, _ := env.StartSignIn(b, url.Values{"email": {AppUserEmail}})
+	if page, _, err := b.SignIn(t.Context(), idpURL, AppUserEmail, "wrong"); err != nil ||
 		page.StatusCode != http.StatusUnauthorized {
 		t.Errorf("the identity provider returned %v, %v", page, err)
 	}
@@ -86,16 +86,16 @@ func TestAppLogout_continuesAtIdP(t *testing.T) {
 // redirect URI, the browser ends up on our signed-out page.
 func TestAppLogout_continuesAtIdPAfterConfirmation(t *testing.T) {
 	env, b, _ := newAppLogoutEnv(t)
-	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
-	a := env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, form)))
-	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI {
-		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
+	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {ShopLogoutURI}}
+	a := completeProviderLogout(env, b, wantProviderLogoutRedirect(env, b, env.Do(b, http.MethodPost, apps.PathLogout, form)))
+	if a.Status != http.StatusSeeOther || a.Header.Get("Location") != ShopLogoutURI {
+		t.Errorf("after the IdP logout: %d to %q", a.Status, a.Header.Get("Location"))
 	}
 	env, b, hint := newAppLogoutEnv(t)
-	a = env.completeProviderLogout(b,
-		env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
-	if a.status != http.StatusOK || !strings.Contains(a.body, "You are signed out") {
-		t.Errorf("after the IdP logout: %d to %q\n%s", a.status, a.header.Get("Location"), a.body)
+	a = completeProviderLogout(env, b,
+		wantProviderLogoutRedirect(env, b, env.Get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
+	if a.Status != http.StatusOK || !strings.Contains(a.Body, "You are signed out") {
+		t.Errorf("after the IdP logout: %d to %q\n%s", a.Status, a.Header.Get("Location"), a.Body)
 	}
 }
 
@@ -104,41 +104,41 @@ func TestAppLogout_continuesAtIdPAfterConfirmation(t *testing.T) {
 func TestAppLogout_validatesCallbackFromIdP(t *testing.T) {
 	t.Run("no state", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)
-		env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
-		if a := env.get(b, directory.PathSignedOut); a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
-			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
+		wantProviderLogoutRedirect(env, b, env.Get(b, appLogoutPath(hint)))
+		if a := env.Get(b, directory.PathSignedOut); a.Header.Get("Location") != ShopLogoutURI+"&state=a%26b" {
+			t.Errorf("%d to %q", a.Status, a.Header.Get("Location"))
 		}
-		if a := env.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
-			t.Errorf("again: %d to %q", a.status, a.header.Get("Location"))
+		if a := env.Get(b, directory.PathSignedOut); a.Status != http.StatusOK || a.Header.Get("Location") != "" {
+			t.Errorf("again: %d to %q", a.Status, a.Header.Get("Location"))
 		}
 	})
 	t.Run("other state", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)
-		env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
-		if a := env.get(b, directory.PathSignedOut+"?state=other"); a.status != http.StatusOK ||
-			a.header.Get("Location") != "" {
-			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
+		wantProviderLogoutRedirect(env, b, env.Get(b, appLogoutPath(hint)))
+		if a := env.Get(b, directory.PathSignedOut+"?state=other"); a.Status != http.StatusOK ||
+			a.Header.Get("Location") != "" {
+			t.Errorf("%d to %q", a.Status, a.Header.Get("Location"))
 		}
 	})
 	t.Run("forged cookie", func(t *testing.T) {
 		env, b, _ := newAppLogoutEnv(t)
-		b.SetCookies(env.serverURL(), []*http.Cookie{
-			{Name: "__Host-domicile_goodbye", Value: shopLogoutURI, Path: "/", Secure: true},
+		b.SetCookies(env.ServerURL(), []*http.Cookie{
+			{Name: "__Host-domicile_goodbye", Value: ShopLogoutURI, Path: "/", Secure: true},
 		})
-		if a := env.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
-			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
+		if a := env.Get(b, directory.PathSignedOut); a.Status != http.StatusOK || a.Header.Get("Location") != "" {
+			t.Errorf("%d to %q", a.Status, a.Header.Get("Location"))
 		}
 	})
 	t.Run("stale cookie", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)
-		env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint))) // the browser never returns from this logout
-		idpURL, _ := env.startSignIn(b, url.Values{"email": {appUserEmail}})
-		if a := env.get(b, env.authenticateAtIdP(b, idpURL, appUserEmail)); a.status != http.StatusSeeOther {
-			t.Fatalf("the next sign-in: %d", a.status)
+		wantProviderLogoutRedirect(env, b, env.Get(b, appLogoutPath(hint))) // the browser never returns from this logout
+		idpURL, _ := env.StartSignIn(b, url.Values{"email": {AppUserEmail}})
+		if a := env.Get(b, env.AuthenticateAtIdP(b, idpURL, AppUserEmail)); a.Status != http.StatusSeeOther {
+			t.Fatalf("the next sign-in: %d", a.Status)
 		}
-		a := env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.do(b, http.MethodPost, "/logout", nil)))
-		if a.status != http.StatusOK || a.header.Get("Location") != "" {
-			t.Errorf("logout started by the user: %d to %q", a.status, a.header.Get("Location"))
+		a := completeProviderLogout(env, b, wantProviderLogoutRedirect(env, b, env.Do(b, http.MethodPost, "/logout", nil)))
+		if a.Status != http.StatusOK || a.Header.Get("Location") != "" {
+			t.Errorf("logout started by the user: %d to %q", a.Status, a.Header.Get("Location"))
 		}
 	})
 }
@@ -146,31 +146,31 @@ func TestAppLogout_validatesCallbackFromIdP(t *testing.T) {
 // The logout skips the identity provider and redirects straight to the application in three cases: the identity
 // provider has no logout endpoint, it is unreachable, or the return URL is too long for a cookie.
 func TestAppLogout_skipsUnavailableIdP(t *testing.T) {
-	wantDirectRedirect := func(env *appEnv, b *oidctest.Browser, hint string) {
+	wantDirectRedirect := func(env *AppEnv, b *oidctest.Browser, hint string) {
 		t.Helper()
-		a := env.get(b, appLogoutPath(hint))
-		if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
-			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
+		a := env.Get(b, appLogoutPath(hint))
+		if a.Status != http.StatusSeeOther || a.Header.Get("Location") != ShopLogoutURI+"&state=a%26b" {
+			t.Errorf("%d to %q", a.Status, a.Header.Get("Location"))
 		}
-		env.wantSignedIn(b, false)
+		env.WantSignedIn(b, false)
 	}
-	env := newAppEnv(t, false)
-	env.configureIdP("", oidctest.EndSessionNotAnnounced)
-	b := env.newSignedInBrowser(appUserEmail)
-	_, hint := env.redeemCode(env.obtainCode(b))
+	env := NewAppEnv(t, false)
+	env.ConfigureIdP("", oidctest.EndSessionNotAnnounced)
+	b := env.NewSignedInBrowser(AppUserEmail)
+	_, hint := env.RedeemCode(env.ObtainCode(b))
 	wantDirectRedirect(env, b, hint)
 
 	env, b, hint = newAppLogoutEnv(t)
-	env.provider.Close()
-	env.nodes[0] = env.newNode() // a new node has not fetched the discovery document yet
+	env.Provider.Close()
+	env.Nodes[0] = env.NewNode() // a new node has not fetched the discovery document yet
 	wantDirectRedirect(env, b, hint)
 
 	env, b, hint = newAppLogoutEnv(t)
 	longURI := "https://shop.example/" + strings.Repeat("p", 1900)
-	env.registerApp("shop", shopSecret, "", longURI)
-	a := env.get(b, appLogoutPath(hint, "post_logout_redirect_uri", longURI, "state", strings.Repeat("s", 2000)))
-	if !strings.HasPrefix(a.header.Get("Location"), longURI+"?state=sss") {
-		t.Errorf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
+	env.RegisterApp("shop", ShopSecret, "", longURI)
+	a := env.Get(b, appLogoutPath(hint, "post_logout_redirect_uri", longURI, "state", strings.Repeat("s", 2000)))
+	if !strings.HasPrefix(a.Header.Get("Location"), longURI+"?state=sss") {
+		t.Errorf("%d to %q\n%s", a.Status, a.Header.Get("Location"), a.Body)
 	}
-	env.wantSignedIn(b, false)
+	env.WantSignedIn(b, false)
 }

@@ -21,10 +21,10 @@ const (
 
 // registerNativeApp registers a native (mobile or desktop) application. It is a public client that uses RS256 and refresh
 // tokens.
-func (env *appEnv) registerNativeApp() {
-	env.testEnv.t.Helper()
+func registerNativeApp(env *AppEnv) {
+	env.Env.T.Helper()
 	uris := []string{phoneCallback, "http://127.0.0.1/callback"}
-	env.proposeForRegion(&command.PutApplication{ID: "native", ApplicationFields: directory.ApplicationFields{
+	env.ProposeForRegion(&command.PutApplication{ID: "native", ApplicationFields: directory.ApplicationFields{
 		Name: "Native", RedirectURIs: uris, LogoutURIs: uris, Algorithm: "RS256", RefreshTokens: true,
 	}})
 }
@@ -33,45 +33,45 @@ func (env *appEnv) registerNativeApp() {
 // can refresh tokens on either node until the user is deactivated.
 func TestNativeApp_canSignInAndRefreshTokens(t *testing.T) {
 	t.Parallel()
-	env := newAppEnv(t, false)
-	key, err := oidc.NewSigningKey(env.parts.Keyring, testIdentity, env.ledger.Now(), directory.KeyIDTokenRSA, "")
+	env := NewAppEnv(t, false)
+	key, err := oidc.NewSigningKey(env.Parts.Keyring, Identity, env.Ledger.Now(), directory.KeyIDTokenRSA, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	env.proposeForRegion(&key)
-	env.registerNativeApp()
-	ctx, provider, config := env.newStandardClient(oauth2.AuthStyleAutoDetect)
+	env.ProposeForRegion(&key)
+	registerNativeApp(env)
+	ctx, provider, config := newStandardClient(env, oauth2.AuthStyleAutoDetect)
 	config.ClientID, config.ClientSecret, config.Scopes = "native", "", append(config.Scopes, stock.ScopeOfflineAccess)
 	verifier := provider.Verifier(&stock.Config{ClientID: "native", SupportedSigningAlgs: []string{stock.RS256}})
-	b := env.newSignedInBrowser(appUserEmail)
+	b := env.NewSignedInBrowser(AppUserEmail)
 	var token *oauth2.Token
 	refresh := func() (*oauth2.Token, error) {
 		return config.TokenSource(ctx, &oauth2.Token{RefreshToken: token.RefreshToken}).Token()
 	}
 	for _, config.RedirectURL = range []string{phoneCallback, desktopCallback} {
-		location := env.get(b, config.AuthCodeURL("state", oauth2.S256ChallengeOption(shopVerifier))).header.Get("Location")
+		location := env.Get(b, config.AuthCodeURL("state", oauth2.S256ChallengeOption(ShopVerifier))).Header.Get("Location")
 		redirectURI, query, _ := strings.Cut(location, "?")
 		params, _ := url.ParseQuery(query)
-		if token, err = config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(shopVerifier)); err != nil ||
+		if token, err = config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(ShopVerifier)); err != nil ||
 			redirectURI != config.RedirectURL {
 			t.Fatalf("sent to %s: %v", location, err)
 		}
-		env.activeNode.Store(0)
+		env.ActiveNode.Store(0)
 		lost, err := refresh()
 		if err != nil || lost.RefreshToken == token.RefreshToken {
 			t.Fatalf("the refresh token was not rotated: %v", err)
 		}
-		env.activeNode.Store(1)
+		env.ActiveNode.Store(1)
 		if token, err = refresh(); err != nil || token.RefreshToken != lost.RefreshToken ||
 			token.AccessToken != lost.AccessToken {
 			t.Fatalf("the retried refresh returned different tokens: %v", err)
 		}
 		id, err := verifier.Verify(ctx, token.Extra("id_token").(string))
-		if err != nil || id.Subject != string(env.appUserID) || id.VerifyAccessToken(token.AccessToken) != nil {
+		if err != nil || id.Subject != string(env.AppUserID) || id.VerifyAccessToken(token.AccessToken) != nil {
 			t.Fatalf("%+v, %v", id, err)
 		}
 	}
-	env.deactivateAppUser()
+	deactivateAppUser(env)
 	if _, err := refresh(); err == nil || !strings.Contains(err.Error(), "invalid_grant") {
 		t.Errorf("after the deactivation: %v", err)
 	}
@@ -81,25 +81,25 @@ func TestNativeApp_canSignInAndRefreshTokens(t *testing.T) {
 // templates must not filter out the application's URLs as unsafe.
 func TestNativeApp_isAllowedByFormActionPolicy(t *testing.T) {
 	t.Parallel()
-	env := newAppEnv(t, false)
-	b := env.newSignedInBrowser(appUserEmail)
-	policy := func(a reply) string { return a.header.Get("Content-Security-Policy") }
-	strict := policy(env.get(env.newBrowser(), "/login"))
-	env.registerNativeApp()
-	relaxed := policy(env.get(env.newBrowser(), "/login"))
+	env := NewAppEnv(t, false)
+	b := env.NewSignedInBrowser(AppUserEmail)
+	policy := func(a Reply) string { return a.Header.Get("Content-Security-Policy") }
+	strict := policy(env.Get(env.NewBrowser(), "/login"))
+	registerNativeApp(env)
+	relaxed := policy(env.Get(env.NewBrowser(), "/login"))
 	if relaxed == strict || relaxed != strings.Replace(strict, "form-action 'self' https:; ", "", 1) {
 		t.Errorf("the policy was %q and is %q", strict, relaxed)
 	}
 	for _, redirectURI := range []string{phoneCallback, desktopCallback} {
 		form := url.Values{"client_id": {"native"}, "post_logout_redirect_uri": {redirectURI}}
-		confirmPage := env.get(b, "/oidc/logout?"+form.Encode())
-		list := env.get(b, "/")
-		if confirmPage.status != http.StatusOK || policy(confirmPage) != relaxed ||
-			strings.Contains(confirmPage.body+list.body, "ZgotmplZ") {
-			t.Errorf("%d with the policy %q\n%s\n%s", confirmPage.status, policy(confirmPage), confirmPage.body, list.body)
+		confirmPage := env.Get(b, "/oidc/logout?"+form.Encode())
+		list := env.Get(b, "/")
+		if confirmPage.Status != http.StatusOK || policy(confirmPage) != relaxed ||
+			strings.Contains(confirmPage.Body+list.Body, "ZgotmplZ") {
+			t.Errorf("%d with the policy %q\n%s\n%s", confirmPage.Status, policy(confirmPage), confirmPage.Body, list.Body)
 		}
-		if a := env.get(env.newBrowser(), "/oidc/logout?"+form.Encode()); a.header.Get("Location") != redirectURI {
-			t.Errorf("signed out: %d to %q", a.status, a.header.Get("Location"))
+		if a := env.Get(env.NewBrowser(), "/oidc/logout?"+form.Encode()); a.Header.Get("Location") != redirectURI {
+			t.Errorf("signed out: %d to %q", a.Status, a.Header.Get("Location"))
 		}
 	}
 }

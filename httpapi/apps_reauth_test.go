@@ -15,70 +15,70 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// startPendingRequest sends an authorization request that requires a new sign-in, and returns the URL that resumes the
+// StartPendingRequest sends an authorization request that requires a new sign-in, and returns the URL that resumes the
 // request afterward.
-func (env *appEnv) startPendingRequest(b *oidctest.Browser, pairs ...string) string {
-	env.testEnv.t.Helper()
-	a := env.get(b, env.authorizePath(pairs...))
-	return env.wantSignInRedirect(a)
+func (env *AppEnv) StartPendingRequest(b *oidctest.Browser, pairs ...string) string {
+	env.Env.T.Helper()
+	a := env.Get(b, env.AuthorizePath(pairs...))
+	return env.WantSignInRedirect(a)
 }
 
-// wantSignInRedirect checks that the response redirects to the sign-in page, and returns the URL that resumes the
+// WantSignInRedirect checks that the response redirects to the sign-in page, and returns the URL that resumes the
 // pending authorization request.
-func (env *appEnv) wantSignInRedirect(a reply) string {
-	env.testEnv.t.Helper()
-	location := mustParseURL(env.testEnv.t, a.header.Get("Location"))
+func (env *AppEnv) WantSignInRedirect(a Reply) string {
+	env.Env.T.Helper()
+	location := MustParseURL(env.Env.T, a.Header.Get("Location"))
 	returnTo := cmp.Or(location.Query().Get("return_to"), location.Query().Get("target_link_uri"))
-	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.Path, "/login") ||
+	if a.Status != http.StatusSeeOther || !strings.HasPrefix(location.Path, "/login") ||
 		!strings.HasPrefix(returnTo, apps.PathAuthorize+"?resume=") {
-		env.testEnv.t.Fatalf("%d to %s\n%s", a.status, location, a.body)
+		env.Env.T.Fatalf("%d to %s\n%s", a.Status, location, a.Body)
 	}
 	return returnTo
 }
 
-// startSignInWithReturnURL starts a sign-in with the given return URL, and returns the identity provider's authorization
+// StartSignInWithReturnURL starts a sign-in with the given return URL, and returns the identity provider's authorization
 // URL.
-func (env *appEnv) startSignInWithReturnURL(b *oidctest.Browser, returnTo string) *url.URL {
-	env.testEnv.t.Helper()
-	idpURL, page := env.startSignIn(b, url.Values{"email": {appUserEmail}, "return_to": {returnTo}})
+func (env *AppEnv) StartSignInWithReturnURL(b *oidctest.Browser, returnTo string) *url.URL {
+	env.Env.T.Helper()
+	idpURL, page := env.StartSignIn(b, url.Values{"email": {AppUserEmail}, "return_to": {returnTo}})
 	if idpURL == "" {
-		env.testEnv.t.Fatalf("%d\n%s", page.status, page.body)
+		env.Env.T.Fatalf("%d\n%s", page.Status, page.Body)
 	}
-	return mustParseURL(env.testEnv.t, idpURL)
+	return MustParseURL(env.Env.T, idpURL)
 }
 
 // signInAndResume signs in at the identity provider and then opens returnTo to resume the pending authorization
 // request. It returns the response.
-func (env *appEnv) signInAndResume(b *oidctest.Browser, idpURL *url.URL, returnTo string) reply {
-	env.testEnv.t.Helper()
-	resp := env.get(b, env.authenticateAtIdP(b, idpURL.String(), appUserEmail))
-	if resp.status != http.StatusSeeOther {
-		env.testEnv.t.Fatalf("the sign-in ended with %d\n%s", resp.status, resp.body)
+func signInAndResume(env *AppEnv, b *oidctest.Browser, idpURL *url.URL, returnTo string) Reply {
+	env.Env.T.Helper()
+	resp := env.Get(b, env.AuthenticateAtIdP(b, idpURL.String(), AppUserEmail))
+	if resp.Status != http.StatusSeeOther {
+		env.Env.T.Fatalf("the sign-in ended with %d\n%s", resp.Status, resp.Body)
 	}
-	return env.get(b, returnTo)
+	return env.Get(b, returnTo)
 }
 
 // redeemCodeForAuthTime redeems an authorization code and returns the auth_time claim of the ID token.
-func (env *appEnv) redeemCodeForAuthTime(code string) time.Time {
-	env.testEnv.t.Helper()
-	_, token := env.redeemCode(code)
+func redeemCodeForAuthTime(env *AppEnv, code string) time.Time {
+	env.Env.T.Helper()
+	_, token := env.RedeemCode(code)
 	payload, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
 	if err != nil {
-		env.testEnv.t.Fatal(err)
+		env.Env.T.Fatal(err)
 	}
 	var claims struct {
 		AuthTime int64 `json:"auth_time"`
 	}
 	if err := json.Unmarshal(payload, &claims); err != nil {
-		env.testEnv.t.Fatal(err)
+		env.Env.T.Fatal(err)
 	}
 	return time.Unix(claims.AuthTime, 0)
 }
 
-func (env *appEnv) checkRecentAuthTime(code string) {
-	env.testEnv.t.Helper()
-	if age := env.ledger.Now().Sub(env.redeemCodeForAuthTime(code)); age > 5*time.Second || age < -5*time.Second {
-		env.testEnv.t.Errorf("the auth_time of the ID token is %s old", age)
+func checkRecentAuthTime(env *AppEnv, code string) {
+	env.Env.T.Helper()
+	if age := env.Ledger.Now().Sub(redeemCodeForAuthTime(env, code)); age > 5*time.Second || age < -5*time.Second {
+		env.Env.T.Errorf("the auth_time of the ID token is %s old", age)
 	}
 }
 
@@ -111,20 +111,20 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := newAppEnv(t, false)
+			env := NewAppEnv(t, false)
 			test.connSettings.AuthMethod = directory.AuthBasic
-			env.settings = test.connSettings
-			env.putConnection(true)
-			b := env.newSignedInBrowser(appUserEmail)
-			env.ledger.Advance(time.Hour)
+			env.Settings = test.connSettings
+			env.PutConnection(true)
+			b := env.NewSignedInBrowser(AppUserEmail)
+			env.Ledger.Advance(time.Hour)
 			if name == "nothing, to the connection" {
 				// The signed-in browser gets a code right away, but a new browser must sign in.
-				env.obtainCode(b, test.pairs...)
-				b = env.newBrowser()
+				env.ObtainCode(b, test.pairs...)
+				b = env.NewBrowser()
 			}
-			returnTo := env.startPendingRequest(b, test.pairs...)
-			env.activeNode.Store(1)
-			idpURL := env.startSignInWithReturnURL(b, returnTo)
+			returnTo := env.StartPendingRequest(b, test.pairs...)
+			env.ActiveNode.Store(1)
+			idpURL := env.StartSignInWithReturnURL(b, returnTo)
 			if q := idpURL.Query(); q.Get("prompt") != test.prompt || q.Get("max_age") != test.maxAge {
 				t.Errorf("the identity provider received prompt %q, max_age %q", q.Get("prompt"), q.Get("max_age"))
 			}
@@ -132,21 +132,21 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 				" "), "select_account")) {
 				t.Errorf("login_hint %q", hint)
 			}
-			env.activeNode.Store(0)
-			env.checkRecentAuthTime(env.appCallbackParams(env.signInAndResume(b, idpURL, returnTo)).Get("code"))
+			env.ActiveNode.Store(0)
+			checkRecentAuthTime(env, env.AppCallbackParams(signInAndResume(env, b, idpURL, returnTo)).Get("code"))
 		})
 	}
 }
 
 // A session that satisfies max_age is reused without a new sign-in.
 func TestApps_reusesSessionWithinMaxAge(t *testing.T) {
-	env := newAppEnv(t, false)
-	b := env.newSignedInBrowser(appUserEmail)
-	env.ledger.Advance(time.Hour)
-	env.obtainCode(b, "max_age", "3700")
-	env.obtainCode(b, "max_age", "3700", "prompt", "none")
+	env := NewAppEnv(t, false)
+	b := env.NewSignedInBrowser(AppUserEmail)
+	env.Ledger.Advance(time.Hour)
+	env.ObtainCode(b, "max_age", "3700")
+	env.ObtainCode(b, "max_age", "3700", "prompt", "none")
 	for _, pairs := range [][]string{{"max_age", "3500", "prompt", "none"}, {"max_age", "0", "prompt", "none"}} {
-		if params := env.appCallbackParams(env.get(b, env.authorizePath(pairs...))); params.Get("error") != "login_required" {
+		if params := env.AppCallbackParams(env.Get(b, env.AuthorizePath(pairs...))); params.Get("error") != "login_required" {
 			t.Errorf("%v: %v", pairs, params)
 		}
 	}
@@ -157,40 +157,40 @@ func TestApps_reusesSessionWithinMaxAge(t *testing.T) {
 func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault oidctest.Fault
-		run   func(env *appEnv, b *oidctest.Browser, returnTo string) reply
+		run   func(env *AppEnv, b *oidctest.Browser, returnTo string) Reply
 	}{
-		"different return URL": {"", func(env *appEnv, b *oidctest.Browser, returnTo string) reply {
-			return env.signInAndResume(b, env.startSignInWithReturnURL(b, "/"), returnTo)
+		"different return URL": {"", func(env *AppEnv, b *oidctest.Browser, returnTo string) Reply {
+			return signInAndResume(env, b, env.StartSignInWithReturnURL(b, "/"), returnTo)
 		}},
 		"different return URL, no auth_time": {
 			oidctest.AuthTimeMissing,
-			func(env *appEnv, b *oidctest.Browser, returnTo string) reply {
-				return env.signInAndResume(b, env.startSignInWithReturnURL(b, "/"), returnTo)
+			func(env *AppEnv, b *oidctest.Browser, returnTo string) Reply {
+				return signInAndResume(env, b, env.StartSignInWithReturnURL(b, "/"), returnTo)
 			},
 		},
 		"modified return URL, no auth_time": {
 			oidctest.AuthTimeMissing,
-			func(env *appEnv, b *oidctest.Browser, returnTo string) reply {
-				return env.signInAndResume(b, env.startSignInWithReturnURL(b, returnTo+"&x=1"), returnTo)
+			func(env *AppEnv, b *oidctest.Browser, returnTo string) Reply {
+				return signInAndResume(env, b, env.StartSignInWithReturnURL(b, returnTo+"&x=1"), returnTo)
 			},
 		},
-		"prompt removed from the IdP request": {"", func(env *appEnv, b *oidctest.Browser, returnTo string) reply {
-			idpURL := env.startSignInWithReturnURL(b, returnTo)
+		"prompt removed from the IdP request": {"", func(env *AppEnv, b *oidctest.Browser, returnTo string) Reply {
+			idpURL := env.StartSignInWithReturnURL(b, returnTo)
 			q := idpURL.Query()
 			q.Del("prompt")
 			idpURL.RawQuery = q.Encode()
-			return env.signInAndResume(b, idpURL, returnTo)
+			return signInAndResume(env, b, idpURL, returnTo)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := newAppEnv(t, false)
-			b := env.newSignedInBrowser(appUserEmail)
-			env.ledger.Advance(time.Hour)
-			returnTo := env.startPendingRequest(b, "prompt", "login")
+			env := NewAppEnv(t, false)
+			b := env.NewSignedInBrowser(AppUserEmail)
+			env.Ledger.Advance(time.Hour)
+			returnTo := env.StartPendingRequest(b, "prompt", "login")
 			if test.fault != "" {
-				env.configureIdP("", test.fault)
+				env.ConfigureIdP("", test.fault)
 			}
-			if params := env.appCallbackParams(test.run(env, b, returnTo)); params.Get("error") != "login_required" ||
+			if params := env.AppCallbackParams(test.run(env, b, returnTo)); params.Get("error") != "login_required" ||
 				params.Get("code") != "" {
 				t.Errorf("the application received %v", params)
 			}
@@ -202,31 +202,31 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 // then takes two round trips to the identity provider, but never more.
 func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	t.Run("prompt=login", func(t *testing.T) {
-		env := newAppEnv(t, false)
-		env.configureIdP("", oidctest.AuthTimeMissing)
-		b := env.newSignedInBrowser(appUserEmail)
-		env.ledger.Advance(time.Hour)
-		returnTo := env.startPendingRequest(b, "prompt", "login")
-		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndResume(b, env.startSignInWithReturnURL(b, returnTo),
+		env := NewAppEnv(t, false)
+		env.ConfigureIdP("", oidctest.AuthTimeMissing)
+		b := env.NewSignedInBrowser(AppUserEmail)
+		env.Ledger.Advance(time.Hour)
+		returnTo := env.StartPendingRequest(b, "prompt", "login")
+		checkRecentAuthTime(env, env.AppCallbackParams(signInAndResume(env, b, env.StartSignInWithReturnURL(b, returnTo),
 			returnTo)).Get("code"))
 	})
 	t.Run("max_age", func(t *testing.T) {
-		env := newAppEnv(t, false)
-		env.configureIdP("", oidctest.AuthTimeMissing)
-		b := env.newBrowser()
-		returnTo := env.startPendingRequest(b, "max_age", "600")
-		secondReturnTo := env.wantSignInRedirect(env.signInAndResume(b, env.startSignInWithReturnURL(b, returnTo), returnTo))
-		idpURL := env.startSignInWithReturnURL(b, secondReturnTo)
+		env := NewAppEnv(t, false)
+		env.ConfigureIdP("", oidctest.AuthTimeMissing)
+		b := env.NewBrowser()
+		returnTo := env.StartPendingRequest(b, "max_age", "600")
+		secondReturnTo := env.WantSignInRedirect(signInAndResume(env, b, env.StartSignInWithReturnURL(b, returnTo), returnTo))
+		idpURL := env.StartSignInWithReturnURL(b, secondReturnTo)
 		if idpURL.Query().Get("prompt") != "login" {
 			t.Fatalf("the identity provider received %v", idpURL.Query())
 		}
-		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndResume(b, idpURL, secondReturnTo)).Get("code"))
-		env.obtainCode(b, "max_age", "600")
+		checkRecentAuthTime(env, env.AppCallbackParams(signInAndResume(env, b, idpURL, secondReturnTo)).Get("code"))
+		env.ObtainCode(b, "max_age", "600")
 		// A browser that skips the second round trip gets no code.
-		b = env.newBrowser()
-		returnTo = env.startPendingRequest(b, "max_age", "600")
-		secondReturnTo = env.wantSignInRedirect(env.signInAndResume(b, env.startSignInWithReturnURL(b, returnTo), returnTo))
-		if params := env.appCallbackParams(env.signInAndResume(b, env.startSignInWithReturnURL(b, "/"),
+		b = env.NewBrowser()
+		returnTo = env.StartPendingRequest(b, "max_age", "600")
+		secondReturnTo = env.WantSignInRedirect(signInAndResume(env, b, env.StartSignInWithReturnURL(b, returnTo), returnTo))
+		if params := env.AppCallbackParams(signInAndResume(env, b, env.StartSignInWithReturnURL(b, "/"),
 			secondReturnTo)); params.Get("error") != "login_required" {
 			t.Errorf("the application received %v", params)
 		}
@@ -248,33 +248,33 @@ func TestApps_cannotForceGoogleReauthentication(t *testing.T) {
 		"connection with prompt=login": {"login", []string{"max_age", "600"}, []string{"select_account", "select_account"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example")
-			p.settings.Prompt = test.connPrompt
-			p.putConnection(true)
-			p.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.AuthTimeMissing, oidctest.IssNotSupported}})
-			p.addUser(directory.SourceSCIM, appUserEmail, appUserEmail)
-			p.addIdPUser("sub", appUserEmail, map[string]any{"hd": "acme.example"})
-			env := &appEnv{testEnv: p.testEnv, tenant: p.tenant, app: "shop"}
-			env.addSigningKey()
-			env.registerApp("shop", shopSecret, "", shopCallback)
+			p := NewKnownIdPEnv(t, "https://accounts.google.com", "acme.example")
+			p.Settings.Prompt = test.connPrompt
+			p.PutConnection(true)
+			p.Provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.AuthTimeMissing, oidctest.IssNotSupported}})
+			p.AddUser(directory.SourceSCIM, AppUserEmail, AppUserEmail)
+			p.AddIdPUser("sub", AppUserEmail, map[string]any{"hd": "acme.example"})
+			env := &AppEnv{Env: p.Env, Tenant: p.Tenant, App: "shop"}
+			env.AddSigningKey()
+			env.RegisterApp("shop", ShopSecret, "", ShopCallback)
 
-			b := p.newBrowser()
-			returnTo := env.startPendingRequest(b, test.pairs...)
-			var last reply
+			b := p.NewBrowser()
+			returnTo := env.StartPendingRequest(b, test.pairs...)
+			var last Reply
 			for round, prompt := range test.prompts {
 				if round > 0 {
-					returnTo = env.wantSignInRedirect(last)
+					returnTo = env.WantSignInRedirect(last)
 				}
-				idpURL := env.startSignInWithReturnURL(b, returnTo)
+				idpURL := env.StartSignInWithReturnURL(b, returnTo)
 				if got := idpURL.Query().Get("prompt"); got != prompt {
 					t.Errorf("the identity provider received prompt %q, want %q", got, prompt)
 				}
-				last = env.signInAndResume(b, idpURL, returnTo)
+				last = signInAndResume(env, b, idpURL, returnTo)
 			}
-			if params := env.appCallbackParams(last); params.Get("error") != "login_required" || params.Get("code") != "" {
+			if params := env.AppCallbackParams(last); params.Get("error") != "login_required" || params.Get("code") != "" {
 				t.Errorf("the application received %v", params)
 			}
-			env.obtainCode(b) // the sign-in itself succeeded
+			env.ObtainCode(b) // the sign-in itself succeeded
 		})
 	}
 }
@@ -284,47 +284,47 @@ func TestApps_cannotForceGoogleReauthentication(t *testing.T) {
 func TestApps_offersRetryAfterRefusedReauthentication(t *testing.T) {
 	for _, mode := range []directory.ResponseMode{directory.ResponseQuery, directory.ResponseFormPost} {
 		t.Run(string(mode), func(t *testing.T) {
-			env := newAppEnv(t, false)
-			b := env.newSignedInBrowser(appUserEmail)
-			env.settings.ResponseMode = mode
-			env.putConnection(true)
+			env := NewAppEnv(t, false)
+			b := env.NewSignedInBrowser(AppUserEmail)
+			env.Settings.ResponseMode = mode
+			env.PutConnection(true)
 			checkRefusedReauthentication(t, env, b)
 		})
 	}
 }
 
-func checkRefusedReauthentication(t *testing.T, env *appEnv, b *oidctest.Browser) {
+func checkRefusedReauthentication(t *testing.T, env *AppEnv, b *oidctest.Browser) {
 	t.Helper()
-	returnTo := env.startPendingRequest(b, "prompt", "login")
-	env.provider.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseError}})
-	page := env.testEnv.completeSignIn(b, env.startSignInWithReturnURL(b, returnTo).String(), appUserEmail)
-	form := findHiddenFormFields(t, page.body, "connection")
+	returnTo := env.StartPendingRequest(b, "prompt", "login")
+	env.Provider.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseError}})
+	page := env.Env.CompleteSignIn(b, env.StartSignInWithReturnURL(b, returnTo).String(), AppUserEmail)
+	form := FindHiddenFormFields(t, page.Body, "connection")
 	abandonURL := form.Get("return_to") + "&abandon=yes"
-	if page.status != http.StatusForbidden ||
-		!strings.Contains(page.body, strings.ReplaceAll(`<a href="`+abandonURL+`">`, "&", "&amp;")) {
-		t.Fatalf("%d\n%s", page.status, page.body)
+	if page.Status != http.StatusForbidden ||
+		!strings.Contains(page.Body, strings.ReplaceAll(`<a href="`+abandonURL+`">`, "&", "&amp;")) {
+		t.Fatalf("%d\n%s", page.Status, page.Body)
 	}
-	idpURL, _ := env.startSignIn(b, form)
-	if query := mustParseURL(t, idpURL).Query(); query.Get("prompt") != "login" {
+	idpURL, _ := env.StartSignIn(b, form)
+	if query := MustParseURL(t, idpURL).Query(); query.Get("prompt") != "login" {
 		t.Errorf("on the retry, the identity provider received %v", query)
 	}
-	if params := env.appCallbackParams(env.get(b,
-		env.get(b, abandonURL).header.Get("Location"))); params.Get("error") != "access_denied" || params.Get("code") != "" {
+	if params := env.AppCallbackParams(env.Get(b,
+		env.Get(b, abandonURL).Header.Get("Location"))); params.Get("error") != "access_denied" || params.Get("code") != "" {
 		t.Errorf("the application received %v", params)
 	}
-	if a := env.get(b, abandonURL); !strings.Contains(a.body, `href="https://shop.example/"`) {
-		t.Errorf("abandoning the request again: %d to %s", a.status, a.header.Get("Location"))
+	if a := env.Get(b, abandonURL); !strings.Contains(a.Body, `href="https://shop.example/"`) {
+		t.Errorf("abandoning the request again: %d to %s", a.Status, a.Header.Get("Location"))
 	}
-	env.obtainCode(b)
+	env.ObtainCode(b)
 }
 
 // A mistyped email address does not discard the application's pending request.
 func TestApps_keepsRequestAfterMistypedEmail(t *testing.T) {
-	env := newAppEnv(t, false)
-	b := env.newBrowser()
-	returnTo := env.startPendingRequest(b)
-	_, page := env.startSignIn(b, url.Values{"email": {"rosa@acne.example"}, "return_to": {returnTo}})
-	if page.status != http.StatusNotFound || !strings.Contains(page.body, `name="return_to" value="`+returnTo+`"`) {
-		t.Errorf("%d\n%s", page.status, page.body)
+	env := NewAppEnv(t, false)
+	b := env.NewBrowser()
+	returnTo := env.StartPendingRequest(b)
+	_, page := env.StartSignIn(b, url.Values{"email": {"rosa@acne.example"}, "return_to": {returnTo}})
+	if page.Status != http.StatusNotFound || !strings.Contains(page.Body, `name="return_to" value="`+returnTo+`"`) {
+		t.Errorf("%d\n%s", page.Status, page.Body)
 	}
 }

@@ -21,17 +21,17 @@ import (
 )
 
 // newStandardClient sets up an application that uses the unmodified go-oidc and oauth2 libraries.
-func (env *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *oidc.Provider, *oauth2.Config) {
-	env.testEnv.t.Helper()
-	ctx := oidc.ClientContext(env.testEnv.t.Context(), env.server.Client())
-	provider, err := oidc.NewProvider(ctx, env.server.URL+"/oidc")
+func newStandardClient(env *AppEnv, style oauth2.AuthStyle) (context.Context, *oidc.Provider, *oauth2.Config) {
+	env.Env.T.Helper()
+	ctx := oidc.ClientContext(env.Env.T.Context(), env.Server.Client())
+	provider, err := oidc.NewProvider(ctx, env.Server.URL+"/oidc")
 	if err != nil {
-		env.testEnv.t.Fatal(err)
+		env.Env.T.Fatal(err)
 	}
 	endpoint := provider.Endpoint()
 	endpoint.AuthStyle = style
 	return ctx, provider, &oauth2.Config{
-		ClientID: string(env.app), ClientSecret: shopSecret, RedirectURL: shopCallback, Endpoint: endpoint,
+		ClientID: string(env.App), ClientSecret: ShopSecret, RedirectURL: ShopCallback, Endpoint: endpoint,
 		Scopes: []string{oidc.ScopeOpenID, "profile", "email"},
 	}
 }
@@ -42,23 +42,23 @@ func (env *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *
 func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
-			env := newAppEnv(t, false)
-			ctx, provider, config := env.newStandardClient(style)
-			b, verifier := env.newBrowser(), oauth2.GenerateVerifier()
-			page := env.get(b, config.AuthCodeURL("the state", oauth2.S256ChallengeOption(verifier), oidc.Nonce("the nonce")))
-			loginURL, err := url.Parse(page.header.Get("Location"))
-			if err != nil || page.status != http.StatusSeeOther || loginURL.Path != "/login" {
-				t.Fatalf("%d to %v", page.status, loginURL)
+			env := NewAppEnv(t, false)
+			ctx, provider, config := newStandardClient(env, style)
+			b, verifier := env.NewBrowser(), oauth2.GenerateVerifier()
+			page := env.Get(b, config.AuthCodeURL("the state", oauth2.S256ChallengeOption(verifier), oidc.Nonce("the nonce")))
+			loginURL, err := url.Parse(page.Header.Get("Location"))
+			if err != nil || page.Status != http.StatusSeeOther || loginURL.Path != "/login" {
+				t.Fatalf("%d to %v", page.Status, loginURL)
 			}
-			env.activeNode.Store(1)
-			back := env.get(b, env.obtainCallbackURL(b, appUserEmail, loginURL.Query().Get("return_to")))
-			env.activeNode.Store(0)
-			back = env.get(b, back.header.Get("Location"))
-			if location := back.header.Get("Location"); location != loginURL.Query().Get("return_to") {
+			env.ActiveNode.Store(1)
+			back := env.Get(b, env.ObtainCallbackURL(b, AppUserEmail, loginURL.Query().Get("return_to")))
+			env.ActiveNode.Store(0)
+			back = env.Get(b, back.Header.Get("Location"))
+			if location := back.Header.Get("Location"); location != loginURL.Query().Get("return_to") {
 				t.Fatalf("redirected to %q after sign-in", location)
 			}
-			params := env.appCallbackParams(env.get(b, back.header.Get("Location")))
-			env.activeNode.Store(1)
+			params := env.AppCallbackParams(env.Get(b, back.Header.Get("Location")))
+			env.ActiveNode.Store(1)
 			token, err := config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(verifier))
 			if err != nil {
 				t.Fatal(err)
@@ -67,15 +67,15 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 				t.Errorf("access token lifetime %s, refresh token %q", left, token.RefreshToken)
 			}
 			raw, _ := token.Extra("id_token").(string)
-			id, err := provider.Verifier(&oidc.Config{ClientID: string(env.app)}).Verify(ctx, raw)
-			if err != nil || id.Nonce != "the nonce" || id.Subject != string(env.appUserID) {
+			id, err := provider.Verifier(&oidc.Config{ClientID: string(env.App)}).Verify(ctx, raw)
+			if err != nil || id.Nonce != "the nonce" || id.Subject != string(env.AppUserID) {
 				t.Fatalf("%+v, %v", id, err)
 			}
 			if err := id.VerifyAccessToken(token.AccessToken); err != nil {
 				t.Error(err)
 			}
 			info, err := provider.UserInfo(ctx, config.TokenSource(ctx, token))
-			if err != nil || info.Subject != id.Subject || info.Email != appUserEmail || !info.EmailVerified {
+			if err != nil || info.Subject != id.Subject || info.Email != AppUserEmail || !info.EmailVerified {
 				t.Errorf("%+v, %v", info, err)
 			}
 			if _, err := config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(verifier)); err == nil {
@@ -87,15 +87,15 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 
 // Every endpoint in the discovery document exists, and scripts on other sites may read the document.
 func TestApps_advertisedEndpointsExist(t *testing.T) {
-	env := newAppEnv(t, false)
-	a := env.sendBackendRequest(http.MethodGet, apps.PathMetadata, nil)
+	env := NewAppEnv(t, false)
+	a := env.SendBackendRequest(http.MethodGet, apps.PathMetadata, nil)
 	var doc map[string]any
-	if err := json.Unmarshal([]byte(a.body), &doc); err != nil || a.status != http.StatusOK {
-		t.Fatalf("%d %s", a.status, a.body)
+	if err := json.Unmarshal([]byte(a.Body), &doc); err != nil || a.Status != http.StatusOK {
+		t.Fatalf("%d %s", a.Status, a.Body)
 	}
-	if doc["issuer"] != env.server.URL+"/oidc" || a.header.Get("Access-Control-Allow-Origin") != "*" ||
-		!strings.HasPrefix(a.header.Get("Cache-Control"), "public") {
-		t.Errorf("%v %v", doc["issuer"], a.header)
+	if doc["issuer"] != env.Server.URL+"/oidc" || a.Header.Get("Access-Control-Allow-Origin") != "*" ||
+		!strings.HasPrefix(a.Header.Get("Cache-Control"), "public") {
+		t.Errorf("%v %v", doc["issuer"], a.Header)
 	}
 	for _, field := range []string{
 		"authorization_endpoint", "token_endpoint", "userinfo_endpoint", "end_session_endpoint", "jwks_uri",
@@ -103,39 +103,39 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 	} {
 		address, _ := doc[field].(string)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			if a := env.sendBackendRequest(method, address, url.Values{}); a.status == http.StatusNotFound || a.status >= 500 {
-				t.Errorf("%s %s: %d", method, address, a.status)
+			if a := env.SendBackendRequest(method, address, url.Values{}); a.Status == http.StatusNotFound || a.Status >= 500 {
+				t.Errorf("%s %s: %d", method, address, a.Status)
 			}
 		}
 	}
 	for _, path := range []string{apps.PathToken, apps.PathUserinfo, apps.PathRevoke} {
-		a := env.sendBackendRequest(http.MethodOptions, path, nil, "Origin", "https://spa.example",
+		a := env.SendBackendRequest(http.MethodOptions, path, nil, "Origin", "https://spa.example",
 			"Access-Control-Request-Method", "POST")
-		if a.status != http.StatusNoContent || a.header.Get("Access-Control-Allow-Headers") == "" ||
-			a.header.Get("Access-Control-Allow-Credentials") != "" {
-			t.Errorf("%s: %d %v", path, a.status, a.header)
+		if a.Status != http.StatusNoContent || a.Header.Get("Access-Control-Allow-Headers") == "" ||
+			a.Header.Get("Access-Control-Allow-Credentials") != "" {
+			t.Errorf("%s: %d %v", path, a.Status, a.Header)
 		}
 	}
 	// The OAuth authorization server for SCIM clients has a separate issuer URL.
-	if other := env.sendBackendRequest(http.MethodGet, "/.well-known/oauth-authorization-server",
-		nil); strings.Contains(other.body, "/oidc") {
-		t.Errorf("the OAuth server metadata refers to the OIDC issuer: %s", other.body)
+	if other := env.SendBackendRequest(http.MethodGet, "/.well-known/oauth-authorization-server",
+		nil); strings.Contains(other.Body, "/oidc") {
+		t.Errorf("the OAuth server metadata refers to the OIDC issuer: %s", other.Body)
 	}
 }
 
 // An authorization code can be redeemed only once, even by concurrent requests to different nodes.
 func TestAuthorizationCode_canBeRedeemedOnlyOnce(t *testing.T) {
-	env := newAppEnv(t, false)
-	code := env.obtainCode(env.newSignedInBrowser(appUserEmail))
+	env := NewAppEnv(t, false)
+	code := env.ObtainCode(env.NewSignedInBrowser(AppUserEmail))
 	statuses := make([]int, 20)
 	var wg sync.WaitGroup
 	for i := range statuses {
 		wg.Go(func() {
-			request, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, env.server.URL+apps.PathToken,
-				strings.NewReader(tokenRequestForm(code).Encode()))
+			request, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, env.Server.URL+apps.PathToken,
+				strings.NewReader(TokenRequestForm(code).Encode()))
 			request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 			recorder := httptest.NewRecorder()
-			env.nodes[i%2].ServeHTTP(recorder, request)
+			env.Nodes[i%2].ServeHTTP(recorder, request)
 			statuses[i] = recorder.Code
 		})
 	}
@@ -148,95 +148,95 @@ func TestAuthorizationCode_canBeRedeemedOnlyOnce(t *testing.T) {
 
 // The token endpoint returns JSON errors as defined in RFC 6749 §5.2. These responses must not be cacheable.
 func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
-	env := newAppEnv(t, false)
-	b := env.newSignedInBrowser(appUserEmail)
-	env.registerApp("other", shopSecret, "", shopCallback)
+	env := NewAppEnv(t, false)
+	b := env.NewSignedInBrowser(AppUserEmail)
+	env.RegisterApp("other", ShopSecret, "", ShopCallback)
 	for name, test := range map[string]struct {
 		form   url.Values
 		status int
 		code   authserver.Code
 	}{
-		"replay": {tokenRequestForm(env.newRedeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"replay": {TokenRequestForm(newRedeemedCode(env, b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
 		"no verifier": {
-			tokenRequestForm(env.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidRequest,
+			TokenRequestForm(env.ObtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidRequest,
 		},
 		"wrong verifier": {
-			tokenRequestForm(env.obtainCode(b), "code_verifier", shopChallenge),
+			TokenRequestForm(env.ObtainCode(b), "code_verifier", ShopChallenge),
 			http.StatusBadRequest,
 			authserver.CodeInvalidGrant,
 		},
 		"other client": {
-			tokenRequestForm(env.obtainCode(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant,
+			TokenRequestForm(env.ObtainCode(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant,
 		},
 		"other redirect": {
-			tokenRequestForm(env.obtainCode(b), "redirect_uri", "https://evil.example/"),
+			TokenRequestForm(env.ObtainCode(b), "redirect_uri", "https://evil.example/"),
 			http.StatusBadRequest,
 			authserver.CodeInvalidGrant,
 		},
 		"wrong secret": {
-			tokenRequestForm(env.obtainCode(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
+			TokenRequestForm(env.ObtainCode(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
 		},
 		"unknown client": {
-			tokenRequestForm(env.obtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
+			TokenRequestForm(env.ObtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
 		},
 		"unknown grant": {
-			tokenRequestForm(env.obtainCode(b), "grant_type", "password"),
+			TokenRequestForm(env.ObtainCode(b), "grant_type", "password"),
 			http.StatusBadRequest,
 			authserver.CodeUnsupportedGrant,
 		},
 		"empty form": {url.Values{}, http.StatusUnauthorized, authserver.CodeInvalidClient},
 		"huge": {
-			tokenRequestForm(strings.Repeat("x", 70_000)), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest,
+			TokenRequestForm(strings.Repeat("x", 70_000)), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest,
 		},
-		"unknown code": {tokenRequestForm("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"unknown code": {TokenRequestForm("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := env.sendBackendRequest(http.MethodPost, apps.PathToken, test.form)
+			a := env.SendBackendRequest(http.MethodPost, apps.PathToken, test.form)
 			var oauthErr struct{ Error, ErrorDescription string }
-			if err := json.Unmarshal([]byte(a.body), &oauthErr); err != nil || a.status != test.status ||
+			if err := json.Unmarshal([]byte(a.Body), &oauthErr); err != nil || a.Status != test.status ||
 				oauthErr.Error != string(test.code) {
-				t.Errorf("%d %s, want %d %s", a.status, a.body, test.status, test.code)
+				t.Errorf("%d %s, want %d %s", a.Status, a.Body, test.status, test.code)
 			}
-			if a.header.Get("Cache-Control") != "no-store" || a.header.Get("Content-Type") != "application/json" {
-				t.Errorf("headers %v", a.header)
+			if a.Header.Get("Cache-Control") != "no-store" || a.Header.Get("Content-Type") != "application/json" {
+				t.Errorf("headers %v", a.Header)
 			}
-			if challenge := a.header.Get("WWW-Authenticate"); (challenge != "") != (test.status == http.StatusUnauthorized) {
+			if challenge := a.Header.Get("WWW-Authenticate"); (challenge != "") != (test.status == http.StatusUnauthorized) {
 				t.Errorf("challenge %q", challenge)
 			}
 		})
 	}
-	if a := env.sendBackendRequest(http.MethodPost, apps.PathToken, tokenRequestForm("x"), "Content-Type",
-		"application/json"); a.status != http.StatusBadRequest {
-		t.Errorf("JSON: %d", a.status)
+	if a := env.SendBackendRequest(http.MethodPost, apps.PathToken, TokenRequestForm("x"), "Content-Type",
+		"application/json"); a.Status != http.StatusBadRequest {
+		t.Errorf("JSON: %d", a.Status)
 	}
-	if a := env.sendBackendRequest(http.MethodGet, apps.PathToken+"?"+tokenRequestForm(env.obtainCode(b)).Encode(),
-		nil); a.status != http.StatusMethodNotAllowed {
-		t.Errorf("GET: %d", a.status)
+	if a := env.SendBackendRequest(http.MethodGet, apps.PathToken+"?"+TokenRequestForm(env.ObtainCode(b)).Encode(),
+		nil); a.Status != http.StatusMethodNotAllowed {
+		t.Errorf("GET: %d", a.Status)
 	}
-	env.ledger.SetUnavailable(true)
-	if a := env.sendBackendRequest(http.MethodPost, apps.PathToken,
-		tokenRequestForm("x")); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
-		t.Errorf("cut off: %d %v", a.status, a.header)
+	env.Ledger.SetUnavailable(true)
+	if a := env.SendBackendRequest(http.MethodPost, apps.PathToken,
+		TokenRequestForm("x")); a.Status != http.StatusServiceUnavailable || a.Header.Get("Retry-After") == "" {
+		t.Errorf("cut off: %d %v", a.Status, a.Header)
 	}
 }
 
 // newRedeemedCode returns an authorization code that has already been redeemed.
-func (env *appEnv) newRedeemedCode(b *oidctest.Browser) string {
-	code := env.obtainCode(b)
-	env.redeemCode(code)
+func newRedeemedCode(env *AppEnv, b *oidctest.Browser) string {
+	code := env.ObtainCode(b)
+	env.RedeemCode(code)
 	return code
 }
 
-// redeemCode exchanges an authorization code for an access token and an ID token.
-func (env *appEnv) redeemCode(code string) (access, id string) {
-	env.testEnv.t.Helper()
-	a := env.sendBackendRequest(http.MethodPost, apps.PathToken, tokenRequestForm(code))
+// RedeemCode exchanges an authorization code for an access token and an ID token.
+func (env *AppEnv) RedeemCode(code string) (access, id string) {
+	env.Env.T.Helper()
+	a := env.SendBackendRequest(http.MethodPost, apps.PathToken, TokenRequestForm(code))
 	var tokens struct {
 		Access string `json:"access_token"`
 		ID     string `json:"id_token"`
 	}
-	if err := json.Unmarshal([]byte(a.body), &tokens); err != nil || a.status != http.StatusOK {
-		env.testEnv.t.Fatalf("%d %s", a.status, a.body)
+	if err := json.Unmarshal([]byte(a.Body), &tokens); err != nil || a.Status != http.StatusOK {
+		env.Env.T.Fatalf("%d %s", a.Status, a.Body)
 	}
 	return tokens.Access, tokens.ID
 }
@@ -244,164 +244,164 @@ func (env *appEnv) redeemCode(code string) (access, id string) {
 // An access token becomes invalid as soon as its user is deactivated. A node that is cut off from the cluster returns
 // 503, never 401.
 func TestApps_deactivationRevokesAccessToken(t *testing.T) {
-	env := newAppEnv(t, false)
-	access, _ := env.redeemCode(env.obtainCode(env.newSignedInBrowser(appUserEmail)))
-	getUserinfo := func(header ...string) reply {
-		return env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, header...)
+	env := NewAppEnv(t, false)
+	access, _ := env.RedeemCode(env.ObtainCode(env.NewSignedInBrowser(AppUserEmail)))
+	getUserinfo := func(header ...string) Reply {
+		return env.SendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, header...)
 	}
 	bearer := []string{"Authorization", "Bearer " + access}
-	if a := getUserinfo(bearer...); a.status != http.StatusOK ||
-		!strings.Contains(a.body, `"sub":"`+string(env.appUserID)+`"`) {
-		t.Errorf("%d %s", a.status, a.body)
+	if a := getUserinfo(bearer...); a.Status != http.StatusOK ||
+		!strings.Contains(a.Body, `"sub":"`+string(env.AppUserID)+`"`) {
+		t.Errorf("%d %s", a.Status, a.Body)
 	}
-	env.ledger.SetUnavailable(true)
-	if a := getUserinfo(bearer...); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
-		t.Errorf("cut off: %d", a.status)
+	env.Ledger.SetUnavailable(true)
+	if a := getUserinfo(bearer...); a.Status != http.StatusServiceUnavailable || a.Header.Get("Retry-After") == "" {
+		t.Errorf("cut off: %d", a.Status)
 	}
-	env.ledger.SetUnavailable(false)
-	env.deactivateAppUser()
-	for env.activeNode.Store(0); env.activeNode.Load() < 2; env.activeNode.Add(1) {
-		if a := getUserinfo(bearer...); a.status != http.StatusUnauthorized ||
-			!strings.Contains(a.header.Get("WWW-Authenticate"), `error="invalid_token"`) {
-			t.Errorf("node %d: %d %v", env.activeNode.Load(), a.status, a.header)
+	env.Ledger.SetUnavailable(false)
+	deactivateAppUser(env)
+	for env.ActiveNode.Store(0); env.ActiveNode.Load() < 2; env.ActiveNode.Add(1) {
+		if a := getUserinfo(bearer...); a.Status != http.StatusUnauthorized ||
+			!strings.Contains(a.Header.Get("WWW-Authenticate"), `error="invalid_token"`) {
+			t.Errorf("node %d: %d %v", env.ActiveNode.Load(), a.Status, a.Header)
 		}
 	}
-	env.activeNode.Store(0)
-	if a := getUserinfo(); a.status != http.StatusUnauthorized ||
-		a.header.Get("WWW-Authenticate") != `Bearer realm="domicile"` {
-		t.Errorf("without a token: %d %v", a.status, a.header)
+	env.ActiveNode.Store(0)
+	if a := getUserinfo(); a.Status != http.StatusUnauthorized ||
+		a.Header.Get("WWW-Authenticate") != `Bearer realm="domicile"` {
+		t.Errorf("without a token: %d %v", a.Status, a.Header)
 	}
 }
 
 // Errors are sent to the application only after the application and its redirect URI have been validated. Until then,
 // the user sees a page with a fixed error message.
 func TestApps_sendsErrorsOnlyToValidRedirectURIs(t *testing.T) {
-	env := newAppEnv(t, false)
-	b := env.newSignedInBrowser(appUserEmail)
+	env := NewAppEnv(t, false)
+	b := env.NewSignedInBrowser(AppUserEmail)
 	for name, path := range map[string]string{
-		"no application":             env.authorizePath("client_id", "nobody"),
-		"no redirect":                env.authorizePath("redirect_uri", ""),
-		"foreign redirect":           env.authorizePath("redirect_uri", "https://evil.example/<script>"),
-		"duplicate parameter":        env.authorizePath() + "&state=2",
-		"malformed query":            env.authorizePath() + "&%zz=1",
+		"no application":             env.AuthorizePath("client_id", "nobody"),
+		"no redirect":                env.AuthorizePath("redirect_uri", ""),
+		"foreign redirect":           env.AuthorizePath("redirect_uri", "https://evil.example/<script>"),
+		"duplicate parameter":        env.AuthorizePath() + "&state=2",
+		"malformed query":            env.AuthorizePath() + "&%zz=1",
 		"no pending request":         apps.PathAuthorize + "?resume=abcdefghijkl",
 		"malformed resume parameter": apps.PathAuthorize + "?resume=" + url.QueryEscape(`"; Path=/ <script>`),
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := env.get(b, path)
-			if a.status != http.StatusBadRequest || a.header.Get("Location") != "" ||
-				!strings.Contains(a.body, "sent an invalid request") {
-				t.Errorf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
+			a := env.Get(b, path)
+			if a.Status != http.StatusBadRequest || a.Header.Get("Location") != "" ||
+				!strings.Contains(a.Body, "sent an invalid request") {
+				t.Errorf("%d to %q\n%s", a.Status, a.Header.Get("Location"), a.Body)
 			}
-			if strings.Contains(a.body, "evil") || strings.Contains(a.body, "<script") ||
-				a.header.Get("X-Frame-Options") != "DENY" {
-				t.Errorf("page %s", a.body)
+			if strings.Contains(a.Body, "evil") || strings.Contains(a.Body, "<script") ||
+				a.Header.Get("X-Frame-Options") != "DENY" {
+				t.Errorf("page %s", a.Body)
 			}
 		})
 	}
-	if params := env.appCallbackParams(env.get(b,
-		env.authorizePath("code_challenge", ""))); params.Get("error") != "invalid_request" || params.Get("code") != "" {
+	if params := env.AppCallbackParams(env.Get(b,
+		env.AuthorizePath("code_challenge", ""))); params.Get("error") != "invalid_request" || params.Get("code") != "" {
 		t.Errorf("without PKCE: %v", params)
 	}
-	if params := env.appCallbackParams(env.get(env.newBrowser(),
-		env.authorizePath("prompt", "none"))); params.Get("error") != "login_required" {
+	if params := env.AppCallbackParams(env.Get(env.NewBrowser(),
+		env.AuthorizePath("prompt", "none"))); params.Get("error") != "login_required" {
 		t.Errorf("prompt=none without a session: %v", params)
 	}
-	env.ledger.SetUnavailable(true)
-	if a := env.get(b, env.authorizePath()); a.status != http.StatusServiceUnavailable || a.header.Get("Refresh") == "" {
-		t.Errorf("cut off: %d", a.status)
+	env.Ledger.SetUnavailable(true)
+	if a := env.Get(b, env.AuthorizePath()); a.Status != http.StatusServiceUnavailable || a.Header.Get("Refresh") == "" {
+		t.Errorf("cut off: %d", a.Status)
 	}
 }
 
 // A form posted from another site arrives without the session cookie, so the browser is redirected to repeat the
 // request with GET.
 func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
-	env := newAppEnv(t, false)
-	_, query, _ := strings.Cut(env.authorizePath(), "?")
+	env := NewAppEnv(t, false)
+	_, query, _ := strings.Cut(env.AuthorizePath(), "?")
 	form, _ := url.ParseQuery(query)
-	a := env.do(env.newBrowser(), http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site", "Origin",
+	a := env.Do(env.NewBrowser(), http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site", "Origin",
 		"https://shop.example")
-	if a.status != http.StatusSeeOther || a.header.Get("Location") != env.authorizePath() {
-		t.Fatalf("%d to %s", a.status, a.header.Get("Location"))
+	if a.Status != http.StatusSeeOther || a.Header.Get("Location") != env.AuthorizePath() {
+		t.Fatalf("%d to %s", a.Status, a.Header.Get("Location"))
 	}
-	if env.obtainCode(env.newSignedInBrowser(appUserEmail)) == "" {
+	if env.ObtainCode(env.NewSignedInBrowser(AppUserEmail)) == "" {
 		t.Error("no code")
 	}
 	form.Set("state", strings.Repeat("s", 20_000))
-	if a := env.do(env.newBrowser(), http.MethodPost, apps.PathAuthorize, form); a.status != http.StatusBadRequest {
-		t.Errorf("too large: %d", a.status)
+	if a := env.Do(env.NewBrowser(), http.MethodPost, apps.PathAuthorize, form); a.Status != http.StatusBadRequest {
+		t.Errorf("too large: %d", a.Status)
 	}
 }
 
 // If a logout request includes an ID token for the current session, the user is signed out and redirected immediately.
 // Otherwise the user must confirm the logout, and the confirmation is accepted only from our own page.
 func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
-	env := newAppEnv(t, false)
+	env := NewAppEnv(t, false)
 	logoutURL := func(pairs ...string) string {
-		return apps.PathLogout + "?" + withOverrides(url.Values{
-			"post_logout_redirect_uri": {shopLogoutURI}, "state": {"a&b"},
+		return apps.PathLogout + "?" + WithOverrides(url.Values{
+			"post_logout_redirect_uri": {ShopLogoutURI}, "state": {"a&b"},
 		}, pairs...).Encode()
 	}
 	isSignedIn := func(b *oidctest.Browser) bool {
-		status, _ := env.fetchSession(b)
+		status, _ := env.FetchSession(b)
 		return status == http.StatusOK
 	}
 
-	b := env.newSignedInBrowser(appUserEmail)
-	_, hint := env.redeemCode(env.obtainCode(b))
-	env.wantProviderLogoutRedirect(b, env.get(b, logoutURL("id_token_hint", hint)))
+	b := env.NewSignedInBrowser(AppUserEmail)
+	_, hint := env.RedeemCode(env.ObtainCode(b))
+	wantProviderLogoutRedirect(env, b, env.Get(b, logoutURL("id_token_hint", hint)))
 
-	b = env.newSignedInBrowser(appUserEmail)
+	b = env.NewSignedInBrowser(AppUserEmail)
 	for _, values := range [][]string{{"client_id", "shop"}, {"id_token_hint", hint}} {
-		a := env.get(b, logoutURL(values...))
-		if a.status != http.StatusOK || !strings.Contains(a.body, "Sign out?") ||
-			!strings.Contains(a.body, "The &lt;shop&gt;") || !isSignedIn(b) {
-			t.Errorf("%v: %d\n%s", values, a.status, a.body)
+		a := env.Get(b, logoutURL(values...))
+		if a.Status != http.StatusOK || !strings.Contains(a.Body, "Sign out?") ||
+			!strings.Contains(a.Body, "The &lt;shop&gt;") || !isSignedIn(b) {
+			t.Errorf("%v: %d\n%s", values, a.Status, a.Body)
 		}
 	}
-	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
-	a := env.do(b, http.MethodPost, apps.PathLogout, form, "Sec-Fetch-Site", "cross-site")
-	if a.status != http.StatusForbidden || !isSignedIn(b) {
-		t.Errorf("cross-site confirmation: status %d", a.status)
+	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {ShopLogoutURI}}
+	a := env.Do(b, http.MethodPost, apps.PathLogout, form, "Sec-Fetch-Site", "cross-site")
+	if a.Status != http.StatusForbidden || !isSignedIn(b) {
+		t.Errorf("cross-site confirmation: status %d", a.Status)
 	}
-	a = env.do(b, http.MethodPost, apps.PathLogout, url.Values{"client_id": {"shop"}}, "Sec-Fetch-Site", "cross-site")
-	if a.status != http.StatusSeeOther || !strings.HasPrefix(a.header.Get("Location"), apps.PathLogout+"?") || !isSignedIn(b) {
-		t.Errorf("logout form posted by the application: %d to %s", a.status, a.header.Get("Location"))
+	a = env.Do(b, http.MethodPost, apps.PathLogout, url.Values{"client_id": {"shop"}}, "Sec-Fetch-Site", "cross-site")
+	if a.Status != http.StatusSeeOther || !strings.HasPrefix(a.Header.Get("Location"), apps.PathLogout+"?") || !isSignedIn(b) {
+		t.Errorf("logout form posted by the application: %d to %s", a.Status, a.Header.Get("Location"))
 	}
 	form.Set("post_logout_redirect_uri", "https://evil.example/")
-	if a = env.do(b, http.MethodPost, apps.PathLogout, form); a.status != http.StatusBadRequest || !isSignedIn(b) {
-		t.Errorf("unregistered redirect URI: status %d", a.status)
+	if a = env.Do(b, http.MethodPost, apps.PathLogout, form); a.Status != http.StatusBadRequest || !isSignedIn(b) {
+		t.Errorf("unregistered redirect URI: status %d", a.Status)
 	}
-	form.Set("post_logout_redirect_uri", shopLogoutURI)
-	env.wantProviderLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, form))
-	if a = env.get(b, apps.PathLogout); a.status != http.StatusSeeOther || a.header.Get("Location") != "/logout" {
-		t.Errorf("logout without a session: %d to %s", a.status, a.header.Get("Location"))
+	form.Set("post_logout_redirect_uri", ShopLogoutURI)
+	wantProviderLogoutRedirect(env, b, env.Do(b, http.MethodPost, apps.PathLogout, form))
+	if a = env.Get(b, apps.PathLogout); a.Status != http.StatusSeeOther || a.Header.Get("Location") != "/logout" {
+		t.Errorf("logout without a session: %d to %s", a.Status, a.Header.Get("Location"))
 	}
 }
 
 // A new signing key is published before it is used. An application can therefore verify every signature, even if it
 // caches the key set for as long as allowed.
 func TestApps_publishesSigningKeyBeforeUse(t *testing.T) {
-	env := newAppEnv(t, false)
-	ctx, provider, _ := env.newStandardClient(oauth2.AuthStyleInParams)
+	env := NewAppEnv(t, false)
+	ctx, provider, _ := newStandardClient(env, oauth2.AuthStyleInParams)
 	check := func(verifier *oidc.IDTokenVerifier) string {
 		t.Helper()
-		_, raw := env.redeemCode(env.obtainCode(env.newSignedInBrowser(appUserEmail)))
+		_, raw := env.RedeemCode(env.ObtainCode(env.NewSignedInBrowser(AppUserEmail)))
 		if _, err := verifier.Verify(ctx, raw); err != nil {
 			t.Error(err)
 		}
 		header, _, _ := strings.Cut(raw, ".")
 		return header
 	}
-	config := &oidc.Config{ClientID: string(env.app), Now: env.ledger.Now}
+	config := &oidc.Config{ClientID: string(env.App), Now: env.Ledger.Now}
 	old := check(provider.Verifier(config))
-	env.ledger.Advance(30 * 24 * time.Hour)
-	env.addSigningKey()
+	env.Ledger.Advance(30 * 24 * time.Hour)
+	env.AddSigningKey()
 	if check(provider.Verifier(config)) != old {
 		t.Error("the new key was used for signing immediately")
 	}
 	fetched := provider.Verifier(config) // this verifier's key set contains both keys
-	env.ledger.Advance(time.Hour + time.Minute)
+	env.Ledger.Advance(time.Hour + time.Minute)
 	if check(fetched) == old {
 		t.Error("the old key is still used for signing")
 	}
@@ -409,55 +409,55 @@ func TestApps_publishesSigningKeyBeforeUse(t *testing.T) {
 
 // The logs contain no authorization code, token, secret or email address.
 func TestAttack57_keepsSensitiveDataOutOfLogs(t *testing.T) {
-	env := newAppEnv(t, false)
-	b := env.newSignedInBrowser(appUserEmail)
-	code := env.appCallbackParams(env.clickLink(b, env.requestAuthorization(b, "login_hint", "canary@acme.example"),
-		"Continue as "+appUserEmail)).Get("code")
-	access, id := env.redeemCode(code)
-	env.sendBackendRequest(http.MethodPost, apps.PathToken, tokenRequestForm(code))
-	env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
-	env.get(b, apps.PathLogout+"?id_token_hint="+id)
-	env.get(b, apps.PathVerify)
+	env := NewAppEnv(t, false)
+	b := env.NewSignedInBrowser(AppUserEmail)
+	code := env.AppCallbackParams(env.ClickLink(b, requestAuthorization(env, b, "login_hint", "canary@acme.example"),
+		"Continue as "+AppUserEmail)).Get("code")
+	access, id := env.RedeemCode(code)
+	env.SendBackendRequest(http.MethodPost, apps.PathToken, TokenRequestForm(code))
+	env.SendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+	env.Get(b, apps.PathLogout+"?id_token_hint="+id)
+	env.Get(b, apps.PathVerify)
 	for name, canary := range map[string]string{
-		"code": code, "access token": access, "ID token": id, "secret": shopSecret, "address": appUserEmail,
+		"code": code, "access token": access, "ID token": id, "secret": ShopSecret, "address": AppUserEmail,
 		"hint":     "canary@acme.example",
-		"verifier": shopVerifier, "name": "Person <",
+		"verifier": ShopVerifier, "name": "Person <",
 	} {
-		if strings.Contains(env.logs.String(), canary) {
+		if strings.Contains(env.Logs.String(), canary) {
 			t.Errorf("the %s is in the logs", name)
 		}
 	}
 }
 
 func TestApps_servesDiscoveryDocumentAtOAuthPath(t *testing.T) {
-	env := newAppEnv(t, false)
-	want := env.sendBackendRequest(http.MethodGet, apps.PathMetadata, nil)
-	got := env.sendBackendRequest(http.MethodGet, "/.well-known/oauth-authorization-server/oidc", nil)
-	if got.status != http.StatusOK || got.body != want.body || got.header.Get("Access-Control-Allow-Origin") != "*" {
-		t.Errorf("%d %v %s", got.status, got.header, got.body)
+	env := NewAppEnv(t, false)
+	want := env.SendBackendRequest(http.MethodGet, apps.PathMetadata, nil)
+	got := env.SendBackendRequest(http.MethodGet, "/.well-known/oauth-authorization-server/oidc", nil)
+	if got.Status != http.StatusOK || got.Body != want.Body || got.Header.Get("Access-Control-Allow-Origin") != "*" {
+		t.Errorf("%d %v %s", got.Status, got.Header, got.Body)
 	}
 }
 
 func TestApps_revokedTokenIsRejected(t *testing.T) {
-	env := newAppEnv(t, false)
-	access, _ := env.redeemCode(env.obtainCode(env.newSignedInBrowser(appUserEmail)))
+	env := NewAppEnv(t, false)
+	access, _ := env.RedeemCode(env.ObtainCode(env.NewSignedInBrowser(AppUserEmail)))
 	for _, test := range []struct {
 		secret, token    string
 		revoke, userinfo int
 	}{
 		{"wrong", access, http.StatusUnauthorized, http.StatusOK},
-		{shopSecret, "", http.StatusBadRequest, http.StatusOK},
-		{shopSecret, strings.Repeat("A", 100_000), http.StatusRequestEntityTooLarge, http.StatusOK},
-		{shopSecret, "unknown", http.StatusOK, http.StatusOK},
-		{shopSecret, access, http.StatusOK, http.StatusUnauthorized},
-		{shopSecret, access, http.StatusOK, http.StatusUnauthorized},
+		{ShopSecret, "", http.StatusBadRequest, http.StatusOK},
+		{ShopSecret, strings.Repeat("A", 100_000), http.StatusRequestEntityTooLarge, http.StatusOK},
+		{ShopSecret, "unknown", http.StatusOK, http.StatusOK},
+		{ShopSecret, access, http.StatusOK, http.StatusUnauthorized},
+		{ShopSecret, access, http.StatusOK, http.StatusUnauthorized},
 	} {
 		form := url.Values{"client_id": {"shop"}, "client_secret": {test.secret}, "token": {test.token}}
-		revoke := env.sendBackendRequest(http.MethodPost, apps.PathRevoke, form)
-		userinfo := env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
-		if revoke.status != test.revoke || userinfo.status != test.userinfo {
-			t.Errorf("token %.20q: status %d, then %d from userinfo; want %d and %d", test.token, revoke.status,
-				userinfo.status, test.revoke, test.userinfo)
+		revoke := env.SendBackendRequest(http.MethodPost, apps.PathRevoke, form)
+		userinfo := env.SendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+		if revoke.Status != test.revoke || userinfo.Status != test.userinfo {
+			t.Errorf("token %.20q: status %d, then %d from userinfo; want %d and %d", test.token, revoke.Status,
+				userinfo.Status, test.revoke, test.userinfo)
 		}
 	}
 }

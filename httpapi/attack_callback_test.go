@@ -11,20 +11,20 @@ import (
 )
 
 // useSharedRedirect switches the tenant's connection to the shared redirect URI.
-func (tn *tenant) useSharedRedirect(namesIssuer bool) {
-	tn.env.t.Helper()
-	tn.settings.SharedRedirect = true
-	tn.settings.NamesIssuer = namesIssuer
-	tn.putConnection(true)
-	tn.provider.SetClient(oidctest.Client{
-		ID: "client-" + tn.slug, Secret: "client secret of " + tn.slug,
-		RedirectURIs: []string{tn.env.server.URL + "/signin-oidc"},
+func useSharedRedirect(tn *Tenant, namesIssuer bool) {
+	tn.Env.T.Helper()
+	tn.Settings.SharedRedirect = true
+	tn.Settings.NamesIssuer = namesIssuer
+	tn.PutConnection(true)
+	tn.Provider.SetClient(oidctest.Client{
+		ID: "client-" + tn.Slug, Secret: "client secret of " + tn.Slug,
+		RedirectURIs: []string{tn.Env.Server.URL + "/signin-oidc"},
 	})
 }
 
 // countTokenAndUserinfoCalls returns the number of requests to the identity provider's token and userinfo endpoints.
-func (tn *tenant) countTokenAndUserinfoCalls() int {
-	return tn.provider.CountRequests(oidctest.EndpointToken) + tn.provider.CountRequests(oidctest.EndpointUserinfo)
+func countTokenAndUserinfoCalls(tn *Tenant) int {
+	return tn.Provider.CountRequests(oidctest.EndpointToken) + tn.Provider.CountRequests(oidctest.EndpointUserinfo)
 }
 
 // Two organizations, "acme" and "evil", use the shared redirect URI. A victim starts a sign-in with "evil", whose
@@ -41,35 +41,35 @@ func TestAttack15_preventsMixUpWithSharedRedirectURI(t *testing.T) {
 		"evil never advertised iss":  {false, []oidctest.Fault{oidctest.IssNotSupported}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newTestEnv(t, false)
-			acme := e.addTenant("acme", "acme.example")
-			evil := e.addTenant("evil", "evil.example")
-			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			acme.useSharedRedirect(true)
-			evil.useSharedRedirect(test.advertisedIss)
-			evil.provider.SetFaults(oidctest.Faults{
-				Lasting: append(test.faults, oidctest.DiscoveryForeign), Foreign: acme.provider.Issuer(),
+			e := NewEnv(t, false)
+			acme := e.AddTenant("acme", "acme.example")
+			evil := e.AddTenant("evil", "evil.example")
+			acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+			useSharedRedirect(acme, true)
+			useSharedRedirect(evil, test.advertisedIss)
+			evil.Provider.SetFaults(oidctest.Faults{
+				Lasting: append(test.faults, oidctest.DiscoveryForeign), Foreign: acme.Provider.Issuer(),
 			})
-			victim := e.newBrowser()
-			sent, _ := e.startOrgSignIn(victim, "evil")
-			if !strings.HasPrefix(sent.String(), acme.provider.Issuer()+"/") ||
-				sent.Query().Get("redirect_uri") != e.server.URL+"/signin-oidc" {
+			victim := e.NewBrowser()
+			sent, _ := e.StartOrgSignIn(victim, "evil")
+			if !strings.HasPrefix(sent.String(), acme.Provider.Issuer()+"/") ||
+				sent.Query().Get("redirect_uri") != e.Server.URL+"/signin-oidc" {
 				t.Fatalf("the victim was sent to %s", sent)
 			}
-			callback := e.authenticateAtIdP(victim, rewriteQuery(sent, "client_id", "client-acme"), "alice@acme.example")
-			params := mustParseURL(t, callback).Query()
-			if params.Get("code") == "" || params.Get("iss") != acme.provider.Issuer() ||
+			callback := e.AuthenticateAtIdP(victim, rewriteQuery(sent, "client_id", "client-acme"), "alice@acme.example")
+			params := MustParseURL(t, callback).Query()
+			if params.Get("code") == "" || params.Get("iss") != acme.Provider.Issuer() ||
 				params.Get("state") != sent.Query().Get("state") {
 				t.Fatalf("the honest identity provider redirected to %s", callback)
 			}
-			e.wantRefusal(victim, e.get(victim, callback), oidc.ReasonResponseIssuer)
-			if acme.countTokenAndUserinfoCalls() != 0 || evil.countTokenAndUserinfoCalls() != 0 {
+			e.WantRefusal(victim, e.Get(victim, callback), oidc.ReasonResponseIssuer)
+			if countTokenAndUserinfoCalls(acme) != 0 || countTokenAndUserinfoCalls(evil) != 0 {
 				t.Errorf("acme's identity provider received %d requests, and evil's %d",
-					acme.countTokenAndUserinfoCalls(), evil.countTokenAndUserinfoCalls())
+					countTokenAndUserinfoCalls(acme), countTokenAndUserinfoCalls(evil))
 			}
 			// Without the mix-up, acme's users can sign in through the same redirect URI.
-			if done := e.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("acme's own sign-in: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
+			if done := e.SignIn(victim, "alice@acme.example"); done.Status != http.StatusSeeOther {
+				t.Errorf("acme's own sign-in: %d %v", done.Status, e.Logs.LastEntry("sign-in refused"))
 			}
 		})
 	}
@@ -78,30 +78,30 @@ func TestAttack15_preventsMixUpWithSharedRedirectURI(t *testing.T) {
 // A callback is rejected if it repeats the code, state, iss or error parameter, whether the second value is the same,
 // different or empty. This also applies if one value is in the query and the other is in the form.
 func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	wantRejected := func(t *testing.T, b *oidctest.Browser, a reply) {
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	wantRejected := func(t *testing.T, b *oidctest.Browser, a Reply) {
 		t.Helper()
-		e.wantRefusal(b, a, oidc.ReasonRequest)
-		if a.status != http.StatusBadRequest || acme.countTokenAndUserinfoCalls() != 0 {
-			t.Errorf("status %d, and the identity provider received %d requests", a.status, acme.countTokenAndUserinfoCalls())
+		e.WantRefusal(b, a, oidc.ReasonRequest)
+		if a.Status != http.StatusBadRequest || countTokenAndUserinfoCalls(acme) != 0 {
+			t.Errorf("status %d, and the identity provider received %d requests", a.Status, countTokenAndUserinfoCalls(acme))
 		}
 	}
 	for _, name := range []string{"code", "state", "iss", "error"} {
 		t.Run(name, func(t *testing.T) {
-			e.t = t
-			acme.configureIdP("")
+			e.T = t
+			acme.ConfigureIdP("")
 			if name == "error" {
-				acme.configureIdP("", oidctest.ResponseError)
+				acme.ConfigureIdP("", oidctest.ResponseError)
 			}
 			for how, second := range map[string]func(string) string{
 				"the same": func(first string) string { return first },
 				"another":  func(string) string { return "another" },
 				"empty":    func(string) string { return "" },
 			} {
-				b := e.newBrowser()
-				callback := mustParseURL(t, e.obtainCallbackURL(b, "alice@acme.example", "/"))
+				b := e.NewBrowser()
+				callback := MustParseURL(t, e.ObtainCallbackURL(b, "alice@acme.example", "/"))
 				first := callback.Query().Get(name)
 				if first == "" {
 					t.Fatalf("there is no %s in %s", name, callback)
@@ -112,45 +112,45 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 				} {
 					twice := *callback
 					twice.RawQuery = query
-					clone := e.cloneBrowser(b)
-					wantRejected(t, clone, e.get(clone, twice.String()))
+					clone := e.CloneBrowser(b)
+					wantRejected(t, clone, e.Get(clone, twice.String()))
 				}
-				postURL, clone := *callback, e.cloneBrowser(b)
+				postURL, clone := *callback, e.CloneBrowser(b)
 				postURL.RawQuery = name + "=" + value
-				wantRejected(t, clone, e.do(clone, http.MethodPost, postURL.String(), callback.Query()))
+				wantRejected(t, clone, e.Do(clone, http.MethodPost, postURL.String(), callback.Query()))
 				if t.Failed() {
 					t.Fatalf("the second %s is %s", name, how)
 				}
 			}
 		})
 	}
-	e.t = t
-	acme.configureIdP("")
-	if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Errorf("sign-in without duplicate parameters: status %d", done.status)
+	e.T = t
+	acme.ConfigureIdP("")
+	if done := e.SignIn(e.NewBrowser(), "alice@acme.example"); done.Status != http.StatusSeeOther {
+		t.Errorf("sign-in without duplicate parameters: status %d", done.Status)
 	}
 }
 
-// cloneBrowser returns a new browser with a copy of the given browser's cookies. A test can use the copy to resend
+// CloneBrowser returns a new browser with a copy of the given browser's cookies. A test can use the copy to resend
 // cookies that a refused sign-in has deleted.
-func (e *testEnv) cloneBrowser(b *oidctest.Browser) *oidctest.Browser {
-	clone := e.newBrowser()
-	clone.SetCookies(e.serverURL(), e.cookiesMatching(b, ""))
+func (e *Env) CloneBrowser(b *oidctest.Browser) *oidctest.Browser {
+	clone := e.NewBrowser()
+	clone.SetCookies(e.ServerURL(), e.CookiesMatching(b, ""))
 	return clone
 }
 
-// plantCookie sets a cookie in the browser, as a sibling host or an attacker with physical access could.
-func (e *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
-	b.SetCookies(e.serverURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
+// PlantCookie sets a cookie in the browser, as a sibling host or an attacker with physical access could.
+func (e *Env) PlantCookie(b *oidctest.Browser, name, value string) {
+	b.SetCookies(e.ServerURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
 }
 
 // The attacker starts a sign-in and plants the resulting cookie, callback URL and code in the victim's browser, in
 // various combinations. The victim must end up either signed out or signed in to their own account.
 func TestAttack46_plantedCookieCannotHijackSignIn(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	acme.AddProvisionedUser("sub-mallory", "mallory@acme.example")
 	for _, test := range []struct {
 		name string
 		// plant prepares the victim's browser and returns the URL that the victim is lured to. It receives the victim's
@@ -161,55 +161,55 @@ func TestAttack46_plantedCookieCannotHijackSignIn(t *testing.T) {
 		{
 			"under the name that a sibling host can set",
 			func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
-				e.plantCookie(victim, strings.TrimPrefix(planted.Name, "__Host-"), planted.Value)
+				e.PlantCookie(victim, strings.TrimPrefix(planted.Name, "__Host-"), planted.Value)
 				return theirs.String()
 			}, oidc.ReasonTransactionMissing,
 		},
 		{"in place of the victim's", func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, _ *url.URL) string {
-			e.plantCookie(victim, e.cookiesMatching(victim, "domicile_tx_")[0].Name, planted.Value)
+			e.PlantCookie(victim, e.CookiesMatching(victim, "domicile_tx_")[0].Name, planted.Value)
 			return own.String()
 		}, oidc.ReasonTransactionInvalid},
 		{
 			"in place of the victim's, at the attacker's address",
 			func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
-				e.plantCookie(victim, e.cookiesMatching(victim, "domicile_tx_")[0].Name, planted.Value)
+				e.PlantCookie(victim, e.CookiesMatching(victim, "domicile_tx_")[0].Name, planted.Value)
 				return theirs.String()
 			}, oidc.ReasonTransactionMissing,
 		},
 		{
 			"the attacker's state, the victim's code",
 			func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
-				e.plantCookie(victim, planted.Name, planted.Value)
+				e.PlantCookie(victim, planted.Name, planted.Value)
 				return rewriteQuery(own, "state", theirs.Query().Get("state"))
 			}, oidc.ReasonExchange,
 		},
 		{
 			"the victim's state, the attacker's code",
 			func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
-				e.plantCookie(victim, planted.Name, planted.Value)
+				e.PlantCookie(victim, planted.Name, planted.Value)
 				return rewriteQuery(own, "code", theirs.Query().Get("code"))
 			}, oidc.ReasonExchange,
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			e.t = t
-			mallory, victim := e.newBrowser(), e.newBrowser()
-			theirs := mustParseURL(t, e.obtainCallbackURL(mallory, "mallory@acme.example", "/"))
-			own := mustParseURL(t, e.obtainCallbackURL(victim, "alice@acme.example", "/"))
-			target := test.plant(victim, own, e.cookiesMatching(mallory, "domicile_tx_")[0], theirs)
-			e.wantRefusal(victim, e.get(victim, target), test.want)
+			e.T = t
+			mallory, victim := e.NewBrowser(), e.NewBrowser()
+			theirs := MustParseURL(t, e.ObtainCallbackURL(mallory, "mallory@acme.example", "/"))
+			own := MustParseURL(t, e.ObtainCallbackURL(victim, "alice@acme.example", "/"))
+			target := test.plant(victim, own, e.CookiesMatching(mallory, "domicile_tx_")[0], theirs)
+			e.WantRefusal(victim, e.Get(victim, target), test.want)
 		})
 	}
 	t.Run("in addition to the victim's", func(t *testing.T) {
-		e.t = t
-		mallory, victim := e.newBrowser(), e.newBrowser()
-		e.obtainCallbackURL(mallory, "mallory@acme.example", "/")
-		planted := e.cookiesMatching(mallory, "domicile_tx_")[0]
-		e.plantCookie(victim, planted.Name, planted.Value)
-		if done := e.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
-			t.Fatalf("the victim's own sign-in: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
+		e.T = t
+		mallory, victim := e.NewBrowser(), e.NewBrowser()
+		e.ObtainCallbackURL(mallory, "mallory@acme.example", "/")
+		planted := e.CookiesMatching(mallory, "domicile_tx_")[0]
+		e.PlantCookie(victim, planted.Name, planted.Value)
+		if done := e.SignIn(victim, "alice@acme.example"); done.Status != http.StatusSeeOther {
+			t.Fatalf("the victim's own sign-in: %d %v", done.Status, e.Logs.LastEntry("sign-in refused"))
 		}
-		_, who := e.fetchSession(victim)
+		_, who := e.FetchSession(victim)
 		if user, _ := who["user"].(map[string]any); user["email"] != "alice@acme.example" {
 			t.Errorf("the victim is signed in as %v", who)
 		}

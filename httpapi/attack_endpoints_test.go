@@ -33,19 +33,19 @@ var idpCalls = []idpCall{
 // wantSignInFailure runs a sign-in and checks that it fails for the given reason and creates no session. The page must
 // show a generic message and none of the given secrets.
 func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
-	m.testEnv.t.Helper()
-	b := m.newBrowser()
+	m.Env.T.Helper()
+	b := m.NewBrowser()
 	page := m.runSignIn(b)
 	message := "sign-in refused"
-	if !strings.Contains(m.logs.String(), `"msg":"sign-in refused"`) {
+	if !strings.Contains(m.Logs.String(), `"msg":"sign-in refused"`) {
 		message = "failed to start sign-in"
 	}
-	reason := m.logs.lastEntry(message)["reason"]
+	reason := m.Logs.LastEntry(message)["reason"]
 	if want == oidc.ReasonProviderDown && reason == string(oidc.ReasonProviderUnreadable) {
 		want = oidc.ReasonProviderUnreadable // an unreadable response is accepted in place of ReasonProviderDown
 	}
 	if reason != string(want) {
-		m.testEnv.t.Errorf("%s: %v, want %s", message, reason, want)
+		m.Env.T.Errorf("%s: %v, want %s", message, reason, want)
 	}
 	status := http.StatusServiceUnavailable
 	wantText := "We could not reach your organization’s identity provider."
@@ -53,29 +53,29 @@ func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 		status = http.StatusForbidden
 		wantText = "We could not verify your identity provider’s response"
 	}
-	if page.status != status || !strings.Contains(page.body, wantText) {
-		m.testEnv.t.Errorf("%d\n%s", page.status, page.body)
+	if page.Status != status || !strings.Contains(page.Body, wantText) {
+		m.Env.T.Errorf("%d\n%s", page.Status, page.Body)
 	}
 	// The reference is random, so it can contain the digits of a port by chance.
-	body := regexp.MustCompile(`<code>[0-9A-F]{8}</code>`).ReplaceAllString(page.body, "")
+	body := regexp.MustCompile(`<code>[0-9A-F]{8}</code>`).ReplaceAllString(page.Body, "")
 	for _, secret := range secrets {
 		if strings.Contains(body, secret) {
-			m.testEnv.t.Errorf("the page reveals %s:\n%s", secret, page.body)
+			m.Env.T.Errorf("the page reveals %s:\n%s", secret, page.Body)
 		}
 	}
-	if status, _ := m.fetchSession(b); status != http.StatusUnauthorized {
-		m.testEnv.t.Errorf("the session endpoint returned %d, want 401", status)
+	if status, _ := m.FetchSession(b); status != http.StatusUnauthorized {
+		m.Env.T.Errorf("the session endpoint returned %d, want 401", status)
 	}
 }
 
 // wantSignInSuccess resets the identity provider and checks that a sign-in succeeds. This proves that earlier failures
 // were caused by the attack, not by the test setup.
 func (m *maliciousIdP) wantSignInSuccess() {
-	m.testEnv.t.Helper()
+	m.Env.T.Helper()
 	m.resetBehavior()
 	m.withLock(func() { m.omitProfile = true })
-	if page := m.runSignIn(m.newBrowser()); page.status != http.StatusSeeOther {
-		m.testEnv.t.Fatalf("sign-in without an attack: %d %v\n%s", page.status, m.logs.lastEntry("sign-in refused"), page.body)
+	if page := m.runSignIn(m.NewBrowser()); page.Status != http.StatusSeeOther {
+		m.Env.T.Fatalf("sign-in without an attack: %d %v\n%s", page.Status, m.Logs.LastEntry("sign-in refused"), page.Body)
 	}
 }
 
@@ -85,11 +85,11 @@ func (m *maliciousIdP) forEachProviderCall(t *testing.T, test func(t *testing.T,
 	m.wantSignInSuccess()
 	for _, c := range idpCalls {
 		t.Run(c.name, func(t *testing.T) {
-			m.testEnv.t = t
+			m.Env.T = t
 			test(t, c)
 		})
 	}
-	m.testEnv.t = t
+	m.Env.T = t
 	m.wantSignInSuccess()
 }
 
@@ -97,13 +97,11 @@ func (m *maliciousIdP) forEachProviderCall(t *testing.T, test func(t *testing.T,
 // idpCalls.
 func (m *maliciousIdP) resetForNextSignIn() {
 	m.resetBehavior()
-	m.logs.mu.Lock()
-	m.logs.text.Reset()
-	m.logs.mu.Unlock()
+	m.Logs.Reset()
 	m.withLock(func() { m.omitProfile = true })
-	o, _ := m.ledger.FSM.View().Organization(m.id)
+	o, _ := m.Ledger.FSM.View().Organization(m.ID)
 	for _, link := range slices.Collect(o.Links()) { // userinfo is not fetched for a user who is already linked
-		m.propose(&command.DeleteLink{Connection: link.Connection, Issuer: link.Issuer, Subject: link.Subject})
+		m.Propose(&command.DeleteLink{Connection: link.Connection, Issuer: link.Issuer, Subject: link.Subject})
 	}
 }
 
@@ -119,7 +117,7 @@ func TestAttack40_blocksDNSRebindingDuringSignIn(t *testing.T) {
 			m.resetForNextSignIn()
 			before, rebound := c.previousPath(), int32(0)
 			rebind := func() {
-				m.dns.SetAddresses(maliciousIdPHost, mustParseAddrs(internalIP))
+				m.DNS.SetAddresses(maliciousIdPHost, mustParseAddrs(internalIP))
 				rebound = m.conns.Load()
 			}
 			if before == "" {
@@ -151,7 +149,7 @@ func (c idpCall) previousPath() string {
 // Each endpoint is tested.
 func TestAttack38_blocksInternalURLsInDiscoveryDocument(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
-	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
+	m.DNS.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for _, internalHost := range trap.internalHosts() {
 			m.resetForNextSignIn()
@@ -172,7 +170,7 @@ func TestAttack38_blocksInternalURLsInDiscoveryDocument(t *testing.T) {
 // tested.
 func TestAttack39_blocksRedirectToInternalHost(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
-	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
+	m.DNS.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		want := c.reason
 		if c.name == "token" {
@@ -193,15 +191,15 @@ func TestAttack39_blocksRedirectToInternalHost(t *testing.T) {
 // redirect.
 func TestAttack39_blocksRedirectDuringRegistration(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	env.setEgress(egress.Config{AllowLoopback: true, RootCAs: m.roots, Resolver: m.dns.Resolver()})
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	setEgress(env, egress.Config{AllowLoopback: true, RootCAs: m.Roots, Resolver: m.DNS.Resolver()})
 	for _, internalHost := range trap.internalHosts() {
 		m.withLock(func() {
 			m.redirects["/.well-known/openid-configuration"] = "https://" + internalHost + "/latest/meta-data/"
 		})
-		for _, a := range f.buildIssuerRequests(m.issuer) {
-			if detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
+		for _, a := range buildIssuerRequests(f, m.issuer) {
+			if detail := env.WantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
 				"unexpected status 307" {
 				t.Errorf("%s: %q", internalHost, detail)
 			}
@@ -209,7 +207,7 @@ func TestAttack39_blocksRedirectDuringRegistration(t *testing.T) {
 	}
 	trap.checkNoConnections(t)
 	m.resetBehavior()
-	env.mustDo(http.StatusCreated, f.buildIssuerRequests(m.issuer)[0])
+	env.MustDo(http.StatusCreated, buildIssuerRequests(f, m.issuer)[0])
 }
 
 // newInvalidCertificates returns certificates that must fail verification. Each map key is the subdomain of acme.example
@@ -231,15 +229,15 @@ func (m *maliciousIdP) newInvalidCertificates(t *testing.T) map[string]tls.Certi
 func TestAttack58_rejectsInvalidTLSCertificates(t *testing.T) {
 	m := newMaliciousIdP(t)
 	certs := m.newInvalidCertificates(t)
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	env.setEgress(egress.Config{AllowLoopback: true, RootCAs: m.roots, Resolver: m.dns.Resolver()})
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	setEgress(env, egress.Config{AllowLoopback: true, RootCAs: m.Roots, Resolver: m.DNS.Resolver()})
 	for name, certificate := range certs {
 		host := name + ".acme.example"
 		m.withLock(func() { m.certs[host] = certificate })
-		m.dns.SetAddresses(host, mustParseAddrs("127.0.0.1"))
-		for _, a := range f.buildIssuerRequests("https://" + host + ":" + m.port) {
-			if detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
+		m.DNS.SetAddresses(host, mustParseAddrs("127.0.0.1"))
+		for _, a := range buildIssuerRequests(f, "https://"+host+":"+m.port) {
+			if detail := env.WantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
 				"certificate is not trusted" {
 				t.Errorf("%s: %q", name, detail)
 			}

@@ -11,16 +11,16 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// hostRewriter is a transport that stands in for DNS. It sends requests for known hosts to loopback listeners.
-type hostRewriter struct {
+// HostRewriter is a transport that stands in for DNS. It sends requests for known hosts to loopback listeners.
+type HostRewriter struct {
 	hosts     map[string]string // maps a host name to the host:port of its listener
-	onRequest func(*http.Request)
+	OnRequest func(*http.Request)
 	next      http.RoundTripper
 }
 
-func (h *hostRewriter) RoundTrip(r *http.Request) (*http.Response, error) {
-	if h.onRequest != nil {
-		h.onRequest(r)
+func (h *HostRewriter) RoundTrip(r *http.Request) (*http.Response, error) {
+	if h.OnRequest != nil {
+		h.OnRequest(r)
 	}
 	if to, known := h.hosts[r.URL.Host]; known {
 		r = r.Clone(r.Context())
@@ -29,39 +29,39 @@ func (h *hostRewriter) RoundTrip(r *http.Request) (*http.Response, error) {
 	return h.next.RoundTrip(r)
 }
 
-// useHostRewriter replaces the nodes with new ones that use h for all requests to identity providers.
-func (e *testEnv) useHostRewriter(h *hostRewriter) {
-	e.t.Helper()
-	outbound := *e.parts.Providers.HTTPClient()
+// UseHostRewriter replaces the nodes with new ones that use h for all requests to identity providers.
+func (e *Env) UseHostRewriter(h *HostRewriter) {
+	e.T.Helper()
+	outbound := *e.Parts.Providers.HTTPClient()
 	h.next, outbound.Transport = outbound.Transport, h
-	e.parts.SignIn = &outbound
-	e.replaceNodes(2)
+	e.Parts.SignIn = &outbound
+	e.ReplaceNodes(2)
 }
 
-// knownIdPEnv is a test region whose fake identity provider uses the host name of a real one, such as Google or Entra
+// KnownIdPEnv is a test region whose fake identity provider uses the host name of a real one, such as Google or Entra
 // ID.
-type knownIdPEnv struct {
-	*testEnv
-	*tenant
+type KnownIdPEnv struct {
+	*Env
+	*Tenant
 	hosts map[string]string
 }
 
-// newKnownIdPEnv creates a test region with one organization, whose identity provider has the given well-known issuer
+// NewKnownIdPEnv creates a test region with one organization, whose identity provider has the given well-known issuer
 // URL.
-func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv {
+func NewKnownIdPEnv(t *testing.T, issuer string, domains ...string) *KnownIdPEnv {
 	t.Helper()
-	e := newTestEnv(t, false)
+	e := NewEnv(t, false)
 	issuerURL, err := url.Parse(issuer)
 	if err != nil {
 		t.Fatal(err)
 	}
-	tn := &tenant{env: e, id: "acme", slug: "acme", connection: "cloud"}
-	tn.settings.AuthMethod = directory.AuthPost
+	tn := &Tenant{Env: e, ID: "acme", Slug: "acme", Connection: "cloud"}
+	tn.Settings.AuthMethod = directory.AuthPost
 	address := ""
 	for range 10 { // retry, because another process may take the port before we listen on it
 		address = findFreeListenAddress(t)
-		tn.provider, err = oidctest.New(oidctest.Config{
-			Addr: address, Issuer: issuer, TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTPClient(),
+		tn.Provider, err = oidctest.New(oidctest.Config{
+			Addr: address, Issuer: issuer, TLS: e.TLS, Now: e.Ledger.Now, Outbound: e.Parts.Providers.HTTPClient(),
 			Clients: []oidctest.Client{{ID: "client-acme", Secret: "client secret of acme"}},
 		})
 		if err == nil {
@@ -71,18 +71,18 @@ func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(tn.provider.Close)
-	p := &knownIdPEnv{e, tn, map[string]string{issuerURL.Host: address}}
-	e.useHostRewriter(&hostRewriter{hosts: p.hosts})
-	tn.createOrg("Acme", domains...)
-	tn.putConnection(true)
+	t.Cleanup(tn.Provider.Close)
+	p := &KnownIdPEnv{e, tn, map[string]string{issuerURL.Host: address}}
+	e.UseHostRewriter(&HostRewriter{hosts: p.hosts})
+	tn.CreateOrg("Acme", domains...)
+	tn.PutConnection(true)
 	return p
 }
 
-// newBrowser returns a browser that rewrites the same hosts as the nodes do.
-func (p *knownIdPEnv) newBrowser() *oidctest.Browser {
-	plain := &http.Transport{TLSClientConfig: p.testEnv.clientTLSConfig(), DisableKeepAlives: true}
-	return oidctest.NewBrowser(&hostRewriter{hosts: p.hosts, next: plain})
+// NewBrowser returns a browser that rewrites the same hosts as the nodes do.
+func (p *KnownIdPEnv) NewBrowser() *oidctest.Browser {
+	plain := &http.Transport{TLSClientConfig: p.Env.ClientTLSConfig(), DisableKeepAlives: true}
+	return oidctest.NewBrowser(&HostRewriter{hosts: p.hosts, next: plain})
 }
 
 func findFreeListenAddress(t *testing.T) string {
@@ -96,15 +96,15 @@ func findFreeListenAddress(t *testing.T) string {
 }
 
 // enableSCIM enables SCIM for the tenant and returns a new SCIM token.
-func (tn *tenant) enableSCIM() string {
-	tn.env.t.Helper()
-	tn.updateOrg(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
-	return tn.env.createSCIMToken(tn.id)
+func enableSCIM(tn *Tenant) string {
+	tn.Env.T.Helper()
+	tn.UpdateOrg(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
+	return tn.Env.CreateSCIMToken(tn.ID)
 }
 
 // sendSCIM sends a SCIM request, as the tenant's identity provider would.
-func (tn *tenant) sendSCIM(token, method, path, body string) reply {
-	tn.env.t.Helper()
-	return tn.env.send(method, tn.env.server.URL+"/scim/v2/"+string(tn.id)+path, "application/scim+json", body,
+func sendSCIM(tn *Tenant, token, method, path, body string) Reply {
+	tn.Env.T.Helper()
+	return tn.Env.Send(method, tn.Env.Server.URL+"/scim/v2/"+string(tn.ID)+path, "application/scim+json", body,
 		"Authorization", "Bearer "+token)
 }

@@ -35,18 +35,18 @@ var forgedHeaderSets = map[string]map[string]string{
 	},
 }
 
-// sendWithForgedHeaders sends a request with the browser's cookies and the given headers. It bypasses the browser, which
+// SendWithForgedHeaders sends a request with the browser's cookies and the given headers. It bypasses the browser, which
 // would select cookies based on the forged Host header.
-func (e *testEnv) sendWithForgedHeaders(
+func (e *Env) SendWithForgedHeaders(
 	b *oidctest.Browser, method, target string, form url.Values, headers map[string]string,
-) reply {
-	e.t.Helper()
-	request := e.newRequest(method, target, form.Encode())
+) Reply {
+	e.T.Helper()
+	request := e.NewRequest(method, target, form.Encode())
 	if method == http.MethodPost {
-		request.Header.Set("Content-Type", formType)
+		request.Header.Set("Content-Type", FormType)
 		request.Header.Set("Sec-Fetch-Site", "same-origin")
 	}
-	for _, cookie := range e.cookiesMatching(b, "") {
+	for _, cookie := range e.CookiesMatching(b, "") {
 		request.AddCookie(cookie)
 	}
 	for name, value := range headers {
@@ -56,22 +56,22 @@ func (e *testEnv) sendWithForgedHeaders(
 		}
 		request.Header.Set(name, value)
 	}
-	transport := http.Transport{TLSClientConfig: e.clientTLSConfig(), DisableKeepAlives: true}
-	resp := e.roundTrip(transport.RoundTrip, request)
-	b.SetCookies(e.serverURL(), (&http.Response{Header: resp.header}).Cookies())
+	transport := http.Transport{TLSClientConfig: e.ClientTLSConfig(), DisableKeepAlives: true}
+	resp := e.RoundTrip(transport.RoundTrip, request)
+	b.SetCookies(e.ServerURL(), (&http.Response{Header: resp.Header}).Cookies())
 	return resp
 }
 
 // checkNoForgedHost checks that the forged host name appears nowhere in the response.
-func (e *testEnv) checkNoForgedHost(a reply, what string) {
-	e.t.Helper()
-	for name, values := range a.header {
+func checkNoForgedHost(e *Env, a Reply, what string) {
+	e.T.Helper()
+	for name, values := range a.Header {
 		if strings.Contains(strings.Join(values, " "), "evil.example") {
-			e.t.Errorf("%s: %s: %s", what, name, values)
+			e.T.Errorf("%s: %s: %s", what, name, values)
 		}
 	}
-	if strings.Contains(a.body, "evil.example") {
-		e.t.Errorf("%s:\n%s", what, a.body)
+	if strings.Contains(a.Body, "evil.example") {
+		e.T.Errorf("%s:\n%s", what, a.Body)
 	}
 }
 
@@ -83,12 +83,12 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 		"directly":               nil,
 		"behind a trusted proxy": {netip.MustParsePrefix("127.0.0.0/8")},
 	} {
-		env := newAppEnv(t, false)
-		env.parts.TrustedProxies = proxies
-		env.replaceNodes(1)
+		env := NewAppEnv(t, false)
+		env.Parts.TrustedProxies = proxies
+		env.ReplaceNodes(1)
 		for name, headers := range forgedHeaderSets {
 			t.Run(setup+"/"+name, func(t *testing.T) {
-				env.testEnv.t = t
+				env.Env.T = t
 				clientIP := "127.0.0.1"
 				if proxies != nil { // the proxy appends the client's IP address to X-Forwarded-For
 					proxied := map[string]string{}
@@ -99,7 +99,7 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 					proxied["X-Forwarded-For"] = strings.TrimPrefix(headers["X-Forwarded-For"]+", "+clientIP, ", ")
 					headers = proxied
 				}
-				env.checkFlowWithForgedHeaders(headers, clientIP)
+				checkFlowWithForgedHeaders(env, headers, clientIP)
 			})
 		}
 	}
@@ -107,73 +107,73 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 
 // checkFlowWithForgedHeaders signs in, fetches several pages and documents, and signs out. Every request includes the
 // given headers. The IP address recorded for the session must be clientIP.
-func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP string) {
-	e := env.testEnv
-	e.t.Helper()
-	b := e.newBrowser()
-	started := e.sendWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}}, headers)
-	e.checkNoForgedHost(started, "start")
-	idpURL := started.header.Get("Location")
-	if want := e.server.URL + "/signin-oidc/" + string(env.connection); mustParseURL(e.t,
+func checkFlowWithForgedHeaders(env *AppEnv, headers map[string]string, clientIP string) {
+	e := env.Env
+	e.T.Helper()
+	b := e.NewBrowser()
+	started := e.SendWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {AppUserEmail}}, headers)
+	checkNoForgedHost(e, started, "start")
+	idpURL := started.Header.Get("Location")
+	if want := e.Server.URL + "/signin-oidc/" + string(env.Connection); MustParseURL(e.T,
 		idpURL).Query().Get("redirect_uri") != want {
-		e.t.Fatalf("the sign-in redirected to %q: %d", idpURL, started.status)
+		e.T.Fatalf("the sign-in redirected to %q: %d", idpURL, started.Status)
 	}
-	callback := e.authenticateAtIdP(b, idpURL, appUserEmail)
-	done := e.sendWithForgedHeaders(b, http.MethodGet, callback, nil, headers)
-	e.checkNoForgedHost(done, "callback")
-	if done.status != http.StatusSeeOther || done.header.Get("Location") != "/" {
-		e.t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
+	callback := e.AuthenticateAtIdP(b, idpURL, AppUserEmail)
+	done := e.SendWithForgedHeaders(b, http.MethodGet, callback, nil, headers)
+	checkNoForgedHost(e, done, "callback")
+	if done.Status != http.StatusSeeOther || done.Header.Get("Location") != "/" {
+		e.T.Fatalf("callback: %d to %q\n%s", done.Status, done.Header.Get("Location"), done.Body)
 	}
-	for _, header := range done.header.Values("Set-Cookie") {
+	for _, header := range done.Header.Values("Set-Cookie") {
 		if c, err := http.ParseSetCookie(header); err != nil || c.Domain != "" || !c.Secure ||
 			!strings.HasPrefix(c.Name, "__Host-") {
-			e.t.Errorf("cookie %s: %v", header, err)
+			e.T.Errorf("cookie %s: %v", header, err)
 		}
 	}
-	session, _ := e.ledger.FSM.View().Session(tokenHash(e.cookiesMatching(b, "domicile_session")[0].Value))
+	session, _ := e.Ledger.FSM.View().Session(TokenHash(e.CookiesMatching(b, "domicile_session")[0].Value))
 	if session == nil || session.Address != clientIP {
-		e.t.Errorf("the session was opened from %+v, want %s", session, clientIP)
+		e.T.Errorf("the session was opened from %+v, want %s", session, clientIP)
 	}
-	anonymous := e.newBrowser()
+	anonymous := e.NewBrowser()
 	for _, path := range []string{
 		"/", "/login", "/login/acme", "/logout", "/nowhere", "/login?return_to=https://evil.example",
 		"/oidc/authorize?client_id=x",
 	} {
-		e.checkNoForgedHost(e.sendWithForgedHeaders(anonymous, http.MethodGet, path, nil, headers), path)
+		checkNoForgedHost(e, e.SendWithForgedHeaders(anonymous, http.MethodGet, path, nil, headers), path)
 	}
 	for _, path := range []string{
 		"/", "/oidc/.well-known/openid-configuration", "/.well-known/oauth-authorization-server", "/api/v1/openapi.json",
 	} {
-		plain := e.get(b, path)
-		forged := e.sendWithForgedHeaders(b, http.MethodGet, path, nil, headers)
-		e.checkNoForgedHost(forged, path)
-		if forged.status != plain.status || forged.body != plain.body {
-			e.t.Errorf("%s differs: %d and %d\n%s", path, plain.status, forged.status, forged.body)
+		plain := e.Get(b, path)
+		forged := e.SendWithForgedHeaders(b, http.MethodGet, path, nil, headers)
+		checkNoForgedHost(e, forged, path)
+		if forged.Status != plain.Status || forged.Body != plain.Body {
+			e.T.Errorf("%s differs: %d and %d\n%s", path, plain.Status, forged.Status, forged.Body)
 		}
 	}
-	logoutResp := e.sendWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
-	e.checkNoForgedHost(logoutResp, "sign-out")
-	if to := mustParseURL(e.t,
-		logoutResp.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), e.server.URL+"/") {
-		e.t.Errorf("the sign-out returned %d to %s", logoutResp.status, to)
+	logoutResp := e.SendWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
+	checkNoForgedHost(e, logoutResp, "sign-out")
+	if to := MustParseURL(e.T,
+		logoutResp.Header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), e.Server.URL+"/") {
+		e.T.Errorf("the sign-out returned %d to %s", logoutResp.Status, to)
 	}
 }
 
 // No email contains a host name or IP address that the client supplied in a header.
 func TestAttack49_emailsIgnoreForgedHeaders(t *testing.T) {
-	env := newLocalEnv(t)
+	env := NewLocalEnv(t)
 	for name, headers := range forgedHeaderSets {
-		form := url.Values{"email": {invitedEmail}, "organization": {"acme"}}
-		sent := env.sendWithForgedHeaders(env.newBrowser(), http.MethodPost, env.server.URL+"/login/local/mail", form, headers)
-		env.checkNoForgedHost(sent, name)
-		emails := env.takeEmails()
+		form := url.Values{"email": {InvitedEmail}, "organization": {"acme"}}
+		sent := env.SendWithForgedHeaders(env.NewBrowser(), http.MethodPost, env.Server.URL+"/login/local/mail", form, headers)
+		checkNoForgedHost(env.Env, sent, name)
+		emails := env.TakeEmails()
 		if len(emails) != 1 {
-			t.Fatalf("%s: status %d, emails %v", name, sent.status, emails)
+			t.Fatalf("%s: status %d, emails %v", name, sent.Status, emails)
 		}
-		if text := emails[0].Subject + emails[0].String(); emails[0].To != invitedEmail ||
+		if text := emails[0].Subject + emails[0].String(); emails[0].To != InvitedEmail ||
 			strings.Contains(text, "evil.example") || strings.Contains(text, "198.51.100.66") {
 			t.Errorf("%s: unexpected email to %s\n%s", name, emails[0].To, text)
 		}
-		env.ledger.Advance(16 * time.Minute) // stay within the rate limit for emails
+		env.Ledger.Advance(16 * time.Minute) // stay within the rate limit for emails
 	}
 }

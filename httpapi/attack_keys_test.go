@@ -60,20 +60,20 @@ func newForgedJWT(kind string, claims map[string]any) string {
 		seal.RandomText(64)
 }
 
-// serveOnNode calls a node's handler directly, without a network connection.
-func (e *testEnv) serveOnNode(
+// ServeOnNode calls a node's handler directly, without a network connection.
+func (e *Env) ServeOnNode(
 	node int, method, target, body string, header http.Header, cookies ...*http.Cookie,
 ) *httptest.ResponseRecorder {
 	request := httptest.NewRequest(method, target, strings.NewReader(body))
 	request.Header = header.Clone()
 	if method == http.MethodPost && header.Get("Content-Type") == "" {
-		request.Header.Set("Content-Type", formType)
+		request.Header.Set("Content-Type", FormType)
 	}
 	for _, cookie := range cookies {
 		request.AddCookie(cookie)
 	}
 	recorder := httptest.NewRecorder()
-	e.nodes[node].ServeHTTP(recorder, request)
+	e.Nodes[node].ServeHTTP(recorder, request)
 	return recorder
 }
 
@@ -83,13 +83,13 @@ func (e *testEnv) serveOnNode(
 func TestAttack42_limitsKeyFetchesUnderLoad(t *testing.T) {
 	t.Parallel()
 	const count, step, refetchInterval = 10_000, 15 * time.Millisecond, 30 * time.Second
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
 	claims := func() map[string]any {
-		now := e.ledger.Now().Unix()
+		now := e.Ledger.Now().Unix()
 		return map[string]any{
-			"iss": acme.provider.Issuer(), "aud": "client-acme", "sub": "sub-alice", "iat": now, "exp": now + 300,
+			"iss": acme.Provider.Issuer(), "aud": "client-acme", "sub": "sub-alice", "iat": now, "exp": now + 300,
 			"jti":   seal.NewID(),
 			"email": "alice@acme.example", "email_verified": true,
 			"events": map[string]any{"http://schemas.openid.net/event/backchannel-logout": map[string]any{}},
@@ -98,28 +98,28 @@ func TestAttack42_limitsKeyFetchesUnderLoad(t *testing.T) {
 	var forgers [2]*tokenForger
 	var honest atomic.Bool
 	honest.Store(true)
-	e.nodes = nil
+	e.Nodes = nil
 	for i := range forgers {
 		forgers[i] = &tokenForger{
-			next: e.parts.Providers.HTTPClient().Transport, now: e.ledger.Now, claims: claims, disabled: &honest,
+			next: e.Parts.Providers.HTTPClient().Transport, now: e.Ledger.Now, claims: claims, disabled: &honest,
 		}
-		e.parts.SignIn = &http.Client{Transport: forgers[i]}
-		e.nodes = append(e.nodes, e.newNode())
+		e.Parts.SignIn = &http.Client{Transport: forgers[i]}
+		e.Nodes = append(e.Nodes, e.NewNode())
 	}
 	signInOnEachNode := func(when string) {
 		t.Helper()
-		for turn := range e.nodes {
-			e.activeNode.Store(int64(turn))
-			if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("node %d, %s: %d %v", turn, when, done.status, e.logs.lastEntry("sign-in refused"))
+		for turn := range e.Nodes {
+			e.ActiveNode.Store(int64(turn))
+			if done := e.SignIn(e.NewBrowser(), "alice@acme.example"); done.Status != http.StatusSeeOther {
+				t.Errorf("node %d, %s: %d %v", turn, when, done.Status, e.Logs.LastEntry("sign-in refused"))
 			}
 		}
 	}
 	signInOnEachNode("before the attack")
-	o, _ := e.ledger.FSM.View().Organization(acme.id)
+	o, _ := e.Ledger.FSM.View().Organization(acme.ID)
 	sessionsBefore := state.Sessions.Count(o)
 	honest.Store(false)
-	e.ledger.Advance(refetchInterval)
+	e.Ledger.Advance(refetchInterval)
 	for _, f := range forgers {
 		f.fetched = nil
 	}
@@ -128,16 +128,16 @@ func TestAttack42_limitsKeyFetchesUnderLoad(t *testing.T) {
 	for worker := range 8 {
 		group.Go(func() {
 			for i := worker; i < count && !t.Failed(); i += 8 {
-				e.ledger.Advance(step)
-				e.sendForgedTokens(t, acme, i%2, claims)
+				e.Ledger.Advance(step)
+				sendForgedTokens(e, t, acme, i%2, claims)
 			}
 		})
 	}
 	group.Wait()
-	if n := strings.Count(e.logs.String(), `"reason":"`+string(oidc.ReasonTokenSignature)+`"`); n != 3*count {
+	if n := strings.Count(e.Logs.String(), `"reason":"`+string(oidc.ReasonTokenSignature)+`"`); n != 3*count {
 		t.Errorf("%d of %d tokens were rejected because of their signature", n, 3*count)
 	}
-	if o, _ := e.ledger.FSM.View().Organization(acme.id); state.Sessions.Count(o) != sessionsBefore {
+	if o, _ := e.Ledger.FSM.View().Organization(acme.ID); state.Sessions.Count(o) != sessionsBefore {
 		t.Errorf("got %d sessions, want %d", state.Sessions.Count(o), sessionsBefore)
 	}
 	for i, f := range forgers {
@@ -153,29 +153,29 @@ func TestAttack42_limitsKeyFetchesUnderLoad(t *testing.T) {
 	}
 
 	honest.Store(true)
-	if err := acme.provider.RotateKey(); err != nil {
+	if err := acme.Provider.RotateKey(); err != nil {
 		t.Fatal(err)
 	}
-	e.ledger.Advance(refetchInterval)
+	e.Ledger.Advance(refetchInterval)
 	signInOnEachNode("after the provider changed its key")
 }
 
 // sendForgedTokens sends a forged ID token, logout token and revocation token to a node, and checks that each is
 // rejected.
-func (e *testEnv) sendForgedTokens(t *testing.T, tn *tenant, node int, claims func() map[string]any) {
+func sendForgedTokens(e *Env, t *testing.T, tn *Tenant, node int, claims func() map[string]any) {
 	sameOrigin := http.Header{"Sec-Fetch-Site": {"same-origin"}}
-	started := e.serveOnNode(node, http.MethodPost, "/login/start", url.Values{"organization": {tn.slug}}.Encode(), sameOrigin)
+	started := e.ServeOnNode(node, http.MethodPost, "/login/start", url.Values{"organization": {tn.Slug}}.Encode(), sameOrigin)
 	query := url.Values{
 		"code": {"code"}, "state": {parseURLOrEmpty(started.Header().Get("Location")).Query().Get("state")},
-		"iss": {tn.provider.Issuer()},
+		"iss": {tn.Provider.Issuer()},
 	}
-	callback := "/signin-oidc/" + string(tn.connection) + "?" + query.Encode()
-	if a := e.serveOnNode(node, http.MethodGet, callback, "", http.Header{},
+	callback := "/signin-oidc/" + string(tn.Connection) + "?" + query.Encode()
+	if a := e.ServeOnNode(node, http.MethodGet, callback, "", http.Header{},
 		started.Result().Cookies()...); a.Code != http.StatusForbidden {
 		t.Errorf("sign-in: callback status %d, start status %d", a.Code, started.Code)
 	}
 	logout := url.Values{"logout_token": {newForgedJWT("logout+jwt", claims())}}.Encode()
-	if a := e.serveOnNode(node, http.MethodPost, "/backchannel-logout/"+string(tn.connection), logout,
+	if a := e.ServeOnNode(node, http.MethodPost, "/backchannel-logout/"+string(tn.Connection), logout,
 		http.Header{}); a.Code != http.StatusBadRequest {
 		t.Errorf("a logout token: %d %s", a.Code, a.Body)
 	}
@@ -184,7 +184,7 @@ func (e *testEnv) sendForgedTokens(t *testing.T, tn *tenant, node int, claims fu
 		"Authorization": {"Bearer " + newForgedJWT("global-token-revocation+jwt", claims())},
 	}
 	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
-	if a := e.serveOnNode(node, http.MethodPost, "/revoke/"+string(tn.connection), body,
+	if a := e.ServeOnNode(node, http.MethodPost, "/revoke/"+string(tn.Connection), body,
 		bearer); a.Code != http.StatusUnauthorized {
 		t.Errorf("a revocation: %d %s", a.Code, a.Body)
 	}

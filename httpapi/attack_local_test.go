@@ -17,29 +17,29 @@ import (
 // user cannot erase.
 func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	const breakGlassEmail = "spare@globex.example"
-	e := newLocalEnv(t).testEnv
-	env := &localEnv{e, e.addTenant("globex", "globex.example")}
-	env.addProvisionedUser("sub-bob", "bob@globex.example")
-	env.setBreakGlassAddresses(breakGlassEmail)
-	key := env.newAuthenticator()
-	codes := env.enroll(breakGlassEmail, key)
+	e := NewLocalEnv(t).Env
+	env := &LocalEnv{Env: e, Tenant: e.AddTenant("globex", "globex.example")}
+	env.AddProvisionedUser("sub-bob", "bob@globex.example")
+	env.SetBreakGlassAddresses(breakGlassEmail)
+	key := env.NewAuthenticator()
+	codes := enroll(env, breakGlassEmail, key)
 	checkSSOWorks := func() {
 		t.Helper()
-		if done := e.signIn(e.newBrowser(), "bob@globex.example"); done.status != http.StatusSeeOther {
-			t.Fatalf("sign-in through the identity provider: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
+		if done := e.SignIn(e.NewBrowser(), "bob@globex.example"); done.Status != http.StatusSeeOther {
+			t.Fatalf("sign-in through the identity provider: %d %v", done.Status, e.Logs.LastEntry("sign-in refused"))
 		}
 	}
 	// evidence returns the audit log entries for break-glass sessions, and the number of notification emails queued for
 	// them.
 	evidence := func() (rows []*directory.AuditRow, notified int) {
-		o, _ := e.ledger.FSM.View().Organization(env.id)
+		o, _ := e.Ledger.FSM.View().Organization(env.ID)
 		for row := range o.AuditRows() {
 			if row.Event == "session.break_glass" {
 				rows = append(rows, row)
 			}
 		}
-		for message := range e.ledger.FSM.View().Messages() {
-			if message.Kind == directory.MessageBreakGlass && message.Organization == env.id &&
+		for message := range e.Ledger.FSM.View().Messages() {
+			if message.Kind == directory.MessageBreakGlass && message.Organization == env.ID &&
 				message.Subject == breakGlassEmail {
 				notified++
 			}
@@ -49,33 +49,33 @@ func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	checkSSOWorks()
 
 	// A guessed recovery code must not open a session, and neither must the first factor alone.
-	b := env.newBrowser()
-	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
+	b := env.NewBrowser()
+	wantRedirect(env, env.Post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"},
 	}), "/login/emergency/code")
-	env.wantSignedOut(b)
-	b = env.newBrowser()
-	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
+	wantSignedOut(env, b)
+	b = env.NewBrowser()
+	wantRedirect(env, env.Post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {codes[0]},
 	}), "/login/emergency/code")
-	env.extractFromEmail(breakGlassEmail, emailCodePattern)
-	env.wantSignedOut(b)
+	env.ExtractFromEmail(breakGlassEmail, EmailCodePattern)
+	wantSignedOut(env, b)
 	if rows, notified := evidence(); len(rows) != 0 || notified != 0 {
 		t.Errorf("before any sign-in: %d audit entries, %d notifications", len(rows), notified)
 	}
 
-	for n, firstFactor := range []func() reply{
-		func() reply { return env.signInWithPasskey(b, "/login/emergency", key) },
-		func() reply {
-			return env.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[1]}})
+	for n, firstFactor := range []func() Reply{
+		func() Reply { return signInWithPasskey(env, b, "/login/emergency", key) },
+		func() Reply {
+			return env.Post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[1]}})
 		},
 	} {
-		b = env.newBrowser()
-		env.wantRedirect(firstFactor(), "/login/emergency/code")
-		env.wantRedirect(env.post(b, "/login/emergency/code", url.Values{
-			"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)},
+		b = env.NewBrowser()
+		wantRedirect(env, firstFactor(), "/login/emergency/code")
+		wantRedirect(env, env.Post(b, "/login/emergency/code", url.Values{
+			"code": {env.ExtractFromEmail(breakGlassEmail, EmailCodePattern)},
 		}), "/")
-		session := env.storedSession(b)
+		session := storedSession(env, b)
 		if session == nil || session.Kind != directory.SessionBreakGlass || session.Email != breakGlassEmail {
 			t.Fatalf("session %+v", session)
 		}
@@ -89,25 +89,25 @@ func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 		}
 	}
 	checkSSOWorks()
-	env.checkBreakGlassPermissions(b)
+	checkBreakGlassPermissions(env, b)
 	if rows, notified := evidence(); len(rows) != 2 || notified != 2 {
 		t.Errorf("at the end: %d audit entries, %d notifications", len(rows), notified)
 	}
-	e.ledger.Advance(time.Duration(directory.BreakGlassLifetime)*time.Microsecond + time.Second)
-	if page := env.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
-		t.Errorf("after an hour, the session endpoint returned %d, want 401", page.status)
+	e.Ledger.Advance(time.Duration(directory.BreakGlassLifetime)*time.Microsecond + time.Second)
+	if page := env.GetPage(b, "/api/v1/session"); page.Status != http.StatusUnauthorized {
+		t.Errorf("after an hour, the session endpoint returned %d, want 401", page.Status)
 	}
 }
 
 // checkBreakGlassPermissions checks that a break-glass session can access only the data that is needed to repair
 // sign-in.
-func (env *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
-	env.testEnv.t.Helper()
-	base := "/api/v1/organizations/" + string(env.id)
-	cookies := b.Cookies(mustParseURL(env.testEnv.t, env.origin()))
+func checkBreakGlassPermissions(env *LocalEnv, b *oidctest.Browser) {
+	env.Env.T.Helper()
+	base := "/api/v1/organizations/" + string(env.ID)
+	cookies := b.Cookies(MustParseURL(env.Env.T, env.Origin()))
 	i := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == "domicile_session" })
 	if i < 0 {
-		env.testEnv.t.Fatal("no session cookie")
+		env.Env.T.Fatal("no session cookie")
 	}
 	for what, want := range map[string]int{
 		"GET " + base + "/connections": http.StatusOK, "GET " + base + "/users": http.StatusForbidden,
@@ -116,11 +116,11 @@ func (env *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
 		"POST " + base + "/scim-tokens": http.StatusForbidden,
 	} {
 		method, path, _ := strings.Cut(what, " ")
-		a := env.serveOnNode(0, method, path, "{}", http.Header{
+		a := env.ServeOnNode(0, method, path, "{}", http.Header{
 			"Sec-Fetch-Site": {"same-origin"}, "Content-Type": {"application/json"},
 		}, cookies[i])
 		if a.Code != want {
-			env.testEnv.t.Errorf("%s: %d, want %d\n%s", what, a.Code, want, a.Body)
+			env.Env.T.Errorf("%s: %d, want %d\n%s", what, a.Code, want, a.Body)
 		}
 	}
 }

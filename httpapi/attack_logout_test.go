@@ -15,19 +15,19 @@ import (
 // A token that was issued for one purpose is rejected for every other purpose.
 func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 	e, acme := newLogoutEnv(t)
-	b := acme.signInWithNewBrowser("alice@acme.example")
-	address := acme.connectionURL("/revoke/")
+	b := signInWithNewBrowser(acme, "alice@acme.example")
+	address := acme.ConnectionURL("/revoke/")
 	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
 	idToken := func(faults ...oidctest.Fault) string {
-		acme.provider.SetFaults(oidctest.Faults{Lasting: faults})
-		defer acme.provider.SetFaults(oidctest.Faults{})
-		token, err := acme.provider.IDToken("client-acme", "sub-alice", "nonce")
+		acme.Provider.SetFaults(oidctest.Faults{Lasting: faults})
+		defer acme.Provider.SetFaults(oidctest.Faults{})
+		token, err := acme.Provider.IDToken("client-acme", "sub-alice", "nonce")
 		if err != nil {
 			t.Fatal(err)
 		}
 		return token
 	}
-	revocation, err := acme.provider.RevocationToken("client-acme", address)
+	revocation, err := acme.Provider.RevocationToken("client-acme", address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,50 +36,50 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 		"ID token without nonce":    idToken(oidctest.NonceMissing),
 		"ID token with the event":   idToken(oidctest.EventsClaim),
 		"access token with events":  idToken(oidctest.EventsClaim, oidctest.NonceMissing, oidctest.TypAccessToken),
-		"logout token of other typ": acme.newLogoutToken("sub-alice", "", oidctest.LogoutWrongTyp),
+		"logout token of other typ": newLogoutToken(acme, "sub-alice", "", oidctest.LogoutWrongTyp),
 		"revocation token":          revocation,
 	} {
 		t.Run(name+" as a logout token", func(t *testing.T) {
-			e.t = t
-			wantJSONError(t, acme.sendLogoutToken(token), http.StatusBadRequest, "invalid_request")
-			e.wantSignedIn(b, true)
+			e.T = t
+			WantJSONError(t, sendLogoutToken(acme, token), http.StatusBadRequest, "invalid_request")
+			e.WantSignedIn(b, true)
 		})
 	}
 	for name, token := range map[string]string{
 		"ID token":               idToken(),
 		"ID token without nonce": idToken(oidctest.NonceMissing),
 		"access token":           idToken(oidctest.TypAccessToken, oidctest.NonceMissing),
-		"logout token":           acme.newLogoutToken("sub-alice", ""),
+		"logout token":           newLogoutToken(acme, "sub-alice", ""),
 	} {
 		t.Run(name+" as a revocation token", func(t *testing.T) {
-			e.t = t
-			a := e.send(http.MethodPost, address, "application/json", body, "Authorization", "Bearer "+token)
-			if a.status != http.StatusUnauthorized && a.status != http.StatusForbidden {
-				t.Errorf("status %d %s", a.status, a.body)
+			e.T = t
+			a := e.Send(http.MethodPost, address, "application/json", body, "Authorization", "Bearer "+token)
+			if a.Status != http.StatusUnauthorized && a.Status != http.StatusForbidden {
+				t.Errorf("status %d %s", a.Status, a.Body)
 			}
-			e.wantSignedIn(b, true)
+			e.WantSignedIn(b, true)
 		})
 	}
 	for _, fault := range []oidctest.Fault{oidctest.EventsClaim, oidctest.TypAccessToken} {
 		t.Run(string(fault)+" as an ID token", func(t *testing.T) {
-			e.t = t
-			b := e.newBrowser()
-			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-			acme.configureIdP("", fault)
-			e.wantRefusal(b, e.get(b, callback), oidc.ReasonTokenType)
-			acme.configureIdP("")
+			e.T = t
+			b := e.NewBrowser()
+			callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+			acme.ConfigureIdP("", fault)
+			e.WantRefusal(b, e.Get(b, callback), oidc.ReasonTokenType)
+			acme.ConfigureIdP("")
 		})
 	}
 }
 
 func TestAttack51_forgedBackChannelLogoutIsRejected(t *testing.T) {
 	e, acme := newLogoutEnv(t)
-	evil := e.addTenant("evil", "evil.example")
-	evil.addProvisionedUser("sub-alice", "alice@evil.example") // same subject at a different identity provider
-	acme.provider.AddUser(oidctest.User{Subject: "unused"})
-	alice := acme.signInWithNewBrowser("alice@acme.example")
-	mallory := evil.signInWithNewBrowser("alice@evil.example")
-	sid := acme.idpSessionIDs()[0]
+	evil := e.AddTenant("evil", "evil.example")
+	evil.AddProvisionedUser("sub-alice", "alice@evil.example") // same subject at a different identity provider
+	acme.Provider.AddUser(oidctest.User{Subject: "unused"})
+	alice := signInWithNewBrowser(acme, "alice@acme.example")
+	mallory := signInWithNewBrowser(evil, "alice@evil.example")
+	sid := idpSessionIDs(acme)[0]
 
 	for _, fault := range []oidctest.Fault{
 		oidctest.LogoutAlgNone, oidctest.LogoutWrongAlg, oidctest.LogoutSigBad, oidctest.LogoutWrongAud,
@@ -91,74 +91,74 @@ func TestAttack51_forgedBackChannelLogoutIsRejected(t *testing.T) {
 		oidctest.DuplicateClaims, oidctest.CaseFoldedClaims, oidctest.BigToken,
 	} {
 		t.Run(string(fault), func(t *testing.T) {
-			e.t = t
-			token := acme.newLogoutToken("sub-alice", sid, fault)
+			e.T = t
+			token := newLogoutToken(acme, "sub-alice", sid, fault)
 			if fault == oidctest.BigToken { // exceeds the request size limit
-				if a := acme.sendLogoutToken(token); a.status != http.StatusRequestEntityTooLarge {
-					t.Errorf("status %d", a.status)
+				if a := sendLogoutToken(acme, token); a.Status != http.StatusRequestEntityTooLarge {
+					t.Errorf("status %d", a.Status)
 				}
 				return
 			}
-			wantJSONError(t, acme.sendLogoutToken(token), http.StatusBadRequest, "invalid_request")
+			WantJSONError(t, sendLogoutToken(acme, token), http.StatusBadRequest, "invalid_request")
 		})
 	}
-	e.t = t
-	e.wantSignedIn(alice, true)
+	e.T = t
+	e.WantSignedIn(alice, true)
 
 	t.Run("expired, even allowing for clock skew", func(t *testing.T) {
-		e.t = t
-		token := acme.newLogoutToken("sub-alice", sid)
-		e.ledger.Advance(7*time.Minute + time.Second)
-		wantJSONError(t, acme.sendLogoutToken(token), http.StatusBadRequest, "invalid_request")
-		e.wantSignedIn(alice, true)
+		e.T = t
+		token := newLogoutToken(acme, "sub-alice", sid)
+		e.Ledger.Advance(7*time.Minute + time.Second)
+		WantJSONError(t, sendLogoutToken(acme, token), http.StatusBadRequest, "invalid_request")
+		e.WantSignedIn(alice, true)
 	})
 	t.Run("other tenant's provider at our connection", func(t *testing.T) {
-		e.t = t
-		wantJSONError(t, acme.sendLogoutToken(evil.newLogoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
-		foreign, err := evil.provider.LogoutToken("client-acme", "sub-alice", sid)
+		e.T = t
+		WantJSONError(t, sendLogoutToken(acme, newLogoutToken(evil, "sub-alice", "")), http.StatusBadRequest, "invalid_request")
+		foreign, err := evil.Provider.LogoutToken("client-acme", "sub-alice", sid)
 		if err != nil {
 			t.Fatal(err)
 		}
-		wantJSONError(t, acme.sendLogoutToken(foreign), http.StatusBadRequest, "invalid_request")
-		e.wantSignedIn(alice, true)
+		WantJSONError(t, sendLogoutToken(acme, foreign), http.StatusBadRequest, "invalid_request")
+		e.WantSignedIn(alice, true)
 	})
 	t.Run("other tenant's provider at its own connection", func(t *testing.T) {
-		e.t = t
-		if a := evil.sendLogoutToken(evil.newLogoutToken("sub-alice", "")); a.status != http.StatusOK {
-			t.Errorf("status %d", a.status)
+		e.T = t
+		if a := sendLogoutToken(evil, newLogoutToken(evil, "sub-alice", "")); a.Status != http.StatusOK {
+			t.Errorf("status %d", a.Status)
 		}
-		e.wantSignedIn(mallory, false)
-		e.wantSignedIn(alice, true)
+		e.WantSignedIn(mallory, false)
+		e.WantSignedIn(alice, true)
 	})
 	t.Run("our token at another tenant's connection", func(t *testing.T) {
-		e.t = t
-		wantJSONError(t, evil.sendLogoutToken(acme.newLogoutToken("sub-alice", sid)), http.StatusBadRequest, "invalid_request")
-		e.wantSignedIn(alice, true)
+		e.T = t
+		WantJSONError(t, sendLogoutToken(evil, newLogoutToken(acme, "sub-alice", sid)), http.StatusBadRequest, "invalid_request")
+		e.WantSignedIn(alice, true)
 	})
 	t.Run("replayed", func(t *testing.T) {
-		e.t = t
-		token := acme.newLogoutToken("sub-alice", sid)
-		if a := acme.sendLogoutToken(token); a.status != http.StatusOK {
-			t.Errorf("status %d", a.status)
+		e.T = t
+		token := newLogoutToken(acme, "sub-alice", sid)
+		if a := sendLogoutToken(acme, token); a.Status != http.StatusOK {
+			t.Errorf("status %d", a.Status)
 		}
-		e.wantSignedIn(alice, false)
-		newBrowser := acme.signInWithNewBrowser("alice@acme.example")
-		e.activeNode.Store(1)
+		e.WantSignedIn(alice, false)
+		newBrowser := signInWithNewBrowser(acme, "alice@acme.example")
+		e.ActiveNode.Store(1)
 		// The token must be accepted even though its session has already ended.
-		if a := acme.sendLogoutToken(token); a.status != http.StatusOK {
-			t.Errorf("status %d", a.status)
+		if a := sendLogoutToken(acme, token); a.Status != http.StatusOK {
+			t.Errorf("status %d", a.Status)
 		}
-		e.wantSignedIn(newBrowser, true)
+		e.WantSignedIn(newBrowser, true)
 	})
 }
 
 func TestAttack52_forgedFrontChannelLogoutHasNoEffect(t *testing.T) {
 	e, acme := newLogoutEnv(t)
-	evil := e.addTenant("evil", "evil.example")
-	b := acme.signInWithNewBrowser("alice@acme.example")
-	sid, issuer := acme.idpSessionIDs()[0], acme.provider.Issuer()
+	evil := e.AddTenant("evil", "evil.example")
+	b := signInWithNewBrowser(acme, "alice@acme.example")
+	sid, issuer := idpSessionIDs(acme)[0], acme.Provider.Issuer()
 	for name, test := range map[string]struct {
-		target *tenant
+		target *Tenant
 		query  url.Values
 		want   int
 	}{
@@ -169,75 +169,75 @@ func TestAttack52_forgedFrontChannelLogoutHasNoEffect(t *testing.T) {
 		"long sid":          {acme, url.Values{"iss": {issuer}, "sid": {strings.Repeat("s", 256)}}, http.StatusBadRequest},
 		"two sids":          {acme, url.Values{"iss": {issuer}, "sid": {"x", sid}}, http.StatusBadRequest},
 		"two issuers":       {acme, url.Values{"iss": {"https://evil.example", issuer}, "sid": {sid}}, http.StatusBadRequest},
-		"other issuer":      {acme, url.Values{"iss": {evil.provider.Issuer()}, "sid": {sid}}, http.StatusBadRequest},
+		"other issuer":      {acme, url.Values{"iss": {evil.Provider.Issuer()}, "sid": {sid}}, http.StatusBadRequest},
 		"issuer with slash": {acme, url.Values{"iss": {issuer + "/"}, "sid": {sid}}, http.StatusBadRequest},
 		"guessed sid":       {acme, url.Values{"iss": {issuer}, "sid": {"guessed"}}, http.StatusOK},
 		"other connection":  {evil, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest},
-		"evil's own":        {evil, url.Values{"iss": {evil.provider.Issuer()}, "sid": {sid}}, http.StatusOK},
+		"evil's own":        {evil, url.Values{"iss": {evil.Provider.Issuer()}, "sid": {sid}}, http.StatusOK},
 		"unknown connection": {
-			&tenant{env: e, connection: "unknown"}, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest,
+			&Tenant{Env: e, Connection: "unknown"}, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e.t = t
-			before := e.ledger.FSM.View().Seq()
-			a := e.sendFrontchannelLogout(test.target, test.query)
-			if a.status != test.want {
-				t.Errorf("status %d, want %d", a.status, test.want)
+			e.T = t
+			before := e.Ledger.FSM.View().Seq()
+			a := sendFrontchannelLogout(e, test.target, test.query)
+			if a.Status != test.want {
+				t.Errorf("status %d, want %d", a.Status, test.want)
 			}
-			if framed := strings.Contains(a.header.Get("Content-Security-Policy"),
+			if framed := strings.Contains(a.Header.Get("Content-Security-Policy"),
 				"frame-ancestors 'none'"); framed != (test.want != http.StatusOK) {
-				t.Errorf("policy %q", a.header.Get("Content-Security-Policy"))
+				t.Errorf("policy %q", a.Header.Get("Content-Security-Policy"))
 			}
-			if after := e.ledger.FSM.View().Seq(); after != before {
+			if after := e.Ledger.FSM.View().Seq(); after != before {
 				t.Error("a forged request caused a write to the ledger")
 			}
-			e.wantSignedIn(b, true)
+			e.WantSignedIn(b, true)
 		})
 	}
-	e.t = t
+	e.T = t
 	query := url.Values{"iss": {issuer}, "sid": {sid}}
-	if a := e.send(http.MethodHead, acme.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "",
-		""); a.status != http.StatusMethodNotAllowed {
-		t.Errorf("HEAD: %d", a.status)
+	if a := e.Send(http.MethodHead, acme.ConnectionURL("/frontchannel-logout/")+"?"+query.Encode(), "",
+		""); a.Status != http.StatusMethodNotAllowed {
+		t.Errorf("HEAD: %d", a.Status)
 	}
-	if a := e.send(http.MethodPost, acme.connectionURL("/frontchannel-logout/"), formType,
-		query.Encode()); a.status != http.StatusMethodNotAllowed {
-		t.Errorf("POST: %d", a.status)
+	if a := e.Send(http.MethodPost, acme.ConnectionURL("/frontchannel-logout/"), FormType,
+		query.Encode()); a.Status != http.StatusMethodNotAllowed {
+		t.Errorf("POST: %d", a.Status)
 	}
-	e.wantSignedIn(b, true)
-	if a := e.sendFrontchannelLogout(acme, query); a.status != http.StatusOK {
-		t.Errorf("status %d", a.status)
+	e.WantSignedIn(b, true)
+	if a := sendFrontchannelLogout(e, acme, query); a.Status != http.StatusOK {
+		t.Errorf("status %d", a.Status)
 	}
-	e.wantSignedIn(b, false)
+	e.WantSignedIn(b, false)
 }
 
 func TestAttack59_forgedTokenRevocationIsRejected(t *testing.T) {
 	e, acme := newLogoutEnv(t)
-	evil := e.addTenant("evil", "evil.example")
-	evil.addProvisionedUser("sub-alice", "alice@evil.example")
-	evil.addUser(directory.SourceSCIM, "eve@evil.example", "shared@evil.example")
-	alice := acme.signInWithNewBrowser("alice@acme.example")
-	revoke := func(tn *tenant, token, subject string) reply {
-		return e.send(http.MethodPost, tn.connectionURL("/revoke/"), "application/json", `{"sub_id":`+subject+`}`,
+	evil := e.AddTenant("evil", "evil.example")
+	evil.AddProvisionedUser("sub-alice", "alice@evil.example")
+	evil.AddUser(directory.SourceSCIM, "eve@evil.example", "shared@evil.example")
+	alice := signInWithNewBrowser(acme, "alice@acme.example")
+	revoke := func(tn *Tenant, token, subject string) Reply {
+		return e.Send(http.MethodPost, tn.ConnectionURL("/revoke/"), "application/json", `{"sub_id":`+subject+`}`,
 			"Authorization", "Bearer "+token)
 	}
-	sign := func(tn *tenant, client, endpoint string, faults ...oidctest.Fault) string {
+	sign := func(tn *Tenant, client, endpoint string, faults ...oidctest.Fault) string {
 		t.Helper()
-		tn.provider.SetFaults(oidctest.Faults{Lasting: faults})
-		defer tn.provider.SetFaults(oidctest.Faults{})
-		token, err := tn.provider.RevocationToken(client, endpoint)
+		tn.Provider.SetFaults(oidctest.Faults{Lasting: faults})
+		defer tn.Provider.SetFaults(oidctest.Faults{})
+		token, err := tn.Provider.RevocationToken(client, endpoint)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return token
 	}
-	acmeURL := acme.connectionURL("/revoke/")
-	evilURL := evil.connectionURL("/revoke/")
+	acmeURL := acme.ConnectionURL("/revoke/")
+	evilURL := evil.ConnectionURL("/revoke/")
 	byEmail := `{"format":"email","email":"alice@acme.example"}`
-	bySubject := `{"format":"iss_sub","iss":"` + acme.provider.Issuer() + `","sub":"sub-alice"}`
+	bySubject := `{"format":"iss_sub","iss":"` + acme.Provider.Issuer() + `","sub":"sub-alice"}`
 	for name, test := range map[string]struct {
-		target  *tenant
+		target  *Tenant
 		token   string
 		subject string
 		want    int
@@ -313,32 +313,32 @@ func TestAttack59_forgedTokenRevocationIsRejected(t *testing.T) {
 		},
 		"issuer of the other tenant at ours": {
 			acme, sign(acme, "client-acme", acmeURL),
-			`{"format":"iss_sub","iss":"` + evil.provider.Issuer() + `","sub":"sub-alice"}`, http.StatusNotFound,
+			`{"format":"iss_sub","iss":"` + evil.Provider.Issuer() + `","sub":"sub-alice"}`, http.StatusNotFound,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e.t = t
-			if a := revoke(test.target, test.token, test.subject); a.status != test.want {
-				t.Errorf("status %d, want %d: %s", a.status, test.want, a.body)
+			e.T = t
+			if a := revoke(test.target, test.token, test.subject); a.Status != test.want {
+				t.Errorf("status %d, want %d: %s", a.Status, test.want, a.Body)
 			}
-			e.wantSignedIn(alice, true)
+			e.WantSignedIn(alice, true)
 		})
 	}
-	e.t = t
+	e.T = t
 	// The same subject at the other identity provider is a different user.
-	mallory := evil.signInWithNewBrowser("alice@evil.example")
+	mallory := signInWithNewBrowser(evil, "alice@evil.example")
 	if a := revoke(evil, sign(evil, "client-evil", evilURL),
-		`{"format":"opaque","id":"sub-alice"}`); a.status != http.StatusNoContent {
-		t.Errorf("status %d", a.status)
+		`{"format":"opaque","id":"sub-alice"}`); a.Status != http.StatusNoContent {
+		t.Errorf("status %d", a.Status)
 	}
-	e.wantSignedIn(mallory, false)
-	e.wantSignedIn(alice, true)
+	e.WantSignedIn(mallory, false)
+	e.WantSignedIn(alice, true)
 	// A token that has revoked one user's sessions cannot be reused for another user.
 	token := sign(acme, "client-acme", acmeURL)
-	acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	if a := revoke(acme, token, `{"format":"email","email":"bob@acme.example"}`); a.status != http.StatusNoContent {
-		t.Errorf("status %d", a.status)
+	acme.AddProvisionedUser("sub-bob", "bob@acme.example")
+	if a := revoke(acme, token, `{"format":"email","email":"bob@acme.example"}`); a.Status != http.StatusNoContent {
+		t.Errorf("status %d", a.Status)
 	}
-	wantJSONError(t, revoke(acme, token, byEmail), http.StatusUnauthorized, "invalid_token")
-	e.wantSignedIn(alice, true)
+	WantJSONError(t, revoke(acme, token, byEmail), http.StatusUnauthorized, "invalid_token")
+	e.WantSignedIn(alice, true)
 }

@@ -108,8 +108,8 @@ func (tl *trapListener) internalHosts() []string {
 // maliciousIdP is an attacker-controlled identity provider that tries to reach our internal network. It closes the
 // connection after each response, and always authenticates the user as Alice.
 type maliciousIdP struct {
-	*testEnv
-	*tenant
+	*Env
+	*Tenant
 	port      string
 	issuer    string
 	key       *ecdsa.PrivateKey
@@ -133,11 +133,11 @@ const maliciousIdPHost = "idp.acme.example"
 
 func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	t.Helper()
-	e := newTestEnv(t, false)
-	m := &maliciousIdP{testEnv: e, tenant: &tenant{env: e, id: "acme", slug: "acme", connection: "mole"}, ca: newTestCA(t)}
+	e := NewEnv(t, false)
+	m := &maliciousIdP{Env: e, Tenant: &Tenant{Env: e, ID: "acme", Slug: "acme", Connection: "mole"}, ca: newTestCA(t)}
 	m.key = newECDSAKey(t)
-	m.dns.SetAddresses(maliciousIdPHost, mustParseAddrs("127.0.0.1"))
-	e.roots.AddCert(m.ca.certificate)
+	m.DNS.SetAddresses(maliciousIdPHost, mustParseAddrs("127.0.0.1"))
+	e.Roots.AddCert(m.ca.certificate)
 
 	server := httptest.NewUnstartedServer(m)
 	server.Config.ErrorLog = log.New(io.Discard, "", 0) // silence the expected TLS handshake errors
@@ -160,16 +160,16 @@ func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	m.requestCounts = make(map[string]int)
 	m.certs = map[string]tls.Certificate{maliciousIdPHost: m.validCert}
 
-	secret, err := e.parts.Keyring.Seal(oidc.ClientSecretScope(testIdentity, m.id, m.connection), seal.NewSecret("hush"))
+	secret, err := e.Parts.Keyring.Seal(oidc.ClientSecretScope(Identity, m.ID, m.Connection), seal.NewSecret("hush"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.createOrg("Acme", "acme.example")
-	m.propose(&command.PutConnection{
-		ID: m.connection, Issuer: m.issuer, ClientID: "client", ClientSecret: secret, Enabled: true,
+	m.CreateOrg("Acme", "acme.example")
+	m.Propose(&command.PutConnection{
+		ID: m.Connection, Issuer: m.issuer, ClientID: "client", ClientSecret: secret, Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	m.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
+	m.AddUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	m.resetBehavior()
 	return m
 }
@@ -185,8 +185,8 @@ func (m *maliciousIdP) resetBehavior() {
 	}
 	m.redirects, m.after, m.overrides, m.omitProfile = make(map[string]string), make(map[string]func()), nil, false
 	m.mu.Unlock()
-	m.dns.SetAddresses(maliciousIdPHost, mustParseAddrs("127.0.0.1"))
-	m.replaceNodes(1)
+	m.DNS.SetAddresses(maliciousIdPHost, mustParseAddrs("127.0.0.1"))
+	m.ReplaceNodes(1)
 }
 
 // withLock calls change while holding m.mu.
@@ -239,7 +239,7 @@ func (m *maliciousIdP) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // newIDToken returns a valid ID token.
 func (m *maliciousIdP) newIDToken() string {
-	now := m.ledger.Now().Unix()
+	now := m.Ledger.Now().Unix()
 	claims := map[string]any{
 		"iss": m.issuer, "aud": "client", "sub": "sub-alice", "iat": now, "exp": now + 300, "nonce": m.nonce,
 	}
@@ -263,15 +263,15 @@ func (m *maliciousIdP) newIDToken() string {
 }
 
 // runSignIn runs a complete sign-in, skipping the identity provider's own page, and returns the last response.
-func (m *maliciousIdP) runSignIn(b *oidctest.Browser) reply {
-	idpURL, page := m.startSignIn(b, url.Values{"organization": {m.slug}})
+func (m *maliciousIdP) runSignIn(b *oidctest.Browser) Reply {
+	idpURL, page := m.StartSignIn(b, url.Values{"organization": {m.Slug}})
 	if idpURL == "" {
 		return page
 	}
 	sent := parseURLOrEmpty(idpURL).Query()
 	m.withLock(func() { m.nonce = sent.Get("nonce") })
-	return m.get(b,
-		"/signin-oidc/"+string(m.connection)+"?"+url.Values{"code": {"code"}, "state": {sent.Get("state")}}.Encode())
+	return m.Get(b,
+		"/signin-oidc/"+string(m.Connection)+"?"+url.Values{"code": {"code"}, "state": {sent.Get("state")}}.Encode())
 }
 
 // testCA is a certificate authority for tests.

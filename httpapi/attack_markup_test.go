@@ -14,13 +14,13 @@ import (
 
 // checkSecurityHeaders checks that a page's headers forbid embedding it in a frame, and prevent injected content from
 // running. If allowScripts is true, the policy must allow our own scripts.
-func (e *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) {
-	e.t.Helper()
+func checkSecurityHeaders(e *Env, a Reply, what string, allowScripts bool) {
+	e.T.Helper()
 	policy := map[string]string{}
-	for directive := range strings.SplitSeq(a.header.Get("Content-Security-Policy"), ";") {
+	for directive := range strings.SplitSeq(a.Header.Get("Content-Security-Policy"), ";") {
 		name, sources, _ := strings.Cut(strings.TrimSpace(directive), " ")
 		if _, twice := policy[name]; twice {
-			e.t.Errorf("%s: duplicate directive %s", what, name)
+			e.T.Errorf("%s: duplicate directive %s", what, name)
 		}
 		policy[name] = sources
 	}
@@ -28,7 +28,7 @@ func (e *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) 
 		"default-src": "'none'", "style-src": "'self'", "img-src": "'self'", "form-action": "'self' https:",
 		"frame-ancestors": "'none'", "base-uri": "'none'",
 	}
-	if e.parts.Dev {
+	if e.Parts.Dev {
 		want["form-action"] += " http:"
 	}
 	if allowScripts {
@@ -36,25 +36,25 @@ func (e *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) 
 	}
 	for name, sources := range want {
 		if policy[name] != sources {
-			e.t.Errorf("%s: %s is %q, want %q", what, name, policy[name], sources)
+			e.T.Errorf("%s: %s is %q, want %q", what, name, policy[name], sources)
 		}
 	}
 	if len(policy) != len(want) {
-		e.t.Errorf("%s: policy %v", what, policy)
+		e.T.Errorf("%s: policy %v", what, policy)
 	}
-	if a.header.Get("X-Content-Type-Options") != "nosniff" || a.header.Get("X-Frame-Options") != "DENY" ||
-		!strings.HasPrefix(a.header.Get("Content-Type"), "text/html; charset=utf-8") {
-		e.t.Errorf("%s: headers %v", what, a.header)
+	if a.Header.Get("X-Content-Type-Options") != "nosniff" || a.Header.Get("X-Frame-Options") != "DENY" ||
+		!strings.HasPrefix(a.Header.Get("Content-Type"), "text/html; charset=utf-8") {
+		e.T.Errorf("%s: headers %v", what, a.Header)
 	}
 }
 
 // With just-in-time provisioning, a user's name comes from a claim, which may contain markup. Pages must escape the
 // name. As a second line of defense, the Content Security Policy must keep any markup from running.
 func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.settings.JustInTime = true
-	acme.putConnection(true)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.Settings.JustInTime = true
+	acme.PutConnection(true)
 	for i, name := range []string{
 		`<img src=x onerror=alert(1)>`, `</h1><script>alert(1)</script>`, `"><svg/onload=alert(1)>`, `{{.Frame}}`,
 		`<!--`, `&lt;b&gt;`,
@@ -62,47 +62,47 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 	} {
 		subject := "sub-" + string(rune('a'+i))
 		email := subject + "@acme.example"
-		acme.addIdPUser(subject, email, map[string]any{"name": name})
-		b := e.newBrowser()
-		if done := e.signIn(b, email); done.status != http.StatusSeeOther {
-			t.Fatalf("%q: %d %v", name, done.status, e.logs.lastEntry("sign-in refused"))
+		acme.AddIdPUser(subject, email, map[string]any{"name": name})
+		b := e.NewBrowser()
+		if done := e.SignIn(b, email); done.Status != http.StatusSeeOther {
+			t.Fatalf("%q: %d %v", name, done.Status, e.Logs.LastEntry("sign-in refused"))
 		}
-		home := e.get(b, "/")
+		home := e.Get(b, "/")
 		wantName := strings.ReplaceAll(name, "\u202e", "") // bidirectional override characters are removed
-		if home.status != http.StatusOK || !strings.Contains(home.body, "<h1>"+html.EscapeString(wantName)+"</h1>") {
-			t.Errorf("%q is not displayed as text: %d\n%s", name, home.status, home.body)
+		if home.Status != http.StatusOK || !strings.Contains(home.Body, "<h1>"+html.EscapeString(wantName)+"</h1>") {
+			t.Errorf("%q is not displayed as text: %d\n%s", name, home.Status, home.Body)
 		}
-		e.checkSecurityHeaders(home, "home", true) // our own script shows times in the reader's time zone
-		if a := e.get(b, "/api/v1/session"); !strings.HasPrefix(a.header.Get("Content-Type"), "application/json") ||
-			a.header.Get("X-Content-Type-Options") != "nosniff" || strings.ContainsAny(a.body, "<>") {
-			t.Errorf("session: %v\n%s", a.header, a.body)
+		checkSecurityHeaders(e, home, "home", true) // our own script shows times in the reader's time zone
+		if a := e.Get(b, "/api/v1/session"); !strings.HasPrefix(a.Header.Get("Content-Type"), "application/json") ||
+			a.Header.Get("X-Content-Type-Options") != "nosniff" || strings.ContainsAny(a.Body, "<>") {
+			t.Errorf("session: %v\n%s", a.Header, a.Body)
 		}
 	}
 	markup := url.QueryEscape(`"><script>alert(1)</script>`)
-	anonymous := e.newBrowser()
+	anonymous := e.NewBrowser()
 	for _, path := range []string{
 		"/login", "/login/acme", "/login/" + markup, "/login?return_to=" + markup, "/login?error=" + markup, "/logout",
 		"/" + markup,
 		"/signin-oidc/" + markup + "?state=" + markup + "&error=" + markup, "/signin-oidc?error_description=" + markup,
 	} {
-		page := e.get(anonymous, path)
-		e.checkSecurityHeaders(page, path, false)
-		if strings.Contains(page.body, "<script") {
-			t.Errorf("%s:\n%s", path, page.body)
+		page := e.Get(anonymous, path)
+		checkSecurityHeaders(e, page, path, false)
+		if strings.Contains(page.Body, "<script") {
+			t.Errorf("%s:\n%s", path, page.Body)
 		}
 	}
-	acme.configureIdP("", oidctest.ResponseError)
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "sub-a@acme.example", "/")
-	page := e.get(b, callback)
-	e.wantRefusal(b, page, oidc.ReasonProviderRefused)
-	e.checkSecurityHeaders(page, "the provider's error", false)
-	if description := mustParseURL(t, callback).Query().Get("error_description"); !strings.Contains(description, "<script>") ||
+	acme.ConfigureIdP("", oidctest.ResponseError)
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "sub-a@acme.example", "/")
+	page := e.Get(b, callback)
+	e.WantRefusal(b, page, oidc.ReasonProviderRefused)
+	checkSecurityHeaders(e, page, "the provider's error", false)
+	if description := MustParseURL(t, callback).Query().Get("error_description"); !strings.Contains(description, "<script>") ||
 		slices.ContainsFunc(strings.FieldsFunc(description, func(r rune) bool {
 			return strings.ContainsRune("<>/", r)
 		}), func(part string) bool {
-			return len(part) > 6 && strings.Contains(page.body, part)
+			return len(part) > 6 && strings.Contains(page.Body, part)
 		}) {
-		t.Errorf("the page must not repeat the identity provider's error description %q:\n%s", description, page.body)
+		t.Errorf("the page must not repeat the identity provider's error description %q:\n%s", description, page.Body)
 	}
 }

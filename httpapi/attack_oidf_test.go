@@ -31,8 +31,8 @@ type oidfModule struct {
 // oidfEnv is the test environment for one module. It has one organization with one user, and records the requests sent
 // to the identity provider.
 type oidfEnv struct {
-	*testEnv
-	*tenant
+	*Env
+	*Tenant
 
 	mu          sync.Mutex
 	idpRequests []*http.Request // requests sent to the identity provider; use GetBody to read their bodies
@@ -40,22 +40,22 @@ type oidfEnv struct {
 
 func newOIDFEnv(t *testing.T, mode directory.ResponseMode) *oidfEnv {
 	t.Helper()
-	env := &oidfEnv{testEnv: newTestEnv(t, false)}
-	env.useHostRewriter(&hostRewriter{onRequest: func(r *http.Request) {
+	env := &oidfEnv{Env: NewEnv(t, false)}
+	env.UseHostRewriter(&HostRewriter{OnRequest: func(r *http.Request) {
 		env.mu.Lock()
 		defer env.mu.Unlock()
 		env.idpRequests = append(env.idpRequests, r.Clone(r.Context()))
 	}})
-	env.tenant = env.testEnv.addTenant("acme", "acme.example")
-	env.settings.ResponseMode = mode
-	env.putConnection(true)
-	env.addProvisionedUser("sub-alice", "alice@acme.example")
+	env.Tenant = env.Env.AddTenant("acme", "acme.example")
+	env.Settings.ResponseMode = mode
+	env.PutConnection(true)
+	env.AddProvisionedUser("sub-alice", "alice@acme.example")
 	return env
 }
 
 // wantSingleRequestTo checks that the identity provider received exactly one request for path, and returns that request.
 func (env *oidfEnv) wantSingleRequestTo(path string) *http.Request {
-	env.testEnv.t.Helper()
+	env.Env.T.Helper()
 	env.mu.Lock()
 	defer env.mu.Unlock()
 	var found []*http.Request
@@ -65,31 +65,31 @@ func (env *oidfEnv) wantSingleRequestTo(path string) *http.Request {
 		}
 	}
 	if len(found) != 1 {
-		env.testEnv.t.Fatalf("the identity provider received %d requests for %s, want 1", len(found), path)
+		env.Env.T.Fatalf("the identity provider received %d requests for %s, want 1", len(found), path)
 	}
 	return found[0]
 }
 
 func (env *oidfEnv) fetchAuthorizationURL(b *oidctest.Browser) string {
-	env.testEnv.t.Helper()
-	idpURL, _ := env.startOrgSignIn(b, env.slug)
+	env.Env.T.Helper()
+	idpURL, _ := env.StartOrgSignIn(b, env.Slug)
 	return idpURL.String()
 }
 
 func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 	env := newOIDFEnv(t, mode)
-	env.configureIdP(m.algorithm)
-	b := env.newBrowser()
+	env.ConfigureIdP(m.algorithm)
+	b := env.NewBrowser()
 	idpURL := env.fetchAuthorizationURL(b)
-	env.configureIdP(m.algorithm, m.faults...)
-	page := env.completeSignIn(b, idpURL, "alice@acme.example")
+	env.ConfigureIdP(m.algorithm, m.faults...)
+	page := env.CompleteSignIn(b, idpURL, "alice@acme.example")
 	if m.want != "" {
-		env.wantRefusal(b, page, m.want)
+		env.WantRefusal(b, page, m.want)
 		return
 	}
-	if status, who := env.fetchSession(b); page.status != http.StatusOK || status != http.StatusOK {
-		t.Fatalf("the sign-in ended with %d, and the session endpoint returned %d %v: %v", page.status, status, who,
-			env.logs.lastEntry("sign-in refused"))
+	if status, who := env.FetchSession(b); page.Status != http.StatusOK || status != http.StatusOK {
+		t.Fatalf("the sign-in ended with %d, and the session endpoint returned %d %v: %v", page.Status, status, who,
+			env.Logs.LastEntry("sign-in refused"))
 	}
 	if m.check != nil {
 		m.check(t, env)
@@ -100,9 +100,9 @@ func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 func basicModules() []oidfModule {
 	return []oidfModule{
 		{name: "oidcc-client-test", faults: []oidctest.Fault{oidctest.ThinToken}, check: func(t *testing.T, env *oidfEnv) {
-			if env.provider.CountRequests(oidctest.EndpointToken) != 1 ||
-				env.provider.CountRequests(oidctest.EndpointUserinfo) != 1 {
-				t.Errorf("the identity provider received %v", env.provider.Requests())
+			if env.Provider.CountRequests(oidctest.EndpointToken) != 1 ||
+				env.Provider.CountRequests(oidctest.EndpointUserinfo) != 1 {
+				t.Errorf("the identity provider received %v", env.Provider.Requests())
 			}
 		}},
 		{name: "oidcc-client-test-invalid-iss", faults: []oidctest.Fault{oidctest.IssWrong}, want: oidc.ReasonTokenIssuer},
@@ -136,14 +136,14 @@ func basicModules() []oidfModule {
 // checkScopes checks that the required scopes are requested, and that the user was linked based on the userinfo claims
 // alone.
 func checkScopes(t *testing.T, env *oidfEnv) {
-	query := mustParseURL(t, env.fetchAuthorizationURL(env.newBrowser())).Query()
+	query := MustParseURL(t, env.fetchAuthorizationURL(env.NewBrowser())).Query()
 	scopes := strings.Fields(query.Get("scope"))
 	for _, scope := range []string{"openid", "profile", "email"} {
 		if !slices.Contains(scopes, scope) {
 			t.Errorf("scopes %q", scopes)
 		}
 	}
-	o, _ := env.ledger.FSM.View().Organization(env.tenant.id)
+	o, _ := env.Ledger.FSM.View().Organization(env.Tenant.ID)
 	user, _ := o.UserByName("alice@acme.example")
 	links := 0
 	for link := range o.LinksOf(user.ID) {
@@ -209,7 +209,7 @@ func TestOIDF_passesBasicPlan(t *testing.T) {
 	}
 	t.Run("oidcc-client-test-aggregated-claims", func(t *testing.T) {
 		env := newOIDFEnv(t, directory.ResponseQuery)
-		verified, err := env.provider.IDToken("client-acme", "sub-alice", "")
+		verified, err := env.Provider.IDToken("client-acme", "sub-alice", "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -235,16 +235,16 @@ func (env *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any
 		"_claim_names":   map[string]string{"email": "other", "email_verified": "other", "preferred_username": "other"},
 		"_claim_sources": map[string]any{"other": source},
 	}
-	env.addIdPUser("sub-alice", "alice@acme.example", claims)
-	b := env.newBrowser()
-	if page := env.completeSignIn(b, env.fetchAuthorizationURL(b), "alice@acme.example"); page.status != http.StatusOK {
-		t.Errorf("the sign-in ended with %d: %v", page.status, env.logs.lastEntry("sign-in refused"))
+	env.AddIdPUser("sub-alice", "alice@acme.example", claims)
+	b := env.NewBrowser()
+	if page := env.CompleteSignIn(b, env.fetchAuthorizationURL(b), "alice@acme.example"); page.Status != http.StatusOK {
+		t.Errorf("the sign-in ended with %d: %v", page.Status, env.Logs.LastEntry("sign-in refused"))
 	}
-	env.addProvisionedUser("sub-bob", "bob@acme.example")
+	env.AddProvisionedUser("sub-bob", "bob@acme.example")
 	claims["email"], claims["preferred_username"] = nil, nil
-	env.addIdPUser("sub-mallory", "mallory@acme.example", claims)
-	b = env.newBrowser()
-	env.wantRefusal(b, env.completeSignIn(b, env.fetchAuthorizationURL(b), "mallory@acme.example"), oidc.ReasonNotProvisioned)
+	env.AddIdPUser("sub-mallory", "mallory@acme.example", claims)
+	b = env.NewBrowser()
+	env.WantRefusal(b, env.CompleteSignIn(b, env.fetchAuthorizationURL(b), "mallory@acme.example"), oidc.ReasonNotProvisioned)
 }
 
 // TestOIDF_passesFormPostPlan runs the basic modules with the form_post response mode, plus a module that returns an error in
@@ -280,24 +280,24 @@ func TestOIDF_passesConfigPlan(t *testing.T) {
 	}
 	t.Run("oidcc-client-test-discovery-issuer-mismatch", func(t *testing.T) {
 		env := newOIDFEnv(t, directory.ResponseQuery)
-		env.configureIdP("", oidctest.DiscoveryWrongIssuer)
-		idpURL, page := env.startSignIn(env.newBrowser(), url.Values{"organization": {"acme"}})
-		if idpURL != "" || page.status != http.StatusForbidden || env.provider.CountRequests(oidctest.EndpointAuthorize) != 0 {
-			t.Errorf("the sign-in started despite the issuer mismatch: %d %q", page.status, idpURL)
+		env.ConfigureIdP("", oidctest.DiscoveryWrongIssuer)
+		idpURL, page := env.StartSignIn(env.NewBrowser(), url.Values{"organization": {"acme"}})
+		if idpURL != "" || page.Status != http.StatusForbidden || env.Provider.CountRequests(oidctest.EndpointAuthorize) != 0 {
+			t.Errorf("the sign-in started despite the issuer mismatch: %d %q", page.Status, idpURL)
 		}
 	})
 	wantSignIn := func(t *testing.T, env *oidfEnv, beforeCallback func()) {
 		t.Helper()
-		b := env.newBrowser()
-		callback := env.obtainCallbackURL(b, "alice@acme.example", "/")
+		b := env.NewBrowser()
+		callback := env.ObtainCallbackURL(b, "alice@acme.example", "/")
 		beforeCallback()
-		if done := env.get(b, callback); done.status != http.StatusSeeOther {
-			t.Errorf("callback: %d %v", done.status, env.logs.lastEntry("sign-in refused"))
+		if done := env.Get(b, callback); done.Status != http.StatusSeeOther {
+			t.Errorf("callback: %d %v", done.Status, env.Logs.LastEntry("sign-in refused"))
 		}
 	}
 	rotate := func(t *testing.T, env *oidfEnv) {
 		t.Helper()
-		if err := env.provider.RotateKey(); err != nil {
+		if err := env.Provider.RotateKey(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -320,18 +320,18 @@ func TestOIDF_supportsThirdPartyInitiatedSignIn(t *testing.T) {
 	t.Run("oidcc-client-test-3rd-party-init-login", func(t *testing.T) {
 		env := newOIDFEnv(t, directory.ResponseQuery)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			for _, path := range []string{"/login/initiate/" + string(env.connection), "/login"} {
-				b := env.newBrowser()
-				idpURL := env.sendCrossSiteRequest(b, method, path, url.Values{
-					"iss": {env.provider.Issuer()}, "login_hint": {"alice@acme.example"},
-					"target_link_uri": {env.server.URL + "/deep"},
-				}).header.Get("Location")
-				if hint := mustParseURL(t, idpURL).Query().Get("login_hint"); hint != "alice@acme.example" {
+			for _, path := range []string{"/login/initiate/" + string(env.Connection), "/login"} {
+				b := env.NewBrowser()
+				idpURL := env.SendCrossSiteRequest(b, method, path, url.Values{
+					"iss": {env.Provider.Issuer()}, "login_hint": {"alice@acme.example"},
+					"target_link_uri": {env.Server.URL + "/deep"},
+				}).Header.Get("Location")
+				if hint := MustParseURL(t, idpURL).Query().Get("login_hint"); hint != "alice@acme.example" {
 					t.Errorf("%s %s: login_hint %q", method, path, hint)
 				}
-				done := env.get(b, env.authenticateAtIdP(b, idpURL, "alice@acme.example"))
-				if done.status != http.StatusSeeOther || done.header.Get("Location") != "/deep" {
-					t.Errorf("%s %s: %d to %q", method, path, done.status, done.header.Get("Location"))
+				done := env.Get(b, env.AuthenticateAtIdP(b, idpURL, "alice@acme.example"))
+				if done.Status != http.StatusSeeOther || done.Header.Get("Location") != "/deep" {
+					t.Errorf("%s %s: %d to %q", method, path, done.Status, done.Header.Get("Location"))
 				}
 			}
 		}

@@ -19,18 +19,18 @@ import (
 // No matter what an owner or operator changes, a client secret is sent only to the identity provider that it was
 // configured for. This applies to both the current and the previous secret.
 func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
-	env := newAdminEnv(t)
-	f, thief := env.newOrgFixture("acme"), admintest.NewIssuer(t)
-	path := f.path + "/connections/" + f.params["connection"]
+	env := NewAdminEnv(t)
+	f, thief := env.NewOrgFixture("acme"), admintest.NewIssuer(t)
+	path := f.Path + "/connections/" + f.Params["connection"]
 	stored := func() *directory.Connection {
-		connection, ok := f.readView().Connection(directory.ConnectionID(f.params["connection"]))
+		connection, ok := f.ReadView().Connection(directory.ConnectionID(f.Params["connection"]))
 		if !ok {
 			t.Fatal("connection not found")
 		}
 		return connection
 	}
-	env.mustDo(http.StatusOK, adminRequest{
-		method: "POST", path: path + "/secret", session: f.owner, body: `{"client_secret":"newer"}`,
+	env.MustDo(http.StatusOK, AdminRequest{
+		Method: "POST", Path: path + "/secret", Session: f.Owner, Body: `{"client_secret":"newer"}`,
 	})
 	before := *stored()
 	if len(before.PreviousSecret) == 0 {
@@ -44,16 +44,16 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 			fmt.Sprintf(`"issuer":%q,"client_id":%q`, thief.URL, before.ClientID),
 			fmt.Sprintf(`"issuer":%q,"client_id":"another"`, before.Issuer),
 		} {
-			a := env.do(adminRequest{method: "PUT", path: path, body: `{` + target + masked + `}`})
-			if a.status != http.StatusBadRequest || stored().Version != before.Version {
-				t.Errorf("%s with %s: %d %s", target, name, a.status, a.body)
+			a := env.Do(AdminRequest{Method: "PUT", Path: path, Body: `{` + target + masked + `}`})
+			if a.Status != http.StatusBadRequest || stored().Version != before.Version {
+				t.Errorf("%s with %s: %d %s", target, name, a.Status, a.Body)
 			}
 		}
 	}
 	// If a new secret is supplied, the new identity provider must receive only that secret, never an old one.
-	env.mustDo(http.StatusOK, adminRequest{
-		method: "PUT", path: path,
-		body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"own"}`, thief.URL, before.ClientID),
+	env.MustDo(http.StatusOK, AdminRequest{
+		Method: "PUT", Path: path,
+		Body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"own"}`, thief.URL, before.ClientID),
 	})
 	after := stored()
 	if after.Issuer != thief.URL || len(after.PreviousSecret) != 0 || slices.Equal(after.ClientSecret, before.ClientSecret) ||
@@ -61,17 +61,17 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 		t.Errorf("the connection kept a secret of the previous identity provider: %+v", after)
 	}
 	// A connection request cannot send the stored secret to another identity provider either.
-	created := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: f.path + "/connection-requests",
-		session: f.owner, body: fmt.Sprintf(
-			`{"connection":%q,"issuer":%q,"client_id":%q}`, f.params["connection"], before.Issuer, before.ClientID),
+	created := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: f.Path + "/connection-requests",
+		Session: f.Owner, Body: fmt.Sprintf(
+			`{"connection":%q,"issuer":%q,"client_id":%q}`, f.Params["connection"], before.Issuer, before.ClientID),
 	})
 	if created["client_secret_state"] != "missing" {
 		t.Errorf("the request has a secret: %v", created["client_secret_state"])
 	}
-	env.wantProblem(adminRequest{
-		method: "POST", path: f.path + "/connection-requests/" + created["id"].(string) + "/submit", session: f.owner,
-		body: `{}`,
+	env.WantProblem(AdminRequest{
+		Method: "POST", Path: f.Path + "/connection-requests/" + created["id"].(string) + "/submit", Session: f.Owner,
+		Body: `{}`,
 	},
 		http.StatusBadRequest, "client_secret")
 }
@@ -79,26 +79,26 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 // Another host in the same domain can set cookies for the whole domain, but not cookies with the __Host- prefix. The
 // server must therefore ignore cookies without that prefix.
 func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
-	attacker, victim := e.newBrowser(), e.newBrowser()
-	e.signIn(attacker, "mallory@acme.example")
-	alice := e.signIn(victim, "alice@acme.example")
-	for _, header := range alice.header.Values("Set-Cookie") {
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	acme.AddProvisionedUser("sub-mallory", "mallory@acme.example")
+	attacker, victim := e.NewBrowser(), e.NewBrowser()
+	e.SignIn(attacker, "mallory@acme.example")
+	alice := e.SignIn(victim, "alice@acme.example")
+	for _, header := range alice.Header.Values("Set-Cookie") {
 		c, err := http.ParseSetCookie(header)
 		if err != nil || !strings.HasPrefix(c.Name, "__Host-") || !c.Secure || c.Path != "/" || c.Domain != "" {
 			t.Errorf("cookie %s, %v", header, err)
 		}
 	}
-	planted, own := e.cookiesMatching(attacker, "domicile_session")[0], e.cookiesMatching(victim, "domicile_session")[0]
+	planted, own := e.CookiesMatching(attacker, "domicile_session")[0], e.CookiesMatching(victim, "domicile_session")[0]
 	if planted.Name != "__Host-domicile_session" {
 		t.Fatalf("the session's cookie is %s", planted.Name)
 	}
 	getSession := func(cookies string) (int, string) {
-		a := e.do(e.newBrowser(), http.MethodGet, "/api/v1/session", nil, "Cookie", cookies)
-		return a.status, a.body
+		a := e.Do(e.NewBrowser(), http.MethodGet, "/api/v1/session", nil, "Cookie", cookies)
+		return a.Status, a.Body
 	}
 	for _, name := range []string{
 		"domicile_session", "__Secure-domicile_session", "__host-domicile_session", "__HOST-domicile_session",
@@ -115,23 +115,23 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 				t.Errorf("%s together with the victim's cookie: %d %s", name, status, body)
 			}
 		}
-		if a := e.do(e.newBrowser(), http.MethodGet, "/", nil, "Cookie", tossed); a.header.Get("Location") != "/login" {
-			t.Errorf("%s: the home page redirects to %q", name, a.header.Get("Location"))
+		if a := e.Do(e.NewBrowser(), http.MethodGet, "/", nil, "Cookie", tossed); a.Header.Get("Location") != "/login" {
+			t.Errorf("%s: the home page redirects to %q", name, a.Header.Get("Location"))
 		}
-		e.do(e.newBrowser(), http.MethodPost, "/logout", nil, "Cookie", tossed)
+		e.Do(e.NewBrowser(), http.MethodPost, "/logout", nil, "Cookie", tossed)
 	}
-	e.wantSignedIn(attacker, true) // the logout requests ignored the planted cookie too
+	e.WantSignedIn(attacker, true) // the logout requests ignored the planted cookie too
 
 	// The cookie for the attacker's own pending sign-in is also ignored if it lacks the __Host- prefix.
-	callback := e.obtainCallbackURL(attacker, "mallory@acme.example", "/")
-	tx := e.cookiesMatching(attacker, "domicile_tx_")[0]
+	callback := e.ObtainCallbackURL(attacker, "mallory@acme.example", "/")
+	tx := e.CookiesMatching(attacker, "domicile_tx_")[0]
 	bare, ok := strings.CutPrefix(tx.Name, "__Host-")
 	if !ok {
 		t.Fatalf("the transaction's cookie is %s", tx.Name)
 	}
-	fresh := e.newBrowser()
+	fresh := e.NewBrowser()
 	for _, name := range []string{bare, "__Secure-" + bare, "__host-" + bare} {
-		e.wantRefusal(fresh, e.do(fresh, http.MethodGet, callback, nil, "Cookie", name+"="+tx.Value),
+		e.WantRefusal(fresh, e.Do(fresh, http.MethodGet, callback, nil, "Cookie", name+"="+tx.Value),
 			oidc.ReasonTransactionMissing)
 	}
 }
@@ -139,39 +139,39 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 // An IdP-initiated sign-in ends on one of our pages even if the request specifies a malicious target. The request may
 // come from the identity provider or from an attacker who impersonates it.
 func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
 	for _, target := range []string{
 		"https://evil.example/", "//evil.example", `/\evil.example`, "/%2f%2fevil.example", "javascript:alert(1)",
 		"data:text/html,x",
-		e.server.URL + "@evil.example", e.server.URL + ".evil.example", e.server.URL + "//evil.example",
-		e.server.URL + `\evil.example`,
-		"http://" + strings.TrimPrefix(e.server.URL, "https://"), "/\t/evil.example", "/x\r\nSet-Cookie: a=b",
+		e.Server.URL + "@evil.example", e.Server.URL + ".evil.example", e.Server.URL + "//evil.example",
+		e.Server.URL + `\evil.example`,
+		"http://" + strings.TrimPrefix(e.Server.URL, "https://"), "/\t/evil.example", "/x\r\nSet-Cookie: a=b",
 		" https://evil.example",
 		"/login/../..//evil.example", strings.Repeat("/x", 2100),
 	} {
-		for _, path := range []string{"/login", "/login/initiate/" + string(acme.connection)} {
-			started := e.sendCrossSiteRequest(b, http.MethodGet, path, url.Values{
-				"iss": {acme.provider.Issuer()}, "target_link_uri": {target},
+		for _, path := range []string{"/login", "/login/initiate/" + string(acme.Connection)} {
+			started := e.SendCrossSiteRequest(b, http.MethodGet, path, url.Values{
+				"iss": {acme.Provider.Issuer()}, "target_link_uri": {target},
 			})
-			idpURL := started.header.Get("Location")
-			if !strings.HasPrefix(idpURL, acme.provider.Issuer()+"/") || strings.Contains(idpURL, "evil") {
-				t.Fatalf("%q: %d to %q", target, started.status, idpURL)
+			idpURL := started.Header.Get("Location")
+			if !strings.HasPrefix(idpURL, acme.Provider.Issuer()+"/") || strings.Contains(idpURL, "evil") {
+				t.Fatalf("%q: %d to %q", target, started.Status, idpURL)
 			}
-			if done := e.get(b,
-				e.authenticateAtIdP(b, idpURL, "alice@acme.example")); done.status != http.StatusSeeOther ||
-				done.header.Get("Location") != "/" {
-				t.Errorf("%q: %d to %q", target, done.status, done.header.Get("Location"))
+			if done := e.Get(b,
+				e.AuthenticateAtIdP(b, idpURL, "alice@acme.example")); done.Status != http.StatusSeeOther ||
+				done.Header.Get("Location") != "/" {
+				t.Errorf("%q: %d to %q", target, done.Status, done.Header.Get("Location"))
 			}
 		}
 	}
 	// An unsolicited response is rejected, no matter which issuer it names.
-	for _, issuer := range []string{acme.provider.Issuer(), "https://evil.example"} {
+	for _, issuer := range []string{acme.Provider.Issuer(), "https://evil.example"} {
 		query := url.Values{"iss": {issuer}, "code": {"code"}, "state": {"state"}, "target_link_uri": {"https://evil.example"}}
-		fresh := e.newBrowser()
-		e.wantRefusal(fresh, e.get(fresh, "/signin-oidc/"+string(acme.connection)+"?"+query.Encode()),
+		fresh := e.NewBrowser()
+		e.WantRefusal(fresh, e.Get(fresh, "/signin-oidc/"+string(acme.Connection)+"?"+query.Encode()),
 			oidc.ReasonTransactionMissing)
 	}
 }
@@ -181,9 +181,9 @@ var refusalReferencePattern = regexp.MustCompile(`[0-9A-F]{8}`)
 
 // fingerprintResponse returns everything that an outside observer can see in a response. Values that change with every request
 // are replaced by their length or removed.
-func fingerprintResponse(a reply) string {
+func fingerprintResponse(a Reply) string {
 	var text strings.Builder
-	location := parseURLOrEmpty(a.header.Get("Location"))
+	location := parseURLOrEmpty(a.Header.Get("Location"))
 	query := location.Query()
 	for _, param := range []string{"state", "nonce", "code_challenge"} {
 		if query.Has(param) {
@@ -192,18 +192,18 @@ func fingerprintResponse(a reply) string {
 	}
 	query.Del("login_hint") // only echoes the user's input
 	location.RawQuery = query.Encode()
-	fmt.Fprintln(&text, a.status, location)
-	cookies := (&http.Response{Header: a.header}).Cookies()
+	fmt.Fprintln(&text, a.Status, location)
+	cookies := (&http.Response{Header: a.Header}).Cookies()
 	for _, c := range cookies {
 		name, _, _ := strings.Cut(c.Name, "_tx_")
 		fmt.Fprintln(&text, name, len(c.Name), len(c.Value), c.MaxAge, c.Path, c.SameSite)
 	}
-	for _, name := range slices.Sorted(maps.Keys(a.header)) {
+	for _, name := range slices.Sorted(maps.Keys(a.Header)) {
 		if name != "Set-Cookie" && name != "Location" && name != "X-Request-Id" && name != "Date" {
-			fmt.Fprintln(&text, name, a.header[name])
+			fmt.Fprintln(&text, name, a.Header[name])
 		}
 	}
-	text.WriteString(refusalReferencePattern.ReplaceAllString(a.body, "reference"))
+	text.WriteString(refusalReferencePattern.ReplaceAllString(a.Body, "reference"))
 	return text.String()
 }
 
@@ -218,34 +218,34 @@ func parseURLOrEmpty(address string) *url.URL {
 // fingerprintAttempt calls the given function and returns the fingerprint of the response, along with the number of
 // ledger writes and identity provider requests. Equal results mean that the server did the same work for two requests,
 // so an attacker cannot tell the requests apart by timing.
-func (e *testEnv) fingerprintAttempt(tn *tenant, try func() reply) string {
-	e.t.Helper()
-	seq := e.ledger.FSM.View().Seq()
-	idpRequests := len(tn.provider.Requests())
+func fingerprintAttempt(e *Env, tn *Tenant, try func() Reply) string {
+	e.T.Helper()
+	seq := e.Ledger.FSM.View().Seq()
+	idpRequests := len(tn.Provider.Requests())
 	a := try()
-	e.waitForEmails()
-	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprintResponse(a), e.ledger.FSM.View().Seq()-seq,
-		len(tn.provider.Requests())-idpRequests)
+	e.WaitForEmails()
+	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprintResponse(a), e.Ledger.FSM.View().Seq()-seq,
+		len(tn.Provider.Requests())-idpRequests)
 }
 
 // newEnumerationEnv creates an organization with active, deactivated, deleted, invited and break-glass users.
-func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
+func newEnumerationEnv(t *testing.T) (*Env, *Tenant) {
 	t.Helper()
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	bob := acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	carol := acme.addProvisionedUser("sub-carol", "carol@acme.example")
-	acme.propose(&command.ReplaceUser{ID: bob, UserFields: newUserFields("bob@acme.example", false, "bob@acme.example")})
-	acme.propose(&command.DeleteUser{ID: carol})
-	acme.addIdPUser("sub-nobody", "nobody@acme.example", nil)
-	acme.addUser(directory.SourceInvited, "guest@acme.example", "guest@acme.example")
-	formerGuest := acme.addUser(directory.SourceInvited, "gone@acme.example", "gone@acme.example")
-	acme.propose(&command.ReplaceUser{
-		ID: formerGuest, UserFields: newUserFields("gone@acme.example", false, "gone@acme.example"),
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	bob := acme.AddProvisionedUser("sub-bob", "bob@acme.example")
+	carol := acme.AddProvisionedUser("sub-carol", "carol@acme.example")
+	acme.Propose(&command.ReplaceUser{ID: bob, UserFields: NewUserFields("bob@acme.example", false, "bob@acme.example")})
+	acme.Propose(&command.DeleteUser{ID: carol})
+	acme.AddIdPUser("sub-nobody", "nobody@acme.example", nil)
+	acme.AddUser(directory.SourceInvited, "guest@acme.example", "guest@acme.example")
+	formerGuest := acme.AddUser(directory.SourceInvited, "gone@acme.example", "gone@acme.example")
+	acme.Propose(&command.ReplaceUser{
+		ID: formerGuest, UserFields: NewUserFields("gone@acme.example", false, "gone@acme.example"),
 	})
-	acme.setBreakGlassAddresses("spare@acme.example")
-	e.signIn(e.newBrowser(), "alice@acme.example") // cache the identity provider's discovery document and keys
+	acme.SetBreakGlassAddresses("spare@acme.example")
+	e.SignIn(e.NewBrowser(), "alice@acme.example") // cache the identity provider's discovery document and keys
 	return e, acme
 }
 
@@ -262,15 +262,15 @@ func emailsToProbe() []string {
 // existence of organizations that have no enabled connection.
 func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	e, acme := newEnumerationEnv(t)
-	dormant := e.addTenant("dormant", "dormant.example")
-	dormant.addProvisionedUser("sub-x", "x@dormant.example")
-	dormant.putConnection(false)
-	get := func(path string) func() reply { return func() reply { return e.get(e.newBrowser(), path) } }
-	post := func(path string, form url.Values) func() reply {
-		return func() reply { return e.do(e.newBrowser(), http.MethodPost, path, form) }
+	dormant := e.AddTenant("dormant", "dormant.example")
+	dormant.AddProvisionedUser("sub-x", "x@dormant.example")
+	dormant.PutConnection(false)
+	get := func(path string) func() Reply { return func() Reply { return e.Get(e.NewBrowser(), path) } }
+	post := func(path string, form url.Values) func() Reply {
+		return func() Reply { return e.Do(e.NewBrowser(), http.MethodPost, path, form) }
 	}
-	groups := make(map[string][]func() reply)
-	add := func(name string, try func() reply) { groups[name] = append(groups[name], try) }
+	groups := make(map[string][]func() Reply)
+	add := func(name string, try func() Reply) { groups[name] = append(groups[name], try) }
 	for _, address := range emailsToProbe() {
 		add("email in a domain with SSO", post("/login/start", url.Values{"email": {address}}))
 		add("email on the organization's sign-in page",
@@ -285,10 +285,10 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 		"never@nowhere.example", "x@dormant.example", "never@dormant.example", "root@dormant.example",
 	} {
 		try := post("/login/start", url.Values{"email": {address}})
-		add("email in a domain without SSO", func() reply {
+		add("email in a domain without SSO", func() Reply {
 			page := try()
 			// the form echoes the email address so that the user can correct it
-			page.body = strings.Replace(page.body, `value="`+address+`"`, "", 1)
+			page.Body = strings.Replace(page.Body, `value="`+address+`"`, "", 1)
 			return page
 		})
 	}
@@ -308,17 +308,17 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	}
 	for name, tries := range groups {
 		t.Run(name, func(t *testing.T) {
-			e.t = t
-			first := e.fingerprintAttempt(acme, tries[0])
+			e.T = t
+			first := fingerprintAttempt(e, acme, tries[0])
 			for i, try := range tries[1:] {
-				if got := e.fingerprintAttempt(acme, try); got != first {
+				if got := fingerprintAttempt(e, acme, try); got != first {
 					t.Errorf("probe %d:\n%s\nwant:\n%s", i+1, got, first)
 				}
 			}
 		})
 	}
-	e.t = t
-	for _, email := range e.takeEmails() {
+	e.T = t
+	for _, email := range e.TakeEmails() {
 		if email.To != "guest@acme.example" {
 			t.Errorf("unexpected email to %s", email.To)
 		}
@@ -330,18 +330,18 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 func TestAttack54_refusalsAreIndistinguishable(t *testing.T) {
 	e, acme := newEnumerationEnv(t)
 	for _, justInTime := range []bool{false, true} {
-		acme.settings.JustInTime = justInTime
-		acme.putConnection(true)
-		acme.addIdPUser("sub-foreign", "somebody@elsewhere.example", nil)
-		acme.addIdPUser("sub-root", "root@acme.example", nil)
+		acme.Settings.JustInTime = justInTime
+		acme.PutConnection(true)
+		acme.AddIdPUser("sub-foreign", "somebody@elsewhere.example", nil)
+		acme.AddIdPUser("sub-root", "root@acme.example", nil)
 		logins := []string{"bob@acme.example", "carol@acme.example", "root@acme.example", "somebody@elsewhere.example"}
 		if !justInTime {
 			logins = append(logins, "nobody@acme.example")
 		}
 		first := ""
 		for _, login := range logins {
-			page := acme.signInViaOrgLink(e.newBrowser(), login)
-			page.body = strings.Replace(page.body, ">"+login+"<", "><", 1) // the page names the account that the user has used
+			page := acme.SignInViaOrgLink(e.NewBrowser(), login)
+			page.Body = strings.Replace(page.Body, ">"+login+"<", "><", 1) // the page names the account that the user has used
 			got := fingerprintResponse(page)
 			if first == "" {
 				first = got

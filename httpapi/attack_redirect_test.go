@@ -29,15 +29,15 @@ type returnURLInput struct {
 // a sign-in. No URL may redirect the browser to another origin, and accepted URLs must be used unchanged.
 func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
 	t.Parallel()
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	base := mustParseURL(t, e.server.URL+"/signin-oidc/x?code=y")
-	targets := redirect.TargetURLs(e.server.URL)
-	for _, g := range e.returnURLInputs(acme) {
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	base := MustParseURL(t, e.Server.URL+"/signin-oidc/x?code=y")
+	targets := redirect.TargetURLs(e.Server.URL)
+	for _, g := range returnURLInputs(e, acme) {
 		t.Run(g.name, func(t *testing.T) {
-			e.t = t
-			b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: e.clientTLSConfig()})
+			e.T = t
+			b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: e.ClientTLSConfig()})
 			if got := g.submit(b, "/projects/7?tab=b"); got != "/projects/7?tab=b" {
 				t.Fatalf("a valid local path redirects to %q", got)
 			}
@@ -47,22 +47,22 @@ func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
 					continue
 				}
 				got := g.submit(b, target)
-				if origin := redirect.Origin(base, got); origin != e.server.URL {
+				if origin := redirect.Origin(base, got); origin != e.Server.URL {
 					t.Errorf("%.200q leads to %q, %s", target, got, origin)
 				}
 				path := target
 				if g.stripsOrigin {
-					path = strings.TrimPrefix(path, e.server.URL)
+					path = strings.TrimPrefix(path, e.Server.URL)
 				}
 				switch {
 				case got == "/":
 				case got != path:
 					t.Errorf("%.200q became %q", target, got)
-				case redirect.Origin(base, path) != e.server.URL:
+				case redirect.Origin(base, path) != e.Server.URL:
 					t.Errorf("%.200q was accepted", target)
 				default:
 					accepted++
-					e.checkStaysOnOrigin(b, base, got)
+					checkStaysOnOrigin(e, b, base, got)
 				}
 			}
 			if accepted > len(targets)/10 {
@@ -74,18 +74,18 @@ func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
 
 // checkStaysOnOrigin opens an accepted URL and checks that any further redirects stay on our origin. The URL does not
 // have to lead to an existing page.
-func (e *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target string) {
-	e.t.Helper()
+func checkStaysOnOrigin(e *Env, b *oidctest.Browser, base *url.URL, target string) {
+	e.T.Helper()
 	for range 3 {
 		if strings.HasPrefix(target, "/") {
-			target = e.server.URL + target
+			target = e.Server.URL + target
 		}
-		next := e.get(b, target).header.Get("Location")
+		next := e.Get(b, target).Header.Get("Location")
 		if next == "" {
 			return
 		}
-		if origin := redirect.Origin(base, next); origin != e.server.URL {
-			e.t.Errorf("%q redirects to %q, origin %s", target, next, origin)
+		if origin := redirect.Origin(base, next); origin != e.Server.URL {
+			e.T.Errorf("%q redirects to %q, origin %s", target, next, origin)
 			return
 		}
 		target = next
@@ -94,19 +94,19 @@ func (e *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target 
 
 // returnURLInputs returns every input that accepts a return URL. If the URL is used only at the end of a sign-in, the
 // input's submit function runs the whole sign-in.
-func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
-	finish := func(b *oidctest.Browser, page reply) string {
-		location := e.get(b, e.authenticateAtIdP(b, page.header.Get("Location"), "alice@acme.example")).header.Get("Location")
+func returnURLInputs(e *Env, tn *Tenant) []returnURLInput {
+	finish := func(b *oidctest.Browser, page Reply) string {
+		location := e.Get(b, e.AuthenticateAtIdP(b, page.Header.Get("Location"), "alice@acme.example")).Header.Get("Location")
 		if strings.HasPrefix(location, "/login/back/") { // long return URLs take an extra redirect
-			location = e.get(b, location).header.Get("Location")
+			location = e.Get(b, location).Header.Get("Location")
 		}
 		return location
 	}
 	query := func(path, name, target string) string { return path + "?" + url.Values{name: {target}}.Encode() }
-	returnURLOf := func(page reply) string {
+	returnURLOf := func(page Reply) string {
 		// Extract the return_to parameter. The server encodes an absolute URL as a local path, so decode it if
 		// necessary.
-		returnTo := parseURLOrEmpty(page.header.Get("Location")).Query().Get("return_to")
+		returnTo := parseURLOrEmpty(page.Header.Get("Location")).Query().Get("return_to")
 		if wrapped, ok := strings.CutPrefix(returnTo, "/auth/start?to="); ok {
 			text, _ := base64.RawURLEncoding.DecodeString(wrapped)
 			return string(text)
@@ -115,51 +115,51 @@ func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
 	}
 	return []returnURLInput{
 		{name: "form", submit: func(b *oidctest.Browser, target string) string {
-			_, page := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}, "return_to": {target}})
+			_, page := e.StartSignIn(b, url.Values{"email": {"alice@acme.example"}, "return_to": {target}})
 			return finish(b, page)
 		}},
 		{name: "IdP-initiated sign-in", stripsOrigin: true, submit: func(b *oidctest.Browser, target string) string {
 			return finish(b,
-				e.sendCrossSiteRequest(b, http.MethodGet, "/login/initiate/"+string(tn.connection),
+				e.SendCrossSiteRequest(b, http.MethodGet, "/login/initiate/"+string(tn.Connection),
 					url.Values{"target_link_uri": {target}}))
 		}},
 		{
 			name: "callback of a sign-in started by a faulty node", maxLen: 2 << 10,
 			submit: func(b *oidctest.Browser, target string) string {
-				callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-				e.overwriteReturnURL(b, target)
-				return e.get(b, callback).header.Get("Location")
+				callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+				overwriteReturnURL(e, b, target)
+				return e.Get(b, callback).Header.Get("Location")
 			},
 		},
 		{name: "page", submit: func(b *oidctest.Browser, target string) string {
-			return extractReturnTo(e.get(b, query("/login", "return_to", target)))
+			return ExtractReturnTo(e.Get(b, query("/login", "return_to", target)))
 		}},
 		{name: "page of an organization", submit: func(b *oidctest.Browser, target string) string {
-			return extractReturnTo(e.get(b, query("/login/"+tn.slug, "return_to", target)))
+			return ExtractReturnTo(e.Get(b, query("/login/"+tn.Slug, "return_to", target)))
 		}},
 		{name: "local sign-in page", submit: func(b *oidctest.Browser, target string) string {
-			return extractReturnTo(e.get(b, query("/login/local", "return_to", target)))
+			return ExtractReturnTo(e.Get(b, query("/login/local", "return_to", target)))
 		}},
 		{name: "proxy, signed out", submit: func(b *oidctest.Browser, target string) string {
-			return returnURLOf(e.get(b, query("/auth/start", "rd", target)))
+			return returnURLOf(e.Get(b, query("/auth/start", "rd", target)))
 		}},
 		{name: "proxy, signed out, encoded URL", submit: func(b *oidctest.Browser, target string) string {
-			return returnURLOf(e.get(b, "/auth/start?to="+base64.RawURLEncoding.EncodeToString([]byte(target))))
+			return returnURLOf(e.Get(b, "/auth/start?to="+base64.RawURLEncoding.EncodeToString([]byte(target))))
 		}},
 		{name: "proxy, signed in", submit: func(b *oidctest.Browser, target string) string {
-			if len(e.cookiesMatching(b, "domicile_session")) == 0 {
-				e.signIn(b, "alice@acme.example")
+			if len(e.CookiesMatching(b, "domicile_session")) == 0 {
+				e.SignIn(b, "alice@acme.example")
 			}
-			return e.get(b, query("/auth/start", "rd", target)).header.Get("Location")
+			return e.Get(b, query("/auth/start", "rd", target)).Header.Get("Location")
 		}},
 	}
 }
 
 var returnToFieldPattern = regexp.MustCompile(`name="return_to" value="([^"]*)"`)
 
-// extractReturnTo returns the value of the page's return_to field, or the default "/" if the page has none.
-func extractReturnTo(page reply) string {
-	if found := returnToFieldPattern.FindStringSubmatch(page.body); found != nil {
+// ExtractReturnTo returns the value of the page's return_to field, or the default "/" if the page has none.
+func ExtractReturnTo(page Reply) string {
+	if found := returnToFieldPattern.FindStringSubmatch(page.Body); found != nil {
 		return html.UnescapeString(found[1])
 	}
 	return "/"
@@ -167,62 +167,62 @@ func extractReturnTo(page reply) string {
 
 // overwriteReturnURL replaces the return URL in the browser's transaction cookie. The browser must have exactly one
 // pending sign-in. This simulates a buggy node that stored the URL without validating it.
-func (e *testEnv) overwriteReturnURL(b *oidctest.Browser, target string) {
-	e.t.Helper()
-	cookies := e.cookiesMatching(b, "domicile_tx_")
+func overwriteReturnURL(e *Env, b *oidctest.Browser, target string) {
+	e.T.Helper()
+	cookies := e.CookiesMatching(b, "domicile_tx_")
 	if len(cookies) != 1 {
-		e.t.Fatalf("got %d pending sign-ins, want 1", len(cookies))
+		e.T.Fatalf("got %d pending sign-ins, want 1", len(cookies))
 	}
-	cookie, box := cookies[0], e.parts.Keyring.Box("login transaction", testIdentity.Region, testIdentity.Cluster)
+	cookie, box := cookies[0], e.Parts.Keyring.Box("login transaction", Identity.Region, Identity.Cluster)
 	sealed, err := base64.RawURLEncoding.DecodeString(cookie.Value)
 	if err != nil {
-		e.t.Fatal(err)
+		e.T.Fatal(err)
 	}
 	plain, err := box.Open(nil, sealed, []byte(cookie.Name))
 	if err != nil {
-		e.t.Fatal(err)
+		e.T.Fatal(err)
 	}
 	var transaction map[string]any
 	if err := json.Unmarshal(plain, &transaction); err != nil || transaction["to"] != "/" {
-		e.t.Fatalf("%v in %s", err, plain)
+		e.T.Fatalf("%v in %s", err, plain)
 	}
 	transaction["to"] = target
 	if plain, err = json.Marshal(transaction); err != nil {
-		e.t.Fatal(err)
+		e.T.Fatal(err)
 	}
 	cookie.Value = base64.RawURLEncoding.EncodeToString(box.Seal(nil, plain, []byte(cookie.Name)))
 	cookie.Path, cookie.Secure = "/", true
-	b.SetCookies(e.serverURL(), cookies)
+	b.SetCookies(e.ServerURL(), cookies)
 }
 
 // An application's redirect URI and post-logout redirect URI must exactly match a registered URI.
 func TestAttack45_applicationURIsMustMatchExactly(t *testing.T) {
-	env := newAppEnv(t, false)
-	registered := []string{shopLogoutURI, "https://shop.example/"}
-	b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: env.clientTLSConfig()})
-	base := mustParseURL(t, env.server.URL+apps.PathLogout)
-	externalRedirect := func(a reply) string {
-		location := a.header.Get("Location")
-		if location == "" || redirect.Origin(base, location) == env.server.URL {
+	env := NewAppEnv(t, false)
+	registered := []string{ShopLogoutURI, "https://shop.example/"}
+	b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: env.ClientTLSConfig()})
+	base := MustParseURL(t, env.Server.URL+apps.PathLogout)
+	externalRedirect := func(a Reply) string {
+		location := a.Header.Get("Location")
+		if location == "" || redirect.Origin(base, location) == env.Server.URL {
 			return ""
 		}
 		return location
 	}
-	if got := externalRedirect(env.get(b,
-		apps.PathLogout+"?client_id=shop&post_logout_redirect_uri="+url.QueryEscape(shopLogoutURI))); got != shopLogoutURI {
+	if got := externalRedirect(env.Get(b,
+		apps.PathLogout+"?client_id=shop&post_logout_redirect_uri="+url.QueryEscape(ShopLogoutURI))); got != ShopLogoutURI {
 		t.Fatalf("the registered address leads to %q", got)
 	}
 	for _, target := range redirect.TargetURLs("https://shop.example") {
 		form := url.Values{"client_id": {"shop"}, "post_logout_redirect_uri": {target}}
-		for name, a := range map[string]reply{
-			"logout":           env.get(b, apps.PathLogout+"?"+form.Encode()),
-			"confirmed logout": env.do(b, http.MethodPost, apps.PathLogout, withOverrides(form, "confirm", "yes")),
+		for name, a := range map[string]Reply{
+			"logout":           env.Get(b, apps.PathLogout+"?"+form.Encode()),
+			"confirmed logout": env.Do(b, http.MethodPost, apps.PathLogout, WithOverrides(form, "confirm", "yes")),
 		} {
 			if got := externalRedirect(a); got != "" && !(got == target && slices.Contains(registered, got)) {
 				t.Errorf("%s: %.200q leads to %q", name, target, got)
 			}
 		}
-		if got := externalRedirect(env.get(b, env.authorizePath("redirect_uri", target))); got != "" {
+		if got := externalRedirect(env.Get(b, env.AuthorizePath("redirect_uri", target))); got != "" {
 			t.Errorf("authorization: %.200q leads to %q", target, got)
 		}
 	}

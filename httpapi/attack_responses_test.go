@@ -122,11 +122,11 @@ func (m *meteredBody) Read(p []byte) (int, error) {
 func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 	t.Parallel()
 	m := newMaliciousIdP(t)
-	transport := &meteredTransport{normal: m.parts.Providers.HTTPClient().Transport}
-	m.parts.SignIn = &http.Client{Transport: transport}
+	transport := &meteredTransport{normal: m.Parts.Providers.HTTPClient().Transport}
+	m.Parts.SignIn = &http.Client{Transport: transport}
 	shortTimeouts := egress.New(egress.Config{
-		AllowLoopback: true, RootCAs: m.roots, HeaderTimeout: 250 * time.Millisecond, TotalTimeout: 500 * time.Millisecond,
-		Resolver: m.dns.Resolver(), BeforeConnect: egresstest.AllowLoopbackOnly(t),
+		AllowLoopback: true, RootCAs: m.Roots, HeaderTimeout: 250 * time.Millisecond, TotalTimeout: 500 * time.Millisecond,
+		Resolver: m.DNS.Resolver(), BeforeConnect: egresstest.AllowLoopbackOnly(t),
 	})
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for _, abusive := range abusiveResponses() {
@@ -163,28 +163,28 @@ func TestAttack41_isolatesSlowIdentityProvider(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]oidctest.Fault{"code": oidctest.TokenHang, "keys": oidctest.KeysHang} {
 		t.Run(name, func(t *testing.T) {
-			e := newTestEnv(t, false)
-			e.parts.Providers = egress.New(egress.Config{
-				AllowLoopback: true, RootCAs: e.roots, HeaderTimeout: hangTimeout, TotalTimeout: hangTimeout,
+			e := NewEnv(t, false)
+			e.Parts.Providers = egress.New(egress.Config{
+				AllowLoopback: true, RootCAs: e.Roots, HeaderTimeout: hangTimeout, TotalTimeout: hangTimeout,
 				BeforeConnect: egresstest.AllowLoopbackOnly(t),
 			})
-			e.useHostRewriter(new(hostRewriter))
-			acme := e.addTenant("acme", "acme.example")
-			globex := e.addTenant("globex", "globex.example")
-			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			globex.addProvisionedUser("sub-bob", "bob@globex.example")
-			code := mustParseURL(t, e.obtainCallbackURL(e.newBrowser(), "alice@acme.example", "/")).Query().Get("code")
-			acme.configureIdP("", fault, oidctest.CodeReusable, oidctest.PKCEIgnored) // lets all callbacks use the same code
+			e.UseHostRewriter(new(HostRewriter))
+			acme := e.AddTenant("acme", "acme.example")
+			globex := e.AddTenant("globex", "globex.example")
+			acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+			globex.AddProvisionedUser("sub-bob", "bob@globex.example")
+			code := MustParseURL(t, e.ObtainCallbackURL(e.NewBrowser(), "alice@acme.example", "/")).Query().Get("code")
+			acme.ConfigureIdP("", fault, oidctest.CodeReusable, oidctest.PKCEIgnored) // lets all callbacks use the same code
 
 			ctx, cancel := context.WithCancel(t.Context())
 			finished := make(chan *httptest.ResponseRecorder, maxWaitingSignIns+excessSignIns)
 			var wg sync.WaitGroup
 			defer wg.Wait()
 			defer cancel()
-			for _, callback := range acme.newCallbackRequests(ctx, maxWaitingSignIns+excessSignIns, code) {
+			for _, callback := range newCallbackRequests(acme, ctx, maxWaitingSignIns+excessSignIns, code) {
 				wg.Go(func() {
 					recorder := httptest.NewRecorder()
-					e.nodes[0].ServeHTTP(recorder, callback)
+					e.Nodes[0].ServeHTTP(recorder, callback)
 					finished <- recorder
 				})
 			}
@@ -193,38 +193,38 @@ func TestAttack41_isolatesSlowIdentityProvider(t *testing.T) {
 					t.Errorf("sign-in above the limit: %d %s", a.Code, a.Body)
 				}
 			}
-			if n := strings.Count(e.logs.String(), `"reason":"`+string(oidc.ReasonProviderBusy)+`"`); n != excessSignIns {
+			if n := strings.Count(e.Logs.String(), `"reason":"`+string(oidc.ReasonProviderBusy)+`"`); n != excessSignIns {
 				t.Errorf("%d sign-ins were refused because the identity provider was busy", n)
 			}
-			if done := e.signIn(e.newBrowser(), "bob@globex.example"); done.status != http.StatusSeeOther {
-				t.Errorf("sign-in to the other organization: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
+			if done := e.SignIn(e.NewBrowser(), "bob@globex.example"); done.Status != http.StatusSeeOther {
+				t.Errorf("sign-in to the other organization: %d %v", done.Status, e.Logs.LastEntry("sign-in refused"))
 			}
-			if len(finished) != 0 || acme.provider.CountRequests(oidctest.EndpointToken) > maxWaitingSignIns {
+			if len(finished) != 0 || acme.Provider.CountRequests(oidctest.EndpointToken) > maxWaitingSignIns {
 				t.Errorf("%d more sign-ins finished; the identity provider received %v", len(finished),
-					acme.provider.Requests())
+					acme.Provider.Requests())
 			}
 			cancel()
 			wg.Wait()
-			acme.configureIdP("")
-			e.ledger.Advance(5 * time.Second) // wait for the cached failure to expire
-			if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("sign-in after the identity provider recovered: %d %v", done.status,
-					e.logs.lastEntry("sign-in refused"))
+			acme.ConfigureIdP("")
+			e.Ledger.Advance(5 * time.Second) // wait for the cached failure to expire
+			if done := e.SignIn(e.NewBrowser(), "alice@acme.example"); done.Status != http.StatusSeeOther {
+				t.Errorf("sign-in after the identity provider recovered: %d %v", done.Status,
+					e.Logs.LastEntry("sign-in refused"))
 			}
 		})
 	}
 }
 
 // newCallbackRequests starts n sign-ins and returns their callback requests, which all carry the given code.
-func (tn *tenant) newCallbackRequests(ctx context.Context, n int, code string) []*http.Request {
+func newCallbackRequests(tn *Tenant, ctx context.Context, n int, code string) []*http.Request {
 	callbacks := make([]*http.Request, n)
-	form := url.Values{"organization": {tn.slug}}.Encode()
+	form := url.Values{"organization": {tn.Slug}}.Encode()
 	for i := range callbacks {
-		started := tn.env.serveOnNode(0, http.MethodPost, "/login/start", form, http.Header{"Sec-Fetch-Site": {"same-origin"}})
+		started := tn.Env.ServeOnNode(0, http.MethodPost, "/login/start", form, http.Header{"Sec-Fetch-Site": {"same-origin"}})
 		state := parseURLOrEmpty(started.Header().Get("Location")).Query().Get("state")
-		query := url.Values{"code": {code}, "iss": {tn.provider.Issuer()}, "state": {state}}
+		query := url.Values{"code": {code}, "iss": {tn.Provider.Issuer()}, "state": {state}}
 		callbacks[i] = httptest.NewRequestWithContext(ctx, http.MethodGet,
-			"/signin-oidc/"+string(tn.connection)+"?"+query.Encode(), nil)
+			"/signin-oidc/"+string(tn.Connection)+"?"+query.Encode(), nil)
 		for _, cookie := range started.Result().Cookies() {
 			callbacks[i].AddCookie(cookie)
 		}

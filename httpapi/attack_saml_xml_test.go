@@ -25,15 +25,15 @@ type samlAttack struct {
 }
 
 // wantAttacksRefused tries each attack in a new browser. The unchanged response must still work afterward.
-func (o *samlOrg) wantAttacksRefused(attacks map[string]samlAttack) {
-	o.t.Helper()
+func wantAttacksRefused(o *SAMLOrg, attacks map[string]samlAttack) {
+	o.T.Helper()
 	for name, attack := range attacks {
-		o.run(name, func(*testing.T) {
-			b := o.newBrowser()
-			o.wantRefusal(b, o.answerSAML(b, o.startSAML(b), attack.change), attack.reason)
+		run(o, name, func(*testing.T) {
+			b := o.NewBrowser()
+			o.WantRefusal(b, o.AnswerSAML(b, o.StartSAML(b), attack.change), attack.reason)
 		})
 	}
-	o.mustSignIn()
+	o.MustSignIn()
 }
 
 // afterSigning returns a change that is made to the signed response.
@@ -50,7 +50,7 @@ func detachElement(e *etree.Element) { e.Parent().RemoveChild(e) }
 
 func TestAttack65_malformedResponsesAreRejected(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrg(t, "")
+	o := NewSAMLOrg(t, "")
 	var fetched atomic.Bool
 	external := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { fetched.Store(true) }))
 	defer external.Close()
@@ -69,15 +69,15 @@ func TestAttack65_malformedResponsesAreRejected(t *testing.T) {
 			return []string{encode(strings.ReplaceAll(v, ":Response", ":LogoutResponse"))}
 		},
 	} {
-		o.run(name, func(*testing.T) {
-			b := o.newBrowser()
-			form := url.Values{oidc.SAMLResponseField: fields(string(o.idp.NewResponse(o.startSAML(b)).XML()))}
-			o.wantRefusal(b, o.testEnv.do(b, http.MethodPost, o.connection.SAMLSetup.ACSURL, form), oidc.ReasonSAMLMalformed)
+		run(o, name, func(*testing.T) {
+			b := o.NewBrowser()
+			form := url.Values{oidc.SAMLResponseField: fields(string(o.IdP.NewResponse(o.StartSAML(b)).XML()))}
+			o.WantRefusal(b, o.Env.Do(b, http.MethodPost, o.Connection.SAMLSetup.ACSURL, form), oidc.ReasonSAMLMalformed)
 		})
 	}
-	b := o.newBrowser()
-	o.wantRefusal(b, o.postSAML(b, encode(strings.Repeat(" ", saml.MaxDocument+1))), oidc.ReasonSAMLTooLarge)
-	o.wantRefusal(b, o.postSAML(b, strings.Repeat("A", 1<<20)), oidc.ReasonSAMLTooLarge)
+	b := o.NewBrowser()
+	o.WantRefusal(b, o.PostSAML(b, encode(strings.Repeat(" ", saml.MaxDocument+1))), oidc.ReasonSAMLTooLarge)
+	o.WantRefusal(b, o.PostSAML(b, strings.Repeat("A", 1<<20)), oidc.ReasonSAMLTooLarge)
 	if fetched.Load() {
 		t.Error("the external DTD was fetched")
 	}
@@ -87,7 +87,7 @@ func TestAttack67_onlyTheConnectionsKeysCanSign(t *testing.T) {
 	t.Parallel()
 	foreign := samltest.OtherKey()
 	rename := func(root *etree.Element) { root.FindElement("//NameID").SetText("boss@acme.example") }
-	newSAMLOrg(t, "").wantAttacksRefused(map[string]samlAttack{
+	wantAttacksRefused(NewSAMLOrg(t, ""), map[string]samlAttack{
 		"unsigned":                     {oidc.ReasonSAMLUnsigned, func(r *samltest.Response) { r.SignAssertion = false }},
 		"SHA-1":                        {oidc.ReasonSAMLSHA1, func(r *samltest.Response) { r.SHA1 = true }},
 		"foreign key":                  {oidc.ReasonSAMLCertificate, func(r *samltest.Response) { r.Key = foreign }},
@@ -147,7 +147,7 @@ func TestAttack68_signatureWrappingIsRejected(t *testing.T) {
 	}
 	const malformed, badSignature = oidc.ReasonSAMLMalformed, oidc.ReasonSAMLSignature
 	type e = *etree.Element
-	newSAMLOrg(t, "").wantAttacksRefused(map[string]samlAttack{
+	wantAttacksRefused(NewSAMLOrg(t, ""), map[string]samlAttack{
 		"original response in the signature": wrapResponse(malformed, func(_, original, sig e) { sig.AddChild(original) }),
 		"original response before the signature": wrapResponse(malformed,
 			func(root, original, _ e) { root.InsertChildAt(1, original) }),
@@ -199,8 +199,8 @@ func TestAttack68_signatureWrappingIsRejected(t *testing.T) {
 // Comments are not signed. A parser that stops at one would sign in the holder of a longer address as ada.
 func TestAttack69_markupCannotShortenNameID(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrg(t, "")
-	o.mustSignIn()
+	o := NewSAMLOrg(t, "")
+	o.MustSignIn()
 	for name, c := range map[string]struct {
 		reason oidc.Reason
 		suffix string
@@ -210,12 +210,12 @@ func TestAttack69_markupCannotShortenNameID(t *testing.T) {
 		"comment around":         {oidc.ReasonSAMLSignature, "<!--.evil.example-->"},
 		"processing instruction": {oidc.ReasonSAMLSignature, "<?a .evil.example?>"},
 	} {
-		o.run(name, func(*testing.T) {
-			b := o.newBrowser()
-			response := o.idp.NewResponse(o.startSAML(b))
+		run(o, name, func(*testing.T) {
+			b := o.NewBrowser()
+			response := o.IdP.NewResponse(o.StartSAML(b))
 			response.NameID += ".evil.example"
 			document := strings.Replace(string(response.XML()), ".evil.example", c.suffix, 1)
-			o.wantRefusal(b, o.postSAML(b, base64.StdEncoding.EncodeToString([]byte(document))), c.reason)
+			o.WantRefusal(b, o.PostSAML(b, base64.StdEncoding.EncodeToString([]byte(document))), c.reason)
 		})
 	}
 }
@@ -232,7 +232,7 @@ func TestAttack70_failedResponsesAreNotTrusted(t *testing.T) {
 			}
 		})}
 	}
-	newSAMLOrg(t, "").wantAttacksRefused(map[string]samlAttack{
+	wantAttacksRefused(NewSAMLOrg(t, ""), map[string]samlAttack{
 		"denied":                    setStatus("Responder", "RequestDenied"),
 		"success as the inner code": setStatus("Requester", "Success"),
 		"no status":                 {oidc.ReasonSAMLMalformed, setStatus().change},
@@ -241,10 +241,10 @@ func TestAttack70_failedResponsesAreNotTrusted(t *testing.T) {
 
 func TestAttack71_responsesForOthersAreRejected(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrg(t, "")
-	setup, otherOrigin := o.connection.SAMLSetup, o.idp.Settings().URL
-	elsewhere := strings.Replace(setup.ACSURL, o.server.URL, otherOrigin, 1)
-	o.wantAttacksRefused(map[string]samlAttack{
+	o := NewSAMLOrg(t, "")
+	setup, otherOrigin := o.Connection.SAMLSetup, o.IdP.Settings().URL
+	elsewhere := strings.Replace(setup.ACSURL, o.Server.URL, otherOrigin, 1)
+	wantAttacksRefused(o, map[string]samlAttack{
 		"issuer": {oidc.ReasonSAMLIssuer, func(r *samltest.Response) { r.Issuer += "/" }},
 		"issuer of the assertion": {
 			oidc.ReasonSAMLIssuer, beforeSigning("Issuer", func(e *etree.Element) { e.SetText("urn:example:other") }),
@@ -258,12 +258,12 @@ func TestAttack71_responsesForOthersAreRejected(t *testing.T) {
 			r.Audiences = append(r.Audiences, "urn:example:other")
 		}},
 	})
-	o.run("forged host", func(*testing.T) {
-		b := o.newBrowser()
-		response := o.idp.NewResponse(o.startSAML(b))
+	run(o, "forged host", func(*testing.T) {
+		b := o.NewBrowser()
+		response := o.IdP.NewResponse(o.StartSAML(b))
 		response.Destination, response.Recipient = elsewhere, elsewhere
-		host, cookie := strings.TrimPrefix(otherOrigin, "https://"), o.cookiesMatching(b, "_tx_")[0]
-		o.wantRefusal(b, o.send(http.MethodPost, setup.ACSURL, formType,
+		host, cookie := strings.TrimPrefix(otherOrigin, "https://"), o.CookiesMatching(b, "_tx_")[0]
+		o.WantRefusal(b, o.Send(http.MethodPost, setup.ACSURL, FormType,
 			url.Values{oidc.SAMLResponseField: {response.Encode()}}.Encode(),
 			"Host", host, "X-Forwarded-Host", host, "Cookie", cookie.String()), oidc.ReasonSAMLDestination)
 	})
@@ -271,14 +271,14 @@ func TestAttack71_responsesForOthersAreRejected(t *testing.T) {
 
 func TestAttack73_assertionMustBeCurrentAndComplete(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrg(t, "")
+	o := NewSAMLOrg(t, "")
 	const data = "Subject/SubjectConfirmation/SubjectConfirmationData"
 	setTime := func(path, name string, offset time.Duration) samlAttack {
 		return samlAttack{oidc.ReasonSAMLTime, beforeSigning(path, func(e *etree.Element) {
-			e.CreateAttr(name, o.ledger.Now().Add(offset).UTC().Format(time.RFC3339))
+			e.CreateAttr(name, o.Ledger.Now().Add(offset).UTC().Format(time.RFC3339))
 		})}
 	}
-	o.wantAttacksRefused(map[string]samlAttack{
+	wantAttacksRefused(o, map[string]samlAttack{
 		"old assertion in a new response": setTime(".", "IssueInstant", -time.Hour),
 		"expired conditions":              setTime("Conditions", "NotOnOrAfter", -6*time.Minute),
 		"future conditions":               setTime("Conditions", "NotBefore", time.Hour),
@@ -296,13 +296,13 @@ func TestAttack73_assertionMustBeCurrentAndComplete(t *testing.T) {
 // If an unsigned ciphertext were decrypted, the reason for the refusal would depend on its plaintext.
 func TestAttack81_onlySignedResponsesAreDecrypted(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrg(t, `"saml":{"encrypt_assertions":true}`)
-	certificate, gcm := o.certificate(), xmlenc.OAEP()
+	o := NewSAMLOrg(t, `"saml":{"encrypt_assertions":true}`)
+	certificate, gcm := certificate(o), xmlenc.OAEP()
 	gcm.BlockCipher = xmlenc.AES128GCM
 	damage := func(root *etree.Element) {
 		root.FindElement("//EncryptedData/CipherData/CipherValue").SetText(base64.StdEncoding.EncodeToString(make([]byte, 64)))
 	}
-	o.wantAttacksRefused(map[string]samlAttack{
+	wantAttacksRefused(o, map[string]samlAttack{
 		"CBC":         {oidc.ReasonSAMLEncryption, func(r *samltest.Response) { r.EncryptTo = certificate }},
 		"damaged CBC": {oidc.ReasonSAMLEncryption, func(r *samltest.Response) { r.EncryptTo, r.Tamper = certificate, damage }},
 		"GCM":         {oidc.ReasonSAMLEncryption, func(r *samltest.Response) { r.EncryptTo, r.Encrypter = certificate, gcm }},

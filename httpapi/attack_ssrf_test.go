@@ -15,25 +15,25 @@ import (
 )
 
 // setEgress replaces the node with one that uses cfg for outbound connections. The ledger is kept.
-func (env *adminEnv) setEgress(cfg egress.Config) {
-	env.t.Helper()
-	cfg.Resolver = cmp.Or(cfg.Resolver, env.dns.Resolver())
-	cfg.BeforeConnect = egresstest.AllowLoopbackOnly(env.t, unallocatedIP)
-	env.parts.Providers = egress.New(cfg)
-	env.replaceNodes(1)
+func setEgress(env *AdminEnv, cfg egress.Config) {
+	env.T.Helper()
+	cfg.Resolver = cmp.Or(cfg.Resolver, env.DNS.Resolver())
+	cfg.BeforeConnect = egresstest.AllowLoopbackOnly(env.T, unallocatedIP)
+	env.Parts.Providers = egress.New(cfg)
+	env.ReplaceNodes(1)
 }
 
 // buildIssuerRequests returns every kind of request through which an owner or operator can set an issuer URL.
-func (f *orgFixture) buildIssuerRequests(issuer string) []adminRequest {
+func buildIssuerRequests(f *OrgFixture, issuer string) []AdminRequest {
 	body := fmt.Sprintf(`{"issuer":%q,"client_id":"x","client_secret":"y"}`, issuer)
-	return []adminRequest{
-		{method: "POST", path: f.path + "/connection-requests", session: f.owner, site: "same-origin", body: body},
+	return []AdminRequest{
+		{Method: "POST", Path: f.Path + "/connection-requests", Session: f.Owner, Site: "same-origin", Body: body},
 		{
-			method: "PUT", path: f.path + "/connection-requests/" + f.params["request"], session: f.breakGlass,
-			site: "same-origin", body: body,
+			Method: "PUT", Path: f.Path + "/connection-requests/" + f.Params["request"], Session: f.BreakGlass,
+			Site: "same-origin", Body: body,
 		},
-		{method: "POST", path: f.path + "/connections", body: body},
-		{method: "PUT", path: f.path + "/connections/" + f.params["connection"], body: body},
+		{Method: "POST", Path: f.Path + "/connections", Body: body},
+		{Method: "PUT", Path: f.Path + "/connections/" + f.Params["connection"], Body: body},
 	}
 }
 
@@ -48,17 +48,17 @@ const unallocatedIP = "3000::1"
 // An issuer must be rejected if its host name resolves first to a public IP address and later to an internal one, or to
 // both at once. The error must reveal only that the IP address is not allowed.
 func TestAttack40_blocksDNSRebindingDuringRegistration(t *testing.T) {
-	env := newAdminEnv(t)
-	f, trap := env.newOrgFixture("acme"), newTrapListener(t)
-	env.setEgress(egress.Config{AllowPorts: []uint16{trap.portNumber}, AllowHTTP: true, ConnectTimeout: 200 * time.Millisecond})
+	env := NewAdminEnv(t)
+	f, trap := env.NewOrgFixture("acme"), newTrapListener(t)
+	setEgress(env, egress.Config{AllowPorts: []uint16{trap.portNumber}, AllowHTTP: true, ConnectTimeout: 200 * time.Millisecond})
 	const host = "idp.rebind.example"
 	issuer := "https://" + host + ":" + trap.port
-	register := func(t *testing.T, a adminRequest) string {
+	register := func(t *testing.T, a AdminRequest) string {
 		t.Helper()
-		env.t = t
-		lookups := env.dns.QueryCount("udp")
-		detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
-		if env.dns.QueryCount("udp") == lookups {
+		env.T = t
+		lookups := env.DNS.QueryCount("udp")
+		detail := env.WantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
+		if env.DNS.QueryCount("udp") == lookups {
 			t.Error("no DNS lookup was made")
 		}
 		return detail
@@ -70,10 +70,10 @@ func TestAttack40_blocksDNSRebindingDuringRegistration(t *testing.T) {
 		"255.255.255.255",
 	} {
 		t.Run(internalIP, func(t *testing.T) {
-			env.dns.SetAddresses(host, mustParseAddrs(internalIP))
-			for _, a := range f.buildIssuerRequests(issuer) {
+			env.DNS.SetAddresses(host, mustParseAddrs(internalIP))
+			for _, a := range buildIssuerRequests(f, issuer) {
 				if detail := register(t, a); detail != addressNotAllowedError {
-					t.Errorf("%s: %q", a.path, detail)
+					t.Errorf("%s: %q", a.Path, detail)
 				}
 			}
 		})
@@ -89,8 +89,8 @@ func TestAttack40_blocksDNSRebindingDuringRegistration(t *testing.T) {
 			"before a public one":        {mustParseAddrs(internalIP, unallocatedIP), mustParseAddrs(internalIP)},
 		} {
 			t.Run(internalIP+" "+name, func(t *testing.T) {
-				env.dns.SetAddresses(host, answers...)
-				a := f.buildIssuerRequests(issuer)[0]
+				env.DNS.SetAddresses(host, answers...)
+				a := buildIssuerRequests(f, issuer)[0]
 				if detail := register(t, a); !slices.Contains(first, detail) {
 					t.Errorf("first attempt: %q", detail)
 				}
@@ -105,17 +105,17 @@ func TestAttack40_blocksDNSRebindingDuringRegistration(t *testing.T) {
 
 // An issuer URL that points to an internal host is rejected, no matter how the host is written.
 func TestAttack38_internalIssuersAreRejected(t *testing.T) {
-	env := newAdminEnv(t)
-	f, trap := env.newOrgFixture("acme"), newTrapListener(t)
-	env.dns.SetAddresses("localhost", mustParseAddrs("127.0.0.1"))
-	env.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
+	env := NewAdminEnv(t)
+	f, trap := env.NewOrgFixture("acme"), newTrapListener(t)
+	env.DNS.SetAddresses("localhost", mustParseAddrs("127.0.0.1"))
+	env.DNS.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
 	for name, cfg := range map[string]egress.Config{
 		"production": {}, "with a port": {AllowPorts: []uint16{trap.portNumber}},
 		"in development": {AllowPorts: []uint16{trap.portNumber}, AllowLoopback: true, AllowHTTP: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env.t = t
-			env.setEgress(cfg)
+			env.T = t
+			setEgress(env, cfg)
 			hosts := trap.internalHosts()
 			if !cfg.AllowLoopback {
 				for _, loopback := range []string{
@@ -128,8 +128,8 @@ func TestAttack38_internalIssuersAreRejected(t *testing.T) {
 			for _, host := range hosts {
 				for _, scheme := range []string{"https://", "http://", "HTTPS://", "ftp://", "file://", "gopher://"} {
 					for _, path := range []string{"", "/latest/meta-data", "/.well-known/openid-configuration"} {
-						a := f.buildIssuerRequests(scheme + host + path)[0]
-						detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
+						a := buildIssuerRequests(f, scheme+host+path)[0]
+						detail := env.WantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
 						if strings.Contains(detail, trap.port) || strings.Contains(detail, "169.254") ||
 							strings.Contains(detail, "refused") {
 							t.Errorf("%s%s%s: %q", scheme, host, path, detail)

@@ -19,117 +19,117 @@ import (
 	"domicile/internal/seal"
 )
 
-// orgFixture is a test organization. It has one sample of every resource type that has an ID, and a session for each
+// OrgFixture is a test organization. It has one sample of every resource type that has an ID, and a session for each
 // kind of user.
-type orgFixture struct {
-	env        *adminEnv
-	id         directory.OrganizationID
-	slug       string
-	path       string
-	params     map[string]string // values for path parameters, by name
-	owner      string            // session token of the root user
-	breakGlass string            // session token of a break-glass account
-	member     string            // session token of an invited user
+type OrgFixture struct {
+	Env        *AdminEnv
+	ID         directory.OrganizationID
+	Slug       string
+	Path       string
+	Params     map[string]string // values for path parameters, by name
+	Owner      string            // session token of the root user
+	BreakGlass string            // session token of a break-glass account
+	Member     string            // session token of an invited user
 }
 
-func (env *adminEnv) newOrgFixture(slug string) *orgFixture {
-	env.t.Helper()
+func (env *AdminEnv) NewOrgFixture(slug string) *OrgFixture {
+	env.T.Helper()
 	domain := slug + ".example"
-	created := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: organizationsPath,
-		body: `{"slug":"` + slug + `","name":"x","scim":"active",` +
+	created := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: OrganizationsPath,
+		Body: `{"slug":"` + slug + `","name":"x","scim":"active",` +
 			`"domains":["` + domain + `"],"root":{"email":"root@` + domain + `"},"break_glass":["help@` + domain + `"]}`,
 	})
-	f := &orgFixture{env: env, slug: slug, id: directory.OrganizationID(created["id"].(string))}
-	f.path = organizationsPath + "/" + string(f.id)
-	issuer := admintest.NewIssuer(env.t)
+	f := &OrgFixture{Env: env, Slug: slug, ID: directory.OrganizationID(created["id"].(string))}
+	f.Path = OrganizationsPath + "/" + string(f.ID)
+	issuer := admintest.NewIssuer(env.T)
 	registration := func(client string) string {
 		return `"issuer":"` + issuer.URL + `","client_id":"` + client + `","client_secret":"hush"`
 	}
-	env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: "/api/v1/apis",
-		body: `{"name":"x","identifier":"https://api.` + domain + `","scopes":["read"],"machine_scopes":["read"]}`,
+	env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: "/api/v1/apis",
+		Body: `{"name":"x","identifier":"https://api.` + domain + `","scopes":["read"],"machine_scopes":["read"]}`,
 	})
-	f.params = map[string]string{
-		"id":         string(f.id),
-		"token":      f.createResource("/scim-tokens", `{"name":"x"}`),
-		"client":     f.createResource("/scim-clients", `{"name":"x","redirect_uris":["https://x.example/"]}`),
-		"user":       f.createResource("/users", `{"email":"ann@`+domain+`"}`),
-		"connection": f.createResource("/connections", `{`+registration(slug)+`}`),
-		"request": f.createResource("/connection-requests",
+	f.Params = map[string]string{
+		"id":         string(f.ID),
+		"token":      f.CreateResource("/scim-tokens", `{"name":"x"}`),
+		"client":     f.CreateResource("/scim-clients", `{"name":"x","redirect_uris":["https://x.example/"]}`),
+		"user":       f.CreateResource("/users", `{"email":"ann@`+domain+`"}`),
+		"connection": f.CreateResource("/connections", `{`+registration(slug)+`}`),
+		"request": f.CreateResource("/connection-requests",
 			`{`+registration("next-"+slug)+`,"domains":["claimed.`+domain+`"]}`),
 		"name":    "claimed." + domain,
 		"urn":     "urn:example:" + slug + ":User",
-		"team":    f.createResource("/teams", `{"name":"Payments"}`),
-		"link":    f.createResource("/setup-links", `{"steps":["domains"]}`),
-		"key":     f.createResource("/keys", `{"name":"x","rights":["people:read"]}`),
-		"webhook": f.createResource("/webhooks", `{"name":"x","url":"https://x.example/"}`),
+		"team":    f.CreateResource("/teams", `{"name":"Payments"}`),
+		"link":    f.CreateResource("/setup-links", `{"steps":["domains"]}`),
+		"key":     f.CreateResource("/keys", `{"name":"x","rights":["people:read"]}`),
+		"webhook": f.CreateResource("/webhooks", `{"name":"x","url":"https://x.example/"}`),
 		"row":     "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1",
 		"organization": "none", "api": "none",
-		"machine": f.createResource("/machine-clients", `{"name":"x","api":"https://api.`+domain+`","scopes":["read"]}`),
+		"machine": f.CreateResource("/machine-clients", `{"name":"x","api":"https://api.`+domain+`","scopes":["read"]}`),
 	}
-	env.mustDo(http.StatusOK, adminRequest{
-		method: "POST", path: f.path + "/connection-requests/" + f.params["request"] + "/submit", body: `{}`,
+	env.MustDo(http.StatusOK, AdminRequest{
+		Method: "POST", Path: f.Path + "/connection-requests/" + f.Params["request"] + "/submit", Body: `{}`,
 	})
-	env.mustDo(http.StatusCreated, adminRequest{
-		method: "PUT", path: f.path + "/schemas/" + f.params["urn"],
-		body: `{"resource":"User","id":"` + f.params["urn"] +
+	env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "PUT", Path: f.Path + "/schemas/" + f.Params["urn"],
+		Body: `{"resource":"User","id":"` + f.Params["urn"] +
 			`","name":"X","attributes":[{"name":"x","type":"string"}]}`,
 	})
-	f.owner, f.params["session"] = f.openLocalSession("root@"+domain, "")
-	f.breakGlass, _ = f.openLocalSession("help@"+domain, "")
-	f.member, _ = f.openLocalSession("ann@"+domain, directory.ResourceID(f.params["user"]))
-	f.linkIdentity()
-	f.params["credentials"] = "handle-" + slug
-	f.propose(&command.PutRecovery{
-		Email: "ann@" + domain, Handle: f.params["credentials"], Hashes: []directory.Hash{directory.Hash(seal.HashToken(slug))},
+	f.Owner, f.Params["session"] = f.OpenLocalSession("root@"+domain, "")
+	f.BreakGlass, _ = f.OpenLocalSession("help@"+domain, "")
+	f.Member, _ = f.OpenLocalSession("ann@"+domain, directory.ResourceID(f.Params["user"]))
+	f.LinkIdentity()
+	f.Params["credentials"] = "handle-" + slug
+	f.Propose(&command.PutRecovery{
+		Email: "ann@" + domain, Handle: f.Params["credentials"], Hashes: []directory.Hash{directory.Hash(seal.HashToken(slug))},
 	})
 	return f
 }
 
-func (f *orgFixture) createResource(path, body string) string {
-	f.env.t.Helper()
-	return f.env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: f.path + path, body: body})["id"].(string)
+func (f *OrgFixture) CreateResource(path, body string) string {
+	f.Env.T.Helper()
+	return f.Env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: f.Path + path, Body: body})["id"].(string)
 }
 
-func (f *orgFixture) propose(p command.Payload) {
-	f.env.t.Helper()
-	f.env.ledger.MustApply(f.id, p)
+func (f *OrgFixture) Propose(p command.Payload) {
+	f.Env.T.Helper()
+	f.Env.Ledger.MustApply(f.ID, p)
 }
 
-// openLocalSession opens a session for the email address and returns the session's token and ID.
-func (f *orgFixture) openLocalSession(email string, user directory.ResourceID) (token, id string) {
-	f.env.t.Helper()
-	return f.env.openLocalSession(f.id, email, user)
+// OpenLocalSession opens a session for the email address and returns the session's token and ID.
+func (f *OrgFixture) OpenLocalSession(email string, user directory.ResourceID) (token, id string) {
+	f.Env.T.Helper()
+	return f.Env.OpenLocalSession(f.ID, email, user)
 }
 
-// openLocalSession opens a session for an email address in the organization, as a passkey sign-in would. It returns the
+// OpenLocalSession opens a session for an email address in the organization, as a passkey sign-in would. It returns the
 // session's token and ID.
-func (e *testEnv) openLocalSession(org directory.OrganizationID, email string, user directory.ResourceID) (token, id string) {
-	e.t.Helper()
+func (e *Env) OpenLocalSession(org directory.OrganizationID, email string, user directory.ResourceID) (token, id string) {
+	e.T.Helper()
 	cookie, hash := seal.MintToken("dom_us_session_")
 	_, challenge := seal.MintToken("c")
 	session := directory.SessionID(seal.NewID())
-	e.ledger.MustApply(org, &command.OpenLocalSession{
+	e.Ledger.MustApply(org, &command.OpenLocalSession{
 		ID: session, Hash: hash, Email: email, User: cmp.Or(user, directory.ResourceID(seal.NewID())), Challenge: challenge,
-		ChallengeExpiry: directory.Time(e.ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
+		ChallengeExpiry: directory.Time(e.Ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
 	})
 	return cookie.Reveal(), string(session)
 }
 
-// linkIdentity signs the invited user in through the identity provider, which links an identity to the user.
-func (f *orgFixture) linkIdentity() {
-	f.env.t.Helper()
-	f.signInWithAlgorithm("")
-	links := f.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/links"})["links"].([]any)
-	f.params["link"] = links[0].(map[string]any)["id"].(string)
+// LinkIdentity signs the invited user in through the identity provider, which links an identity to the user.
+func (f *OrgFixture) LinkIdentity() {
+	f.Env.T.Helper()
+	f.SignInWithAlgorithm("")
+	links := f.Env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: f.Path + "/links"})["links"].([]any)
+	f.Params["link"] = links[0].(map[string]any)["id"].(string)
 }
 
-func (f *orgFixture) readView() *state.View {
-	f.env.t.Helper()
-	view, err := f.env.ledger.View(f.env.t.Context(), state.Confirmed())
+func (f *OrgFixture) ReadView() *state.View {
+	f.Env.T.Helper()
+	view, err := f.Env.Ledger.View(f.Env.T.Context(), state.Confirmed())
 	if err != nil {
-		f.env.t.Fatal(err)
+		f.Env.T.Fatal(err)
 	}
 	return view
 }
@@ -137,8 +137,8 @@ func (f *orgFixture) readView() *state.View {
 var pathParamPattern = regexp.MustCompile(`:(\w+)`)
 
 // expandPath replaces the parameters in a route's path with the IDs of the fixture's resources.
-func (f *orgFixture) expandPath(pattern string) string {
-	return pathParamPattern.ReplaceAllStringFunc(pattern, func(p string) string { return f.params[p[1:]] })
+func expandPath(f *OrgFixture, pattern string) string {
+	return pathParamPattern.ReplaceAllStringFunc(pattern, func(p string) string { return f.Params[p[1:]] })
 }
 
 // sampleBodies maps operation IDs to request bodies. Each body would change something if the request were accepted.
@@ -165,49 +165,49 @@ func isReadRoute(r *openapi.Route) bool { return r.Method == http.MethodGet }
 // Every API route must reject unauthorized callers before the request reaches the ledger. The test tries every kind of
 // caller except the organization's owners.
 func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
-	env := newAdminEnv(t)
-	mine := env.newOrgFixture("mine")
-	theirs := env.newOrgFixture("theirs")
-	for _, r := range apiRoutes() {
+	env := NewAdminEnv(t)
+	mine := env.NewOrgFixture("mine")
+	theirs := env.NewOrgFixture("theirs")
+	for _, r := range APIRoutes() {
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
-			env.t = t
-			defer env.newUnchangedStateCheck(theirs)()
+			env.T = t
+			defer newUnchangedStateCheck(env, theirs)()
 			orgScoped := strings.Contains(r.Path, "/organizations/:id")
 			if api.Owner.AtLeast(r.MinAuthority) && !orgScoped {
 				t.Fatal("the route is open to owners but is not scoped to an organization")
 			}
-			wantStatus := func(session string, f *orgFixture, want int) {
+			wantStatus := func(session string, f *OrgFixture, want int) {
 				t.Helper()
-				got := env.do(adminRequest{
-					method: r.Method, path: f.expandPath(r.Path), session: session, body: sampleBodyFor(r),
+				got := env.Do(AdminRequest{
+					Method: r.Method, Path: expandPath(f, r.Path), Session: session, Body: sampleBodyFor(r),
 				})
-				if got.status != want {
-					t.Errorf("status %d, want %d: %s", got.status, want, got.body)
+				if got.Status != want {
+					t.Errorf("status %d, want %d: %s", got.Status, want, got.Body)
 				}
 			}
 			if !api.Owner.AtLeast(r.MinAuthority) {
-				for _, session := range []string{theirs.owner, theirs.breakGlass, theirs.member, mine.owner} {
+				for _, session := range []string{theirs.Owner, theirs.BreakGlass, theirs.Member, mine.Owner} {
 					wantStatus(session, theirs, http.StatusUnauthorized)
 				}
 				return
 			}
-			wantStatus(mine.owner, theirs, http.StatusNotFound)
-			wantStatus(mine.breakGlass, theirs, http.StatusNotFound)
-			wantStatus(mine.member, theirs, http.StatusNotFound)
-			wantStatus(theirs.member, theirs, http.StatusForbidden)
+			wantStatus(mine.Owner, theirs, http.StatusNotFound)
+			wantStatus(mine.BreakGlass, theirs, http.StatusNotFound)
+			wantStatus(mine.Member, theirs, http.StatusNotFound)
+			wantStatus(theirs.Member, theirs, http.StatusForbidden)
 			wantStatus("dom_us_session_nobody", theirs, http.StatusUnauthorized)
 			if !api.BreakGlass.AtLeast(r.MinAuthority) {
-				wantStatus(theirs.breakGlass, theirs, http.StatusForbidden)
+				wantStatus(theirs.BreakGlass, theirs, http.StatusForbidden)
 			} else if isReadRoute(r) && r.ID != "checkConnectionRequest" {
-				wantStatus(theirs.breakGlass, theirs, http.StatusOK)
+				wantStatus(theirs.BreakGlass, theirs, http.StatusOK)
 			}
-			for name, a := range map[string]adminRequest{
-				"wrong token with a valid session": {token: "Bearer wrong", session: theirs.owner},
-				"no credentials":                   {token: "-"},
+			for name, a := range map[string]AdminRequest{
+				"wrong token with a valid session": {Token: "Bearer wrong", Session: theirs.Owner},
+				"no credentials":                   {Token: "-"},
 			} {
-				a.method, a.path, a.body = r.Method, theirs.expandPath(r.Path), sampleBodyFor(r)
-				if got := env.do(a); got.status != http.StatusUnauthorized {
-					t.Errorf("%s: status %d", name, got.status)
+				a.Method, a.Path, a.Body = r.Method, expandPath(theirs, r.Path), sampleBodyFor(r)
+				if got := env.Do(a); got.Status != http.StatusUnauthorized {
+					t.Errorf("%s: status %d", name, got.Status)
 				}
 			}
 		})
@@ -216,34 +216,34 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 
 // Every write route that owners may call must reject cross-site requests from a browser.
 func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	for _, r := range apiRoutes() {
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	for _, r := range APIRoutes() {
 		if isReadRoute(r) || !api.Owner.AtLeast(r.MinAuthority) {
 			continue
 		}
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
-			env.t = t
-			defer env.newUnchangedStateCheck(f)()
+			env.T = t
+			defer newUnchangedStateCheck(env, f)()
 			for name, test := range map[string]struct {
-				adminRequest
+				AdminRequest
 				want int
 			}{
-				"another site":   {adminRequest{site: "cross-site"}, http.StatusForbidden},
-				"sibling site":   {adminRequest{site: "same-site"}, http.StatusForbidden},
-				"another origin": {adminRequest{origin: "https://evil.example"}, http.StatusForbidden},
-				"null origin":    {adminRequest{origin: "null"}, http.StatusForbidden},
+				"another site":   {AdminRequest{Site: "cross-site"}, http.StatusForbidden},
+				"sibling site":   {AdminRequest{Site: "same-site"}, http.StatusForbidden},
+				"another origin": {AdminRequest{Origin: "https://evil.example"}, http.StatusForbidden},
+				"null origin":    {AdminRequest{Origin: "null"}, http.StatusForbidden},
 				"a form": {
-					adminRequest{site: "same-origin", contentType: "application/x-www-form-urlencoded"},
+					AdminRequest{Site: "same-origin", ContentType: "application/x-www-form-urlencoded"},
 					http.StatusUnsupportedMediaType,
 				},
 				"plain text": {
-					adminRequest{origin: "https://us.example.com", contentType: "text/plain"}, http.StatusUnsupportedMediaType,
+					AdminRequest{Origin: "https://us.example.com", ContentType: "text/plain"}, http.StatusUnsupportedMediaType,
 				},
 			} {
-				test.method, test.path, test.session, test.body = r.Method, f.expandPath(r.Path), f.owner, sampleBodyFor(r)
-				if got := env.do(test.adminRequest); got.status != test.want {
-					t.Errorf("%s: status %d, want %d: %s", name, got.status, test.want, got.body)
+				test.Method, test.Path, test.Session, test.Body = r.Method, expandPath(f, r.Path), f.Owner, sampleBodyFor(r)
+				if got := env.Do(test.AdminRequest); got.Status != test.want {
+					t.Errorf("%s: status %d, want %d: %s", name, got.Status, test.want, got.Body)
 				}
 			}
 		})
@@ -253,27 +253,27 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 // Every route must respond with 404 if an owner requests another organization's resource under their own organization's
 // path.
 func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
-	env := newAdminEnv(t)
-	mine := env.newOrgFixture("mine")
-	theirs := env.newOrgFixture("theirs")
+	env := NewAdminEnv(t)
+	mine := env.NewOrgFixture("mine")
+	theirs := env.NewOrgFixture("theirs")
 	skipped := []string{"putSchema", "getSyncRow", "replaySyncRow"} // their IDs are only unique within an organization
-	for _, r := range apiRoutes() {
+	for _, r := range APIRoutes() {
 		if !api.Owner.AtLeast(r.MinAuthority) || strings.Count(r.Path, ":") < 2 || slices.Contains(skipped, r.ID) {
 			continue
 		}
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
-			env.t = t
-			before := env.snapshotOrg(theirs)
-			path := strings.Replace(theirs.expandPath(r.Path), string(theirs.id), string(mine.id), 1)
+			env.T = t
+			before := snapshotOrg(env, theirs)
+			path := strings.Replace(expandPath(theirs, r.Path), string(theirs.ID), string(mine.ID), 1)
 			if r.ID == api.Do.ExplainUserAccess.ID {
 				path += "?of=member"
 			}
-			if got := env.do(adminRequest{
-				method: r.Method, path: path, session: mine.owner, body: sampleBodyFor(r),
-			}); got.status != http.StatusNotFound {
-				t.Errorf("status %d: %s", got.status, got.body)
+			if got := env.Do(AdminRequest{
+				Method: r.Method, Path: path, Session: mine.Owner, Body: sampleBodyFor(r),
+			}); got.Status != http.StatusNotFound {
+				t.Errorf("status %d: %s", got.Status, got.Body)
 			}
-			if after := env.snapshotOrg(theirs); !equalJSON(before, after) {
+			if after := snapshotOrg(env, theirs); !EqualJSON(before, after) {
 				t.Errorf("changed %v\nto %v", before, after)
 			}
 		})
@@ -282,52 +282,52 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 
 // newUnchangedStateCheck records the organization's state. The returned function fails the test if the state has since changed
 // or any command has reached the ledger.
-func (env *adminEnv) newUnchangedStateCheck(f *orgFixture) func() {
-	env.t.Helper()
-	seq, before := f.readView().Seq(), env.snapshotOrg(f)
+func newUnchangedStateCheck(env *AdminEnv, f *OrgFixture) func() {
+	env.T.Helper()
+	seq, before := f.ReadView().Seq(), snapshotOrg(env, f)
 	return func() {
-		env.t.Helper()
-		if now := f.readView().Seq(); now != seq {
-			env.t.Errorf("%d commands reached the ledger", now-seq)
+		env.T.Helper()
+		if now := f.ReadView().Seq(); now != seq {
+			env.T.Errorf("%d commands reached the ledger", now-seq)
 		}
-		if after := env.snapshotOrg(f); !equalJSON(before, after) {
-			env.t.Errorf("changed %v\nto %v", before, after)
+		if after := snapshotOrg(env, f); !EqualJSON(before, after) {
+			env.T.Errorf("changed %v\nto %v", before, after)
 		}
 	}
 }
 
 // snapshotOrg returns the organization and its resources as the API shows them to the operator.
-func (env *adminEnv) snapshotOrg(f *orgFixture) map[string]any {
-	env.t.Helper()
+func snapshotOrg(env *AdminEnv, f *OrgFixture) map[string]any {
+	env.T.Helper()
 	all := make(map[string]any)
 	for _, list := range []string{
 		"", "/scim-tokens", "/scim-clients", "/machine-clients", "/schemas", "/users", "/connections", "/connection-requests", "/domains",
 		"/links", "/sessions",
 	} {
-		all[list] = env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + list})
+		all[list] = env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: f.Path + list})
 	}
 	return all
 }
 
 // The audit log attributes each change to the caller who made it.
 func TestAuthz_auditLogRecordsCaller(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	root := env.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: f.path + "/users?source=root"})["users"].([]any)[0].(map[string]any)["id"].(string)
-	env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: f.path + "/domains", body: `{"name":"one.example"}`, session: f.owner, site: "same-origin",
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	root := env.MustDo(http.StatusOK,
+		AdminRequest{Method: "GET", Path: f.Path + "/users?source=root"})["users"].([]any)[0].(map[string]any)["id"].(string)
+	env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: f.Path + "/domains", Body: `{"name":"one.example"}`, Session: f.Owner, Site: "same-origin",
 	})
-	env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: f.path + "/domains", body: `{"name":"two.example"}`, session: f.breakGlass,
-		origin: "https://us.example.com",
+	env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: f.Path + "/domains", Body: `{"name":"two.example"}`, Session: f.BreakGlass,
+		Origin: "https://us.example.com",
 	})
-	env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: f.path + "/domains", body: `{"name":"three.example"}`})
-	rows := env.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: f.path + "/audit?page_size=3", session: f.owner})["audit"].([]any)
+	env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: f.Path + "/domains", Body: `{"name":"three.example"}`})
+	rows := env.MustDo(http.StatusOK,
+		AdminRequest{Method: "GET", Path: f.Path + "/audit?page_size=3", Session: f.Owner})["audit"].([]any)
 	var breakGlassID string // ID of the break-glass session
-	for _, session := range env.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: f.path + "/sessions"})["sessions"].([]any) {
+	for _, session := range env.MustDo(http.StatusOK,
+		AdminRequest{Method: "GET", Path: f.Path + "/sessions"})["sessions"].([]any) {
 		if session := session.(map[string]any); session["kind"] == "break_glass" {
 			breakGlassID = session["id"].(string)
 		}
@@ -344,8 +344,8 @@ func TestAuthz_auditLogRecordsCaller(t *testing.T) {
 // An owner may change some of the organization's fields, and a break-glass session may change none. Every field must be
 // listed in this test.
 func TestAuthz_restrictsOrganizationFields(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
 	ownerFields := map[string]string{
 		"name": `"Acme 2"`, "sign_in": `{"session_idle":600}`, "break_glass": `["a@it.acme.example"]`,
 		"phone":        `{"may_change":true}`,
@@ -357,15 +357,15 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 		"domains": `["evil.example"]`, "root": `{"email":"x@evil.example"}`, "scim": `"off"`, "plan": `""`,
 		"suspended": `true`, "reference_id": `"7"`,
 	}
-	change := func(session, field, value string) reply {
-		return env.do(adminRequest{method: "PATCH", path: f.path, session: session, body: `{"` + field + `":` + value + `}`})
+	change := func(session, field, value string) Reply {
+		return env.Do(AdminRequest{Method: "PATCH", Path: f.Path, Session: session, Body: `{"` + field + `":` + value + `}`})
 	}
 	var doc struct {
 		Components struct {
 			Schemas map[string]struct{ Properties map[string]json.RawMessage }
 		}
 	}
-	if err := json.Unmarshal([]byte(env.do(adminRequest{method: "GET", path: "/api/v1/openapi.json"}).body), &doc); err != nil {
+	if err := json.Unmarshal([]byte(env.Do(AdminRequest{Method: "GET", Path: "/api/v1/openapi.json"}).Body), &doc); err != nil {
 		t.Fatal(err)
 	}
 	for field := range doc.Components.Schemas["OrganizationChange"].Properties {
@@ -374,34 +374,34 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 		}
 	}
 	for field, value := range operatorFields {
-		for _, session := range []string{f.owner, f.breakGlass} {
-			if got := change(session, field, value); got.status != http.StatusForbidden {
-				t.Errorf("%s: status %d: %s", field, got.status, got.body)
+		for _, session := range []string{f.Owner, f.BreakGlass} {
+			if got := change(session, field, value); got.Status != http.StatusForbidden {
+				t.Errorf("%s: status %d: %s", field, got.Status, got.Body)
 			}
 		}
 	}
 	for field := range ownerFields {
 		// A break-glass session must not change any field, including the list of break-glass addresses. Otherwise it
 		// could turn one hour of access into permanent access.
-		if got := change(f.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
-			t.Errorf("break-glass, %s: status %d: %s", field, got.status, got.body)
+		if got := change(f.BreakGlass, field, ownerFields[field]); got.Status != http.StatusForbidden {
+			t.Errorf("break-glass, %s: status %d: %s", field, got.Status, got.Body)
 		}
 	}
 	for field, value := range ownerFields {
-		if got := change(f.owner, field, value); got.status != http.StatusOK {
-			t.Errorf("owner, %s: status %d: %s", field, got.status, got.body)
+		if got := change(f.Owner, field, value); got.Status != http.StatusOK {
+			t.Errorf("owner, %s: status %d: %s", field, got.Status, got.Body)
 		}
 	}
-	if got := env.do(adminRequest{method: "GET", path: f.path, session: f.breakGlass}); got.status != http.StatusUnauthorized {
-		t.Errorf("session of a removed break-glass address: status %d, want 401", got.status)
+	if got := env.Do(AdminRequest{Method: "GET", Path: f.Path, Session: f.BreakGlass}); got.Status != http.StatusUnauthorized {
+		t.Errorf("session of a removed break-glass address: status %d, want 401", got.Status)
 	}
-	got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path, session: f.owner})
+	got := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: f.Path, Session: f.Owner})
 	if got["name"] != "Acme 2" ||
-		!equalJSON(got["sign_in"], map[string]any{"session_lifetime": 43200, "session_idle": 600, "require_sso": false}) {
+		!EqualJSON(got["sign_in"], map[string]any{"session_lifetime": 43200, "session_idle": 600, "require_sso": false}) {
 		t.Fatalf("changed to %v", got)
 	}
-	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"root":{"email":"new@acme.example"}}`})
-	if got := env.do(adminRequest{method: "GET", path: f.path, session: f.owner}); got.status != http.StatusUnauthorized {
-		t.Fatalf("session of the former root user: status %d, want 401", got.status)
+	env.MustDo(http.StatusOK, AdminRequest{Method: "PATCH", Path: f.Path, Body: `{"root":{"email":"new@acme.example"}}`})
+	if got := env.Do(AdminRequest{Method: "GET", Path: f.Path, Session: f.Owner}); got.Status != http.StatusUnauthorized {
+		t.Fatalf("session of the former root user: status %d, want 401", got.Status)
 	}
 }

@@ -22,7 +22,7 @@ import (
 // relyingParty is the client of the Basic OP plan, with one browser. It sends no PKCE challenge, authenticates with
 // client_secret_basic, and takes the endpoints from the discovery document.
 type relyingParty struct {
-	*appEnv
+	*AppEnv
 	t        *testing.T
 	ctx      context.Context
 	provider *oidc.Provider
@@ -43,10 +43,10 @@ type opTokens struct {
 
 func newRelyingParty(t *testing.T) *relyingParty {
 	t.Helper()
-	rp := &relyingParty{appEnv: newPhoneEnv(t, directory.PhonePolicy{}), t: t}
+	rp := &relyingParty{AppEnv: NewPhoneEnv(t, directory.PhonePolicy{}), t: t}
 	rp.registerClient("basic")
-	rp.browser = rp.newBrowser()
-	rp.ctx, rp.provider, _ = rp.newStandardClient(oauth2.AuthStyleInHeader)
+	rp.browser = rp.NewBrowser()
+	rp.ctx, rp.provider, _ = newStandardClient(rp.AppEnv, oauth2.AuthStyleInHeader)
 	if err := rp.provider.Claims(&rp.metadata); err != nil {
 		t.Fatal(err)
 	}
@@ -56,64 +56,64 @@ func newRelyingParty(t *testing.T) *relyingParty {
 // registerClient registers an application and uses it for the following requests.
 func (rp *relyingParty) registerClient(id directory.ApplicationID) {
 	rp.t.Helper()
-	rp.app = id
-	rp.proposeForRegion(&command.PutApplication{ID: id, ApplicationFields: directory.ApplicationFields{
-		Name: string(id), RedirectURIs: []string{shopCallback}, PKCEOptional: true, RefreshTokens: true,
-	}, SecretHash: seal.HashToken(shopSecret)})
+	rp.App = id
+	rp.ProposeForRegion(&command.PutApplication{ID: id, ApplicationFields: directory.ApplicationFields{
+		Name: string(id), RedirectURIs: []string{ShopCallback}, PKCEOptional: true, RefreshTokens: true,
+	}, SecretHash: seal.HashToken(ShopSecret)})
 }
 
-// params returns the parameters of an authorization request, with overrides as in withOverrides.
+// params returns the parameters of an authorization request, with overrides as in WithOverrides.
 func (rp *relyingParty) params(pairs ...string) url.Values {
-	return withOverrides(url.Values{
-		"response_type": {"code"}, "client_id": {string(rp.app)}, "redirect_uri": {shopCallback}, "scope": {"openid"},
+	return WithOverrides(url.Values{
+		"response_type": {"code"}, "client_id": {string(rp.App)}, "redirect_uri": {ShopCallback}, "scope": {"openid"},
 		"state": {"the state"}, "nonce": {"the nonce"},
 	}, pairs...)
 }
 
 // authorize sends an authorization request from the browser, and does not follow redirects.
-func (rp *relyingParty) authorize(pairs ...string) reply {
+func (rp *relyingParty) authorize(pairs ...string) Reply {
 	rp.t.Helper()
 	return rp.authorizeWithQuery(rp.params(pairs...).Encode())
 }
 
-func (rp *relyingParty) authorizeWithQuery(query string) reply {
+func (rp *relyingParty) authorizeWithQuery(query string) Reply {
 	rp.t.Helper()
-	return rp.get(rp.browser, rp.metadata.AuthorizationEndpoint+"?"+query)
+	return rp.Get(rp.browser, rp.metadata.AuthorizationEndpoint+"?"+query)
 }
 
 // authenticate requires the response to start a sign-in, completes the sign-in, and returns the authorization code.
-func (rp *relyingParty) authenticate(a reply) string {
+func (rp *relyingParty) authenticate(a Reply) string {
 	rp.t.Helper()
-	returnTo := rp.wantSignInRedirect(a)
-	next := rp.followLocalRedirects(rp.browser, a)
-	if next.status == http.StatusOK { // the sign-in page asks for the email address
-		_, next = rp.startSignIn(rp.browser, url.Values{"email": {appUserEmail}, "return_to": {returnTo}})
+	returnTo := rp.WantSignInRedirect(a)
+	next := rp.FollowLocalRedirects(rp.browser, a)
+	if next.Status == http.StatusOK { // the sign-in page asks for the email address
+		_, next = rp.StartSignIn(rp.browser, url.Values{"email": {AppUserEmail}, "return_to": {returnTo}})
 	}
-	rp.wantIdPRedirect(next)
-	return rp.wantCode(rp.signInAndFollowRedirects(rp.browser, next, appUserEmail))
+	wantIdPRedirect(rp.Tenant, next)
+	return rp.wantCode(signInAndFollowRedirects(rp.AppEnv, rp.browser, next, AppUserEmail))
 }
 
-func (rp *relyingParty) wantCode(a reply) string {
+func (rp *relyingParty) wantCode(a Reply) string {
 	rp.t.Helper()
-	params := rp.appCallbackParams(a)
+	params := rp.AppCallbackParams(a)
 	if params.Get("code") == "" || params.Has("error") {
 		rp.t.Fatalf("want a code, got %v", params)
 	}
 	return params.Get("code")
 }
 
-func (rp *relyingParty) wantAuthorizationError(a reply, want string) {
+func (rp *relyingParty) wantAuthorizationError(a Reply, want string) {
 	rp.t.Helper()
-	if params := rp.appCallbackParams(a); params.Get("error") != want || params.Has("code") {
+	if params := rp.AppCallbackParams(a); params.Get("error") != want || params.Has("code") {
 		rp.t.Errorf("want the error %s, got %v", want, params)
 	}
 }
 
 // wantRedirectURIErrorPage checks that the user sees an error and is not redirected.
-func (rp *relyingParty) wantRedirectURIErrorPage(a reply) {
+func (rp *relyingParty) wantRedirectURIErrorPage(a Reply) {
 	rp.t.Helper()
-	if a.status != http.StatusBadRequest || a.header.Get("Location") != "" || !strings.Contains(a.body, "redirect_uri") {
-		rp.t.Errorf("want an error page, got %d to %q\n%s", a.status, a.header.Get("Location"), a.body)
+	if a.Status != http.StatusBadRequest || a.Header.Get("Location") != "" || !strings.Contains(a.Body, "redirect_uri") {
+		rp.t.Errorf("want an error page, got %d to %q\n%s", a.Status, a.Header.Get("Location"), a.Body)
 	}
 }
 
@@ -124,7 +124,7 @@ func (rp *relyingParty) signInWith(pairs ...string) opTokens {
 }
 
 func codeGrant(code string, pairs ...string) url.Values {
-	return withOverrides(url.Values{"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {shopCallback}},
+	return WithOverrides(url.Values{"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {ShopCallback}},
 		pairs...)
 }
 
@@ -138,30 +138,30 @@ func (rp *relyingParty) redeem(code string, pairs ...string) opTokens {
 	return tokens
 }
 
-func (rp *relyingParty) postToken(form url.Values) reply {
+func (rp *relyingParty) postToken(form url.Values) Reply {
 	rp.t.Helper()
-	credentials := base64.StdEncoding.EncodeToString([]byte(string(rp.app) + ":" + url.QueryEscape(shopSecret)))
-	return rp.sendBackendRequest(http.MethodPost, rp.metadata.TokenEndpoint, form, "Authorization", "Basic "+credentials)
+	credentials := base64.StdEncoding.EncodeToString([]byte(string(rp.App) + ":" + url.QueryEscape(ShopSecret)))
+	return rp.SendBackendRequest(http.MethodPost, rp.metadata.TokenEndpoint, form, "Authorization", "Basic "+credentials)
 }
 
-func (rp *relyingParty) decodeJSON(a reply, status int, into any) {
+func (rp *relyingParty) decodeJSON(a Reply, status int, into any) {
 	rp.t.Helper()
-	contentType := a.header.Get("Content-Type")
-	if err := json.Unmarshal([]byte(a.body), into); err != nil || a.status != status ||
+	contentType := a.Header.Get("Content-Type")
+	if err := json.Unmarshal([]byte(a.Body), into); err != nil || a.Status != status ||
 		!strings.HasPrefix(contentType, "application/json") {
-		rp.t.Fatalf("want JSON with status %d, got %d, %s: %s", status, a.status, contentType, a.body)
+		rp.t.Fatalf("want JSON with status %d, got %d, %s: %s", status, a.Status, contentType, a.Body)
 	}
 }
 
 // wantTokens checks a token response (OpenID Connect Core §3.1.3.3) and its ID token (§3.1.3.7), and that the access
 // token works.
-func (rp *relyingParty) wantTokens(a reply) (tokens opTokens) {
+func (rp *relyingParty) wantTokens(a Reply) (tokens opTokens) {
 	rp.t.Helper()
 	rp.decodeJSON(a, http.StatusOK, &tokens)
-	if tokens.Type != "Bearer" || tokens.Expires <= 0 || !strings.Contains(a.header.Get("Cache-Control"), "no-store") {
-		rp.t.Errorf("token response with Cache-Control %q: %s", a.header.Get("Cache-Control"), a.body)
+	if tokens.Type != "Bearer" || tokens.Expires <= 0 || !strings.Contains(a.Header.Get("Cache-Control"), "no-store") {
+		rp.t.Errorf("token response with Cache-Control %q: %s", a.Header.Get("Cache-Control"), a.Body)
 	}
-	id, err := rp.provider.Verifier(&oidc.Config{ClientID: string(rp.app), Now: rp.ledger.Now}).Verify(rp.ctx, tokens.ID)
+	id, err := rp.provider.Verifier(&oidc.Config{ClientID: string(rp.App), Now: rp.Ledger.Now}).Verify(rp.ctx, tokens.ID)
 	if err == nil {
 		err = id.VerifyAccessToken(tokens.Access)
 	}
@@ -171,30 +171,30 @@ func (rp *relyingParty) wantTokens(a reply) (tokens opTokens) {
 	if err != nil {
 		rp.t.Fatal(err)
 	}
-	if age := rp.ledger.Now().Sub(id.IssuedAt); id.Subject != string(rp.appUserID) || age.Abs().Seconds() > 5 {
+	if age := rp.Ledger.Now().Sub(id.IssuedAt); id.Subject != string(rp.AppUserID) || age.Abs().Seconds() > 5 {
 		rp.t.Errorf("the ID token is %s old and has the subject %q", age, id.Subject)
 	}
 	rp.wantUserinfo(rp.callUserinfo(http.MethodGet, tokens))
 	return tokens
 }
 
-func (rp *relyingParty) wantInvalidGrant(a reply) {
+func (rp *relyingParty) wantInvalidGrant(a Reply) {
 	rp.t.Helper()
 	var body map[string]any
 	if rp.decodeJSON(a, http.StatusBadRequest, &body); body["error"] != "invalid_grant" || body["access_token"] != nil {
-		rp.t.Errorf("want invalid_grant, got %s", a.body)
+		rp.t.Errorf("want invalid_grant, got %s", a.Body)
 	}
 }
 
-func (rp *relyingParty) callUserinfo(method string, tokens opTokens) reply {
+func (rp *relyingParty) callUserinfo(method string, tokens opTokens) Reply {
 	rp.t.Helper()
-	return rp.sendBackendRequest(method, rp.metadata.UserinfoEndpoint, nil, "Authorization", "Bearer "+tokens.Access)
+	return rp.SendBackendRequest(method, rp.metadata.UserinfoEndpoint, nil, "Authorization", "Bearer "+tokens.Access)
 }
 
 // wantUserinfo checks that a userinfo response is about the user and has no empty claims (§5.3.2), and returns its claims.
-func (rp *relyingParty) wantUserinfo(a reply) (claims map[string]any) {
+func (rp *relyingParty) wantUserinfo(a Reply) (claims map[string]any) {
 	rp.t.Helper()
-	if rp.decodeJSON(a, http.StatusOK, &claims); claims["sub"] != string(rp.appUserID) {
+	if rp.decodeJSON(a, http.StatusOK, &claims); claims["sub"] != string(rp.AppUserID) {
 		rp.t.Errorf("userinfo has the subject %v", claims["sub"])
 	}
 	for name, value := range claims {

@@ -32,8 +32,8 @@ func TestBasicOP_codeFlow(t *testing.T) {
 			rp.wantScopeClaims(rp.redeem(code))
 		},
 		"oidcc-server-client-secret-post": func(rp *relyingParty) {
-			form := codeGrant(rp.authenticate(rp.authorize()), "client_id", string(rp.app), "client_secret", shopSecret)
-			rp.wantTokens(rp.sendBackendRequest(http.MethodPost, rp.metadata.TokenEndpoint, form))
+			form := codeGrant(rp.authenticate(rp.authorize()), "client_id", string(rp.App), "client_secret", ShopSecret)
+			rp.wantTokens(rp.SendBackendRequest(http.MethodPost, rp.metadata.TokenEndpoint, form))
 		},
 		"oidcc-ensure-request-without-nonce-succeeds-for-code-flow": func(rp *relyingParty) {
 			tokens := rp.wantTokens(rp.postToken(codeGrant(rp.authenticate(rp.authorize("nonce", "")))))
@@ -42,16 +42,16 @@ func TestBasicOP_codeFlow(t *testing.T) {
 			}
 		},
 		"oidcc-ensure-request-with-valid-pkce-succeeds": func(rp *relyingParty) {
-			code := rp.authenticate(rp.authorize("code_challenge", shopChallenge, "code_challenge_method", "S256"))
-			rp.redeem(code, "code_verifier", shopVerifier)
+			code := rp.authenticate(rp.authorize("code_challenge", ShopChallenge, "code_challenge_method", "S256"))
+			rp.redeem(code, "code_verifier", ShopVerifier)
 		},
 		"oidcc-ensure-post-request-succeeds": func(rp *relyingParty) {
-			a := rp.do(rp.browser, http.MethodPost, rp.metadata.AuthorizationEndpoint, rp.params(),
+			a := rp.Do(rp.browser, http.MethodPost, rp.metadata.AuthorizationEndpoint, rp.params(),
 				"Sec-Fetch-Site", "cross-site", "Origin", "https://shop.example")
-			if a.status != http.StatusSeeOther {
-				rp.t.Fatalf("%d\n%s", a.status, a.body)
+			if a.Status != http.StatusSeeOther {
+				rp.t.Fatalf("%d\n%s", a.Status, a.Body)
 			}
-			rp.redeem(rp.authenticate(rp.get(rp.browser, a.header.Get("Location"))))
+			rp.redeem(rp.authenticate(rp.Get(rp.browser, a.Header.Get("Location"))))
 		},
 		"oidcc-alternate-happy-flow": func(rp *relyingParty) {
 			query := strings.Split(rp.params("scope", "email openid").Encode(), "&")
@@ -71,7 +71,7 @@ func TestBasicOP_userinfo(t *testing.T) {
 		},
 		"oidcc-userinfo-post-body": func(rp *relyingParty) {
 			form := url.Values{"access_token": {rp.signInWith().Access}}
-			rp.wantUserinfo(rp.sendBackendRequest(http.MethodPost, rp.metadata.UserinfoEndpoint, form))
+			rp.wantUserinfo(rp.SendBackendRequest(http.MethodPost, rp.metadata.UserinfoEndpoint, form))
 		},
 	})
 }
@@ -81,9 +81,9 @@ func (rp *relyingParty) wantScopeClaims(tokens opTokens, scopes ...string) {
 	rp.t.Helper()
 	userinfo := rp.wantUserinfo(rp.callUserinfo(http.MethodGet, tokens))
 	for scope, claims := range map[string]map[string]any{
-		"profile": {"name": "Person <" + appUserEmail + ">", "preferred_username": appUserEmail},
-		"email":   {"email": appUserEmail, "email_verified": true},
-		"phone":   {"phone_number": idpPhone, "phone_number_verified": false},
+		"profile": {"name": "Person <" + AppUserEmail + ">", "preferred_username": AppUserEmail},
+		"email":   {"email": AppUserEmail, "email_verified": true},
+		"phone":   {"phone_number": IdPPhone, "phone_number_verified": false},
 	} {
 		for name, want := range claims {
 			if !slices.Contains(scopes, scope) {
@@ -136,11 +136,11 @@ func TestBasicOP_optionalParameters(t *testing.T) {
 		"oidcc-ensure-request-with-unknown-parameter-succeeds": accept("flavor", "vanilla"),
 
 		"oidcc-login-hint": func(rp *relyingParty) {
-			next := rp.followLocalRedirects(rp.browser, rp.authorize("login_hint", appUserEmail))
-			if hint := rp.wantIdPRedirect(next).Get("login_hint"); hint != appUserEmail {
+			next := rp.FollowLocalRedirects(rp.browser, rp.authorize("login_hint", AppUserEmail))
+			if hint := wantIdPRedirect(rp.Tenant, next).Get("login_hint"); hint != AppUserEmail {
 				rp.t.Errorf("the identity provider received the hint %q", hint)
 			}
-			rp.redeem(rp.wantCode(rp.signInAndFollowRedirects(rp.browser, next, appUserEmail)))
+			rp.redeem(rp.wantCode(signInAndFollowRedirects(rp.AppEnv, rp.browser, next, AppUserEmail)))
 		},
 		// The plan warns if acr is not a requested value. Only an identity provider can vouch for one, and this one does not.
 		"oidcc-ensure-request-with-acr-values-succeeds": func(rp *relyingParty) {
@@ -168,7 +168,7 @@ func TestBasicOP_existingSession(t *testing.T) {
 	}
 	// The second request must get a code at once, for the first authentication.
 	wantSameAuthentication := func(rp *relyingParty, first opTokens, pairs ...string) {
-		rp.ledger.Advance(10 * time.Second)
+		rp.Ledger.Advance(10 * time.Second)
 		second := rp.redeem(rp.wantCode(rp.authorize(pairs...)))
 		if before, after := authTime(rp, first), authTime(rp, second); !after.Equal(before) {
 			rp.t.Errorf("auth_time changed from %s to %s", before, after)
@@ -177,10 +177,10 @@ func TestBasicOP_existingSession(t *testing.T) {
 	reauthenticate := func(name, value string) func(*relyingParty) {
 		return func(rp *relyingParty) {
 			before := authTime(rp, rp.signInWith())
-			rp.ledger.Advance(2 * time.Second)
+			rp.Ledger.Advance(2 * time.Second)
 			after := authTime(rp, rp.signInWith(name, value))
-			if !after.After(before) || rp.ledger.Now().Sub(after).Abs() > 5*time.Second {
-				rp.t.Errorf("auth_time changed from %s to %s, and it is now %s", before, after, rp.ledger.Now())
+			if !after.After(before) || rp.Ledger.Now().Sub(after).Abs() > 5*time.Second {
+				rp.t.Errorf("auth_time changed from %s to %s, and it is now %s", before, after, rp.Ledger.Now())
 			}
 		}
 	}
@@ -216,7 +216,7 @@ func unsignedRequestObject(params url.Values) string {
 
 // The user is signed in, so a request that is wrongly accepted gets a code.
 func TestBasicOP_invalidRequests(t *testing.T) {
-	const unregistered = shopCallback + "/other"
+	const unregistered = ShopCallback + "/other"
 	runOPModules(t, map[string]func(*relyingParty){
 		"oidcc-response-type-missing": func(rp *relyingParty) {
 			rp.signInWith()
@@ -243,11 +243,11 @@ func TestBasicOP_grants(t *testing.T) {
 		return func(rp *relyingParty) {
 			code := rp.authenticate(rp.authorize())
 			tokens := rp.redeem(code)
-			rp.ledger.Advance(delay)
+			rp.Ledger.Advance(delay)
 			rp.wantUserinfo(rp.callUserinfo(http.MethodGet, tokens))
 			rp.wantInvalidGrant(rp.postToken(codeGrant(code)))
-			if a := rp.callUserinfo(http.MethodGet, tokens); a.status != http.StatusUnauthorized {
-				rp.t.Errorf("the first access token was not revoked: %d %s", a.status, a.body)
+			if a := rp.callUserinfo(http.MethodGet, tokens); a.Status != http.StatusUnauthorized {
+				rp.t.Errorf("the first access token was not revoked: %d %s", a.Status, a.Body)
 			}
 		}
 	}
@@ -260,7 +260,7 @@ func TestBasicOP_grants(t *testing.T) {
 				!slices.Contains(rp.metadata.GrantTypes, "refresh_token") {
 				rp.t.Fatalf("refresh token %q, grant types %v", first.Refresh, rp.metadata.GrantTypes)
 			}
-			rp.ledger.Advance(10 * time.Second)
+			rp.Ledger.Advance(10 * time.Second)
 			form := url.Values{"grant_type": {"refresh_token"}, "refresh_token": {first.Refresh}}
 			second := rp.wantTokens(rp.postToken(form))
 			for name, same := range map[string]bool{"iss": true, "sub": true, "aud": true, "auth_time": true, "iat": false} {

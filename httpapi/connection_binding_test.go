@@ -20,8 +20,8 @@ func TestConnectionRequest_enablingNeverGivesSuccessorTheSettingsOfItsPredecesso
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := newLifecycleOrg(t, command.MaxLevel)
-			o.connect("")
-			id := o.connection.ID
+			o.Connect("")
+			id := o.Connection.ID
 			earlier := o.request(id, `"saml":{`+settings+`}`, "submit", "approve", "activate")
 			renamed := o.request(id, `"name":"Staff"`, "submit", "approve", "activate")
 			o.request(id, o.samlProvider("urn:second")+`,"name":"Second"`, "submit", "approve", "activate")
@@ -50,7 +50,7 @@ func TestConnectionRequest_fromBeforeUpgradeForgetsRetiredClient(t *testing.T) {
 		o.set(id, o.oidcClient("interim "+name))
 		o.set(id, o.oidcClient("next "+name))
 	}
-	o.ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
+	o.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
 
 	for name, client := range map[string]string{"replaced": "next replaced", "deleted": "", "switch": "wanted"} {
 		r := o.reload(requests[name])

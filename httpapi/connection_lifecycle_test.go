@@ -22,16 +22,16 @@ import (
 
 // lifecycleOrg is the organization "acme", with backups and an OpenID provider, but without a connection at first.
 type lifecycleOrg struct {
-	*samlOrg
+	*SAMLOrg
 	issuer    *admintest.Issuer
 	backupDir string
 }
 
 func newLifecycleOrg(t *testing.T, level uint64) *lifecycleOrg {
 	t.Helper()
-	env := &adminEnv{newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, level), true)}
-	dir := env.enableBackups()
-	return &lifecycleOrg{env.addSAMLOrg("acme"), admintest.NewIssuer(t), dir}
+	env := &AdminEnv{Env: NewEnvWithLedger(t, fsmtest.New(t, Identity, level), true)}
+	dir := env.EnableBackups()
+	return &lifecycleOrg{env.AddSAMLOrg("acme"), admintest.NewIssuer(t), dir}
 }
 
 // withSettings returns a JSON object of the given members, of which some may be empty.
@@ -45,31 +45,31 @@ func (o *lifecycleOrg) oidcClient(client string) string {
 
 func (o *lifecycleOrg) samlProvider(entityID string) string {
 	return fmt.Sprintf(`"just_in_time":true,"saml":{"entity_id":%q,"sso_url":%q,"certificates":%q}`,
-		entityID, o.idp.Settings().URL+samltest.PathSSO, saml.EncodeCertificate(string(samltest.OtherKey().Certificate)))
+		entityID, o.IdP.Settings().URL+samltest.PathSSO, saml.EncodeCertificate(string(samltest.OtherKey().Certificate)))
 }
 
 // add creates a connection that is younger than all others, and returns its ID.
 func (o *lifecycleOrg) add(members ...string) string {
-	o.t.Helper()
-	o.ledger.Advance(time.Second)
+	o.T.Helper()
+	o.Ledger.Advance(time.Second)
 	var created api.Connection
-	o.call("POST", "/connections", withSettings(members...), &created)
+	o.Call("POST", "/connections", withSettings(members...), &created)
 	return created.ID
 }
 
 func (o *lifecycleOrg) set(id string, members ...string) {
-	o.t.Helper()
-	o.call("PUT", "/connections/"+id, withSettings(members...), nil)
+	o.T.Helper()
+	o.Call("PUT", "/connections/"+id, withSettings(members...), nil)
 }
 
 func (o *lifecycleOrg) remove(id string) {
-	o.t.Helper()
-	o.call("DELETE", "/connections/"+id, "", nil)
+	o.T.Helper()
+	o.Call("DELETE", "/connections/"+id, "", nil)
 }
 
 // stored returns a connection, or an empty one if it does not exist.
 func (o *lifecycleOrg) stored(id string) *directory.Connection {
-	if c, ok := o.state().Connection(directory.ConnectionID(id)); ok {
+	if c, ok := o.State().Connection(directory.ConnectionID(id)); ok {
 		return c
 	}
 	return new(directory.Connection)
@@ -77,77 +77,77 @@ func (o *lifecycleOrg) stored(id string) *directory.Connection {
 
 // request saves a request for a connection, or for a new one if the ID is empty, and takes the given steps.
 func (o *lifecycleOrg) request(connection, settings string, steps ...string) api.ConnectionRequest {
-	o.t.Helper()
+	o.T.Helper()
 	var r api.ConnectionRequest
-	o.call("POST", "/connection-requests", withSettings(fmt.Sprintf(`"connection":%q`, connection), settings), &r)
+	o.Call("POST", "/connection-requests", withSettings(fmt.Sprintf(`"connection":%q`, connection), settings), &r)
 	return o.advance(r, steps...)
 }
 
 func (o *lifecycleOrg) advance(r api.ConnectionRequest, steps ...string) api.ConnectionRequest {
-	o.t.Helper()
+	o.T.Helper()
 	path := "/connection-requests/" + r.ID
 	for _, step := range steps {
-		o.call("POST", path+"/"+step, fmt.Sprintf(`{"version":%d}`, o.reload(r).Version), nil)
+		o.Call("POST", path+"/"+step, fmt.Sprintf(`{"version":%d}`, o.reload(r).Version), nil)
 	}
 	return o.reload(r)
 }
 
 func (o *lifecycleOrg) reload(r api.ConnectionRequest) (latest api.ConnectionRequest) {
-	o.t.Helper()
-	o.call("GET", "/connection-requests/"+r.ID, "", &latest)
+	o.T.Helper()
+	o.Call("GET", "/connection-requests/"+r.ID, "", &latest)
 	return latest
 }
 
 // wantOutdated checks that the API rejects a step, and that the ledger does too if the step makes the request active.
 func (o *lifecycleOrg) wantOutdated(r api.ConnectionRequest, step string) {
-	o.t.Helper()
-	got := o.do(adminRequest{method: "POST", path: o.path + "/connection-requests/" + r.ID + "/" + step, body: "{}"})
-	if got.status != http.StatusConflict || !strings.Contains(got.body, "after this request was saved") || !o.reload(r).Outdated {
-		o.t.Fatalf("%s: %d\n%s", step, got.status, got.body)
+	o.T.Helper()
+	got := o.Do(AdminRequest{Method: "POST", Path: o.Path + "/connection-requests/" + r.ID + "/" + step, Body: "{}"})
+	if got.Status != http.StatusConflict || !strings.Contains(got.Body, "after this request was saved") || !o.reload(r).Outdated {
+		o.T.Fatalf("%s: %d\n%s", step, got.Status, got.Body)
 	}
 	if step == "activate" || step == "enable" {
-		result, _ := o.ledger.Propose(o.t.Context(), command.Command{Organization: o.id, Payload: &command.StepConnectionRequest{
+		result, _ := o.Ledger.Propose(o.T.Context(), command.Command{Organization: o.ID, Payload: &command.StepConnectionRequest{
 			ID: directory.ConnectionRequestID(r.ID), To: directory.ConnectionRequestActive,
 		}})
 		if result.Error == nil || result.Error.Kind != directory.KindConflict {
-			o.t.Fatalf("the ledger answers %+v", result)
+			o.T.Fatalf("the ledger answers %+v", result)
 		}
 	}
 }
 
 func (o *lifecycleOrg) backUp() string {
-	o.t.Helper()
-	o.ledger.Advance(time.Second)
-	return parseBackupName(o.t.(*testing.T), o.do(createBackupRequest))
+	o.T.Helper()
+	o.Ledger.Advance(time.Second)
+	return ParseBackupName(o.T.(*testing.T), o.Do(CreateBackupRequest))
 }
 
 // restore runs a restore, and checks that its preview had the same steps and routes.
 func (o *lifecycleOrg) restore(in api.Recovery) (done api.Recovered) {
-	o.t.Helper()
-	o.ledger.Advance(time.Second)
+	o.T.Helper()
+	o.Ledger.Advance(time.Second)
 	body, _ := json.Marshal(map[string]any{"backup": in.Backup, "exactly": in.RemoveNewer, "also": append([]string{}, in.ExtraIDs...)})
 	var preview api.Recovered
-	o.call("POST", "/recovery/preview", string(body), &preview)
-	o.call("POST", "/recovery", string(body), &done)
+	o.Call("POST", "/recovery/preview", string(body), &preview)
+	o.Call("POST", "/recovery", string(body), &done)
 	want, _ := json.Marshal([]any{preview.Steps, preview.Routes})
 	if got, _ := json.Marshal([]any{done.Steps, done.Routes}); string(got) != string(want) {
-		o.t.Errorf("the preview was\n%s\nand the restore\n%s", want, got)
+		o.T.Errorf("the preview was\n%s\nand the restore\n%s", want, got)
 	}
 	return done
 }
 
 func (o *lifecycleOrg) wantHeldBack(done api.Recovered, id, reason string) {
-	o.t.Helper()
+	o.T.Helper()
 	if !slices.ContainsFunc(done.Steps, func(s api.RecoveryStep) bool {
 		return s.ID == id && s.Outcome == "chosen" && strings.Contains(s.Reason, reason)
 	}) {
-		o.t.Errorf("%s is not held back with %q: %+v", id, reason, done.Steps)
+		o.T.Errorf("%s is not held back with %q: %+v", id, reason, done.Steps)
 	}
 }
 
 // wantRoute checks what a restore reports about acme.example, and where the domain leads now.
 func (o *lifecycleOrg) wantRoute(done api.Recovered, before, after string) {
-	o.t.Helper()
+	o.T.Helper()
 	id := func(c *api.RoutedConnection) string {
 		if c == nil {
 			return ""
@@ -159,11 +159,11 @@ func (o *lifecycleOrg) wantRoute(done api.Recovered, before, after string) {
 		route = done.Routes[i]
 	}
 	actual := ""
-	if c, ok := o.state().ConnectionForDomain("acme.example"); ok {
+	if c, ok := o.State().ConnectionForDomain("acme.example"); ok {
 		actual = string(c.ID)
 	}
 	if id(route.Current) != before || id(route.New) != after || actual != after {
-		o.t.Errorf("the route is reported as %q to %q and leads to %q, want %q to %q", id(route.Current), id(route.New), actual,
+		o.T.Errorf("the route is reported as %q to %q and leads to %q, want %q to %q", id(route.Current), id(route.New), actual,
 			before, after)
 	}
 }
@@ -173,20 +173,20 @@ const acmeDomain = `"domains":["acme.example"]`
 func TestConnectionRequest_cannotBringBackReplacedProvider(t *testing.T) {
 	t.Parallel()
 	o := newLifecycleOrg(t, command.MaxLevel)
-	o.connect("")
-	id := o.connection.ID
+	o.Connect("")
+	id := o.Connection.ID
 	r := o.request(id, `"saml":{"attributes":{"name":"cn"}}`, "submit", "approve")
 	o.set(id, o.samlProvider("urn:next"))
 	o.wantOutdated(r, "activate")
-	if row := o.trySignIn(); row.Session != "" || o.stored(id).Issuer != "urn:next" {
+	if row := o.TrySignIn(); row.Session != "" || o.stored(id).Issuer != "urn:next" {
 		t.Fatalf("the replaced provider signs in: %+v", row)
 	}
-	page := o.do(adminRequest{method: "GET", path: "/console/acme/requests/" + r.ID})
-	wantMainText(t, page, "This request can no longer be enabled")
+	page := o.Do(AdminRequest{Method: "GET", Path: "/console/acme/requests/" + r.ID})
+	WantMainText(t, page, "This request can no longer be enabled")
 
 	// Clients send back what they have read. That must bind the request to the new provider.
 	body, _ := json.Marshal(map[string]any{"saml": o.reload(r).SAML})
-	o.call(api.Do.EditConnectionRequest.Method, "/connection-requests/"+r.ID, string(body), nil)
+	o.Call(api.Do.EditConnectionRequest.Method, "/connection-requests/"+r.ID, string(body), nil)
 	o.advance(r, "submit", "approve", "activate")
 	if c := o.stored(id); c.Issuer != "urn:next" || c.SAML.Attributes.Name != "cn" || c.SAML.MetadataURL != "" {
 		t.Errorf("the connection is %+v", c)
@@ -229,14 +229,14 @@ func TestConnectionRequest_isRejectedIfProviderChangesWhileItIsSaved(t *testing.
 	id := o.add(o.oidcClient("first"))
 	replacement := command.NewPutConnection(o.stored(id))
 	replacement.ClientID = "second"
-	o.ledger.SetBeforeApplyHook(func(c command.Command) error {
+	o.Ledger.SetBeforeApplyHook(func(c command.Command) error {
 		if c.Payload.Kind() == command.KindPutConnectionRequest {
-			o.ledger.MustApply(o.id, replacement)
+			o.Ledger.MustApply(o.ID, replacement)
 		}
 		return nil
 	})
-	o.mustDo(http.StatusConflict, adminRequest{
-		method: "POST", path: o.path + "/connection-requests", body: fmt.Sprintf(`{"connection":%q,"client_secret":"newer"}`, id),
+	o.MustDo(http.StatusConflict, AdminRequest{
+		Method: "POST", Path: o.Path + "/connection-requests", Body: fmt.Sprintf(`{"connection":%q,"client_secret":"newer"}`, id),
 	})
 }
 
@@ -245,7 +245,7 @@ func TestConnectionRequest_leavesConnectionDisabledSinceItWasSaved(t *testing.T)
 	o := newLifecycleOrg(t, command.MaxLevel)
 	id := o.request("", o.oidcClient("first"), "submit", "approve", "activate").Connection
 	r := o.request(id, `"name":"Okta"`, "submit", "approve")
-	o.call("POST", "/connections/"+id+"/disable", "", nil)
+	o.Call("POST", "/connections/"+id+"/disable", "", nil)
 	if changes := o.reload(r).Changes; len(changes) != 1 || changes[0].Field != "name" {
 		t.Errorf("the request would change %+v", changes)
 	}
@@ -256,7 +256,7 @@ func TestConnectionRequest_leavesConnectionDisabledSinceItWasSaved(t *testing.T)
 		t.Fatalf("the request is %s, and the connection %+v", r.State, o.stored(id))
 	}
 
-	o.call("POST", "/connections/"+id+"/disable", "", nil)
+	o.Call("POST", "/connections/"+id+"/disable", "", nil)
 	if o.request(id, `"name":"Entra"`, "submit", "approve", "activate"); !o.stored(id).Enabled {
 		t.Error("a request that was saved for a disabled connection does not enable it")
 	}
@@ -265,13 +265,13 @@ func TestConnectionRequest_leavesConnectionDisabledSinceItWasSaved(t *testing.T)
 func TestConnectionRequest_survivesFirstSignInAndNewCertificate(t *testing.T) {
 	t.Parallel()
 	o := newLifecycleOrg(t, command.MaxLevel)
-	o.connect("")
-	id := o.connection.ID
+	o.Connect("")
+	id := o.Connection.ID
 	r := o.request(id, `"saml":{"attributes":{"name":"cn"}},"groups":{"claim":"groups"}`, "submit", "approve")
-	o.mustSignIn()
-	o.connect(`"saml":{"attributes":{"email":"mail"}}`)
+	o.MustSignIn()
+	o.Connect(`"saml":{"attributes":{"email":"mail"}}`)
 	next := string(samltest.OtherKey().Certificate)
-	o.call(api.Do.UpdateSAMLMetadata.Method, "/connections/"+id+strings.SplitN(api.Do.UpdateSAMLMetadata.Path, ":connection", 2)[1],
+	o.Call(api.Do.UpdateSAMLMetadata.Method, "/connections/"+id+strings.SplitN(api.Do.UpdateSAMLMetadata.Path, ":connection", 2)[1],
 		fmt.Sprintf(`{"certificates":%q}`, saml.EncodeCertificate(next)), nil)
 	o.advance(r, "activate")
 	got := o.stored(id)
@@ -308,8 +308,8 @@ func TestConnectionRequest_losesItsTestOnlyIfInheritedSignInSettingChanges(t *te
 		{"PATCH", "", `{"domains":["acme.example","other.example"]}`, true},
 		{"PATCH", "", `{"domains":["acme.example"]}`, false},
 	} {
-		o.ledger.MustApply(o.id, &command.RecordTestSignIn{ID: directory.ConnectionRequestID(r.ID), ExpectVersion: r.Version})
-		if o.call(c.method, c.path, c.body, nil); (o.reload(r).Tested != nil) != c.keepsTest {
+		o.Ledger.MustApply(o.ID, &command.RecordTestSignIn{ID: directory.ConnectionRequestID(r.ID), ExpectVersion: r.Version})
+		if o.Call(c.method, c.path, c.body, nil); (o.reload(r).Tested != nil) != c.keepsTest {
 			t.Errorf("after %s, the test is kept: %t", c.body, !c.keepsTest)
 		}
 	}
@@ -347,8 +347,8 @@ func TestConnectionRequest_isBoundAtUpgrade(t *testing.T) {
 	requests["new"] = o.request("", o.oidcClient("new"), "submit", "approve")
 	o.set(ids["replaced"], o.oidcClient("next"))
 	o.remove(ids["deleted"])
-	o.call("POST", "/connections/"+ids["disabled"]+"/disable", "", nil)
-	o.ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
+	o.Call("POST", "/connections/"+ids["disabled"]+"/disable", "", nil)
+	o.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
 	o.set(ids["replaced later"], o.oidcClient("later"))
 
 	for _, name := range []string{"replaced", "deleted", "replaced later"} {
@@ -368,8 +368,8 @@ func TestConnectionRequest_isBoundOnArrival(t *testing.T) {
 	id := o.add(o.oidcClient("first"))
 	r := o.request(id, `"client_secret":"newer"`, "submit", "approve")
 	o.set(id, o.oidcClient("second"))
-	o.call("DELETE", "", "", nil)
-	o.ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
+	o.Call("DELETE", "", "", nil)
+	o.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
 	o.wantRoute(o.restore(api.Recovery{}), "", id)
 	o.wantOutdated(r, "activate")
 }
@@ -391,7 +391,7 @@ func TestRestore_leavesSuccessorInUse(t *testing.T) {
 			backup := o.backUp()
 			b := o.add(o.oidcClient("b"), c.newer)
 			o.remove(a)
-			o.ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+			o.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 			for _, exactly := range []bool{false, true} {
 				done := o.restore(api.Recovery{Backup: backup, RemoveNewer: exactly})
 				o.wantHeldBack(done, a, "was replaced")
@@ -415,8 +415,8 @@ func TestRestore_previewShowsThatSelectedPredecessorTakesOver(t *testing.T) {
 	backup := o.backUp()
 	b := o.add(o.oidcClient("b"), `"name":"Entra"`)
 	o.remove(a)
-	page := o.do(adminRequest{method: "GET", path: "/console/acme/recovery?backup=" + backup + "&also=" + a})
-	wantMainText(t, page, "acme.example Entra "+o.issuer.URL+" will be changed Okta")
+	page := o.Do(AdminRequest{Method: "GET", Path: "/console/acme/recovery?backup=" + backup + "&also=" + a})
+	WantMainText(t, page, "acme.example Entra "+o.issuer.URL+" will be changed Okta")
 	o.wantRoute(o.restore(api.Recovery{Backup: backup, ExtraIDs: []string{a}}), b, a)
 }
 
@@ -459,7 +459,7 @@ func TestRestore_remembersSuccessorThatWasDeleted(t *testing.T) {
 				a := o.add(o.samlProvider("urn:a"))
 				backup := o.backUp()
 				replace(o, a)
-				o.ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+				o.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 				done := o.restore(api.Recovery{Backup: backup})
 				o.wantHeldBack(done, a, reason)
 				o.wantRoute(done, "", "")
@@ -473,14 +473,14 @@ func TestRestore_bringsBackConnectionWithoutSuccessor(t *testing.T) {
 	t.Parallel()
 	for _, level := range []uint64{command.Level14, command.MaxLevel} {
 		o := newLifecycleOrg(t, level)
-		o.connect(acmeDomain)
-		a, other := o.connection.ID, o.add(o.oidcClient("other"), `"domains":["other.example"]`)
+		o.Connect(acmeDomain)
+		a, other := o.Connection.ID, o.add(o.oidcClient("other"), `"domains":["other.example"]`)
 		backup := o.backUp()
-		user := o.mustSignIn()
+		user := o.MustSignIn()
 		o.add(o.oidcClient("newer"), `"domains":["newer.example"]`)
 		o.remove(a)
 		o.wantRoute(o.restore(api.Recovery{Backup: backup}), other, a) // the domain had only fallen back to the other connection
-		if got := o.mustSignIn(); got != user {
+		if got := o.MustSignIn(); got != user {
 			t.Errorf("signed in as %s, want %s", got, user)
 		}
 		if level >= command.Level15 { // a restored connection is not its own successor
@@ -499,7 +499,7 @@ func TestRestore_ofDeletedOrganizationKeepsProviderRetired(t *testing.T) {
 		backup := o.backUp()
 		b := o.add(o.oidcClient("b"))
 		o.remove(a)
-		o.call("DELETE", "", "", nil)
+		o.Call("DELETE", "", "", nil)
 		copies, _ := filepath.Glob(filepath.Join(o.backupDir, "*.deleted"))
 		if len(copies) != 1 {
 			t.Fatalf("copies: %q", copies)
@@ -511,9 +511,9 @@ func TestRestore_ofDeletedOrganizationKeepsProviderRetired(t *testing.T) {
 			b = ""
 		}
 		o.wantRoute(o.restore(api.Recovery{Backup: backup}), "", b)
-		got := o.do(adminRequest{method: "POST", path: o.path + "/connection-requests/" + r.ID + "/activate", body: "{}"})
-		if got.status/100 != 4 || o.stored(a).Enabled {
-			t.Errorf("with a copy: %t; the activation answers %d, and the connection is %+v", hasCopy, got.status, o.stored(a))
+		got := o.Do(AdminRequest{Method: "POST", Path: o.Path + "/connection-requests/" + r.ID + "/activate", Body: "{}"})
+		if got.Status/100 != 4 || o.stored(a).Enabled {
+			t.Errorf("with a copy: %t; the activation answers %d, and the connection is %+v", hasCopy, got.Status, o.stored(a))
 		}
 	}
 }
@@ -533,13 +533,13 @@ func TestImport_doesNotBringBackReplacedConnection(t *testing.T) {
 	} {
 		o := newLifecycleOrg(t, command.MaxLevel)
 		runImport := func() api.ImportOutcome {
-			got := o.do(adminRequest{
-				method: "POST", path: "/api/v1/imports",
-				body: `{"organization":{"known_as":"acme"},"connections":[{` + o.oidcClient("a") + `}]}`,
+			got := o.Do(AdminRequest{
+				Method: "POST", Path: "/api/v1/imports",
+				Body: `{"organization":{"known_as":"acme"},"connections":[{` + o.oidcClient("a") + `}]}`,
 			})
 			var out api.ImportOutcomes
-			if err := json.Unmarshal([]byte(got.body), &out); err != nil || len(out.Connections) != 1 {
-				t.Fatalf("%d\n%s", got.status, got.body)
+			if err := json.Unmarshal([]byte(got.Body), &out); err != nil || len(out.Connections) != 1 {
+				t.Fatalf("%d\n%s", got.Status, got.Body)
 			}
 			return out.Connections[0]
 		}

@@ -10,57 +10,57 @@ import (
 )
 
 func TestMoveConsent_requiresOwnerCredentials(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	f.propose(&command.StepMove{
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	f.Propose(&command.StepMove{
 		To:          directory.MoveRequested,
 		Destination: directory.Cluster{Region: directory.Region{ID: "eu", Name: "Europe"}, ID: "two"},
 	})
-	newKey := func(path string, by adminRequest) (adminRequest, string) {
-		by.method = "POST"
-		by.path = path
-		by.site = "same-origin"
-		by.body = `{"name":"x","rights":["keys:write","organizations:write"]}`
-		created := env.mustDo(http.StatusCreated, by)
-		return adminRequest{token: "Bearer " + created["key"].(string)}, created["id"].(string)
+	newKey := func(path string, by AdminRequest) (AdminRequest, string) {
+		by.Method = "POST"
+		by.Path = path
+		by.Site = "same-origin"
+		by.Body = `{"name":"x","rights":["keys:write","organizations:write"]}`
+		created := env.MustDo(http.StatusCreated, by)
+		return AdminRequest{Token: "Bearer " + created["key"].(string)}, created["id"].(string)
 	}
-	consent := func(by adminRequest) int {
-		by.method = "POST"
-		by.path = f.path + "/move/consent"
-		by.site = "same-origin"
-		by.body = `{"region":"eu"}`
-		return env.do(by).status
+	consent := func(by AdminRequest) int {
+		by.Method = "POST"
+		by.Path = f.Path + "/move/consent"
+		by.Site = "same-origin"
+		by.Body = `{"region":"eu"}`
+		return env.Do(by).Status
 	}
-	keys, browser := f.path+"/keys", adminRequest{linkCookie: env.signInAsOperator()}
-	operatorKey, _ := newKey(keys, adminRequest{})
+	keys, browser := f.Path+"/keys", AdminRequest{LinkCookie: env.SignInAsOperator()}
+	operatorKey, _ := newKey(keys, AdminRequest{})
 	operatorChildKey, _ := newKey(keys, operatorKey)
 	browserKey, _ := newKey(keys, browser)
-	regionKey, _ := newKey(keysPath, adminRequest{})
+	regionKey, _ := newKey(keysPath, AdminRequest{})
 	regionChildKey, _ := newKey(keys, regionKey)
-	link := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: f.path + "/setup-links", body: `{"steps":["sign-in"]}`, session: f.owner, site: "same-origin",
+	link := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: f.Path + "/setup-links", Body: `{"steps":["sign-in"]}`, Session: f.Owner, Site: "same-origin",
 	})
-	for name, by := range map[string]adminRequest{
+	for name, by := range map[string]AdminRequest{
 		"the operator": {}, "the operator's browser": browser, "a key that the operator created": operatorKey,
 		"a key created by that key":         operatorChildKey,
 		"a key from the operator's browser": browserKey, "a key of the region": regionKey,
 		"a key created by a key of the region": regionChildKey,
-		"an owner's setup link":                {linkCookie: env.followLink("GET", linkPath(t, link), "/console/acme/setup")},
+		"an owner's setup link":                {LinkCookie: env.FollowLink("GET", LinkPath(t, link), "/console/acme/setup")},
 	} {
 		if status := consent(by); status != http.StatusForbidden {
 			t.Errorf("%s gets %d", name, status)
 		}
 	}
 
-	ownerKey, first := newKey(keys, adminRequest{session: f.owner})
+	ownerKey, first := newKey(keys, AdminRequest{Session: f.Owner})
 	ownerChildKey, second := newKey(keys, ownerKey)
-	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keys + "/" + first})
+	env.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: keys + "/" + first})
 	if status := consent(ownerChildKey); status != http.StatusOK {
 		t.Fatalf("a key that descends from an owner gets %d", status)
 	}
-	stored, _ := f.readView().Organization(f.id)
+	stored, _ := f.ReadView().Organization(f.ID)
 	root, _ := stored.RootUser()
-	row := env.do(adminRequest{method: "GET", path: f.path + "/audit?page_size=1"}).body
+	row := env.Do(AdminRequest{Method: "GET", Path: f.Path + "/audit?page_size=1"}).Body
 	for _, want := range []string{
 		"move.consented", `"key:` + second, "key_created_by", `"user:` + string(root.ID), `"kind":"user"`,
 	} {

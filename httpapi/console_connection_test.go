@@ -15,42 +15,42 @@ import (
 )
 
 // newTenantWithOwner returns a test region, a tenant in it, and a browser in which the tenant's owner is signed in.
-func newTenantWithOwner(t *testing.T) (*testEnv, *tenant, *oidctest.Browser) {
+func newTenantWithOwner(t *testing.T) (*Env, *Tenant, *oidctest.Browser) {
 	t.Helper()
-	e := newTestEnv(t, false)
-	tn := e.addTenant("acme", "acme.example")
-	tn.propose(&command.ChangeGrants{
-		Put: []command.Grant{{User: tn.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
+	e := NewEnv(t, false)
+	tn := e.AddTenant("acme", "acme.example")
+	tn.Propose(&command.ChangeGrants{
+		Put: []command.Grant{{User: tn.AddProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
 	})
-	b := e.newBrowser()
-	e.signIn(b, "ada@acme.example")
+	b := e.NewBrowser()
+	e.SignIn(b, "ada@acme.example")
 	return e, tn, b
 }
 
 // checkConsolePage opens a console page. It checks that the page contains all of the "present" strings and none of the
 // "absent" strings.
-func (tn *tenant) checkConsolePage(b *oidctest.Browser, path string, present, absent []string) reply {
-	tn.env.t.Helper()
-	page := tn.env.get(b, "/console/acme"+path)
+func checkConsolePage(tn *Tenant, b *oidctest.Browser, path string, present, absent []string) Reply {
+	tn.Env.T.Helper()
+	page := tn.Env.Get(b, "/console/acme"+path)
 	for _, text := range present {
-		if !strings.Contains(page.body, text) {
-			tn.env.t.Errorf("%s: status %d, page does not contain %q\n%s", path, page.status, text, page.body)
+		if !strings.Contains(page.Body, text) {
+			tn.Env.T.Errorf("%s: status %d, page does not contain %q\n%s", path, page.Status, text, page.Body)
 		}
 	}
 	for _, text := range absent {
-		if strings.Contains(page.body, text) {
-			tn.env.t.Errorf("%s: status %d, page must not contain %q\n%s", path, page.status, text, page.body)
+		if strings.Contains(page.Body, text) {
+			tn.Env.T.Errorf("%s: status %d, page must not contain %q\n%s", path, page.Status, text, page.Body)
 		}
 	}
 	return page
 }
 
-// submitConsoleForm posts a console form and follows the redirect, if there is one.
-func (tn *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.Values) reply {
-	tn.env.t.Helper()
-	got := tn.env.do(b, http.MethodPost, path, form)
-	if to := got.header.Get("Location"); got.status == http.StatusSeeOther {
-		return tn.env.get(b, to)
+// SubmitConsoleForm posts a console form and follows the redirect, if there is one.
+func (tn *Tenant) SubmitConsoleForm(b *oidctest.Browser, path string, form url.Values) Reply {
+	tn.Env.T.Helper()
+	got := tn.Env.Do(b, http.MethodPost, path, form)
+	if to := got.Header.Get("Location"); got.Status == http.StatusSeeOther {
+		return tn.Env.Get(b, to)
 	}
 	return got
 }
@@ -59,18 +59,18 @@ func (tn *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.V
 // organization's settings change before the request is activated.
 func TestConnectionForm_changesNothingIfUnedited(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
-	page := "/console/acme/connect/generic?connection=" + string(tn.connection)
-	form := defaultFormValues(t, reply{body: e.get(b, page).body}, "create")
-	created := e.do(b, http.MethodPost, page, form)
-	request := created.header.Get("Location")
-	if created.status != http.StatusSeeOther {
-		t.Fatalf("%d\n%s", created.status, created.body)
+	page := "/console/acme/connect/generic?connection=" + string(tn.Connection)
+	form := DefaultFormValues(t, Reply{Body: e.Get(b, page).Body}, "create")
+	created := e.Do(b, http.MethodPost, page, form)
+	request := created.Header.Get("Location")
+	if created.Status != http.StatusSeeOther {
+		t.Fatalf("%d\n%s", created.Status, created.Body)
 	}
-	if got := e.get(b, request); strings.Contains(got.body, "Changes") {
-		t.Errorf("an unedited form would change something\n%s", got.body)
+	if got := e.Get(b, request); strings.Contains(got.Body, "Changes") {
+		t.Errorf("an unedited form would change something\n%s", got.Body)
 	}
-	service, operator := e.nodes[0].services().Console, api.Call{
-		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(tn.id),
+	service, operator := e.Nodes[0].Services().Console, api.Call{
+		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(tn.ID),
 	}
 	var patch api.Patch[api.OrganizationChange]
 	if err := patch.UnmarshalJSON([]byte(`{"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`)); err != nil {
@@ -80,7 +80,7 @@ func TestConnectionForm_changesNothingIfUnedited(t *testing.T) {
 		t.Fatal(err)
 	}
 	operator.ID = request[strings.LastIndexByte(request, '/')+1:]
-	e.do(b, http.MethodPost, request, url.Values{"do": {"submit"}})
+	e.Do(b, http.MethodPost, request, url.Values{"do": {"submit"}})
 	r, err := api.Run(t.Context(), service, api.Do.GetConnectionRequest, operator, api.None{})
 	if err != nil {
 		t.Fatal(err)
@@ -90,11 +90,11 @@ func TestConnectionForm_changesNothingIfUnedited(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if got := tn.submitConsoleForm(b, request, url.Values{"do": {"activate"}}); !strings.Contains(got.body,
+	if got := tn.SubmitConsoleForm(b, request, url.Values{"do": {"activate"}}); !strings.Contains(got.Body,
 		"Single sign-on is enabled. Users now sign in through your identity provider.") {
-		t.Errorf("%d\n%s", got.status, got.body)
+		t.Errorf("%d\n%s", got.Status, got.Body)
 	}
-	if o := tn.storedOrganization(); len(o.BreakGlass) != 1 || !o.Phone.MayChange || !o.Phone.MustConfirm {
+	if o := tn.StoredOrganization(); len(o.BreakGlass) != 1 || !o.Phone.MayChange || !o.Phone.MustConfirm {
 		t.Errorf("the organization has %v, %+v", o.BreakGlass, o.Phone)
 	}
 }
@@ -103,23 +103,23 @@ func TestConnectionForm_changesNothingIfUnedited(t *testing.T) {
 // page also lists the connection's unverified domains.
 func TestConsole_flagsUnusedConnection(t *testing.T) {
 	_, tn, b := newTenantWithOwner(t)
-	tn.checkConsolePage(b, "/sign-in", nil, []string{"No one has signed in through this connection yet"})
-	other := tn.addSecondConnection("new.example")
-	tn.checkConsolePage(b, "/sign-in", []string{
+	checkConsolePage(tn, b, "/sign-in", nil, []string{"No one has signed in through this connection yet"})
+	other := tn.AddSecondConnection("new.example")
+	checkConsolePage(tn, b, "/sign-in", []string{
 		"No one has signed in through this connection yet", "when these domains are verified: new.example",
 	}, nil)
-	tn.checkConsolePage(b, "", []string{
-		"No one has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://"),
+	checkConsolePage(tn, b, "", []string{
+		"No one has signed in through " + strings.TrimPrefix(other.Provider.Issuer(), "https://"),
 	}, nil)
 }
 
 // The log and the test sign-in both report the specific reason for a refusal, such as the use of a break-glass address.
 func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 	e, tn, _ := newTenantWithOwner(t)
-	sub := tn.addSecondConnection("sub.example") // has just-in-time provisioning enabled
-	tn.setBreakGlassAddresses("it@acme.example")
-	sub.addIdPUser("it", "it@acme.example", nil)
-	sub.addIdPUser("far", "far@else.example", nil)
+	sub := tn.AddSecondConnection("sub.example") // has just-in-time provisioning enabled
+	tn.SetBreakGlassAddresses("it@acme.example")
+	sub.AddIdPUser("it", "it@acme.example", nil)
+	sub.AddIdPUser("far", "far@else.example", nil)
 	for email, want := range map[string]struct {
 		reason oidc.Reason
 		text   string
@@ -127,24 +127,24 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 		"it@acme.example":  {oidc.ReasonNewcomerReserved, "/account/keys"},
 		"far@else.example": {oidc.ReasonNewcomerDomain, "does not belong to any of this connection"},
 	} {
-		other := e.newBrowser()
-		idpURL := e.sendCrossSiteRequest(other, http.MethodGet, "/login/initiate/"+string(sub.connection),
-			nil).header.Get("Location")
-		e.wantRefusal(other, e.get(other, e.authenticateAtIdP(other, idpURL, email)), want.reason)
+		other := e.NewBrowser()
+		idpURL := e.SendCrossSiteRequest(other, http.MethodGet, "/login/initiate/"+string(sub.Connection),
+			nil).Header.Get("Location")
+		e.WantRefusal(other, e.Get(other, e.AuthenticateAtIdP(other, idpURL, email)), want.reason)
 
-		b := e.newBrowser()
-		e.signIn(b, "ada@acme.example")
-		b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(sub.provider.Issuer(), u.Scheme+"://"+u.Host) }
-		started := e.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
-			"do": {"test"}, "connection": {string(sub.connection)},
+		b := e.NewBrowser()
+		e.SignIn(b, "ada@acme.example")
+		b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(sub.Provider.Issuer(), u.Scheme+"://"+u.Host) }
+		started := e.Do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
+			"do": {"test"}, "connection": {string(sub.Connection)},
 		})
 		b.StopAt = nil
-		if started.status != http.StatusSeeOther {
-			t.Fatalf("the test sign-in did not start: %d\n%s", started.status, started.body)
+		if started.Status != http.StatusSeeOther {
+			t.Fatalf("the test sign-in did not start: %d\n%s", started.Status, started.Body)
 		}
-		if got := e.get(b, e.authenticateAtIdP(b, started.header.Get("Location"), email)); !strings.Contains(got.body,
+		if got := e.Get(b, e.AuthenticateAtIdP(b, started.Header.Get("Location"), email)); !strings.Contains(got.Body,
 			want.text) {
-			t.Errorf("test sign-in of %s: %d\n%s", email, got.status, got.body)
+			t.Errorf("test sign-in of %s: %d\n%s", email, got.Status, got.Body)
 		}
 	}
 }
@@ -152,18 +152,18 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 // The console does not reveal to setup link users whether a break-glass address has been set up.
 func TestSetupLinks_hideBreakGlassStatus(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
-	tn.setBreakGlassAddresses("it@acme.example")
-	tn.checkConsolePage(b, "/sign-in", []string{"it@acme.example", "sign-in not set up yet"}, []string{">ready"})
-	link, err := api.Run(t.Context(), e.nodes[0].services().Console, api.Do.CreateSetupLink, api.Call{
-		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(tn.id),
+	tn.SetBreakGlassAddresses("it@acme.example")
+	checkConsolePage(tn, b, "/sign-in", []string{"it@acme.example", "sign-in not set up yet"}, []string{">ready"})
+	link, err := api.Run(t.Context(), e.Nodes[0].Services().Console, api.Do.CreateSetupLink, api.Call{
+		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(tn.ID),
 	}, api.NewSetupLink{Steps: []string{"sign-in"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	guest := e.newBrowser()
+	guest := e.NewBrowser()
 	address, _ := url.Parse(string(link.URL))
-	e.do(guest, http.MethodPost, address.Path, nil)
-	tn.checkConsolePage(guest, "/sign-in", []string{"it@acme.example"},
+	e.Do(guest, http.MethodPost, address.Path, nil)
+	checkConsolePage(tn, guest, "/sign-in", []string{"it@acme.example"},
 		[]string{">ready", "sign-in not set up yet", "Disable"})
 }
 
@@ -174,71 +174,71 @@ func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	const signInWarning, overviewWarning = "rejects the new", "rejected the new"
 	const red = `>Urgent<`
-	e.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
-		"do": {"replace-secret"}, "connection": {string(tn.connection)}, "client_secret": {"wrong"},
+	e.Do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
+		"do": {"replace-secret"}, "connection": {string(tn.Connection)}, "client_secret": {"wrong"},
 		"replace_newest": {"true"},
 	})
 	for range 2 {
-		tn.checkConsolePage(b, "/sign-in", []string{signInWarning}, nil)
-		tn.checkConsolePage(b, "", []string{overviewWarning}, []string{red})
+		checkConsolePage(tn, b, "/sign-in", []string{signInWarning}, nil)
+		checkConsolePage(tn, b, "", []string{overviewWarning}, []string{red})
 	}
-	e.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
-		"do": {"replace-secret"}, "connection": {string(tn.connection)}, "client_secret": {"client secret of acme"},
+	e.Do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
+		"do": {"replace-secret"}, "connection": {string(tn.Connection)}, "client_secret": {"client secret of acme"},
 		"replace_newest": {"true"},
 	})
-	tn.checkConsolePage(b, "/sign-in", nil, []string{signInWarning, overviewWarning})
-	tn.checkConsolePage(b, "", nil, []string{signInWarning, overviewWarning})
+	checkConsolePage(tn, b, "/sign-in", nil, []string{signInWarning, overviewWarning})
+	checkConsolePage(tn, b, "", nil, []string{signInWarning, overviewWarning})
 
-	tn.propose(&command.RecordRefusals{Rows: []directory.SignIn{{
-		At: directory.Time(e.ledger.Now().UnixMicro()), Method: directory.SignInProvider,
-		Reason: "client_secret_expired", Reference: "4F2A9C01", Connection: tn.connection,
+	tn.Propose(&command.RecordRefusals{Rows: []directory.SignIn{{
+		At: directory.Time(e.Ledger.Now().UnixMicro()), Method: directory.SignInProvider,
+		Reason: "client_secret_expired", Reference: "4F2A9C01", Connection: tn.Connection,
 	}}})
-	tn.checkConsolePage(b, "", []string{red, "The client secret has expired."}, nil)
-	e.signIn(e.newBrowser(), "ada@acme.example")
-	tn.checkConsolePage(b, "", nil, []string{red, "The client secret has expired."})
+	checkConsolePage(tn, b, "", []string{red, "The client secret has expired."}, nil)
+	e.SignIn(e.NewBrowser(), "ada@acme.example")
+	checkConsolePage(tn, b, "", nil, []string{red, "The client secret has expired."})
 
-	tn.propose(&command.PutConnectionRequest{
+	tn.Propose(&command.PutConnectionRequest{
 		ID: "r", Connection: "new",
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{
 			Issuer: "https://idp.example", ClientID: "new", ClientSecret: seal.Sealed("x"),
 			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Head office"},
 		},
 	})
-	tn.propose(&command.StepConnectionRequest{ID: "r", To: directory.ConnectionRequestSubmitted})
-	tn.propose(&command.StepConnectionRequest{
+	tn.Propose(&command.StepConnectionRequest{ID: "r", To: directory.ConnectionRequestSubmitted})
+	tn.Propose(&command.StepConnectionRequest{
 		ID: "r", To: directory.ConnectionRequestReturned, Note: "Please use another client.",
 	})
-	tn.checkConsolePage(b, "", []string{"The operator has asked for changes to your request for Head office."}, nil)
+	checkConsolePage(tn, b, "", []string{"The operator has asked for changes to your request for Head office."}, nil)
 }
 
 // An owner can test and disable a connection from the connection list. Before the connection is disabled, the console
 // shows who would be locked out.
 func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
-	tn.addProvisionedUser("bob", "bob@acme.example")
-	page := tn.checkConsolePage(b, "/sign-in", []string{"Test sign-in"}, nil)
-	form := defaultFormValues(t, reply{body: page.body}, "disable")
-	confirmPage := e.do(b, http.MethodPost, "/console/acme/sign-in", form)
-	if !strings.Contains(confirmPage.body, "2 users could no longer sign in.") ||
-		!strings.Contains(confirmPage.body, "bob@acme.example") {
-		t.Fatalf("%d\n%s", confirmPage.status, confirmPage.body)
+	tn.AddProvisionedUser("bob", "bob@acme.example")
+	page := checkConsolePage(tn, b, "/sign-in", []string{"Test sign-in"}, nil)
+	form := DefaultFormValues(t, Reply{Body: page.Body}, "disable")
+	confirmPage := e.Do(b, http.MethodPost, "/console/acme/sign-in", form)
+	if !strings.Contains(confirmPage.Body, "2 users could no longer sign in.") ||
+		!strings.Contains(confirmPage.Body, "bob@acme.example") {
+		t.Fatalf("%d\n%s", confirmPage.Status, confirmPage.Body)
 	}
-	if c := tn.storedConnection(); !c.Enabled {
+	if c := storedConnection(tn); !c.Enabled {
 		t.Fatal("the connection was disabled without confirmation")
 	}
-	confirmForm := defaultFormValues(t, reply{body: confirmPage.body}, "disable-now")
-	e.do(b, http.MethodPost, "/console/acme/sign-in", confirmForm)
-	if c := tn.storedConnection(); c.Enabled {
+	confirmForm := DefaultFormValues(t, Reply{Body: confirmPage.Body}, "disable-now")
+	e.Do(b, http.MethodPost, "/console/acme/sign-in", confirmForm)
+	if c := storedConnection(tn); c.Enabled {
 		t.Error("the connection is still enabled")
 	}
-	if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
+	if status, _ := e.FetchSession(b); status != http.StatusUnauthorized {
 		t.Errorf("session of the disabled connection: status %d, want 401", status)
 	}
 }
 
-func (tn *tenant) storedConnection() *directory.Connection {
-	o, _ := tn.env.ledger.FSM.View().Organization(tn.id)
-	c, _ := o.Connection(tn.connection)
+func storedConnection(tn *Tenant) *directory.Connection {
+	o, _ := tn.Env.Ledger.FSM.View().Organization(tn.ID)
+	c, _ := o.Connection(tn.Connection)
 	return c
 }
 
@@ -246,19 +246,19 @@ func (tn *tenant) storedConnection() *directory.Connection {
 // where setup links are managed.
 func TestConnectionForm_acceptsAdvancedSettings(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
-	tn.checkConsolePage(b, "/sign-in", []string{`href="keys#links"`}, nil)
+	checkConsolePage(tn, b, "/sign-in", []string{`href="keys#links"`}, nil)
 	page := "/console/acme/connect/generic"
-	form := defaultFormValues(t, reply{body: e.get(b, page).body}, "create")
+	form := DefaultFormValues(t, Reply{Body: e.Get(b, page).Body}, "create")
 	form["scopes"], form["phone.may_change"], form["phone.must_confirm"] = []string{"groups\r\nteams"}, []string{"false", "true"}, []string{"false"}
-	form["issuer"], form["client_id"], form["client_secret"], form["name"] = []string{tn.provider.Issuer()}, []string{"second"}, []string{"hush"}, []string{"Head office"}
+	form["issuer"], form["client_id"], form["client_secret"], form["name"] = []string{tn.Provider.Issuer()}, []string{"second"}, []string{"hush"}, []string{"Head office"}
 	form.Set("check_client", "false") // the identity provider does not know this client
-	got := tn.submitConsoleForm(b, page, form)
-	if got.status != http.StatusOK {
-		t.Fatalf("%d\n%s", got.status, got.body)
+	got := tn.SubmitConsoleForm(b, page, form)
+	if got.Status != http.StatusOK {
+		t.Fatalf("%d\n%s", got.Status, got.Body)
 	}
 	for _, text := range []string{"Connection to Head office", "groups, teams", "Users can change the phone number"} {
-		if !strings.Contains(got.body, text) {
-			t.Errorf("no %q in\n%s", text, got.body)
+		if !strings.Contains(got.Body, text) {
+			t.Errorf("no %q in\n%s", text, got.Body)
 		}
 	}
 }
@@ -267,23 +267,23 @@ func TestConnectionForm_acceptsAdvancedSettings(t *testing.T) {
 func TestConnectionForm_showsAllErrors(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic"
-	form := defaultFormValues(t, reply{body: e.get(b, page).body}, "create")
-	form["issuer"], form["client_id"], form["client_secret"] = []string{tn.provider.Issuer()}, []string{"second"}, []string{"hush hush"}
+	form := DefaultFormValues(t, Reply{Body: e.Get(b, page).Body}, "create")
+	form["issuer"], form["client_id"], form["client_secret"] = []string{tn.Provider.Issuer()}, []string{"second"}, []string{"hush hush"}
 	form["domains"], form["scopes"], form["break_glass"] = []string{"gmail.com"}, []string{`a"b`}, []string{"it@else.example"}
 	form.Set("check_client", "false") // the identity provider does not know this client
-	got := e.do(b, http.MethodPost, page, form)
-	if n := strings.Count(got.body, `class="fault"`); got.status != http.StatusBadRequest || n != 3 ||
-		strings.Contains(got.body, "hush hush") {
-		t.Fatalf("status %d with %d field errors\n%s", got.status, n, got.body)
+	got := e.Do(b, http.MethodPost, page, form)
+	if n := strings.Count(got.Body, `class="fault"`); got.Status != http.StatusBadRequest || n != 3 ||
+		strings.Contains(got.Body, "hush hush") {
+		t.Fatalf("status %d with %d field errors\n%s", got.Status, n, got.Body)
 	}
-	retry := defaultFormValues(t, reply{body: got.body}, "create")
+	retry := DefaultFormValues(t, Reply{Body: got.Body}, "create")
 	retry["domains"], retry["scopes"], retry["break_glass"] = nil, nil, nil
-	if got := tn.submitConsoleForm(b, page, retry); got.status != http.StatusOK ||
-		!strings.Contains(got.body, "Submit for review") {
-		t.Errorf("%d\n%s", got.status, got.body)
+	if got := tn.SubmitConsoleForm(b, page, retry); got.Status != http.StatusOK ||
+		!strings.Contains(got.Body, "Submit for review") {
+		t.Errorf("%d\n%s", got.Status, got.Body)
 	}
 	var secret seal.Sealed
-	o, _ := e.ledger.FSM.View().Organization(tn.id)
+	o, _ := e.Ledger.FSM.View().Organization(tn.ID)
 	for r := range o.ConnectionRequests() {
 		secret = r.ClientSecret
 	}
@@ -297,33 +297,33 @@ func TestConnectionForm_showsAllErrors(t *testing.T) {
 // left, the page reports that the connection is unused.
 func TestConsole_omitsDefaultDomainForSecondConnection(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
-	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme/connect/generic").body}, "create")
+	form := DefaultFormValues(t, Reply{Body: e.Get(b, "/console/acme/connect/generic").Body}, "create")
 	if form.Get("domains") != "" {
 		t.Errorf("the form prefills %q, which belongs to another connection", form.Get("domains"))
 	}
-	tn.propose(&command.PutConnection{ID: "second", Issuer: tn.provider.Issuer(), ClientID: "second", Enabled: true})
-	body := tn.env.get(b, "/console/acme/sign-in").body
+	tn.Propose(&command.PutConnection{ID: "second", Issuer: tn.Provider.Issuer(), ClientID: "second", Enabled: true})
+	body := tn.Env.Get(b, "/console/acme/sign-in").Body
 	if !strings.Contains(body, "This connection is not used, because all your domains belong to ") ||
 		strings.Count(body, "all verified domains") != 1 {
 		t.Errorf("the page shows both connections as covering all domains\n%s", body)
 	}
-	tn.addSecondConnection("new.example")
-	tn.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
+	tn.AddSecondConnection("new.example")
+	checkConsolePage(tn, b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
 }
 
 // If a connection has a pending change request, the console links to that request. If the user submits a form that
 // predates the request, an error page shows the same link.
 func TestConsole_linksToPendingConnectionChange(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
-	page := "/connect/generic?connection=" + string(tn.connection)
-	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme"+page).body}, "create")
-	request := e.do(b, http.MethodPost, "/console/acme"+page, form).header.Get("Location")
+	page := "/connect/generic?connection=" + string(tn.Connection)
+	form := DefaultFormValues(t, Reply{Body: e.Get(b, "/console/acme"+page).Body}, "create")
+	request := e.Do(b, http.MethodPost, "/console/acme"+page, form).Header.Get("Location")
 	link := `href="` + strings.TrimPrefix(request, "/console/acme/") + `"`
-	tn.checkConsolePage(b, "/sign-in", []string{link + ">Continue the change"}, []string{"Edit connection"})
-	resubmitted := tn.submitConsoleForm(b, "/console/acme"+page, form)
-	if resubmitted.status != http.StatusConflict ||
-		!strings.Contains(resubmitted.body, `<a href="`+request+`">Open</a>`) ||
-		strings.Contains(resubmitted.body, "Request "+request[strings.LastIndexByte(request, '/')+1:]) {
-		t.Errorf("status %d, want a conflict page that links to %s\n%s", resubmitted.status, request, resubmitted.body)
+	checkConsolePage(tn, b, "/sign-in", []string{link + ">Continue the change"}, []string{"Edit connection"})
+	resubmitted := tn.SubmitConsoleForm(b, "/console/acme"+page, form)
+	if resubmitted.Status != http.StatusConflict ||
+		!strings.Contains(resubmitted.Body, `<a href="`+request+`">Open</a>`) ||
+		strings.Contains(resubmitted.Body, "Request "+request[strings.LastIndexByte(request, '/')+1:]) {
+		t.Errorf("status %d, want a conflict page that links to %s\n%s", resubmitted.Status, request, resubmitted.Body)
 	}
 }

@@ -9,35 +9,35 @@ import (
 	"testing"
 )
 
-var htmlTagPattern = regexp.MustCompile(`(?s)<[^>]*>`)
+var HTMLTagPattern = regexp.MustCompile(`(?s)<[^>]*>`)
 
 // The logs show the names of users, teams and API keys instead of their IDs, and link to their pages. Fields and roles
 // have readable labels.
 func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	sam := f.provisionUser("sam")
-	f.putSCIMGroup("Sales", sam)
-	deletedTeam := f.createResource("/teams", `{"name":"Short-lived"}`)
-	f.submitAsOwner("/teams/"+f.params["team"], url.Values{
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	sam := f.ProvisionUser("sam")
+	putSCIMGroup(f, "Sales", sam)
+	deletedTeam := f.CreateResource("/teams", `{"name":"Short-lived"}`)
+	f.SubmitAsOwner("/teams/"+f.Params["team"], url.Values{
 		"do": {"put"}, "user": {"ann@acme.example"}, "role": {"administrator"},
 	})
-	f.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"member"}})
-	f.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"delete"}})
-	hook := f.createResource("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
-	deletedHook := f.createResource("/webhooks", `{"name":"Past","url":"https://past.example/events"}`)
-	f.submitAsOwner("/webhooks/"+deletedHook, url.Values{"do": {"delete"}, "sure": {"true"}})
-	f.submitAsOwner("/settings", url.Values{"do": {"save"}, "scim_token_mode": {"single"}})
-	f.submitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}, "sure": {"true"}})
+	f.SubmitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"member"}})
+	f.SubmitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"delete"}})
+	hook := f.CreateResource("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
+	deletedHook := f.CreateResource("/webhooks", `{"name":"Past","url":"https://past.example/events"}`)
+	f.SubmitAsOwner("/webhooks/"+deletedHook, url.Values{"do": {"delete"}, "sure": {"true"}})
+	f.SubmitAsOwner("/settings", url.Values{"do": {"save"}, "scim_token_mode": {"single"}})
+	f.SubmitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}, "sure": {"true"}})
 	read := func(path string) (page, text string) {
 		t.Helper()
-		got := env.do(adminRequest{method: "GET", path: "/console/acme" + path, session: f.owner})
-		if got.status != http.StatusOK {
-			t.Fatalf("%s: %d\n%s", path, got.status, got.body)
+		got := env.Do(AdminRequest{Method: "GET", Path: "/console/acme" + path, Session: f.Owner})
+		if got.Status != http.StatusOK {
+			t.Fatalf("%s: %d\n%s", path, got.Status, got.Body)
 		}
-		_, main, _ := strings.Cut(got.body, "<main")
+		_, main, _ := strings.Cut(got.Body, "<main")
 		main, _, _ = strings.Cut(main, "</main>")
-		return main, strings.Join(strings.Fields(html.UnescapeString(htmlTagPattern.ReplaceAllString(main, " "))), " ")
+		return main, strings.Join(strings.Fields(html.UnescapeString(HTMLTagPattern.ReplaceAllString(main, " "))), " ")
 	}
 	page, text := read("/audit")
 	for _, want := range []string{
@@ -51,11 +51,11 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 		}
 	}
 	for _, kind := range []string{"user", "team", "connection", "request", "token", "client", "key"} {
-		if strings.Contains(text, f.params[kind]) {
+		if strings.Contains(text, f.Params[kind]) {
 			t.Errorf("the audit log shows the ID of a %s\n%s", kind, text)
 		}
 	}
-	for _, target := range []string{"teams/" + f.params["team"], "webhooks/" + hook} {
+	for _, target := range []string{"teams/" + f.Params["team"], "webhooks/" + hook} {
 		if !strings.Contains(page, `href="/console/acme/`+target) {
 			t.Errorf("the audit log does not link to %s\n%s", target, page)
 		}
@@ -85,9 +85,9 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 			t.Errorf("the events do not contain %q\n%s", want, text)
 		}
 	}
-	if all := env.do(adminRequest{
-		method: "GET", path: "/region/events", linkCookie: env.signInAsOperator(),
-	}).body; !strings.Contains(all, `href="/console/acme/people/`+sam) {
+	if all := env.Do(AdminRequest{
+		Method: "GET", Path: "/region/events", LinkCookie: env.SignInAsOperator(),
+	}).Body; !strings.Contains(all, `href="/console/acme/people/`+sam) {
 		t.Errorf("the region's events do not link to sam\n%s", all)
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// extractHiddenFields returns the values of a page's hidden form fields.
-func extractHiddenFields(page string) url.Values {
+// ExtractHiddenFields returns the values of a page's hidden form fields.
+func ExtractHiddenFields(page string) url.Values {
 	values := make(url.Values)
 	for _, field := range regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]*)"`).FindAllStringSubmatch(page, -1) {
 		values.Set(field[1], html.UnescapeString(field[2]))
@@ -27,8 +27,8 @@ func extractHiddenFields(page string) url.Values {
 	return values
 }
 
-// withFormValues copies a form and sets the given name-value pairs in the copy.
-func withFormValues(form url.Values, fields ...string) url.Values {
+// WithFormValues copies a form and sets the given name-value pairs in the copy.
+func WithFormValues(form url.Values, fields ...string) url.Values {
 	filled := maps.Clone(form)
 	for i := 0; i < len(fields); i += 2 {
 		filled[fields[i]] = []string{fields[i+1]}
@@ -38,23 +38,23 @@ func withFormValues(form url.Values, fields ...string) url.Values {
 
 // Group mappings can be edited, reviewed, applied and reverted in a browser without JavaScript.
 func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
 	const name = `<b>"Süd" & %d {{.}}</b>`
-	sam := f.provisionUser("sam")
-	f.putSCIMGroup(`Sales`, sam, f.provisionUser("kim"))
-	f.putSCIMGroup("Gone soon", sam)
-	teamID := f.createResource("/teams", `{"name":"<b>\"Süd\" & %d {{.}}</b>"}`)
+	sam := f.ProvisionUser("sam")
+	putSCIMGroup(f, `Sales`, sam, f.ProvisionUser("kim"))
+	putSCIMGroup(f, "Gone soon", sam)
+	teamID := f.CreateResource("/teams", `{"name":"<b>\"Süd\" & %d {{.}}</b>"}`)
 	teams := func() string {
 		t.Helper()
-		return env.do(adminRequest{method: "GET", path: f.path + "/users/" + sam + "/access"}).body
+		return env.Do(AdminRequest{Method: "GET", Path: f.Path + "/users/" + sam + "/access"}).Body
 	}
-	wantPage := func(got reply, status int, texts ...string) {
+	wantPage := func(got Reply, status int, texts ...string) {
 		t.Helper()
 		for _, text := range texts {
-			if got.status != status || !strings.Contains(got.body, html.EscapeString(text)) ||
-				strings.Contains(got.body, "<b>") {
-				t.Fatalf("%d, want %d with %q\n%s", got.status, status, text, got.body)
+			if got.Status != status || !strings.Contains(got.Body, html.EscapeString(text)) ||
+				strings.Contains(got.Body, "<b>") {
+				t.Fatalf("%d, want %d with %q\n%s", got.Status, status, text, got.Body)
 			}
 		}
 	}
@@ -64,45 +64,45 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 		"manual.roles.role": {"administrator", ""},
 		"drop":              {"manual.teams 1"},
 	}
-	wantPage(f.submitAsOwner("/rules", withFormValues(form, "do", "review", "manual.roles.group", "Nobody")),
+	wantPage(f.SubmitAsOwner("/rules", WithFormValues(form, "do", "review", "manual.roles.group", "Nobody")),
 		http.StatusBadRequest, `roup "Nobody" not found`)
-	wantPage(f.submitAsOwner("/rules", withFormValues(form, "do", "edit")), http.StatusOK, `sales`, name)
+	wantPage(f.SubmitAsOwner("/rules", WithFormValues(form, "do", "edit")), http.StatusOK, `sales`, name)
 
-	review := f.submitAsOwner("/rules", withFormValues(form, "do", "review"))
+	review := f.SubmitAsOwner("/rules", WithFormValues(form, "do", "review"))
 	wantPage(review, http.StatusOK, "Changes", name, "sam", "Enter 2")
-	draft := extractHiddenFields(review.body)
-	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply")), http.StatusBadRequest,
+	draft := ExtractHiddenFields(review.Body)
+	wantPage(f.SubmitAsOwner("/rules/review", WithFormValues(draft, "do", "apply")), http.StatusBadRequest,
 		"Enter 2 to confirm")
-	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2", "preview", "")),
+	wantPage(f.SubmitAsOwner("/rules/review", WithFormValues(draft, "do", "apply", "losing", "2", "preview", "")),
 		http.StatusConflict, "Groups or mappings have changed since the preview")
-	f.putSCIMGroup("Sales", sam)
-	outdated := f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2"))
+	putSCIMGroup(f, "Sales", sam)
+	outdated := f.SubmitAsOwner("/rules/review", WithFormValues(draft, "do", "apply", "losing", "2"))
 	wantPage(outdated, http.StatusConflict,
 		"Groups or mappings have changed since your last preview. Previously, 2 users gained")
 	if strings.Contains(teams(), "Süd") {
 		t.Fatal("mappings were applied without a review")
 	}
-	draft = extractHiddenFields(outdated.body)
-	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "edit")), http.StatusBadRequest,
+	draft = ExtractHiddenFields(outdated.Body)
+	wantPage(f.SubmitAsOwner("/rules/review", WithFormValues(draft, "do", "edit")), http.StatusBadRequest,
 		"does not support the requested action")
-	wantPage(f.submitAsOwner("/rules", withFormValues(draft, "do", "edit")), http.StatusOK, name, "Sales")
-	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "1")), http.StatusOK,
+	wantPage(f.SubmitAsOwner("/rules", WithFormValues(draft, "do", "edit")), http.StatusOK, name, "Sales")
+	wantPage(f.SubmitAsOwner("/rules/review", WithFormValues(draft, "do", "apply", "losing", "1")), http.StatusOK,
 		"Previous versions")
 	if !strings.Contains(teams(), "Süd") {
 		t.Fatalf("the reviewed mappings were not applied: %s", teams())
 	}
 
-	defaultRoleReview := f.submitAsOwner("/rules", url.Values{
+	defaultRoleReview := f.SubmitAsOwner("/rules", url.Values{
 		"do": {"review"}, "mode": {"manual"}, "manual.default_role": {"administrator"},
 	})
 	wantPage(defaultRoleReview, http.StatusOK, "Enter administrator to confirm")
-	wantPage(f.submitAsOwner("/rules/review",
-		withFormValues(extractHiddenFields(defaultRoleReview.body), "do", "apply", "losing", "1")), http.StatusBadRequest,
+	wantPage(f.SubmitAsOwner("/rules/review",
+		WithFormValues(ExtractHiddenFields(defaultRoleReview.Body), "do", "apply", "losing", "1")), http.StatusBadRequest,
 		"everyone a higher role")
 
-	before := env.do(adminRequest{method: "GET", path: "/console/acme/rules/review?version=0", session: f.owner})
+	before := env.Do(AdminRequest{Method: "GET", Path: "/console/acme/rules/review?version=0", Session: f.Owner})
 	wantPage(before, http.StatusOK, "Enter 1 ")
-	wantPage(f.submitAsOwner("/rules/review", withFormValues(extractHiddenFields(before.body), "do", "apply", "losing", "1")),
+	wantPage(f.SubmitAsOwner("/rules/review", WithFormValues(ExtractHiddenFields(before.Body), "do", "apply", "losing", "1")),
 		http.StatusOK, "Previous versions")
 	if strings.Contains(teams(), "Süd") || !strings.Contains(teams(), "Sales") {
 		t.Errorf("the previous mappings were not restored: %s", teams())
@@ -112,60 +112,60 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 // A preview evaluates every user, which takes seconds in a large organization. The review step therefore runs only one
 // preview. Saving runs one more, to check that the review is still accurate.
 func TestConsole_previewsMappingsOncePerRequest(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	var previews atomic.Int32
-	env.parts.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
+	env.Parts.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
 		previews.Add(1)
 		return fsm.DryRun(view, c)
 	}
-	env.replaceNodes(1)
-	f := env.newOrgFixture("acme")
-	f.putSCIMGroup("Sales", f.provisionUser("sam"))
+	env.ReplaceNodes(1)
+	f := env.NewOrgFixture("acme")
+	putSCIMGroup(f, "Sales", f.ProvisionUser("sam"))
 	submitWithOnePreview := func(path string, form url.Values, text string) string {
 		t.Helper()
 		previews.Store(0)
-		got := f.submitAsOwner(path, form)
-		if previews.Load() != 1 || !strings.Contains(got.body, text) {
-			t.Fatalf("%s of %s: %d previews, want one, and %q\n%s", form.Get("do"), path, previews.Load(), text, got.body)
+		got := f.SubmitAsOwner(path, form)
+		if previews.Load() != 1 || !strings.Contains(got.Body, text) {
+			t.Fatalf("%s of %s: %d previews, want one, and %q\n%s", form.Get("do"), path, previews.Load(), text, got.Body)
 		}
-		return got.body
+		return got.Body
 	}
-	draft := extractHiddenFields(submitWithOnePreview("/rules", url.Values{"do": {"review"}, "mode": {"manual"}}, "Enter 1 "))
-	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "review"), "Enter 1 ")
-	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "apply", "losing", "7"), "Enter 1 ")
-	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "apply", "losing", "1"), "Previous versions")
+	draft := ExtractHiddenFields(submitWithOnePreview("/rules", url.Values{"do": {"review"}, "mode": {"manual"}}, "Enter 1 "))
+	submitWithOnePreview("/rules/review", WithFormValues(draft, "do", "review"), "Enter 1 ")
+	submitWithOnePreview("/rules/review", WithFormValues(draft, "do", "apply", "losing", "7"), "Enter 1 ")
+	submitWithOnePreview("/rules/review", WithFormValues(draft, "do", "apply", "losing", "1"), "Previous versions")
 }
 
 // A form can hold hundreds of group mappings. When the form is redisplayed, it contains all rows except those that the
 // user removed.
 func TestMappingsForm_supportsHundredsOfRows(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
 	form := url.Values{"do": {"edit"}, "mode": {"manual"}}
 	for i := range 900 {
 		group := "no group " + strconv.Itoa(i)
 		form["manual.teams.group"] = append(form["manual.teams.group"], group)
-		form["manual.teams.team"] = append(form["manual.teams.team"], f.params["team"])
+		form["manual.teams.team"] = append(form["manual.teams.team"], f.Params["team"])
 		form["manual.teams.role"] = append(form["manual.teams.role"], "member")
 		if i%3 == 0 {
 			form.Add("drop", "manual.teams "+strconv.Itoa(i))
 		}
 	}
-	got := f.submitAsOwner("/rules", form)
-	if rows := strings.Count(got.body, `value="no group `); got.status != http.StatusOK || rows != 600 {
-		t.Errorf("%d: %d rows came back, want 600", got.status, rows)
+	got := f.SubmitAsOwner("/rules", form)
+	if rows := strings.Count(got.Body, `value="no group `); got.Status != http.StatusOK || rows != 600 {
+		t.Errorf("%d: %d rows came back, want 600", got.Status, rows)
 	}
 }
 
 // The page stays small even with 1,000 groups and 100 teams, all with long names. Any group or team can still be
 // entered by name.
 func TestMappingsPage_staysSmallWithManyGroups(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
 	long := strings.Repeat("a long name ", 12)
 	for i := range 1000 {
 		name := fmt.Sprintf("%s%04d", long, i)
-		f.propose(&command.CreateGroup{
+		f.Propose(&command.CreateGroup{
 			ID:     directory.ResourceID(fmt.Sprintf("group-%04d", i)),
 			Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 				DisplayName: name, DisplayNameKey: directory.Fold(name),
@@ -174,45 +174,45 @@ func TestMappingsPage_staysSmallWithManyGroups(t *testing.T) {
 	}
 	for i := range 100 {
 		name := fmt.Sprintf("%steam %04d", long, i)
-		f.propose(&command.PutTeam{
+		f.Propose(&command.PutTeam{
 			ID: directory.TeamID(fmt.Sprintf("team-%04d", i)), TeamFields: directory.TeamFields{Name: name},
 			NameKey: directory.Fold(name),
 		})
 	}
-	got := env.do(adminRequest{method: "GET", path: "/console/acme/rules", session: f.owner})
-	if got.status != http.StatusOK || len(got.body) > 100_000 || !strings.Contains(got.body, "1,000 groups match") {
-		t.Errorf("%d with %d bytes", got.status, len(got.body))
+	got := env.Do(AdminRequest{Method: "GET", Path: "/console/acme/rules", Session: f.Owner})
+	if got.Status != http.StatusOK || len(got.Body) > 100_000 || !strings.Contains(got.Body, "1,000 groups match") {
+		t.Errorf("%d with %d bytes", got.Status, len(got.Body))
 	}
-	review := f.submitAsOwner("/rules", url.Values{
+	review := f.SubmitAsOwner("/rules", url.Values{
 		"do": {"review"}, "mode": {"manual"}, "manual.teams.group": {long + "0999"},
 		"manual.teams.team": {long + "team 0099"}, "manual.teams.role": {"member"},
 	})
-	if review.status != http.StatusOK || len(review.body) > 100_000 || !strings.Contains(review.body, "Changes") {
-		t.Errorf("mapping the last group: status %d with %d bytes", review.status, len(review.body))
+	if review.Status != http.StatusOK || len(review.Body) > 100_000 || !strings.Contains(review.Body, "Changes") {
+		t.Errorf("mapping the last group: status %d with %d bytes", review.Status, len(review.Body))
 	}
 }
 
 func TestMappingReview_listsRoleMappingsThatChangeOfModeDrops(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	f.putSCIMGroup("Helpdesk")
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	putSCIMGroup(f, "Helpdesk")
 	auto := url.Values{"do": {"review"}, "mode": {"auto"}, "auto.roles.group": {"Helpdesk"}, "auto.roles.role": {"administrator"}}
-	review := f.submitAsOwner("/rules", auto)
-	wantTexts(t, review.body, "!will no longer apply")
-	f.submitAsOwner("/rules/review", withFormValues(extractHiddenFields(review.body), "do", "apply"))
+	review := f.SubmitAsOwner("/rules", auto)
+	WantTexts(t, review.Body, "!will no longer apply")
+	f.SubmitAsOwner("/rules/review", WithFormValues(ExtractHiddenFields(review.Body), "do", "apply"))
 
-	manual := withFormValues(auto, "mode", "manual")
-	wantTexts(t, f.submitAsOwner("/rules", manual).body, "will no longer apply", "<bdi>Helpdesk</bdi> → Administrator")
-	kept := withFormValues(manual, "manual.roles.group", "helpdesk", "manual.roles.role", "administrator")
-	wantTexts(t, f.submitAsOwner("/rules", kept).body, "Apply changes", "!will no longer apply")
+	manual := WithFormValues(auto, "mode", "manual")
+	WantTexts(t, f.SubmitAsOwner("/rules", manual).Body, "will no longer apply", "<bdi>Helpdesk</bdi> → Administrator")
+	kept := WithFormValues(manual, "manual.roles.group", "helpdesk", "manual.roles.role", "administrator")
+	WantTexts(t, f.SubmitAsOwner("/rules", kept).Body, "Apply changes", "!will no longer apply")
 }
 
 func TestMappingReview_explainsLowerDefaultRoleAndKeepsRejectedInput(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
+	f := NewAdminEnv(t).NewOrgFixture("acme")
 	auto := url.Values{"do": {"review"}, "mode": {"auto"}, "auto.default_role": {"administrator"}}
-	apply := withFormValues(extractHiddenFields(f.submitAsOwner("/rules", auto).body), "do", "apply")
-	wantTexts(t, f.submitAsOwner("/rules/review", withFormValues(apply, "confirm", "admin-typo")).body, `value="admin-typo"`)
-	f.submitAsOwner("/rules/review", withFormValues(apply, "confirm", "administrator"))
-	wantTexts(t, f.submitAsOwner("/rules", withFormValues(auto, "mode", "manual")).body, "is lowered to Member")
+	apply := WithFormValues(ExtractHiddenFields(f.SubmitAsOwner("/rules", auto).Body), "do", "apply")
+	WantTexts(t, f.SubmitAsOwner("/rules/review", WithFormValues(apply, "confirm", "admin-typo")).Body, `value="admin-typo"`)
+	f.SubmitAsOwner("/rules/review", WithFormValues(apply, "confirm", "administrator"))
+	WantTexts(t, f.SubmitAsOwner("/rules", WithFormValues(auto, "mode", "manual")).Body, "is lowered to Member")
 }

@@ -17,17 +17,17 @@ import (
 	"domicile/internal/export"
 )
 
-func (env *adminEnv) getAsOperator(path string) string {
-	env.t.Helper()
-	return env.do(adminRequest{method: "GET", path: path, linkCookie: env.signInAsOperator()}).body
+func getAsOperator(env *AdminEnv, path string) string {
+	env.T.Helper()
+	return env.Do(AdminRequest{Method: "GET", Path: path, LinkCookie: env.SignInAsOperator()}).Body
 }
 
 func TestRegionOverview_showsToleranceAndAdviceForAbsentNode(t *testing.T) {
-	env := newAdminEnv(t)
-	wantTexts(t, env.getAsOperator("/region"), "can still fail</span> <strong>1<", "!not responding.</p>", "!Remove permanently")
-	env.cluster.SetDown("us-3")
-	page := env.getAsOperator("/region")
-	wantTexts(t, page, "can still fail</span> <strong>0<", "us-3 is not responding.", "it rejoins automatically", "Check again")
+	env := NewAdminEnv(t)
+	WantTexts(t, getAsOperator(env, "/region"), "can still fail</span> <strong>1<", "!not responding.</p>", "!Remove permanently")
+	env.Cluster.SetDown("us-3")
+	page := getAsOperator(env, "/region")
+	WantTexts(t, page, "can still fail</span> <strong>0<", "us-3 is not responding.", "it rejoins automatically", "Check again")
 	if visible, folded, _ := strings.Cut(page, "<summary>If the node is lost"); strings.Contains(visible, "Remove permanently") ||
 		!strings.Contains(folded, "Remove permanently") {
 		t.Error("removal is not the last resort")
@@ -35,54 +35,54 @@ func TestRegionOverview_showsToleranceAndAdviceForAbsentNode(t *testing.T) {
 }
 
 func TestRegionOverview_listsFailingOrganizationsAndReviews(t *testing.T) {
-	env := newAdminEnv(t)
-	signIn, sync, healthy := env.newOrgFixture("acme"), env.newOrgFixture("umbrella"), env.newOrgFixture("initech")
-	signIn.logRefusals("client_secret_expired", 1)
+	env := NewAdminEnv(t)
+	signIn, sync, healthy := env.NewOrgFixture("acme"), env.NewOrgFixture("umbrella"), env.NewOrgFixture("initech")
+	logRefusals(signIn, "client_secret_expired", 1)
 	for _, name := range []string{"a", "b", "c"} {
-		sync.logSyncFailure("", name, "no")
+		logSyncFailure(sync, "", name, "no")
 	}
-	healthy.logSyncFailure("", "a", "no")
+	logSyncFailure(healthy, "", "a", "no")
 	for _, page := range []string{"/region", "/region/failing"} {
-		wantTexts(t, env.getAsOperator(page), "/acme/sign-ins?outcome=refused", "/umbrella/sync-log?outcome=failed",
+		WantTexts(t, getAsOperator(env, page), "/acme/sign-ins?outcome=refused", "/umbrella/sync-log?outcome=failed",
 			"!/acme/sync-log", "!/umbrella/sign-ins", "!initech")
 	}
-	wantTexts(t, env.getAsOperator("/region"), "3 requests are waiting", "Failing organizations</span> <strong>2<")
-	first := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/failing-organizations?page_size=1"})
-	second := env.mustDo(http.StatusOK, adminRequest{
-		method: "GET", path: "/api/v1/failing-organizations?page_size=1&page_token=" + first["next_page_token"].(string),
+	WantTexts(t, getAsOperator(env, "/region"), "3 requests are waiting", "Failing organizations</span> <strong>2<")
+	first := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: "/api/v1/failing-organizations?page_size=1"})
+	second := env.MustDo(http.StatusOK, AdminRequest{
+		Method: "GET", Path: "/api/v1/failing-organizations?page_size=1&page_token=" + first["next_page_token"].(string),
 	})
-	if len(second["organizations"].([]any)) != 1 || equalJSON(first["organizations"], second["organizations"]) {
+	if len(second["organizations"].([]any)) != 1 || EqualJSON(first["organizations"], second["organizations"]) {
 		t.Errorf("the pages are %v and %v", first, second)
 	}
 }
 
 func TestBackupsPage_takesAndListsBackups(t *testing.T) {
-	env := newAdminEnv(t)
-	wantTexts(t, env.getAsOperator("/region/backups"), "Backups are not configured", "!Take a backup")
-	dir := env.enableBackups()
-	operator := env.signInAsOperator()
-	wantTexts(t, env.postFormWithLinkCookie("/region/backups", operator, "do=create").body, ".backup</code>")
-	wantTexts(t, env.getAsOperator("/region"), "Recent backups", ".backup</code>", "!There is no backup yet")
+	env := NewAdminEnv(t)
+	WantTexts(t, getAsOperator(env, "/region/backups"), "Backups are not configured", "!Take a backup")
+	dir := env.EnableBackups()
+	operator := env.SignInAsOperator()
+	WantTexts(t, env.PostFormWithLinkCookie("/region/backups", operator, "do=create").Body, ".backup</code>")
+	WantTexts(t, getAsOperator(env, "/region"), "Recent backups", ".backup</code>", "!There is no backup yet")
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(dir, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	wantTexts(t, env.postFormWithLinkCookie("/region/backups", operator, "do=create").body, `role="alert"`, "is not available")
-	wantTexts(t, env.getAsOperator("/region"), "can still fail", "!.backup</code>")
+	WantTexts(t, env.PostFormWithLinkCookie("/region/backups", operator, "do=create").Body, `role="alert"`, "is not available")
+	WantTexts(t, getAsOperator(env, "/region"), "can still fail", "!.backup</code>")
 }
 
 func TestPlansPage_definesAndAssignsPlansWithoutLockingAnyoneOut(t *testing.T) {
-	env := newAdminEnv(t)
-	acme, operator := env.createOrganization("acme"), env.signInAsOperator()
+	env := NewAdminEnv(t)
+	acme, operator := env.CreateOrganization("acme"), env.SignInAsOperator()
 	post := func(page, form string, texts ...string) {
 		t.Helper()
-		wantTexts(t, env.postFormWithLinkCookie("/region/"+page, operator, form).body, texts...)
+		WantTexts(t, env.PostFormWithLinkCookie("/region/"+page, operator, form).Body, texts...)
 	}
 	wantField := func(path, field string, want any) {
 		t.Helper()
-		if got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})[field]; !equalJSON(got, want) {
+		if got := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: path})[field]; !EqualJSON(got, want) {
 			t.Errorf("%s is %v, want %v", field, got, want)
 		}
 	}
@@ -92,7 +92,7 @@ func TestPlansPage_definesAndAssignsPlansWithoutLockingAnyoneOut(t *testing.T) {
 	post("plans", "do=create&name=Pro&sign_in=true&scim=true", "!Turn off features?")
 	wantField(settings, "default_plan", "Pro")
 	post("plans", "do=create&name=Free&sign_in=true&scim=false", "!Turn off features?")
-	if buttons := strings.Count(env.getAsOperator("/region/plans"), `value="delete"`); buttons != 1 {
+	if buttons := strings.Count(getAsOperator(env, "/region/plans"), `value="delete"`); buttons != 1 {
 		t.Errorf("%d plans offer deletion, but the default cannot be deleted", buttons)
 	}
 	post("plans", "do=create&name=Free&sign_in=true&scim=true", "already has this name")
@@ -116,24 +116,24 @@ func TestPlansPage_definesAndAssignsPlansWithoutLockingAnyoneOut(t *testing.T) {
 }
 
 func TestExportPage_downloadsAllDataAsZip(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	env.newOrgFixture("umbrella")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	env.NewOrgFixture("umbrella")
 	var members []string
 	for i := range 210 { // more than one page
-		members = append(members, f.provisionUser(fmt.Sprint("user", i)))
+		members = append(members, f.ProvisionUser(fmt.Sprint("user", i)))
 	}
-	f.putSCIMGroup("Sales", members...)
-	wantTexts(t, f.getAsOwner("/console/acme/export"), `href="/console/acme/export.zip"`)
-	for _, who := range f.setUpConsoleUsers()[1:] {
-		if got := env.do(adminRequest{method: "GET", path: "/console/acme/export.zip", session: who.session}); got.status != 403 {
-			t.Errorf("the %s gets status %d", who.role, got.status)
+	putSCIMGroup(f, "Sales", members...)
+	WantTexts(t, getAsOwner(f, "/console/acme/export"), `href="/console/acme/export.zip"`)
+	for _, who := range setUpConsoleUsers(f)[1:] {
+		if got := env.Do(AdminRequest{Method: "GET", Path: "/console/acme/export.zip", Session: who.session}); got.Status != 403 {
+			t.Errorf("the %s gets status %d", who.role, got.Status)
 		}
 	}
-	if got := env.do(adminRequest{method: "GET", path: "/console/umbrella/export.zip", session: f.owner}); got.status != 404 {
-		t.Errorf("another organization's export has status %d", got.status)
+	if got := env.Do(AdminRequest{Method: "GET", Path: "/console/umbrella/export.zip", Session: f.Owner}); got.Status != 404 {
+		t.Errorf("another organization's export has status %d", got.Status)
 	}
-	for _, body := range []string{f.getAsOwner("/console/acme/export.zip"), env.getAsOperator("/console/acme/export.zip")} {
+	for _, body := range []string{getAsOwner(f, "/console/acme/export.zip"), getAsOperator(env, "/console/acme/export.zip")} {
 		files := unzip(t, body)
 		var index export.Index
 		if err := json.Unmarshal([]byte(files["index.json"]), &index); err != nil || len(index.Files) != len(files)-1 ||
@@ -175,31 +175,31 @@ func unzip(t *testing.T, body string) map[string]string {
 }
 
 func TestRestorePage_explainsOldBackupRecalculatesAndLabelsUndo(t *testing.T) {
-	env := newAdminEnv(t)
-	env.enableBackups()
-	tooOld := parseBackupName(t, env.do(createBackupRequest))
-	acme := env.createOrganization("acme")
+	env := NewAdminEnv(t)
+	env.EnableBackups()
+	tooOld := ParseBackupName(t, env.Do(CreateBackupRequest))
+	acme := env.CreateOrganization("acme")
 	id := directory.OrganizationID(path.Base(acme))
-	env.ledger.MustApply(id, &command.CreateUser{
+	env.Ledger.MustApply(id, &command.CreateUser{
 		ID: "ann", Source: directory.SourceInvited,
 		UserFields: command.UserFields{Active: true, UserName: "ann@acme.example", UserNameKey: "ann@acme.example", Attributes: "{}"},
 	})
-	name := parseBackupName(t, env.do(createBackupRequest))
-	env.ledger.MustApply(id, &command.DeleteUser{ID: "ann"})
-	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: acme, body: `{"name":"Emca"}`})
+	name := ParseBackupName(t, env.Do(CreateBackupRequest))
+	env.Ledger.MustApply(id, &command.DeleteUser{ID: "ann"})
+	env.MustDo(http.StatusOK, AdminRequest{Method: "PATCH", Path: acme, Body: `{"name":"Emca"}`})
 
 	const page = "/console/acme/recovery"
-	wantTexts(t, env.getAsOperator(page+"?backup="+tooOld), "the organization did not exist", `<select id="backup"`)
-	wantTexts(t, env.getAsOperator(page+"?backup=deleted.backup"), "no longer exists")
-	wantTexts(t, env.getAsOperator(page+"?backup="+name), "1 user gains access", "Update the preview", "!Taken before a restore")
-	operator := env.signInAsOperator()
-	wantTexts(t, env.postFormWithLinkCookie(page, operator, "do=preview", "backup="+name, "exactly=false", "parts=settings",
-		"offered=settings", "offered=people").body,
+	WantTexts(t, getAsOperator(env, page+"?backup="+tooOld), "the organization did not exist", `<select id="backup"`)
+	WantTexts(t, getAsOperator(env, page+"?backup=deleted.backup"), "no longer exists")
+	WantTexts(t, getAsOperator(env, page+"?backup="+name), "1 user gains access", "Update the preview", "!Taken before a restore")
+	operator := env.SignInAsOperator()
+	WantTexts(t, env.PostFormWithLinkCookie(page, operator, "do=preview", "backup="+name, "exactly=false", "parts=settings",
+		"offered=settings", "offered=people").Body,
 		"0 users gain access", `value="people">`, `value="settings" checked`, "<bdi>Emca</bdi>", "!ann@acme.example")
 
-	env.postFormWithLinkCookie(page, operator, "do=recover", "backup="+name, "parts=settings")
+	env.PostFormWithLinkCookie(page, operator, "do=recover", "backup="+name, "parts=settings")
 	for _, list := range []string{page, "/region/backups"} {
-		if labels := strings.Count(env.getAsOperator(list), "Taken before a restore"); labels != 1 {
+		if labels := strings.Count(getAsOperator(env, list), "Taken before a restore"); labels != 1 {
 			t.Errorf("%s labels %d backups", list, labels)
 		}
 	}
@@ -207,20 +207,20 @@ func TestRestorePage_explainsOldBackupRecalculatesAndLabelsUndo(t *testing.T) {
 
 // The overview refreshes every few seconds, and each listing of a bucket is a paid request.
 func TestRegionOverview_refreshesWithoutListingBackups(t *testing.T) {
-	env := newAdminEnv(t)
-	env.enableBackups()
-	name := parseBackupName(t, env.do(createBackupRequest))
-	wantTexts(t, env.getAsOperator("/region"), name, `data-live-url="/region?refresh=true"`)
-	wantTexts(t, env.getAsOperator("/region?refresh=true"), `id="nodes" data-live=`, "can still fail", "!"+name)
+	env := NewAdminEnv(t)
+	env.EnableBackups()
+	name := ParseBackupName(t, env.Do(CreateBackupRequest))
+	WantTexts(t, getAsOperator(env, "/region"), name, `data-live-url="/region?refresh=true"`)
+	WantTexts(t, getAsOperator(env, "/region?refresh=true"), `id="nodes" data-live=`, "can still fail", "!"+name)
 }
 
 // The page stops waiting for a slow backup, so only the log can say why that backup failed.
 func TestBackupsPage_logsFailedBackup(t *testing.T) {
-	env := newAdminEnv(t)
-	env.enableBackups()
-	env.cluster.SetError(errors.New("the disk is full"))
-	env.postFormWithLinkCookie("/region/backups", env.signInAsOperator(), "do=create")
-	if entry := env.logs.lastEntry("cannot create the requested backup"); !strings.Contains(fmt.Sprint(entry), "the disk is full") {
+	env := NewAdminEnv(t)
+	env.EnableBackups()
+	env.Cluster.SetError(errors.New("the disk is full"))
+	env.PostFormWithLinkCookie("/region/backups", env.SignInAsOperator(), "do=create")
+	if entry := env.Logs.LastEntry("cannot create the requested backup"); !strings.Contains(fmt.Sprint(entry), "the disk is full") {
 		t.Errorf("the log has %v", entry)
 	}
 }

@@ -10,45 +10,45 @@ import (
 // A team administrator sees a link to the team on the home page, and can add members by email address. All other
 // console pages are forbidden.
 func TestTeamAdministrator_canManageOnlyOwnTeam(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	f.setUpConsoleUsers()
-	f.createResource("/users", `{"email":"bob@acme.example"}`)
-	team := "/console/acme/teams/" + f.params["team"]
-	get := func(path string) reply { return env.do(adminRequest{method: "GET", path: path, session: f.member}) }
-	if home := get("/").body; !strings.Contains(home, `href="`+team+`"`) || strings.Contains(home, `href="/console/acme"`) {
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	setUpConsoleUsers(f)
+	f.CreateResource("/users", `{"email":"bob@acme.example"}`)
+	team := "/console/acme/teams/" + f.Params["team"]
+	get := func(path string) Reply { return env.Do(AdminRequest{Method: "GET", Path: path, Session: f.Member}) }
+	if home := get("/").Body; !strings.Contains(home, `href="`+team+`"`) || strings.Contains(home, `href="/console/acme"`) {
 		t.Errorf("the home page must link to the team but not to the whole console:\n%s", home)
 	}
-	add := func(user string) reply {
+	add := func(user string) Reply {
 		form := url.Values{"do": {"add"}, "user": {user}, "role": {"member"}}
-		return env.do(adminRequest{
-			method: "POST", path: team, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
-			session: f.member, site: "same-origin",
+		return env.Do(AdminRequest{
+			Method: "POST", Path: team, Body: form.Encode(), ContentType: "application/x-www-form-urlencoded",
+			Session: f.Member, Site: "same-origin",
 		})
 	}
-	if got := add(" BOB@acme.example "); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
-		t.Errorf("bob is not in the team: %d\n%s", got.status, got.body)
+	if got := add(" BOB@acme.example "); got.Status != http.StatusOK || !strings.Contains(got.Body, "bob@acme.example") {
+		t.Errorf("bob is not in the team: %d\n%s", got.Status, got.Body)
 	}
-	if got := add("nobody@acme.example"); got.status != http.StatusNotFound ||
-		!strings.Contains(got.body, `value="nobody@acme.example"`) {
-		t.Errorf("adding an unknown user: %d\n%s", got.status, got.body)
+	if got := add("nobody@acme.example"); got.Status != http.StatusNotFound ||
+		!strings.Contains(got.Body, `value="nobody@acme.example"`) {
+		t.Errorf("adding an unknown user: %d\n%s", got.Status, got.Body)
 	}
-	if got := get("/console/acme/teams"); got.status != http.StatusForbidden {
-		t.Errorf("all teams: %d", got.status)
+	if got := get("/console/acme/teams"); got.Status != http.StatusForbidden {
+		t.Errorf("all teams: %d", got.Status)
 	}
 }
 
 // An owner can switch users between manual and SCIM management, and can restore a deleted user. A user's page explains
 // why the user lacks a role.
 func TestConsole_managesUsers(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	sam := f.provisionUser("sam")
-	f.putSCIMGroup("Sales", sam)
-	f.putSCIMGroup("Staff", f.provisionUser("kim"))
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	sam := f.ProvisionUser("sam")
+	putSCIMGroup(f, "Sales", sam)
+	putSCIMGroup(f, "Staff", f.ProvisionUser("kim"))
 	get := func(path string) string {
 		t.Helper()
-		return env.do(adminRequest{method: "GET", path: "/console/acme" + path, session: f.owner}).body
+		return env.Do(AdminRequest{Method: "GET", Path: "/console/acme" + path, Session: f.Owner}).Body
 	}
 	for path, text := range map[string]string{
 		"/people/" + sam + "?lacks=staff":          "The user is not in any of them",
@@ -59,7 +59,7 @@ func TestConsole_managesUsers(t *testing.T) {
 		"/people?team=sales":                       "sam",
 		"/people?team=nowhere":                     "There is no team with this name",
 		"/user-names":                              "Everyone’s user name is already their email address",
-		"/people/" + f.params["user"] + "?lacks=%": "Explain",
+		"/people/" + f.Params["user"] + "?lacks=%": "Explain",
 	} {
 		if got := get(path); !strings.Contains(got, text) || strings.Contains(got, "<script>") {
 			t.Errorf("%s does not contain %q\n%s", path, text, got)
@@ -69,55 +69,55 @@ func TestConsole_managesUsers(t *testing.T) {
 		"Inhaber": "Keine Gruppe ist dafür zugeordnet", "mitglied": "Der Benutzer hat diese Rolle oder dieses Team bereits",
 		"administrator": "Keine Gruppe ist dafür zugeordnet",
 	} {
-		got := env.do(adminRequest{
-			method: "GET", path: "/console/acme/people/" + sam + "?lacks=" + name, session: f.owner, language: "de",
-		}).body
+		got := env.Do(AdminRequest{
+			Method: "GET", Path: "/console/acme/people/" + sam + "?lacks=" + name, Session: f.Owner, Language: "de",
+		}).Body
 		if !strings.Contains(got, text) {
 			t.Errorf("%s is not explained by %q\n%s", name, text, got)
 		}
 	}
 	source := func() string {
 		t.Helper()
-		return env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/users/" + sam})["source"].(string)
+		return env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: f.Path + "/users/" + sam})["source"].(string)
 	}
 	for _, step := range []struct{ do, source string }{{"take", "invited"}, {"hand-over", "scim"}, {"take", "invited"}} {
-		if got := f.submitAsOwner("/people",
-			url.Values{"do": {step.do}, "ids": {sam}, "sure": {"yes"}}); got.status != http.StatusOK ||
+		if got := f.SubmitAsOwner("/people",
+			url.Values{"do": {step.do}, "ids": {sam}, "sure": {"yes"}}); got.Status != http.StatusOK ||
 			source() != step.source {
-			t.Errorf("%s: status %d, source is now %s", step.do, got.status, source())
+			t.Errorf("%s: status %d, source is now %s", step.do, got.Status, source())
 		}
 	}
-	if got := f.submitAsOwner("/people", url.Values{"do": {"take"}}); got.status != http.StatusBadRequest {
-		t.Errorf("no user selected: status %d", got.status)
+	if got := f.SubmitAsOwner("/people", url.Values{"do": {"take"}}); got.Status != http.StatusBadRequest {
+		t.Errorf("no user selected: status %d", got.Status)
 	}
-	f.submitAsOwner("/people/"+sam, url.Values{"do": {"delete"}})
+	f.SubmitAsOwner("/people/"+sam, url.Values{"do": {"delete"}})
 	if got := get("/restore"); !strings.Contains(got, "sam") {
 		t.Errorf("the deleted user is not listed on the restore page\n%s", got)
 	}
-	if got := f.submitAsOwner("/restore", url.Values{"do": {"restore"}, "user": {sam}}); got.status != http.StatusOK ||
+	if got := f.SubmitAsOwner("/restore", url.Values{"do": {"restore"}, "user": {sam}}); got.Status != http.StatusOK ||
 		source() != "invited" {
-		t.Errorf("restored: %d", got.status)
+		t.Errorf("restored: %d", got.Status)
 	}
 }
 
 // An owner can correct an email address on the user's page. If the new address is rejected, the page shows the reason
 // and keeps the input.
 func TestConsole_changesUserEmail(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	f.createResource("/users", `{"email":"bob@acme.example"}`)
-	lee := "/people/" + f.createResource("/users", `{"email":"le@acme.example"}`)
-	setEmail := func(address string) reply {
-		return f.submitAsOwner(lee, url.Values{"do": {"save"}, "email": {address}})
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	f.CreateResource("/users", `{"email":"bob@acme.example"}`)
+	lee := "/people/" + f.CreateResource("/users", `{"email":"le@acme.example"}`)
+	setEmail := func(address string) Reply {
+		return f.SubmitAsOwner(lee, url.Values{"do": {"save"}, "email": {address}})
 	}
-	if got := setEmail("lee@acme.example"); got.status != http.StatusOK ||
-		!strings.Contains(got.body, `value="lee@acme.example"`) || !strings.Contains(got.body, ">lee@acme.example</h1>") {
-		t.Errorf("changing the email address: %d\n%s", got.status, got.body)
+	if got := setEmail("lee@acme.example"); got.Status != http.StatusOK ||
+		!strings.Contains(got.Body, `value="lee@acme.example"`) || !strings.Contains(got.Body, ">lee@acme.example</h1>") {
+		t.Errorf("changing the email address: %d\n%s", got.Status, got.Body)
 	}
-	if got := setEmail("bob@acme.example"); got.status != http.StatusConflict ||
-		!strings.Contains(got.body, "is already in use in the organization") ||
-		!strings.Contains(got.body, `value="bob@acme.example"`) {
-		t.Errorf("email address already in use: %d\n%s", got.status, got.body)
+	if got := setEmail("bob@acme.example"); got.Status != http.StatusConflict ||
+		!strings.Contains(got.Body, "is already in use in the organization") ||
+		!strings.Contains(got.Body, `value="bob@acme.example"`) {
+		t.Errorf("email address already in use: %d\n%s", got.Status, got.Body)
 	}
 	for body, status := range map[string]int{
 		`{"email":5}`:       http.StatusBadRequest,
@@ -126,50 +126,50 @@ func TestConsole_changesUserEmail(t *testing.T) {
 		`{"email":"` + strings.Repeat("a", 300) + `@b.example"}`: http.StatusBadRequest,
 		`{"email":"lee@acme.example"}`:                           http.StatusOK, // the email address is unchanged
 	} {
-		if got := env.do(adminRequest{
-			method: "PATCH", path: f.path + "/users/" + strings.TrimPrefix(lee, "/people/"), body: body,
-		}); got.status != status {
-			t.Errorf("%.60s: %d, want %d\n%s", body, got.status, status, got.body)
+		if got := env.Do(AdminRequest{
+			Method: "PATCH", Path: f.Path + "/users/" + strings.TrimPrefix(lee, "/people/"), Body: body,
+		}); got.Status != status {
+			t.Errorf("%.60s: %d, want %d\n%s", body, got.Status, status, got.Body)
 		}
 	}
 }
 
 // The invitation form can add the new user to a team right away. If the team field is blank, the user joins no team.
 func TestConsole_invitesUserToTeam(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	f.createResource("/teams", `{"name":"Shipping"}`)
-	invite := func(address, team string) reply {
-		return f.submitAsOwner("/people", url.Values{
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	f.CreateResource("/teams", `{"name":"Shipping"}`)
+	invite := func(address, team string) Reply {
+		return f.SubmitAsOwner("/people", url.Values{
 			"do": {"invite"}, "email": {address}, "teams.team": {team}, "teams.role": {"administrator"},
 		})
 	}
-	if got := invite("kim@acme.example", "shipping"); got.status != http.StatusOK ||
-		!strings.Contains(got.body, `Shipping</a></td><td data-label="Role">Administrator`) {
-		t.Errorf("inviting with a team: %d\n%s", got.status, got.body)
+	if got := invite("kim@acme.example", "shipping"); got.Status != http.StatusOK ||
+		!strings.Contains(got.Body, `Shipping</a></td><td data-label="Role">Administrator`) {
+		t.Errorf("inviting with a team: %d\n%s", got.Status, got.Body)
 	}
-	if got := invite("lou@acme.example", " "); got.status != http.StatusOK || !strings.Contains(got.body, "Not in any team") {
-		t.Errorf("inviting without a team: %d\n%s", got.status, got.body)
+	if got := invite("lou@acme.example", " "); got.Status != http.StatusOK || !strings.Contains(got.Body, "Not in any team") {
+		t.Errorf("inviting without a team: %d\n%s", got.Status, got.Body)
 	}
-	if got := invite("max@acme.example", "Nowhere"); got.status != http.StatusBadRequest ||
-		!strings.Contains(got.body, `value="Nowhere"`) {
-		t.Errorf("inviting with an unknown team: %d\n%s", got.status, got.body)
+	if got := invite("max@acme.example", "Nowhere"); got.Status != http.StatusBadRequest ||
+		!strings.Contains(got.Body, `value="Nowhere"`) {
+		t.Errorf("inviting with an unknown team: %d\n%s", got.Status, got.Body)
 	}
-	list := env.do(adminRequest{method: "GET", path: "/console/acme/people?search=kim%40", session: f.owner}).body
+	list := env.Do(AdminRequest{Method: "GET", Path: "/console/acme/people?search=kim%40", Session: f.Owner}).Body
 	if !strings.Contains(list, `<td class="inline">Member</td>`) {
 		t.Errorf("the list does not show the role\n%s", list)
 	}
 }
 
 func TestTeamPage_showsGroupsClaimEntries(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	f.setUpConsoleUsers()
-	page := env.do(adminRequest{method: "GET", path: "/console/acme/teams/" + f.params["team"], session: f.owner}).body
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	setUpConsoleUsers(f)
+	page := env.Do(AdminRequest{Method: "GET", Path: "/console/acme/teams/" + f.Params["team"], Session: f.Owner}).Body
 	for _, entry := range []string{
-		"team-id:" + f.params["team"], "team-id:" + f.params["team"] + ":administrator", "team:Payments",
+		"team-id:" + f.Params["team"], "team-id:" + f.Params["team"] + ":administrator", "team:Payments",
 	} {
-		if want := `data-copy="` + string(f.id) + ":" + entry + `"`; !strings.Contains(page, want) {
+		if want := `data-copy="` + string(f.ID) + ":" + entry + `"`; !strings.Contains(page, want) {
 			t.Errorf("the page does not contain %s", want)
 		}
 	}

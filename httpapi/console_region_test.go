@@ -11,34 +11,34 @@ import (
 	"domicile/httpapi/pages"
 )
 
-// signInAsOperator opens the operator's console link and returns the resulting cookie.
-func (env *adminEnv) signInAsOperator() string {
-	env.t.Helper()
-	return env.followLink(http.MethodPost,
-		linkPath(env.t, env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})), "/region")
+// SignInAsOperator opens the operator's console link and returns the resulting cookie.
+func (env *AdminEnv) SignInAsOperator() string {
+	env.T.Helper()
+	return env.FollowLink(http.MethodPost,
+		LinkPath(env.T, env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: "/api/v1/console-links"})), "/region")
 }
 
 // The region's pages require the operator's console link, which also gives access to the pages of every organization.
 func TestConsole_regionPagesRequireOperator(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	f.putSCIMGroup("Sales", f.provisionUser("sam"))
-	f.putSCIMGroup("Sales") // removing the member records a loss
-	application := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: "/api/v1/applications", body: `{"name":"<b>Shop","redirect_uris":["https://shop.example/"]}`,
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	putSCIMGroup(f, "Sales", f.ProvisionUser("sam"))
+	putSCIMGroup(f, "Sales") // removing the member records a loss
+	application := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: "/api/v1/applications", Body: `{"name":"<b>Shop","redirect_uris":["https://shop.example/"]}`,
 	})
-	env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: "/api/v1/roles", body: `{"id":"billing","name":"<b>Billing"}`,
+	env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: "/api/v1/roles", Body: `{"id":"billing","name":"<b>Billing"}`,
 	})
-	webhook := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: "/api/v1/webhooks", body: `{"name":"<b>Shop","url":"https://shop.example/"}`,
+	webhook := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: "/api/v1/webhooks", Body: `{"name":"<b>Shop","url":"https://shop.example/"}`,
 	})
-	invoices := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: "/api/v1/apis",
-		body: `{"name":"<b>Invoices","identifier":"urn:invoices","scopes":["read"],"machine_scopes":["read"]}`,
+	invoices := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: "/api/v1/apis",
+		Body: `{"name":"<b>Invoices","identifier":"urn:invoices","scopes":["read"],"machine_scopes":["read"]}`,
 	})
-	env.do(adminRequest{method: "GET", path: "/api/v1/backup"}) // the region's page reports this backup
-	operator := env.signInAsOperator()
+	env.Do(AdminRequest{Method: "GET", Path: "/api/v1/backup"}) // the region's page reports this backup
+	operator := env.SignInAsOperator()
 	for i := range pages.RegionPages {
 		resource := application
 		if strings.HasPrefix(pages.RegionPages[i].Path, "/webhooks") {
@@ -48,25 +48,25 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 		}
 		address := strings.Replace(pages.RootURL("")+pages.RegionPages[i].Path, ":id", resource["id"].(string), 1)
 		for who, c := range map[string]struct {
-			ask  adminRequest
+			ask  AdminRequest
 			want int
 		}{
-			"the operator":      {adminRequest{linkCookie: operator}, http.StatusOK},
-			"an owner":          {adminRequest{session: f.owner}, http.StatusForbidden},
-			"an anonymous user": {adminRequest{token: "-"}, http.StatusUnauthorized},
+			"the operator":      {AdminRequest{LinkCookie: operator}, http.StatusOK},
+			"an owner":          {AdminRequest{Session: f.Owner}, http.StatusForbidden},
+			"an anonymous user": {AdminRequest{Token: "-"}, http.StatusUnauthorized},
 		} {
-			c.ask.method, c.ask.path = "GET", address
-			if got := env.do(c.ask); got.status != c.want || strings.Contains(got.body, "ZgotmplZ") ||
-				strings.Contains(got.body, "<b>") {
-				t.Errorf("%s opens %s: %d, want %d\n%s", who, address, got.status, c.want, got.body)
+			c.ask.Method, c.ask.Path = "GET", address
+			if got := env.Do(c.ask); got.Status != c.want || strings.Contains(got.Body, "ZgotmplZ") ||
+				strings.Contains(got.Body, "<b>") {
+				t.Errorf("%s opens %s: %d, want %d\n%s", who, address, got.Status, c.want, got.Body)
 			}
 		}
 	}
 	for i := range pages.OrganizationPages {
-		if got := env.do(adminRequest{
-			method: "GET", path: f.consolePagePath(&pages.OrganizationPages[i]), linkCookie: operator,
-		}); got.status != http.StatusOK {
-			t.Errorf("the operator opens %s: %d\n%s", f.consolePagePath(&pages.OrganizationPages[i]), got.status, got.body)
+		if got := env.Do(AdminRequest{
+			Method: "GET", Path: consolePagePath(f, &pages.OrganizationPages[i]), LinkCookie: operator,
+		}); got.Status != http.StatusOK {
+			t.Errorf("the operator opens %s: %d\n%s", consolePagePath(f, &pages.OrganizationPages[i]), got.Status, got.Body)
 		}
 	}
 }
@@ -74,11 +74,11 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 // When the operator reviews a connection request, the changed fields have the same labels as in the owner's form. API
 // field names are not shown.
 func TestReviewPage_usesSameLabelsAsForm(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	got := env.do(adminRequest{
-		method: "GET", path: "/console/acme/requests/" + f.params["request"], linkCookie: env.signInAsOperator(),
-	}).body
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	got := env.Do(AdminRequest{
+		Method: "GET", Path: "/console/acme/requests/" + f.Params["request"], LinkCookie: env.SignInAsOperator(),
+	}).Body
 	changes := regexp.MustCompile(`(?s)<table class="changes">.*?</table>`).FindString(got)
 	for _, want := range []string{
 		"<td>Client ID</td>", ">next-acme<", "<td>Client secret</td>", ">claimed.acme.example<", ">yes<",
@@ -92,20 +92,20 @@ func TestReviewPage_usesSameLabelsAsForm(t *testing.T) {
 	}
 }
 
-// postFormWithLinkCookie posts URL-encoded fields to a console page. It authenticates with a link cookie.
-func (env *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...string) reply {
-	env.t.Helper()
-	return env.do(adminRequest{
-		method: "POST", path: path, body: strings.Join(fields, "&"), contentType: formContentType,
-		linkCookie: linkCookie, site: "same-origin",
+// PostFormWithLinkCookie posts URL-encoded fields to a console page. It authenticates with a link cookie.
+func (env *AdminEnv) PostFormWithLinkCookie(path, linkCookie string, fields ...string) Reply {
+	env.T.Helper()
+	return env.Do(AdminRequest{
+		Method: "POST", Path: path, Body: strings.Join(fields, "&"), ContentType: FormType,
+		LinkCookie: linkCookie, Site: "same-origin",
 	})
 }
 
 // The operator's forms apply valid input. For invalid input, they show the error on the form so that it can be
 // corrected.
 func TestRegionForms_saveOnlyValidInput(t *testing.T) {
-	env := newAdminEnv(t)
-	operator := env.signInAsOperator()
+	env := NewAdminEnv(t)
+	operator := env.SignInAsOperator()
 	for _, c := range []struct {
 		path     string
 		fields   []string
@@ -148,24 +148,24 @@ func TestRegionForms_saveOnlyValidInput(t *testing.T) {
 			http.StatusOK, "/enter/",
 		},
 	} {
-		if got := env.postFormWithLinkCookie(c.path, operator, c.fields...); got.status != c.status ||
-			!strings.Contains(got.body, c.wantText) {
-			t.Errorf("%s %q: %d, want %d with %q\n%s", c.path, c.fields, got.status, c.status, c.wantText, got.body)
+		if got := env.PostFormWithLinkCookie(c.path, operator, c.fields...); got.Status != c.status ||
+			!strings.Contains(got.Body, c.wantText) {
+			t.Errorf("%s %q: %d, want %d with %q\n%s", c.path, c.fields, got.Status, c.status, c.wantText, got.Body)
 		}
 	}
 }
 
 func TestRegionPage_flagsDivergedNodes(t *testing.T) {
-	env := newAdminEnv(t)
-	operator := env.signInAsOperator()
+	env := NewAdminEnv(t)
+	operator := env.SignInAsOperator()
 	for divergence, want := range map[directory.Divergence][]string{
 		directory.DivergenceNone:       nil,
 		directory.DivergenceExcluded:   {">excluded<", "move its data directory aside"},
 		directory.DivergenceDisputed:   {">data differs<", "domicile member keep", "Writes are stopped"},
 		directory.DivergenceMismatched: {">data differs<", "domicile member keep"},
 	} {
-		env.cluster.SetDivergence("us-2", divergence)
-		page := env.do(adminRequest{method: "GET", path: "/region", linkCookie: operator}).body
+		env.Cluster.SetDivergence("us-2", divergence)
+		page := env.Do(AdminRequest{Method: "GET", Path: "/region", LinkCookie: operator}).Body
 		for _, text := range []string{
 			">excluded<", "move its data directory aside", ">data differs<", "domicile member keep", "Writes are stopped",
 		} {

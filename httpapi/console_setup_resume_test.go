@@ -16,59 +16,59 @@ import (
 func TestSetup_repeatedSubmissionKeepsTheRequest(t *testing.T) {
 	const path = "/console/acme/setup/credentials?provider=keycloak&request=new"
 	tn := newUnconnectedTenant(t)
-	b := tn.openAsOperator()
-	form := withFormValues(defaultFormValues(t, tn.env.get(b, path), "save"),
-		"issuer", tn.provider.Issuer(), "client_id", "client-acme", "client_secret", acmeSecret)
-	tn.submitConsoleForm(b, path, withFormValues(form, "scopes", "groups"))
-	form = withFormValues(form, "scopes", "", "issuer", directory.DiscoveryURL(tn.provider.Issuer()))
-	page := tn.submitConsoleForm(b, path, form)
-	request := tn.onlyRequest()
-	if request.Connection != string(tn.connection) || request.Name != "Keycloak" || len(request.Scopes) != 0 {
+	b := tn.OpenAsOperator()
+	form := WithFormValues(DefaultFormValues(t, tn.Env.Get(b, path), "save"),
+		"issuer", tn.Provider.Issuer(), "client_id", "client-acme", "client_secret", AcmeSecret)
+	tn.SubmitConsoleForm(b, path, WithFormValues(form, "scopes", "groups"))
+	form = WithFormValues(form, "scopes", "", "issuer", directory.DiscoveryURL(tn.Provider.Issuer()))
+	page := tn.SubmitConsoleForm(b, path, form)
+	request := onlyRequest(tn)
+	if request.Connection != string(tn.Connection) || request.Name != "Keycloak" || len(request.Scopes) != 0 {
 		t.Errorf("the request is %+v", request)
 	}
-	wantTexts(t, page.body, "Step 4 of 10", "request="+request.ID)
+	WantTexts(t, page.Body, "Step 4 of 10", "request="+request.ID)
 }
 
 func TestSetup_importedUsersWaitForFirstSCIMRequest(t *testing.T) {
-	f := newAdminEnv(t).newOrgFixture("acme")
-	f.propose(&command.Import{Steps: []command.Payload{
-		&command.CreateUser{ID: "kim", Source: directory.SourceSCIM, UserFields: newUserFields("kim", true)},
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	f.Propose(&command.Import{Steps: []command.Payload{
+		&command.CreateUser{ID: "kim", Source: directory.SourceSCIM, UserFields: NewUserFields("kim", true)},
 	}})
-	wantMainText(t, f.openPage("/setup/first-user"), "No request has arrived yet", "!The first user has arrived")
-	f.propose(&command.TouchTokens{Uses: []command.TokenUse{{Organization: f.id, ID: directory.TokenID(f.params["token"]), At: 1}}})
-	wantMainText(t, f.openPage("/setup/first-user"), "Your identity provider is connected", "!has not sent a user yet")
+	WantMainText(t, f.OpenPage("/setup/first-user"), "No request has arrived yet", "!The first user has arrived")
+	f.Propose(&command.TouchTokens{Uses: []command.TokenUse{{Organization: f.ID, ID: directory.TokenID(f.Params["token"]), At: 1}}})
+	WantMainText(t, f.OpenPage("/setup/first-user"), "Your identity provider is connected", "!has not sent a user yet")
 }
 
 var handOverPattern = regexp.MustCompile(`(?s)id="hand-over".*?<code>([^<]*)</code>`)
 
 func TestSetupLink_handsOverItsRequestForAnotherConnection(t *testing.T) {
 	e, tn, owner := newTenantWithOwner(t)
-	guest := tn.openSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
-	tn.saveCredentials(guest, "?request=new", "client_id", "second", "check_client", "false", "domains", "second.example")
-	address := handOverPattern.FindStringSubmatch(e.get(guest, "/console/acme/setup").body)[1]
-	wantTexts(t, e.get(owner, strings.TrimPrefix(address, e.origin())).body, "/setup/enable?request="+tn.onlyRequest().ID)
+	guest := tn.OpenSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
+	tn.SaveCredentials(guest, "?request=new", "client_id", "second", "check_client", "false", "domains", "second.example")
+	address := handOverPattern.FindStringSubmatch(e.Get(guest, "/console/acme/setup").Body)[1]
+	WantTexts(t, e.Get(owner, strings.TrimPrefix(address, e.Origin())).Body, "/setup/enable?request="+onlyRequest(tn).ID)
 }
 
 func TestSetupLink_canEditRequestThatAsksForDirectorySync(t *testing.T) {
 	tn := newUnconnectedTenant(t)
-	tn.saveCredentials(tn.openAsOperator(), "")
-	guest := tn.openSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
+	tn.SaveCredentials(tn.OpenAsOperator(), "")
+	guest := tn.OpenSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
 	// The link may not request directory sync, so its holder needs the checkbox in order to save at all.
-	tn.checkConsolePage(guest, "/setup/credentials", []string{`type="checkbox" name="directory_sync"`}, nil)
-	wantTexts(t, tn.saveCredentials(guest, "", "directory_sync", "false").body, "The credentials were saved.")
+	checkConsolePage(tn, guest, "/setup/credentials", []string{`type="checkbox" name="directory_sync"`}, nil)
+	WantTexts(t, tn.SaveCredentials(guest, "", "directory_sync", "false").Body, "The credentials were saved.")
 }
 
 var livePostPattern = regexp.MustCompile(`data-post="([^"]*)"`)
 
 func TestSetup_looksForEachPendingDomainInTurn(t *testing.T) {
 	tn := newUnconnectedTenant(t)
-	b := tn.openAsOperator()
-	page := tn.saveCredentials(b, "", "domains", "one.example\ntwo.example")
+	b := tn.OpenAsOperator()
+	page := tn.SaveCredentials(b, "", "domains", "one.example\ntwo.example")
 	var checked []string
 	for range 3 {
-		form, _ := url.ParseQuery(strings.ReplaceAll(livePostPattern.FindStringSubmatch(page.body)[1], "&amp;", "&"))
+		form, _ := url.ParseQuery(strings.ReplaceAll(livePostPattern.FindStringSubmatch(page.Body)[1], "&amp;", "&"))
 		checked = append(checked, form.Get("domain"))
-		page = tn.env.do(b, http.MethodPost, "/console/acme/setup/domain", form)
+		page = tn.Env.Do(b, http.MethodPost, "/console/acme/setup/domain", form)
 	}
 	if got := strings.Join(checked, " "); got != "one.example two.example one.example" {
 		t.Errorf("the page checked %s", got)
@@ -77,36 +77,36 @@ func TestSetup_looksForEachPendingDomainInTurn(t *testing.T) {
 
 func TestSetup_givesAdministratorsOnlyTheGroupStep(t *testing.T) {
 	e, tn, _ := newTenantWithOwner(t)
-	tn.propose(&command.ChangeGrants{
-		Put: []command.Grant{{User: tn.addProvisionedUser("bob", "bob@acme.example"), Role: directory.RoleAdministrator}},
+	tn.Propose(&command.ChangeGrants{
+		Put: []command.Grant{{User: tn.AddProvisionedUser("bob", "bob@acme.example"), Role: directory.RoleAdministrator}},
 	})
-	b := e.newBrowser()
-	e.signIn(b, "bob@acme.example")
-	tn.checkConsolePage(b, "/setup/groups", []string{`id="continue" href="/console/acme/rules"`},
+	b := e.NewBrowser()
+	e.SignIn(b, "bob@acme.example")
+	checkConsolePage(tn, b, "/setup/groups", []string{`id="continue" href="/console/acme/rules"`},
 		[]string{`href="/console/acme/setup"`})
 	for _, step := range strings.Fields("provider urls credentials domain test enable token first-user groups break-glass") {
-		if page := e.get(b, "/console/acme/setup/"+step); (page.status == http.StatusOK) != (step == "groups") {
-			t.Errorf("the step %s has the status %d", step, page.status)
+		if page := e.Get(b, "/console/acme/setup/"+step); (page.Status == http.StatusOK) != (step == "groups") {
+			t.Errorf("the step %s has the status %d", step, page.Status)
 		}
 	}
 }
 
 func TestSetupLink_ignoresDraftLeftByDoubleClick(t *testing.T) {
 	tn := newUnconnectedTenant(t)
-	guest := tn.openSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
-	tn.saveCredentials(guest, "", "domains", "acme.example")
-	tn.advanceRequest(directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
-	first := directory.ConnectionRequestID(tn.onlyRequest().ID)
-	wantTexts(t, tn.saveCredentials(guest, "?request=new", "domains", "acme.example").body, "The credentials were saved.")
-	tn.propose(&command.StepConnectionRequest{ID: first, To: directory.ConnectionRequestActive})
-	tn.checkConsolePage(guest, "/setup", []string{"5 of 5 steps done."}, nil)
+	guest := tn.OpenSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
+	tn.SaveCredentials(guest, "", "domains", "acme.example")
+	advanceRequest(tn, directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
+	first := directory.ConnectionRequestID(onlyRequest(tn).ID)
+	WantTexts(t, tn.SaveCredentials(guest, "?request=new", "domains", "acme.example").Body, "The credentials were saved.")
+	tn.Propose(&command.StepConnectionRequest{ID: first, To: directory.ConnectionRequestActive})
+	checkConsolePage(tn, guest, "/setup", []string{"5 of 5 steps done."}, nil)
 }
 
 func TestSetupLink_isNotCalledKeyInAuditLog(t *testing.T) {
 	e, tn, owner := newTenantWithOwner(t)
-	tn.openSetupLink(api.NewSetupLink{Name: "Kim", Steps: []string{"sign-in"}})
-	guest := tn.openSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
-	tn.saveCredentials(guest, "?request=new", "client_id", "second", "check_client", "false", "domains", "second.example")
-	wantMainText(t, reply{body: e.get(owner, "/console/acme/audit").body}, "created a setup link", "A setup link was opened",
+	tn.OpenSetupLink(api.NewSetupLink{Name: "Kim", Steps: []string{"sign-in"}})
+	guest := tn.OpenSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
+	tn.SaveCredentials(guest, "?request=new", "client_id", "second", "check_client", "false", "domains", "second.example")
+	WantMainText(t, Reply{Body: e.Get(owner, "/console/acme/audit").Body}, "created a setup link", "A setup link was opened",
 		"created the setup link Kim", "The setup link Kim was opened", "The holder of a setup link saved", "!Set-up link")
 }

@@ -15,85 +15,85 @@ import (
 
 func TestUserPage_leadsToAttemptsWithDifferentAddress(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	nina := f.provisionNamedUser("nina.berg@acme.example", "Nina Berg")
-	f.propose(&command.RecordRefusals{Rows: []directory.SignIn{
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	nina := provisionNamedUser(f, "nina.berg@acme.example", "Nina Berg")
+	f.Propose(&command.RecordRefusals{Rows: []directory.SignIn{
 		{Method: directory.SignInProvider, Reason: "not_provisioned", Email: "nina@acme.example"},
 	}})
 	const rejected = "/sign-ins?outcome=refused"
-	if !strings.Contains(f.openPage("/people/"+nina).body, `href="..`+rejected+`"`) {
+	if !strings.Contains(f.OpenPage("/people/"+nina).Body, `href="..`+rejected+`"`) {
 		t.Error("the user's page does not link to the rejected sign-ins")
 	}
-	wantMainText(t, f.openPage(rejected), "nina@acme.example could not sign in")
+	WantMainText(t, f.OpenPage(rejected), "nina@acme.example could not sign in")
 }
 
 func TestTeamMember_canBeFoundAndRemovedWithoutPaging(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	team, nina := f.params["team"], f.provisionNamedUser("nina@acme.example", "Nina Berg")
-	f.putSCIMGroup("Finance", nina, f.provisionNamedUser("stone@acme.example", "Nina Stone"))
-	page := f.submitAsOwner("/teams/"+team, url.Values{"do": {"put"}, "user": {nina}, "role": {"member"}})
-	if !strings.Contains(page.body, `name="search"`) {
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	team, nina := f.Params["team"], provisionNamedUser(f, "nina@acme.example", "Nina Berg")
+	putSCIMGroup(f, "Finance", nina, provisionNamedUser(f, "stone@acme.example", "Nina Stone"))
+	page := f.SubmitAsOwner("/teams/"+team, url.Values{"do": {"put"}, "user": {nina}, "role": {"member"}})
+	if !strings.Contains(page.Body, `name="search"`) {
 		t.Error("the team's page has no search for its members")
 	}
-	wantTexts(t, f.openPage("/teams/"+team+"?search=berg").body, `name="all" value="`+nina+`"`, `value="remove-selected"`)
-	wantMainText(t, f.openPage("/teams/"+team+"?search=stone"), "No users found.")
-	wantMainText(t, f.openPage("/people?search=nina&team="+team), "Nina Berg", "!Nina Stone")
-	remove := defaultFormValues(t, f.openPage("/people/"+nina), "leave-team", "team", team)
-	wantMainText(t, f.submitAsOwner("/people/"+nina, remove),
+	WantTexts(t, f.OpenPage("/teams/"+team+"?search=berg").Body, `name="all" value="`+nina+`"`, `value="remove-selected"`)
+	WantMainText(t, f.OpenPage("/teams/"+team+"?search=stone"), "No users found.")
+	WantMainText(t, f.OpenPage("/people?search=nina&team="+team), "Nina Berg", "!Nina Stone")
+	remove := DefaultFormValues(t, f.OpenPage("/people/"+nina), "leave-team", "team", team)
+	WantMainText(t, f.SubmitAsOwner("/people/"+nina, remove),
 		"from the group Finance", "!assigned manually", "!Remove")
 }
 
 func TestSetup_preselectsNoRoleForGroups(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	f.putSCIMGroup("All employees", f.provisionUser("sam"))
-	if role := defaultFormValues(t, f.openPage("/setup/groups"), "map").Get("role"); role != "" {
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	putSCIMGroup(f, "All employees", f.ProvisionUser("sam"))
+	if role := DefaultFormValues(t, f.OpenPage("/setup/groups"), "map").Get("role"); role != "" {
 		t.Errorf("the role %q is preselected", role)
 	}
 }
 
 func TestLossPage_explainsWhyNoUserCanBeSelected(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	nina := f.provisionNamedUser("nina@acme.example", "Nina Berg")
-	f.mustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina@acme.example", "Nina Berg", false))
-	loss := regexp.MustCompile(`restore/\d+`).FindString(f.openPage("/restore").body)
-	wantMainText(t, f.openPage("/"+loss), "while a user is deactivated", "!Restore selected users")
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	nina := provisionNamedUser(f, "nina@acme.example", "Nina Berg")
+	f.MustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina@acme.example", "Nina Berg", false))
+	loss := regexp.MustCompile(`restore/\d+`).FindString(f.OpenPage("/restore").Body)
+	WantMainText(t, f.OpenPage("/"+loss), "while a user is deactivated", "!Restore selected users")
 }
 
 func TestAuditLog_marksUpTimesForReadersTimeZone(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	f.createParentAndChildKeys()
-	if page := f.openPage("/audit"); !strings.Contains(page.body, `Expires on: <time datetime="`) {
-		t.Errorf("the expiry is not a time element\n%s", mainText(page))
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	createParentAndChildKeys(f)
+	if page := f.OpenPage("/audit"); !strings.Contains(page.Body, `Expires on: <time datetime="`) {
+		t.Errorf("the expiry is not a time element\n%s", MainText(page))
 	}
 }
 
 func TestMappings_logOnlyFieldsThatChanged(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	form := withFormValues(defaultFormValues(t, f.openPage("/rules"), "review"), "guard.people", "25")
-	f.submitAsOwner("/rules/review", defaultFormValues(t, f.submitAsOwner("/rules", form), "apply"))
-	wantMainText(t, f.openPage("/audit?event=access.rules_changed"), "Users: Default → 25", "!Percent", "!Time window", "!: member")
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	form := WithFormValues(DefaultFormValues(t, f.OpenPage("/rules"), "review"), "guard.people", "25")
+	f.SubmitAsOwner("/rules/review", DefaultFormValues(t, f.SubmitAsOwner("/rules", form), "apply"))
+	WantMainText(t, f.OpenPage("/audit?event=access.rules_changed"), "Users: Default → 25", "!Percent", "!Time window", "!: member")
 }
 
 func TestSyncLog_offersTestOnlyIfRequestCanBeReplayed(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	sam := f.provisionUser("sam")
-	f.env.mustDo(http.StatusOK, adminRequest{
-		method: "PATCH", path: "/scim/v2/" + string(f.id) + "/Users/" + sam, token: f.params["bearer"],
-		body: `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	sam := f.ProvisionUser("sam")
+	f.Env.MustDo(http.StatusOK, AdminRequest{
+		Method: "PATCH", Path: "/scim/v2/" + string(f.ID) + "/Users/" + sam, Token: f.Params["bearer"],
+		Body: `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
 		"Operations":[{"op":"replace","path":"active","value":false}]}`,
 	})
-	f.submitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}, "sure": {"true"}})
-	f.logSyncFailure("", "carla", "the user name is taken")
+	f.SubmitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}, "sure": {"true"}})
+	logSyncFailure(f, "", "carla", "the user name is taken")
 	seen := make(map[bool]bool)
-	for _, path := range regexp.MustCompile(`/sync-log/\d+\.\d+`).FindAllString(f.openPage("/sync-log").body, -1) {
-		offered := strings.Contains(f.openPage(path).body, "Test this request")
-		works := strings.Contains(f.submitAs(f.owner, path, url.Values{"do": {"replay"}}).body, "Test result")
+	for _, path := range regexp.MustCompile(`/sync-log/\d+\.\d+`).FindAllString(f.OpenPage("/sync-log").Body, -1) {
+		offered := strings.Contains(f.OpenPage(path).Body, "Test this request")
+		works := strings.Contains(submitAs(f, f.Owner, path, url.Values{"do": {"replay"}}).Body, "Test result")
 		if offered != works {
 			t.Errorf("%s: offered = %t, works = %t", path, offered, works)
 		}
@@ -106,29 +106,29 @@ func TestSyncLog_offersTestOnlyIfRequestCanBeReplayed(t *testing.T) {
 
 func TestTeamPage_confirmsAddedUser(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	f.env.server.Client().Jar, _ = cookiejar.New(nil)
-	path := "/teams/" + f.params["team"]
-	form := withFormValues(defaultFormValues(t, f.openPage(path), "add"), "user", f.provisionUser("sam"))
-	wantMainText(t, f.submitAsOwner(path, form), "The user was added to the team.")
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	f.Env.Server.Client().Jar, _ = cookiejar.New(nil)
+	path := "/teams/" + f.Params["team"]
+	form := WithFormValues(DefaultFormValues(t, f.OpenPage(path), "add"), "user", f.ProvisionUser("sam"))
+	WantMainText(t, f.SubmitAsOwner(path, form), "The user was added to the team.")
 }
 
 func TestDirectorySyncPage_omitsNextStepOnceGroupsAreMapped(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
-	token := directory.TokenID(f.createResource("/scim-tokens", `{"name":"Okta"}`))
-	f.propose(&command.TouchTokens{Uses: []command.TokenUse{{Organization: f.id, ID: token, At: 1}}})
-	wantMainText(t, f.openPage("/directory-sync"), "Next, map")
-	f.putSCIMGroup("Sales", f.provisionUser("sam"))
-	wantMainText(t, f.openPage("/directory-sync"), "Your identity provider is connected", "!Next, map")
+	f := NewAdminEnv(t).NewOrgFixture("acme")
+	token := directory.TokenID(f.CreateResource("/scim-tokens", `{"name":"Okta"}`))
+	f.Propose(&command.TouchTokens{Uses: []command.TokenUse{{Organization: f.ID, ID: token, At: 1}}})
+	WantMainText(t, f.OpenPage("/directory-sync"), "Next, map")
+	putSCIMGroup(f, "Sales", f.ProvisionUser("sam"))
+	WantMainText(t, f.OpenPage("/directory-sync"), "Your identity provider is connected", "!Next, map")
 }
 
 func TestWebhookPage_namesFailedTestAndSecret(t *testing.T) {
 	t.Parallel()
-	f := newAdminEnv(t).newOrgFixture("acme")
+	f := NewAdminEnv(t).NewOrgFixture("acme")
 	receiver := httptest.NewTLSServer(http.NotFoundHandler())
 	defer receiver.Close()
-	path := "/webhooks/" + f.createResource("/webhooks", `{"name":"Shop","url":"`+receiver.URL+`"}`)
-	wantTexts(t, f.submitAsOwner(path, url.Values{"do": {"test"}}).body, "The test failed.", "!banner done", `value="Shop"`)
-	wantMainText(t, f.submitAsOwner(path, url.Values{"do": {"rotate"}}), "This secret is shown only once")
+	path := "/webhooks/" + f.CreateResource("/webhooks", `{"name":"Shop","url":"`+receiver.URL+`"}`)
+	WantTexts(t, f.SubmitAsOwner(path, url.Values{"do": {"test"}}).Body, "The test failed.", "!banner done", `value="Shop"`)
+	WantMainText(t, f.SubmitAsOwner(path, url.Values{"do": {"rotate"}}), "This secret is shown only once")
 }

@@ -23,49 +23,49 @@ type consoleUser struct {
 
 // setUpConsoleUsers returns a signed-in user for each privilege level. It also makes the regular member a team
 // administrator.
-func (f *orgFixture) setUpConsoleUsers() []consoleUser {
-	f.env.t.Helper()
-	admin := f.createResource("/users", `{"email":"admin@`+f.slug+`.example","role":"administrator"}`)
-	session, _ := f.openLocalSession("admin@"+f.slug+".example", directory.ResourceID(admin))
-	f.env.mustDo(http.StatusOK, adminRequest{ // make the member a team administrator
-		method: "PUT", path: f.path + "/teams/" + f.params["team"] + "/members/" + f.params["user"],
-		body: `{"role":"administrator"}`,
+func setUpConsoleUsers(f *OrgFixture) []consoleUser {
+	f.Env.T.Helper()
+	admin := f.CreateResource("/users", `{"email":"admin@`+f.Slug+`.example","role":"administrator"}`)
+	session, _ := f.OpenLocalSession("admin@"+f.Slug+".example", directory.ResourceID(admin))
+	f.Env.MustDo(http.StatusOK, AdminRequest{ // make the member a team administrator
+		Method: "PUT", Path: f.Path + "/teams/" + f.Params["team"] + "/members/" + f.Params["user"],
+		Body: `{"role":"administrator"}`,
 	})
 	all := []consoleUser{
-		{"owner", api.Caller{Authority: api.Owner}, f.owner},
+		{"owner", api.Caller{Authority: api.Owner}, f.Owner},
 		{"administrator", api.Caller{Authority: api.Administrator}, session},
-		{"break-glass address", api.Caller{Authority: api.BreakGlass}, f.breakGlass},
-		{"member", api.Caller{Authority: api.Person}, f.member},
+		{"break-glass address", api.Caller{Authority: api.BreakGlass}, f.BreakGlass},
+		{"member", api.Caller{Authority: api.Person}, f.Member},
 	}
 	for i := range all {
-		all[i].caller.Organization = string(f.id)
+		all[i].caller.Organization = string(f.ID)
 	}
 	return all
 }
 
 // consolePagePath returns the path of a console page for this organization. It replaces any :id placeholder with the ID
 // of an existing resource.
-func (f *orgFixture) consolePagePath(page *pages.Page) string {
-	path := pages.RootURL(f.slug) + page.Path
+func consolePagePath(f *OrgFixture, page *pages.Page) string {
+	path := pages.RootURL(f.Slug) + page.Path
 	if strings.Contains(path, "/sync-log/") {
-		f.propose(&command.AppendSyncLog{
+		f.Propose(&command.AppendSyncLog{
 			Rows: []directory.SyncRow{{Actor: "operator", Resource: "User", Name: "ann", Status: 400}},
 		})
-		rows := f.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/sync-log"})["sync_log"].([]any)
-		f.params["row"] = rows[0].(map[string]any)["id"].(string)
+		rows := f.Env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: f.Path + "/sync-log"})["sync_log"].([]any)
+		f.Params["row"] = rows[0].(map[string]any)["id"].(string)
 	}
 	if strings.Contains(path, "/groups/") {
-		if f.params["group Shown"] == "" {
-			f.putSCIMGroup("Shown")
+		if f.Params["group Shown"] == "" {
+			putSCIMGroup(f, "Shown")
 		}
-		return strings.Replace(path, ":id", f.params["group Shown"], 1)
+		return strings.Replace(path, ":id", f.Params["group Shown"], 1)
 	}
 	for segment, name := range map[string]string{
 		"/people/": "user", "/teams/": "team", "/requests/": "request", "/connect/": "user", "/sync-log/": "row",
 		"/restore/": "loss", "/webhooks/": "webhook",
 	} {
 		if strings.Contains(path, segment) {
-			path = strings.Replace(path, ":id", f.params[name], 1)
+			path = strings.Replace(path, ":id", f.Params[name], 1)
 		}
 	}
 	return path
@@ -74,37 +74,37 @@ func (f *orgFixture) consolePagePath(page *pages.Page) string {
 // Each page and its forms are available only to callers who may run the page's operation. Forms that are posted from
 // another site are rejected.
 func TestConsole_enforcesPermissions(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	f.putSCIMGroup("Sales", f.provisionUser("sam"))
-	f.putSCIMGroup("Sales")
-	other := env.newOrgFixture("umbrella")
-	for _, who := range f.setUpConsoleUsers() {
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	putSCIMGroup(f, "Sales", f.ProvisionUser("sam"))
+	putSCIMGroup(f, "Sales")
+	other := env.NewOrgFixture("umbrella")
+	for _, who := range setUpConsoleUsers(f) {
 		for i := range pages.OrganizationPages {
 			page := &pages.OrganizationPages[i]
-			address, want := f.consolePagePath(page), http.StatusForbidden
+			address, want := consolePagePath(f, page), http.StatusForbidden
 			if page.Requires.Allows(who.caller) {
 				want = http.StatusOK
 			}
-			got := env.do(adminRequest{method: "GET", path: address, session: who.session})
-			if got.status != want || strings.Contains(got.body, "ZgotmplZ") {
-				t.Errorf("%s opens %s: %d, want %d\n%s", who.role, address, got.status, want, got.body)
+			got := env.Do(AdminRequest{Method: "GET", Path: address, Session: who.session})
+			if got.Status != want || strings.Contains(got.Body, "ZgotmplZ") {
+				t.Errorf("%s opens %s: %d, want %d\n%s", who.role, address, got.Status, want, got.Body)
 			}
-			if got := env.do(adminRequest{
-				method: "GET", path: other.consolePagePath(page), session: who.session,
-			}); got.status != http.StatusNotFound {
-				t.Errorf("%s opens %s: %d, want 404", who.role, other.consolePagePath(page), got.status)
+			if got := env.Do(AdminRequest{
+				Method: "GET", Path: consolePagePath(other, page), Session: who.session,
+			}); got.Status != http.StatusNotFound {
+				t.Errorf("%s opens %s: %d, want 404", who.role, consolePagePath(other, page), got.Status)
 			}
 			for do := range page.Actions {
-				form := adminRequest{
-					method: "POST", path: address, body: url.Values{"do": {do}}.Encode(),
-					contentType: "application/x-www-form-urlencoded", session: who.session,
+				form := AdminRequest{
+					Method: "POST", Path: address, Body: url.Values{"do": {do}}.Encode(),
+					ContentType: "application/x-www-form-urlencoded", Session: who.session,
 				}
-				form.site = "cross-site"
-				if got := env.do(form); got.status != http.StatusForbidden {
-					t.Errorf("%s sends %q to %s from another site: %d, want 403", who.role, do, address, got.status)
+				form.Site = "cross-site"
+				if got := env.Do(form); got.Status != http.StatusForbidden {
+					t.Errorf("%s sends %q to %s from another site: %d, want 403", who.role, do, address, got.Status)
 				}
-				if form.site = "same-origin"; want == http.StatusForbidden && env.do(form).status != want {
+				if form.Site = "same-origin"; want == http.StatusForbidden && env.Do(form).Status != want {
 					t.Errorf("%s must not be able to submit %q at %s", who.role, do, address)
 				}
 			}
@@ -112,33 +112,33 @@ func TestConsole_enforcesPermissions(t *testing.T) {
 	}
 }
 
-// mustSendSCIM sends a SCIM POST or PUT request, as the organization's identity provider would. It checks that the request
+// MustSendSCIM sends a SCIM POST or PUT request, as the organization's identity provider would. It checks that the request
 // succeeds and returns the decoded response.
-func (f *orgFixture) mustSendSCIM(method, path, body string) map[string]any {
-	f.env.t.Helper()
-	if f.params["bearer"] == "" {
-		created := f.env.mustDo(http.StatusCreated, adminRequest{
-			method: "POST", path: f.path + "/scim-tokens", body: `{"name":"x"}`,
+func (f *OrgFixture) MustSendSCIM(method, path, body string) map[string]any {
+	f.Env.T.Helper()
+	if f.Params["bearer"] == "" {
+		created := f.Env.MustDo(http.StatusCreated, AdminRequest{
+			Method: "POST", Path: f.Path + "/scim-tokens", Body: `{"name":"x"}`,
 		})
-		f.params["bearer"] = "Bearer " + created["token"].(string)
+		f.Params["bearer"] = "Bearer " + created["token"].(string)
 	}
-	return f.env.mustDo(map[string]int{"POST": http.StatusCreated, "PUT": http.StatusOK}[method], adminRequest{
-		method: method, path: "/scim/v2/" + string(f.id) + path, body: body, token: f.params["bearer"],
-		contentType: "application/scim+json",
+	return f.Env.MustDo(map[string]int{"POST": http.StatusCreated, "PUT": http.StatusOK}[method], AdminRequest{
+		Method: method, Path: "/scim/v2/" + string(f.ID) + path, Body: body, Token: f.Params["bearer"],
+		ContentType: "application/scim+json",
 	})
 }
 
-// provisionUser creates a user through SCIM and returns the user's ID.
-func (f *orgFixture) provisionUser(name string) string {
-	f.env.t.Helper()
-	return f.mustSendSCIM("POST", "/Users",
+// ProvisionUser creates a user through SCIM and returns the user's ID.
+func (f *OrgFixture) ProvisionUser(name string) string {
+	f.Env.T.Helper()
+	return f.MustSendSCIM("POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","active":true}`)["id"].(string)
 }
 
 // putSCIMGroup creates or replaces a SCIM group so that it has exactly the given members. If this causes a loss of
 // access, the loss ID is saved in f.params["loss"].
-func (f *orgFixture) putSCIMGroup(name string, members ...string) {
-	f.env.t.Helper()
+func putSCIMGroup(f *OrgFixture, name string, members ...string) {
+	f.Env.T.Helper()
 	list := []map[string]string{}
 	for _, id := range members {
 		list = append(list, map[string]string{"value": id})
@@ -146,31 +146,31 @@ func (f *orgFixture) putSCIMGroup(name string, members ...string) {
 	body, _ := json.Marshal(map[string]any{
 		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": list,
 	})
-	if f.params["group "+name] == "" {
-		f.params["group "+name] = f.mustSendSCIM("POST", "/Groups", string(body))["id"].(string)
+	if f.Params["group "+name] == "" {
+		f.Params["group "+name] = f.MustSendSCIM("POST", "/Groups", string(body))["id"].(string)
 		return
 	}
-	f.mustSendSCIM("PUT", "/Groups/"+f.params["group "+name], string(body))
-	if losses := f.env.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: f.path + "/losses"})["losses"].([]any); len(losses) > 0 {
-		f.params["loss"] = losses[0].(map[string]any)["id"].(string)
+	f.MustSendSCIM("PUT", "/Groups/"+f.Params["group "+name], string(body))
+	if losses := f.Env.MustDo(http.StatusOK,
+		AdminRequest{Method: "GET", Path: f.Path + "/losses"})["losses"].([]any); len(losses) > 0 {
+		f.Params["loss"] = losses[0].(map[string]any)["id"].(string)
 	}
 }
 
-// submitAsOwner posts a form to one of the organization's console pages with the owner's session.
-func (f *orgFixture) submitAsOwner(path string, form url.Values) reply {
-	f.env.t.Helper()
-	return f.env.do(adminRequest{
-		method: "POST", path: pages.RootURL(f.slug) + path, body: form.Encode(),
-		contentType: "application/x-www-form-urlencoded",
-		session:     f.owner, site: "same-origin",
+// SubmitAsOwner posts a form to one of the organization's console pages with the owner's session.
+func (f *OrgFixture) SubmitAsOwner(path string, form url.Values) Reply {
+	f.Env.T.Helper()
+	return f.Env.Do(AdminRequest{
+		Method: "POST", Path: pages.RootURL(f.Slug) + path, Body: form.Encode(),
+		ContentType: "application/x-www-form-urlencoded",
+		Session:     f.Owner, Site: "same-origin",
 	})
 }
 
 // A rejected form is shown again with the user's input and the reason.
 func TestConsole_keepsInputWhenFormIsRejected(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
 	for _, c := range []struct {
 		form     url.Values
 		status   int
@@ -180,25 +180,25 @@ func TestConsole_keepsInputWhenFormIsRejected(t *testing.T) {
 		{
 			url.Values{"do": {"invite"}, "email": {"ann@acme.example"}},
 			http.StatusConflict,
-			`ann@acme.example is already in this organization.</a> <a href="/console/acme/people/` + f.params["user"],
+			`ann@acme.example is already in this organization.</a> <a href="/console/acme/people/` + f.Params["user"],
 		},
 		{url.Values{"do": {"invite"}}, http.StatusBadRequest, `role="alert"`},
 		{url.Values{"do": {"something else"}}, http.StatusBadRequest, "this page does not support"},
 		{url.Values{"do": {"invite"}, "email": {"bob@acme.example"}}, http.StatusOK, "bob@acme.example"},
 	} {
-		if got := f.submitAsOwner("/people", c.form); got.status != c.status ||
-			!strings.Contains(strings.ToLower(got.body), strings.ToLower(c.wantText)) ||
-			strings.Contains(got.body, "<script>") {
-			t.Errorf("%v: %d, want %d with %q\n%s", c.form, got.status, c.status, c.wantText, got.body)
+		if got := f.SubmitAsOwner("/people", c.form); got.Status != c.status ||
+			!strings.Contains(strings.ToLower(got.Body), strings.ToLower(c.wantText)) ||
+			strings.Contains(got.Body, "<script>") {
+			t.Errorf("%v: %d, want %d with %q\n%s", c.form, got.Status, c.status, c.wantText, got.Body)
 		}
 	}
 }
 
 // API errors are translated into the browser's language. The values in the message are preserved.
 func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
-	f.createResource("/teams", `{"name":"Sales"}`)
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	f.CreateResource("/teams", `{"name":"Sales"}`)
 	for _, c := range []struct {
 		path, wantText string
 		form           url.Values
@@ -215,33 +215,33 @@ func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
 			url.Values{"do": {"create"}, "name": {"x"}, "url": {"ftp://x.example"}},
 		},
 	} {
-		got := env.do(adminRequest{
-			method: "POST", path: "/console/acme" + c.path, body: c.form.Encode(),
-			contentType: "application/x-www-form-urlencoded",
-			session:     f.owner, site: "same-origin", language: "de",
+		got := env.Do(AdminRequest{
+			Method: "POST", Path: "/console/acme" + c.path, Body: c.form.Encode(),
+			ContentType: "application/x-www-form-urlencoded",
+			Session:     f.Owner, Site: "same-origin", Language: "de",
 		})
-		_, alert, _ := strings.Cut(html.UnescapeString(got.body), `role="alert"`)
+		_, alert, _ := strings.Cut(html.UnescapeString(got.Body), `role="alert"`)
 		if alert, _, _ = strings.Cut(alert, "</p>"); !strings.Contains(alert, c.wantText) {
-			t.Errorf("%s: status %d with alert %q, want %q", c.path, got.status, alert, c.wantText)
+			t.Errorf("%s: status %d with alert %q, want %q", c.path, got.Status, alert, c.wantText)
 		}
 	}
 }
 
 // A user who is not signed in is redirected to the sign-in page, with the requested page as the return URL.
 func TestConsole_redirectsToSignIn(t *testing.T) {
-	env := newAdminEnv(t)
-	env.server.Client().CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	got := env.do(adminRequest{method: "GET", path: "/console/acme/people?search=x", token: "-"})
-	if want := "/login?return_to=" + url.QueryEscape("/console/acme/people?search=x"); got.header.Get("Location") != want {
-		t.Errorf("%d to %s, want %s", got.status, got.header.Get("Location"), want)
+	env := NewAdminEnv(t)
+	env.Server.Client().CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	got := env.Do(AdminRequest{Method: "GET", Path: "/console/acme/people?search=x", Token: "-"})
+	if want := "/login?return_to=" + url.QueryEscape("/console/acme/people?search=x"); got.Header.Get("Location") != want {
+		t.Errorf("%d to %s, want %s", got.Status, got.Header.Get("Location"), want)
 	}
 }
 
 // If a form is submitted after the session has ended, it is shown again so that the user can resubmit it. All input
 // except secrets is kept. No input is echoed for a cross-site or oversized form.
 func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
 	const typed, escaped, secret = `Bob "><script>`, `value="Bob &#34;&gt;&lt;script&gt;"`, "dont-show-me"
 	form := url.Values{"do": {"invite"}, "email": {"bob@acme.example"}, "display_name": {typed}, "client_secret": {secret}}
 	large := url.Values{"display_name": {typed + strings.Repeat("x", 1<<20)}}
@@ -262,21 +262,21 @@ func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
 		{"/console/acme/people", "cross-site", form, http.StatusForbidden, nil},
 		{"/console/acme/people", "same-origin", large, http.StatusRequestEntityTooLarge, nil},
 	} {
-		got := env.do(adminRequest{
-			method: "POST", path: c.path, body: c.form.Encode(), contentType: "application/x-www-form-urlencoded",
-			token: "-", site: c.site,
+		got := env.Do(AdminRequest{
+			Method: "POST", Path: c.path, Body: c.form.Encode(), ContentType: "application/x-www-form-urlencoded",
+			Token: "-", Site: c.site,
 		})
-		if got.status != c.status || strings.Contains(got.body, secret) || strings.Contains(got.body, "<script>") ||
-			strings.Contains(got.body, escaped) != (c.wantTexts != nil) {
-			t.Errorf("%s from %s: %d, want %d\n%s", c.path, c.site, got.status, c.status, got.body)
+		if got.Status != c.status || strings.Contains(got.Body, secret) || strings.Contains(got.Body, "<script>") ||
+			strings.Contains(got.Body, escaped) != (c.wantTexts != nil) {
+			t.Errorf("%s from %s: %d, want %d\n%s", c.path, c.site, got.Status, c.status, got.Body)
 		}
 		for _, text := range c.wantTexts {
-			if !strings.Contains(got.body, text) {
-				t.Errorf("%s: no %q in\n%s", c.path, text, got.body)
+			if !strings.Contains(got.Body, text) {
+				t.Errorf("%s: no %q in\n%s", c.path, text, got.Body)
 			}
 		}
 	}
-	if got := f.submitAsOwner("/people", form); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
-		t.Errorf("resubmitted form: %d\n%s", got.status, got.body)
+	if got := f.SubmitAsOwner("/people", form); got.Status != http.StatusOK || !strings.Contains(got.Body, "bob@acme.example") {
+		t.Errorf("resubmitted form: %d\n%s", got.Status, got.Body)
 	}
 }

@@ -29,115 +29,115 @@ import (
 	"domicile/internal/egress/egresstest"
 )
 
-// testIdentity identifies the region and the cluster of a testEnv's ledger.
-var testIdentity = state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
+// Identity identifies the region and the cluster of a Env's ledger.
+var Identity = state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
 
-// testEnv is a test region with two nodes that share an in-memory ledger and a single listen address. It uses HTTPS,
-// except in development mode. Other test types, such as adminEnv and tenant, add helpers for a particular kind of
+// Env is a test region with two nodes that share an in-memory ledger and a single listen address. It uses HTTPS,
+// except in development mode. Other test types, such as AdminEnv and tenant, add helpers for a particular kind of
 // caller.
-type testEnv struct {
-	t           testing.TB
-	ledger      *fsmtest.Ledger
-	cluster     *admintest.FakeCluster
-	dns         *dnstest.Server
-	parts       services.Parts // dependencies for new nodes
-	rateLimited bool           // whether new nodes enforce rate limits
-	notReady    atomic.Bool
-	logs        *logBuffer
+type Env struct {
+	T           testing.TB
+	Ledger      *fsmtest.Ledger
+	Cluster     *admintest.FakeCluster
+	DNS         *dnstest.Server
+	Parts       services.Parts // dependencies for new nodes
+	RateLimited bool           // whether new nodes enforce rate limits
+	NotReady    atomic.Bool
+	Logs        *LogBuffer
 
-	server *httptest.Server
-	roots  *x509.CertPool
-	tls    *tls.Config
+	Server *httptest.Server
+	Roots  *x509.CertPool
+	TLS    *tls.Config
 	fakeMailbox
-	phoneSender fakePhoneSender
+	PhoneSender FakePhoneSender
 
-	nodes      []*node
-	activeNode atomic.Int64 // index of the node that serves requests
+	Nodes      []*Node
+	ActiveNode atomic.Int64 // index of the node that serves requests
 }
 
-func newTestEnv(t testing.TB, dev bool) *testEnv {
+func NewEnv(t testing.TB, dev bool) *Env {
 	t.Helper()
-	return newTestEnvWithLedger(t, admintest.NewLedger(t), dev)
+	return NewEnvWithLedger(t, admintest.NewLedger(t), dev)
 }
 
-func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testEnv {
+func NewEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *Env {
 	t.Helper()
-	e := &testEnv{
-		t: t, ledger: ledger, cluster: admintest.NewFakeCluster("us-1", "us-2", "us-3"), dns: dnstest.New(t),
-		logs: &logBuffer{}, roots: x509.NewCertPool(),
+	e := &Env{
+		T: t, Ledger: ledger, Cluster: admintest.NewFakeCluster("us-1", "us-2", "us-3"), DNS: dnstest.New(t),
+		Logs: &LogBuffer{}, Roots: x509.NewCertPool(),
 	}
-	e.server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		i := e.activeNode.Load() // load the index before reading e.nodes, because writers update e.nodes first
-		e.nodes[i].ServeHTTP(rw, r)
+	e.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+		i := e.ActiveNode.Load() // load the index before reading e.nodes, because writers update e.nodes first
+		e.Nodes[i].ServeHTTP(rw, r)
 	}))
 	if dev {
-		e.server.Start()
+		e.Server.Start()
 	} else {
-		e.server.StartTLS()
-		e.roots.AddCert(e.server.Certificate())
-		e.tls = &tls.Config{Certificates: e.server.TLS.Certificates}
+		e.Server.StartTLS()
+		e.Roots.AddCert(e.Server.Certificate())
+		e.TLS = &tls.Config{Certificates: e.Server.TLS.Certificates}
 	}
-	t.Cleanup(e.server.Close)
-	e.parts = servicestest.Parts(t, ledger, e.dns)
-	e.parts.Providers = egress.New(egress.Config{
-		AllowLoopback: true, AllowHTTP: dev, RootCAs: e.roots, Resolver: e.dns.Resolver(),
+	t.Cleanup(e.Server.Close)
+	e.Parts = servicestest.Parts(t, ledger, e.DNS)
+	e.Parts.Providers = egress.New(egress.Config{
+		AllowLoopback: true, AllowHTTP: dev, RootCAs: e.Roots, Resolver: e.DNS.Resolver(),
 		BeforeConnect: egresstest.AllowLoopbackOnly(t),
 	})
-	e.parts.Operator = e.cluster
-	e.parts.Dev = dev
-	e.parts.Mail = e.deliver
-	e.parts.Phone = &e.phoneSender
-	e.parts.Logger = slog.New(slog.NewJSONHandler(e.logs, nil))
-	e.parts.Ready = func() error {
-		if e.notReady.Load() {
+	e.Parts.Operator = e.Cluster
+	e.Parts.Dev = dev
+	e.Parts.Mail = e.deliver
+	e.Parts.Phone = &e.PhoneSender
+	e.Parts.Logger = slog.New(slog.NewJSONHandler(e.Logs, nil))
+	e.Parts.Ready = func() error {
+		if e.NotReady.Load() {
 			return errors.New("draining")
 		}
 		return nil
 	}
-	e.setPublicURLs(e.server.URL, e.server.URL)
-	e.replaceNodes(2)
+	e.setPublicURLs(e.Server.URL, e.Server.URL)
+	e.ReplaceNodes(2)
 	return e
 }
 
 // setPublicURLs sets the region URL and the origin of the sign-in page. It affects only nodes that are created
 // afterward.
-func (e *testEnv) setPublicURLs(url, login string) {
-	e.parts.Region.URL, e.parts.Region.LoginURL = url, login+"/login"
-	e.parts.Regions[0] = e.parts.Region
+func (e *Env) setPublicURLs(url, login string) {
+	e.Parts.Region.URL, e.Parts.Region.LoginURL = url, login+"/login"
+	e.Parts.Regions[0] = e.Parts.Region
 }
 
-// replaceNodes replaces all nodes with n new ones, which are built from the current e.parts.
-func (e *testEnv) replaceNodes(n int) {
-	e.nodes = nil
+// ReplaceNodes replaces all nodes with n new ones, which are built from the current e.parts.
+func (e *Env) ReplaceNodes(n int) {
+	e.Nodes = nil
 	for range n {
-		e.nodes = append(e.nodes, e.newNode())
+		e.Nodes = append(e.Nodes, e.NewNode())
 	}
-	e.activeNode.Store(0)
+	e.ActiveNode.Store(0)
 }
 
-// node is a test server within a testEnv. It shares the ledger with the other nodes but has its own services, which are
+// Node is a test server within a Env. It shares the ledger with the other nodes but has its own services, which are
 // created on first use.
-type node struct {
-	parts       services.Parts
+type Node struct {
+	Parts       services.Parts
 	rateLimited bool
 	once        sync.Once
 	svc         *services.Services
 	handler     http.Handler
 }
 
-func (e *testEnv) newNode() *node {
-	n := &node{parts: e.parts, rateLimited: e.rateLimited}
-	n.parts.Registry = prometheus.NewRegistry()
-	if n.parts.Applications == nil {
-		n.parts.Applications = n.parts.Providers.HTTPClient()
+func (e *Env) NewNode() *Node {
+	n := &Node{Parts: e.Parts, rateLimited: e.RateLimited}
+	n.Parts.Registry = prometheus.NewRegistry()
+	if n.Parts.Applications == nil {
+		n.Parts.Applications = n.Parts.Providers.HTTPClient()
 	}
 	return n
 }
 
-func (n *node) services() *services.Services {
+func (n *Node) Services() *services.Services {
 	n.once.Do(func() {
 		var err error
-		if n.svc, err = services.New(n.parts); err != nil {
+		if n.svc, err = services.New(n.Parts); err != nil {
 			panic(err) // the test supplied invalid dependencies
 		}
 		if !n.rateLimited {
@@ -150,28 +150,28 @@ func (n *node) services() *services.Services {
 	return n.svc
 }
 
-func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	n.services()
+func (n *Node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	n.Services()
 	n.handler.ServeHTTP(w, r)
 }
 
-// reply is an HTTP response whose body has been read.
-type reply struct {
-	status int
-	header http.Header
-	body   string
+// Reply is an HTTP response whose body has been read.
+type Reply struct {
+	Status int
+	Header http.Header
+	Body   string
 }
 
-// newRequest builds a request. A target that starts with a slash is relative to the test server. Headers are given as
+// NewRequest builds a request. A target that starts with a slash is relative to the test server. Headers are given as
 // name-value pairs, and the last value for a name wins.
-func (e *testEnv) newRequest(method, target, body string, header ...string) *http.Request {
-	e.t.Helper()
+func (e *Env) NewRequest(method, target, body string, header ...string) *http.Request {
+	e.T.Helper()
 	if strings.HasPrefix(target, "/") {
-		target = e.server.URL + target
+		target = e.Server.URL + target
 	}
-	r, err := http.NewRequestWithContext(e.t.Context(), method, target, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(e.T.Context(), method, target, strings.NewReader(body))
 	if err != nil {
-		e.t.Fatal(err)
+		e.T.Fatal(err)
 	}
 	for i := 0; i < len(header); i += 2 {
 		if r.Header.Set(header[i], header[i+1]); header[i] == "Host" {
@@ -181,48 +181,55 @@ func (e *testEnv) newRequest(method, target, body string, header ...string) *htt
 	return r
 }
 
-// roundTrip sends r with the given function and reads the response.
-func (e *testEnv) roundTrip(send func(*http.Request) (*http.Response, error), r *http.Request) reply {
-	e.t.Helper()
+// RoundTrip sends r with the given function and reads the response.
+func (e *Env) RoundTrip(send func(*http.Request) (*http.Response, error), r *http.Request) Reply {
+	e.T.Helper()
 	resp, err := send(r)
 	if err != nil {
-		e.t.Fatal(err)
+		e.T.Fatal(err)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
-		e.t.Fatal(err)
+		e.T.Fatal(err)
 	}
-	return reply{resp.StatusCode, resp.Header, string(body)}
+	return Reply{resp.StatusCode, resp.Header, string(body)}
 }
 
-// send sends a request without cookies to the active node, as an API client would.
-func (e *testEnv) send(method, target, contentType, body string, header ...string) reply {
-	e.t.Helper()
-	return e.roundTrip(e.server.Client().Do,
-		e.newRequest(method, target, body, append([]string{"Content-Type", contentType}, header...)...))
+// Send sends a request without cookies to the active node, as an API client would.
+func (e *Env) Send(method, target, contentType, body string, header ...string) Reply {
+	e.T.Helper()
+	return e.RoundTrip(e.Server.Client().Do,
+		e.NewRequest(method, target, body, append([]string{"Content-Type", contentType}, header...)...))
 }
 
-// logBuffer collects log output. It is safe for concurrent use.
-type logBuffer struct {
+// LogBuffer collects log output. It is safe for concurrent use.
+type LogBuffer struct {
 	mu   sync.Mutex
 	text bytes.Buffer
 }
 
-func (l *logBuffer) Write(p []byte) (int, error) {
+func (l *LogBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(p)
 }
 
-func (l *logBuffer) String() string {
+func (l *LogBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
 }
 
-// lastEntry returns the most recent log entry with the given message, or nil if there is none.
-func (l *logBuffer) lastEntry(message string) map[string]any {
+// Reset discards the output that has been collected.
+func (l *LogBuffer) Reset() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.text.Reset()
+}
+
+// LastEntry returns the most recent log entry with the given message, or nil if there is none.
+func (l *LogBuffer) LastEntry(message string) map[string]any {
 	lines := strings.Split(strings.TrimSpace(l.String()), "\n")
 	for _, line := range slices.Backward(lines) {
 		var doc map[string]any

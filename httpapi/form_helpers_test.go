@@ -11,22 +11,22 @@ import (
 	"golang.org/x/net/html/atom"
 )
 
-// openPage fetches a page of the organization's console as an owner.
-func (f *orgFixture) openPage(path string) reply {
-	f.env.t.Helper()
-	got := f.env.do(adminRequest{method: "GET", path: "/console/" + f.slug + path, session: f.owner})
-	if got.status != http.StatusOK {
-		f.env.t.Fatalf("%s: %d\n%s", path, got.status, got.body)
+// OpenPage fetches a page of the organization's console as an owner.
+func (f *OrgFixture) OpenPage(path string) Reply {
+	f.Env.T.Helper()
+	got := f.Env.Do(AdminRequest{Method: "GET", Path: "/console/" + f.Slug + path, Session: f.Owner})
+	if got.Status != http.StatusOK {
+		f.Env.T.Fatalf("%s: %d\n%s", path, got.Status, got.Body)
 	}
 	return got
 }
 
-// defaultFormValues returns the values that a browser would submit for an unedited form. It selects the form that has a
+// DefaultFormValues returns the values that a browser would submit for an unedited form. It selects the form that has a
 // button for the given action. If several forms match, it selects the form whose hidden fields match the given
 // name-value pairs.
-func defaultFormValues(t testing.TB, page reply, action string, hiddenFields ...string) url.Values {
+func DefaultFormValues(t testing.TB, page Reply, action string, hiddenFields ...string) url.Values {
 	t.Helper()
-	root, err := html.Parse(strings.NewReader(page.body))
+	root, err := html.Parse(strings.NewReader(page.Body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func defaultFormValues(t testing.TB, page reply, action string, hiddenFields ...
 			return values
 		}
 	}
-	t.Fatalf("no form with action %q and hidden fields %v in\n%s", action, hiddenFields, page.body)
+	t.Fatalf("no form with action %q and hidden fields %v in\n%s", action, hiddenFields, page.Body)
 	return nil
 }
 

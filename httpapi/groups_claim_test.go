@@ -24,8 +24,8 @@ import (
 
 // groupOrg is an organization whose connection can use either protocol, and reads groups from sign-ins.
 type groupOrg struct {
-	*samlOrg
-	oidc     *tenant
+	*SAMLOrg
+	oidc     *Tenant
 	protocol string
 	claim    string // the name under which the identity provider sends groups
 }
@@ -33,10 +33,10 @@ type groupOrg struct {
 func newGroupOrg(t *testing.T, protocol string, level uint64) *groupOrg {
 	t.Helper()
 	ledger := fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, level)
-	o := &groupOrg{samlOrg: (&adminEnv{newTestEnvWithLedger(t, ledger, false)}).addSAMLOrg("acme"), protocol: protocol, claim: "groups"}
-	o.connect("")
-	o.oidc = &tenant{env: o.testEnv, id: o.id, slug: o.slug, connection: directory.ConnectionID(o.connection.ID)}
-	o.oidc.startProvider()
+	o := &groupOrg{SAMLOrg: (&AdminEnv{Env: NewEnvWithLedger(t, ledger, false)}).AddSAMLOrg("acme"), protocol: protocol, claim: "groups"}
+	o.Connect("")
+	o.oidc = &Tenant{Env: o.Env, ID: o.ID, Slug: o.Slug, Connection: directory.ConnectionID(o.Connection.ID)}
+	o.oidc.StartProvider()
 	o.configure(withGroups)
 	return o
 }
@@ -53,21 +53,21 @@ func forBothProtocols(t *testing.T, test func(*testing.T, *groupOrg)) {
 
 // configure replaces the connection with one for o.protocol.
 func (o *groupOrg) configure(settings string) {
-	o.t.Helper()
+	o.T.Helper()
 	if o.protocol == "saml" {
-		o.connect(settings)
+		o.Connect(settings)
 		return
 	}
 	body := fmt.Sprintf(`{"issuer":%q,"client_id":"client-acme","client_secret":"client secret of acme","just_in_time":true,%s}`,
-		o.oidc.provider.Issuer(), settings)
-	id := o.connection.ID
-	o.connection = api.Connection{}
-	o.call("PUT", "/connections/"+id, body, &o.connection)
+		o.oidc.Provider.Issuer(), settings)
+	id := o.Connection.ID
+	o.Connection = api.Connection{}
+	o.Call("PUT", "/connections/"+id, body, &o.Connection)
 }
 
 // signIn signs a person in, and returns their user's ID. Without groups, the identity provider omits the claim.
 func (o *groupOrg) signIn(name string, groups ...string) string {
-	o.t.Helper()
+	o.T.Helper()
 	if o.protocol == "oidc" {
 		claims := map[string]any{}
 		if groups != nil {
@@ -75,81 +75,81 @@ func (o *groupOrg) signIn(name string, groups ...string) string {
 		}
 		return o.signInWithClaims(name, claims)
 	}
-	o.respond(func(r *samltest.Response) {
+	o.Respond(func(r *samltest.Response) {
 		if r.NameID = name + "@acme.example"; groups != nil {
 			r.Attributes = []samltest.Attribute{{Name: o.claim, Values: groups}}
 		}
 	})
-	return o.mustSignIn()
+	return o.MustSignIn()
 }
 
 func (o *groupOrg) signInWithClaims(name string, claims map[string]any) string {
-	o.t.Helper()
-	o.oidc.provider.RemoveUser(name)
-	o.oidc.addIdPUser(name, name+"@acme.example", claims)
-	if _, _, err := o.newBrowser().SignIn(o.t.Context(), o.connection.InitiateURI, name+"@acme.example", password); err != nil {
-		o.t.Fatal(err)
+	o.T.Helper()
+	o.oidc.Provider.RemoveUser(name)
+	o.oidc.AddIdPUser(name, name+"@acme.example", claims)
+	if _, _, err := o.NewBrowser().SignIn(o.T.Context(), o.Connection.InitiateURI, name+"@acme.example", Password); err != nil {
+		o.T.Fatal(err)
 	}
-	row := o.lastSignIn()
+	row := o.LastSignIn()
 	if row.Session == "" {
-		o.t.Fatalf("the sign-in was refused: %+v", row)
+		o.T.Fatalf("the sign-in was refused: %+v", row)
 	}
 	return row.User
 }
 
 // wantProblem checks the connection's problem as "reason cause", and all emails about groups so far.
 func (o *groupOrg) wantProblem(want string, emails ...string) {
-	o.t.Helper()
+	o.T.Helper()
 	var connection api.Connection
-	o.call("GET", "/connections/"+o.connection.ID, "", &connection)
+	o.Call("GET", "/connections/"+o.Connection.ID, "", &connection)
 	got := ""
 	if p := connection.GroupProblem; p != nil {
 		got = strings.TrimSpace(p.Reason + " " + p.Cause)
 	}
 	var sent []string
-	for m := range o.ledger.FSM.View().Messages() {
+	for m := range o.Ledger.FSM.View().Messages() {
 		if name, ok := strings.CutPrefix(m.Detail, directory.DetailGroupsPrefix); ok {
 			sent = append(sent, name)
 		}
 	}
 	if got != want || !slices.Equal(sent, emails) {
-		o.t.Errorf("the connection shows %q after the emails %q, want %q and %q", got, sent, want, emails)
+		o.T.Errorf("the connection shows %q after the emails %q, want %q and %q", got, sent, want, emails)
 	}
 }
 
 func (o *groupOrg) access(user string) (access api.UserAccess) {
-	o.t.Helper()
-	o.call("GET", "/users/"+user+"/access", "", &access)
+	o.T.Helper()
+	o.Call("GET", "/users/"+user+"/access", "", &access)
 	return access
 }
 
 func (o *groupOrg) mapGroups(rules string) {
-	o.t.Helper()
-	request := func(preview string) adminRequest {
-		return adminRequest{method: "PUT", path: o.path + "/access", body: `{"mode":"auto","preview":"` + preview + `","auto":{` + rules + `}}`}
+	o.T.Helper()
+	request := func(preview string) AdminRequest {
+		return AdminRequest{Method: "PUT", Path: o.Path + "/access", Body: `{"mode":"auto","preview":"` + preview + `","auto":{` + rules + `}}`}
 	}
-	preview := o.mustDo(http.StatusConflict, request(""))["access_preview"].(map[string]any)
-	o.mustDo(http.StatusOK, request(preview["preview"].(string)))
+	preview := o.MustDo(http.StatusConflict, request(""))["access_preview"].(map[string]any)
+	o.MustDo(http.StatusOK, request(preview["preview"].(string)))
 }
 
 // overrideAnn signs Ann in as a member of Admins, overrides her role in its team, and returns her ID. Her group gives the other role.
 func (o *groupOrg) overrideAnn(role, more string) string {
-	o.t.Helper()
+	o.T.Helper()
 	ann := o.signIn("ann", "Admins")
 	if role == "member" {
 		o.mapGroups(`"team_role":"administrator"`)
 	}
-	o.call("PUT", "/teams/"+o.access(ann).Teams[0].ID+"/members/"+ann, `{"role":"`+role+`","override":true`+more+`}`, nil)
+	o.Call("PUT", "/teams/"+o.access(ann).Teams[0].ID+"/members/"+ann, `{"role":"`+role+`","override":true`+more+`}`, nil)
 	return ann
 }
 
 // wantRoleAfterSignIn signs Ann in as a member of Admins, and checks her role in its team.
 func (o *groupOrg) wantRoleAfterSignIn(want string) {
-	o.t.Helper()
+	o.T.Helper()
 	if teams := o.access(o.signIn("ann", "Admins")).Teams; len(teams) != 1 || teams[0].Role != want {
-		o.t.Errorf("teams = %+v, want the role %s", teams, want)
+		o.T.Errorf("teams = %+v, want the role %s", teams, want)
 	}
-	o.state()
+	o.State()
 }
 
 func TestSignInGroups_absentClaimEndsMemberships(t *testing.T) {
@@ -160,7 +160,7 @@ func TestSignInGroups_absentClaimEndsMemberships(t *testing.T) {
 			t.Fatalf("role = %q", role)
 		}
 		revokes := false
-		o.ledger.SetBeforeApplyHook(func(c command.Command) error {
+		o.Ledger.SetBeforeApplyHook(func(c command.Command) error {
 			if c.Payload.Kind() == command.KindOpenSession {
 				revokes = c.RevokesAccess()
 			}
@@ -170,7 +170,7 @@ func TestSignInGroups_absentClaimEndsMemberships(t *testing.T) {
 		if role := o.access(ann).Role; role != "member" || !revokes {
 			t.Errorf("role = %q, and the sign-in waited for all nodes: %t", role, revokes)
 		}
-		o.wantTeams(ann)
+		wantTeams(o.SAMLOrg, ann)
 		for _, groups := range [][]string{nil, {}} {
 			if o.signIn("ann", groups...); revokes {
 				t.Errorf("groups %#v: a sign-in that changed nothing waited for all nodes", groups)
@@ -185,17 +185,17 @@ func TestSignInGroups_ownerCanKeepGroupsIfTheClaimIsAbsent(t *testing.T) {
 		o.configure(`"groups":{"claim":"groups","keep_if_absent":true,"separator":";"}`)
 		o.configure(withGroups) // a client that does not know the settings leaves them
 		ann := o.signIn("ann", "Admins;IT")
-		o.advance(40 * time.Minute)
+		advance(o.SAMLOrg, 40*time.Minute)
 		o.signIn("ann")
-		o.wantTeams(ann, "Admins", "IT")
+		wantTeams(o.SAMLOrg, ann, "Admins", "IT")
 		o.wantProblem("missing", "missing")
-		o.advance(21 * time.Minute) // the sign-in confirmed nothing
-		o.wantTeams(ann)
+		advance(o.SAMLOrg, 21*time.Minute) // the sign-in confirmed nothing
+		wantTeams(o.SAMLOrg, ann)
 
 		o.signIn("ann", "Admins")
 		o.configure(`"groups":{"claim":"groups","keep_if_absent":false}`)
 		o.signIn("ann")
-		o.wantTeams(ann)
+		wantTeams(o.SAMLOrg, ann)
 		o.wantProblem("", "missing")
 	})
 }
@@ -241,9 +241,9 @@ func TestSignInGroups_areKeptOnlyIfUnknown(t *testing.T) {
 			o := newGroupOrg(t, "oidc", command.MaxLevel)
 			o.signIn("ann", "Admins")
 			if c.userinfoFails {
-				o.oidc.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails}})
+				o.oidc.Provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails}})
 			}
-			o.wantTeams(o.signInWithClaims("ann", c.claims), c.want...)
+			wantTeams(o.SAMLOrg, o.signInWithClaims("ann", c.claims), c.want...)
 			words := strings.Fields(c.problem)
 			o.wantProblem(c.problem, words[max(len(words)-1, 0):]...)
 		})
@@ -278,7 +278,7 @@ func TestSignInGroups_ownerIsToldIfTheClaimStopsForManyUsers(t *testing.T) {
 		o.signIn("user1")
 		o.signIn("user2")
 		o.wantProblem("") // three of thirteen
-		o.advance(8 * 24 * time.Hour)
+		advance(o.SAMLOrg, 8*24*time.Hour)
 		o.signIn("user3")
 		o.signIn("user4")
 		o.wantProblem("") // the first three were too long ago
@@ -289,7 +289,7 @@ func TestSignInGroups_ownerIsToldIfTheClaimStopsForManyUsers(t *testing.T) {
 			o.signIn(fmt.Sprint("user", i))
 		}
 		o.wantProblem("missing stopped", "stopped")
-		openSAMLConsole(o.samlOrg).want("/sign-in", "has stopped sending the group claim")
+		OpenSAMLConsole(o.SAMLOrg).Want("/sign-in", "has stopped sending the group claim")
 	})
 }
 
@@ -297,44 +297,44 @@ func TestSignInGroups_areSplitOnlyAtTheConnectionsSeparator(t *testing.T) {
 	forBothProtocols(t, func(t *testing.T, o *groupOrg) {
 		const dn = "CN=Sales,OU=Groups,DC=example"
 		for _, name := range []string{dn, `cn=Sales\, EMEA, ou=Groups, dc=example`} {
-			o.wantTeams(o.signIn("ann", name), name)
+			wantTeams(o.SAMLOrg, o.signIn("ann", name), name)
 		}
-		o.wantTeams(o.signIn("ann", "IT", "Sales, EMEA"), "IT", "Sales, EMEA")
+		wantTeams(o.SAMLOrg, o.signIn("ann", "IT", "Sales, EMEA"), "IT", "Sales, EMEA")
 		o.wantProblem("")
-		o.wantTeams(o.signIn("ann", "Sales,Admins"), "Sales,Admins")
-		o.wantTeams(o.signIn("ann", "Sales;Admins"), "Sales;Admins")
+		wantTeams(o.SAMLOrg, o.signIn("ann", "Sales,Admins"), "Sales,Admins")
+		wantTeams(o.SAMLOrg, o.signIn("ann", "Sales;Admins"), "Sales;Admins")
 		o.wantProblem("separator", "joined")
 
 		o.configure(`"groups":{"claim":"groups","separator":","}`)
-		o.wantTeams(o.signIn("ann", "Sales, Admins,,Sales"), "Admins", "Sales")
-		o.wantTeams(o.signIn("ann", dn), dn)
+		wantTeams(o.SAMLOrg, o.signIn("ann", "Sales, Admins,,Sales"), "Admins", "Sales")
+		wantTeams(o.SAMLOrg, o.signIn("ann", dn), dn)
 		o.configure(`"groups":{"claim":"groups","separator":";"}`)
-		o.wantTeams(o.signIn("ann", dn+"; IT"), dn, "IT")
+		wantTeams(o.SAMLOrg, o.signIn("ann", dn+"; IT"), dn, "IT")
 		o.wantProblem("", "joined")
 
 		o.configure(`"groups":{"claim":"groups","separator":""}`)
-		o.wantTeams(o.signIn("ann", dn+";"+dn), dn+";"+dn)
+		wantTeams(o.SAMLOrg, o.signIn("ann", dn+";"+dn), dn+";"+dn)
 		o.wantProblem("separator", "joined", "joined")
 	})
 }
 
 func TestSignInGroups_separatorMustBePunctuation(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrg(t, withGroups)
+	o := NewSAMLOrg(t, withGroups)
 	for _, separator := range []string{"comma", " ", ", "} {
-		o.wantProblem(adminRequest{
-			method: "POST", path: o.path + "/connection-requests",
-			body: `{"connection":"` + o.connection.ID + `","groups":{"separator":"` + separator + `"}}`,
+		o.WantProblem(AdminRequest{
+			Method: "POST", Path: o.Path + "/connection-requests",
+			Body: `{"connection":"` + o.Connection.ID + `","groups":{"separator":"` + separator + `"}}`,
 		}, http.StatusBadRequest, "groups.separator")
 	}
 }
 
 func TestSignInGroups_fromOneLoginAreTrimmed(t *testing.T) {
 	t.Parallel()
-	o := (&adminEnv{newTestEnv(t, false)}).addSAMLOrg("acme")
-	o.idp.Change(func(s *samltest.Settings) { s.EntityID = "https://app.onelogin.com/saml/metadata/1" })
-	o.connect(withGroups)
-	o.wantTeams(o.signInWithGroups("Sales; Admins ;"), "Admins", "Sales")
+	o := (&AdminEnv{Env: NewEnv(t, false)}).AddSAMLOrg("acme")
+	o.IdP.Change(func(s *samltest.Settings) { s.EntityID = "https://app.onelogin.com/saml/metadata/1" })
+	o.Connect(withGroups)
+	wantTeams(o, signInWithGroups(o, "Sales; Admins ;"), "Admins", "Sales")
 }
 
 func TestSignInGroups_followAPathUnlessAClaimHasThatName(t *testing.T) {
@@ -354,7 +354,7 @@ func TestSignInGroups_followAPathUnlessAClaimHasThatName(t *testing.T) {
 			t.Fatal(err)
 		}
 		o.configure(`"groups":{"claim":"` + c.name + `"}`)
-		o.wantTeams(o.signInWithClaims("ann", claims), strings.Fields(c.want)...)
+		wantTeams(o.SAMLOrg, o.signInWithClaims("ann", claims), strings.Fields(c.want)...)
 	}
 }
 
@@ -376,12 +376,12 @@ func TestOverride_survivesChangesOfTheConnection(t *testing.T) {
 		},
 		"misspelled claim": func(o *groupOrg) {
 			o.configure(`"groups":{"claim":"gruops"}`)
-			o.wantTeams(o.signIn("ann", "Admins"))
+			wantTeams(o.SAMLOrg, o.signIn("ann", "Admins"))
 			o.configure(withGroups)
 		},
 		"scopes that stop the claim": func(o *groupOrg) {
 			o.configure(withGroups + `,"scopes":["phone"]`)
-			o.wantTeams(o.signIn("ann"))
+			wantTeams(o.SAMLOrg, o.signIn("ann"))
 		},
 	} {
 		for _, role := range []string{"member", "administrator"} {
@@ -410,12 +410,12 @@ func TestOverride_endsWhenASignInOmitsTheGroupOrItExpires(t *testing.T) {
 			o.wantRoleAfterSignIn("member")
 			o.signIn("ann")
 		},
-		"expiry": func(o *groupOrg) { o.advance(3 * time.Hour) },
+		"expiry": func(o *groupOrg) { advance(o.SAMLOrg, 3*time.Hour) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := newGroupOrg(t, "saml", command.MaxLevel)
-			o.overrideAnn("member", `,"expires_at":"`+o.ledger.Now().Add(2*time.Hour).Format(time.RFC3339)+`"`)
+			o.overrideAnn("member", `,"expires_at":"`+o.Ledger.Now().Add(2*time.Hour).Format(time.RFC3339)+`"`)
 			o.claim = "memberOf"
 			o.configure(`"groups":{"claim":"memberOf"}`)
 			end(o)
@@ -427,8 +427,8 @@ func TestOverride_endsWhenASignInOmitsTheGroupOrItExpires(t *testing.T) {
 func TestOverride_outlastsUnconfirmedMembershipsOnlyIfItRestricts(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(o *groupOrg, ann string){
-		"expiry": func(o *groupOrg, _ string) { o.advance(2 * time.Hour) },
-		"unlink": func(o *groupOrg, ann string) { o.call("DELETE", "/users/"+ann+"/links", "", nil) },
+		"expiry": func(o *groupOrg, _ string) { advance(o.SAMLOrg, 2*time.Hour) },
+		"unlink": func(o *groupOrg, ann string) { o.Call("DELETE", "/users/"+ann+"/links", "", nil) },
 	} {
 		for _, role := range []string{"member", "administrator"} {
 			t.Run(name+"/"+role, func(t *testing.T) {
@@ -436,7 +436,7 @@ func TestOverride_outlastsUnconfirmedMembershipsOnlyIfItRestricts(t *testing.T) 
 				o := newGroupOrg(t, "saml", command.MaxLevel)
 				ann := o.overrideAnn(role, "")
 				end(o, ann)
-				o.wantTeams(ann)
+				wantTeams(o.SAMLOrg, ann)
 				o.wantRoleAfterSignIn("member")
 			})
 		}
@@ -447,10 +447,10 @@ func TestOverride_survivesAChangeWhileTheUserIsDeleted(t *testing.T) {
 	t.Parallel()
 	o := newGroupOrg(t, "saml", command.MaxLevel)
 	ann := o.overrideAnn("member", "")
-	o.call("DELETE", "/users/"+ann, "", nil)
+	o.Call("DELETE", "/users/"+ann, "", nil)
 	o.claim = "memberOf"
 	o.configure(`"groups":{"claim":"memberOf"}`)
-	o.call("POST", "/deleted-users/"+ann+"/restore", "", nil)
+	o.Call("POST", "/deleted-users/"+ann+"/restore", "", nil)
 	o.wantRoleAfterSignIn("member")
 }
 
@@ -458,18 +458,18 @@ func TestOverride_isNotHeldIfNoSignInCanEndIt(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(o *groupOrg, ann string){
 		"SCIM takes over": func(o *groupOrg, ann string) {
-			o.call("POST", "/users/convert", `{"to":"scim","ids":["`+ann+`"]}`, nil)
+			o.Call("POST", "/users/convert", `{"to":"scim","ids":["`+ann+`"]}`, nil)
 		},
-		"connection deleted": func(o *groupOrg, _ string) { o.call("DELETE", "/connections/"+o.connection.ID, "", nil) },
+		"connection deleted": func(o *groupOrg, _ string) { o.Call("DELETE", "/connections/"+o.Connection.ID, "", nil) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := newGroupOrg(t, "saml", command.MaxLevel)
 			ann := o.overrideAnn("member", "")
 			o.configure(`"groups":{"claim":"memberOf"}`)
-			held := o.state().HasOverrides()
-			if end(o, ann); !held || o.state().HasOverrides() {
-				t.Errorf("held: %t, afterwards: %t", held, o.state().HasOverrides())
+			held := o.State().HasOverrides()
+			if end(o, ann); !held || o.State().HasOverrides() {
+				t.Errorf("held: %t, afterwards: %t", held, o.State().HasOverrides())
 			}
 		})
 	}
@@ -477,31 +477,31 @@ func TestOverride_isNotHeldIfNoSignInCanEndIt(t *testing.T) {
 
 func TestConsole_setsAndRemovesTheOptionsOfTheGroupClaim(t *testing.T) {
 	t.Parallel()
-	c := openSAMLConsole(newSAMLOrg(t, withGroups))
-	c.fillIn(c.editPath(), "create", "groups.separator", ",", "groups.keep_if_absent", "true")
-	c.activateRequest()
-	c.want("/sign-in", "Group separator", "Keep groups if the claim is absent")
-	c.wantTeams(c.signInWithGroups("Sales,IT"), "IT", "Sales")
+	c := OpenSAMLConsole(NewSAMLOrg(t, withGroups))
+	c.FillIn(c.EditPath(), "create", "groups.separator", ",", "groups.keep_if_absent", "true")
+	c.ActivateRequest()
+	c.Want("/sign-in", "Group separator", "Keep groups if the claim is absent")
+	wantTeams(c.SAMLOrg, signInWithGroups(c.SAMLOrg, "Sales,IT"), "IT", "Sales")
 
-	c.fillIn(c.editPath(), "create", "groups.separator", "", "groups.keep_if_absent", "false")
-	c.fillIn("/requests/"+c.pendingRequest().ID, "edit", "name", "Renamed")
-	c.activateRequest()
-	c.want("/sign-in", "Renamed", "!Group separator", "!Keep groups if the claim is absent")
+	c.FillIn(c.EditPath(), "create", "groups.separator", "", "groups.keep_if_absent", "false")
+	c.FillIn("/requests/"+c.PendingRequest().ID, "edit", "name", "Renamed")
+	c.ActivateRequest()
+	c.Want("/sign-in", "Renamed", "!Group separator", "!Keep groups if the claim is absent")
 
-	c.connect(`"groups":{"claim":"groups","separator":"::"}`) // the form does not offer this one, and must keep it
-	c.fillIn(c.editPath(), "create", "name", "Renamed again")
-	c.activateRequest()
-	c.wantTeams(c.signInWithGroups("Sales::IT"), "IT", "Sales")
+	c.Connect(`"groups":{"claim":"groups","separator":"::"}`) // the form does not offer this one, and must keep it
+	c.FillIn(c.EditPath(), "create", "name", "Renamed again")
+	c.ActivateRequest()
+	wantTeams(c.SAMLOrg, signInWithGroups(c.SAMLOrg, "Sales::IT"), "IT", "Sales")
 }
 
 // reloadFromSnapshot restores the ledger from its own snapshot, as a new node would.
 func (o *groupOrg) reloadFromSnapshot() {
-	o.t.Helper()
+	o.T.Helper()
 	var snapshot bytes.Buffer
-	if err := o.ledger.FSM.View().WriteSnapshot(&snapshot); err != nil {
-		o.t.Fatal(err)
+	if err := o.Ledger.FSM.View().WriteSnapshot(&snapshot); err != nil {
+		o.T.Fatal(err)
 	}
-	if err := o.ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
-		o.t.Fatal(err)
+	if err := o.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
+		o.T.Fatal(err)
 	}
 }

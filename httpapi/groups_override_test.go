@@ -17,7 +17,7 @@ func TestOverride_thatIsHeldDoesNotReplaceTheRoleOfANewMember(t *testing.T) {
 			ann := o.overrideAnn(c.override, "")
 			team := o.access(ann).Teams[0].ID
 			o.configure(`"groups":{"claim":""}`)
-			o.call("PUT", "/teams/"+team+"/members/"+ann, `{"role":"`+c.added+`"}`, nil)
+			o.Call("PUT", "/teams/"+team+"/members/"+ann, `{"role":"`+c.added+`"}`, nil)
 			if teams := o.access(ann).Teams; len(teams) != 1 || teams[0].Role != c.added {
 				t.Errorf("teams = %+v", teams)
 			}

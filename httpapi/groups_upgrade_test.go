@@ -12,17 +12,17 @@ func TestSignInGroups_absentClaimMeansUnknownUntilTheUpgradeEnds(t *testing.T) {
 	o := newGroupOrg(t, "saml", command.Level14)
 	ann := o.overrideAnn("member", "")
 	o.signIn("ann")
-	o.wantTeams(ann, "Admins")
-	o.wantTeams(o.signIn("bob", "Sales,IT"), "Sales,IT")
+	wantTeams(o.SAMLOrg, ann, "Admins")
+	wantTeams(o.SAMLOrg, o.signIn("bob", "Sales,IT"), "Sales,IT")
 	o.wantProblem("missing", "missing")
-	connection, _ := o.state().Connection(o.oidc.connection)
+	connection, _ := o.State().Connection(o.oidc.Connection)
 	if h := connection.GroupHistory; h.Arrival != directory.ClaimUnrecorded || h.Reported != nil {
 		t.Errorf("the ledger stored what older nodes cannot read: %+v", h)
 	}
 
-	o.ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
+	o.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
 	o.signIn("ann") // the memberships show that the claim has arrived
-	o.wantTeams(ann)
+	wantTeams(o.SAMLOrg, ann)
 	o.wantProblem("missing", "missing")
 	o.wantRoleAfterSignIn("administrator")
 }

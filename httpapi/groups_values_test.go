@@ -12,7 +12,7 @@ func TestSignInGroups_joinedBeforeTheUpgradeAreReported(t *testing.T) {
 	t.Parallel()
 	o := newGroupOrg(t, "saml", command.Level14)
 	revokes := false
-	o.ledger.SetBeforeApplyHook(func(c command.Command) error {
+	o.Ledger.SetBeforeApplyHook(func(c command.Command) error {
 		if c.Payload.Kind() == command.KindOpenSession {
 			revokes = c.RevokesAccess()
 		}
@@ -20,16 +20,16 @@ func TestSignInGroups_joinedBeforeTheUpgradeAreReported(t *testing.T) {
 	})
 	signInAgain := func() {
 		t.Helper()
-		o.advance(40 * time.Minute)
+		advance(o.SAMLOrg, 40*time.Minute)
 		ann := o.signIn("ann", "Sales,Admins")
-		o.advance(40 * time.Minute)
-		if o.wantTeams(ann, "Sales,Admins"); revokes {
+		advance(o.SAMLOrg, 40*time.Minute)
+		if wantTeams(o.SAMLOrg, ann, "Sales,Admins"); revokes {
 			t.Error("a sign-in that changed nothing waited for all nodes")
 		}
 	}
 	o.signIn("ann", "Sales,Admins")
 	signInAgain()
-	o.ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
+	o.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
 	o.signIn("ann", "Sales,Admins")
 	o.wantProblem("separator", "joined")
 	signInAgain()
@@ -41,8 +41,8 @@ func TestSignInGroups_emptyListOrObjectMeansNoGroups(t *testing.T) {
 	o := newGroupOrg(t, "oidc", command.MaxLevel)
 	o.configure(`"groups":{"claim":"realm_access.roles"}`)
 	for _, empty := range []any{[]any{}, object{}, object{"roles": object{}}} {
-		o.wantTeams(o.signInWithClaims("ann", object{"realm_access": object{"roles": "Admins"}}), "Admins")
-		o.wantTeams(o.signInWithClaims("ann", object{"realm_access": empty}))
+		wantTeams(o.SAMLOrg, o.signInWithClaims("ann", object{"realm_access": object{"roles": "Admins"}}), "Admins")
+		wantTeams(o.SAMLOrg, o.signInWithClaims("ann", object{"realm_access": empty}))
 	}
 	o.wantProblem("")
 }
@@ -51,6 +51,6 @@ func TestSignInGroups_emptyClaimNeedsNoValidUserinfo(t *testing.T) {
 	t.Parallel()
 	o := newGroupOrg(t, "oidc", command.MaxLevel)
 	o.signIn("ann", "Admins")
-	o.oidc.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoNoSub}})
-	o.wantTeams(o.signIn("ann", []string{}...))
+	o.oidc.Provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoNoSub}})
+	wantTeams(o.SAMLOrg, o.signIn("ann", []string{}...))
 }

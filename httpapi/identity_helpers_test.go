@@ -17,8 +17,8 @@ import (
 // workforce is an organization with one connection that creates users just in time, and that can switch between an OpenID
 // Connect provider with two clients and a SAML provider.
 type workforce struct {
-	*samlOrg
-	tenant *tenant
+	*SAMLOrg
+	tenant *Tenant
 	isSAML bool
 }
 
@@ -34,20 +34,20 @@ type idpAccount struct {
 
 func newWorkforce(t *testing.T, isSAML bool) *workforce {
 	t.Helper()
-	o := (&adminEnv{newTestEnv(t, false)}).addSAMLOrg("acme")
-	w := &workforce{samlOrg: o, tenant: &tenant{env: o.testEnv, id: o.id, slug: "acme", connection: directory.ConnectionID(seal.NewID())}}
-	config := oidctest.Config{TLS: o.tls, Now: o.ledger.Now, Outbound: o.parts.Providers.HTTPClient()}
+	o := (&AdminEnv{Env: NewEnv(t, false)}).AddSAMLOrg("acme")
+	w := &workforce{SAMLOrg: o, tenant: &Tenant{Env: o.Env, ID: o.ID, Slug: "acme", Connection: directory.ConnectionID(seal.NewID())}}
+	config := oidctest.Config{TLS: o.TLS, Now: o.Ledger.Now, Outbound: o.Parts.Providers.HTTPClient()}
 	for _, id := range []string{"first", "second"} {
 		config.Clients = append(config.Clients, oidctest.Client{
-			ID: id, Secret: "secret", RedirectURIs: []string{o.origin() + "/signin-oidc/" + string(w.tenant.connection)},
+			ID: id, Secret: "secret", RedirectURIs: []string{o.Origin() + "/signin-oidc/" + string(w.tenant.Connection)},
 		})
 	}
 	var err error
-	if w.tenant.provider, err = oidctest.New(config); err != nil {
+	if w.tenant.Provider, err = oidctest.New(config); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(w.tenant.provider.Close)
-	o.connection.ID = string(w.tenant.connection)
+	t.Cleanup(w.tenant.Provider.Close)
+	o.Connection.ID = string(w.tenant.Connection)
 	if w.useClient("first"); isSAML {
 		w.useSAML("")
 	}
@@ -64,38 +64,38 @@ func forEachWorkforce(t *testing.T, test func(*testing.T, *workforce)) {
 
 // useClient makes the connection use the given client of the OpenID Connect provider.
 func (w *workforce) useClient(id string) {
-	secret, err := w.parts.Keyring.Seal(oidc.ClientSecretScope(testIdentity, w.id, w.tenant.connection), seal.NewSecret("secret"))
+	secret, err := w.Parts.Keyring.Seal(oidc.ClientSecretScope(Identity, w.ID, w.tenant.Connection), seal.NewSecret("secret"))
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
-	w.tenant.propose(&command.PutConnection{
-		ID: w.tenant.connection, Issuer: w.tenant.provider.Issuer(), ClientID: id, ClientSecret: secret, Enabled: true,
+	w.tenant.Propose(&command.PutConnection{
+		ID: w.tenant.Connection, Issuer: w.tenant.Provider.Issuer(), ClientID: id, ClientSecret: secret, Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, JustInTime: true},
 	})
 	w.isSAML = false
 }
 
 func (w *workforce) useSAML(settings string) {
-	w.connect(settings)
+	w.Connect(settings)
 	w.isSAML = true
 }
 
 // signInWith signs in with a new browser, and returns the user's ID or the reason for the refusal.
 func (w *workforce) signInWith(a idpAccount) string {
-	w.t.Helper()
-	b := w.newBrowser()
+	w.T.Helper()
+	b := w.NewBrowser()
 	if w.isSAML {
-		w.answerSAML(b, w.startSAML(b), a.fillResponse)
+		w.AnswerSAML(b, w.StartSAML(b), a.fillResponse)
 	} else {
 		claims := map[string]any{"email": nil, "name": nil, "preferred_username": nil}
 		for name, value := range a.values("preferred_username", a.nameID) {
 			claims[name] = value
 		}
-		w.tenant.addIdPUser(a.id, "login@idp.example", claims)
-		w.tenant.signInViaOrgLink(b, "login@idp.example")
-		w.tenant.provider.RemoveUser(a.id)
+		w.tenant.AddIdPUser(a.id, "login@idp.example", claims)
+		w.tenant.SignInViaOrgLink(b, "login@idp.example")
+		w.tenant.Provider.RemoveUser(a.id)
 	}
-	return cmp.Or(string(w.sessionUserID(b)), w.lastSAMLReason())
+	return cmp.Or(string(w.SessionUserID(b)), w.LastSAMLReason())
 }
 
 // values returns the account's claims or attributes that are not empty, together with one more.
@@ -131,42 +131,42 @@ func withQualifier(qualifier string) func(*samltest.Response) {
 
 // want checks the user's ID, or the reason for the refusal.
 func (w *workforce) want(want any, a idpAccount) {
-	w.t.Helper()
+	w.T.Helper()
 	if reason, ok := want.(oidc.Reason); ok {
 		want = string(reason)
 	}
 	if got := w.signInWith(a); got != want {
-		w.t.Errorf("the sign-in of %+v gave %s, want %s", a, got, want)
+		w.T.Errorf("the sign-in of %+v gave %s, want %s", a, got, want)
 	}
 }
 
 // wantNewUser checks that a sign-in creates a user, and returns the user's ID.
 func (w *workforce) wantNewUser(a idpAccount) string {
-	w.t.Helper()
-	before := w.state()
+	w.T.Helper()
+	before := w.State()
 	got := w.signInWith(a)
 	_, existed := before.User(directory.ResourceID(got))
-	if _, exists := w.state().User(directory.ResourceID(got)); existed || !exists {
-		w.t.Fatalf("the sign-in of %+v gave %s, want a new user", a, got)
+	if _, exists := w.State().User(directory.ResourceID(got)); existed || !exists {
+		w.T.Fatalf("the sign-in of %+v gave %s, want a new user", a, got)
 	}
 	return got
 }
 
 func (w *workforce) user(id string) *directory.User {
-	w.t.Helper()
-	user, ok := w.state().User(directory.ResourceID(id))
+	w.T.Helper()
+	user, ok := w.State().User(directory.ResourceID(id))
 	if !ok {
-		w.t.Fatalf("user %s does not exist", id)
+		w.T.Fatalf("user %s does not exist", id)
 	}
 	return user
 }
 
 // edit replaces some fields of a user.
 func (w *workforce) edit(id string, change func(*command.UserFields)) {
-	w.t.Helper()
+	w.T.Helper()
 	fields := command.UserFieldsOf(w.user(id))
 	change(&fields)
-	w.tenant.propose(&command.ReplaceUser{ID: directory.ResourceID(id), UserFields: fields})
+	w.tenant.Propose(&command.ReplaceUser{ID: directory.ResourceID(id), UserFields: fields})
 }
 
 func (w *workforce) deactivate(id string) {
@@ -174,13 +174,13 @@ func (w *workforce) deactivate(id string) {
 }
 
 func (w *workforce) deleteUser(id string) {
-	w.tenant.propose(&command.DeleteUser{ID: directory.ResourceID(id)})
+	w.tenant.Propose(&command.DeleteUser{ID: directory.ResourceID(id)})
 }
 
 // addRenamedUser returns a just-in-time user who was created as ann@, and whose account now has the address ann.lee@. With
 // byOldRelease, the user and the link are stored as v0.19 stored them, under the old address.
 func (w *workforce) addRenamedUser(id string, byOldRelease bool) (user string, renamed idpAccount) {
-	w.t.Helper()
+	w.T.Helper()
 	renamed = idpAccount{id: id, email: "ann.lee@acme.example", name: "Ann Lee"}
 	if !byOldRelease {
 		user = w.wantNewUser(idpAccount{id: id, email: "ann@acme.example", name: "Ann Roe"})
@@ -194,7 +194,7 @@ func (w *workforce) addRenamedUser(id string, byOldRelease bool) (user string, r
 		person.ExternalID = id
 	}
 	user = seal.NewID()
-	w.tenant.propose(&command.CreateUser{ID: directory.ResourceID(user), Source: directory.SourceJIT, UserFields: command.UserFields{
+	w.tenant.Propose(&command.CreateUser{ID: directory.ResourceID(user), Source: directory.SourceJIT, UserFields: command.UserFields{
 		Active: true, UserName: person.UserName, UserNameKey: person.UserName, ExternalID: person.ExternalID,
 		DisplayName: person.DisplayName, Emails: []string{person.Email}, Attributes: person.Document(),
 	}})
@@ -204,12 +204,12 @@ func (w *workforce) addRenamedUser(id string, byOldRelease bool) (user string, r
 
 // linkAsOldRelease creates a link with the command that v0.19 sends for a sign-in.
 func (w *workforce) linkAsOldRelease(user, subject string) {
-	w.t.Helper()
-	c, _ := w.state().Connection(w.tenant.connection)
-	w.tenant.propose(&command.OpenSession{
+	w.T.Helper()
+	c, _ := w.State().Connection(w.tenant.Connection)
+	w.tenant.Propose(&command.OpenSession{
 		ID: directory.SessionID(seal.NewID()), Hash: seal.HashToken(seal.NewID()), User: directory.ResourceID(user),
 		Connection: c.ID, ConnectionVersion: c.Version, Transaction: seal.HashToken(seal.NewID()),
-		TransactionExpiry: directory.Time(w.ledger.Now().UnixMicro()) + 60e6, Lifetime: 60e6, Issuer: c.Issuer, Subject: subject,
+		TransactionExpiry: directory.Time(w.Ledger.Now().UnixMicro()) + 60e6, Lifetime: 60e6, Issuer: c.Issuer, Subject: subject,
 	})
 }
 

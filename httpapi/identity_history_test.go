@@ -37,12 +37,12 @@ func TestIdentity_recreatedSAMLConnectionMayHaveNewNameIDs(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
 	ann := w.wantNewUser(idpAccount{id: "p1", email: "ann@acme.example", name: "Ann"})
-	old, _ := w.state().Connection(w.tenant.connection)
-	w.ledger.Clock.Advance(time.Second)
-	w.tenant.propose(&command.DeleteConnection{ID: old.ID})
+	old, _ := w.State().Connection(w.tenant.Connection)
+	w.Ledger.Clock.Advance(time.Second)
+	w.tenant.Propose(&command.DeleteConnection{ID: old.ID})
 	again := command.NewPutConnection(old)
 	again.ExpectVersion = 0
-	w.tenant.propose(again)
+	w.tenant.Propose(again)
 	w.want(ann, idpAccount{id: "p2", email: "ann@acme.example", name: "Ann"})
 }
 
@@ -52,7 +52,7 @@ func TestIdentity_invitedUsersNewAddressIsRemembered(t *testing.T) {
 	users := map[string]string{}
 	for _, name := range []string{"ann", "lea"} {
 		address := name + "@acme.example"
-		users[name] = string(w.tenant.addUser(directory.SourceInvited, address, address))
+		users[name] = string(w.tenant.AddUser(directory.SourceInvited, address, address))
 		w.want(users[name], idpAccount{id: name, email: address})
 		w.want(users[name], idpAccount{id: name, email: name + ".new@acme.example"})
 	}
@@ -62,7 +62,7 @@ func TestIdentity_invitedUsersNewAddressIsRemembered(t *testing.T) {
 	w.want(oidc.ReasonInactive, idpAccount{id: "p0", email: "lea.new@acme.example"})
 	w.want(oidc.ReasonDifferentAccount, idpAccount{id: "p1", email: "ann@acme.example"})
 	w.want(oidc.ReasonNewcomerTaken, idpAccount{id: "p2", email: "ann.new@acme.example"})
-	w.call("PATCH", "/users/"+users["ann"], `{"email":"ann.new@acme.example"}`, nil)
+	w.Call("PATCH", "/users/"+users["ann"], `{"email":"ann.new@acme.example"}`, nil)
 	w.want(users["ann"], idpAccount{id: "p2", email: "ann.new@acme.example"})
 }
 
@@ -73,14 +73,14 @@ func TestIdentity_linksFromV019KeepTheirUsers(t *testing.T) {
 	account.response = withQualifier("https://other.example")
 	w.want(ann, account)
 
-	bob := w.putSCIMUser("", true, "e1", "e1@acme.example", "bob@acme.example")
+	bob := w.PutSCIMUser("", true, "e1", "e1@acme.example", "bob@acme.example")
 	w.linkAsOldRelease(bob, "address:bob@acme.example")
 	w.want(bob, idpAccount{nameID: "bob@acme.example", email: "robert@acme.example"})
 
 	// The account may be the user's or the next holder's, so it gets neither the user nor a new one.
-	cat := string(w.tenant.addUser(directory.SourceJIT, "cat@acme.example", "cat@acme.example"))
+	cat := string(w.tenant.AddUser(directory.SourceJIT, "cat@acme.example", "cat@acme.example"))
 	w.linkAsOldRelease(cat, "address:cat@acme.example")
-	w.call("PATCH", "/users/"+cat, `{"email":"cat.new@acme.example"}`, nil)
+	w.Call("PATCH", "/users/"+cat, `{"email":"cat.new@acme.example"}`, nil)
 	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "cat@acme.example"})
 	w.want(cat, idpAccount{nameID: "cat.new@acme.example"})
 }
@@ -88,20 +88,20 @@ func TestIdentity_linksFromV019KeepTheirUsers(t *testing.T) {
 func TestIdentity_userWithoutAddressBelongsToTheConnectionOfTheirLink(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
-	w.call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
-	john := w.putSCIMUser("", true, "jsmith")
-	w.tenant.propose(&command.PutConnection{
-		ID: "parent", Issuer: w.tenant.provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
+	w.Call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
+	john := w.PutSCIMUser("", true, "jsmith")
+	w.tenant.Propose(&command.PutConnection{
+		ID: "parent", Issuer: w.tenant.Provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	w.tenant.propose(&command.PutLink{Connection: "parent", Subject: "john", User: directory.ResourceID(john)})
+	w.tenant.Propose(&command.PutLink{Connection: "parent", Subject: "john", User: directory.ResourceID(john)})
 	w.wantNewUser(idpAccount{nameID: "jsmith", email: "jane@acme.example"})
 }
 
 func TestIdentity_internalAddressDoesNotContradictAUserName(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
-	john := w.putSCIMUser("", true, "jsmith", "john@acme.example")
+	john := w.PutSCIMUser("", true, "jsmith", "john@acme.example")
 	w.want(oidc.ReasonAmbiguousUser, idpAccount{nameID: "jsmith", email: "jane@corp.local"})
 	w.want(john, idpAccount{nameID: "jsmith", email: "jsmith@corp.local"})
 }
@@ -109,20 +109,20 @@ func TestIdentity_internalAddressDoesNotContradictAUserName(t *testing.T) {
 func TestIdentity_invitationToAnAliasDoesNotBlockItsUser(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	w.tenant.propose(&command.CreateUser{
+	w.tenant.Propose(&command.CreateUser{
 		ID: directory.ResourceID(seal.NewID()), Source: directory.SourceInvited,
-		UserFields: newUserFields("ann.lee@acme.example", true, "ann.lee@acme.example"),
+		UserFields: NewUserFields("ann.lee@acme.example", true, "ann.lee@acme.example"),
 	})
-	ann := w.putSCIMUser("", true, "alee@acme.example", "alee@acme.example", "ann.lee@acme.example")
+	ann := w.PutSCIMUser("", true, "alee@acme.example", "alee@acme.example", "ann.lee@acme.example")
 	w.want(ann, idpAccount{id: "a", nameID: "alee@acme.example", email: "ann.lee@acme.example"})
 }
 
 func TestIdentity_leaversFormerAddressIsFreeForAnotherAccount(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	ann := w.putSCIMUser("", true, "ann@acme.example", "ann@acme.example")
+	ann := w.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example")
 	w.linkAsOldRelease(ann, "s1")
-	w.putSCIMUser(ann, false, "ann.lee@acme.example", "ann.lee@acme.example")
+	w.PutSCIMUser(ann, false, "ann.lee@acme.example", "ann.lee@acme.example")
 	w.wantNewUser(idpAccount{id: "s2", email: "ann@acme.example"})
 }
 
@@ -138,14 +138,14 @@ func TestIdentity_removingADuplicateLeadsToTheProvisionedUser(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	for name, remove := range map[string]func(string){
-		"unlinked": func(id string) { w.call("DELETE", "/users/"+id+"/links", "", nil) }, "deleted": w.deleteUser,
+		"unlinked": func(id string) { w.Call("DELETE", "/users/"+id+"/links", "", nil) }, "deleted": w.deleteUser,
 	} {
 		account := idpAccount{id: "00u-0123456789-" + name, email: name + "@acme.example"}
 		duplicate := w.wantNewUser(account)
-		w.ledger.Clock.Advance(time.Second)
+		w.Ledger.Clock.Advance(time.Second)
 		account.email = name + ".new@acme.example"
-		provisioned := w.putSCIMUser("", true, account.email, account.email)
-		w.ledger.Clock.Advance(time.Second)
+		provisioned := w.PutSCIMUser("", true, account.email, account.email)
+		w.Ledger.Clock.Advance(time.Second)
 		remove(duplicate)
 		w.want(provisioned, account)
 	}
@@ -154,9 +154,9 @@ func TestIdentity_removingADuplicateLeadsToTheProvisionedUser(t *testing.T) {
 func TestIdentity_unlinkedLeaverStaysOut(t *testing.T) {
 	t.Parallel()
 	w, renamed := newWorkforce(t, true), idpAccount{id: "p1", email: "ann.lee@acme.example"}
-	ann := string(w.tenant.addUser(directory.SourceInvited, "ann@acme.example", "ann@acme.example"))
+	ann := string(w.tenant.AddUser(directory.SourceInvited, "ann@acme.example", "ann@acme.example"))
 	w.want(ann, idpAccount{id: "p1", email: "ann@acme.example"})
-	w.call("DELETE", "/users/"+ann+"/links", "", nil)
+	w.Call("DELETE", "/users/"+ann+"/links", "", nil)
 	w.deleteUser(ann)
 	w.want(oidc.ReasonInactive, renamed)
 }
@@ -176,7 +176,7 @@ func TestJustInTime_ownersEditFromV019Stays(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	ann, account := w.addRenamedUser("s1", true)
-	w.call("PATCH", "/users/"+ann, `{"email":"lee@acme.example"}`, nil)
+	w.Call("PATCH", "/users/"+ann, `{"email":"lee@acme.example"}`, nil)
 	if w.want(ann, account); w.user(ann).Email() != "lee@acme.example" {
 		t.Errorf("the address is %s", w.user(ann).Email())
 	}
@@ -187,24 +187,24 @@ func TestJustInTime_ownersEditFromV019Stays(t *testing.T) {
 func TestIdentity_erasureRemovesTheAccountsAddressFromTheLog(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	dan := w.tenant.addUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
+	dan := w.tenant.AddUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
 	w.want(string(dan), idpAccount{id: "d", email: "dan@acme.example"})
 	w.want(string(dan), idpAccount{id: "d", email: "gil@other.example"})
 	w.want(oidc.ReasonNewcomerDomain, idpAccount{id: "recreated", email: "gil@other.example"})
-	w.flushRefusals()
-	w.tenant.propose(&command.DeleteUser{ID: dan, Erase: true})
-	if log := w.do(adminRequest{method: "GET", path: w.path + "/sign-ins"}); strings.Contains(log.body, "gil@") {
-		t.Errorf("the log has %s", log.body)
+	w.FlushRefusals()
+	w.tenant.Propose(&command.DeleteUser{ID: dan, Erase: true})
+	if log := w.Do(AdminRequest{Method: "GET", Path: w.Path + "/sign-ins"}); strings.Contains(log.Body, "gil@") {
+		t.Errorf("the log has %s", log.Body)
 	}
 }
 
 func TestIdentity_deletedUsersExternalIDTakesNoEarlierInvitation(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	cat := w.putSCIMUser("", true, "cat@acme.example", "cat@acme.example")
+	cat := w.PutSCIMUser("", true, "cat@acme.example", "cat@acme.example")
 	w.edit(cat, func(f *command.UserFields) { f.ExternalID = "c" })
-	w.tenant.addUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
-	w.ledger.Clock.Advance(time.Second)
+	w.tenant.AddUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
+	w.Ledger.Clock.Advance(time.Second)
 	w.deleteUser(cat)
 	w.want(oidc.ReasonInactive, idpAccount{id: "c", email: "dan@acme.example"})
 }
@@ -213,7 +213,7 @@ func TestIdentity_leaverOfAnotherConnectionStaysOutByALongName(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	w.addParentConnection()
-	leaver := w.putSCIMUser("", false, "chris@parent.example", "chris@parent.example")
+	leaver := w.PutSCIMUser("", false, "chris@parent.example", "chris@parent.example")
 	w.edit(leaver, func(f *command.UserFields) { f.ExternalID = "christopher.johnson" })
 	w.want(oidc.ReasonInactive, idpAccount{id: "christopher.johnson", email: "chris@acme.example"})
 }
@@ -221,15 +221,15 @@ func TestIdentity_leaverOfAnotherConnectionStaysOutByALongName(t *testing.T) {
 func TestIdentity_linkAtADisabledConnectionIdentifiesAtItsSuccessor(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	ann := string(w.tenant.addUser(directory.SourceInvited, "ann@acme.example", "ann@acme.example"))
-	bob := string(w.tenant.addUser(directory.SourceInvited, "bob@acme.example", "bob@acme.example"))
+	ann := string(w.tenant.AddUser(directory.SourceInvited, "ann@acme.example", "ann@acme.example"))
+	bob := string(w.tenant.AddUser(directory.SourceInvited, "bob@acme.example", "bob@acme.example"))
 	w.linkAtOldConnection(ann, "a")
 	account := idpAccount{id: "a", email: "bob@acme.example"}
 	w.want(ann, account)
 
 	for _, link := range w.linksOf(ann) {
-		if link.Connection == w.connection.ID {
-			w.call("DELETE", "/users/"+ann+"/links/"+link.ID, "", nil)
+		if link.Connection == w.Connection.ID {
+			w.Call("DELETE", "/users/"+ann+"/links/"+link.ID, "", nil)
 		}
 	}
 	w.want(bob, account)
@@ -238,10 +238,10 @@ func TestIdentity_linkAtADisabledConnectionIdentifiesAtItsSuccessor(t *testing.T
 func TestIdentity_sharedExternalIDRulesOutOtherUsers(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	w.putSCIMUser("", true, "ann", "ann@acme.example")
+	w.PutSCIMUser("", true, "ann", "ann@acme.example")
 	var twin string
 	for _, name := range []string{"bob", "robert"} {
-		twin = w.putSCIMUser("", true, name, name+"@acme.example")
+		twin = w.PutSCIMUser("", true, name, name+"@acme.example")
 		w.edit(twin, func(f *command.UserFields) { f.ExternalID = "b" })
 	}
 	w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "b", email: "ann@acme.example"})
@@ -252,7 +252,7 @@ func TestIdentity_nameThatAnOldReleaseStoredWithoutItsSpaceIsTheSame(t *testing.
 	t.Parallel()
 	w := newWorkforce(t, true)
 	person, ann := directory.Person{UserName: "ann@acme.example", DisplayName: "AnnLee", Email: "ann@acme.example"}, seal.NewID()
-	w.tenant.propose(&command.CreateUser{ID: directory.ResourceID(ann), Source: directory.SourceJIT, UserFields: command.UserFields{
+	w.tenant.Propose(&command.CreateUser{ID: directory.ResourceID(ann), Source: directory.SourceJIT, UserFields: command.UserFields{
 		Active: true, UserName: person.UserName, UserNameKey: person.UserName, DisplayName: person.DisplayName,
 		Emails: []string{person.Email}, Attributes: person.Document(),
 	}})
@@ -263,9 +263,9 @@ func TestIdentity_nameThatAnOldReleaseStoredWithoutItsSpaceIsTheSame(t *testing.
 func TestIdentity_formerAddressDoesNotMoveALinkToAnotherNameID(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
-	bob := w.putSCIMUser("", true, "1002", "bob@acme.example")
+	bob := w.PutSCIMUser("", true, "1002", "bob@acme.example")
 	w.want(bob, idpAccount{nameID: "1001", email: "bob@acme.example"})
-	w.putSCIMUser(bob, true, "1002", "robert@acme.example")
+	w.PutSCIMUser(bob, true, "1002", "robert@acme.example")
 	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "1002", email: "bob@acme.example"})
 	w.want(bob, idpAccount{nameID: "1001", email: "robert@acme.example"})
 }
@@ -274,10 +274,10 @@ func TestIdentity_linkByAFormerNameEndsWhenTheUserMovesToAnotherConnection(t *te
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "bob"}
 	w.addParentConnection()
-	bob := w.putSCIMUser("", true, "bob", "bob@acme.example")
+	bob := w.PutSCIMUser("", true, "bob", "bob@acme.example")
 	withAddress := idpAccount{nameID: "bob", email: "bob@acme.example"}
 	w.want(bob, withAddress)
-	w.putSCIMUser(bob, true, "rlee", "rlee@parent.example")
+	w.PutSCIMUser(bob, true, "rlee", "rlee@parent.example")
 	w.want(oidc.ReasonLinkConflict, withAddress)
 	w.want(oidc.ReasonNewcomerNoEmail, account)
 }
@@ -293,9 +293,9 @@ func TestIdentity_leaverAtAnotherConnectionLosesTheJustInTimeUserToo(t *testing.
 
 // addParentConnection adds the domain parent.example, with a connection of its own.
 func (w *workforce) addParentConnection() {
-	w.call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
-	w.tenant.propose(&command.PutConnection{
-		ID: "parent", Issuer: w.tenant.provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
+	w.Call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
+	w.tenant.Propose(&command.PutConnection{
+		ID: "parent", Issuer: w.tenant.Provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
 }

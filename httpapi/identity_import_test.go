@@ -12,22 +12,22 @@ import (
 
 // importAnn imports a row with the address ann@, and with the given account unless it is empty.
 func (w *workforce) importAnn(referenceID, subject string) api.ImportOutcome {
-	w.t.Helper()
+	w.T.Helper()
 	row := api.ImportPerson{ReferenceID: referenceID, Resource: json.RawMessage(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],
 		"userName":"ann@acme.example","active":true,"emails":[{"value":"ann@acme.example"}]}`)}
 	if subject != "" {
-		row.Accounts = []api.ImportAccount{{Issuer: w.tenant.provider.Issuer(), ClientID: "first", Subject: subject}}
+		row.Accounts = []api.ImportAccount{{Issuer: w.tenant.Provider.Issuer(), ClientID: "first", Subject: subject}}
 	}
 	people, err := json.Marshal([]api.ImportPerson{row})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
-	got := w.do(adminRequest{
-		method: "POST", path: "/api/v1/imports", body: fmt.Sprintf(`{"organization":{"known_as":"acme"},"people":%s}`, people),
+	got := w.Do(AdminRequest{
+		Method: "POST", Path: "/api/v1/imports", Body: fmt.Sprintf(`{"organization":{"known_as":"acme"},"people":%s}`, people),
 	})
 	var out api.ImportOutcomes
-	if err := json.Unmarshal([]byte(got.body), &out); err != nil || len(out.People) != 1 {
-		w.t.Fatalf("%d\n%s", got.status, got.body)
+	if err := json.Unmarshal([]byte(got.Body), &out); err != nil || len(out.People) != 1 {
+		w.T.Fatalf("%d\n%s", got.Status, got.Body)
 	}
 	return out.People[0]
 }
@@ -36,7 +36,7 @@ func TestIdentity_importOfARowFromBeforeARename(t *testing.T) {
 	t.Parallel()
 	keep := func(*workforce, string) {}
 	identify := func(w *workforce, user string) {
-		w.tenant.propose(&command.PutReferences{References: []directory.Reference{{Kind: directory.ReferenceUser, ID: user, Value: "1"}}})
+		w.tenant.Propose(&command.PutReferences{References: []directory.Reference{{Kind: directory.ReferenceUser, ID: user, Value: "1"}}})
 	}
 	for name, c := range map[string]struct {
 		change               func(*workforce, string)

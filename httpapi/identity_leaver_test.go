@@ -15,13 +15,13 @@ func TestIdentity_leaverDoesNotGetAColleagueWithTheSameAddress(t *testing.T) {
 		if !w.isSAML {
 			account.id = "j"
 		}
-		w.putSCIMUser("", true, "manager", "store@acme.example")
-		w.putSCIMUser("", false, "jsmith", "store@acme.example")
+		w.PutSCIMUser("", true, "manager", "store@acme.example")
+		w.PutSCIMUser("", false, "jsmith", "store@acme.example")
 		w.want(oidc.ReasonInactive, account)
 
 		account.nameID, account.email = "adoe", "ann@acme.example"
-		w.putSCIMUser("", false, "adoe", "ann@acme.example")
-		w.putSCIMUser("", true, "alee", "ann@acme.example")
+		w.PutSCIMUser("", false, "adoe", "ann@acme.example")
+		w.PutSCIMUser("", true, "alee", "ann@acme.example")
 		w.want(oidc.ReasonInactive, account)
 	})
 }
@@ -29,34 +29,34 @@ func TestIdentity_leaverDoesNotGetAColleagueWithTheSameAddress(t *testing.T) {
 func TestIdentity_leaversLinkByNameGivesWayOnlyToANewHire(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
-	w.putSCIMUser("", true, "e1", "boss@acme.example")
-	leaver := w.putSCIMUser("", true, "e2", "john@acme.example")
+	w.PutSCIMUser("", true, "e1", "boss@acme.example")
+	leaver := w.PutSCIMUser("", true, "e2", "john@acme.example")
 	w.want(leaver, idpAccount{nameID: "jsmith", email: "john@acme.example"})
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	w.deactivate(leaver)
 	w.want(oidc.ReasonInactive, idpAccount{nameID: "jsmith", email: "boss@acme.example"})
-	w.want(w.putSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
+	w.want(w.PutSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
 }
 
 func TestIdentity_forwardedAddressDoesNotConfirmAShortName(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
-	colleague := w.putSCIMUser("", true, "1004", "fay@acme.example")
-	leaver := w.putSCIMUser("", true, "1005", "eve@acme.example")
-	w.ledger.Clock.Advance(time.Second)
+	colleague := w.PutSCIMUser("", true, "1004", "fay@acme.example")
+	leaver := w.PutSCIMUser("", true, "1005", "eve@acme.example")
+	w.Ledger.Clock.Advance(time.Second)
 	w.deleteUser(leaver)
-	w.putSCIMUser(colleague, true, "1004", "fay@acme.example", "eve@acme.example")
+	w.PutSCIMUser(colleague, true, "1004", "fay@acme.example", "eve@acme.example")
 	w.want(oidc.ReasonInactive, idpAccount{id: "1004", email: "eve@acme.example"})
 	w.want(colleague, idpAccount{id: "1004", email: "fay@acme.example"})
 }
 
 // linkAtOldConnection links an account to a user at a disabled connection that has the same issuer as the workforce's.
 func (w *workforce) linkAtOldConnection(user, subject string) {
-	w.tenant.propose(&command.PutConnection{
-		ID: "old", Issuer: w.tenant.provider.Issuer(), ClientID: "old",
+	w.tenant.Propose(&command.PutConnection{
+		ID: "old", Issuer: w.tenant.Provider.Issuer(), ClientID: "old",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	w.tenant.propose(&command.PutLink{Connection: "old", Subject: subject, User: directory.ResourceID(user)})
+	w.tenant.Propose(&command.PutLink{Connection: "old", Subject: subject, User: directory.ResourceID(user)})
 }
 
 func TestIdentity_deactivatedUsersEarlierLinkDoesNotBlockALaterUser(t *testing.T) {
@@ -70,15 +70,15 @@ func TestIdentity_deactivatedUsersEarlierLinkDoesNotBlockALaterUser(t *testing.T
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkforce(t, false)
-			w.putSCIMUser("", true, "boss", "boss@acme.example")
-			leaver := w.putSCIMUser("", true, "ann", "ann@acme.example")
+			w.PutSCIMUser("", true, "boss", "boss@acme.example")
+			leaver := w.PutSCIMUser("", true, "ann", "ann@acme.example")
 			link(w, leaver)
-			w.ledger.Clock.Advance(time.Second)
+			w.Ledger.Clock.Advance(time.Second)
 			w.deactivate(leaver)
 			rehired := idpAccount{id: "a", email: "ann.ext@acme.example"}
 			w.want(oidc.ReasonInactive, rehired)
 			w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "boss@acme.example"})
-			contractor := string(w.tenant.addUser(directory.SourceInvited, rehired.email, rehired.email))
+			contractor := string(w.tenant.AddUser(directory.SourceInvited, rehired.email, rehired.email))
 			w.want(contractor, rehired)
 			w.useClient("second")
 			w.useClient("first")
@@ -90,10 +90,10 @@ func TestIdentity_deactivatedUsersEarlierLinkDoesNotBlockALaterUser(t *testing.T
 func TestIdentity_leaverDoesNotGetAnOlderInvitedUserWithTheSameAddress(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	w.tenant.addUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
+	w.tenant.AddUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
 	leaver, account := w.provision("dlee", "id-dan", "dan@acme.example"), idpAccount{id: "id-dan", email: "dan@acme.example"}
 	w.want(leaver, account)
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	w.deleteUser(leaver)
 	w.want(oidc.ReasonInactive, account)
 }
@@ -101,11 +101,11 @@ func TestIdentity_leaverDoesNotGetAnOlderInvitedUserWithTheSameAddress(t *testin
 func TestIdentity_newHireWithAnotherIDGetsTheNamesOfADeactivatedUser(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	leaver := w.putSCIMUser("", true, "ann", "ann@acme.example")
+	leaver := w.PutSCIMUser("", true, "ann", "ann@acme.example")
 	account := idpAccount{id: "old", nameID: "ann", email: "ann@acme.example"}
 	w.want(leaver, account)
 	w.deactivate(leaver)
-	newHire := w.putSCIMUser("", true, "e2", "ann@acme.example")
+	newHire := w.PutSCIMUser("", true, "e2", "ann@acme.example")
 	w.want(oidc.ReasonInactive, account)
 	account.id = "new"
 	w.want(newHire, account)
@@ -113,7 +113,7 @@ func TestIdentity_newHireWithAnotherIDGetsTheNamesOfADeactivatedUser(t *testing.
 
 // provisionNamed creates a SCIM user with a display name, one second after the previous step.
 func (w *workforce) provisionNamed(name, userName string, emails ...string) string {
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	id := w.provision(userName, "", emails...)
 	w.edit(id, func(f *command.UserFields) {
 		f.DisplayName, f.Attributes = name, directory.WithDisplayName(f.Attributes, name)
@@ -130,7 +130,7 @@ func TestIdentity_transferWorksIfTheNewUserIsCreatedFirst(t *testing.T) {
 			w.linkAtOldConnection(old, "a")
 			w.provisionNamed("Bob Roe", "bob", "bob@acme.example")
 			transferred := w.provisionNamed("Ann Lee", "alee", "alee@acme.example")
-			w.ledger.Clock.Advance(time.Second)
+			w.Ledger.Clock.Advance(time.Second)
 			remove(w, old)
 			w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "bob@acme.example"})
 			w.want(transferred, idpAccount{id: "a", email: "alee@acme.example"})
@@ -155,7 +155,7 @@ func TestIdentity_unlinkingAtASuccessorKeepsTheUserAndTheLeaver(t *testing.T) {
 	w.linkAtOldConnection(ann, "a")
 	for range 2 {
 		w.want(ann, account)
-		w.call("POST", "/connections/"+w.connection.ID+"/reset-links", `{}`, nil)
+		w.Call("POST", "/connections/"+w.Connection.ID+"/reset-links", `{}`, nil)
 	}
 	w.deactivate(ann)
 	w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "ann.lee@acme.example"})
@@ -169,7 +169,7 @@ func TestIdentity_leaverDoesNotGetAnotherAccountsUserWithTheSameNickname(t *test
 	leaver := w.provision("e2", "hal", "hal@acme.example")
 	w.want(leaver, idpAccount{id: "h", email: "hal@acme.example"})
 	w.useClient("second")
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	w.edit(leaver, func(f *command.UserFields) {
 		f.ExternalID, f.Emails, f.Active = "cat", []string{"cat@acme.example"}, false
 	})
@@ -192,7 +192,7 @@ func TestIdentity_leaverDoesNotGetANamesakeIfALinkOrSCIMSaysWhoTheyAre(t *testin
 			c.account.email = "john@acme.example"
 			w.want(leaver, c.account)
 			w.provisionNamed("John Smith", "e2", "john.smith@acme.example")
-			w.ledger.Clock.Advance(time.Second)
+			w.Ledger.Clock.Advance(time.Second)
 			c.remove(w, leaver)
 			c.account.email = "john.smith@acme.example"
 			w.want(oidc.ReasonInactive, c.account)
@@ -216,7 +216,7 @@ func TestIdentity_aliasThatIsANewHiresAddressDoesNotConfirmALinkByName(t *testin
 func TestIdentity_leaverDoesNotGetAnOlderColleagueWhoseNicknameTheyTook(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		w.provision("e1", "ann", "ann@acme.example")
-		w.ledger.Clock.Advance(time.Second)
+		w.Ledger.Clock.Advance(time.Second)
 		leaver := w.provision("e2", "bob", "bob@acme.example")
 		w.want(leaver, idpAccount{id: "b", email: "bob@acme.example"})
 		w.edit(leaver, func(f *command.UserFields) {
@@ -233,7 +233,7 @@ func TestIdentity_linkByNameIsRefusedOnceSCIMHasGivenItsAddressToANewUser(t *tes
 	w.want(ann, account)
 	w.edit(ann, func(f *command.UserFields) { f.Emails = []string{"ann.lee@acme.example"} })
 	w.want(ann, account)
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	w.provision("e2", "", "ann@acme.example")
 	w.want(oidc.ReasonLinkConflict, account)
 	w.want(ann, idpAccount{nameID: "7", email: "ann.lee@acme.example"})
@@ -243,10 +243,10 @@ func TestIdentity_olderDeactivatedRecordDoesNotSpeakAgainstALinkedUsersAlias(t *
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "aroe", email: "ann@acme.example"}
 	w.deactivate(w.provision("contractor", "", "ann@acme.example"))
-	w.ledger.Clock.Advance(time.Second)
-	ann := w.putSCIMUser("", true, "aroe", "ann@acme.example")
+	w.Ledger.Clock.Advance(time.Second)
+	ann := w.PutSCIMUser("", true, "aroe", "ann@acme.example")
 	w.want(ann, account)
-	w.putSCIMUser(ann, true, "alee", "ann.lee@acme.example", "ann@acme.example")
+	w.PutSCIMUser(ann, true, "alee", "ann.lee@acme.example", "ann@acme.example")
 	w.want(ann, account)
 }
 
@@ -257,7 +257,7 @@ func TestIdentity_leaverWhomSCIMDeletedLosesTheJustInTimeUserToo(t *testing.T) {
 	twin := w.provision("robert", account.id, "robert@acme.example")
 	w.deprovision(twin)
 	w.want(oidc.ReasonInactive, account)
-	w.tenant.propose(&command.EraseUser{ID: directory.ResourceID(twin)})
+	w.tenant.Propose(&command.EraseUser{ID: directory.ResourceID(twin)})
 	w.want(bob, account)
 }
 
@@ -284,9 +284,9 @@ func TestIdentity_linkWhoseNameAndAddressSCIMHasTakenNeedsTheDisplayName(t *test
 func TestIdentity_linkByAUserNameKeepsAnAddressThatWasNeverTheUsers(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "adm-ann@acme.example", email: "ann@acme.example"}
-	admin := w.putSCIMUser("", true, account.nameID)
+	admin := w.PutSCIMUser("", true, account.nameID)
 	w.want(admin, account)
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	w.provision("ann@acme.example", "", "ann@acme.example")
 	w.want(admin, account)
 }
@@ -295,7 +295,7 @@ func TestIdentity_leaverWhoseOlderUserGotTheirIDLosesTheJustInTimeUserToo(t *tes
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	twin := w.provision("robert", "robert", "robert@acme.example")
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	bob := w.wantNewUser(account)
 	w.edit(twin, func(f *command.UserFields) { f.ExternalID = account.id })
 	w.deprovision(twin)
@@ -306,11 +306,11 @@ func TestIdentity_leaverWhoseOlderUserGotTheirIDLosesTheJustInTimeUserToo(t *tes
 
 // deprovision deletes a user as the identity provider.
 func (w *workforce) deprovision(id string) {
-	w.t.Helper()
-	w.ledger.Clock.Advance(time.Second)
-	deletion := command.Command{Organization: w.id, Actor: "token:token", Payload: &command.DeleteUser{ID: directory.ResourceID(id)}}
-	if _, err := w.ledger.Propose(w.t.Context(), deletion); err != nil {
-		w.t.Fatal(err)
+	w.T.Helper()
+	w.Ledger.Clock.Advance(time.Second)
+	deletion := command.Command{Organization: w.ID, Actor: "token:token", Payload: &command.DeleteUser{ID: directory.ResourceID(id)}}
+	if _, err := w.Ledger.Propose(w.T.Context(), deletion); err != nil {
+		w.T.Fatal(err)
 	}
 }
 
@@ -318,13 +318,13 @@ func TestIdentity_convertedUserIsToldApartFromTheNextHolderOfTheirNames(t *testi
 	t.Parallel()
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
 		w, account := newWorkforce(t, true), idpAccount{nameID: "jsmith", email: "jsmith@acme.example", name: "John Lee"}
-		john := w.putSCIMUser("", true, "jsmith", "jsmith@acme.example")
+		john := w.PutSCIMUser("", true, "jsmith", "jsmith@acme.example")
 		if byOldRelease {
 			w.linkAsOldRelease(john, "name:jsmith")
 		} else {
 			w.want(john, account)
 		}
-		w.putSCIMUser(john, true, "jlee@acme.example", "jlee@acme.example")
+		w.PutSCIMUser(john, true, "jlee@acme.example", "jlee@acme.example")
 		w.edit(john, func(f *command.UserFields) { f.DisplayName = "John Lee" })
 		w.convertToInvited(john)
 		w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "jsmith", email: "jsmith@acme.example", name: "Jane Smith"})
@@ -333,17 +333,17 @@ func TestIdentity_convertedUserIsToldApartFromTheNextHolderOfTheirNames(t *testi
 }
 
 func (w *workforce) convertToInvited(id string) {
-	w.tenant.propose(&command.ConvertUsers{IDs: []directory.ResourceID{directory.ResourceID(id)}, To: directory.SourceInvited})
+	w.tenant.Propose(&command.ConvertUsers{IDs: []directory.ResourceID{directory.ResourceID(id)}, To: directory.SourceInvited})
 }
 
 func TestIdentity_leaverDoesNotReturnToAConvertedUserWhoseLinkMoved(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	twin := w.provision("robert", "robert", "robert@acme.example")
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	w.convertToInvited(w.wantNewUser(account))
 	w.edit(twin, func(f *command.UserFields) { f.ExternalID = account.id })
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	w.want(twin, account)
 	w.deprovision(twin)
 	w.want(oidc.ReasonInactive, account)
@@ -353,16 +353,16 @@ func TestIdentity_leaverLosesAConvertedUserWhomAnOldReleaseCreatedJustInTime(t *
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	twin := w.provision("robert", "robert", "robert@acme.example")
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	bob := w.store(directory.SourceJIT, account.email, account.id, account.email)
 	w.linkAsOldRelease(bob, account.id)
 	w.convertToInvited(bob)
 	w.want(bob, account)
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	w.edit(twin, func(f *command.UserFields) { f.ExternalID = account.id })
 	w.deprovision(twin)
 	w.want(oidc.ReasonInactive, account)
-	w.tenant.propose(&command.EraseUser{ID: directory.ResourceID(twin)})
+	w.tenant.Propose(&command.EraseUser{ID: directory.ResourceID(twin)})
 	w.want(bob, account)
 }
 
@@ -371,7 +371,7 @@ func TestIdentity_convertedUserOutlivesTheUserWhomSCIMReplacedWithThem(t *testin
 		w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 		old := w.provision("robert", account.id, "robert@acme.example")
 		w.deactivate(old)
-		w.ledger.Clock.Advance(time.Second)
+		w.Ledger.Clock.Advance(time.Second)
 		bob := w.provision("bob", account.id, account.email)
 		if byOldRelease {
 			w.linkAsOldRelease(bob, account.id)
@@ -389,7 +389,7 @@ func TestIdentity_convertedUserOutlivesAnOlderUserWhomSCIMRemovedAfterCreatingTh
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	old := w.provision("robert", account.id, "robert@acme.example")
 	w.want(old, account)
-	w.ledger.Clock.Advance(time.Second)
+	w.Ledger.Clock.Advance(time.Second)
 	bob := w.provision("bob", account.id, account.email)
 	w.deactivate(old)
 	w.want(bob, account)

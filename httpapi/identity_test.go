@@ -14,10 +14,10 @@ import (
 
 func TestIdentity_addressOutranksAnEqualUserName(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
-		ann := w.putSCIMUser("", true, "1001", "ann@acme.example")
+		ann := w.PutSCIMUser("", true, "1001", "ann@acme.example")
 		bob := idpAccount{id: "1001", nameID: "1001", email: "bob@acme.example"}
 		w.want(oidc.ReasonAmbiguousUser, bob)
-		w.want(w.putSCIMUser("", true, "bob@acme.example", "bob@acme.example"), bob)
+		w.want(w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example"), bob)
 		w.want(ann, idpAccount{id: "ann", email: "ann@acme.example"})
 	})
 }
@@ -25,7 +25,7 @@ func TestIdentity_addressOutranksAnEqualUserName(t *testing.T) {
 func TestIdentity_equalNameIDTakesNoLinkedUser(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
-	ann, account := w.putSCIMUser("", true, "1001", "ann@acme.example"), idpAccount{nameID: "aroe", email: "ann@acme.example"}
+	ann, account := w.PutSCIMUser("", true, "1001", "ann@acme.example"), idpAccount{nameID: "aroe", email: "ann@acme.example"}
 	w.want(ann, account)
 	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "1001"})
 	w.wantNewUser(idpAccount{nameID: "1001", email: "bob@acme.example"})
@@ -34,13 +34,13 @@ func TestIdentity_equalNameIDTakesNoLinkedUser(t *testing.T) {
 
 func TestIdentity_connectionGetsNoUserOfAnother(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
-		w.call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
+		w.Call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
 		parent := &command.PutConnection{
-			ID: "parent", Issuer: w.tenant.provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
+			ID: "parent", Issuer: w.tenant.Provider.Issuer(), ClientID: "parent", Enabled: true, Domains: []string{"parent.example"},
 			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 		}
-		w.tenant.propose(parent)
-		john := w.putSCIMUser("", true, "jsmith", "john@parent.example", "john@acme.example")
+		w.tenant.Propose(parent)
+		john := w.PutSCIMUser("", true, "jsmith", "john@parent.example", "john@acme.example")
 		w.edit(john, func(f *command.UserFields) { f.ExternalID = "00u-john-0123456789" })
 		w.wantNewUser(idpAccount{id: "jsmith", nameID: "jsmith", email: "jane@acme.example"})
 		w.want(oidc.ReasonForeignUser, idpAccount{id: "00u-john-0123456789", email: "joe@acme.example"})
@@ -50,13 +50,13 @@ func TestIdentity_connectionGetsNoUserOfAnother(t *testing.T) {
 
 func TestIdentity_aliasMatchesOnlyIfNoOtherUserHadIt(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
-		bob, account := w.putSCIMUser("", true, "bob@acme.example", "bob@acme.example"), idpAccount{id: "b", email: "bob@acme.example"}
-		cat := w.putSCIMUser("", true, "cat@acme.example", "cat@acme.example")
+		bob, account := w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example"), idpAccount{id: "b", email: "bob@acme.example"}
+		cat := w.PutSCIMUser("", true, "cat@acme.example", "cat@acme.example")
 		w.deleteUser(bob)
-		w.putSCIMUser(cat, true, "cat.new@acme.example", "cat.new@acme.example")
-		ann := w.putSCIMUser("", true, "ann@acme.example", "ann@acme.example", "bob@acme.example", "cat@acme.example", "a@acme.example")
+		w.PutSCIMUser(cat, true, "cat.new@acme.example", "cat.new@acme.example")
+		ann := w.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example", "bob@acme.example", "cat@acme.example", "a@acme.example")
 		w.want(oidc.ReasonInactive, account)
-		w.tenant.propose(&command.EraseUser{ID: directory.ResourceID(bob)})
+		w.tenant.Propose(&command.EraseUser{ID: directory.ResourceID(bob)})
 		w.want(oidc.ReasonAmbiguousUser, account)
 		w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "c", email: "cat@acme.example"})
 		w.want(ann, idpAccount{id: "a", email: "a@acme.example"})
@@ -66,15 +66,15 @@ func TestIdentity_aliasMatchesOnlyIfNoOtherUserHadIt(t *testing.T) {
 func TestIdentity_nextHolderOfANameIDIsNotThePreviousOne(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
-	ann := w.putSCIMUser("", true, "e1", "ann@acme.example")
+	ann := w.PutSCIMUser("", true, "e1", "ann@acme.example")
 	w.want(ann, idpAccount{nameID: "ann@acme.example"})
-	w.putSCIMUser(ann, true, "e1", "ann.lee@acme.example", "ann@acme.example")
-	w.want(w.putSCIMUser("", true, "e2", "ann@acme.example"), idpAccount{nameID: "ann@acme.example"})
+	w.PutSCIMUser(ann, true, "e1", "ann.lee@acme.example", "ann@acme.example")
+	w.want(w.PutSCIMUser("", true, "e2", "ann@acme.example"), idpAccount{nameID: "ann@acme.example"})
 	w.want(ann, idpAccount{nameID: "ann.lee@acme.example"})
 
-	john := w.putSCIMUser("", true, "jsmith", "john@acme.example")
+	john := w.PutSCIMUser("", true, "jsmith", "john@acme.example")
 	w.want(john, idpAccount{nameID: "jsmith", email: "john@acme.example"})
-	w.putSCIMUser(john, true, "john.smith", "john@acme.example")
+	w.PutSCIMUser(john, true, "john.smith", "john@acme.example")
 	w.want(john, idpAccount{nameID: "jsmith", email: "john@acme.example"})
 	w.wantNewUser(idpAccount{nameID: "jsmith", email: "jane@acme.example"})
 	w.want(john, idpAccount{nameID: "john.smith", email: "john@acme.example"})
@@ -86,7 +86,7 @@ func TestIdentity_linkByAddressFollowsAnOwnersChange(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, old := newWorkforce(t, true), idpAccount{nameID: "ann@acme.example"}
 			ann := w.wantNewUser(old)
-			w.call("PATCH", "/users/"+ann, `{"email":"ann.lee@acme.example"}`, nil)
+			w.Call("PATCH", "/users/"+ann, `{"email":"ann.lee@acme.example"}`, nil)
 			if newcomerFirst {
 				w.wantNewUser(old)
 			}
@@ -101,12 +101,12 @@ func TestIdentity_aliasTakesNoInvitation(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	bob := directory.ResourceID(seal.NewID())
-	w.tenant.propose(&command.CreateUser{
-		ID: bob, Source: directory.SourceInvited, UserFields: newUserFields("bob@acme.example", true, "bob@acme.example"),
+	w.tenant.Propose(&command.CreateUser{
+		ID: bob, Source: directory.SourceInvited, UserFields: NewUserFields("bob@acme.example", true, "bob@acme.example"),
 		Invitation: command.Invitation{Grants: []command.Grant{{Role: directory.RoleAdministrator}}},
 	})
-	ann := w.user(w.putSCIMUser("", true, "ann@acme.example", "ann@acme.example", "bob@acme.example"))
-	if _, pending := w.state().Invitation(bob); !pending || w.state().DeriveAccess(ann, 0).Role != directory.RoleMember {
+	ann := w.user(w.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example", "bob@acme.example"))
+	if _, pending := w.State().Invitation(bob); !pending || w.State().DeriveAccess(ann, 0).Role != directory.RoleMember {
 		t.Error("the alias took the invitation")
 	}
 }
@@ -118,8 +118,8 @@ func TestIdentity_deletedUserStaysOutAfterARenameUntilErased(t *testing.T) {
 			w.deleteUser(ann)
 			w.want(oidc.ReasonInactive, account)
 			w.want(oidc.ReasonInactive, idpAccount{id: "p1", email: "a.lee@acme.example"})
-			w.tenant.propose(&command.EraseUser{ID: directory.ResourceID(ann)})
-			if retired := w.state().RetiredLinksOf(directory.ResourceID(ann)); len(retired) != 0 {
+			w.tenant.Propose(&command.EraseUser{ID: directory.ResourceID(ann)})
+			if retired := w.State().RetiredLinksOf(directory.ResourceID(ann)); len(retired) != 0 {
 				t.Errorf("the erasure left %+v", retired)
 			}
 			w.wantNewUser(account)
@@ -131,46 +131,46 @@ func TestIdentity_leaverWhomSCIMRenamesStaysOut(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		for name, signedIn := range map[string]bool{"lea": true, "max": false} {
 			account := idpAccount{id: "p-" + name, email: name + "@acme.example"}
-			leaver := w.putSCIMUser("", true, account.email, account.email)
+			leaver := w.PutSCIMUser("", true, account.email, account.email)
 			if signedIn {
 				w.want(leaver, account)
 			}
-			w.putSCIMUser(leaver, true, "deleted-"+name)
+			w.PutSCIMUser(leaver, true, "deleted-"+name)
 			w.deleteUser(leaver)
 			w.want(oidc.ReasonInactive, account)
-			w.want(w.putSCIMUser("", true, account.email, account.email), account) // a rehire
+			w.want(w.PutSCIMUser("", true, account.email, account.email), account) // a rehire
 		}
 	})
 }
 
 func TestIdentity_leaversAccountTakesNoColleague(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
-		ann := w.putSCIMUser("", true, "ann@acme.example", "ann@acme.example")
-		w.putSCIMUser("", true, "bob@acme.example", "bob@acme.example")
-		cat := w.putSCIMUser("", true, "cat@acme.example", "cat@acme.example")
+		ann := w.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example")
+		w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example")
+		cat := w.PutSCIMUser("", true, "cat@acme.example", "cat@acme.example")
 		w.want(ann, idpAccount{id: "a", email: "ann@acme.example"})
-		w.ledger.Clock.Advance(time.Second)
+		w.Ledger.Clock.Advance(time.Second)
 		w.deleteUser(ann)
 		w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "bob@acme.example"})
-		w.putSCIMUser(cat, true, "cat@acme.example", "ann@acme.example")
+		w.PutSCIMUser(cat, true, "cat@acme.example", "ann@acme.example")
 		w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "ann@acme.example"})
-		w.tenant.propose(&command.RestoreUser{ID: directory.ResourceID(ann)})
+		w.tenant.Propose(&command.RestoreUser{ID: directory.ResourceID(ann)})
 		w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "a", email: "bob@acme.example"})
 	})
 }
 
 func TestIdentity_deletedUsersExternalIDTakesNoNewHire(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
-		leaver := w.putSCIMUser("", true, "lea@acme.example", "lea@acme.example")
+		leaver := w.PutSCIMUser("", true, "lea@acme.example", "lea@acme.example")
 		w.edit(leaver, func(f *command.UserFields) { f.ExternalID = "00u-leaver-0123456789" })
 		w.deleteUser(leaver)
-		hire := w.putSCIMUser("", true, "lea@acme.example", "lea@acme.example")
+		hire := w.PutSCIMUser("", true, "lea@acme.example", "lea@acme.example")
 		w.edit(hire, func(f *command.UserFields) { f.ExternalID = "00u-newbie-0123456789" })
 		w.want(oidc.ReasonInactive, idpAccount{id: "00u-leaver-0123456789", email: "lea@acme.example"})
 		w.want(hire, idpAccount{id: "00u-newbie-0123456789", email: "lea@acme.example"})
 
 		w.deleteUser(hire)
-		again := w.putSCIMUser("", true, "lea@acme.example", "lea@acme.example")
+		again := w.PutSCIMUser("", true, "lea@acme.example", "lea@acme.example")
 		w.edit(again, func(f *command.UserFields) { f.ExternalID = "nickname" })
 		w.want(again, idpAccount{id: "00u-newbie-0123456789", email: "lea@acme.example"})
 	})
@@ -196,7 +196,7 @@ func TestIdentity_activeUserIsPreferredToADeactivatedOne(t *testing.T) {
 			"ann": {"00u-ann-0123456789", "00u-ann-0123456789"}, "bea": {"opaque", "nickname"},
 		} {
 			put := func(address string) string {
-				id := w.putSCIMUser("", true, address, address)
+				id := w.PutSCIMUser("", true, address, address)
 				w.edit(id, func(f *command.UserFields) { f.ExternalID = c.externalID })
 				return id
 			}
@@ -215,18 +215,18 @@ func TestIdentity_activeUserIsPreferredToADeactivatedOne(t *testing.T) {
 func TestIdentity_newHireGetsTheAddressOfADeactivatedUser(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "dan@acme.example"}
-	leaver := w.putSCIMUser("", true, "dan@acme.example", "dan@acme.example")
+	leaver := w.PutSCIMUser("", true, "dan@acme.example", "dan@acme.example")
 	w.want(leaver, account)
 	w.deactivate(leaver)
 	w.want(oidc.ReasonInactive, account)
-	w.want(w.putSCIMUser("", true, "e2", "dan@acme.example"), account)
+	w.want(w.PutSCIMUser("", true, "e2", "dan@acme.example"), account)
 
 	account = idpAccount{nameID: "jsmith", email: "john@acme.example"}
-	leaver = w.putSCIMUser("", true, "jsmith", "john@acme.example")
+	leaver = w.PutSCIMUser("", true, "jsmith", "john@acme.example")
 	w.want(leaver, account)
 	w.deactivate(leaver)
 	w.want(oidc.ReasonInactive, account)
-	w.want(w.putSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
+	w.want(w.PutSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
 }
 
 func TestIdentity_storedSubjectDecidesAfterAChangeOfClient(t *testing.T) {
@@ -247,7 +247,7 @@ func TestIdentity_usersMatchByAddressIfAChangeOfClientChangesSubjects(t *testing
 	t.Parallel()
 	w := newWorkforce(t, false)
 	ann, account := w.addRenamedUser("s1", false)
-	bob := w.putSCIMUser("", true, "bob@acme.example", "bob@acme.example")
+	bob := w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example")
 	w.want(bob, idpAccount{id: "s2", email: "bob@acme.example"})
 	w.useClient("second")
 	account.id = "pairwise-1"
@@ -274,7 +274,7 @@ func TestIdentity_changeOfNameIDFormat(t *testing.T) {
 	w.want(ann, persistent)
 	w.want(oidc.ReasonLinkConflict, idpAccount{id: "p3", email: "ann@acme.example"})
 	w.want(oidc.ReasonIdentifierChanged, byAddress)
-	w.tenant.propose(&command.DeleteLink{Connection: w.tenant.connection, All: true})
+	w.tenant.Propose(&command.DeleteLink{Connection: w.tenant.Connection, All: true})
 	w.want(ann, byAddress)
 	w.want(oidc.ReasonInactive, idpAccount{id: "p2", email: "lea.new@acme.example"})
 }
@@ -286,7 +286,7 @@ func TestIdentity_sameNameIDWithAnotherQualifierIsAnotherPerson(t *testing.T) {
 	}
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
 		w := newWorkforce(t, true)
-		dan := w.putSCIMUser("", true, "dan@acme.example", "dan@acme.example")
+		dan := w.PutSCIMUser("", true, "dan@acme.example", "dan@acme.example")
 		if byOldRelease {
 			w.linkAsOldRelease(dan, "name:42")
 			w.want(oidc.ReasonLinkConflict, account("B", "eve@acme.example"))
@@ -317,10 +317,10 @@ func TestIdentity_settingAnIDAttributeKeepsEachUser(t *testing.T) {
 func TestIdentity_deletedLinkIsMatchedAfresh(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
-	ann, account := w.putSCIMUser("", true, "ann@acme.example", "ann@acme.example"), idpAccount{id: "s1", email: "ann@acme.example"}
+	ann, account := w.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example"), idpAccount{id: "s1", email: "ann@acme.example"}
 	w.want(ann, account)
 	w.useClient("second")
-	w.tenant.propose(&command.DeleteLink{All: true, User: directory.ResourceID(ann)})
+	w.tenant.Propose(&command.DeleteLink{All: true, User: directory.ResourceID(ann)})
 	account.email = "bob@acme.example"
 	w.wantNewUser(account)
 }
@@ -354,8 +354,8 @@ func TestJustInTime_changeIsAnEvent(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	w.addRenamedUser("p1", false)
-	if feed := w.do(adminRequest{method: "GET", path: w.path + "/events"}); strings.Count(feed.body, `"user.updated"`) != 1 {
-		t.Errorf("want one user.updated event in %s", feed.body)
+	if feed := w.Do(AdminRequest{Method: "GET", Path: w.Path + "/events"}); strings.Count(feed.Body, `"user.updated"`) != 1 {
+		t.Errorf("want one user.updated event in %s", feed.Body)
 	}
 }
 
@@ -366,13 +366,13 @@ func TestJustInTime_unchangedSignInKeepsAnOwnersEdit(t *testing.T) {
 			if byOldRelease {
 				account.email = "ann@acme.example"
 			}
-			w.ledger.Clock.Advance(time.Second)
-			w.call("PATCH", "/users/"+ann, `{"email":"lee@acme.example","display_name":"Dr. Lee"}`, nil)
+			w.Ledger.Clock.Advance(time.Second)
+			w.Call("PATCH", "/users/"+ann, `{"email":"lee@acme.example","display_name":"Dr. Lee"}`, nil)
 			edited := w.user(ann)
 			w.want(ann, account)
-			link, _ := w.state().LinkOf(edited.ID, w.tenant.connection)
+			link, _ := w.State().LinkOf(edited.ID, w.tenant.Connection)
 			w.want(ann, account)
-			if again, _ := w.state().LinkOf(edited.ID, w.tenant.connection); w.user(ann) != edited || again != link {
+			if again, _ := w.State().LinkOf(edited.ID, w.tenant.Connection); w.user(ann) != edited || again != link {
 				t.Errorf("the sign-ins wrote %+v and %+v", w.user(ann), again)
 			}
 		})
@@ -408,7 +408,7 @@ func TestJustInTime_displayName(t *testing.T) {
 func TestJustInTime_missingAddressHasItsOwnReason(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		w.want(oidc.ReasonNewcomerNoEmail, idpAccount{id: "p1", extra: map[string]string{"displayName": "Ann"}})
-		if row := w.lastSignIn(); row.Reason != "newcomer_email" || row.Exact != "newcomer_no_email" ||
+		if row := w.LastSignIn(); row.Reason != "newcomer_email" || row.Exact != "newcomer_no_email" ||
 			!strings.Contains(row.Received, "displayName") {
 			t.Errorf("the log has %+v", row)
 		}

@@ -13,12 +13,11 @@ import (
 )
 
 const (
-	keysPath        = "/api/v1/keys"
-	formContentType = "application/x-www-form-urlencoded"
+	keysPath = "/api/v1/keys"
 )
 
-// linkPath returns the URL path of a newly created link.
-func linkPath(t testing.TB, link map[string]any) string {
+// LinkPath returns the URL path of a newly created link.
+func LinkPath(t testing.TB, link map[string]any) string {
 	t.Helper()
 	path, ok := strings.CutPrefix(link["url"].(string), "https://us.example.com")
 	if !ok || !strings.HasPrefix(path, "/enter/dom_us_link_") {
@@ -27,25 +26,25 @@ func linkPath(t testing.TB, link map[string]any) string {
 	return path
 }
 
-// followLink opens a link as a browser would, and checks that the response redirects to wantLocation. It returns the
+// FollowLink opens a link as a browser would, and checks that the response redirects to wantLocation. It returns the
 // value of the link cookie.
-func (env *adminEnv) followLink(method, path, wantLocation string) string {
-	env.t.Helper()
-	a := adminRequest{
-		method: method, path: path, token: "-", site: "same-origin", contentType: formContentType, noRedirect: true,
+func (env *AdminEnv) FollowLink(method, path, wantLocation string) string {
+	env.T.Helper()
+	a := AdminRequest{
+		Method: method, Path: path, Token: "-", Site: "same-origin", ContentType: FormType, NoRedirect: true,
 	}
 	if method == http.MethodGet {
-		a.site, a.contentType = "cross-site", ""
+		a.Site, a.ContentType = "cross-site", ""
 	}
-	got := env.do(a)
-	cookie, err := http.ParseSetCookie(got.header.Get("Set-Cookie"))
-	if err != nil || got.status != http.StatusSeeOther || got.header.Get("Location") != wantLocation {
-		env.t.Fatalf("%s %s: status %d to %q, cookie %v: %s", method, path, got.status, got.header.Get("Location"), err,
-			got.body)
+	got := env.Do(a)
+	cookie, err := http.ParseSetCookie(got.Header.Get("Set-Cookie"))
+	if err != nil || got.Status != http.StatusSeeOther || got.Header.Get("Location") != wantLocation {
+		env.T.Fatalf("%s %s: status %d to %q, cookie %v: %s", method, path, got.Status, got.Header.Get("Location"), err,
+			got.Body)
 	}
 	if cookie.Name != "__Host-domicile_visit" || !cookie.HttpOnly || !cookie.Secure || cookie.MaxAge < 12*3600-5 ||
 		cookie.MaxAge > 12*3600 {
-		env.t.Errorf("cookie %+v", cookie)
+		env.T.Errorf("cookie %+v", cookie)
 	}
 	return cookie.Value
 }
@@ -53,49 +52,49 @@ func (env *adminEnv) followLink(method, path, wantLocation string) string {
 // A console link can be used only once, in a single browser. It is not consumed until the user clicks the button on the
 // link's page.
 func TestConsoleLink_worksOnce(t *testing.T) {
-	env := newAdminEnv(t)
-	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})
-	path := linkPath(t, created)
+	env := NewAdminEnv(t)
+	created := env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: "/api/v1/console-links"})
+	path := LinkPath(t, created)
 	for _, method := range []string{"GET", "GET", "HEAD"} { // email scanners prefetch links
-		if got := env.do(adminRequest{
-			method: method, path: path, token: "-", site: "cross-site",
-		}); got.status != http.StatusOK || got.header.Get("Set-Cookie") != "" ||
-			method == "GET" && !strings.Contains(got.body, `<form method="post" action="`+path+`">`) {
-			t.Fatalf("%s: status %d, cookie %q: %s", method, got.status, got.header.Get("Set-Cookie"), got.body)
+		if got := env.Do(AdminRequest{
+			Method: method, Path: path, Token: "-", Site: "cross-site",
+		}); got.Status != http.StatusOK || got.Header.Get("Set-Cookie") != "" ||
+			method == "GET" && !strings.Contains(got.Body, `<form method="post" action="`+path+`">`) {
+			t.Fatalf("%s: status %d, cookie %q: %s", method, got.Status, got.Header.Get("Set-Cookie"), got.Body)
 		}
 	}
-	if got := env.do(adminRequest{
-		method: "POST", path: path, token: "-", site: "cross-site", contentType: formContentType,
-	}); got.status != http.StatusForbidden {
-		t.Fatalf("cross-site POST: status %d, want 403", got.status)
+	if got := env.Do(AdminRequest{
+		Method: "POST", Path: path, Token: "-", Site: "cross-site", ContentType: FormType,
+	}); got.Status != http.StatusForbidden {
+		t.Fatalf("cross-site POST: status %d, want 403", got.Status)
 	}
-	cookie := env.followLink("POST", path, "/region")
+	cookie := env.FollowLink("POST", path, "/region")
 	for _, method := range []string{"GET", "POST"} {
-		if got := env.do(adminRequest{
-			method: method, path: path, token: "-", site: "same-origin",
-		}); got.status != http.StatusNotFound || got.header.Get("Set-Cookie") != "" {
-			t.Errorf("%s of a used link: status %d, want 404", method, got.status)
+		if got := env.Do(AdminRequest{
+			Method: method, Path: path, Token: "-", Site: "same-origin",
+		}); got.Status != http.StatusNotFound || got.Header.Get("Set-Cookie") != "" {
+			t.Errorf("%s of a used link: status %d, want 404", method, got.Status)
 		}
 	}
-	organization := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"Acme"}`, linkCookie: cookie, site: "same-origin",
+	organization := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: OrganizationsPath, Body: `{"slug":"acme","name":"Acme"}`, LinkCookie: cookie, Site: "same-origin",
 	})
 	for name, c := range map[string]struct {
-		adminRequest
+		AdminRequest
 		want int
 	}{
-		"another site": {adminRequest{site: "cross-site"}, http.StatusForbidden},
-		"a form":       {adminRequest{site: "same-origin", contentType: formContentType}, http.StatusUnsupportedMediaType},
+		"another site": {AdminRequest{Site: "cross-site"}, http.StatusForbidden},
+		"a form":       {AdminRequest{Site: "same-origin", ContentType: FormType}, http.StatusUnsupportedMediaType},
 	} {
-		c.method, c.path, c.body, c.linkCookie = "DELETE", organizationsPath+"/"+organization["id"].(string), "{}", cookie
-		if got := env.do(c.adminRequest); got.status != c.want {
-			t.Errorf("%s: status %d, want %d", name, got.status, c.want)
+		c.Method, c.Path, c.Body, c.LinkCookie = "DELETE", OrganizationsPath+"/"+organization["id"].(string), "{}", cookie
+		if got := env.Do(c.AdminRequest); got.Status != c.want {
+			t.Errorf("%s: status %d, want %d", name, got.Status, c.want)
 		}
 	}
 	for _, wrong := range []string{"x", cookie[1:], cookie + "A", strings.Repeat("A", 5000)} {
-		env.wantProblem(adminRequest{method: "GET", path: keysPath, linkCookie: wrong}, http.StatusUnauthorized, "")
+		env.WantProblem(AdminRequest{Method: "GET", Path: keysPath, LinkCookie: wrong}, http.StatusUnauthorized, "")
 	}
-	keys := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: keysPath, linkCookie: cookie})["keys"].([]any)
+	keys := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: keysPath, LinkCookie: cookie})["keys"].([]any)
 	if len(keys) != 1 {
 		t.Fatalf("keys %v", keys)
 	}
@@ -104,21 +103,21 @@ func TestConsoleLink_worksOnce(t *testing.T) {
 		key["creator_left"] != false {
 		t.Errorf("key %v", key)
 	}
-	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keysPath + "/" + key["id"].(string)})
-	env.wantProblem(adminRequest{method: "GET", path: keysPath, linkCookie: cookie}, http.StatusUnauthorized, "")
+	env.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: keysPath + "/" + key["id"].(string)})
+	env.WantProblem(AdminRequest{Method: "GET", Path: keysPath, LinkCookie: cookie}, http.StatusUnauthorized, "")
 }
 
 // If several browsers use a console link at the same time, exactly one is signed in.
 func TestConsoleLink_worksOnceUnderConcurrentRequests(t *testing.T) {
-	env := newAdminEnv(t)
-	path := linkPath(t, env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"}))
+	env := NewAdminEnv(t)
+	path := LinkPath(t, env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: "/api/v1/console-links"}))
 	var entered sync.Map
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {
-			if got := env.do(adminRequest{
-				method: "POST", path: path, token: "-", site: "same-origin", contentType: formContentType, noRedirect: true,
-			}); got.header.Get("Set-Cookie") != "" {
+			if got := env.Do(AdminRequest{
+				Method: "POST", Path: path, Token: "-", Site: "same-origin", ContentType: FormType, NoRedirect: true,
+			}); got.Header.Get("Set-Cookie") != "" {
 				entered.Store(i, true)
 			}
 		})
@@ -136,12 +135,12 @@ func TestConsoleLink_worksOnceUnderConcurrentRequests(t *testing.T) {
 
 // An API key is limited to its permissions and scope, and stops working when it is revoked.
 func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
-	env := newAdminEnv(t)
-	mine := env.newOrgFixture("mine")
-	theirs := env.newOrgFixture("theirs")
+	env := NewAdminEnv(t)
+	mine := env.NewOrgFixture("mine")
+	theirs := env.NewOrgFixture("theirs")
 	createKey := func(path, body string) (id, token string) {
 		t.Helper()
-		created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: body})
+		created := env.MustDo(http.StatusCreated, AdminRequest{Method: "POST", Path: path, Body: body})
 		if text := created["key"].(string); !strings.HasPrefix(text, "dom_us_key_") ||
 			!strings.HasSuffix(text, created["hint"].(string)) {
 			t.Errorf("created key = %v", created)
@@ -150,68 +149,68 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	}
 	wantStatus := func(token, method, path, body string, want int) {
 		t.Helper()
-		if got := env.do(adminRequest{method: method, path: path, body: body, token: token}); got.status != want {
-			t.Errorf("%s %s: status %d, want %d: %s", method, path, got.status, want, got.body)
+		if got := env.Do(AdminRequest{Method: method, Path: path, Body: body, Token: token}); got.Status != want {
+			t.Errorf("%s %s: status %d, want %d: %s", method, path, got.Status, want, got.Body)
 		}
 	}
 	id, region := createKey(keysPath, `{"name":"Payroll","rights":["people:read","teams:write"]}`)
-	wantStatus(region, "GET", mine.path+"/users", "", http.StatusOK)
-	wantStatus(region, "GET", theirs.path+"/teams", "", http.StatusOK)
-	wantStatus(region, "POST", mine.path+"/teams", `{"name":"Made by a program"}`, http.StatusCreated)
-	wantStatus(region, "POST", mine.path+"/users", `{"email":"b@mine.example"}`, http.StatusForbidden)
-	wantStatus(region, "GET", mine.path, "", http.StatusForbidden)
-	wantStatus(region, "GET", organizationsPath, "", http.StatusForbidden)
+	wantStatus(region, "GET", mine.Path+"/users", "", http.StatusOK)
+	wantStatus(region, "GET", theirs.Path+"/teams", "", http.StatusOK)
+	wantStatus(region, "POST", mine.Path+"/teams", `{"name":"Made by a program"}`, http.StatusCreated)
+	wantStatus(region, "POST", mine.Path+"/users", `{"email":"b@mine.example"}`, http.StatusForbidden)
+	wantStatus(region, "GET", mine.Path, "", http.StatusForbidden)
+	wantStatus(region, "GET", OrganizationsPath, "", http.StatusForbidden)
 	wantStatus(region, "POST", keysPath, `{"name":"more","rights":["people:read"]}`, http.StatusForbidden)
 	wantStatus(region, "POST", "/api/v1/console-links", "", http.StatusForbidden)
 
 	_, limited := createKey(keysPath,
-		`{"name":"x","rights":["people:read","organizations:write"],"organizations":["`+string(mine.id)+`"]}`)
-	wantStatus(limited, "GET", mine.path+"/users", "", http.StatusOK)
-	wantStatus(limited, "GET", theirs.path+"/users", "", http.StatusNotFound)
+		`{"name":"x","rights":["people:read","organizations:write"],"organizations":["`+string(mine.ID)+`"]}`)
+	wantStatus(limited, "GET", mine.Path+"/users", "", http.StatusOK)
+	wantStatus(limited, "GET", theirs.Path+"/users", "", http.StatusNotFound)
 	wantStatus(limited, "GET", "/api/v1/roles", "", http.StatusForbidden)
-	if list := env.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: organizationsPath, token: limited})["organizations"].([]any); len(list) != 1 ||
-		list[0].(map[string]any)["id"] != string(mine.id) {
+	if list := env.MustDo(http.StatusOK,
+		AdminRequest{Method: "GET", Path: OrganizationsPath, Token: limited})["organizations"].([]any); len(list) != 1 ||
+		list[0].(map[string]any)["id"] != string(mine.ID) {
 		t.Errorf("a limited key sees the organizations %v", list)
 	}
-	wantStatus(limited, "POST", organizationsPath, `{"slug":"new","name":"x"}`, http.StatusForbidden)
+	wantStatus(limited, "POST", OrganizationsPath, `{"slug":"new","name":"x"}`, http.StatusForbidden)
 
-	orgKeyID, orgKey := createKey(mine.path+"/keys", `{"name":"x","rights":["organizations:write","keys:write"]}`)
-	wantStatus(orgKey, "GET", mine.path, "", http.StatusOK)
-	wantStatus(orgKey, "PATCH", mine.path, `{"name":"Mine"}`, http.StatusOK)
-	wantStatus(orgKey, "PATCH", mine.path, `{"plan":""}`, http.StatusForbidden) // only the operator may change the plan
-	wantStatus(orgKey, "DELETE", mine.path, "", http.StatusForbidden)
-	wantStatus(orgKey, "GET", theirs.path, "", http.StatusNotFound)
+	orgKeyID, orgKey := createKey(mine.Path+"/keys", `{"name":"x","rights":["organizations:write","keys:write"]}`)
+	wantStatus(orgKey, "GET", mine.Path, "", http.StatusOK)
+	wantStatus(orgKey, "PATCH", mine.Path, `{"name":"Mine"}`, http.StatusOK)
+	wantStatus(orgKey, "PATCH", mine.Path, `{"plan":""}`, http.StatusForbidden) // only the operator may change the plan
+	wantStatus(orgKey, "DELETE", mine.Path, "", http.StatusForbidden)
+	wantStatus(orgKey, "GET", theirs.Path, "", http.StatusNotFound)
 	wantStatus(orgKey, "GET", keysPath, "", http.StatusForbidden)
-	wantStatus(orgKey, "POST", mine.path+"/keys", `{"name":"x","rights":["people:read"]}`, http.StatusForbidden)
-	wantStatus(orgKey, "POST", mine.path+"/keys", `{"name":"x","rights":["organizations:read"]}`, http.StatusCreated)
+	wantStatus(orgKey, "POST", mine.Path+"/keys", `{"name":"x","rights":["people:read"]}`, http.StatusForbidden)
+	wantStatus(orgKey, "POST", mine.Path+"/keys", `{"name":"x","rights":["organizations:read"]}`, http.StatusCreated)
 
 	wantStatus(region, "DELETE", keysPath+"/"+id, "", http.StatusForbidden)
-	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keysPath + "/" + id})
-	wantStatus(region, "GET", mine.path+"/users", "", http.StatusUnauthorized)
-	env.wantProblem(adminRequest{method: "DELETE", path: keysPath + "/" + id}, http.StatusNotFound, "")
-	env.wantProblem(adminRequest{method: "DELETE", path: theirs.path + "/keys/" + orgKeyID}, http.StatusNotFound, "")
+	env.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: keysPath + "/" + id})
+	wantStatus(region, "GET", mine.Path+"/users", "", http.StatusUnauthorized)
+	env.WantProblem(AdminRequest{Method: "DELETE", Path: keysPath + "/" + id}, http.StatusNotFound, "")
+	env.WantProblem(AdminRequest{Method: "DELETE", Path: theirs.Path + "/keys/" + orgKeyID}, http.StatusNotFound, "")
 
-	list := env.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
+	list := env.MustDo(http.StatusOK,
+		AdminRequest{Method: "GET", Path: mine.Path + "/keys", Session: mine.Owner})["keys"].([]any)
 	if last := list[len(list)-1].(map[string]any); len(list) != 3 || last["created_by"] != "key:"+orgKeyID ||
 		last["creator_left"] != false {
 		t.Errorf("keys %v", list)
 	}
-	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: mine.path + "/keys/" + orgKeyID})
-	list = env.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
+	env.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: mine.Path + "/keys/" + orgKeyID})
+	list = env.MustDo(http.StatusOK,
+		AdminRequest{Method: "GET", Path: mine.Path + "/keys", Session: mine.Owner})["keys"].([]any)
 	if len(list) != 2 || list[1].(map[string]any)["creator_left"] != true {
 		t.Errorf("keys %v", list)
 	}
-	if strings.Contains(env.logs.String(), "dom_us_key_") {
+	if strings.Contains(env.Logs.String(), "dom_us_key_") {
 		t.Error("an API key appears in the logs")
 	}
 }
 
 func TestAPIKeys_rejectInvalidRequests(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
 	for body, field := range map[string]string{
 		`{"rights":["people:read"]}`:                                 "name",
 		`{"name":" ","rights":["people:read"]}`:                      "name",
@@ -226,25 +225,25 @@ func TestAPIKeys_rejectInvalidRequests(t *testing.T) {
 		`{"name":"x","rights":["people:read"],"expires_at":"` + yearsFromNow(7) + `"}`:  "expires_at",
 		`{"name":"x","rights":["people:read"],"scope":"all"}`:                           "scope",
 	} {
-		env.wantProblem(adminRequest{method: "POST", path: keysPath, body: body}, http.StatusBadRequest, field)
-		env.wantProblem(adminRequest{method: "POST", path: f.path + "/keys", body: body, session: f.owner},
+		env.WantProblem(AdminRequest{Method: "POST", Path: keysPath, Body: body}, http.StatusBadRequest, field)
+		env.WantProblem(AdminRequest{Method: "POST", Path: f.Path + "/keys", Body: body, Session: f.Owner},
 			http.StatusBadRequest, field)
 	}
-	env.wantProblem(adminRequest{
-		method: "POST", path: keysPath, body: `{"name":"x","rights":["people:read"],"organizations":["none"]}`,
+	env.WantProblem(AdminRequest{
+		Method: "POST", Path: keysPath, Body: `{"name":"x","rights":["people:read"],"organizations":["none"]}`,
 	}, http.StatusBadRequest, "organizations")
-	env.wantProblem(adminRequest{method: "POST", path: f.path + "/keys", body: `{"name":"x","rights":["region:read"]}`},
+	env.WantProblem(AdminRequest{Method: "POST", Path: f.Path + "/keys", Body: `{"name":"x","rights":["region:read"]}`},
 		http.StatusBadRequest, "rights")
-	env.wantProblem(adminRequest{
-		method: "POST", path: f.path + "/keys", body: `{"name":"x","rights":["people:read"]}`, session: f.breakGlass,
+	env.WantProblem(AdminRequest{
+		Method: "POST", Path: f.Path + "/keys", Body: `{"name":"x","rights":["people:read"]}`, Session: f.BreakGlass,
 	}, http.StatusForbidden, "")
-	env.wantProblem(adminRequest{method: "POST", path: keysPath, body: strings.Repeat(" ", 70_000)},
+	env.WantProblem(AdminRequest{Method: "POST", Path: keysPath, Body: strings.Repeat(" ", 70_000)},
 		http.StatusRequestEntityTooLarge, "")
-	env.wantProblem(adminRequest{method: "POST", path: keysPath, body: `{"name":"x",`}, http.StatusBadRequest, "")
+	env.WantProblem(AdminRequest{Method: "POST", Path: keysPath, Body: `{"name":"x",`}, http.StatusBadRequest, "")
 	for _, token := range []string{
 		"dom_us_key_", "dom_us_key_x", "dom_us_link_" + strings.Repeat("x", 49), "dom_us_key_" + strings.Repeat("x", 5000),
 	} {
-		env.wantProblem(adminRequest{method: "GET", path: keysPath, token: "Bearer " + token}, http.StatusUnauthorized, "")
+		env.WantProblem(AdminRequest{Method: "GET", Path: keysPath, Token: "Bearer " + token}, http.StatusUnauthorized, "")
 	}
 }
 
@@ -254,7 +253,7 @@ func yearsFromNow(years int) string { return time.Now().AddDate(years, 0, 0).For
 // This test creates one API key for each permission, and calls every API route with each key. A key must be accepted if
 // and only if it has the required permission or a broader one.
 func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	var doc struct {
 		Components struct {
 			Schemas map[string]struct {
@@ -262,7 +261,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 			}
 		}
 	}
-	if err := json.Unmarshal([]byte(env.do(adminRequest{method: "GET", path: "/api/v1/openapi.json"}).body), &doc); err != nil {
+	if err := json.Unmarshal([]byte(env.Do(AdminRequest{Method: "GET", Path: "/api/v1/openapi.json"}).Body), &doc); err != nil {
 		t.Fatal(err)
 	}
 	permissions := doc.Components.Schemas["NewRegionKey"].Properties["rights"].Items.Enum
@@ -271,24 +270,24 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	}
 	paramPattern := regexp.MustCompile(`:[a-z]+`) // path parameters are replaced with an ID that does not exist
 	for _, permission := range permissions {
-		token := "Bearer " + env.mustDo(http.StatusCreated, adminRequest{
-			method: "POST", path: keysPath, body: `{"name":"x","rights":["` + permission + `"]}`,
+		token := "Bearer " + env.MustDo(http.StatusCreated, AdminRequest{
+			Method: "POST", Path: keysPath, Body: `{"name":"x","rights":["` + permission + `"]}`,
 		})["key"].(string)
 		subject, granted, _ := strings.Cut(permission, ":")
-		for _, r := range apiRoutes() {
+		for _, r := range APIRoutes() {
 			if r.ID == "getBackup" || r.ID == "transferLeader" {
 				continue // skip operations whose side effects would break the rest of the test
 			}
 			routeSubject, required, _ := strings.Cut(r.Scope, ":")
-			got := env.do(adminRequest{
-				method: r.Method, path: paramPattern.ReplaceAllString(r.Path, "none"), body: sampleBodyFor(r), token: token,
+			got := env.Do(AdminRequest{
+				Method: r.Method, Path: paramPattern.ReplaceAllString(r.Path, "none"), Body: sampleBodyFor(r), Token: token,
 			})
 			covers := routeSubject == subject || subject == "region" && (routeSubject == "backups" || routeSubject == "nodes")
 			allowed := covers && (granted == "write" || required == "read") ||
 				permission == "people:write" && routeSubject == "sessions"
-			if allowed == strings.Contains(got.body, "this API key lacks the") {
+			if allowed == strings.Contains(got.Body, "this API key lacks the") {
 				t.Errorf("key with %s, %s %s (requires %s): status %d: %s", permission, r.Method, r.Path, r.Scope,
-					got.status, got.body)
+					got.Status, got.Body)
 			}
 		}
 	}
@@ -296,17 +295,17 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 
 // The holder of a setup link can configure only the steps that the link lists.
 func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
-	env := newAdminEnv(t)
-	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
-	created := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: f.path + "/setup-links", session: f.owner, site: "same-origin",
-		body: `{"steps":["sign-in","domains","directory-sync"],"name":"it@acme.example","return_url":"https://product.example/settings"}`,
+	env := NewAdminEnv(t)
+	f, other := env.NewOrgFixture("acme"), env.NewOrgFixture("other")
+	created := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: f.Path + "/setup-links", Session: f.Owner, Site: "same-origin",
+		Body: `{"steps":["sign-in","domains","directory-sync"],"name":"it@acme.example","return_url":"https://product.example/settings"}`,
 	})
-	path := linkPath(t, created)
+	path := LinkPath(t, created)
 	findLinkInList := func() map[string]any {
 		t.Helper()
-		for _, link := range env.mustDo(http.StatusOK,
-			adminRequest{method: "GET", path: f.path + "/setup-links"})["setup_links"].([]any) {
+		for _, link := range env.MustDo(http.StatusOK,
+			AdminRequest{Method: "GET", Path: f.Path + "/setup-links"})["setup_links"].([]any) {
 			if link := link.(map[string]any); link["id"] == created["id"] {
 				return link
 			}
@@ -314,66 +313,66 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 		t.Fatal("the link is not in the list")
 		return nil
 	}
-	env.do(adminRequest{method: "HEAD", path: path, token: "-"})
+	env.Do(AdminRequest{Method: "HEAD", Path: path, Token: "-"})
 	if link := findLinkInList(); link["opened_at"] != nil || link["return_url"] != "https://product.example/settings" ||
 		link["url"] != nil {
 		t.Errorf("link %v", link)
 	}
-	cookie := env.followLink("GET", path, "/console/acme/setup")
-	env.followLink("GET", path, "/console/acme/setup") // a setup link can be used repeatedly
+	cookie := env.FollowLink("GET", path, "/console/acme/setup")
+	env.FollowLink("GET", path, "/console/acme/setup") // a setup link can be used repeatedly
 	if findLinkInList()["opened_at"] == nil {
 		t.Error("opened_at is not set after the link was opened")
 	}
 	doAsGuest := func(method, path, body string, want int) map[string]any {
 		t.Helper()
-		return env.mustDo(want, adminRequest{
-			method: method, path: path, body: body, linkCookie: cookie, site: "same-origin", contentType: "application/json",
+		return env.MustDo(want, AdminRequest{
+			Method: method, Path: path, Body: body, LinkCookie: cookie, Site: "same-origin", ContentType: "application/json",
 		})
 	}
 	registration := `"issuer":"` + admintest.NewIssuer(t).URL +
 		`","client_id":"guest","client_secret":"hush","domains":["acme.example"]`
-	request := doAsGuest("POST", f.path+"/connection-requests", `{`+registration+`}`, http.StatusCreated)
+	request := doAsGuest("POST", f.Path+"/connection-requests", `{`+registration+`}`, http.StatusCreated)
 	if addresses := request["break_glass"].([]any); len(addresses) != 1 || addresses[0] != "help@acme.example" {
 		t.Errorf("the request did not inherit the organization's break-glass addresses: %v", addresses)
 	}
-	doAsGuest("PUT", f.path+"/connection-requests/"+request["id"].(string), `{`+registration+`,"directory_sync":true}`,
+	doAsGuest("PUT", f.Path+"/connection-requests/"+request["id"].(string), `{`+registration+`,"directory_sync":true}`,
 		http.StatusOK)
-	problem := doAsGuest("PUT", f.path+"/connection-requests/"+request["id"].(string),
+	problem := doAsGuest("PUT", f.Path+"/connection-requests/"+request["id"].(string),
 		`{`+registration+`,"break_glass":["me@acme.example"]}`, http.StatusForbidden)
 	if problem["field"] != "break_glass" || !strings.Contains(problem["detail"].(string), "owner") {
 		t.Errorf("problem = %v", problem)
 	}
-	doAsGuest("POST", f.path+"/connection-requests/"+request["id"].(string)+"/submit", `{}`, http.StatusOK)
-	doAsGuest("POST", f.path+"/connection-requests/"+request["id"].(string)+"/withdraw", `{}`, http.StatusForbidden)
-	doAsGuest("POST", f.path+"/domains", `{"name":"more.example"}`, http.StatusCreated)
-	doAsGuest("DELETE", f.path+"/domains/more.example", ``, http.StatusForbidden)
-	doAsGuest("POST", f.path+"/scim-tokens", `{"name":"Entra"}`, http.StatusCreated)
-	doAsGuest("GET", f.path, "", http.StatusOK)
-	if got := env.do(adminRequest{
-		method: "GET", path: "/console/acme/sign-in", linkCookie: cookie,
-	}); got.status != http.StatusOK || !strings.Contains(got.body, "it@acme.example") {
-		t.Errorf("the guest's first page: status %d: %s", got.status, got.body)
+	doAsGuest("POST", f.Path+"/connection-requests/"+request["id"].(string)+"/submit", `{}`, http.StatusOK)
+	doAsGuest("POST", f.Path+"/connection-requests/"+request["id"].(string)+"/withdraw", `{}`, http.StatusForbidden)
+	doAsGuest("POST", f.Path+"/domains", `{"name":"more.example"}`, http.StatusCreated)
+	doAsGuest("DELETE", f.Path+"/domains/more.example", ``, http.StatusForbidden)
+	doAsGuest("POST", f.Path+"/scim-tokens", `{"name":"Entra"}`, http.StatusCreated)
+	doAsGuest("GET", f.Path, "", http.StatusOK)
+	if got := env.Do(AdminRequest{
+		Method: "GET", Path: "/console/acme/sign-in", LinkCookie: cookie,
+	}); got.Status != http.StatusOK || !strings.Contains(got.Body, "it@acme.example") {
+		t.Errorf("the guest's first page: status %d: %s", got.Status, got.Body)
 	}
-	doAsGuest("PUT", f.path+"/access", `{}`, http.StatusForbidden)
-	doAsGuest("PATCH", f.path, `{"break_glass":[]}`, http.StatusForbidden)
-	doAsGuest("GET", f.path+"/users", "", http.StatusForbidden)
-	doAsGuest("POST", f.path+"/setup-links", `{"steps":["domains"]}`, http.StatusForbidden)
-	doAsGuest("GET", other.path, "", http.StatusNotFound)
+	doAsGuest("PUT", f.Path+"/access", `{}`, http.StatusForbidden)
+	doAsGuest("PATCH", f.Path, `{"break_glass":[]}`, http.StatusForbidden)
+	doAsGuest("GET", f.Path+"/users", "", http.StatusForbidden)
+	doAsGuest("POST", f.Path+"/setup-links", `{"steps":["domains"]}`, http.StatusForbidden)
+	doAsGuest("GET", other.Path, "", http.StatusNotFound)
 	doAsGuest("GET", keysPath, "", http.StatusForbidden)
-	env.wantProblem(adminRequest{method: "GET", path: f.path, token: "Bearer " + strings.TrimPrefix(path, "/enter/")},
+	env.WantProblem(AdminRequest{Method: "GET", Path: f.Path, Token: "Bearer " + strings.TrimPrefix(path, "/enter/")},
 		http.StatusUnauthorized, "")
 
-	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: f.path + "/setup-links/" + created["id"].(string)})
-	doAsGuest("GET", f.path, "", http.StatusUnauthorized)
-	if got := env.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusNotFound ||
-		got.header.Get("Set-Cookie") != "" {
-		t.Errorf("a revoked link: %d", got.status)
+	env.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: f.Path + "/setup-links/" + created["id"].(string)})
+	doAsGuest("GET", f.Path, "", http.StatusUnauthorized)
+	if got := env.Do(AdminRequest{Method: "GET", Path: path, Token: "-"}); got.Status != http.StatusNotFound ||
+		got.Header.Get("Set-Cookie") != "" {
+		t.Errorf("a revoked link: %d", got.Status)
 	}
 }
 
 func TestSetupLinks_rejectInvalidRequests(t *testing.T) {
-	env := newAdminEnv(t)
-	f := env.newOrgFixture("acme")
+	env := NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
 	for body, field := range map[string]string{
 		`{}`:                                     "steps",
 		`{"steps":[]}`:                           "steps",
@@ -384,42 +383,42 @@ func TestSetupLinks_rejectInvalidRequests(t *testing.T) {
 		`{"steps":["domains"],"return_url":"https://a@product.example"}`: "return_url",
 		`{"steps":["domains"],"expires_at":"` + yearsFromNow(-1) + `"}`:  "expires_at",
 	} {
-		env.wantProblem(adminRequest{method: "POST", path: f.path + "/setup-links", body: body}, http.StatusBadRequest, field)
+		env.WantProblem(AdminRequest{Method: "POST", Path: f.Path + "/setup-links", Body: body}, http.StatusBadRequest, field)
 	}
 	createKey := func(permission string) string {
-		return "Bearer " + env.mustDo(http.StatusCreated, adminRequest{
-			method: "POST", path: keysPath, body: `{"name":"x","rights":["keys:write","` + permission + `"]}`,
+		return "Bearer " + env.MustDo(http.StatusCreated, AdminRequest{
+			Method: "POST", Path: keysPath, Body: `{"name":"x","rights":["keys:write","` + permission + `"]}`,
 		})["key"].(string)
 	}
-	env.wantProblem(adminRequest{
-		method: "POST", path: f.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:read"),
+	env.WantProblem(AdminRequest{
+		Method: "POST", Path: f.Path + "/setup-links", Body: `{"steps":["domains"]}`, Token: createKey("domains:read"),
 	}, http.StatusForbidden, "")
-	env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: f.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:write"),
+	env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: f.Path + "/setup-links", Body: `{"steps":["domains"]}`, Token: createKey("domains:write"),
 	})
 }
 
 // A setup link applies only to its own organization. Everywhere else, the browser keeps its existing session. This
 // matters because anyone can send a setup link to an owner.
 func TestSetupLinks_doNotReplaceExistingSession(t *testing.T) {
-	env := newAdminEnv(t)
-	mine := env.newOrgFixture("mine")
-	theirs := env.newOrgFixture("theirs")
-	cookie := env.followLink("GET", linkPath(t, env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: theirs.path + "/setup-links", body: `{"steps":["domains"]}`,
+	env := NewAdminEnv(t)
+	mine := env.NewOrgFixture("mine")
+	theirs := env.NewOrgFixture("theirs")
+	cookie := env.FollowLink("GET", LinkPath(t, env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: theirs.Path + "/setup-links", Body: `{"steps":["domains"]}`,
 	})), "/console/theirs/setup")
 	for path, want := range map[string]int{
-		mine.path + "/users": http.StatusOK, theirs.path + "/domains": http.StatusOK,
-		theirs.path + "/users": http.StatusForbidden, keysPath: http.StatusUnauthorized,
+		mine.Path + "/users": http.StatusOK, theirs.Path + "/domains": http.StatusOK,
+		theirs.Path + "/users": http.StatusForbidden, keysPath: http.StatusUnauthorized,
 		"/console/mine/people": http.StatusOK, "/console/theirs/people": http.StatusForbidden,
 	} {
-		if got := env.do(adminRequest{method: "GET", path: path, linkCookie: cookie, session: mine.owner}); got.status != want {
-			t.Errorf("%s: status %d, want %d: %s", path, got.status, want, got.body)
+		if got := env.Do(AdminRequest{Method: "GET", Path: path, LinkCookie: cookie, Session: mine.Owner}); got.Status != want {
+			t.Errorf("%s: status %d, want %d: %s", path, got.Status, want, got.Body)
 		}
 	}
-	if got := env.do(adminRequest{
-		method: "GET", path: "/console", linkCookie: cookie, session: mine.owner, noRedirect: true,
-	}); got.header.Get("Location") != "/console/mine" {
-		t.Errorf("/console redirects to %q", got.header.Get("Location"))
+	if got := env.Do(AdminRequest{
+		Method: "GET", Path: "/console", LinkCookie: cookie, Session: mine.Owner, NoRedirect: true,
+	}); got.Header.Get("Location") != "/console/mine" {
+		t.Errorf("/console redirects to %q", got.Header.Get("Location"))
 	}
 }

@@ -11,11 +11,11 @@ import (
 )
 
 // newRateLimitedEnv returns an admin test environment with rate limits enabled and the clock stopped.
-func newRateLimitedEnv(t *testing.T) *adminEnv {
-	env := newAdminEnv(t)
-	env.ledger.Stop(time.Now())
-	env.rateLimited = true
-	env.replaceNodes(1)
+func newRateLimitedEnv(t *testing.T) *AdminEnv {
+	env := NewAdminEnv(t)
+	env.Ledger.Stop(time.Now())
+	env.RateLimited = true
+	env.ReplaceNodes(1)
 	return env
 }
 
@@ -23,24 +23,24 @@ func newRateLimitedEnv(t *testing.T) *adminEnv {
 // organizations are not affected.
 func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	env := newRateLimitedEnv(t)
-	version := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/settings"})["version"].(float64)
-	env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: "/api/v1/settings",
-		body: `{"request_rate":3,"version":` + strconv.Itoa(int(version)) + `}`})
+	version := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: "/api/v1/settings"})["version"].(float64)
+	env.MustDo(http.StatusOK, AdminRequest{Method: "PUT", Path: "/api/v1/settings",
+		Body: `{"request_rate":3,"version":` + strconv.Itoa(int(version)) + `}`})
 	base := map[string]string{}
 	token := map[string]string{}
 	for _, slug := range []string{"noisy", "quiet"} {
-		path := env.createOrganization(slug)
-		created := env.mustDo(http.StatusCreated, adminRequest{
-			method: "POST", path: path + "/scim-tokens", body: `{"name":"idp"}`,
+		path := env.CreateOrganization(slug)
+		created := env.MustDo(http.StatusCreated, AdminRequest{
+			Method: "POST", Path: path + "/scim-tokens", Body: `{"name":"idp"}`,
 		})
 		base[slug], token[slug] = "/scim/v2/"+path[strings.LastIndex(path, "/")+1:], "Bearer "+created["token"].(string)
 	}
-	get := func(slug, path string) reply {
-		return env.do(adminRequest{method: "GET", path: base[slug] + path, token: token[slug]})
+	get := func(slug, path string) Reply {
+		return env.Do(AdminRequest{Method: "GET", Path: base[slug] + path, Token: token[slug]})
 	}
 	for range 6 {
-		if got := get("noisy", "/Users"); got.status != http.StatusOK {
-			t.Fatalf("within the burst: %d %s", got.status, got.body)
+		if got := get("noisy", "/Users"); got.Status != http.StatusOK {
+			t.Fatalf("within the burst: %d %s", got.Status, got.Body)
 		}
 	}
 	start := time.Now()
@@ -52,23 +52,23 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	if took := time.Since(start); took < 900*time.Millisecond {
 		t.Errorf("rejected after %v, want a delay of one second so that clients that ignore Retry-After do not spin", took)
 	}
-	if got := get("quiet", "/Users"); got.status != http.StatusOK {
-		t.Errorf("other organization: %d %s", got.status, got.body)
+	if got := get("quiet", "/Users"); got.Status != http.StatusOK {
+		t.Errorf("other organization: %d %s", got.Status, got.Body)
 	}
-	if got := env.do(adminRequest{
-		method: "GET", path: base["noisy"] + "/Users", token: "Bearer wrong",
-	}); got.status != http.StatusUnauthorized {
-		t.Errorf("invalid token: %d, want 401; only authenticated callers may see rate limits", got.status)
+	if got := env.Do(AdminRequest{
+		Method: "GET", Path: base["noisy"] + "/Users", Token: "Bearer wrong",
+	}); got.Status != http.StatusUnauthorized {
+		t.Errorf("invalid token: %d, want 401; only authenticated callers may see rate limits", got.Status)
 	}
 	for range 10 { // unauthenticated requests do not count toward the limit
-		env.do(adminRequest{method: "GET", path: base["quiet"] + "/Users", token: "Bearer wrong"})
+		env.Do(AdminRequest{Method: "GET", Path: base["quiet"] + "/Users", Token: "Bearer wrong"})
 	}
 	for range 5 {
-		if got := get("quiet", "/Users"); got.status != http.StatusOK {
-			t.Errorf("other organization after unauthenticated requests: %d", got.status)
+		if got := get("quiet", "/Users"); got.Status != http.StatusOK {
+			t.Errorf("other organization after unauthenticated requests: %d", got.Status)
 		}
 	}
-	families, err := env.nodes[0].parts.Registry.Gather()
+	families, err := env.Nodes[0].Parts.Registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,16 +79,16 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	}
 }
 
-func checkRateLimited(t *testing.T, path string, got reply) {
+func checkRateLimited(t *testing.T, path string, got Reply) {
 	t.Helper()
 	var body struct {
 		Schemas []string `json:"schemas"`
 		Status  string   `json:"status"`
 	}
-	if err := json.Unmarshal([]byte(got.body), &body); err != nil || got.status != 429 ||
-		got.header.Get("Retry-After") != "1" ||
-		body.Status != "429" || len(body.Schemas) != 1 || got.header.Get("Content-Type") != "application/scim+json" {
-		t.Errorf("%s: %d %v %s", path, got.status, got.header, got.body)
+	if err := json.Unmarshal([]byte(got.Body), &body); err != nil || got.Status != 429 ||
+		got.Header.Get("Retry-After") != "1" ||
+		body.Status != "429" || len(body.Schemas) != 1 || got.Header.Get("Content-Type") != "application/scim+json" {
+		t.Errorf("%s: %d %v %s", path, got.Status, got.Header, got.Body)
 	}
 }
 
@@ -96,31 +96,31 @@ func checkRateLimited(t *testing.T, path string, got reply) {
 // other organizations.
 func TestAPI_limitsOutboundRequests(t *testing.T) {
 	env := newRateLimitedEnv(t)
-	mine, other := env.newOrgFixture("mine"), env.newOrgFixture("other")
-	check := func(f *orgFixture) adminRequest {
-		return adminRequest{
-			method: "GET", path: f.path + "/connection-requests/" + f.params["request"] + "/discovery",
-			session: f.owner, site: "same-origin",
+	mine, other := env.NewOrgFixture("mine"), env.NewOrgFixture("other")
+	check := func(f *OrgFixture) AdminRequest {
+		return AdminRequest{
+			Method: "GET", Path: f.Path + "/connection-requests/" + f.Params["request"] + "/discovery",
+			Session: f.Owner, Site: "same-origin",
 		}
 	}
 	for range 30 {
-		env.mustDo(http.StatusOK, check(mine))
+		env.MustDo(http.StatusOK, check(mine))
 	}
 	body := `{"issuer":"https://idp.example","client_id":"x","client_secret":"y"}`
-	for _, a := range []adminRequest{
+	for _, a := range []AdminRequest{
 		check(mine),
-		{method: "POST", path: mine.path + "/connection-requests", session: mine.breakGlass, site: "same-origin", body: body},
+		{Method: "POST", Path: mine.Path + "/connection-requests", Session: mine.BreakGlass, Site: "same-origin", Body: body},
 		{
-			method: "POST", path: mine.path + "/domains/" + mine.params["name"] + "/verify", session: mine.owner,
-			site: "same-origin", body: `{}`,
+			Method: "POST", Path: mine.Path + "/domains/" + mine.Params["name"] + "/verify", Session: mine.Owner,
+			Site: "same-origin", Body: `{}`,
 		},
 	} {
-		if got := env.do(a); got.status != http.StatusTooManyRequests || got.header.Get("Retry-After") != "2" {
-			t.Errorf("%s %s: %d, Retry-After %q\n%s", a.method, a.path, got.status, got.header.Get("Retry-After"), got.body)
+		if got := env.Do(a); got.Status != http.StatusTooManyRequests || got.Header.Get("Retry-After") != "2" {
+			t.Errorf("%s %s: %d, Retry-After %q\n%s", a.Method, a.Path, got.Status, got.Header.Get("Retry-After"), got.Body)
 		}
 	}
 	asOperator := check(mine)
-	asOperator.session = ""
-	env.mustDo(http.StatusOK, asOperator)
-	env.mustDo(http.StatusOK, check(other))
+	asOperator.Session = ""
+	env.MustDo(http.StatusOK, asOperator)
+	env.MustDo(http.StatusOK, check(other))
 }

@@ -20,13 +20,13 @@ import (
 
 // store creates a user without a sign-in, and returns the ID.
 func (w *workforce) store(source directory.Source, name, externalID string, emails ...string) string {
-	w.t.Helper()
+	w.T.Helper()
 	person := directory.Person{UserName: name, ExternalID: externalID}
 	if len(emails) > 0 {
 		person.Email = emails[0]
 	}
 	id := seal.NewID()
-	w.tenant.propose(&command.CreateUser{ID: directory.ResourceID(id), Source: source, UserFields: command.UserFields{
+	w.tenant.Propose(&command.CreateUser{ID: directory.ResourceID(id), Source: source, UserFields: command.UserFields{
 		Active: true, UserName: name, UserNameKey: directory.Fold(name), DisplayName: name, ExternalID: externalID, Emails: emails,
 		Attributes: person.Document(),
 	}})
@@ -34,17 +34,17 @@ func (w *workforce) store(source directory.Source, name, externalID string, emai
 }
 
 func (w *workforce) provision(name, externalID string, emails ...string) string {
-	w.t.Helper()
+	w.T.Helper()
 	return w.store(directory.SourceSCIM, name, externalID, emails...)
 }
 
 func (w *workforce) makeOwner(id string) {
-	w.tenant.propose(&command.ChangeGrants{Put: []command.Grant{{User: directory.ResourceID(id), Role: directory.RoleOwner}}})
+	w.tenant.Propose(&command.ChangeGrants{Put: []command.Grant{{User: directory.ResourceID(id), Role: directory.RoleOwner}}})
 }
 
 func (w *workforce) linksOf(user string) []api.Link {
 	var list api.Links
-	w.call("GET", "/users/"+user+"/links", "", &list)
+	w.Call("GET", "/users/"+user+"/links", "", &list)
 	return list.Links
 }
 
@@ -56,20 +56,20 @@ func TestLinks_showTheirEvidence(t *testing.T) {
 		if l := w.linksOf(ann)[0]; l.Evidence != "email" || l.AccountEmail != "ann@acme.example" || l.AccountName != "Ann Lee" {
 			t.Errorf("the link is %+v", l)
 		}
-		if row := w.lastSignIn(); row.Evidence != "email" {
+		if row := w.LastSignIn(); row.Evidence != "email" {
 			t.Errorf("the sign-in is %+v", row)
 		}
-		_, path, _ := strings.Cut(api.Do.SaveSignIns.Endpoint(string(w.id), ""), " ")
-		csv := w.do(adminRequest{method: "GET", path: path}).body
+		_, path, _ := strings.Cut(api.Do.SaveSignIns.Endpoint(string(w.ID), ""), " ")
+		csv := w.Do(AdminRequest{Method: "GET", Path: path}).Body
 		if !strings.Contains(csv, ",evidence\r\n") || !strings.Contains(csv, ",email\r\n") {
 			t.Errorf("the CSV file is %q", csv)
 		}
-		console := openSAMLConsole(w.samlOrg)
-		console.want("/sign-ins", "Matched by primary email address")
-		_, accounts, _ := strings.Cut(console.open("/people/"+ann).body, `id="accounts"`)
+		console := OpenSAMLConsole(w.SAMLOrg)
+		console.Want("/sign-ins", "Matched by primary email address")
+		_, accounts, _ := strings.Cut(console.Open("/people/"+ann).Body, `id="accounts"`)
 		accounts, _, _ = strings.Cut(accounts, "</table>")
-		wantTexts(t, accounts, "Matched by primary email address", "id-ann")
-		if w.want(ann, account); w.lastSignIn().Evidence != "" {
+		WantTexts(t, accounts, "Matched by primary email address", "id-ann")
+		if w.want(ann, account); w.LastSignIn().Evidence != "" {
 			t.Error("a sign-in that linked nothing has evidence")
 		}
 	})
@@ -81,17 +81,17 @@ func TestUserExport_includesRetiredLinks(t *testing.T) {
 	ann := w.wantNewUser(idpAccount{id: "id-ann", email: "ann@acme.example", name: "Ann Lee"})
 	w.useClient("second")
 	var all api.Links
-	if w.call("GET", "/links", "", &all); len(all.Links)+len(w.linksOf(ann)) > 0 {
+	if w.Call("GET", "/links", "", &all); len(all.Links)+len(w.linksOf(ann)) > 0 {
 		t.Errorf("a retired link is listed: %+v", all.Links)
 	}
 	w.deleteUser(ann)
-	c := openSAMLConsole(w.samlOrg)
+	c := OpenSAMLConsole(w.SAMLOrg)
 	var export struct {
 		Links []api.RetiredLink `json:"retired_links"`
 	}
-	file := c.testEnv.do(c.browser, http.MethodPost, "/console/acme/people/"+ann, url.Values{"do": {"export"}})
-	if err := json.Unmarshal([]byte(file.body), &export); err != nil || len(export.Links) != 1 {
-		t.Fatalf("%v: %s", err, file.body)
+	file := c.Env.Do(c.Browser, http.MethodPost, "/console/acme/people/"+ann, url.Values{"do": {"export"}})
+	if err := json.Unmarshal([]byte(file.Body), &export); err != nil || len(export.Links) != 1 {
+		t.Fatalf("%v: %s", err, file.Body)
 	}
 	if l := export.Links[0]; l.Subject != "id-ann" || l.AccountName != "Ann Lee" || l.Cause != "connection_changed" {
 		t.Errorf("the retired link is %+v", l)
@@ -107,27 +107,27 @@ func TestUnlink_repairsAUserWhoHasOnlyRetiredLinks(t *testing.T) {
 	recreated := idpAccount{id: "new", email: "ann@acme.example"}
 	w.want(oidc.ReasonDifferentAccount, recreated)
 
-	c, path := openSAMLConsole(w.samlOrg), "/people/"+ann
-	c.want(path, "an earlier one is still recognized")
-	question := c.fillIn(path, "unlink")
+	c, path := OpenSAMLConsole(w.SAMLOrg), "/people/"+ann
+	c.Want(path, "an earlier one is still recognized")
+	question := c.FillIn(path, "unlink")
 	w.want(oidc.ReasonDifferentAccount, recreated)
-	done := c.tenant.submitConsoleForm(c.browser, "/console/acme"+path, defaultFormValues(t, question, "unlink"))
-	wantTexts(t, done.body, "The accounts were unlinked.", `!value="unlink"`)
-	w.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: w.path + "/users/" + ann + "/links"})
-	w.mustDo(http.StatusNotFound, adminRequest{method: "DELETE", path: w.path + "/users/nobody/links"})
+	done := c.Tenant.SubmitConsoleForm(c.Browser, "/console/acme"+path, DefaultFormValues(t, question, "unlink"))
+	WantTexts(t, done.Body, "The accounts were unlinked.", `!value="unlink"`)
+	w.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: w.Path + "/users/" + ann + "/links"})
+	w.MustDo(http.StatusNotFound, AdminRequest{Method: "DELETE", Path: w.Path + "/users/nobody/links"})
 	w.want(ann, recreated)
 }
 
 func TestUnlink_worksDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
-	o := (&adminEnv{newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.Level14), false)}).addSAMLOrg("acme")
-	o.connect("")
-	user := o.mustSignIn()
-	o.mustDo(http.StatusServiceUnavailable, adminRequest{
-		method: "POST", path: o.path + "/connections/" + o.connection.ID + "/reset-links", body: `{}`,
+	o := (&AdminEnv{Env: NewEnvWithLedger(t, fsmtest.New(t, Identity, command.Level14), false)}).AddSAMLOrg("acme")
+	o.Connect("")
+	user := o.MustSignIn()
+	o.MustDo(http.StatusServiceUnavailable, AdminRequest{
+		Method: "POST", Path: o.Path + "/connections/" + o.Connection.ID + "/reset-links", Body: `{}`,
 	})
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: o.path + "/users/" + user + "/links"})
-	for link := range o.state().Links() {
+	o.MustDo(http.StatusNoContent, AdminRequest{Method: "DELETE", Path: o.Path + "/users/" + user + "/links"})
+	for link := range o.State().Links() {
 		t.Errorf("the link %+v remains", link)
 	}
 }
@@ -141,12 +141,12 @@ func TestResetLinks_matchesActiveUsersAgain(t *testing.T) {
 		w.provision("unlinked", "")
 		renumbered := idpAccount{id: "new-ann", email: "ann@acme.example"}
 
-		c := openSAMLConsole(w.samlOrg)
-		question := c.fillIn("/sign-in", "reset-links")
-		wantTexts(t, question.body, "This affects 2 users.")
+		c := OpenSAMLConsole(w.SAMLOrg)
+		question := c.FillIn("/sign-in", "reset-links")
+		WantTexts(t, question.Body, "This affects 2 users.")
 		w.want(oidc.ReasonLinkConflict, renumbered)
-		done := c.tenant.submitConsoleForm(c.browser, "/console/acme/sign-in", defaultFormValues(t, question, "reset-links"))
-		wantTexts(t, done.body, "The accounts of 2 users were unlinked.")
+		done := c.Tenant.SubmitConsoleForm(c.Browser, "/console/acme/sign-in", DefaultFormValues(t, question, "reset-links"))
+		WantTexts(t, done.Body, "The accounts of 2 users were unlinked.")
 		w.want(ann, renumbered)
 		w.want(oidc.ReasonInactive, idpAccount{id: "old-eve", email: "eve.new@acme.example"})
 	})
@@ -157,35 +157,35 @@ func TestResetLinks_needsPermissionToChangeOwners(t *testing.T) {
 	w := newWorkforce(t, false)
 	reset := func(status int, connection, rights string) {
 		t.Helper()
-		w.mustDo(status, adminRequest{
-			method: "POST", path: w.path + "/connections/" + connection + "/reset-links", body: `{}`,
-			token: w.createAPIKeyAuthHeader(`"rights":[` + rights + `]`),
+		w.MustDo(status, AdminRequest{
+			Method: "POST", Path: w.Path + "/connections/" + connection + "/reset-links", Body: `{}`,
+			Token: w.CreateAPIKeyAuthHeader(`"rights":[` + rights + `]`),
 		})
 	}
-	reset(http.StatusForbidden, w.connection.ID, `"people:write","sign-in:write"`)
-	reset(http.StatusForbidden, w.connection.ID, `"owners:write"`)
-	reset(http.StatusOK, w.connection.ID, `"people:write","owners:write"`)
-	other := w.addSAMLOrg("other")
-	other.connect("")
-	reset(http.StatusNotFound, other.connection.ID, `"people:write","owners:write"`)
+	reset(http.StatusForbidden, w.Connection.ID, `"people:write","sign-in:write"`)
+	reset(http.StatusForbidden, w.Connection.ID, `"owners:write"`)
+	reset(http.StatusOK, w.Connection.ID, `"people:write","owners:write"`)
+	other := w.AddSAMLOrg("other")
+	other.Connect("")
+	reset(http.StatusNotFound, other.Connection.ID, `"people:write","owners:write"`)
 }
 
 // wantSuspects checks the reason for each suspect link, by user ID.
 func (w *workforce) wantSuspects(want map[string]string) {
-	w.t.Helper()
-	for _, path := range []string{w.path, api.Base} {
+	w.T.Helper()
+	for _, path := range []string{w.Path, api.Base} {
 		got := map[string]string{}
 		for token, more := "", true; more; more = token != "" {
-			page := fetchJSON[api.SuspectLinks](w.adminEnv, adminRequest{method: "GET", path: path + "/suspect-links?page_size=1&page_token=" + token})
+			page := FetchJSON[api.SuspectLinks](w.AdminEnv, AdminRequest{Method: "GET", Path: path + "/suspect-links?page_size=1&page_token=" + token})
 			for _, l := range page.Links {
 				if got[l.User] += l.Reason; l.Detail == "" || !strings.HasSuffix(l.Repair, "link delete acme "+l.User+" "+l.ID) {
-					w.t.Errorf("the finding is %+v", l)
+					w.T.Errorf("the finding is %+v", l)
 				}
 			}
 			token = page.NextPageToken
 		}
 		if !maps.Equal(got, want) {
-			w.t.Errorf("%s: the suspect links are %v, want %v", path, got, want)
+			w.T.Errorf("%s: the suspect links are %v, want %v", path, got, want)
 		}
 	}
 }
@@ -220,7 +220,7 @@ func TestLinkCheck_findsWrongSAMLLinks(t *testing.T) {
 	w.edit(joe, func(f *command.UserFields) { f.UserName, f.UserNameKey = "jsmith2", "jsmith2" })
 	w.wantSuspects(want)
 
-	w.call("DELETE", "/users/"+joe+"/links", "", nil)
+	w.Call("DELETE", "/users/"+joe+"/links", "", nil)
 	delete(want, joe)
 	w.wantSuspects(want)
 }
@@ -233,15 +233,15 @@ func TestLinkCheck_findsWrongOpenIDConnectLinks(t *testing.T) {
 	w.linkAsOldRelease(ann, "0000000000000-bob")
 	// After a change of the client, the next holder of a renamed user's address got the user.
 	cat := w.store(directory.SourceJIT, "cat@acme.example", "sub-cat", "cat@acme.example")
-	w.ledger.Clock.Advance(time.Hour)
+	w.Ledger.Clock.Advance(time.Hour)
 	w.linkAsOldRelease(cat, "sub-next-holder")
 	w.provision("dan", "", "dan@acme.example")
 	eve := w.provision("eve", "", "eve@acme.example")
 	w.linkAsOldRelease(eve, "dan@acme.example")
 	john := w.provision("jsmith", "", "john@acme.test")
 	w.linkAsOldRelease(john, "sub-jane")
-	w.call("PATCH", "", `{"domains":["acme.example","acme.test"]}`, nil)
-	w.call("POST", "/connections", `{"domains":["acme.test"],"saml":{"metadata_url":"`+(&samlConsole{samlOrg: w.samlOrg}).metadataURL()+`"}}`, nil)
+	w.Call("PATCH", "", `{"domains":["acme.example","acme.test"]}`, nil)
+	w.Call("POST", "/connections", `{"domains":["acme.test"],"saml":{"metadata_url":"`+(&SAMLConsole{SAMLOrg: w.SAMLOrg}).MetadataURL()+`"}}`, nil)
 	w.wantSuspects(map[string]string{
 		ann: "other_users_id", cat: "created_for_other_account", eve: "other_users_name", john: "other_connection",
 	})
@@ -271,7 +271,7 @@ func TestLinkCheck_acceptsOrdinaryLinks(t *testing.T) {
 		for i := range 3 {
 			address := fmt.Sprintf("jit%d@acme.example", i)
 			user := w.store(directory.SourceJIT, address, fmt.Sprint("old-", i), address)
-			w.ledger.Clock.Advance(time.Minute)
+			w.Ledger.Clock.Advance(time.Minute)
 			w.linkAsOldRelease(user, subject(fmt.Sprint("new-", i)))
 		}
 		w.wantSuspects(nil)
@@ -285,7 +285,7 @@ func TestLinkCheck_repairKeepsTheWrongAccountFromTheUser(t *testing.T) {
 	w.linkAsOldRelease(ann, "name:1001")
 	w.want(ann, bob)
 	w.wantSuspects(map[string]string{ann: "unknown_address"})
-	w.call("DELETE", "/users/"+ann+"/links", "", nil)
+	w.Call("DELETE", "/users/"+ann+"/links", "", nil)
 	w.want(oidc.ReasonAmbiguousUser, bob)
 	w.want(ann, idpAccount{id: "77", email: "ann@acme.example"})
 }
@@ -308,7 +308,7 @@ func TestLinkCheck_deactivatesAUserWhoWasCreatedForALeaver(t *testing.T) {
 	duplicate := w.store(directory.SourceJIT, "ann@acme.example", "", "ann@acme.example")
 	w.linkAsOldRelease(duplicate, "name:0000000000000-ann")
 	var suspects api.SuspectLinks
-	w.call("GET", "/suspect-links", "", &suspects)
+	w.Call("GET", "/suspect-links", "", &suspects)
 	if want := "domicile user update acme " + duplicate + " --active false"; len(suspects.Links) != 1 || suspects.Links[0].Repair != want {
 		t.Errorf("the suspect links are %+v, want the repair %q", suspects.Links, want)
 	}

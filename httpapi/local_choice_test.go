@@ -17,52 +17,52 @@ const chooserPath = "/login/local/organization"
 
 // choiceEnv is a region with an application, and two organizations that have invited the same guest.
 type choiceEnv struct {
-	*localEnv
-	apps   *appEnv
-	globex *tenant
+	*LocalEnv
+	apps   *AppEnv
+	globex *Tenant
 }
 
 func newChoiceEnv(t *testing.T) *choiceEnv {
 	t.Helper()
-	apps := newAppEnv(t, true)
-	env := &choiceEnv{&localEnv{apps.testEnv, apps.tenant}, apps, apps.addTenant("globex", "globex.example")}
-	env.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
-	env.globex.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
+	apps := NewAppEnv(t, true)
+	env := &choiceEnv{&LocalEnv{Env: apps.Env, Tenant: apps.Tenant}, apps, apps.AddTenant("globex", "globex.example")}
+	env.AddUser(directory.SourceInvited, InvitedEmail, InvitedEmail)
+	env.globex.AddUser(directory.SourceInvited, InvitedEmail, InvitedEmail)
 	return env
 }
 
-// enterEmailCode requests a code, enters it, and returns the response. The organization may be empty.
-func (env *localEnv) enterEmailCode(b *oidctest.Browser, email, organization, returnTo string) reply {
-	env.testEnv.t.Helper()
-	env.post(b, "/login/local/mail", url.Values{"email": {email}, "organization": {organization}, "return_to": {returnTo}})
-	return env.post(b, "/login/local/code",
-		url.Values{"code": {env.extractFromEmail(email, emailCodePattern)}, "return_to": {returnTo}})
+// EnterEmailCode requests a code, enters it, and returns the response. The organization may be empty.
+func (env *LocalEnv) EnterEmailCode(b *oidctest.Browser, email, organization, returnTo string) Reply {
+	env.Env.T.Helper()
+	env.Post(b, "/login/local/mail", url.Values{"email": {email}, "organization": {organization}, "return_to": {returnTo}})
+	return env.Post(b, "/login/local/code",
+		url.Values{"code": {env.ExtractFromEmail(email, EmailCodePattern)}, "return_to": {returnTo}})
 }
 
 // choose submits the form of the chooser page that the given response redirects to.
-func (env *choiceEnv) choose(b *oidctest.Browser, a reply, id directory.OrganizationID) reply {
-	env.testEnv.t.Helper()
-	page := env.getPage(b, a.header.Get("Location"))
-	returnTo := regexp.MustCompile(`name="return_to" value="([^"]*)"`).FindStringSubmatch(page.body)
-	if returnTo == nil || !strings.Contains(page.body, `name="organization_id" value="`+string(id)+`"`) {
-		env.testEnv.t.Fatalf("the page does not offer %s: %d\n%s", id, page.status, page.body)
+func (env *choiceEnv) choose(b *oidctest.Browser, a Reply, id directory.OrganizationID) Reply {
+	env.Env.T.Helper()
+	page := env.GetPage(b, a.Header.Get("Location"))
+	returnTo := regexp.MustCompile(`name="return_to" value="([^"]*)"`).FindStringSubmatch(page.Body)
+	if returnTo == nil || !strings.Contains(page.Body, `name="organization_id" value="`+string(id)+`"`) {
+		env.Env.T.Fatalf("the page does not offer %s: %d\n%s", id, page.Status, page.Body)
 	}
-	return env.post(b, chooserPath, url.Values{"organization_id": {string(id)}, "return_to": {html.UnescapeString(returnTo[1])}})
+	return env.Post(b, chooserPath, url.Values{"organization_id": {string(id)}, "return_to": {html.UnescapeString(returnTo[1])}})
 }
 
 func TestOrganizationChooser_resumesApplicationRequest(t *testing.T) {
 	env := newChoiceEnv(t)
 	for _, organization := range []string{"", "globex"} {
-		b := env.newBrowser()
-		returnTo := env.apps.startPendingRequest(b, "organization", organization)
-		next := env.enterEmailCode(b, invitedEmail, "", returnTo)
-		env.wantSignedOut(b)
-		env.wantRedirect(env.choose(b, next, env.globex.id), returnTo)
-		if session := env.storedSession(b); session.Organization != env.globex.id {
+		b := env.NewBrowser()
+		returnTo := env.apps.StartPendingRequest(b, "organization", organization)
+		next := env.EnterEmailCode(b, InvitedEmail, "", returnTo)
+		wantSignedOut(env.LocalEnv, b)
+		wantRedirect(env.LocalEnv, env.choose(b, next, env.globex.ID), returnTo)
+		if session := storedSession(env.LocalEnv, b); session.Organization != env.globex.ID {
 			t.Errorf("session %+v", session)
 		}
-		env.apps.redeemCode(env.apps.appCallbackParams(env.get(b, returnTo)).Get("code"))
-		if cookies := env.cookiesMatching(b, "domicile_c"); len(cookies) != 0 {
+		env.apps.RedeemCode(env.apps.AppCallbackParams(env.Get(b, returnTo)).Get("code"))
+		if cookies := env.CookiesMatching(b, "domicile_c"); len(cookies) != 0 {
 			t.Errorf("cookies are left: %v", cookies)
 		}
 	}
@@ -70,111 +70,111 @@ func TestOrganizationChooser_resumesApplicationRequest(t *testing.T) {
 
 func TestOrganizationChooser_cannotOverrideApplicationsOrganization(t *testing.T) {
 	env := newChoiceEnv(t)
-	b := env.newBrowser()
-	returnTo := env.apps.startPendingRequest(b, "organization", "globex")
-	env.wantRedirect(env.choose(b, env.enterEmailCode(b, invitedEmail, "", returnTo), env.id), returnTo)
-	env.wantPage(env.get(b, returnTo), http.StatusOK, "Sign in to Org globex")
+	b := env.NewBrowser()
+	returnTo := env.apps.StartPendingRequest(b, "organization", "globex")
+	wantRedirect(env.LocalEnv, env.choose(b, env.EnterEmailCode(b, InvitedEmail, "", returnTo), env.ID), returnTo)
+	wantPage(env.LocalEnv, env.Get(b, returnTo), http.StatusOK, "Sign in to Org globex")
 }
 
 func TestOrganizationChooser_requiresVerifiedBrowser(t *testing.T) {
 	env := newChoiceEnv(t)
-	form := url.Values{"organization_id": {string(env.id)}}
-	verified, other := env.newBrowser(), env.newBrowser()
-	env.wantRedirect(env.enterEmailCode(verified, invitedEmail, "", ""), chooserPath)
-	env.post(other, "/login/local/mail", url.Values{"email": {invitedEmail}})
-	for _, page := range []reply{env.getPage(other, chooserPath), env.post(other, chooserPath, form)} {
-		env.wantPage(page, http.StatusBadRequest, `href="/login/local"`)
-		if strings.Contains(page.body, "Org ") {
-			t.Errorf("the page names an organization:\n%s", page.body)
+	form := url.Values{"organization_id": {string(env.ID)}}
+	verified, other := env.NewBrowser(), env.NewBrowser()
+	wantRedirect(env.LocalEnv, env.EnterEmailCode(verified, InvitedEmail, "", ""), chooserPath)
+	env.Post(other, "/login/local/mail", url.Values{"email": {InvitedEmail}})
+	for _, page := range []Reply{env.GetPage(other, chooserPath), env.Post(other, chooserPath, form)} {
+		wantPage(env.LocalEnv, page, http.StatusBadRequest, `href="/login/local"`)
+		if strings.Contains(page.Body, "Org ") {
+			t.Errorf("the page names an organization:\n%s", page.Body)
 		}
 	}
-	env.wantSignedOut(other)
-	crossSite := env.post(verified, chooserPath, form, "Origin", "https://evil.example", "Sec-Fetch-Site", "cross-site")
-	if crossSite.status != http.StatusForbidden {
-		t.Errorf("a cross-site form got %d", crossSite.status)
+	wantSignedOut(env.LocalEnv, other)
+	crossSite := env.Post(verified, chooserPath, form, "Origin", "https://evil.example", "Sec-Fetch-Site", "cross-site")
+	if crossSite.Status != http.StatusForbidden {
+		t.Errorf("a cross-site form got %d", crossSite.Status)
 	}
-	env.wantSignedOut(verified)
+	wantSignedOut(env.LocalEnv, verified)
 }
 
 func TestOrganizationChooser_explainsUnavailableOrganizations(t *testing.T) {
 	env := newChoiceEnv(t)
 	const email = "sam@acme.example"
-	initech := env.addTenant("initech", "initech.example")
-	for _, tn := range []*tenant{env.tenant, env.globex, initech} {
-		tn.addUser(directory.SourceInvited, email, email)
+	initech := env.AddTenant("initech", "initech.example")
+	for _, tn := range []*Tenant{env.Tenant, env.globex, initech} {
+		tn.AddUser(directory.SourceInvited, email, email)
 	}
-	env.updateOrg(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
-	initech.updateOrg(func(f *command.OrganizationFields) { f.Suspended = true })
-	b := env.newBrowser()
-	next := env.enterEmailCode(b, email, "", "/x")
-	page := env.getPage(b, next.header.Get("Location"))
-	env.wantPage(page, http.StatusOK, `href="/login/acme?login_hint=sam%40acme.example&amp;return_to=%2Fx"`)
-	env.wantPage(page, http.StatusOK, "initech · suspended")
-	for _, id := range []directory.OrganizationID{env.id, initech.id} {
-		refused := env.post(b, chooserPath, url.Values{"organization_id": {string(id)}, "return_to": {"/x"}})
-		if refused.status != http.StatusForbidden {
-			t.Errorf("%s: status %d", id, refused.status)
+	env.UpdateOrg(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
+	initech.UpdateOrg(func(f *command.OrganizationFields) { f.Suspended = true })
+	b := env.NewBrowser()
+	next := env.EnterEmailCode(b, email, "", "/x")
+	page := env.GetPage(b, next.Header.Get("Location"))
+	wantPage(env.LocalEnv, page, http.StatusOK, `href="/login/acme?login_hint=sam%40acme.example&amp;return_to=%2Fx"`)
+	wantPage(env.LocalEnv, page, http.StatusOK, "initech · suspended")
+	for _, id := range []directory.OrganizationID{env.ID, initech.ID} {
+		refused := env.Post(b, chooserPath, url.Values{"organization_id": {string(id)}, "return_to": {"/x"}})
+		if refused.Status != http.StatusForbidden {
+			t.Errorf("%s: status %d", id, refused.Status)
 		}
-		env.wantSignedOut(b)
+		wantSignedOut(env.LocalEnv, b)
 	}
-	env.wantRedirect(env.choose(b, next, env.globex.id), "/x")
+	wantRedirect(env.LocalEnv, env.choose(b, next, env.globex.ID), "/x")
 }
 
 func TestOrganizationChooser_disablesOrganizationsThatApplicationExcludes(t *testing.T) {
 	env := newChoiceEnv(t)
-	env.apps.updateApp(func(f *directory.ApplicationFields) { f.Organizations = []string{string(env.globex.id)} })
-	b := env.newBrowser()
-	returnTo := env.apps.startPendingRequest(b)
-	next := env.enterEmailCode(b, invitedEmail, "", returnTo)
-	page := env.getPage(b, next.header.Get("Location"))
-	if !strings.Contains(page.body, "acme · cannot use this application") || strings.Contains(page.body, string(env.id)) {
-		t.Errorf("the page offers acme:\n%s", page.body)
+	env.apps.UpdateApp(func(f *directory.ApplicationFields) { f.Organizations = []string{string(env.globex.ID)} })
+	b := env.NewBrowser()
+	returnTo := env.apps.StartPendingRequest(b)
+	next := env.EnterEmailCode(b, InvitedEmail, "", returnTo)
+	page := env.GetPage(b, next.Header.Get("Location"))
+	if !strings.Contains(page.Body, "acme · cannot use this application") || strings.Contains(page.Body, string(env.ID)) {
+		t.Errorf("the page offers acme:\n%s", page.Body)
 	}
-	back := env.apps.clickLink(b, page, "Back to the application")
-	if params := env.apps.appCallbackParams(back); params.Get("error") != "access_denied" {
+	back := env.apps.ClickLink(b, page, "Back to the application")
+	if params := env.apps.AppCallbackParams(back); params.Get("error") != "access_denied" {
 		t.Errorf("going back sent %v", params)
 	}
-	env.choose(b, env.enterEmailCode(b, invitedEmail, "", ""), env.id) // the limit applies only to this application
-	env.wantSignedIn(b, true)
+	env.choose(b, env.EnterEmailCode(b, InvitedEmail, "", ""), env.ID) // the limit applies only to this application
+	env.WantSignedIn(b, true)
 }
 
 // Otherwise, the next person at a shared computer could choose an organization.
 func TestOrganizationChooser_closesAfterAnySignInOrSignOut(t *testing.T) {
 	for name, leave := range map[string]func(*choiceEnv, *oidctest.Browser){
 		"identity provider": func(env *choiceEnv, b *oidctest.Browser) {
-			idpURL, _ := env.startSignIn(b, url.Values{"email": {appUserEmail}})
-			env.get(b, env.authenticateAtIdP(b, idpURL, appUserEmail))
+			idpURL, _ := env.StartSignIn(b, url.Values{"email": {AppUserEmail}})
+			env.Get(b, env.AuthenticateAtIdP(b, idpURL, AppUserEmail))
 		},
-		"another code": func(env *choiceEnv, b *oidctest.Browser) { env.enterEmailCode(b, invitedEmail, "acme", "") },
-		"sign-out":     func(env *choiceEnv, b *oidctest.Browser) { env.post(b, "/logout", url.Values{}) },
+		"another code": func(env *choiceEnv, b *oidctest.Browser) { env.EnterEmailCode(b, InvitedEmail, "acme", "") },
+		"sign-out":     func(env *choiceEnv, b *oidctest.Browser) { env.Post(b, "/logout", url.Values{}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := newChoiceEnv(t)
-			b := env.newBrowser()
-			env.wantRedirect(env.enterEmailCode(b, invitedEmail, "", ""), chooserPath)
+			b := env.NewBrowser()
+			wantRedirect(env.LocalEnv, env.EnterEmailCode(b, InvitedEmail, "", ""), chooserPath)
 			leave(env, b)
-			if a := env.post(b, chooserPath, url.Values{"organization_id": {string(env.globex.id)}}); a.status != 400 {
-				t.Errorf("choosing an organization got %d", a.status)
+			if a := env.Post(b, chooserPath, url.Values{"organization_id": {string(env.globex.ID)}}); a.Status != 400 {
+				t.Errorf("choosing an organization got %d", a.Status)
 			}
 		})
 	}
 }
 
 func TestSignInPage_offersCodeWithoutRevealingWhoIsInvited(t *testing.T) {
-	env := newLocalEnv(t)
+	env := NewLocalEnv(t)
 	pageFor := func(form url.Values) string {
-		page := env.post(env.newBrowser(), "/login/start", form)
-		env.wantPage(page, http.StatusNotFound, "Sign in")
-		return page.body
+		page := env.Post(env.NewBrowser(), "/login/start", form)
+		wantPage(env, page, http.StatusNotFound, "Sign in")
+		return page.Body
 	}
 	const offer, stranger = `formaction="/login/local/mail"`, "nobody@contractor.org"
-	invited := pageFor(url.Values{"email": {invitedEmail}, "return_to": {"/x"}})
+	invited := pageFor(url.Values{"email": {InvitedEmail}, "return_to": {"/x"}})
 	unknown := pageFor(url.Values{"email": {stranger}, "return_to": {"/x"}})
 	if !strings.Contains(invited, offer) || !strings.Contains(invited, `name="return_to" value="/x"`) ||
-		strings.ReplaceAll(invited, invitedEmail, stranger) != unknown {
+		strings.ReplaceAll(invited, InvitedEmail, stranger) != unknown {
 		t.Errorf("for an invited user:\n%s\nfor an unknown address:\n%s", invited, unknown)
 	}
-	if emails := env.takeEmails(); len(emails) != 0 {
+	if emails := env.TakeEmails(); len(emails) != 0 {
 		t.Errorf("emails were sent before the user asked for one: %v", emails)
 	}
 	for _, form := range []url.Values{{"email": {"not an address"}}, {"organization": {"unknown"}}} {

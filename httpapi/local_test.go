@@ -15,69 +15,69 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-func tokenHash(token string) directory.Hash { return seal.HashToken(token) }
+func TokenHash(token string) directory.Hash { return seal.HashToken(token) }
 
 // The root user enrolls through an emailed link and can then sign in with just a passkey. Requests alternate between
 // the nodes.
 func TestLocal_rootSignsInWithPasskey(t *testing.T) {
-	env := newLocalEnv(t)
-	key := env.newAuthenticator()
-	if codes := env.enroll(rootEmail, key); len(codes) != 10 {
+	env := NewLocalEnv(t)
+	key := env.NewAuthenticator()
+	if codes := enroll(env, RootEmail, key); len(codes) != 10 {
 		t.Fatalf("codes %v", codes)
 	}
-	b := env.newBrowser()
-	signedIn := env.signInWithPasskey(b, "/login/local?return_to=%2Faccount%2Fkeys", key)
-	env.wantRedirect(signedIn, "/account/keys")
+	b := env.NewBrowser()
+	signedIn := signInWithPasskey(env, b, "/login/local?return_to=%2Faccount%2Fkeys", key)
+	wantRedirect(env, signedIn, "/account/keys")
 	session := findSetCookie(signedIn, "domicile_session")
 	if session == nil || !session.HttpOnly || session.Path != "/" || session.Domain != "" ||
 		session.SameSite != http.SameSiteLaxMode ||
 		session.MaxAge != 12*3600 || !strings.HasPrefix(session.Value, "dom_us_session_") {
 		t.Errorf("session cookie %v", session)
 	}
-	if record := env.storedSession(b); record == nil || record.Kind != directory.SessionLocal || record.Address == "" {
+	if record := storedSession(env, b); record == nil || record.Kind != directory.SessionLocal || record.Address == "" {
 		t.Errorf("session %+v", record)
 	}
 	if used := findSetCookie(signedIn, "domicile_passkey"); used == nil || used.MaxAge >= 0 {
 		t.Errorf("the challenge cookie was not deleted: %v", used)
 	}
-	env.wantPage(env.getPage(b, "/account"), http.StatusOK, `href="/account/keys"`)
-	if page := env.getPage(b, "/api/v1/session"); page.status != http.StatusOK || !strings.Contains(page.body, rootEmail) {
-		t.Errorf("session %d %s", page.status, page.body)
+	wantPage(env, env.GetPage(b, "/account"), http.StatusOK, `href="/account/keys"`)
+	if page := env.GetPage(b, "/api/v1/session"); page.Status != http.StatusOK || !strings.Contains(page.Body, RootEmail) {
+		t.Errorf("session %d %s", page.Status, page.Body)
 	}
 }
 
 // A break-glass sign-in requires a passkey or recovery code, followed by an emailed code. Each code works once, the
 // session is short-lived, and the owners are notified.
 func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
-	env := newLocalEnv(t)
-	key := env.newAuthenticator()
-	codes := env.enroll(breakGlassEmail, key)
-	b := env.newBrowser()
-	env.wantRedirect(env.signInWithPasskey(b, "/login/emergency", key), "/login/emergency/code")
-	env.wantSignedOut(b)
-	env.wantPage(env.getPage(b, "/login/emergency/code"), http.StatusOK, "eight-digit")
-	signedIn := env.post(b, "/login/emergency/code", url.Values{
-		"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)},
+	env := NewLocalEnv(t)
+	key := env.NewAuthenticator()
+	codes := enroll(env, BreakGlassEmail, key)
+	b := env.NewBrowser()
+	wantRedirect(env, signInWithPasskey(env, b, "/login/emergency", key), "/login/emergency/code")
+	wantSignedOut(env, b)
+	wantPage(env, env.GetPage(b, "/login/emergency/code"), http.StatusOK, "eight-digit")
+	signedIn := env.Post(b, "/login/emergency/code", url.Values{
+		"code": {env.ExtractFromEmail(BreakGlassEmail, EmailCodePattern)},
 	})
-	env.wantRedirect(signedIn, "/")
-	if record := env.storedSession(b); record == nil || record.Kind != directory.SessionBreakGlass ||
-		record.Email != breakGlassEmail ||
+	wantRedirect(env, signedIn, "/")
+	if record := storedSession(env, b); record == nil || record.Kind != directory.SessionBreakGlass ||
+		record.Email != BreakGlassEmail ||
 		record.Expires-record.Created != directory.BreakGlassLifetime ||
 		findSetCookie(signedIn, "domicile_session").MaxAge != 3600 {
 		t.Errorf("session %+v", record)
 	}
-	env.wantPage(env.getPage(b, "/account/keys"), http.StatusForbidden, "No passkeys to manage")
+	wantPage(env, env.GetPage(b, "/account/keys"), http.StatusForbidden, "No passkeys to manage")
 
 	// Sign in with a recovery code, which works without JavaScript.
-	b = env.newBrowser()
-	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
-		"email": {breakGlassEmail}, "recovery": {strings.ToLower(codes[3])},
+	b = env.NewBrowser()
+	wantRedirect(env, env.Post(b, "/login/emergency/recovery", url.Values{
+		"email": {BreakGlassEmail}, "recovery": {strings.ToLower(codes[3])},
 	}), "/login/emergency/code")
-	code := env.extractFromEmail(breakGlassEmail, emailCodePattern)
-	env.wantRedirect(env.post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
+	code := env.ExtractFromEmail(BreakGlassEmail, EmailCodePattern)
+	wantRedirect(env, env.Post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
 	notifications := 0
-	for message := range env.ledger.FSM.View().Messages() {
-		if message.Kind == directory.MessageBreakGlass && message.Subject == breakGlassEmail {
+	for message := range env.Ledger.FSM.View().Messages() {
+		if message.Kind == directory.MessageBreakGlass && message.Subject == BreakGlassEmail {
 			notifications++
 		}
 	}
@@ -85,93 +85,93 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 		t.Errorf("owners were notified %d times, want 2", notifications)
 	}
 	// Neither the recovery code nor the emailed code can be reused.
-	b = env.newBrowser()
-	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
-		"email": {breakGlassEmail}, "recovery": {codes[3]},
+	b = env.NewBrowser()
+	wantRedirect(env, env.Post(b, "/login/emergency/recovery", url.Values{
+		"email": {BreakGlassEmail}, "recovery": {codes[3]},
 	}), "/login/emergency/code")
-	if emails := env.takeEmails(); len(emails) != 0 {
+	if emails := env.TakeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
-	env.wantPage(env.post(b, "/login/emergency/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
-	env.wantSignedOut(b)
+	wantPage(env, env.Post(b, "/login/emergency/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
+	wantSignedOut(env, b)
 }
 
 func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
-	env := newLocalEnv(t)
-	b := env.newBrowser()
-	page := env.getPage(b, "/login/local?organization=acme&return_to=%2Fx")
-	env.wantPage(page, http.StatusOK, `value="acme"`)
-	env.wantRedirect(env.post(b, "/login/local/mail", url.Values{
+	env := NewLocalEnv(t)
+	b := env.NewBrowser()
+	page := env.GetPage(b, "/login/local?organization=acme&return_to=%2Fx")
+	wantPage(env, page, http.StatusOK, `value="acme"`)
+	wantRedirect(env, env.Post(b, "/login/local/mail", url.Values{
 		"email": {" Guest@Contractor.org"}, "organization": {"ACME "}, "return_to": {"/x"},
 	}), "/login/local/code?return_to=%2Fx")
-	env.wantRedirect(env.post(b, "/login/local/code", url.Values{
-		"code": {env.extractFromEmail(invitedEmail, emailCodePattern)}, "return_to": {"/x"},
+	wantRedirect(env, env.Post(b, "/login/local/code", url.Values{
+		"code": {env.ExtractFromEmail(InvitedEmail, EmailCodePattern)}, "return_to": {"/x"},
 	}), "/x")
-	if record := env.storedSession(b); record == nil || record.Kind != directory.SessionLocal {
+	if record := storedSession(env, b); record == nil || record.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", record)
 	}
-	env.wantPage(env.post(b, "/login/local/mail", url.Values{"email": {"x"}, "organization": {"acme"}}),
+	wantPage(env, env.Post(b, "/login/local/mail", url.Values{"email": {"x"}, "organization": {"acme"}}),
 		http.StatusBadRequest, "Enter a valid email address")
-	env.wantRedirect(env.post(b, "/login/local/mail", url.Values{
-		"email": {invitedEmail}, "organization": {"acme"}, "return_to": {"https://evil.example"},
+	wantRedirect(env, env.Post(b, "/login/local/mail", url.Values{
+		"email": {InvitedEmail}, "organization": {"acme"}, "return_to": {"https://evil.example"},
 	}), "/login/local/code")
-	env.wantRedirect(env.post(b, "/login/local/code", url.Values{
-		"code": {env.extractFromEmail(invitedEmail, emailCodePattern)},
+	wantRedirect(env, env.Post(b, "/login/local/code", url.Values{
+		"code": {env.ExtractFromEmail(InvitedEmail, EmailCodePattern)},
 	}), "/")
 }
 
 // Without JavaScript, an invited user can accept the invitation with an emailed code. The root user cannot enroll with
 // an emailed code alone.
 func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
-	env := newLocalEnv(t)
-	b, link := env.newBrowser(), env.sendEnrollmentLink(invitedEmail)
-	env.wantPage(env.getPage(b, link), http.StatusOK, "Sign in with email codes")
-	env.wantRedirect(env.post(b, link+"/mail", nil), "/login/local/code")
-	env.wantRedirect(env.post(b, "/login/local/code", url.Values{
-		"code": {env.extractFromEmail(invitedEmail, emailCodePattern)},
+	env := NewLocalEnv(t)
+	b, link := env.NewBrowser(), env.SendEnrollmentLink(InvitedEmail)
+	wantPage(env, env.GetPage(b, link), http.StatusOK, "Sign in with email codes")
+	wantRedirect(env, env.Post(b, link+"/mail", nil), "/login/local/code")
+	wantRedirect(env, env.Post(b, "/login/local/code", url.Values{
+		"code": {env.ExtractFromEmail(InvitedEmail, EmailCodePattern)},
 	}), "/")
-	if record := env.storedSession(b); record == nil || record.Kind != directory.SessionLocal {
+	if record := storedSession(env, b); record == nil || record.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", record)
 	}
-	root := env.sendEnrollmentLink(rootEmail)
-	if page := env.getPage(env.newBrowser(), root); strings.Contains(page.body, "Sign in with email codes") {
-		t.Errorf("the root user is offered sign-in with only an emailed code:\n%s", page.body)
+	root := env.SendEnrollmentLink(RootEmail)
+	if page := env.GetPage(env.NewBrowser(), root); strings.Contains(page.Body, "Sign in with email codes") {
+		t.Errorf("the root user is offered sign-in with only an emailed code:\n%s", page.Body)
 	}
-	env.wantPage(env.post(env.newBrowser(), root+"/mail", nil), http.StatusForbidden, "invalid or no longer accepted")
+	wantPage(env, env.Post(env.NewBrowser(), root+"/mail", nil), http.StatusForbidden, "invalid or no longer accepted")
 }
 
 // Responses must not reveal which users exist. They are identical for known and unknown email addresses, and for
 // correct and incorrect recovery codes.
 func TestAttack54_localSignInPreventsUserEnumeration(t *testing.T) {
-	env := newLocalEnv(t)
-	codes := env.enroll(rootEmail, env.newAuthenticator())
+	env := NewLocalEnv(t)
+	codes := enroll(env, RootEmail, env.NewAuthenticator())
 	guess := "AAAAA-AAAAA-AAAAA-AAAAA"
 	observe := func(path string, form url.Values) string {
-		b := env.newBrowser()
-		a := env.post(b, path, form)
+		b := env.NewBrowser()
+		a := env.Post(b, path, form)
 		cookie := findSetCookie(a, "domicile_code")
 		if cookie == nil {
 			t.Fatalf("%v: no challenge", form)
 		}
-		code := env.getPage(b, a.header.Get("Location"))
-		wrong := env.post(b, a.header.Get("Location"), url.Values{"code": {"00000000"}})
-		return fmt.Sprint(a.status, a.header.Get("Location"), a.body, len(cookie.Value), cookie.MaxAge, code.status,
-			code.body, wrong.status, wrong.body)
+		code := env.GetPage(b, a.Header.Get("Location"))
+		wrong := env.Post(b, a.Header.Get("Location"), url.Values{"code": {"00000000"}})
+		return fmt.Sprint(a.Status, a.Header.Get("Location"), a.Body, len(cookie.Value), cookie.MaxAge, code.Status,
+			code.Body, wrong.Status, wrong.Body)
 	}
 	for name, forms := range map[string][]url.Values{
 		"/login/emergency/recovery": {
-			{"email": {rootEmail}, "recovery": {codes[0]}},
-			{"email": {rootEmail}, "recovery": {guess}},
-			{"email": {breakGlassEmail}, "recovery": {guess}},
+			{"email": {RootEmail}, "recovery": {codes[0]}},
+			{"email": {RootEmail}, "recovery": {guess}},
+			{"email": {BreakGlassEmail}, "recovery": {guess}},
 			{"email": {"nobody@acme.example"}, "recovery": {guess}},
 			{"email": {"root@mail.acme.example"}, "recovery": {codes[1]}},
 			{"email": {"root@globex.example"}, "recovery": {codes[1]}},
 		},
 		"/login/local/mail": {
-			{"email": {invitedEmail}, "organization": {"acme"}},
+			{"email": {InvitedEmail}, "organization": {"acme"}},
 			{"email": {"nobody@contractor.org"}, "organization": {"acme"}},
-			{"email": {invitedEmail}, "organization": {"globex"}},
-			{"email": {rootEmail}, "organization": {"acme"}},
+			{"email": {InvitedEmail}, "organization": {"globex"}},
+			{"email": {RootEmail}, "organization": {"acme"}},
 			{"email": {"x@y.example"}},
 		},
 	} {
@@ -182,7 +182,7 @@ func TestAttack54_localSignInPreventsUserEnumeration(t *testing.T) {
 			}
 		}
 	}
-	if n := len(env.takeEmails()); n != 2 {
+	if n := len(env.TakeEmails()); n != 2 {
 		t.Errorf("got %d emails, want one for the first form of each path", n)
 	}
 }
@@ -190,85 +190,85 @@ func TestAttack54_localSignInPreventsUserEnumeration(t *testing.T) {
 // A code becomes invalid after five incorrect guesses, counted across both nodes. The number of emails that can be
 // requested is also limited.
 func TestAttack55_codesCannotBeBruteForced(t *testing.T) {
-	env := newLocalEnv(t)
-	b := env.newBrowser()
-	env.wantRedirect(env.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}),
+	env := NewLocalEnv(t)
+	b := env.NewBrowser()
+	wantRedirect(env, env.Post(b, "/login/local/mail", url.Values{"email": {InvitedEmail}, "organization": {"acme"}}),
 		"/login/local/code")
-	code := env.extractFromEmail(invitedEmail, emailCodePattern)
+	code := env.ExtractFromEmail(InvitedEmail, EmailCodePattern)
 	for i := range 5 {
-		env.wantPage(env.post(b, "/login/local/code", url.Values{"code": {fmt.Sprintf("%08d", i)}}), http.StatusBadRequest,
+		wantPage(env, env.Post(b, "/login/local/code", url.Values{"code": {fmt.Sprintf("%08d", i)}}), http.StatusBadRequest,
 			"code is incorrect")
 	}
-	env.wantPage(env.post(b, "/login/local/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
-	env.wantSignedOut(b)
+	wantPage(env, env.Post(b, "/login/local/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
+	wantSignedOut(env, b)
 	for range 4 {
-		env.wantRedirect(env.post(env.newBrowser(), "/login/local/mail",
-			url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
+		wantRedirect(env, env.Post(env.NewBrowser(), "/login/local/mail",
+			url.Values{"email": {InvitedEmail}, "organization": {"acme"}}), "/login/local/code")
 	}
-	if n := len(env.takeEmails()); n != 4 {
+	if n := len(env.TakeEmails()); n != 4 {
 		t.Errorf("got %d emails, want 4", n)
 	}
-	env.wantRedirect(env.post(env.newBrowser(), "/login/local/mail",
-		url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
-	if n := len(env.takeEmails()); n != 0 {
+	wantRedirect(env, env.Post(env.NewBrowser(), "/login/local/mail",
+		url.Values{"email": {InvitedEmail}, "organization": {"acme"}}), "/login/local/code")
+	if n := len(env.TakeEmails()); n != 0 {
 		t.Errorf("%d emails were sent beyond the limit", n)
 	}
-	env.ledger.Advance(16 * time.Minute)
-	env.wantRedirect(env.post(env.newBrowser(), "/login/local/mail",
-		url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
+	env.Ledger.Advance(16 * time.Minute)
+	wantRedirect(env, env.Post(env.NewBrowser(), "/login/local/mail",
+		url.Values{"email": {InvitedEmail}, "organization": {"acme"}}), "/login/local/code")
 }
 
 // A challenge is bound to one browser, one purpose and one region, and works only once.
 func TestAttack55_challengesCannotBeReused(t *testing.T) {
-	env := newLocalEnv(t)
-	key := env.newAuthenticator()
-	env.enroll(rootEmail, key)
-	b := env.newBrowser()
-	response, err := key.Get(env.extractPasskeyOptions(env.getPage(b, "/login/local")))
+	env := NewLocalEnv(t)
+	key := env.NewAuthenticator()
+	enroll(env, RootEmail, key)
+	b := env.NewBrowser()
+	response, err := key.Get(env.ExtractPasskeyOptions(env.GetPage(b, "/login/local")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	form := url.Values{"response": {string(response)}}
 	// this browser has no challenge cookie
-	env.wantPage(env.post(env.newBrowser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required")
-	other := env.newBrowser()
-	env.getPage(other, "/login/local")
+	wantPage(env, env.Post(env.NewBrowser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required")
+	other := env.NewBrowser()
+	env.GetPage(other, "/login/local")
 	// this browser has a different challenge
-	env.wantPage(env.post(other, "/login/local/passkey", form), http.StatusForbidden, "invalid or no longer accepted")
-	env.wantSignedOut(other)
+	wantPage(env, env.Post(other, "/login/local/passkey", form), http.StatusForbidden, "invalid or no longer accepted")
+	wantSignedOut(env, other)
 
 	// Send the challenge in a cookie that is meant for a different purpose.
-	u, _ := url.Parse(env.origin())
-	planted := env.newBrowser()
+	u, _ := url.Parse(env.Origin())
+	planted := env.NewBrowser()
 	for _, cookie := range b.Cookies(u) {
 		planted.SetCookies(u, []*http.Cookie{{Name: "domicile_code", Value: cookie.Value, Path: "/"}})
 	}
-	env.wantPage(env.post(planted, "/login/local/code", url.Values{"code": {"00000000"}}), http.StatusBadRequest, "expired")
+	wantPage(env, env.Post(planted, "/login/local/code", url.Values{"code": {"00000000"}}), http.StatusBadRequest, "expired")
 
 	// Replay the response. The ledger records the challenge as used, so a copy of the cookie does not help.
 	savedCookies := b.Cookies(u)
-	env.wantRedirect(env.post(b, "/login/local/passkey", form), "/")
-	thief := env.newBrowser()
+	wantRedirect(env, env.Post(b, "/login/local/passkey", form), "/")
+	thief := env.NewBrowser()
 	thief.SetCookies(u, savedCookies)
-	env.wantPage(env.post(thief, "/login/local/passkey", form), http.StatusBadRequest, "expired")
-	env.wantSignedOut(thief)
+	wantPage(env, env.Post(thief, "/login/local/passkey", form), http.StatusBadRequest, "expired")
+	wantSignedOut(env, thief)
 
 	// Respond after the challenge has expired.
-	late := env.newBrowser()
-	if response, err = key.Get(env.extractPasskeyOptions(env.getPage(late, "/login/local"))); err != nil {
+	late := env.NewBrowser()
+	if response, err = key.Get(env.ExtractPasskeyOptions(env.GetPage(late, "/login/local"))); err != nil {
 		t.Fatal(err)
 	}
-	env.ledger.Advance(10*time.Minute + time.Second)
-	env.wantPage(env.post(late, "/login/local/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
+	env.Ledger.Advance(10*time.Minute + time.Second)
+	wantPage(env, env.Post(late, "/login/local/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
 		"expired")
 }
 
 // Other sites cannot submit the sign-in forms. Signing in ends and replaces the browser's existing session, which
 // prevents session fixation.
 func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
-	env := newLocalEnv(t)
-	key := env.newAuthenticator()
-	env.enroll(rootEmail, key)
+	env := NewLocalEnv(t)
+	key := env.NewAuthenticator()
+	enroll(env, RootEmail, key)
 	for _, path := range []string{
 		"/login/local/mail", "/login/local/passkey", "/login/local/code", "/login/emergency/recovery",
 		"/login/emergency/passkey",
@@ -276,106 +276,106 @@ func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
 		"/account/keys/remove", "/account/keys/codes",
 		"/account/keys/address", "/account/address",
 	} {
-		env.wantPage(env.post(env.newBrowser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden,
+		wantPage(env, env.Post(env.NewBrowser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden,
 			"submitted from other sites")
-		env.wantPage(env.post(env.newBrowser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"),
+		wantPage(env, env.Post(env.NewBrowser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"),
 			http.StatusForbidden, "submitted from other sites")
 	}
-	b := env.newBrowser()
-	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
-	before := env.storedSession(b)
-	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
-	after := env.storedSession(b)
-	if _, open := env.ledger.FSM.View().Session(before.Hash); open || after == nil || after.ID == before.ID {
+	b := env.NewBrowser()
+	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), "/")
+	before := storedSession(env, b)
+	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), "/")
+	after := storedSession(env, b)
+	if _, open := env.Ledger.FSM.View().Session(before.Hash); open || after == nil || after.ID == before.ID {
 		t.Errorf("sessions %v and %v", before, after)
 	}
 }
 
 func TestLocal_enrollmentLinkWorksOnceAndExpires(t *testing.T) {
-	env := newLocalEnv(t)
-	link := env.sendEnrollmentLink(breakGlassEmail)
-	b := env.newBrowser()
-	page := env.getPage(b, link)
-	env.wantPage(page, http.StatusOK, "Acme &lt;Works&gt;")
-	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "; script-src 'self'") ||
+	env := NewLocalEnv(t)
+	link := env.SendEnrollmentLink(BreakGlassEmail)
+	b := env.NewBrowser()
+	page := env.GetPage(b, link)
+	wantPage(env, page, http.StatusOK, "Acme &lt;Works&gt;")
+	if policy := page.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "; script-src 'self'") ||
 		strings.Contains(policy, "unsafe") {
 		t.Errorf("policy %q", policy)
 	}
-	if policy := env.getPage(b, "/login").header.Get("Content-Security-Policy"); strings.Contains(policy, "script-src") {
+	if policy := env.GetPage(b, "/login").Header.Get("Content-Security-Policy"); strings.Contains(policy, "script-src") {
 		t.Errorf("the sign-in page may run scripts: %q", policy)
 	}
-	if env.do(b, http.MethodHead, env.signInURL(link), nil); env.getPage(b, link).status != http.StatusOK {
+	if env.Do(b, http.MethodHead, env.SignInURL(link), nil); env.GetPage(b, link).Status != http.StatusOK {
 		t.Error("a HEAD request invalidated the link")
 	}
-	codesPage := env.post(b, link+"/codes", nil)
-	env.wantPage(codesPage, http.StatusOK, "Your recovery codes")
-	if len(recoveryCodePattern.FindAllString(codesPage.body, -1)) != 10 || codesPage.header.Get("Cache-Control") != "no-store" {
+	codesPage := env.Post(b, link+"/codes", nil)
+	wantPage(env, codesPage, http.StatusOK, "Your recovery codes")
+	if len(recoveryCodePattern.FindAllString(codesPage.Body, -1)) != 10 || codesPage.Header.Get("Cache-Control") != "no-store" {
 		t.Error("want 10 recovery codes and Cache-Control: no-store")
 	}
-	env.wantPage(env.post(b, link+"/codes", nil), http.StatusNotFound, "no longer valid")
-	env.wantPage(env.getPage(b, link), http.StatusNotFound, "no longer valid")
-	env.wantPage(env.getPage(b, "/login/setup/x"), http.StatusNotFound, "no longer valid")
-	env.wantPage(env.post(b, env.sendEnrollmentLink(invitedEmail)+"/passkey", url.Values{"response": {"{}"}}),
+	wantPage(env, env.Post(b, link+"/codes", nil), http.StatusNotFound, "no longer valid")
+	wantPage(env, env.GetPage(b, link), http.StatusNotFound, "no longer valid")
+	wantPage(env, env.GetPage(b, "/login/setup/x"), http.StatusNotFound, "no longer valid")
+	wantPage(env, env.Post(b, env.SendEnrollmentLink(InvitedEmail)+"/passkey", url.Values{"response": {"{}"}}),
 		http.StatusBadRequest, "was not added")
-	old := env.sendEnrollmentLink(rootEmail)
-	env.ledger.Advance(24 * time.Hour)
-	env.wantPage(env.getPage(b, old), http.StatusNotFound, "older than 24 hours")
+	old := env.SendEnrollmentLink(RootEmail)
+	env.Ledger.Advance(24 * time.Hour)
+	wantPage(env, env.GetPage(b, old), http.StatusNotFound, "older than 24 hours")
 }
 
 func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
-	env := newLocalEnv(t)
-	key := env.newAuthenticator()
-	env.enroll(rootEmail, key)
-	b := env.newBrowser()
-	env.wantRedirect(env.getPage(b, "/account/keys"), "/login/local?return_to=%2Faccount%2Fkeys")
-	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
+	env := NewLocalEnv(t)
+	key := env.NewAuthenticator()
+	enroll(env, RootEmail, key)
+	b := env.NewBrowser()
+	wantRedirect(env, env.GetPage(b, "/account/keys"), "/login/local?return_to=%2Faccount%2Fkeys")
+	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), "/")
 
-	second := env.newAuthenticator()
-	page := env.getPage(b, "/account/keys")
-	env.wantPage(page, http.StatusOK, "10 left")
-	response, err := second.Create(env.extractPasskeyOptions(page))
+	second := env.NewAuthenticator()
+	page := env.GetPage(b, "/account/keys")
+	wantPage(env, page, http.StatusOK, "10 left")
+	response, err := second.Create(env.ExtractPasskeyOptions(page))
 	if err != nil {
 		t.Fatal(err)
 	}
-	env.wantRedirect(env.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}, "name": {"Second"}}),
+	wantRedirect(env, env.Post(b, "/account/keys/passkey", url.Values{"response": {string(response)}, "name": {"Second"}}),
 		"/account/keys")
-	env.wantPage(env.getPage(b, "/account/keys"), http.StatusOK, "Second")
-	env.wantPage(env.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
+	wantPage(env, env.GetPage(b, "/account/keys"), http.StatusOK, "Second")
+	wantPage(env, env.Post(b, "/account/keys/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
 		"was not added")
-	env.wantPage(env.post(b, "/account/keys/codes", nil), http.StatusOK, "replace all previous ones")
-	org, _ := env.ledger.FSM.View().Organization(env.id)
-	credentials, _ := org.Credentials(rootEmail)
-	env.wantRedirect(env.post(b, "/account/keys/remove", url.Values{"id": {encodeBase64URL(credentials.Passkeys[0].ID)}}),
+	wantPage(env, env.Post(b, "/account/keys/codes", nil), http.StatusOK, "replace all previous ones")
+	org, _ := env.Ledger.FSM.View().Organization(env.ID)
+	credentials, _ := org.Credentials(RootEmail)
+	wantRedirect(env, env.Post(b, "/account/keys/remove", url.Values{"id": {encodeBase64URL(credentials.Passkeys[0].ID)}}),
 		"/account/keys")
-	env.wantPage(env.post(b, "/account/keys/remove", url.Values{"id": {"?"}}), http.StatusBadRequest,
+	wantPage(env, env.Post(b, "/account/keys/remove", url.Values{"id": {"?"}}), http.StatusBadRequest,
 		"Invalid passkey ID")
-	env.wantPage(env.signInWithPasskey(env.newBrowser(), "/login/local", key), http.StatusForbidden,
+	wantPage(env, signInWithPasskey(env, env.NewBrowser(), "/login/local", key), http.StatusForbidden,
 		"invalid or no longer accepted")
-	env.wantRedirect(env.signInWithPasskey(env.newBrowser(), "/login/local", second), "/")
+	wantRedirect(env, signInWithPasskey(env, env.NewBrowser(), "/login/local", second), "/")
 
-	env.ledger.Advance(16 * time.Minute)
-	page = env.getPage(b, "/account/keys")
-	env.wantPage(page, http.StatusOK, "15 minutes ago")
-	if strings.Contains(page.body, "data-passkey") || strings.Contains(page.body, "/account/keys/codes") {
+	env.Ledger.Advance(16 * time.Minute)
+	page = env.GetPage(b, "/account/keys")
+	wantPage(env, page, http.StatusOK, "15 minutes ago")
+	if strings.Contains(page.Body, "data-passkey") || strings.Contains(page.Body, "/account/keys/codes") {
 		t.Error("the page offers changes although the sign-in is more than 15 minutes old")
 	}
-	env.wantRedirect(env.post(b, "/account/keys/codes", nil), "/account/keys")
+	wantRedirect(env, env.Post(b, "/account/keys/codes", nil), "/account/keys")
 }
 
 // Adding or replacing passkeys and recovery codes requires a local sign-in. A session from an identity provider is not
 // accepted.
 func TestAttack56_ssoSessionCannotChangeLocalCredentials(t *testing.T) {
-	e := newTestEnv(t, false)
-	tn := e.addTenant("acme", "acme.example")
-	tn.addProvisionedUser("ada", "ada@acme.example")
-	b := e.newBrowser()
-	if a := e.signIn(b, "ada@acme.example"); a.status != http.StatusSeeOther {
-		t.Fatalf("status %d", a.status)
+	e := NewEnv(t, false)
+	tn := e.AddTenant("acme", "acme.example")
+	tn.AddProvisionedUser("ada", "ada@acme.example")
+	b := e.NewBrowser()
+	if a := e.SignIn(b, "ada@acme.example"); a.Status != http.StatusSeeOther {
+		t.Fatalf("status %d", a.Status)
 	}
 	for method, path := range map[string]string{http.MethodGet: "/account/keys", http.MethodPost: "/account/keys/codes"} {
-		if a := e.do(b, method, path, nil); a.status != http.StatusForbidden ||
-			!strings.Contains(a.body, "No passkeys to manage") {
-			t.Errorf("%s %s: %d", method, path, a.status)
+		if a := e.Do(b, method, path, nil); a.Status != http.StatusForbidden ||
+			!strings.Contains(a.Body, "No passkeys to manage") {
+			t.Errorf("%s %s: %d", method, path, a.Status)
 		}
 	}
 }
@@ -383,45 +383,45 @@ func TestAttack56_ssoSessionCannotChangeLocalCredentials(t *testing.T) {
 // An email address that was removed from the break-glass list cannot be used to sign in, even with a passkey that was
 // enrolled earlier.
 func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
-	env := newLocalEnv(t)
-	key := env.newAuthenticator()
-	env.enroll(breakGlassEmail, key)
-	env.setBreakGlassAddresses()
-	b := env.newBrowser()
-	env.wantPage(env.signInWithPasskey(b, "/login/emergency", key), http.StatusForbidden, "invalid or no longer accepted")
-	if emails := env.takeEmails(); len(emails) != 0 {
+	env := NewLocalEnv(t)
+	key := env.NewAuthenticator()
+	enroll(env, BreakGlassEmail, key)
+	env.SetBreakGlassAddresses()
+	b := env.NewBrowser()
+	wantPage(env, signInWithPasskey(env, b, "/login/emergency", key), http.StatusForbidden, "invalid or no longer accepted")
+	if emails := env.TakeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
-	env.wantSignedOut(b)
+	wantSignedOut(env, b)
 }
 
 // A node that is cut off from the cluster responds with 503. The logs contain no email addresses, codes or tokens.
 func TestLocal_reportsOutageWithoutLeakingSecrets(t *testing.T) {
-	env := newLocalEnv(t)
-	key := env.newAuthenticator()
-	codes := env.enroll(rootEmail, key)
-	b := env.newBrowser()
-	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{"email": {rootEmail}, "recovery": {codes[0]}}),
+	env := NewLocalEnv(t)
+	key := env.NewAuthenticator()
+	codes := enroll(env, RootEmail, key)
+	b := env.NewBrowser()
+	wantRedirect(env, env.Post(b, "/login/emergency/recovery", url.Values{"email": {RootEmail}, "recovery": {codes[0]}}),
 		"/login/emergency/code")
-	code := env.extractFromEmail(rootEmail, emailCodePattern)
-	env.ledger.SetUnavailable(true)
+	code := env.ExtractFromEmail(RootEmail, EmailCodePattern)
+	env.Ledger.SetUnavailable(true)
 	for path, form := range map[string]url.Values{
-		"/login/emergency/recovery": {"email": {rootEmail}, "recovery": {codes[1]}}, "/login/emergency/code": {"code": {code}},
-		"/login/local/mail": {"email": {invitedEmail}, "organization": {"acme"}},
+		"/login/emergency/recovery": {"email": {RootEmail}, "recovery": {codes[1]}}, "/login/emergency/code": {"code": {code}},
+		"/login/local/mail": {"email": {InvitedEmail}, "organization": {"acme"}},
 	} {
-		page := env.post(b, path, form)
-		env.wantPage(page, http.StatusServiceUnavailable, "temporarily unavailable")
-		if page.header.Get("Retry-After") == "" {
+		page := env.Post(b, path, form)
+		wantPage(env, page, http.StatusServiceUnavailable, "temporarily unavailable")
+		if page.Header.Get("Retry-After") == "" {
 			t.Errorf("%s: no Retry-After", path)
 		}
 	}
-	env.ledger.SetUnavailable(false)
-	env.wantRedirect(env.post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
+	env.Ledger.SetUnavailable(false)
+	wantRedirect(env, env.Post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
 	for _, secret := range []string{
-		rootEmail, invitedEmail, codes[0], strings.ReplaceAll(codes[0], "-", ""), code,
+		RootEmail, InvitedEmail, codes[0], strings.ReplaceAll(codes[0], "-", ""), code,
 		strings.ReplaceAll(code, " ", ""), "/login/setup/ey", "session_",
 	} {
-		if logs := env.logs.String(); strings.Contains(logs, secret) {
+		if logs := env.Logs.String(); strings.Contains(logs, secret) {
 			t.Errorf("%q is in the logs", secret)
 		}
 	}
@@ -430,17 +430,17 @@ func TestLocal_reportsOutageWithoutLeakingSecrets(t *testing.T) {
 // If the sign-in page is served from an IP address instead of a domain, it offers no passkeys and runs no scripts.
 // Sign-in with a code is still offered.
 func TestLocal_disablesPasskeysWithoutDomain(t *testing.T) {
-	e := newTestEnv(t, false)
+	e := NewEnv(t, false)
 	for _, path := range []string{"/login/local", "/login/emergency"} {
-		a := e.get(e.newBrowser(), path)
-		if a.status != http.StatusOK || strings.Contains(a.body, "passkey") ||
-			strings.Contains(a.header.Get("Content-Security-Policy"), "script-src") {
-			t.Errorf("%s: %d\n%s", path, a.status, a.body)
+		a := e.Get(e.NewBrowser(), path)
+		if a.Status != http.StatusOK || strings.Contains(a.Body, "passkey") ||
+			strings.Contains(a.Header.Get("Content-Security-Policy"), "script-src") {
+			t.Errorf("%s: %d\n%s", path, a.Status, a.Body)
 		}
 	}
-	if a := e.get(e.newBrowser(), "/login"); !strings.Contains(a.body, `href="/login/local"`) ||
-		strings.Contains(a.body, "emergency") || strings.Contains(strings.ToLower(a.body), "break-glass") {
-		t.Errorf("sign-in page:\n%s", a.body)
+	if a := e.Get(e.NewBrowser(), "/login"); !strings.Contains(a.Body, `href="/login/local"`) ||
+		strings.Contains(a.Body, "emergency") || strings.Contains(strings.ToLower(a.Body), "break-glass") {
+		t.Errorf("sign-in page:\n%s", a.Body)
 	}
 }
 
@@ -448,20 +448,20 @@ func encodeBase64URL(raw string) string { return base64.RawURLEncoding.EncodeToS
 
 // An owner can email enrollment links, but only to users of the owner's organization.
 func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
-	env := newLocalEnv(t)
-	key, spare := env.newAuthenticator(), env.newAuthenticator()
-	env.enroll(rootEmail, key)
-	env.enroll(breakGlassEmail, spare)
-	b := env.newBrowser()
-	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
+	env := NewLocalEnv(t)
+	key, spare := env.NewAuthenticator(), env.NewAuthenticator()
+	enroll(env, RootEmail, key)
+	enroll(env, BreakGlassEmail, spare)
+	b := env.NewBrowser()
+	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), "/")
 	send := func(b *oidctest.Browser, organization, address string) (int, string) {
 		t.Helper()
-		a := env.doJSON(b, http.MethodPost, env.signInURL("/api/v1/organizations/"+organization+"/setup-mails"),
+		a := doJSON(env.Env, b, http.MethodPost, env.SignInURL("/api/v1/organizations/"+organization+"/setup-mails"),
 			fmt.Sprintf(`{"email":%q}`, address))
-		return a.status, a.body
+		return a.Status, a.Body
 	}
 	for address, want := range map[string]int{
-		invitedEmail: http.StatusNoContent, "Guest@Contractor.org": http.StatusNoContent,
+		InvitedEmail: http.StatusNoContent, "Guest@Contractor.org": http.StatusNoContent,
 		"nobody@acme.example": http.StatusBadRequest,
 		"":                    http.StatusBadRequest, "root@mail.acme.example": http.StatusBadRequest,
 	} {
@@ -469,29 +469,29 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 			t.Errorf("%q: %d %s", address, status, body)
 		}
 	}
-	if n := len(env.takeEmails()); n != 2 {
+	if n := len(env.TakeEmails()); n != 2 {
 		t.Errorf("got %d emails, want 2", n)
 	}
 	for range 3 {
-		send(b, "acme", invitedEmail)
+		send(b, "acme", InvitedEmail)
 	}
-	if status, body := send(b, "acme", invitedEmail); status != http.StatusTooManyRequests ||
+	if status, body := send(b, "acme", InvitedEmail); status != http.StatusTooManyRequests ||
 		!strings.Contains(body, "try again in 15 minutes") {
 		t.Errorf("%d %s", status, body)
 	}
-	if status, _ := send(b, "globex", invitedEmail); status != http.StatusNotFound {
+	if status, _ := send(b, "globex", InvitedEmail); status != http.StatusNotFound {
 		t.Errorf("another organization: %d", status)
 	}
-	if status, _ := send(env.newBrowser(), "acme", invitedEmail); status != http.StatusUnauthorized {
+	if status, _ := send(env.NewBrowser(), "acme", InvitedEmail); status != http.StatusUnauthorized {
 		t.Errorf("without a session: %d", status)
 	}
-	env.takeEmails()
-	breakGlass := env.newBrowser()
-	env.wantRedirect(env.signInWithPasskey(breakGlass, "/login/emergency", spare), "/login/emergency/code")
-	env.wantRedirect(env.post(breakGlass, "/login/emergency/code", url.Values{
-		"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)},
+	env.TakeEmails()
+	breakGlass := env.NewBrowser()
+	wantRedirect(env, signInWithPasskey(env, breakGlass, "/login/emergency", spare), "/login/emergency/code")
+	wantRedirect(env, env.Post(breakGlass, "/login/emergency/code", url.Values{
+		"code": {env.ExtractFromEmail(BreakGlassEmail, EmailCodePattern)},
 	}), "/")
-	if status, _ := send(breakGlass, "acme", rootEmail); status != http.StatusForbidden {
+	if status, _ := send(breakGlass, "acme", RootEmail); status != http.StatusForbidden {
 		t.Errorf("break glass: %d", status)
 	}
 }
@@ -499,21 +499,21 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 // An owner can use the API to list and delete the local credentials of the organization's users. A deletion takes
 // effect immediately and does not affect the credentials of other email addresses.
 func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
-	env := newLocalEnv(t)
-	root := env.newAuthenticator()
-	spare := env.newAuthenticator()
-	guest := env.newAuthenticator()
-	env.enroll(rootEmail, root)
-	env.enroll(breakGlassEmail, spare)
-	env.enroll(invitedEmail, guest)
-	owner, invited := env.newBrowser(), env.newBrowser()
-	env.wantRedirect(env.signInWithPasskey(owner, "/login/local", root), "/")
-	env.wantRedirect(env.signInWithPasskey(invited, "/login/local", guest), "/")
-	env.takeEmails()
+	env := NewLocalEnv(t)
+	root := env.NewAuthenticator()
+	spare := env.NewAuthenticator()
+	guest := env.NewAuthenticator()
+	enroll(env, RootEmail, root)
+	enroll(env, BreakGlassEmail, spare)
+	enroll(env, InvitedEmail, guest)
+	owner, invited := env.NewBrowser(), env.NewBrowser()
+	wantRedirect(env, signInWithPasskey(env, owner, "/login/local", root), "/")
+	wantRedirect(env, signInWithPasskey(env, invited, "/login/local", guest), "/")
+	env.TakeEmails()
 	send := func(b *oidctest.Browser, method, subpath string) (int, string) {
 		t.Helper()
-		a := env.doJSON(b, method, env.signInURL("/api/v1/organizations/acme/credentials"+subpath), "")
-		return a.status, a.body
+		a := doJSON(env.Env, b, method, env.SignInURL("/api/v1/organizations/acme/credentials"+subpath), "")
+		return a.Status, a.Body
 	}
 	list := func() map[string]string {
 		t.Helper()
@@ -543,14 +543,14 @@ func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 		}
 	}
 	ids := list()
-	guestID := ids[invitedEmail+" invited"]
-	if len(ids) != 3 || guestID == "" || ids[rootEmail+" root"] == "" || ids[breakGlassEmail+" break_glass"] == "" {
+	guestID := ids[InvitedEmail+" invited"]
+	if len(ids) != 3 || guestID == "" || ids[RootEmail+" root"] == "" || ids[BreakGlassEmail+" break_glass"] == "" {
 		t.Fatalf("credentials %v", ids)
 	}
 	if status, body := send(invited, http.MethodGet, ""); status != http.StatusForbidden {
 		t.Errorf("user who is not an owner: %d %s", status, body)
 	}
-	if status, _ := send(env.newBrowser(), http.MethodDelete, "/"+guestID); status != http.StatusUnauthorized {
+	if status, _ := send(env.NewBrowser(), http.MethodDelete, "/"+guestID); status != http.StatusUnauthorized {
 		t.Errorf("without a session: %d", status)
 	}
 	if status, body := send(owner, http.MethodDelete, "/"+guestID); status != http.StatusNoContent {

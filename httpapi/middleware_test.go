@@ -12,7 +12,7 @@ import (
 )
 
 func TestUnknownRoute_errorFormatDependsOnPath(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	for _, test := range []struct {
 		method, path, mediaType string
 		status                  int
@@ -31,14 +31,14 @@ func TestUnknownRoute_errorFormatDependsOnPath(t *testing.T) {
 		{"GET", "/apidocs", "text/html; charset=utf-8", http.StatusNotFound},
 	} {
 		t.Run(test.method+" "+test.path, func(t *testing.T) {
-			got := env.do(adminRequest{method: test.method, path: test.path})
-			if got.status != test.status || got.header.Get("Content-Type") != test.mediaType {
-				t.Fatalf("%d %s\n%s", got.status, got.header.Get("Content-Type"), got.body)
+			got := env.Do(AdminRequest{Method: test.method, Path: test.path})
+			if got.Status != test.status || got.Header.Get("Content-Type") != test.mediaType {
+				t.Fatalf("%d %s\n%s", got.Status, got.Header.Get("Content-Type"), got.Body)
 			}
-			if (got.header.Get("Allow") != "") != (test.status == http.StatusMethodNotAllowed) {
-				t.Fatalf("Allow: %q", got.header.Get("Allow"))
+			if (got.Header.Get("Allow") != "") != (test.status == http.StatusMethodNotAllowed) {
+				t.Fatalf("Allow: %q", got.Header.Get("Allow"))
 			}
-			if strings.Contains(got.body, "<script") {
+			if strings.Contains(got.Body, "<script") {
 				t.Fatal("the path is in the page")
 			}
 		})
@@ -46,9 +46,9 @@ func TestUnknownRoute_errorFormatDependsOnPath(t *testing.T) {
 }
 
 func TestMiddleware_setsSecurityHeaders(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	for path, want := range map[string]map[string]string{
-		organizationsPath: {
+		OrganizationsPath: {
 			"Cache-Control": "no-store", "X-Content-Type-Options": "nosniff", "Strict-Transport-Security": "max-age=31536000",
 			"Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'", "Content-Type": "application/json",
 		},
@@ -58,69 +58,69 @@ func TestMiddleware_setsSecurityHeaders(t *testing.T) {
 		},
 		"/api/v1/openapi.json": {"Cache-Control": "public, max-age=300", "Content-Type": "application/json"},
 	} {
-		got := env.do(adminRequest{method: "GET", path: path})
+		got := env.Do(AdminRequest{Method: "GET", Path: path})
 		for name, value := range want {
-			if got.header.Get(name) != value {
-				t.Errorf("%s: %s is %q, want %q", path, name, got.header.Get(name), value)
+			if got.Header.Get(name) != value {
+				t.Errorf("%s: %s is %q, want %q", path, name, got.Header.Get(name), value)
 			}
 		}
-		if len(got.header.Get("X-Request-Id")) != 32 {
-			t.Errorf("%s: request id %q", path, got.header.Get("X-Request-Id"))
+		if len(got.Header.Get("X-Request-Id")) != 32 {
+			t.Errorf("%s: request id %q", path, got.Header.Get("X-Request-Id"))
 		}
 	}
-	if !strings.Contains(env.do(adminRequest{method: "GET", path: "/nothing"}).header.Get("Content-Security-Policy"),
+	if !strings.Contains(env.Do(AdminRequest{Method: "GET", Path: "/nothing"}).Header.Get("Content-Security-Policy"),
 		"frame-ancestors 'none'") {
 		t.Error("a page may be framed")
 	}
 }
 
 func TestMiddleware_normalizesOnlySCIMPaths(t *testing.T) {
-	env := newAdminEnv(t)
+	env := NewAdminEnv(t)
 	for _, path := range []string{
 		"/scim/v2/x/Schemas/", "/scim/v2/x//Schemas", "/scim//v2/x/Schemas//", "/scim/v2/x/Schemas?",
 	} {
-		if got := env.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusOK {
-			t.Errorf("%s: %d %s", path, got.status, got.body)
+		if got := env.Do(AdminRequest{Method: "GET", Path: path, Token: "-"}); got.Status != http.StatusOK {
+			t.Errorf("%s: %d %s", path, got.Status, got.Body)
 		}
 	}
 	for _, path := range []string{"//api/v1/organizations", "/api/v1/organizations/"} {
-		if got := env.do(adminRequest{method: "GET", path: path}); got.status != http.StatusNotFound {
-			t.Errorf("%s: %d %s", path, got.status, got.body)
+		if got := env.Do(AdminRequest{Method: "GET", Path: path}); got.Status != http.StatusNotFound {
+			t.Errorf("%s: %d %s", path, got.Status, got.Body)
 		}
 	}
 }
 
 func TestMiddleware_servesHEADWithoutBody(t *testing.T) {
-	env := newAdminEnv(t)
-	got := env.do(adminRequest{method: "HEAD", path: organizationsPath})
-	if got.status != http.StatusOK || got.body != "" {
-		t.Fatalf("%d %q", got.status, got.body)
+	env := NewAdminEnv(t)
+	got := env.Do(AdminRequest{Method: "HEAD", Path: OrganizationsPath})
+	if got.Status != http.StatusOK || got.Body != "" {
+		t.Fatalf("%d %q", got.Status, got.Body)
 	}
 }
 
 func TestMiddleware_closesConnectionsWhileDraining(t *testing.T) {
-	env := newAdminEnv(t)
-	if got := env.do(adminRequest{method: "GET", path: organizationsPath}); got.header.Get("Connection") != "" {
+	env := NewAdminEnv(t)
+	if got := env.Do(AdminRequest{Method: "GET", Path: OrganizationsPath}); got.Header.Get("Connection") != "" {
 		t.Fatal("a ready node closes connections")
 	}
-	env.notReady.Store(true)
-	req := httptest.NewRequest("GET", organizationsPath, nil)
-	req.Header.Set("Authorization", "Bearer "+operatorToken)
+	env.NotReady.Store(true)
+	req := httptest.NewRequest("GET", OrganizationsPath, nil)
+	req.Header.Set("Authorization", "Bearer "+OperatorToken)
 	recorder := httptest.NewRecorder()
-	env.nodes[0].ServeHTTP(recorder, req)
+	env.Nodes[0].ServeHTTP(recorder, req)
 	if recorder.Code != http.StatusOK || recorder.Header().Get("Connection") != "close" {
 		t.Fatalf("draining: %d, Connection: %q", recorder.Code, recorder.Header().Get("Connection"))
 	}
 }
 
 func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
-	env := newAdminEnv(t)
-	path := env.createOrganization("acme")
-	env.do(adminRequest{method: "GET", path: path + "?email=someone@acme.example"})
-	env.do(adminRequest{method: "GET", path: organizationsPath + "/someone@acme.example"})
-	env.do(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`})
-	logs := env.logs.String()
-	if strings.Contains(logs, "someone") || strings.Contains(logs, operatorToken) {
+	env := NewAdminEnv(t)
+	path := env.CreateOrganization("acme")
+	env.Do(AdminRequest{Method: "GET", Path: path + "?email=someone@acme.example"})
+	env.Do(AdminRequest{Method: "GET", Path: OrganizationsPath + "/someone@acme.example"})
+	env.Do(AdminRequest{Method: "POST", Path: OrganizationsPath, Body: `{"slug":"acme","name":"x"}`})
+	logs := env.Logs.String()
+	if strings.Contains(logs, "someone") || strings.Contains(logs, OperatorToken) {
 		t.Fatalf("the logs contain an email address or a token:\n%s", logs)
 	}
 	var last map[string]any
@@ -133,11 +133,11 @@ func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
 			t.Fatalf("event %v", last)
 		}
 	}
-	if last["route"] != organizationsPath || last["status"] != float64(409) || last["error"] != "conflict" ||
+	if last["route"] != OrganizationsPath || last["status"] != float64(409) || last["error"] != "conflict" ||
 		last["outcome"] != "refused" {
 		t.Fatalf("event %v", last)
 	}
-	families, err := env.nodes[0].parts.Registry.Gather()
+	families, err := env.Nodes[0].Parts.Registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
 }
 
 func TestNew_rejectsMissingDependencies(t *testing.T) {
-	complete := newAdminEnv(t).nodes[0].services().HTTP
+	complete := NewAdminEnv(t).Nodes[0].Services().HTTP
 	for name, removeDep := range map[string]func(*httpapi.Deps){
 		"no service": func(d *httpapi.Deps) { d.Console = nil },
 		"no clock":   func(d *httpapi.Deps) { d.Now = nil },
@@ -178,13 +178,13 @@ func TestNew_rejectsMissingDependencies(t *testing.T) {
 // BenchmarkWalk measures the overhead of the middleware. It requests the public OpenAPI document, because that handler
 // does nothing but a single write.
 func BenchmarkWalk(b *testing.B) {
-	env := newAdminEnv(b)
+	env := NewAdminEnv(b)
 	req := httptest.NewRequest("GET", "/api/v1/openapi.json", nil)
 	w := &discardWriter{header: make(http.Header)}
 	b.ReportAllocs()
 	for b.Loop() {
 		clear(w.header)
-		env.nodes[0].ServeHTTP(w, req)
+		env.Nodes[0].ServeHTTP(w, req)
 	}
 }
 

@@ -28,7 +28,7 @@ const (
 
 // oauthEnv is a test region with one organization and an OAuth client for SCIM.
 type oauthEnv struct {
-	*testEnv
+	*Env
 	service *oauth.Service
 	org     directory.OrganizationID
 	client  directory.SCIMClientID
@@ -36,10 +36,10 @@ type oauthEnv struct {
 
 func newOAuthEnv(t *testing.T) *oauthEnv {
 	env := &oauthEnv{
-		testEnv: newTestEnv(t, false), org: directory.OrganizationID(seal.NewID()),
+		Env: NewEnv(t, false), org: directory.OrganizationID(seal.NewID()),
 		client: directory.SCIMClientID(seal.NewID()),
 	}
-	env.service = env.nodes[0].services().HTTP.OAuth
+	env.service = env.Nodes[0].Services().HTTP.OAuth
 	env.propose(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme & <Sons>", RootEmail: "root@acme.example", Profile: directory.ProfileInterop,
 		SCIM: directory.SCIMActive,
@@ -51,54 +51,54 @@ func newOAuthEnv(t *testing.T) *oauthEnv {
 }
 
 func (env *oauthEnv) propose(p command.Payload) {
-	env.t.Helper()
-	env.ledger.MustApply(env.org, p)
+	env.T.Helper()
+	env.Ledger.MustApply(env.org, p)
 }
 
 func (env *oauthEnv) createApprovalCode() string {
-	env.t.Helper()
-	approval, err := env.service.IssueApprovalCode(env.t.Context(), api.Call{
+	env.T.Helper()
+	approval, err := env.service.IssueApprovalCode(env.T.Context(), api.Call{
 		Organization: string(env.org), ID: string(env.client),
 	}, api.None{})
 	if err != nil {
-		env.t.Fatal(err)
+		env.T.Fatal(err)
 	}
 	return string(approval.Code)
 }
 
 // oauth2Context returns a context that makes the oauth2 package trust the test server's certificate.
 func (env *oauthEnv) oauth2Context() context.Context {
-	return context.WithValue(env.t.Context(), oauth2.HTTPClient, env.server.Client())
+	return context.WithValue(env.T.Context(), oauth2.HTTPClient, env.Server.Client())
 }
 
 // oauth2Config returns the client's configuration for the oauth2 package.
 func (env *oauthEnv) oauth2Config() *oauth2.Config {
 	return &oauth2.Config{
 		ClientID: string(env.client), ClientSecret: oauthSecret, RedirectURL: oauthCallback, Scopes: []string{"scim"},
-		Endpoint: oauth2.Endpoint{AuthURL: env.server.URL + "/oauth/authorize", TokenURL: env.server.URL + "/oauth/token"},
+		Endpoint: oauth2.Endpoint{AuthURL: env.Server.URL + "/oauth/authorize", TokenURL: env.Server.URL + "/oauth/token"},
 	}
 }
 
 // fetchUserListStatus requests the organization's SCIM users with an authenticated client and returns the status code.
 func (env *oauthEnv) fetchUserListStatus(client *http.Client) int {
-	env.t.Helper()
-	return env.roundTrip(client.Do, env.newRequest(http.MethodGet, "/scim/v2/"+string(env.org)+"/Users", "")).status
+	env.T.Helper()
+	return env.RoundTrip(client.Do, env.NewRequest(http.MethodGet, "/scim/v2/"+string(env.org)+"/Users", "")).Status
 }
 
 // post submits a form directly, without the oauth2 package.
-func (env *oauthEnv) post(path string, form url.Values, header ...string) reply {
-	env.t.Helper()
-	return env.do(env.newBrowser(), http.MethodPost, path, form, header...)
+func (env *oauthEnv) post(path string, form url.Values, header ...string) Reply {
+	env.T.Helper()
+	return env.Do(env.NewBrowser(), http.MethodPost, path, form, header...)
 }
 
 // wantOAuthError checks that the response is an error as defined in RFC 6749 §5.2.
-func wantOAuthError(t *testing.T, r reply, status int, code authserver.Code) {
+func wantOAuthError(t *testing.T, r Reply, status int, code authserver.Code) {
 	t.Helper()
-	wantJSONError(t, r, status, string(code))
-	if r.header.Get("Pragma") != "no-cache" {
-		t.Errorf("headers %v", r.header)
+	WantJSONError(t, r, status, string(code))
+	if r.Header.Get("Pragma") != "no-cache" {
+		t.Errorf("headers %v", r.Header)
 	}
-	if challenge := r.header.Get("WWW-Authenticate"); (challenge != "") != (status == http.StatusUnauthorized) ||
+	if challenge := r.Header.Get("WWW-Authenticate"); (challenge != "") != (status == http.StatusUnauthorized) ||
 		challenge != "" && !strings.HasPrefix(challenge, "Basic ") {
 		t.Errorf("challenge %q", challenge)
 	}
@@ -110,7 +110,7 @@ func TestOAuth_supportsClientCredentialsGrant(t *testing.T) {
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
 			config := clientcredentials.Config{
-				ClientID: string(env.client), ClientSecret: oauthSecret, TokenURL: env.server.URL + "/oauth/token",
+				ClientID: string(env.client), ClientSecret: oauthSecret, TokenURL: env.Server.URL + "/oauth/token",
 				AuthStyle: style,
 			}
 			token, err := config.Token(env.oauth2Context())
@@ -127,7 +127,7 @@ func TestOAuth_supportsClientCredentialsGrant(t *testing.T) {
 		})
 	}
 	_, err := (&clientcredentials.Config{
-		ClientID: string(env.client), ClientSecret: "no", TokenURL: env.server.URL + "/oauth/token",
+		ClientID: string(env.client), ClientSecret: "no", TokenURL: env.Server.URL + "/oauth/token",
 	}).Token(env.oauth2Context())
 	if retrieveErr, ok := errors.AsType[*oauth2.RetrieveError](err); !ok || retrieveErr.ErrorCode != "invalid_client" {
 		t.Errorf("a wrong secret: %v", err)
@@ -140,38 +140,38 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	env := newOAuthEnv(t)
 	config := env.oauth2Config()
 	verifier := oauth2.GenerateVerifier()
-	browser := env.newBrowser()
-	page := env.get(browser, config.AuthCodeURL("state &<>", oauth2.S256ChallengeOption(verifier)))
-	if page.status != http.StatusOK || !strings.Contains(page.body, "Connect Okta &lt;i&gt;?") ||
-		!strings.Contains(page.body, "Acme &amp; &lt;Sons&gt;") {
-		t.Fatalf("%d\n%s", page.status, page.body)
+	browser := env.NewBrowser()
+	page := env.Get(browser, config.AuthCodeURL("state &<>", oauth2.S256ChallengeOption(verifier)))
+	if page.Status != http.StatusOK || !strings.Contains(page.Body, "Connect Okta &lt;i&gt;?") ||
+		!strings.Contains(page.Body, "Acme &amp; &lt;Sons&gt;") {
+		t.Fatalf("%d\n%s", page.Status, page.Body)
 	}
-	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") {
+	if policy := page.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") {
 		t.Errorf("policy %q", policy)
 	}
-	form := extractHiddenFields(page.body)
+	form := ExtractHiddenFields(page.Body)
 	form.Set(oauth.FieldApproval, "wrong")
-	rejected := env.do(browser, http.MethodPost, "/oauth/authorize", form)
-	if rejected.status != http.StatusForbidden || !strings.Contains(rejected.body, "approval code is not valid") {
-		t.Errorf("a wrong approval: %d\n%s", rejected.status, rejected.body)
+	rejected := env.Do(browser, http.MethodPost, "/oauth/authorize", form)
+	if rejected.Status != http.StatusForbidden || !strings.Contains(rejected.Body, "approval code is not valid") {
+		t.Errorf("a wrong approval: %d\n%s", rejected.Status, rejected.Body)
 	}
-	form = extractHiddenFields(rejected.body)
+	form = ExtractHiddenFields(rejected.Body)
 	form.Set(oauth.FieldApproval, env.createApprovalCode())
-	if foreign := env.do(browser, http.MethodPost, "/oauth/authorize", form, "Sec-Fetch-Site",
-		"cross-site"); foreign.status != http.StatusForbidden {
-		t.Errorf("another site's form: %d", foreign.status)
+	if foreign := env.Do(browser, http.MethodPost, "/oauth/authorize", form, "Sec-Fetch-Site",
+		"cross-site"); foreign.Status != http.StatusForbidden {
+		t.Errorf("another site's form: %d", foreign.Status)
 	}
-	sent := env.do(browser, http.MethodPost, "/oauth/authorize", form)
-	location, err := url.Parse(sent.header.Get("Location"))
-	if err != nil || sent.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), oauthCallback+"?") {
-		t.Fatalf("%d to %q\n%s", sent.status, location, sent.body)
+	sent := env.Do(browser, http.MethodPost, "/oauth/authorize", form)
+	location, err := url.Parse(sent.Header.Get("Location"))
+	if err != nil || sent.Status != http.StatusSeeOther || !strings.HasPrefix(location.String(), oauthCallback+"?") {
+		t.Fatalf("%d to %q\n%s", sent.Status, location, sent.Body)
 	}
 	query := location.Query()
-	if query.Get("state") != "state &<>" || query.Get("iss") != env.server.URL {
+	if query.Get("state") != "state &<>" || query.Get("iss") != env.Server.URL {
 		t.Errorf("redirected to %s", location)
 	}
 
-	env.activeNode.Store(1)
+	env.ActiveNode.Store(1)
 	token, err := config.Exchange(env.oauth2Context(), query.Get("code"), oauth2.VerifierOption(verifier))
 	if err != nil {
 		t.Fatal(err)
@@ -179,7 +179,7 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	if status := env.fetchUserListStatus(config.Client(env.oauth2Context(), token)); status != http.StatusOK {
 		t.Errorf("SCIM request: status %d", status)
 	}
-	env.ledger.Advance(oauth.AccessTokenTTL)
+	env.Ledger.Advance(oauth.AccessTokenTTL)
 	old := env.fetchUserListStatus(oauth2.NewClient(env.oauth2Context(), oauth2.StaticTokenSource(token)))
 	token.Expiry = time.Now()
 	fresh := config.Client(env.oauth2Context(), token)
@@ -189,9 +189,9 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	revoked := env.post("/oauth/revoke", url.Values{
 		"token": {token.RefreshToken}, "client_id": {string(env.client)}, "client_secret": {oauthSecret},
 	})
-	if status := env.fetchUserListStatus(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
+	if status := env.fetchUserListStatus(fresh); revoked.Status != http.StatusOK || revoked.Body != "" ||
 		status != http.StatusUnauthorized {
-		t.Errorf("the revocation returned %d %q, and SCIM then returned %d", revoked.status, revoked.body, status)
+		t.Errorf("the revocation returned %d %q, and SCIM then returned %d", revoked.Status, revoked.Body, status)
 	}
 }
 
@@ -200,21 +200,21 @@ func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 	env := newOAuthEnv(t)
 	config := env.oauth2Config()
 	config.RedirectURL = "https://evil.example/"
-	page := env.get(env.newBrowser(), config.AuthCodeURL("x"))
-	if page.status != http.StatusBadRequest || page.header.Get("Location") != "" ||
-		strings.Contains(page.body, "evil.example") {
-		t.Errorf("a foreign redirect URI: %d\n%s", page.status, page.body)
+	page := env.Get(env.NewBrowser(), config.AuthCodeURL("x"))
+	if page.Status != http.StatusBadRequest || page.Header.Get("Location") != "" ||
+		strings.Contains(page.Body, "evil.example") {
+		t.Errorf("a foreign redirect URI: %d\n%s", page.Status, page.Body)
 	}
-	redirect := env.get(env.newBrowser(), env.oauth2Config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
-	if location := redirect.header.Get("Location"); redirect.status != http.StatusSeeOther ||
+	redirect := env.Get(env.NewBrowser(), env.oauth2Config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
+	if location := redirect.Header.Get("Location"); redirect.Status != http.StatusSeeOther ||
 		!strings.Contains(location, "error=unsupported_response_type") {
-		t.Errorf("%d to %q", redirect.status, location)
+		t.Errorf("%d to %q", redirect.Status, location)
 	}
 	form := url.Values{"client_id": {string(env.client)}, "response_type": {"code"}, oauth.FieldDeny: {"1"}, "state": {"s"}}
-	denied := env.do(env.newBrowser(), http.MethodPost, "/oauth/authorize", form)
-	if location := denied.header.Get("Location"); !strings.Contains(location, "error=access_denied") ||
+	denied := env.Do(env.NewBrowser(), http.MethodPost, "/oauth/authorize", form)
+	if location := denied.Header.Get("Location"); !strings.Contains(location, "error=access_denied") ||
 		!strings.Contains(location, "state=s") {
-		t.Errorf("%d to %q", denied.status, location)
+		t.Errorf("%d to %q", denied.Status, location)
 	}
 }
 
@@ -223,7 +223,7 @@ func TestOAuth_tokenEndpointReturnsStandardErrors(t *testing.T) {
 	good := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(env.client)}, "client_secret": {oauthSecret}}
 	wrong := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(env.client)}, "client_secret": {"x"}}
 	for name, c := range map[string]struct {
-		resp   reply
+		resp   Reply
 		status int
 		code   authserver.Code
 	}{
@@ -256,30 +256,30 @@ func TestOAuth_tokenEndpointReturnsStandardErrors(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { wantOAuthError(t, c.resp, c.status, c.code) })
 	}
-	env.ledger.SetUnavailable(true)
+	env.Ledger.SetUnavailable(true)
 	cut := env.post("/oauth/token", good)
-	if cut.header.Get("Retry-After") == "" {
+	if cut.Header.Get("Retry-After") == "" {
 		t.Error("the response of a node that is cut off has no Retry-After header")
 	}
 	wantOAuthError(t, cut, http.StatusServiceUnavailable, "temporarily_unavailable")
-	if got := env.do(env.newBrowser(), http.MethodGet, "/oauth/token", nil); got.status != http.StatusMethodNotAllowed {
-		t.Errorf("GET: status %d, want 405", got.status)
+	if got := env.Do(env.NewBrowser(), http.MethodGet, "/oauth/token", nil); got.Status != http.StatusMethodNotAllowed {
+		t.Errorf("GET: status %d, want 405", got.Status)
 	}
 }
 
 // Every endpoint in the metadata document must exist.
 func TestOAuth_advertisedEndpointsExist(t *testing.T) {
 	env := newOAuthEnv(t)
-	resp := env.get(env.newBrowser(), "/.well-known/oauth-authorization-server")
+	resp := env.Get(env.NewBrowser(), "/.well-known/oauth-authorization-server")
 	var doc oauth.Metadata
-	if err := json.Unmarshal([]byte(resp.body), &doc); err != nil || resp.status != http.StatusOK ||
-		doc.Issuer != env.server.URL {
-		t.Fatalf("%d %s", resp.status, resp.body)
+	if err := json.Unmarshal([]byte(resp.Body), &doc); err != nil || resp.Status != http.StatusOK ||
+		doc.Issuer != env.Server.URL {
+		t.Fatalf("%d %s", resp.Status, resp.Body)
 	}
 	for _, endpoint := range []string{doc.AuthorizationEndpoint, doc.TokenEndpoint, doc.RevocationEndpoint} {
-		if got := env.do(env.newBrowser(), http.MethodPost, endpoint, nil); got.status == http.StatusNotFound ||
-			got.status == http.StatusMethodNotAllowed {
-			t.Errorf("%s: status %d", endpoint, got.status)
+		if got := env.Do(env.NewBrowser(), http.MethodPost, endpoint, nil); got.Status == http.StatusNotFound ||
+			got.Status == http.StatusMethodNotAllowed {
+			t.Errorf("%s: status %d", endpoint, got.Status)
 		}
 	}
 }

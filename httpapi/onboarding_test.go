@@ -16,27 +16,27 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// runAs runs an operation on a tenant's organization with the given authority.
-func runAs[I, O any](tn *tenant, authority api.Authority, op api.Operation[I, O], in I, id string) (O, error) {
-	call := api.Call{Caller: api.Caller{Actor: "operator", Authority: authority}, Organization: string(tn.id), ID: id}
+// RunAs runs an operation on a tenant's organization with the given authority.
+func RunAs[I, O any](tn *Tenant, authority api.Authority, op api.Operation[I, O], in I, id string) (O, error) {
+	call := api.Call{Caller: api.Caller{Actor: "operator", Authority: authority}, Organization: string(tn.ID), ID: id}
 	if authority != api.Operator {
-		call.Caller.Organization = string(tn.id)
+		call.Caller.Organization = string(tn.ID)
 	}
-	return api.Run(tn.env.t.Context(), tn.env.nodes[0].services().Console, op, call, in)
+	return api.Run(tn.Env.T.Context(), tn.Env.Nodes[0].Services().Console, op, call, in)
 }
 
-// openSetupLink creates a setup link and returns a browser that has opened it.
-func (tn *tenant) openSetupLink(in api.NewSetupLink) *oidctest.Browser {
-	e := tn.env
-	e.t.Helper()
-	link, err := runAs(tn, api.Operator, api.Do.CreateSetupLink, in, "")
+// OpenSetupLink creates a setup link and returns a browser that has opened it.
+func (tn *Tenant) OpenSetupLink(in api.NewSetupLink) *oidctest.Browser {
+	e := tn.Env
+	e.T.Helper()
+	link, err := RunAs(tn, api.Operator, api.Do.CreateSetupLink, in, "")
 	if err != nil {
-		e.t.Fatal(err)
+		e.T.Fatal(err)
 	}
 	address, _ := url.Parse(string(link.URL))
-	b := e.newBrowser()
-	if a := e.get(b, address.Path); a.status != http.StatusSeeOther {
-		e.t.Fatalf("opening the link: %d\n%s", a.status, a.body)
+	b := e.NewBrowser()
+	if a := e.Get(b, address.Path); a.Status != http.StatusSeeOther {
+		e.T.Fatalf("opening the link: %d\n%s", a.Status, a.Body)
 	}
 	return b
 }
@@ -45,30 +45,30 @@ const newRequestPage = "/console/acme/requests/request-1"
 
 // newCustomer returns an organization without a connection, in a region with automatic activation. The organization has a
 // draft request for the unverified domain new.example, where its identity provider has one account.
-func newCustomer(t *testing.T, change func(*directory.ConnectionRequestChoices)) *tenant {
-	e := newTestEnv(t, false)
-	old := e.ledger.FSM.View().Settings()
-	e.ledger.MustApply("", &command.PutSettings{
+func newCustomer(t *testing.T, change func(*directory.ConnectionRequestChoices)) *Tenant {
+	e := NewEnv(t, false)
+	old := e.Ledger.FSM.View().Settings()
+	e.Ledger.MustApply("", &command.PutSettings{
 		ExpectVersion: old.Version, SettingsFields: command.SettingsFields{AutoActivate: true},
 	})
-	tn := &tenant{
-		env: e, id: directory.OrganizationID(seal.NewID()), slug: "acme", connection: directory.ConnectionID(seal.NewID()),
+	tn := &Tenant{
+		Env: e, ID: directory.OrganizationID(seal.NewID()), Slug: "acme", Connection: directory.ConnectionID(seal.NewID()),
 	}
-	tn.startProvider()
-	tn.createOrg("Acme", "acme.example")
-	tn.addIdPUser("sub-it", "it@new.example", nil)
-	secret, err := e.parts.Keyring.Seal(oidc.ClientSecretScope(testIdentity, tn.id, tn.connection),
+	tn.StartProvider()
+	tn.CreateOrg("Acme", "acme.example")
+	tn.AddIdPUser("sub-it", "it@new.example", nil)
+	secret, err := e.Parts.Keyring.Seal(oidc.ClientSecretScope(Identity, tn.ID, tn.Connection),
 		seal.NewSecret("client secret of acme"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	choices := directory.ConnectionRequestChoices{
-		Issuer: tn.provider.Issuer(), ClientID: "client-acme", ClientSecret: secret, Domains: []string{"new.example"},
+		Issuer: tn.Provider.Issuer(), ClientID: "client-acme", ClientSecret: secret, Domains: []string{"new.example"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	}
 	change(&choices)
-	tn.propose(&command.PutDomain{Name: "new.example", Challenge: "proof"})
-	tn.propose(&command.PutConnectionRequest{ID: "request-1", Connection: tn.connection, ConnectionRequestChoices: choices})
+	tn.Propose(&command.PutDomain{Name: "new.example", Challenge: "proof"})
+	tn.Propose(&command.PutConnectionRequest{ID: "request-1", Connection: tn.Connection, ConnectionRequestChoices: choices})
 	return tn
 }
 
@@ -86,21 +86,21 @@ func TestTestSignIn_countsBeforeTheDomainIsVerified(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tn := newCustomer(t, c.change)
-			e, b := tn.env, tn.openSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
-			e.do(b, http.MethodPost, newRequestPage, url.Values{"do": {"submit"}})
-			authURL := e.do(b, http.MethodPost, newRequestPage, url.Values{"do": {"test"}}).header.Get("Location")
+			e, b := tn.Env, tn.OpenSetupLink(api.NewSetupLink{Steps: []string{"sign-in"}})
+			e.Do(b, http.MethodPost, newRequestPage, url.Values{"do": {"submit"}})
+			authURL := e.Do(b, http.MethodPost, newRequestPage, url.Values{"do": {"test"}}).Header.Get("Location")
 			authURL = strings.Replace(authURL, "acr_values=", "ignored=", 1) // the ID token will lack the required acr
-			result := e.get(b, e.authenticateAtIdP(b, authURL, "it@new.example"))
-			if result.status != http.StatusOK || strings.Contains(result.body, "now marked as tested") != c.passes {
-				t.Fatalf("the result is %d\n%s", result.status, result.body)
+			result := e.Get(b, e.AuthenticateAtIdP(b, authURL, "it@new.example"))
+			if result.Status != http.StatusOK || strings.Contains(result.Body, "now marked as tested") != c.passes {
+				t.Fatalf("the result is %d\n%s", result.Status, result.Body)
 			}
-			request, _ := runAs(tn, api.Operator, api.Do.GetConnectionRequest, api.None{}, "request-1")
+			request, _ := RunAs(tn, api.Operator, api.Do.GetConnectionRequest, api.None{}, "request-1")
 			if request.State != "submitted" || !request.AutoActivate || request.Domains[0].Belongs ||
 				(request.Tested != nil) != c.passes {
 				t.Fatalf("after the test, the request is %+v", request)
 			}
-			tn.propose(&command.CheckDomain{Name: "new.example", Challenge: "proof", Found: true})
-			request, _ = runAs(tn, api.Operator, api.Do.GetConnectionRequest, api.None{}, "request-1")
+			tn.Propose(&command.CheckDomain{Name: "new.example", Challenge: "proof", Found: true})
+			request, _ = RunAs(tn, api.Operator, api.Do.GetConnectionRequest, api.None{}, "request-1")
 			if (request.State == "active") != c.passes {
 				t.Errorf("after the verification, the request is %s", request.State)
 			}
@@ -110,7 +110,7 @@ func TestTestSignIn_countsBeforeTheDomainIsVerified(t *testing.T) {
 
 func TestConnectionRequest_explainsWhyItNeedsAReview(t *testing.T) {
 	tn := newCustomer(t, func(c *directory.ConnectionRequestChoices) { c.SharedRedirect = true })
-	request, err := runAs(tn, api.Operator, api.Do.GetConnectionRequest, api.None{}, "request-1")
+	request, err := RunAs(tn, api.Operator, api.Do.GetConnectionRequest, api.None{}, "request-1")
 	if err != nil || request.AutoActivate || request.ReviewReason != "shared_callback" {
 		t.Errorf("got %+v, %v", request, err)
 	}
@@ -120,9 +120,9 @@ func TestConnectionRequest_explainsWhyItNeedsAReview(t *testing.T) {
 func TestSetupLink_offersDirectorySyncOnlyWithThatStep(t *testing.T) {
 	tn := newCustomer(t, func(*directory.ConnectionRequestChoices) {})
 	for steps, want := range map[string]bool{"sign-in": false, "sign-in directory-sync": true} {
-		page := tn.env.get(tn.openSetupLink(api.NewSetupLink{Steps: strings.Fields(steps)}), "/console/acme/connect/okta")
-		if page.status != http.StatusOK || strings.Contains(page.body, `name="directory_sync"`) != want {
-			t.Errorf("%s: got %d\n%s", steps, page.status, page.body)
+		page := tn.Env.Get(tn.OpenSetupLink(api.NewSetupLink{Steps: strings.Fields(steps)}), "/console/acme/connect/okta")
+		if page.Status != http.StatusOK || strings.Contains(page.Body, `name="directory_sync"`) != want {
+			t.Errorf("%s: got %d\n%s", steps, page.Status, page.Body)
 		}
 	}
 }
@@ -133,12 +133,12 @@ func TestSetupLink_offersNoForbiddenDirectorySyncButtons(t *testing.T) {
 	for _, step := range []directory.ConnectionRequestState{
 		directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive,
 	} {
-		tn.propose(&command.StepConnectionRequest{ID: "request-1", To: step})
+		tn.Propose(&command.StepConnectionRequest{ID: "request-1", To: step})
 	}
-	page := tn.env.get(tn.openSetupLink(api.NewSetupLink{Steps: []string{"directory-sync"}}), "/console/acme/directory-sync")
-	if !strings.Contains(page.body, "must enable it") || strings.Contains(page.body, `value="activate"`) ||
-		strings.Contains(page.body, `value="withdraw"`) {
-		t.Errorf("got %d\n%s", page.status, page.body)
+	page := tn.Env.Get(tn.OpenSetupLink(api.NewSetupLink{Steps: []string{"directory-sync"}}), "/console/acme/directory-sync")
+	if !strings.Contains(page.Body, "must enable it") || strings.Contains(page.Body, `value="activate"`) ||
+		strings.Contains(page.Body, `value="withdraw"`) {
+		t.Errorf("got %d\n%s", page.Status, page.Body)
 	}
 }
 
@@ -148,9 +148,9 @@ const (
 )
 
 // newInvitingEnv returns a region with the application at shop.example.
-func newInvitingEnv(t *testing.T) *localEnv {
-	env := newLocalEnv(t)
-	(&appEnv{testEnv: env.testEnv}).registerApp("shop", shopSecret, "", shopCallback)
+func newInvitingEnv(t *testing.T) *LocalEnv {
+	env := NewLocalEnv(t)
+	(&AppEnv{Env: env.Env}).RegisterApp("shop", ShopSecret, "", ShopCallback)
 	return env
 }
 
@@ -160,12 +160,12 @@ func TestInvitation_rejectsForeignReturnURLsAndCustomersReferenceIDs(t *testing.
 		"https://other.example/", "https://shop.example.other.example/", "https://shop.example@other.example/",
 		"http://shop.example/", "//other.example/", "/console", "javascript:alert(1)", `https://shop.example\@other.example/`,
 	} {
-		_, err := runAs(env.tenant, api.Operator, api.Do.InviteUser, api.NewUser{Email: newcomerMail, ReturnURL: address}, "")
+		_, err := RunAs(env.Tenant, api.Operator, api.Do.InviteUser, api.NewUser{Email: newcomerMail, ReturnURL: address}, "")
 		if directory.KindOf(err) != directory.KindInvalid {
 			t.Errorf("%s: got %v", address, err)
 		}
 	}
-	_, err := runAs(env.tenant, api.Owner, api.Do.InviteUser, api.NewUser{Email: newcomerMail, ReferenceID: "4711"}, "")
+	_, err := RunAs(env.Tenant, api.Owner, api.Do.InviteUser, api.NewUser{Email: newcomerMail, ReferenceID: "4711"}, "")
 	if directory.KindOf(err) != directory.KindForbidden {
 		t.Errorf("an owner sets a reference ID: got %v", err)
 	}
@@ -173,86 +173,86 @@ func TestInvitation_rejectsForeignReturnURLsAndCustomersReferenceIDs(t *testing.
 
 // The user arrives at the return URL, whichever email they got and however they sign in.
 func TestInvitation_endsAtReturnURL(t *testing.T) {
-	enterCode := func(env *localEnv, b *oidctest.Browser, sent reply) reply {
-		codePage, _ := url.Parse(sent.header.Get("Location"))
-		return env.post(b, codePage.Path, url.Values{
-			"code": {env.extractFromEmail(newcomerMail, emailCodePattern)}, "return_to": codePage.Query()["return_to"],
+	enterCode := func(env *LocalEnv, b *oidctest.Browser, sent Reply) Reply {
+		codePage, _ := url.Parse(sent.Header.Get("Location"))
+		return env.Post(b, codePage.Path, url.Values{
+			"code": {env.ExtractFromEmail(newcomerMail, EmailCodePattern)}, "return_to": codePage.Query()["return_to"],
 		})
 	}
-	for name, signIn := range map[string]func(*testing.T, *localEnv, *oidctest.Browser, *url.URL) reply{
-		"the invitation's URL": func(t *testing.T, env *localEnv, b *oidctest.Browser, link *url.URL) reply {
-			if page := env.getPage(b, link.RequestURI()); !strings.Contains(page.body, newcomerMail) ||
-				!strings.Contains(page.body, link.Query().Get("return_to")) {
-				t.Fatalf("the page is %d\n%s", page.status, page.body)
+	for name, signIn := range map[string]func(*testing.T, *LocalEnv, *oidctest.Browser, *url.URL) Reply{
+		"the invitation's URL": func(t *testing.T, env *LocalEnv, b *oidctest.Browser, link *url.URL) Reply {
+			if page := env.GetPage(b, link.RequestURI()); !strings.Contains(page.Body, newcomerMail) ||
+				!strings.Contains(page.Body, link.Query().Get("return_to")) {
+				t.Fatalf("the page is %d\n%s", page.Status, page.Body)
 			}
 			form := link.Query()
 			form.Set("email", newcomerMail)
-			return enterCode(env, b, env.post(b, link.Path+"/mail", form))
+			return enterCode(env, b, env.Post(b, link.Path+"/mail", form))
 		},
-		"our email and a code": func(_ *testing.T, env *localEnv, b *oidctest.Browser, _ *url.URL) reply {
-			return enterCode(env, b, env.post(b, env.sendEnrollmentLink(newcomerMail)+"/mail", url.Values{}))
+		"our email and a code": func(_ *testing.T, env *LocalEnv, b *oidctest.Browser, _ *url.URL) Reply {
+			return enterCode(env, b, env.Post(b, env.SendEnrollmentLink(newcomerMail)+"/mail", url.Values{}))
 		},
-		"our email and a passkey": func(t *testing.T, env *localEnv, b *oidctest.Browser, _ *url.URL) reply {
-			link, key := env.sendEnrollmentLink(newcomerMail), env.newAuthenticator()
-			created, err := key.Create(env.extractPasskeyOptions(env.getPage(b, link)))
+		"our email and a passkey": func(t *testing.T, env *LocalEnv, b *oidctest.Browser, _ *url.URL) Reply {
+			link, key := env.SendEnrollmentLink(newcomerMail), env.NewAuthenticator()
+			created, err := key.Create(env.ExtractPasskeyOptions(env.GetPage(b, link)))
 			if err != nil {
 				t.Fatal(err)
 			}
-			done := env.post(b, link+"/passkey", url.Values{"response": {string(created)}})
-			match := regexp.MustCompile(`href="(/login/local\?[^"]*)"`).FindStringSubmatch(done.body)
+			done := env.Post(b, link+"/passkey", url.Values{"response": {string(created)}})
+			match := regexp.MustCompile(`href="(/login/local\?[^"]*)"`).FindStringSubmatch(done.Body)
 			if match == nil {
-				t.Fatalf("the page is %d\n%s", done.status, done.body)
+				t.Fatalf("the page is %d\n%s", done.Status, done.Body)
 			}
 			next, _ := url.Parse(html.UnescapeString(match[1]))
-			response, err := key.Get(env.extractPasskeyOptions(env.getPage(b, next.RequestURI())))
+			response, err := key.Get(env.ExtractPasskeyOptions(env.GetPage(b, next.RequestURI())))
 			if err != nil {
 				t.Fatal(err)
 			}
-			return env.post(b, "/login/local/passkey",
+			return env.Post(b, "/login/local/passkey",
 				url.Values{"response": {string(response)}, "return_to": next.Query()["return_to"]})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := newInvitingEnv(t)
-			user, err := runAs(env.tenant, api.Operator, api.Do.InviteUser, api.NewUser{
+			user, err := RunAs(env.Tenant, api.Operator, api.Do.InviteUser, api.NewUser{
 				Email: newcomerMail, ReferenceID: "4711", ReturnURL: welcomePage, NoEmail: true,
 			}, "")
 			if err != nil {
 				t.Fatal(err)
 			}
-			stored, _ := runAs(env.tenant, api.Operator, api.Do.GetUser, api.None{}, user.ID)
+			stored, _ := RunAs(env.Tenant, api.Operator, api.Do.GetUser, api.None{}, user.ID)
 			if user.ReferenceID != "4711" || stored.ReferenceID != "4711" || *stored.Invitation != *user.Invitation {
 				t.Errorf("created %+v with %+v, stored %+v with %+v", user, user.Invitation, stored, stored.Invitation)
 			}
 			link, _ := url.Parse(user.Invitation.URL)
-			b := env.newBrowser()
+			b := env.NewBrowser()
 			signedIn := signIn(t, env, b, link)
-			if got := env.getPage(b, signedIn.header.Get("Location")).header.Get("Location"); got != welcomePage {
-				t.Errorf("the user arrives at %q after %d\n%s", got, signedIn.status, signedIn.body)
+			if got := env.GetPage(b, signedIn.Header.Get("Location")).Header.Get("Location"); got != welcomePage {
+				t.Errorf("the user arrives at %q after %d\n%s", got, signedIn.Status, signedIn.Body)
 			}
 		})
 	}
 }
 
 func TestInvitation_leadsToIdentityProviderIfSSOIsRequired(t *testing.T) {
-	env := newAppEnv(t, false)
-	env.updateOrg(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
-	env.addIdPUser("sub-new", "new@acme.example", nil)
-	user, err := runAs(env.tenant, api.Operator, api.Do.InviteUser,
+	env := NewAppEnv(t, false)
+	env.UpdateOrg(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
+	env.AddIdPUser("sub-new", "new@acme.example", nil)
+	user, err := RunAs(env.Tenant, api.Operator, api.Do.InviteUser,
 		api.NewUser{Email: "new@acme.example", ReturnURL: welcomePage}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := runAs(env.tenant, api.Operator, api.Do.MailSetup, api.SetupMail{Email: "new@acme.example"}, ""); err != nil {
+	if _, err := RunAs(env.Tenant, api.Operator, api.Do.MailSetup, api.SetupMail{Email: "new@acme.example"}, ""); err != nil {
 		t.Fatal(err)
 	}
 	link, _ := url.Parse(user.Invitation.URL)
-	if emails := env.takeEmails(); link.Path != "/login/acme" || len(emails) != 1 || emails[0].Button.URL != link.String() {
+	if emails := env.TakeEmails(); link.Path != "/login/acme" || len(emails) != 1 || emails[0].Button.URL != link.String() {
 		t.Fatalf("the URL is %s, and the emails are %v", link, emails)
 	}
-	b := env.newBrowser()
-	signedIn := env.get(b, env.obtainCallbackURL(b, "new@acme.example", link.Query().Get("return_to")))
-	if got := env.get(b, signedIn.header.Get("Location")).header.Get("Location"); got != welcomePage {
+	b := env.NewBrowser()
+	signedIn := env.Get(b, env.ObtainCallbackURL(b, "new@acme.example", link.Query().Get("return_to")))
+	if got := env.Get(b, signedIn.Header.Get("Location")).Header.Get("Location"); got != welcomePage {
 		t.Errorf("the user arrives at %q", got)
 	}
 }

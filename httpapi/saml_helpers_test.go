@@ -16,160 +16,160 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// samlOrg is an organization with the domain SLUG.example and a SAML connection to its own identity provider.
-type samlOrg struct {
-	*adminEnv
-	id         directory.OrganizationID
-	slug, path string
-	idp        *samltest.Provider
-	connection api.Connection
+// SAMLOrg is an organization with the domain SLUG.example and a SAML connection to its own identity provider.
+type SAMLOrg struct {
+	*AdminEnv
+	ID         directory.OrganizationID
+	Slug, Path string
+	IdP        *samltest.Provider
+	Connection api.Connection
 }
 
-// newSAMLOrg returns the organization "acme" in a new region with two nodes. The settings are merged into the request that
+// NewSAMLOrg returns the organization "acme" in a new region with two nodes. The settings are merged into the request that
 // creates the connection, which otherwise uses a metadata URL and creates users just in time.
-func newSAMLOrg(t *testing.T, settings string) *samlOrg {
+func NewSAMLOrg(t *testing.T, settings string) *SAMLOrg {
 	t.Helper()
-	o := (&adminEnv{newTestEnv(t, false)}).addSAMLOrg("acme")
-	o.connect(settings)
+	o := (&AdminEnv{NewEnv(t, false)}).AddSAMLOrg("acme")
+	o.Connect(settings)
 	return o
 }
 
-// addSAMLOrg creates an organization and its identity provider, but no connection. The identity provider signs in ada.
-func (env *adminEnv) addSAMLOrg(slug string) *samlOrg {
-	env.t.Helper()
-	created := env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: organizationsPath,
-		body: `{"slug":"` + slug + `","name":"x","scim":"active","domains":["` + slug + `.example"],` +
+// AddSAMLOrg creates an organization and its identity provider, but no connection. The identity provider signs in ada.
+func (env *AdminEnv) AddSAMLOrg(slug string) *SAMLOrg {
+	env.T.Helper()
+	created := env.MustDo(http.StatusCreated, AdminRequest{
+		Method: "POST", Path: OrganizationsPath,
+		Body: `{"slug":"` + slug + `","name":"x","scim":"active","domains":["` + slug + `.example"],` +
 			`"root":{"email":"root@` + slug + `.example"}}`,
 	})
 	id := created["id"].(string)
-	o := &samlOrg{
-		adminEnv: env, id: directory.OrganizationID(id), slug: slug, path: organizationsPath + "/" + id,
-		idp: samltest.NewProvider("https://idp." + slug + ".example/saml"),
+	o := &SAMLOrg{
+		AdminEnv: env, ID: directory.OrganizationID(id), Slug: slug, Path: OrganizationsPath + "/" + id,
+		IdP: samltest.NewProvider("https://idp." + slug + ".example/saml"),
 	}
-	server := httptest.NewUnstartedServer(o.idp)
-	if server.TLS = env.tls; env.tls != nil {
+	server := httptest.NewUnstartedServer(o.IdP)
+	if server.TLS = env.TLS; env.TLS != nil {
 		server.StartTLS()
 	} else {
 		server.Start()
 	}
-	env.t.Cleanup(server.Close)
-	o.idp.Change(func(s *samltest.Settings) { s.URL, s.Now = server.URL, env.ledger.Clock.Now })
-	o.respond(func(*samltest.Response) {})
+	env.T.Cleanup(server.Close)
+	o.IdP.Change(func(s *samltest.Settings) { s.URL, s.Now = server.URL, env.Ledger.Clock.Now })
+	o.Respond(func(*samltest.Response) {})
 	return o
 }
 
-// connect creates the organization's connection, or replaces it if it exists.
-func (o *samlOrg) connect(settings string) {
-	o.t.Helper()
+// Connect creates the organization's connection, or replaces it if it exists.
+func (o *SAMLOrg) Connect(settings string) {
+	o.T.Helper()
 	patch := api.Patch[map[string]any]{}
 	if err := json.Unmarshal([]byte("{"+settings+"}"), &patch); err != nil {
-		o.t.Fatal(err)
+		o.T.Fatal(err)
 	}
 	in, _ := patch.Apply(map[string]any{
-		"just_in_time": true, "saml": map[string]any{"metadata_url": o.idp.Settings().URL + samltest.PathMetadata},
+		"just_in_time": true, "saml": map[string]any{"metadata_url": o.IdP.Settings().URL + samltest.PathMetadata},
 	})
 	body, _ := json.Marshal(in)
 	method, path := "POST", "/connections"
-	if o.connection.ID != "" {
-		method, path = "PUT", path+"/"+o.connection.ID
+	if o.Connection.ID != "" {
+		method, path = "PUT", path+"/"+o.Connection.ID
 	}
-	o.connection = api.Connection{}
-	o.call(method, path, string(body), &o.connection)
+	o.Connection = api.Connection{}
+	o.Call(method, path, string(body), &o.Connection)
 }
 
-// call sends an operator's request about the organization, which must succeed. It decodes the response into out, if not nil.
-func (o *samlOrg) call(method, path, body string, out any) {
-	o.t.Helper()
-	got := o.do(adminRequest{method: method, path: o.path + path, body: body})
-	if got.status/100 != 2 {
-		o.t.Fatalf("%s %s: %d\n%s", method, path, got.status, got.body)
+// Call sends an operator's request about the organization, which must succeed. It decodes the response into out, if not nil.
+func (o *SAMLOrg) Call(method, path, body string, out any) {
+	o.T.Helper()
+	got := o.Do(AdminRequest{Method: method, Path: o.Path + path, Body: body})
+	if got.Status/100 != 2 {
+		o.T.Fatalf("%s %s: %d\n%s", method, path, got.Status, got.Body)
 	}
 	if out != nil {
-		if err := json.Unmarshal([]byte(got.body), out); err != nil {
-			o.t.Fatal(err)
+		if err := json.Unmarshal([]byte(got.Body), out); err != nil {
+			o.T.Fatal(err)
 		}
 	}
 }
 
-// respond makes the identity provider change each valid response for ada with the given function.
-func (o *samlOrg) respond(change func(*samltest.Response)) {
-	o.idp.Change(func(s *samltest.Settings) {
+// Respond makes the identity provider change each valid response for ada with the given function.
+func (o *SAMLOrg) Respond(change func(*samltest.Response)) {
+	o.IdP.Change(func(s *samltest.Settings) {
 		s.Respond = func(_ samltest.Request, r *samltest.Response) {
-			r.NameID, r.NameIDFormat = "ada@"+o.slug+".example", samltest.FormatEmail
+			r.NameID, r.NameIDFormat = "ada@"+o.Slug+".example", samltest.FormatEmail
 			change(r)
 		}
 	})
 }
 
-func (o *samlOrg) newBrowser() *oidctest.Browser {
-	return oidctest.NewBrowser(o.server.Client().Transport)
+func (o *SAMLOrg) NewBrowser() *oidctest.Browser {
+	return oidctest.NewBrowser(o.Server.Client().Transport)
 }
 
-// follow opens a URL, follows all redirects and automatic forms, and returns the last page.
-func (o *samlOrg) follow(b *oidctest.Browser, start string) reply {
-	o.t.Helper()
-	resp, visited, err := b.SignIn(o.t.Context(), start, "", "")
+// Follow opens a URL, follows all redirects and automatic forms, and returns the last page.
+func (o *SAMLOrg) Follow(b *oidctest.Browser, start string) Reply {
+	o.T.Helper()
+	resp, visited, err := b.SignIn(o.T.Context(), start, "", "")
 	if err != nil {
-		o.t.Fatalf("%v after %q", err, visited)
+		o.T.Fatalf("%v after %q", err, visited)
 	}
 	body, _ := io.ReadAll(resp.Body)
-	return reply{resp.StatusCode, resp.Header, string(body)}
+	return Reply{resp.StatusCode, resp.Header, string(body)}
 }
 
-// trySignIn signs in with a new browser, and returns the sign-in log's newest row.
-func (o *samlOrg) trySignIn() api.SignInRow {
-	o.t.Helper()
-	o.flushRefusals() // an earlier refusal would otherwise be written last
-	o.follow(o.newBrowser(), o.connection.InitiateURI)
-	return o.lastSignIn()
+// TrySignIn signs in with a new browser, and returns the sign-in log's newest row.
+func (o *SAMLOrg) TrySignIn() api.SignInRow {
+	o.T.Helper()
+	o.FlushRefusals() // an earlier refusal would otherwise be written last
+	o.Follow(o.NewBrowser(), o.Connection.InitiateURI)
+	return o.LastSignIn()
 }
 
-// mustSignIn signs in with a new browser, and returns the user's ID.
-func (o *samlOrg) mustSignIn() string {
-	o.t.Helper()
-	row := o.trySignIn()
+// MustSignIn signs in with a new browser, and returns the user's ID.
+func (o *SAMLOrg) MustSignIn() string {
+	o.T.Helper()
+	row := o.TrySignIn()
 	if row.Session == "" {
-		o.t.Fatalf("the sign-in was refused: %+v", row)
+		o.T.Fatalf("the sign-in was refused: %+v", row)
 	}
 	return row.User
 }
 
-func (o *samlOrg) flushRefusals() {
-	for _, n := range o.nodes {
-		n.services().SignIn.Flush(o.t.Context())
+func (o *SAMLOrg) FlushRefusals() {
+	for _, n := range o.Nodes {
+		n.Services().SignIn.Flush(o.T.Context())
 	}
 }
 
-func (o *samlOrg) lastSignIn() api.SignInRow {
-	o.t.Helper()
-	o.flushRefusals()
+func (o *SAMLOrg) LastSignIn() api.SignInRow {
+	o.T.Helper()
+	o.FlushRefusals()
 	var log api.SignInLog
-	if o.call("GET", "/sign-ins", "", &log); len(log.Rows) == 0 {
-		o.t.Fatal("the sign-in log is empty")
+	if o.Call("GET", "/sign-ins", "", &log); len(log.Rows) == 0 {
+		o.T.Fatal("the sign-in log is empty")
 	}
 	return log.Rows[0]
 }
 
-func (o *samlOrg) state() *state.Organization {
-	view, _ := o.ledger.View(o.t.Context(), state.Confirmed())
+func (o *SAMLOrg) State() *state.Organization {
+	view, _ := o.Ledger.View(o.T.Context(), state.Confirmed())
 	if err := view.Check(); err != nil {
-		o.t.Fatal(err)
+		o.T.Fatal(err)
 	}
-	found, _ := view.Organization(o.id)
+	found, _ := view.Organization(o.ID)
 	return found
 }
 
 // certificate downloads our newest certificate for the connection.
-func (o *samlOrg) certificate() *x509.Certificate {
-	o.t.Helper()
-	block, _ := pem.Decode([]byte(o.send("GET", o.connection.SAMLSetup.CertificateURL, "", "").body))
+func certificate(o *SAMLOrg) *x509.Certificate {
+	o.T.Helper()
+	block, _ := pem.Decode([]byte(o.Send("GET", o.Connection.SAMLSetup.CertificateURL, "", "").Body))
 	if block == nil {
-		o.t.Fatal("the connection has no certificate")
+		o.T.Fatal("the connection has no certificate")
 	}
 	certificate, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
-		o.t.Fatal(err)
+		o.T.Fatal(err)
 	}
 	return certificate
 }

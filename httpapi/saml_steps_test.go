@@ -19,38 +19,38 @@ import (
 // This file has helpers that take a SAML sign-in one step at a time.
 
 // run runs a subtest, to which the organization's helpers report in the meantime.
-func (o *samlOrg) run(name string, test func(t *testing.T)) {
-	parent := o.t.(*testing.T)
-	defer func() { o.t = parent }()
+func run(o *SAMLOrg, name string, test func(t *testing.T)) {
+	parent := o.T.(*testing.T)
+	defer func() { o.T = parent }()
 	parent.Run(name, func(t *testing.T) {
-		o.t = t
+		o.T = t
 		test(t)
 	})
 }
 
-// startSAML starts a sign-in, and returns the request without delivering it.
-func (o *samlOrg) startSAML(b *oidctest.Browser) samltest.Request {
-	o.t.Helper()
-	return o.parseSAMLRedirect(o.get(b, o.connection.InitiateURI))
+// StartSAML starts a sign-in, and returns the request without delivering it.
+func (o *SAMLOrg) StartSAML(b *oidctest.Browser) samltest.Request {
+	o.T.Helper()
+	return o.ParseSAMLRedirect(o.Get(b, o.Connection.InitiateURI))
 }
 
-func (o *samlOrg) parseSAMLRedirect(a reply) samltest.Request {
-	o.t.Helper()
-	location := mustParseURL(o.t, a.header.Get("Location"))
+func (o *SAMLOrg) ParseSAMLRedirect(a Reply) samltest.Request {
+	o.T.Helper()
+	location := MustParseURL(o.T, a.Header.Get("Location"))
 	request, err := samltest.ParseRequest(location.Query(), false)
 	if err != nil {
-		o.t.Fatalf("%d to %q is not a SAML request: %v\n%s", a.status, location, err, a.body)
+		o.T.Fatalf("%d to %q is not a SAML request: %v\n%s", a.Status, location, err, a.Body)
 	}
 	return request
 }
 
-// postSAML posts a response to the connection's ACS URL with all of the browser's cookies, and submits our own page if that
+// PostSAML posts a response to the connection's ACS URL with all of the browser's cookies, and submits our own page if that
 // posts the response again.
-func (o *samlOrg) postSAML(b *oidctest.Browser, response string, pairs ...string) reply {
-	o.t.Helper()
-	form := withOverrides(url.Values{oidc.SAMLResponseField: {response}}, pairs...)
+func (o *SAMLOrg) PostSAML(b *oidctest.Browser, response string, pairs ...string) Reply {
+	o.T.Helper()
+	form := WithOverrides(url.Values{oidc.SAMLResponseField: {response}}, pairs...)
 	return o.submitSAMLPage(b,
-		o.testEnv.do(b, http.MethodPost, o.connection.SAMLSetup.ACSURL, form, "Sec-Fetch-Site", "cross-site"))
+		o.Env.Do(b, http.MethodPost, o.Connection.SAMLSetup.ACSURL, form, "Sec-Fetch-Site", "cross-site"))
 }
 
 var (
@@ -59,84 +59,84 @@ var (
 )
 
 // submitSAMLPage submits a page of ours that posts a form automatically. It returns any other page as it is.
-func (o *samlOrg) submitSAMLPage(b *oidctest.Browser, page reply) reply {
-	o.t.Helper()
-	action := samlFormAction.FindStringSubmatch(page.body)
+func (o *SAMLOrg) submitSAMLPage(b *oidctest.Browser, page Reply) Reply {
+	o.T.Helper()
+	action := samlFormAction.FindStringSubmatch(page.Body)
 	if action == nil {
 		return page
 	}
 	form := url.Values{}
-	for _, field := range samlFormField.FindAllStringSubmatch(page.body, -1) {
+	for _, field := range samlFormField.FindAllStringSubmatch(page.Body, -1) {
 		form.Add(field[1], html.UnescapeString(field[2]))
 	}
-	return o.testEnv.do(b, http.MethodPost, html.UnescapeString(action[1]), form)
+	return o.Env.Do(b, http.MethodPost, html.UnescapeString(action[1]), form)
 }
 
-// answerSAML posts the identity provider's response to a request, after the given changes.
-func (o *samlOrg) answerSAML(b *oidctest.Browser, request samltest.Request, changes ...func(*samltest.Response)) reply {
-	o.t.Helper()
-	response := o.idp.NewResponse(request)
+// AnswerSAML posts the identity provider's response to a request, after the given changes.
+func (o *SAMLOrg) AnswerSAML(b *oidctest.Browser, request samltest.Request, changes ...func(*samltest.Response)) Reply {
+	o.T.Helper()
+	response := o.IdP.NewResponse(request)
 	for _, change := range changes {
 		change(response)
 	}
-	return o.postSAML(b, response.Encode())
+	return o.PostSAML(b, response.Encode())
 }
 
 // portalRequest stands for a click on the tile in the identity provider's portal.
-func (o *samlOrg) portalRequest() samltest.Request {
-	return samltest.Request{ACSURL: o.connection.SAMLSetup.ACSURL, Issuer: o.connection.SAMLSetup.EntityID}
+func portalRequest(o *SAMLOrg) samltest.Request {
+	return samltest.Request{ACSURL: o.Connection.SAMLSetup.ACSURL, Issuer: o.Connection.SAMLSetup.EntityID}
 }
 
 // signInAs signs in with a new browser. It returns the browser, and the user's ID or the reason for the refusal.
-func (o *samlOrg) signInAs(nameID string, attributes ...string) (*oidctest.Browser, string) {
-	o.t.Helper()
-	b := o.newBrowser()
-	o.answerSAML(b, o.startSAML(b), func(r *samltest.Response) {
+func signInAs(o *SAMLOrg, nameID string, attributes ...string) (*oidctest.Browser, string) {
+	o.T.Helper()
+	b := o.NewBrowser()
+	o.AnswerSAML(b, o.StartSAML(b), func(r *samltest.Response) {
 		r.NameID, r.NameIDFormat = nameID, ""
 		for i := 0; i < len(attributes); i += 2 {
 			r.Attributes = append(r.Attributes, samltest.Attribute{Name: attributes[i], Values: attributes[i+1 : i+2]})
 		}
 	})
-	if user := o.sessionUserID(b); user != "" {
+	if user := o.SessionUserID(b); user != "" {
 		return b, string(user)
 	}
-	return b, o.lastSAMLReason()
+	return b, o.LastSAMLReason()
 }
 
 // wantSignInAs checks the user's ID, or the reason for the refusal.
-func (o *samlOrg) wantSignInAs(want, nameID string, attributes ...string) *oidctest.Browser {
-	o.t.Helper()
-	b, got := o.signInAs(nameID, attributes...)
+func wantSignInAs(o *SAMLOrg, want, nameID string, attributes ...string) *oidctest.Browser {
+	o.T.Helper()
+	b, got := signInAs(o, nameID, attributes...)
 	if got != want {
-		o.t.Errorf("the sign-in of %q %q gave %s, want %s", nameID, attributes, got, want)
+		o.T.Errorf("the sign-in of %q %q gave %s, want %s", nameID, attributes, got, want)
 	}
 	return b
 }
 
-func (o *samlOrg) lastSAMLReason() string {
-	reason, _ := o.logs.lastEntry("sign-in refused")["reason"].(string)
+func (o *SAMLOrg) LastSAMLReason() string {
+	reason, _ := o.Logs.LastEntry("sign-in refused")["reason"].(string)
 	return reason
 }
 
-// putSCIMUser creates a user if id is empty, and otherwise replaces one. It returns the user's ID.
-func (o *samlOrg) putSCIMUser(id string, active bool, name string, emails ...string) string {
-	o.t.Helper()
-	fields := newUserFields(name, active, emails...)
+// PutSCIMUser creates a user if id is empty, and otherwise replaces one. It returns the user's ID.
+func (o *SAMLOrg) PutSCIMUser(id string, active bool, name string, emails ...string) string {
+	o.T.Helper()
+	fields := NewUserFields(name, active, emails...)
 	var payload command.Payload
-	if user, ok := o.state().User(directory.ResourceID(id)); ok {
+	if user, ok := o.State().User(directory.ResourceID(id)); ok {
 		payload = &command.ReplaceUser{ID: user.ID, ExpectVersion: user.Version, UserFields: fields}
 	} else {
 		id = seal.NewID()
 		payload = &command.CreateUser{ID: directory.ResourceID(id), Source: directory.SourceSCIM, UserFields: fields}
 	}
-	o.ledger.MustApply(o.id, payload)
+	o.Ledger.MustApply(o.ID, payload)
 	return id
 }
 
 // cookieFilter is a transport that removes request cookies as a strict browser would. It also counts the SAML requests.
 type cookieFilter struct {
 	next     http.RoundTripper
-	keep     func(*http.Request, *http.Cookie) bool
+	keep     cookieRule
 	requests int
 }
 
@@ -154,17 +154,25 @@ func (f *cookieFilter) RoundTrip(r *http.Request) (*http.Response, error) {
 	return f.next.RoundTrip(filtered)
 }
 
-func (o *samlOrg) newFilteringBrowser(keep func(*http.Request, *http.Cookie) bool) (*oidctest.Browser, *cookieFilter) {
-	filter := &cookieFilter{next: o.server.Client().Transport, keep: keep}
+func newFilteringBrowser(o *SAMLOrg, keep cookieRule) (*oidctest.Browser, *cookieFilter) {
+	filter := &cookieFilter{next: o.Server.Client().Transport, keep: keep}
 	return oidctest.NewBrowser(filter), filter
 }
 
-// isSameSite reports whether a request is anything but a form that another site has posted.
-func (o *samlOrg) isSameSite(r *http.Request, _ *http.Cookie) bool {
-	return r.Method != http.MethodPost || r.Header.Get("Origin") == o.server.URL || r.Header.Get("Sec-Fetch-Site") == "same-origin"
+// cookieRule reports whether a browser sends a cookie with a request.
+type cookieRule func(*http.Request, *http.Cookie) bool
+
+// sameSiteOnly returns a rule that sends cookies with every request, except with a form that another site has posted.
+func sameSiteOnly(o *SAMLOrg) cookieRule {
+	return func(r *http.Request, _ *http.Cookie) bool {
+		return r.Method != http.MethodPost || r.Header.Get("Origin") == o.Server.URL ||
+			r.Header.Get("Sec-Fetch-Site") == "same-origin"
+	}
 }
 
-// keepsCrossSiteCookies is like isSameSite, but also keeps the cookies that have SameSite=None.
-func (o *samlOrg) keepsCrossSiteCookies(r *http.Request, c *http.Cookie) bool {
-	return o.isSameSite(r, c) || strings.Contains(c.Name, "domicile_tx_") || strings.Contains(c.Name, "domicile_trial_")
+// withCrossSiteCookies is like sameSiteOnly, but also sends the cookies that have SameSite=None.
+func withCrossSiteCookies(o *SAMLOrg) cookieRule {
+	return func(r *http.Request, c *http.Cookie) bool {
+		return sameSiteOnly(o)(r, c) || strings.Contains(c.Name, "domicile_tx_") || strings.Contains(c.Name, "domicile_trial_")
+	}
 }

@@ -13,16 +13,16 @@ import (
 
 func TestSAML_signsInWithEachKindOfSignature(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrg(t, `"saml":{"encrypt_assertions":true}`)
-	first, certificate := o.mustSignIn(), o.certificate()
+	o := NewSAMLOrg(t, `"saml":{"encrypt_assertions":true}`)
+	first, certificate := o.MustSignIn(), certificate(o)
 	for name, change := range map[string]func(*samltest.Response){
 		"response":    func(r *samltest.Response) { r.SignResponse, r.SignAssertion = true, false },
 		"both":        func(r *samltest.Response) { r.SignResponse = true },
 		"no key info": func(r *samltest.Response) { r.NoKeyInfo = true },
 		"encrypted":   func(r *samltest.Response) { r.SignResponse, r.EncryptTo = true, certificate },
 	} {
-		o.respond(change)
-		if row := o.trySignIn(); row.Session == "" || row.User != first {
+		o.Respond(change)
+		if row := o.TrySignIn(); row.Session == "" || row.User != first {
 			t.Errorf("%s: %+v, want a session for %s", name, row, first)
 		}
 	}
@@ -30,8 +30,8 @@ func TestSAML_signsInWithEachKindOfSignature(t *testing.T) {
 
 func TestSAML_refusalsNameExpectedAndReceivedValues(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrg(t, "")
-	setup, certificate := o.connection.SAMLSetup, o.certificate()
+	o := NewSAMLOrg(t, "")
+	setup, certificate := o.Connection.SAMLSetup, certificate(o)
 	for _, c := range []struct {
 		reason, expected, received string
 		change                     func(*samltest.Response)
@@ -40,7 +40,7 @@ func TestSAML_refusalsNameExpectedAndReceivedValues(t *testing.T) {
 		{"saml_issuer", "https://idp.acme.example/saml", "other", func(r *samltest.Response) { r.Issuer = "other" }},
 		{"saml_destination", setup.ACSURL, "https://a.example/", func(r *samltest.Response) { r.Recipient = "https://a.example/" }},
 		{"saml_sha1", "SHA-256", "sha1", func(r *samltest.Response) { r.SHA1 = true }},
-		{"saml_certificate", o.connection.SAMLCertificates[0].Fingerprint[:16], "", func(r *samltest.Response) {
+		{"saml_certificate", o.Connection.SAMLCertificates[0].Fingerprint[:16], "", func(r *samltest.Response) {
 			r.Key = samltest.OtherKey()
 		}},
 		{"saml_time", "Z", "Z", func(r *samltest.Response) { r.Issued = r.Issued.Add(6 * time.Minute) }},
@@ -56,14 +56,14 @@ func TestSAML_refusalsNameExpectedAndReceivedValues(t *testing.T) {
 			r.Status = []string{samltest.StatusPrefix + "Requester", samltest.StatusPrefix + "InvalidNameIDPolicy"}
 		}},
 	} {
-		o.respond(c.change)
-		page := o.follow(o.newBrowser(), o.connection.InitiateURI)
-		row := o.lastSignIn()
+		o.Respond(c.change)
+		page := o.Follow(o.NewBrowser(), o.Connection.InitiateURI)
+		row := o.LastSignIn()
 		if row.Exact != c.reason || !strings.Contains(row.Expected, c.expected) || !strings.Contains(row.Received, c.received) {
 			t.Errorf("%+v, want %s with %q and %q", row, c.reason, c.expected, c.received)
 		}
-		if page.status != http.StatusForbidden || !strings.Contains(page.body, row.Reference) {
-			t.Errorf("%s: status %d, or no reference on the page", c.reason, page.status)
+		if page.Status != http.StatusForbidden || !strings.Contains(page.Body, row.Reference) {
+			t.Errorf("%s: status %d, or no reference on the page", c.reason, page.Status)
 		}
 	}
 }

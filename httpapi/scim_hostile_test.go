@@ -30,12 +30,12 @@ const maxAllocBytes = 1 << 30
 // wantRejected sends a request and checks that it is rejected quickly and within the memory limit. The response must be
 // a SCIM error with one of the expected status codes. Its body must repeat the status and include a detail, plus a
 // scimType if the status is 400.
-func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
+func wantRejected(env *SCIMEnv, t *testing.T, h hostileRequest) {
 	t.Helper()
 	defer scimtest.StartCPUTimeCheck(t, h.method+" "+h.path)()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	r := env.send(t, h.method, h.path, h.body, h.headers)
+	r := send(env, t, h.method, h.path, h.body, h.headers)
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		t.Fatal(err)
@@ -83,15 +83,15 @@ func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 
 // newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, along with their paths. It also
 // returns a function that lists all users and groups, so that tests can check that nothing has changed.
-func newPopulatedSCIMEnv(t *testing.T) (env *scimEnv, user, group string, state func() string) {
+func newPopulatedSCIMEnv(t *testing.T) (env *SCIMEnv, user, group string, state func() string) {
 	t.Helper()
-	env = newSCIMEnv(t)
+	env = NewSCIMEnv(t)
 	create := func(path, body string) string {
-		r := env.send(t, "POST", path, body, nil)
+		r := send(env, t, "POST", path, body, nil)
 		if r.StatusCode != http.StatusCreated {
 			t.Fatal(r.Status)
 		}
-		return strings.TrimPrefix(r.Header.Get("Location"), env.baseURL(env.org))
+		return strings.TrimPrefix(r.Header.Get("Location"), env.BaseURL(env.Org))
 	}
 	user = create("/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"jo","emails":[{"value":"jo@x","type":"work"}]}`)
@@ -101,7 +101,7 @@ func newPopulatedSCIMEnv(t *testing.T) (env *scimEnv, user, group string, state 
 	return env, user, group, func() string {
 		all := ""
 		for _, path := range []string{"/Users", "/Groups"} {
-			body, err := io.ReadAll(env.send(t, "GET", path, "", nil).Body)
+			body, err := io.ReadAll(send(env, t, "GET", path, "", nil).Body)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -121,11 +121,11 @@ func TestSCIM_rejectsMaliciousBodies(t *testing.T) {
 				"POST /Users", "PUT " + user, "PATCH " + user, "POST /Groups", "PUT " + group, "PATCH " + group, "POST /Bulk",
 			} {
 				method, path, _ := strings.Cut(to, " ")
-				env.wantRejected(t, hostileRequest{
+				wantRejected(env, t, hostileRequest{
 					method, path, in.Text, map[string]string{"Content-Type": "application/scim+json"}, []int{400},
 				})
 			}
-			r := env.send(t, "POST", "/Users/.search", in.Text, nil)
+			r := send(env, t, "POST", "/Users/.search", in.Text, nil)
 			if r.StatusCode >= 500 { // a search may succeed, because an object with only unknown fields is a valid request
 				t.Errorf("search: %s", r.Status)
 			}
@@ -142,7 +142,7 @@ func TestSCIM_rejectsMaliciousQueriesAndPatchPaths(t *testing.T) {
 	before := state()
 	for _, in := range scimtest.HostileFilters() {
 		t.Run("filter, "+in.Name, func(t *testing.T) {
-			env.wantRejected(t, hostileRequest{"GET", "/Users?filter=" + url.QueryEscape(in.Text), "", nil, []int{400}})
+			wantRejected(env, t, hostileRequest{"GET", "/Users?filter=" + url.QueryEscape(in.Text), "", nil, []int{400}})
 			body, err := json.Marshal(map[string]any{"schemas": []string{scim.SearchURN}, "filter": in.Text})
 			if err != nil {
 				t.Fatal(err)
@@ -150,7 +150,7 @@ func TestSCIM_rejectsMaliciousQueriesAndPatchPaths(t *testing.T) {
 			if strings.Contains(in.Name, "UTF-8") {
 				body = []byte(`{"filter":"` + strings.ReplaceAll(in.Text, `"`, `\"`) + `"}`)
 			}
-			env.wantRejected(t, hostileRequest{"POST", "/Users/.search", string(body), nil, []int{400}})
+			wantRejected(env, t, hostileRequest{"POST", "/Users/.search", string(body), nil, []int{400}})
 		})
 	}
 	for _, in := range scimtest.HostilePaths() {
@@ -164,7 +164,7 @@ func TestSCIM_rejectsMaliciousQueriesAndPatchPaths(t *testing.T) {
 			}
 			for _, op := range []string{"add", "replace", "remove"} {
 				body := fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":%q,"path":%s,"value":"x"}]}`, op, path)
-				env.wantRejected(t, hostileRequest{"PATCH", user, body, nil, []int{400}})
+				wantRejected(env, t, hostileRequest{"PATCH", user, body, nil, []int{400}})
 			}
 		})
 	}
@@ -183,7 +183,7 @@ func TestSCIM_rejectsMaliciousQueriesAndPatchPaths(t *testing.T) {
 		"sorted by a deep path": "sortBy=name" + strings.Repeat(".x", 1000),
 	} {
 		t.Run("query, "+name, func(t *testing.T) {
-			env.wantRejected(t, hostileRequest{"GET", "/Users?" + query, "", nil, []int{400}})
+			wantRejected(env, t, hostileRequest{"GET", "/Users?" + query, "", nil, []int{400}})
 		})
 	}
 	if after := state(); after != before {
@@ -209,7 +209,7 @@ func TestSCIM_rejectsInvalidHTTPRequests(t *testing.T) {
 		"a long token": {
 			"GET", user, "", header("Authorization", "Bearer "+strings.Repeat("A", 500_000)), []int{401},
 		},
-		"a token in the query":    {"GET", "/Users?access_token=" + env.token, "", header("Authorization", ""), []int{401}},
+		"a token in the query":    {"GET", "/Users?access_token=" + env.Token, "", header("Authorization", ""), []int{401}},
 		"no such endpoint":        {"GET", "/Printers", "", nil, []int{404}},
 		"a path that is too deep": {"GET", user + "/emails/0", "", nil, []int{404}},
 		"path traversal":          {"GET", "/Users/..%2f..%2fGroups", "", nil, []int{404}},
@@ -261,20 +261,20 @@ func TestSCIM_rejectsInvalidHTTPRequests(t *testing.T) {
 		"a password in a filter": {"GET", "/Users?filter=" + url.QueryEscape(`password sw "a"`), "", nil, []int{400}},
 		"me":                     {"GET", "/Me", "", nil, []int{501}},
 	} {
-		t.Run(name, func(t *testing.T) { env.wantRejected(t, h) })
+		t.Run(name, func(t *testing.T) { wantRejected(env, t, h) })
 	}
 	for _, path := range []string{
-		"/scim/v1/" + string(env.org) + "/Users", "/scim/v2", "/scim/v2/nobody/Users", "/scim/",
-		"/scim/v2/" + string(env.org) + "/%2e%2e/Users",
+		"/scim/v1/" + string(env.Org) + "/Users", "/scim/v2", "/scim/v2/nobody/Users", "/scim/",
+		"/scim/v2/" + string(env.Org) + "/%2e%2e/Users",
 	} {
 		t.Run(path, func(t *testing.T) {
-			env.wantRejected(t, hostileRequest{"GET", "/../../../.." + path, "", nil, []int{401, 404}})
+			wantRejected(env, t, hostileRequest{"GET", "/../../../.." + path, "", nil, []int{401, 404}})
 		})
 	}
 	if after := state(); after != before {
 		t.Errorf("%s became %s", before, after)
 	}
-	env.ledger.SetUnavailable(true)
+	env.Ledger.SetUnavailable(true)
 	for _, to := range []string{
 		"GET /Users", "GET " + user, "POST /Users", "DELETE " + user, "PATCH " + group, "GET /Nothing",
 	} {
@@ -283,7 +283,7 @@ func TestSCIM_rejectsInvalidHTTPRequests(t *testing.T) {
 		if path == "/Nothing" {
 			want = []int{404}
 		}
-		env.wantRejected(t, hostileRequest{method, path, map[string]string{
+		wantRejected(env, t, hostileRequest{method, path, map[string]string{
 			"POST":  `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"x"}`,
 			"PATCH": patch(`{"op":"replace","path":"displayName","value":"h"}`),
 		}[method], nil, want})

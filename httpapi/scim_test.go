@@ -19,47 +19,47 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// scimEnv is a test region with an organization and a SCIM token, for making requests as an identity provider would.
-type scimEnv struct {
-	*testEnv
-	org   directory.OrganizationID
-	token string
+// SCIMEnv is a test region with an organization and a SCIM token, for making requests as an identity provider would.
+type SCIMEnv struct {
+	*Env
+	Org   directory.OrganizationID
+	Token string
 }
 
-func newSCIMEnv(t testing.TB) *scimEnv {
+func NewSCIMEnv(t testing.TB) *SCIMEnv {
 	t.Helper()
-	env := &scimEnv{testEnv: newTestEnv(t, true)}
-	env.org, env.token = env.createOrganization(directory.ProfileInterop)
+	env := &SCIMEnv{Env: NewEnv(t, true)}
+	env.Org, env.Token = env.CreateOrganization(directory.ProfileInterop)
 	return env
 }
 
-// createOrganization creates an organization and returns its ID and a SCIM token.
-func (env *scimEnv) createOrganization(profile directory.SCIMProfile) (directory.OrganizationID, string) {
-	env.t.Helper()
+// CreateOrganization creates an organization and returns its ID and a SCIM token.
+func (env *SCIMEnv) CreateOrganization(profile directory.SCIMProfile) (directory.OrganizationID, string) {
+	env.T.Helper()
 	org := directory.OrganizationID(seal.NewID())
-	env.ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+	env.Ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "o-" + string(org[:8]), Name: "Organization", Profile: profile, SCIM: directory.SCIMActive,
 	}})
-	return org, env.createSCIMToken(org)
+	return org, env.CreateSCIMToken(org)
 }
 
-// createSCIMToken creates a SCIM token for the organization and returns it.
-func (e *testEnv) createSCIMToken(org directory.OrganizationID) string {
-	e.t.Helper()
-	secret, hash := seal.MintToken("dom_" + testIdentity.Region + "_")
-	e.ledger.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
+// CreateSCIMToken creates a SCIM token for the organization and returns it.
+func (e *Env) CreateSCIMToken(org directory.OrganizationID) string {
+	e.T.Helper()
+	secret, hash := seal.MintToken("dom_" + Identity.Region + "_")
+	e.Ledger.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
 		ID: directory.TokenID(seal.NewID()), Hash: directory.Hash(hash), Name: "test", Hint: "test",
 	}}})
 	return secret.Reveal()
 }
 
-func (env *scimEnv) baseURL(org directory.OrganizationID) string {
-	return env.server.URL + "/scim/v2/" + string(org)
+func (env *SCIMEnv) BaseURL(org directory.OrganizationID) string {
+	return env.Server.URL + "/scim/v2/" + string(org)
 }
 
 // TestSCIMConversations replays typical request sequences from identity providers over real HTTP.
 func TestSCIMConversations(t *testing.T) {
-	env := newSCIMEnv(t)
+	env := NewSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
 	if err != nil {
 		t.Fatal(err)
@@ -71,8 +71,8 @@ func TestSCIMConversations(t *testing.T) {
 		if orgProfile == "" {
 			orgProfile = directory.ProfileInterop
 		}
-		org, token := env.createOrganization(orgProfile)
-		return scimtest.Tenant{Base: env.baseURL(org), Token: token}, nil
+		org, token := env.CreateOrganization(orgProfile)
+		return scimtest.Tenant{Base: env.BaseURL(org), Token: token}, nil
 	}}
 	report := runner.RunAll(t.Context(), conversations)
 	for _, failure := range report.Failures() {
@@ -87,14 +87,14 @@ func TestSCIMConversations(t *testing.T) {
 
 // The SCIM request sequences must also pass with the strict profile, unless they depend on a quirk.
 func TestSCIMConversations_passWithStrictProfile(t *testing.T) {
-	env := newSCIMEnv(t)
+	env := NewSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
 	if err != nil {
 		t.Fatal(err)
 	}
 	runner := scimtest.Runner{Tenant: func(context.Context, string) (scimtest.Tenant, error) {
-		org, token := env.createOrganization(directory.ProfileStrict)
-		return scimtest.Tenant{Base: env.baseURL(org), Token: token}, nil
+		org, token := env.CreateOrganization(directory.ProfileStrict)
+		return scimtest.Tenant{Base: env.BaseURL(org), Token: token}, nil
 	}}
 	needsQuirk := map[string]bool{"entra-02-create-default-mapping": true}
 	for _, c := range conversations {
@@ -110,14 +110,14 @@ func TestSCIMConversations_passWithStrictProfile(t *testing.T) {
 // This test covers the SCIM behavior that the HTTP layer implements, such as routing, media types, size limits and
 // response headers.
 func TestSCIMOverHTTP_validatesAndRoutesRequests(t *testing.T) {
-	env := newSCIMEnv(t)
+	env := NewSCIMEnv(t)
 	const user = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"%s"}`
-	first := env.send(t, "POST", "/Users", fmt.Sprintf(user, "first"), nil)
+	first := send(env, t, "POST", "/Users", fmt.Sprintf(user, "first"), nil)
 	if first.StatusCode != http.StatusCreated {
 		t.Fatal(first.Status)
 	}
 	location := first.Header.Get("Location")
-	id := location[len(env.baseURL(env.org)):]
+	id := location[len(env.BaseURL(env.Org)):]
 	large := strings.Repeat(" ", 1<<20)
 	for name, c := range map[string]struct {
 		method, path, body string
@@ -201,7 +201,7 @@ func TestSCIMOverHTTP_validatesAndRoutesRequests(t *testing.T) {
 		"invalid count": {"GET", id + "?count=x", "", nil, 400, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := env.send(t, c.method, c.path, c.body, c.headers)
+			r := send(env, t, c.method, c.path, c.body, c.headers)
 			if r.StatusCode != c.status {
 				t.Fatalf("%d, want %d", r.StatusCode, c.status)
 			}
@@ -229,9 +229,9 @@ func TestSCIMOverHTTP_validatesAndRoutesRequests(t *testing.T) {
 			}
 		})
 	}
-	env.ledger.SetUnavailable(true)
+	env.Ledger.SetUnavailable(true)
 	after := strconv.Itoa(int(fsmtest.RetryAfter.Seconds()))
-	if r := env.send(t, "GET", id, "", nil); r.StatusCode != http.StatusServiceUnavailable ||
+	if r := send(env, t, "GET", id, "", nil); r.StatusCode != http.StatusServiceUnavailable ||
 		r.Header.Get("Retry-After") != after {
 		t.Errorf("cut off: %d, Retry-After %q", r.StatusCode, r.Header.Get("Retry-After"))
 	}
@@ -239,15 +239,15 @@ func TestSCIMOverHTTP_validatesAndRoutesRequests(t *testing.T) {
 
 // The sync log records each request's ID and user agent, even if the HTTP layer rejects the request.
 func TestSCIMOverHTTP_recordsRequestsInSyncLog(t *testing.T) {
-	env := newSCIMEnv(t)
+	env := NewSCIMEnv(t)
 	agent := map[string]string{"User-Agent": "Okta SCIM Client 1.0.0 (Linux)"}
-	created := env.send(t, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a"}`, agent)
+	created := send(env, t, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a"}`, agent)
 	agent["Content-Type"] = "text/xml"
-	xml := env.send(t, "PUT", "/Users/someone", "<x/>", agent)
-	query := env.send(t, "GET", "/Groups?count=x", "", agent)
-	large := env.send(t, "POST", "/Users", strings.Repeat(" ", 1<<20+1), nil)
-	env.nodes[0].services().Recorder.Flush(t.Context())
-	o, _ := env.ledger.FSM.View().Organization(env.org)
+	xml := send(env, t, "PUT", "/Users/someone", "<x/>", agent)
+	query := send(env, t, "GET", "/Groups?count=x", "", agent)
+	large := send(env, t, "POST", "/Users", strings.Repeat(" ", 1<<20+1), nil)
+	env.Nodes[0].Services().Recorder.Flush(t.Context())
+	o, _ := env.Ledger.FSM.View().Organization(env.Org)
 	var got []string
 	for row := range o.SyncLog() {
 		got = append(got,
@@ -273,9 +273,9 @@ func TestSCIMOverHTTP_recordsRequestsInSyncLog(t *testing.T) {
 }
 
 // send sends a request to a path under the organization's SCIM base URL. Headers with an empty value are omitted.
-func (env *scimEnv) send(t testing.TB, method, path, body string, headers map[string]string) *http.Response {
+func send(env *SCIMEnv, t testing.TB, method, path, body string, headers map[string]string) *http.Response {
 	t.Helper()
-	r := env.newRequest(method, env.baseURL(env.org)+path, body, "Authorization", "Bearer "+env.token)
+	r := env.NewRequest(method, env.BaseURL(env.Org)+path, body, "Authorization", "Bearer "+env.Token)
 	if body != "" {
 		r.Header.Set("Content-Type", "application/scim+json")
 	}
@@ -296,20 +296,20 @@ func (env *scimEnv) send(t testing.TB, method, path, body string, headers map[st
 
 // BenchmarkSCIMGet measures fetching a user by ID, without network I/O. The user is in two groups.
 func BenchmarkSCIMGet(b *testing.B) {
-	env := newSCIMEnv(b)
-	_, id, _ := strings.Cut(env.send(b, "POST", "/Users",
+	env := NewSCIMEnv(b)
+	_, id, _ := strings.Cut(send(env, b, "POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"u"}`, nil).Header.Get("Location"), "/Users/")
 	for _, name := range []string{"a", "b"} {
-		env.send(b, "POST", "/Groups",
+		send(env, b, "POST", "/Groups",
 			fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[{"value":%q}]}`, name, id), nil)
 	}
-	r := httptest.NewRequest("GET", env.baseURL(env.org)+"/Users/"+id, nil)
-	r.Header.Set("Authorization", "Bearer "+env.token)
+	r := httptest.NewRequest("GET", env.BaseURL(env.Org)+"/Users/"+id, nil)
+	r.Header.Set("Authorization", "Bearer "+env.Token)
 	out := &discardWriter{header: make(http.Header)}
 	b.ReportAllocs()
 	for b.Loop() {
 		clear(out.header)
-		env.server.Config.Handler.ServeHTTP(out, r)
+		env.Server.Config.Handler.ServeHTTP(out, r)
 	}
 	if len(out.header["Etag"]) == 0 {
 		b.Fatal(out.header)

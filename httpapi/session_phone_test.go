@@ -15,66 +15,66 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// fakePhoneSender records the messages that the nodes send to phone numbers.
-type fakePhoneSender struct {
+// FakePhoneSender records the messages that the nodes send to phone numbers.
+type FakePhoneSender struct {
 	mu       sync.Mutex
-	messages []phone.Message
+	Messages []phone.Message
 }
 
 // Send implements phone.Sender.
-func (s *fakePhoneSender) Send(_ context.Context, m phone.Message) error {
+func (s *FakePhoneSender) Send(_ context.Context, m phone.Message) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.messages = append(s.messages, m)
+	s.Messages = append(s.Messages, m)
 	return nil
 }
 
 const (
 	pathPhone   = "/api/v1/session/phone"
-	idpPhone    = "+15550100"
+	IdPPhone    = "+15550100"
 	chosenPhone = "+442079460958"
 )
 
-// newPhoneEnv returns an application test environment whose user has a phone number from the identity provider.
-func newPhoneEnv(t *testing.T, policy directory.PhonePolicy) *appEnv {
+// NewPhoneEnv returns an application test environment whose user has a phone number from the identity provider.
+func NewPhoneEnv(t *testing.T, policy directory.PhonePolicy) *AppEnv {
 	t.Helper()
-	env := newAppEnv(t, false)
-	edited := newUserFields(appUserEmail, true, appUserEmail)
+	env := NewAppEnv(t, false)
+	edited := NewUserFields(AppUserEmail, true, AppUserEmail)
 	edited.Attributes = `{"phoneNumbers":[{"value":"+1 555 0100","type":"work"}]}`
-	env.propose(&command.ReplaceUser{ID: env.appUserID, UserFields: edited})
-	env.setPhonePolicy(policy)
+	env.Propose(&command.ReplaceUser{ID: env.AppUserID, UserFields: edited})
+	env.SetPhonePolicy(policy)
 	return env
 }
 
-func (env *appEnv) setPhonePolicy(policy directory.PhonePolicy) {
-	env.testEnv.t.Helper()
-	env.updateOrg(func(f *command.OrganizationFields) { f.Phone, f.BreakGlass = policy, []string{breakGlassEmail} })
+func (env *AppEnv) SetPhonePolicy(policy directory.PhonePolicy) {
+	env.Env.T.Helper()
+	env.UpdateOrg(func(f *command.OrganizationFields) { f.Phone, f.BreakGlass = policy, []string{BreakGlassEmail} })
 }
 
 // sendPhoneRequest calls the phone number API with the browser's session. Successive calls alternate between the nodes.
-func (env *appEnv) sendPhoneRequest(b *oidctest.Browser, method, subpath, body string, header ...string) reply {
-	env.testEnv.t.Helper()
-	env.activeNode.Store((env.activeNode.Load() + 1) % 2)
-	return env.doJSON(b, method, pathPhone+subpath, body, header...)
+func sendPhoneRequest(env *AppEnv, b *oidctest.Browser, method, subpath, body string, header ...string) Reply {
+	env.Env.T.Helper()
+	env.ActiveNode.Store((env.ActiveNode.Load() + 1) % 2)
+	return doJSON(env.Env, b, method, pathPhone+subpath, body, header...)
 }
 
 // fetchPhoneClaims returns the phone number that an application receives for the user. It also checks that a reverse proxy
 // receives the same number.
-func (env *appEnv) fetchPhoneClaims(b *oidctest.Browser) (number string, verified bool) {
-	env.testEnv.t.Helper()
-	access, _ := env.redeemCode(env.obtainCode(b, "scope", "openid phone"))
-	a := env.sendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+func fetchPhoneClaims(env *AppEnv, b *oidctest.Browser) (number string, verified bool) {
+	env.Env.T.Helper()
+	access, _ := env.RedeemCode(env.ObtainCode(b, "scope", "openid phone"))
+	a := env.SendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
 	var claims struct {
 		Number   string `json:"phone_number"`
 		Verified bool   `json:"phone_number_verified"`
 		Email    string
 	}
-	if err := json.Unmarshal([]byte(a.body), &claims); err != nil || claims.Email != "" {
-		env.testEnv.t.Fatalf("%v in %s", err, a.body)
+	if err := json.Unmarshal([]byte(a.Body), &claims); err != nil || claims.Email != "" {
+		env.Env.T.Fatalf("%v in %s", err, a.Body)
 	}
-	h := env.get(b, apps.PathVerify).header
+	h := env.Get(b, apps.PathVerify).Header
 	if h.Get(apps.HeaderPhone) != claims.Number || (h.Get(apps.HeaderPhoneVerified) == "true") != claims.Verified {
-		env.testEnv.t.Errorf("the proxy received %q %q, but the application received %+v", h.Get(apps.HeaderPhone),
+		env.Env.T.Errorf("the proxy received %q %q, but the application received %+v", h.Get(apps.HeaderPhone),
 			h.Get(apps.HeaderPhoneVerified), claims)
 	}
 	return claims.Number, claims.Verified
@@ -83,46 +83,46 @@ func (env *appEnv) fetchPhoneClaims(b *oidctest.Browser) (number string, verifie
 // Applications receive a user-entered phone number only after it is confirmed. If the user deletes that number,
 // applications receive the identity provider's number again. The logs contain no phone numbers or codes.
 func TestPhone_usesEnteredNumberOnlyAfterConfirmation(t *testing.T) {
-	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
-	b := env.newSignedInBrowser(appUserEmail)
+	env := NewPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
+	b := env.NewSignedInBrowser(AppUserEmail)
 	expect := func(when, want string, confirmed bool) {
 		t.Helper()
-		if number, verified := env.fetchPhoneClaims(b); number != want || verified != confirmed {
+		if number, verified := fetchPhoneClaims(env, b); number != want || verified != confirmed {
 			t.Errorf("%s: %q %t, want %q %t", when, number, verified, want, confirmed)
 		}
 	}
 	mustSucceed := func(method, subpath, body string) {
 		t.Helper()
-		if a := env.sendPhoneRequest(b, method, subpath, body); a.status != http.StatusOK {
-			t.Fatalf("%s %s: %d %s", method, subpath, a.status, a.body)
+		if a := sendPhoneRequest(env, b, method, subpath, body); a.Status != http.StatusOK {
+			t.Fatalf("%s %s: %d %s", method, subpath, a.Status, a.Body)
 		}
 	}
-	expect("at first", idpPhone, false)
+	expect("at first", IdPPhone, false)
 	mustSucceed(http.MethodPut, "", `{"number":"+44 (0)20 7946 0958"}`)
-	expect("chosen", idpPhone, false)
+	expect("chosen", IdPPhone, false)
 	mustSucceed(http.MethodPost, "/code", "")
-	sent := env.phoneSender.messages[0]
+	sent := env.PhoneSender.Messages[0]
 	mustSucceed(http.MethodPost, "/confirmation", `{"code":"`+sent.Code+`"}`)
 	expect("confirmed", chosenPhone, true)
-	if o, _ := env.ledger.FSM.View().Organization(env.tenant.id); o != nil {
-		if user, _ := o.User(env.appUserID); !strings.Contains(user.Attributes.Text(), "+1 555 0100") {
+	if o, _ := env.Ledger.FSM.View().Organization(env.Tenant.ID); o != nil {
+		if user, _ := o.User(env.AppUserID); !strings.Contains(user.Attributes.Text(), "+1 555 0100") {
 			t.Errorf("the identity provider sees %s", user.Attributes)
 		}
 	}
 	mustSucceed(http.MethodDelete, "", "")
-	expect("deleted", idpPhone, false)
+	expect("deleted", IdPPhone, false)
 	for what, canary := range map[string]string{
 		"code": sent.Code, "number": chosenPhone[1:], "typed number": "20 7946", "provider's number": "5550100",
 	} {
-		if strings.Contains(env.logs.String(), canary) {
+		if strings.Contains(env.Logs.String(), canary) {
 			t.Errorf("the %s is in the logs", what)
 		}
 	}
 }
 
 func TestPhone_rejectsInvalidRequests(t *testing.T) {
-	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
-	b := env.newSignedInBrowser(appUserEmail)
+	env := NewPhoneEnv(t, directory.PhonePolicy{MayChange: true})
+	b := env.NewSignedInBrowser(AppUserEmail)
 	const number = `{"number":"+442079460958"}`
 	for name, test := range map[string]struct {
 		method, subpath, body string
@@ -149,43 +149,43 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 		"half a code":      {http.MethodPost, "/confirmation", `{"code":"1234"}`, nil, 400, "8 digits"},
 		"another endpoint": {http.MethodPost, "", number, nil, 405, ""},
 	} {
-		if a := env.sendPhoneRequest(b, test.method, test.subpath, test.body, test.header...); a.status != test.status ||
-			!strings.Contains(a.body, test.part) {
-			t.Errorf("%s: %d %s", name, a.status, a.body)
+		if a := sendPhoneRequest(env, b, test.method, test.subpath, test.body, test.header...); a.Status != test.status ||
+			!strings.Contains(a.Body, test.part) {
+			t.Errorf("%s: %d %s", name, a.Status, a.Body)
 		}
 	}
 	for _, r := range [][3]string{
 		{http.MethodGet, "", ""}, {http.MethodPut, "", number}, {http.MethodDelete, "", ""}, {http.MethodPost, "/code", ""},
 		{http.MethodPost, "/confirmation", `{"code":"12345678"}`},
 	} {
-		if a := env.sendPhoneRequest(env.newBrowser(), r[0], r[1], r[2]); a.status != http.StatusUnauthorized {
-			t.Errorf("%s %s without a session: %d", r[0], r[1], a.status)
+		if a := sendPhoneRequest(env, env.NewBrowser(), r[0], r[1], r[2]); a.Status != http.StatusUnauthorized {
+			t.Errorf("%s %s without a session: %d", r[0], r[1], a.Status)
 		}
 	}
 	for range 5 {
-		env.sendPhoneRequest(b, http.MethodPost, "/code", "")
+		sendPhoneRequest(env, b, http.MethodPost, "/code", "")
 	}
-	if a := env.sendPhoneRequest(b, http.MethodPost, "/code", ""); a.status != http.StatusTooManyRequests ||
-		a.header.Get("Retry-After") != "3600" {
-		t.Errorf("a sixth code: %d %v", a.status, a.header)
+	if a := sendPhoneRequest(env, b, http.MethodPost, "/code", ""); a.Status != http.StatusTooManyRequests ||
+		a.Header.Get("Retry-After") != "3600" {
+		t.Errorf("a sixth code: %d %v", a.Status, a.Header)
 	}
-	env.setPhonePolicy(directory.PhonePolicy{})
-	if a := env.sendPhoneRequest(b, http.MethodPut, "", number); a.status != http.StatusForbidden ||
-		!strings.Contains(a.body, "identity provider") {
-		t.Errorf("change forbidden by the policy: %d %s", a.status, a.body)
+	env.SetPhonePolicy(directory.PhonePolicy{})
+	if a := sendPhoneRequest(env, b, http.MethodPut, "", number); a.Status != http.StatusForbidden ||
+		!strings.Contains(a.Body, "identity provider") {
+		t.Errorf("change forbidden by the policy: %d %s", a.Status, a.Body)
 	}
-	if number, _ := env.fetchPhoneClaims(b); number != idpPhone {
+	if number, _ := fetchPhoneClaims(env, b); number != IdPPhone {
 		t.Errorf("after the rejected requests, the number is %q", number)
 	}
 }
 
 // A break-glass session acts on behalf of the root user, but must not read or change that user's phone number.
 func TestPhone_rejectsBreakGlassSession(t *testing.T) {
-	env := newPhoneEnv(t, directory.PhonePolicy{})
-	b := env.newBreakGlassBrowser(breakGlassEmail)
+	env := NewPhoneEnv(t, directory.PhonePolicy{})
+	b := env.NewBreakGlassBrowser(BreakGlassEmail)
 	for _, method := range []string{http.MethodGet, http.MethodDelete} {
-		if a := env.sendPhoneRequest(b, method, "", ""); a.status != http.StatusForbidden {
-			t.Errorf("%s: %d %s", method, a.status, a.body)
+		if a := sendPhoneRequest(env, b, method, "", ""); a.Status != http.StatusForbidden {
+			t.Errorf("%s: %d %s", method, a.Status, a.Body)
 		}
 	}
 }

@@ -24,9 +24,9 @@ import (
 // Malicious responses must be rejected, whether they come from the identity provider or from an attacker who
 // impersonates it.
 func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
 	rsa := jose.RS256
 	tests := []struct {
 		name      string
@@ -102,28 +102,28 @@ func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			e.t = t
+			e.T = t
 			// Let the cached metadata expire, so that it is fetched again and lists this test case's algorithm.
-			e.ledger.Advance(25 * time.Hour)
-			acme.configureIdP(test.algorithm)
-			b := e.newBrowser()
-			authURL, _ := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			acme.configureIdP(test.algorithm, test.faults...)
-			a := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
-			e.wantRefusal(b, a, test.want)
-			if test.want == oidc.ReasonRequest && a.status != http.StatusBadRequest {
-				t.Errorf("status %d", a.status)
+			e.Ledger.Advance(25 * time.Hour)
+			acme.ConfigureIdP(test.algorithm)
+			b := e.NewBrowser()
+			authURL, _ := e.StartSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			acme.ConfigureIdP(test.algorithm, test.faults...)
+			a := e.Get(b, e.AuthenticateAtIdP(b, authURL, "alice@acme.example"))
+			e.WantRefusal(b, a, test.want)
+			if test.want == oidc.ReasonRequest && a.Status != http.StatusBadRequest {
+				t.Errorf("status %d", a.Status)
 			}
-			if strings.Contains(a.body, "call +1") || strings.Contains(a.body, "<script") {
-				t.Errorf("the page shows text from the identity provider:\n%s", a.body)
+			if strings.Contains(a.Body, "call +1") || strings.Contains(a.Body, "<script") {
+				t.Errorf("the page shows text from the identity provider:\n%s", a.Body)
 			}
 		})
 	}
-	e.t = t
-	acme.configureIdP("")
-	e.ledger.Advance(25 * time.Hour)
-	if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Errorf("afterwards a correct sign-in is refused: %d\n%s", done.status, done.body)
+	e.T = t
+	acme.ConfigureIdP("")
+	e.Ledger.Advance(25 * time.Hour)
+	if done := e.SignIn(e.NewBrowser(), "alice@acme.example"); done.Status != http.StatusSeeOther {
+		t.Errorf("afterwards a correct sign-in is refused: %d\n%s", done.Status, done.Body)
 	}
 }
 
@@ -143,23 +143,23 @@ func TestSignIn_toleratesProviderQuirks(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			e := newTestEnv(t, false)
-			acme := e.addTenant("acme", "acme.example")
-			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			acme.configureIdP("", test.faults...)
-			if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("callback: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
+			e := NewEnv(t, false)
+			acme := e.AddTenant("acme", "acme.example")
+			acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+			acme.ConfigureIdP("", test.faults...)
+			if done := e.SignIn(e.NewBrowser(), "alice@acme.example"); done.Status != http.StatusSeeOther {
+				t.Errorf("callback: %d %v", done.Status, e.Logs.LastEntry("sign-in refused"))
 			}
 		})
 	}
 	for _, algorithm := range []jose.SignatureAlgorithm{jose.RS256, jose.PS256, jose.ES256, jose.EdDSA} {
 		t.Run(string(algorithm), func(t *testing.T) {
-			e := newTestEnv(t, false)
-			acme := e.addTenant("acme", "acme.example")
-			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			acme.configureIdP(algorithm)
-			if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("callback: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
+			e := NewEnv(t, false)
+			acme := e.AddTenant("acme", "acme.example")
+			acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+			acme.ConfigureIdP(algorithm)
+			if done := e.SignIn(e.NewBrowser(), "alice@acme.example"); done.Status != http.StatusSeeOther {
+				t.Errorf("callback: %d %v", done.Status, e.Logs.LastEntry("sign-in refused"))
 			}
 		})
 	}
@@ -167,10 +167,10 @@ func TestSignIn_toleratesProviderQuirks(t *testing.T) {
 
 // A callback is refused if this browser did not start the sign-in. The code is not sent to the identity provider.
 func TestAttack13_callbackFromAnotherBrowserIsRefused(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	callback := e.obtainCallbackURL(e.newBrowser(), "alice@acme.example", "/")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	callback := e.ObtainCallbackURL(e.NewBrowser(), "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
@@ -192,29 +192,29 @@ func TestAttack13_callbackFromAnotherBrowserIsRefused(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			e.t = t
-			b := e.newBrowser()
+			e.T = t
+			b := e.NewBrowser()
 			// start a separate sign-in in this browser, with a different state parameter
-			e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			e.wantRefusal(b, e.get(b, test.target), test.want)
+			e.StartSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			e.WantRefusal(b, e.Get(b, test.target), test.want)
 		})
 	}
-	if n := acme.provider.CountRequests(oidctest.EndpointToken); n != 0 {
+	if n := acme.Provider.CountRequests(oidctest.EndpointToken); n != 0 {
 		t.Errorf("%d codes were sent to the provider", n)
 	}
 }
 
 // A sign-in that was started for one connection is refused at another connection's callback.
 func TestAttack14_callbackForAnotherConnectionIsRefused(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	evil := e.addTenant("evil", "evil.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-	e.wantRefusal(b, e.get(b, strings.Replace(callback, string(acme.connection), string(evil.connection), 1)),
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	evil := e.AddTenant("evil", "evil.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+	e.WantRefusal(b, e.Get(b, strings.Replace(callback, string(acme.Connection), string(evil.Connection), 1)),
 		oidc.ReasonOtherConnection)
-	if acme.provider.CountRequests(oidctest.EndpointToken)+evil.provider.CountRequests(oidctest.EndpointToken) != 0 {
+	if acme.Provider.CountRequests(oidctest.EndpointToken)+evil.Provider.CountRequests(oidctest.EndpointToken) != 0 {
 		t.Error("the code was sent to a provider")
 	}
 }
@@ -222,54 +222,54 @@ func TestAttack14_callbackForAnotherConnectionIsRefused(t *testing.T) {
 // A malicious discovery document sends browsers to another identity provider. The attack fails because each connection
 // has its own redirect URI, which the other identity provider does not accept.
 func TestAttack17_preventsMixUpViaDiscoveryDocument(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	evil := e.addTenant("evil", "evil.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	evil.provider.SetFaults(oidctest.Faults{
-		Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}, Foreign: acme.provider.Issuer(),
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	evil := e.AddTenant("evil", "evil.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	evil.Provider.SetFaults(oidctest.Faults{
+		Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}, Foreign: acme.Provider.Issuer(),
 	})
-	b := e.newBrowser()
-	authURL, _ := e.startSignIn(b, url.Values{"email": {"x@evil.example"}})
+	b := e.NewBrowser()
+	authURL, _ := e.StartSignIn(b, url.Values{"email": {"x@evil.example"}})
 	forged := strings.Replace(authURL, "client-evil", "client-acme", 1)
-	if page := e.get(b, forged); page.status < 400 || page.header.Get("Location") != "" {
-		t.Errorf("the legitimate identity provider accepted another connection's redirect URI: %d", page.status)
+	if page := e.Get(b, forged); page.Status < 400 || page.Header.Get("Location") != "" {
+		t.Errorf("the legitimate identity provider accepted another connection's redirect URI: %d", page.Status)
 	}
 }
 
 func TestAttack20_replayedCallbackIsRefused(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.configureIdP("", oidctest.CodeReusable) // the IdP now accepts reused codes, so only the ledger can prevent a replay
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-	thief := e.newBrowser()
-	thief.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_tx_"))
-	if done := e.get(b, callback); done.status != http.StatusSeeOther {
-		t.Fatalf("callback: %d", done.status)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	acme.ConfigureIdP("", oidctest.CodeReusable) // the IdP now accepts reused codes, so only the ledger can prevent a replay
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+	thief := e.NewBrowser()
+	thief.SetCookies(e.ServerURL(), e.CookiesMatching(b, "domicile_tx_"))
+	if done := e.Get(b, callback); done.Status != http.StatusSeeOther {
+		t.Fatalf("callback: %d", done.Status)
 	}
-	e.wantRefusal(thief, e.get(thief, callback), oidc.ReasonReplayed)
-	e.ledger.Advance(11 * time.Minute)
-	late := e.newBrowser()
-	late.SetCookies(e.serverURL(), e.cookiesMatching(thief, "domicile_tx_"))
-	if done := e.get(late, callback); done.status < 400 && !isSignInRetryRedirect(done) {
-		t.Errorf("the replay works later: %d", done.status)
+	e.WantRefusal(thief, e.Get(thief, callback), oidc.ReasonReplayed)
+	e.Ledger.Advance(11 * time.Minute)
+	late := e.NewBrowser()
+	late.SetCookies(e.ServerURL(), e.CookiesMatching(thief, "domicile_tx_"))
+	if done := e.Get(late, callback); done.Status < 400 && !IsSignInRetryRedirect(done) {
+		t.Errorf("the replay works later: %d", done.Status)
 	}
 }
 
 func TestAttack20_refusesReplayOnTwoNodesAtOnce(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.configureIdP("", oidctest.CodeReusable)
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	acme.ConfigureIdP("", oidctest.CodeReusable)
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cookies := e.cookiesMatching(b, "domicile_tx_")
+	cookies := e.CookiesMatching(b, "domicile_tx_")
 	var group sync.WaitGroup
 	statuses, sessions := make([]int, 8), make([]bool, 8)
 	for i := range statuses {
@@ -283,7 +283,7 @@ func TestAttack20_refusesReplayOnTwoNodesAtOnce(t *testing.T) {
 				req.AddCookie(c)
 			}
 			recorder := httptest.NewRecorder()
-			e.nodes[i%2].ServeHTTP(recorder, req)
+			e.Nodes[i%2].ServeHTTP(recorder, req)
 			statuses[i], sessions[i] = recorder.Code, strings.Contains(strings.Join(recorder.Header()["Set-Cookie"],
 				"\n"), "domicile_session=dom_")
 		})
@@ -301,39 +301,39 @@ func TestAttack20_refusesReplayOnTwoNodesAtOnce(t *testing.T) {
 }
 
 func TestAttack21_connectionChangeAbortsPendingSignIn(t *testing.T) {
-	changes := map[string]func(*tenant){
-		"disabled": func(tn *tenant) { tn.putConnection(false) },
-		"another client": func(tn *tenant) {
-			tn.propose(&command.PutConnection{
-				ID: tn.connection, Issuer: tn.provider.Issuer(), ClientID: "another", ClientSecret: []byte("sealed"),
+	changes := map[string]func(*Tenant){
+		"disabled": func(tn *Tenant) { tn.PutConnection(false) },
+		"another client": func(tn *Tenant) {
+			tn.Propose(&command.PutConnection{
+				ID: tn.Connection, Issuer: tn.Provider.Issuer(), ClientID: "another", ClientSecret: []byte("sealed"),
 				Enabled:            true,
-				ConnectionSettings: tn.settings,
+				ConnectionSettings: tn.Settings,
 			})
 		},
-		"stricter": func(tn *tenant) {
-			tn.settings.ACRValues = []string{"phr"}
-			tn.putConnection(true)
+		"stricter": func(tn *Tenant) {
+			tn.Settings.ACRValues = []string{"phr"}
+			tn.PutConnection(true)
 		},
-		"deleted": func(tn *tenant) { tn.propose(&command.DeleteConnection{ID: tn.connection}) },
-		"recreated": func(tn *tenant) {
-			tn.propose(&command.DeleteConnection{ID: tn.connection})
-			tn.env.ledger.Advance(time.Second)
-			tn.putConnection(true)
+		"deleted": func(tn *Tenant) { tn.Propose(&command.DeleteConnection{ID: tn.Connection}) },
+		"recreated": func(tn *Tenant) {
+			tn.Propose(&command.DeleteConnection{ID: tn.Connection})
+			tn.Env.Ledger.Advance(time.Second)
+			tn.PutConnection(true)
 		},
-		"organization deleted": func(tn *tenant) {
-			tn.propose(&command.DeleteOrganization{})
+		"organization deleted": func(tn *Tenant) {
+			tn.Propose(&command.DeleteOrganization{})
 		},
 	}
 	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {
-			e := newTestEnv(t, false)
-			acme := e.addTenant("acme", "acme.example")
-			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b := e.newBrowser()
-			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
+			e := NewEnv(t, false)
+			acme := e.AddTenant("acme", "acme.example")
+			acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+			b := e.NewBrowser()
+			callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
 			change(acme)
-			e.wantRefusal(b, e.get(b, callback), oidc.ReasonConnectionChanged)
-			if acme.provider.CountRequests(oidctest.EndpointToken) != 0 {
+			e.WantRefusal(b, e.Get(b, callback), oidc.ReasonConnectionChanged)
+			if acme.Provider.CountRequests(oidctest.EndpointToken) != 0 {
 				t.Error("the code was sent to the provider")
 			}
 		})
@@ -341,9 +341,9 @@ func TestAttack21_connectionChangeAbortsPendingSignIn(t *testing.T) {
 }
 
 func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
 	tests := []struct {
 		name   string
 		tamper func(b *oidctest.Browser, c *http.Cookie)
@@ -360,48 +360,48 @@ func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
 		},
 		{"from another sign-in", func(b *oidctest.Browser, c *http.Cookie) {
 			old := c.Name
-			e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			for _, other := range e.cookiesMatching(b, "domicile_tx_") {
+			e.StartSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			for _, other := range e.CookiesMatching(b, "domicile_tx_") {
 				if other.Name != old {
 					c.Value = other.Value
 				}
 			}
 		}, oidc.ReasonTransactionInvalid},
 		{"from another region", func(_ *oidctest.Browser, c *http.Cookie) {
-			c.Value = e.newForeignTransactionCookie(acme)
+			c.Value = newForeignTransactionCookie(e, acme)
 		}, oidc.ReasonTransactionInvalid},
 		{
-			"expired", func(*oidctest.Browser, *http.Cookie) { e.ledger.Advance(10*time.Minute + time.Second) },
+			"expired", func(*oidctest.Browser, *http.Cookie) { e.Ledger.Advance(10*time.Minute + time.Second) },
 			oidc.ReasonTransactionExpired,
 		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			e.t = t
-			b := e.newBrowser()
-			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-			cookie := e.cookiesMatching(b, "domicile_tx_")[0]
+			e.T = t
+			b := e.NewBrowser()
+			callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+			cookie := e.CookiesMatching(b, "domicile_tx_")[0]
 			test.tamper(b, cookie)
 			// A browser would drop an expired cookie, but an attacker can keep sending it.
-			fresh := e.newBrowser()
-			fresh.SetCookies(e.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
-			e.wantRefusal(fresh, e.get(fresh, callback), test.want)
+			fresh := e.NewBrowser()
+			fresh.SetCookies(e.ServerURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
+			e.WantRefusal(fresh, e.Get(fresh, callback), test.want)
 		})
 	}
 }
 
 // newForeignTransactionCookie returns a transaction cookie from another region. Both regions use the same encryption keys.
-func (e *testEnv) newForeignTransactionCookie(tn *tenant) string {
-	e.t.Helper()
+func newForeignTransactionCookie(e *Env, tn *Tenant) string {
+	e.T.Helper()
 	service := oidc.New(oidc.Deps{
-		Proposer: e.ledger, Viewer: e.ledger, Keyring: e.parts.Keyring,
-		Identity: state.Identity{Region: "eu", Cluster: testIdentity.Cluster},
-		Region:   directory.Region{ID: "eu", URL: e.server.URL, LoginURL: e.server.URL + "/login"},
-		HTTP:     e.parts.Providers.HTTPClient(), Now: e.ledger.Now,
+		Proposer: e.Ledger, Viewer: e.Ledger, Keyring: e.Parts.Keyring,
+		Identity: state.Identity{Region: "eu", Cluster: Identity.Cluster},
+		Region:   directory.Region{ID: "eu", URL: e.Server.URL, LoginURL: e.Server.URL + "/login"},
+		HTTP:     e.Parts.Providers.HTTPClient(), Now: e.Ledger.Now,
 	})
-	redirect, err := service.StartSignIn(e.t.Context(), oidc.StartRequest{Connection: tn.connection})
+	redirect, err := service.StartSignIn(e.T.Context(), oidc.StartRequest{Connection: tn.Connection})
 	if err != nil {
-		e.t.Fatal(err)
+		e.T.Fatal(err)
 	}
 	return redirect.CookieValue
 }
@@ -415,44 +415,44 @@ func pickDifferentChar(c byte) string {
 
 // An identity provider cannot sign in another tenant's user by asserting that user's email address.
 func TestAttack24_preventsCrossTenantSignIn(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	evil := e.addTenant("evil", "evil.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	evil.addIdPUser("sub-alice", "alice@acme.example", nil)
-	evil.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
-	b := e.newBrowser()
-	authURL, _ := e.startSignIn(b, url.Values{"organization": {"evil"}})
-	done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
-	_, session := e.fetchSession(b)
-	if organization, ok := session["organization"].(map[string]any); done.status == http.StatusSeeOther &&
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	evil := e.AddTenant("evil", "evil.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	evil.AddIdPUser("sub-alice", "alice@acme.example", nil)
+	evil.AddUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
+	b := e.NewBrowser()
+	authURL, _ := e.StartSignIn(b, url.Values{"organization": {"evil"}})
+	done := e.Get(b, e.AuthenticateAtIdP(b, authURL, "alice@acme.example"))
+	_, session := e.FetchSession(b)
+	if organization, ok := session["organization"].(map[string]any); done.Status == http.StatusSeeOther &&
 		(!ok || organization["slug"] != "evil") {
 		t.Errorf("evil's provider signed in to %v", session)
 	}
 	// If the malicious tenant has no user with that email address, the identity matches no user at all.
-	evil.addIdPUser("sub-carol", "carol@acme.example", nil)
-	acme.addUser(directory.SourceSCIM, "carol@acme.example", "carol@acme.example")
-	b = e.newBrowser()
-	authURL, _ = e.startSignIn(b, url.Values{"organization": {"evil"}})
-	e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "carol@acme.example")), oidc.ReasonNotProvisioned)
+	evil.AddIdPUser("sub-carol", "carol@acme.example", nil)
+	acme.AddUser(directory.SourceSCIM, "carol@acme.example", "carol@acme.example")
+	b = e.NewBrowser()
+	authURL, _ = e.StartSignIn(b, url.Values{"organization": {"evil"}})
+	e.WantRefusal(b, e.Get(b, e.AuthenticateAtIdP(b, authURL, "carol@acme.example")), oidc.ReasonNotProvisioned)
 }
 
 // A new identity at the IdP cannot take over the account of a former employee who had the same email address.
 func TestAttack28_reusedEmailCannotTakeOverAccount(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	e.signIn(e.newBrowser(), "alice@acme.example")
-	acme.provider.RemoveUser("sub-alice")
-	acme.addIdPUser("sub-alice-2", "alice@acme.example", nil)
-	b := e.newBrowser()
-	e.wantRefusal(b, e.signIn(b, "alice@acme.example"), oidc.ReasonLinkConflict)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	e.SignIn(e.NewBrowser(), "alice@acme.example")
+	acme.Provider.RemoveUser("sub-alice")
+	acme.AddIdPUser("sub-alice-2", "alice@acme.example", nil)
+	b := e.NewBrowser()
+	e.WantRefusal(b, e.SignIn(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
 func TestAttack31_lookalikeEmailAddressesDoNotMatch(t *testing.T) {
-	e := newTestEnv(t, false)
-	corp := e.addTenant("corp", "corp.example")
-	corp.addUser(directory.SourceSCIM, "ann", "b@corp.example")
+	e := NewEnv(t, false)
+	corp := e.AddTenant("corp", "corp.example")
+	corp.AddUser(directory.SourceSCIM, "ann", "b@corp.example")
 	addresses := []string{
 		"a@evil.example,b@corp.example", "x@evil.example@corp.example", "b＠corp.example", "b@corp.example.evil.example",
 		"b@evilcorp.example", "\"b@corp.example\"@evil.example", "b@corp.example\x00", "b@ corp.example", "b@corp。example",
@@ -460,21 +460,21 @@ func TestAttack31_lookalikeEmailAddressesDoNotMatch(t *testing.T) {
 	}
 	for _, address := range addresses {
 		t.Run(address, func(t *testing.T) {
-			e.t = t
-			corp.addIdPUser("sub-x", "login@x.example", map[string]any{
+			e.T = t
+			corp.AddIdPUser("sub-x", "login@x.example", map[string]any{
 				"email": address, "email_verified": true, "preferred_username": "nobody",
 			})
-			b := e.newBrowser()
-			authURL, _ := e.startSignIn(b, url.Values{"organization": {"corp"}})
-			e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "login@x.example")), oidc.ReasonNotProvisioned)
+			b := e.NewBrowser()
+			authURL, _ := e.StartSignIn(b, url.Values{"organization": {"corp"}})
+			e.WantRefusal(b, e.Get(b, e.AuthenticateAtIdP(b, authURL, "login@x.example")), oidc.ReasonNotProvisioned)
 			if address == "b@corp.example\x00" {
 				return // the sign-in form may trim the NUL byte
 			}
 			// The sign-in form may normalize a lookalike email address to the real one. In that case, the login hint
 			// must be the normalized address.
-			authURL, page := e.startSignIn(e.newBrowser(), url.Values{"email": {address}})
-			if authURL != "" && mustParseURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
-				t.Errorf("the address chose a provider: %d", page.status)
+			authURL, page := e.StartSignIn(e.NewBrowser(), url.Values{"email": {address}})
+			if authURL != "" && MustParseURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
+				t.Errorf("the address chose a provider: %d", page.Status)
 			}
 		})
 	}
@@ -482,117 +482,117 @@ func TestAttack31_lookalikeEmailAddressesDoNotMatch(t *testing.T) {
 
 // An identity provider cannot sign in as the root user by asserting that user's name or email address.
 func TestAttack32_idpCannotSignInAsRoot(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addUser(directory.SourceRoot, "admin", "root@acme.example")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddUser(directory.SourceRoot, "admin", "root@acme.example")
 	for _, claims := range []map[string]any{
 		{"preferred_username": "admin"},
 		{"preferred_username": "root@acme.example"},
 		{"preferred_username": "ROOT@acme.example", "upn": "Admin"},
 		{"email": "root@acme.example", "email_verified": true, "preferred_username": "nobody"},
 	} {
-		acme.addIdPUser("sub-x", "login@acme.example", claims)
-		b := e.newBrowser()
-		authURL, _ := e.startSignIn(b, url.Values{"organization": {"acme"}})
-		e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "login@acme.example")), oidc.ReasonNotProvisioned)
+		acme.AddIdPUser("sub-x", "login@acme.example", claims)
+		b := e.NewBrowser()
+		authURL, _ := e.StartSignIn(b, url.Values{"organization": {"acme"}})
+		e.WantRefusal(b, e.Get(b, e.AuthenticateAtIdP(b, authURL, "login@acme.example")), oidc.ReasonNotProvisioned)
 	}
 }
 
 func TestAttack33_deactivatedUserCannotSignIn(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	neverSignedIn := acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	e.signIn(e.newBrowser(), "alice@acme.example")
-	acme.propose(&command.ReplaceUser{ID: id, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
-	acme.propose(&command.ReplaceUser{
-		ID: neverSignedIn, UserFields: newUserFields("bob@acme.example", false, "bob@acme.example"),
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	id := acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	neverSignedIn := acme.AddProvisionedUser("sub-bob", "bob@acme.example")
+	e.SignIn(e.NewBrowser(), "alice@acme.example")
+	acme.Propose(&command.ReplaceUser{ID: id, UserFields: NewUserFields("alice@acme.example", false, "alice@acme.example")})
+	acme.Propose(&command.ReplaceUser{
+		ID: neverSignedIn, UserFields: NewUserFields("bob@acme.example", false, "bob@acme.example"),
 	})
 	for _, email := range []string{"alice@acme.example", "bob@acme.example"} {
-		b := e.newBrowser()
-		e.wantRefusal(b, e.signIn(b, email), oidc.ReasonInactive)
+		b := e.NewBrowser()
+		e.WantRefusal(b, e.SignIn(b, email), oidc.ReasonInactive)
 	}
-	acme.propose(&command.DeleteUser{ID: id})
-	b := e.newBrowser()
-	e.wantRefusal(b, e.signIn(b, "alice@acme.example"), oidc.ReasonNotProvisioned)
-	if o, _ := e.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceSCIM) != 1 {
+	acme.Propose(&command.DeleteUser{ID: id})
+	b := e.NewBrowser()
+	e.WantRefusal(b, e.SignIn(b, "alice@acme.example"), oidc.ReasonNotProvisioned)
+	if o, _ := e.Ledger.FSM.View().Organization(acme.ID); o.UserCount(directory.SourceSCIM) != 1 {
 		t.Errorf("got %d users, want 1; the sign-in created a user", o.UserCount(directory.SourceSCIM))
 	}
 }
 
 // A sign-in must not redirect to another site. The full list of malicious URLs is tested in package oidc.
 func TestAttack45_preventsOpenRedirectAfterSignIn(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
 	for _, target := range []string{
 		"//evil.example", "https://evil.example", "/\\evil.example", "javascript:alert(1)", "/a\r\nSet-Cookie: x=y",
 		"/%2fevil.example",
 	} {
-		b := e.newBrowser()
-		done := e.get(b, e.obtainCallbackURL(b, "alice@acme.example", target))
-		if done.header.Get("Location") != "/" || len(done.header.Values("Set-Cookie")) > 3 {
-			t.Errorf("%q redirects to %q", target, done.header.Get("Location"))
+		b := e.NewBrowser()
+		done := e.Get(b, e.ObtainCallbackURL(b, "alice@acme.example", target))
+		if done.Header.Get("Location") != "/" || len(done.Header.Values("Set-Cookie")) > 3 {
+			t.Errorf("%q redirects to %q", target, done.Header.Get("Location"))
 		}
 	}
 }
 
 // A session that an attacker planted before the sign-in must not become the victim's session.
 func TestAttack46_preventsSessionFixation(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
-	mallory := e.newBrowser()
-	e.signIn(mallory, "mallory@acme.example")
-	planted := e.cookiesMatching(mallory, "domicile_session")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	acme.AddProvisionedUser("sub-mallory", "mallory@acme.example")
+	mallory := e.NewBrowser()
+	e.SignIn(mallory, "mallory@acme.example")
+	planted := e.CookiesMatching(mallory, "domicile_session")
 
-	victim := e.newBrowser()
-	victim.SetCookies(e.serverURL(), planted)
-	e.signIn(victim, "alice@acme.example")
-	if got := e.cookiesMatching(victim, "domicile_session"); len(got) != 1 || got[0].Value == planted[0].Value {
+	victim := e.NewBrowser()
+	victim.SetCookies(e.ServerURL(), planted)
+	e.SignIn(victim, "alice@acme.example")
+	if got := e.CookiesMatching(victim, "domicile_session"); len(got) != 1 || got[0].Value == planted[0].Value {
 		t.Error("the planted session was not replaced")
 	}
-	if status, _ := e.fetchSession(mallory); status != http.StatusUnauthorized {
+	if status, _ := e.FetchSession(mallory); status != http.StatusUnauthorized {
 		t.Errorf("the replaced session returned %d, want 401", status)
 	}
 }
 
 // Text from an identity provider or an owner is always escaped in HTML.
 func TestAttack48_markupIsEscaped(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"name": "<img src=x onerror=alert(1)>"})
-	id := acme.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
-	evil := newUserFields("alice@acme.example", true, "alice@acme.example")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddIdPUser("sub-alice", "alice@acme.example", map[string]any{"name": "<img src=x onerror=alert(1)>"})
+	id := acme.AddUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
+	evil := NewUserFields("alice@acme.example", true, "alice@acme.example")
 	evil.DisplayName = `<img src=x onerror=alert(1)>`
-	acme.propose(&command.ReplaceUser{ID: id, UserFields: evil})
-	acme.propose(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	acme.Propose(&command.ReplaceUser{ID: id, UserFields: evil})
+	acme.Propose(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: `"><script>alert(1)</script>`, Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 	}})
-	b := e.newBrowser()
-	e.signIn(b, "alice@acme.example")
+	b := e.NewBrowser()
+	e.SignIn(b, "alice@acme.example")
 	for _, path := range []string{
 		"/", "/login/acme", "/logout", "/login?return_to=%22%3E%3Cscript%3E",
 		"/signin-oidc/%3Cscript%3E?state=%3Cscript%3E&error=%3Cscript%3E",
 	} {
-		page := e.get(b, path)
-		body := strings.Replace(page.body, `<script src="/static/console.`, "", 1) // our own script
+		page := e.Get(b, path)
+		body := strings.Replace(page.Body, `<script src="/static/console.`, "", 1) // our own script
 		if strings.Contains(body, "<script") || strings.Contains(body, "<img") {
-			t.Errorf("%s:\n%s", path, page.body)
+			t.Errorf("%s:\n%s", path, page.Body)
 		}
 	}
 }
 
 // A HEAD request to the callback must not consume the authorization code.
 func TestAttack_prefetchDoesNotConsumeCode(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-	if a := e.do(b, http.MethodHead, callback, nil); a.status != http.StatusMethodNotAllowed {
-		t.Errorf("HEAD: %d", a.status)
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+	if a := e.Do(b, http.MethodHead, callback, nil); a.Status != http.StatusMethodNotAllowed {
+		t.Errorf("HEAD: %d", a.Status)
 	}
-	if done := e.get(b, callback); done.status != http.StatusSeeOther {
-		t.Errorf("GET afterwards: %d", done.status)
+	if done := e.Get(b, callback); done.Status != http.StatusSeeOther {
+		t.Errorf("GET afterwards: %d", done.Status)
 	}
 }

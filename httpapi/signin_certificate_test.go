@@ -14,51 +14,51 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-const pathCertificate = "/.well-known/client-certificate.pem"
+const PathCertificate = "/.well-known/client-certificate.pem"
 
 // addCertificateKey stores a signing key with a certificate in the ledger, as the leader's background job does.
-func (e *testEnv) addCertificateKey() {
-	e.t.Helper()
-	identity := testIdentity
-	key, err := oidc.NewSigningKey(e.parts.Keyring, identity, e.ledger.Now(), directory.KeyCertificate, "")
+func addCertificateKey(e *Env) {
+	e.T.Helper()
+	identity := Identity
+	key, err := oidc.NewSigningKey(e.Parts.Keyring, identity, e.Ledger.Now(), directory.KeyCertificate, "")
 	if err != nil {
-		e.t.Fatal(err)
+		e.T.Fatal(err)
 	}
-	e.ledger.MustApply("", &key)
+	e.Ledger.MustApply("", &key)
 }
 
 // The client certificate is publicly available. After the certificate is uploaded to Entra ID, client authentication
 // works without further setup.
 func TestClientCertificate_authenticatesAtEntraID(t *testing.T) {
-	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
-	p.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
-	p.settings.AuthMethod = directory.AuthPrivateKey
-	p.putConnection(true)
-	p.addProvisionedUser("sub-alice", "alice@acme.example")
-	if a := p.get(p.testEnv.newBrowser(), pathCertificate); a.status != http.StatusNotFound {
-		t.Errorf("download before the certificate exists: %d\n%s", a.status, a.body)
+	p := NewKnownIdPEnv(t, EntraIssuer(TenantA), "acme.example")
+	p.Provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
+	p.Settings.AuthMethod = directory.AuthPrivateKey
+	p.PutConnection(true)
+	p.AddProvisionedUser("sub-alice", "alice@acme.example")
+	if a := p.Get(p.Env.NewBrowser(), PathCertificate); a.Status != http.StatusNotFound {
+		t.Errorf("download before the certificate exists: %d\n%s", a.Status, a.Body)
 	}
-	if page := p.signInViaOrgLink(p.newBrowser(), "alice@acme.example"); page.status != http.StatusServiceUnavailable {
-		t.Errorf("sign-in before the certificate exists: %d", page.status)
+	if page := p.SignInViaOrgLink(p.NewBrowser(), "alice@acme.example"); page.Status != http.StatusServiceUnavailable {
+		t.Errorf("sign-in before the certificate exists: %d", page.Status)
 	}
-	p.addCertificateKey()
-	a := p.get(p.testEnv.newBrowser(), pathCertificate)
-	block, rest := pem.Decode([]byte(a.body))
-	if a.status != http.StatusOK || block == nil || len(rest) != 0 ||
-		a.header.Get("Content-Type") != "application/pem-certificate-chain" ||
-		!strings.HasPrefix(a.header.Get("Content-Disposition"), "attachment;") {
-		t.Fatalf("%d %v\n%s", a.status, a.header, a.body)
+	addCertificateKey(p.Env)
+	a := p.Get(p.Env.NewBrowser(), PathCertificate)
+	block, rest := pem.Decode([]byte(a.Body))
+	if a.Status != http.StatusOK || block == nil || len(rest) != 0 ||
+		a.Header.Get("Content-Type") != "application/pem-certificate-chain" ||
+		!strings.HasPrefix(a.Header.Get("Content-Disposition"), "attachment;") {
+		t.Fatalf("%d %v\n%s", a.Status, a.Header, a.Body)
 	}
 	certificate, err := x509.ParseCertificate(block.Bytes)
-	if err != nil || certificate.Subject.CommonName != "Domicile "+testIdentity.Region {
+	if err != nil || certificate.Subject.CommonName != "Domicile "+Identity.Region {
 		t.Fatal(err)
 	}
-	b := p.newBrowser()
-	p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonClientSecret)
-	p.provider.SetClient(oidctest.Client{
+	b := p.NewBrowser()
+	p.WantRefusal(b, p.SignInViaOrgLink(b, "alice@acme.example"), oidc.ReasonClientSecret)
+	p.Provider.SetClient(oidctest.Client{
 		ID: "client-acme", Keys: &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: certificate.PublicKey}}},
 	})
-	if done := p.signInViaOrgLink(b, "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Errorf("%d %v", done.status, p.logs.lastEntry("sign-in refused"))
+	if done := p.SignInViaOrgLink(b, "alice@acme.example"); done.Status != http.StatusSeeOther {
+		t.Errorf("%d %v", done.Status, p.Logs.LastEntry("sign-in refused"))
 	}
 }

@@ -19,29 +19,29 @@ import (
 func TestSignIn_supportsFormPost(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
-			e := newTestEnv(t, dev)
-			acme := e.addTenant("acme", "acme.example")
-			acme.settings.ResponseMode = directory.ResponseFormPost
-			acme.putConnection(true)
-			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b := e.newBrowser()
-			authURL, page := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			for _, header := range page.header.Values("Set-Cookie") {
+			e := NewEnv(t, dev)
+			acme := e.AddTenant("acme", "acme.example")
+			acme.Settings.ResponseMode = directory.ResponseFormPost
+			acme.PutConnection(true)
+			acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+			b := e.NewBrowser()
+			authURL, page := e.StartSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			for _, header := range page.Header.Values("Set-Cookie") {
 				transaction := strings.Contains(header, "domicile_tx_")
 				if none := strings.Contains(header, "SameSite=None"); none != (transaction && !dev) {
 					t.Errorf("cookie %s", header)
 				}
 			}
-			resp, trail, err := b.SignIn(t.Context(), authURL, "alice@acme.example", password)
+			resp, trail, err := b.SignIn(t.Context(), authURL, "alice@acme.example", Password)
 			if err != nil || resp.StatusCode != http.StatusOK {
 				t.Fatalf("%v after %v", err, trail)
 			}
-			if status, _ := e.fetchSession(b); status != http.StatusOK {
+			if status, _ := e.FetchSession(b); status != http.StatusOK {
 				t.Errorf("session: %d", status)
 			}
-			acme.configureIdP("", oidctest.ResponseError)
-			authURL, _ = e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			if resp, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", password); err != nil ||
+			acme.ConfigureIdP("", oidctest.ResponseError)
+			authURL, _ = e.StartSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			if resp, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", Password); err != nil ||
 				resp.StatusCode != http.StatusForbidden {
 				t.Errorf("error response by form post: %v, %v", resp.StatusCode, err)
 			}
@@ -51,11 +51,11 @@ func TestSignIn_supportsFormPost(t *testing.T) {
 
 // A tile on the identity provider's dashboard can start a sign-in at each of the supported URLs.
 func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	issuer := acme.provider.Issuer()
-	initiatePath := "/login/initiate/" + string(acme.connection)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	issuer := acme.Provider.Issuer()
+	initiatePath := "/login/initiate/" + string(acme.Connection)
 	for _, test := range []struct {
 		name, method, target string
 		form                 url.Values
@@ -68,173 +68,173 @@ func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 		},
 		{
 			"posted", http.MethodPost, initiatePath,
-			url.Values{"iss": {issuer}, "target_link_uri": {e.server.URL + "/deep"}}, "/deep",
+			url.Values{"iss": {issuer}, "target_link_uri": {e.Server.URL + "/deep"}}, "/deep",
 		},
 		{"by issuer", http.MethodGet, "/login", url.Values{"iss": {issuer}}, "/"},
 		{"by issuer, posted", http.MethodPost, "/login", url.Values{"iss": {issuer}, "login_hint": {"00u1"}}, "/"},
 		{"target on another site", http.MethodGet, initiatePath, url.Values{"target_link_uri": {"https://evil.example/"}}, "/"},
 		{
 			"target with our URL as a prefix", http.MethodGet, initiatePath,
-			url.Values{"target_link_uri": {e.server.URL + ".evil.example/"}}, "/",
+			url.Values{"target_link_uri": {e.Server.URL + ".evil.example/"}}, "/",
 		},
-		{"user info", http.MethodGet, initiatePath, url.Values{"target_link_uri": {e.server.URL + "@evil.example/"}}, "/"},
-		{"two slashes", http.MethodGet, initiatePath, url.Values{"target_link_uri": {e.server.URL + "//evil.example/"}}, "/"},
+		{"user info", http.MethodGet, initiatePath, url.Values{"target_link_uri": {e.Server.URL + "@evil.example/"}}, "/"},
+		{"two slashes", http.MethodGet, initiatePath, url.Values{"target_link_uri": {e.Server.URL + "//evil.example/"}}, "/"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			e.t = t
-			b := e.newBrowser()
-			page := e.sendCrossSiteRequest(b, test.method, test.target, test.form)
-			authURL := page.header.Get("Location")
-			if page.status != http.StatusSeeOther || !strings.HasPrefix(authURL, issuer) {
-				t.Fatalf("%d to %q", page.status, authURL)
+			e.T = t
+			b := e.NewBrowser()
+			page := e.SendCrossSiteRequest(b, test.method, test.target, test.form)
+			authURL := page.Header.Get("Location")
+			if page.Status != http.StatusSeeOther || !strings.HasPrefix(authURL, issuer) {
+				t.Fatalf("%d to %q", page.Status, authURL)
 			}
 			if u, _ := url.Parse(authURL); u.Query().Get("login_hint") != test.form.Get("login_hint") {
 				t.Errorf("login_hint in %q", authURL)
 			}
-			done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
-			if done.status != http.StatusSeeOther || done.header.Get("Location") != test.wantLocation {
-				t.Errorf("%d to %q", done.status, done.header.Get("Location"))
+			done := e.Get(b, e.AuthenticateAtIdP(b, authURL, "alice@acme.example"))
+			if done.Status != http.StatusSeeOther || done.Header.Get("Location") != test.wantLocation {
+				t.Errorf("%d to %q", done.Status, done.Header.Get("Location"))
 			}
 		})
 	}
 }
 
-// sendCrossSiteRequest sends a cross-site request, as a browser does when it comes from the identity provider's site.
-func (e *testEnv) sendCrossSiteRequest(b *oidctest.Browser, method, target string, form url.Values) reply {
-	e.t.Helper()
+// SendCrossSiteRequest sends a cross-site request, as a browser does when it comes from the identity provider's site.
+func (e *Env) SendCrossSiteRequest(b *oidctest.Browser, method, target string, form url.Values) Reply {
+	e.T.Helper()
 	if method == http.MethodGet && len(form) > 0 {
 		target += "?" + form.Encode()
 		form = nil
 	}
-	return e.do(b, method, target, form, "Sec-Fetch-Site", "cross-site", "Origin", "https://idp.example")
+	return e.Do(b, method, target, form, "Sec-Fetch-Site", "cross-site", "Origin", "https://idp.example")
 }
 
 // The generic sign-in page is shown if the issuer or connection is unknown, or if several connections share the issuer.
 func TestAttack53_unknownIssuerShowsGenericSignInPage(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	other := e.addTenant("other", "other.example")
-	initiatePath := "/login/initiate/" + string(acme.connection)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	other := e.AddTenant("other", "other.example")
+	initiatePath := "/login/initiate/" + string(acme.Connection)
 	for name, test := range map[string]struct {
 		target string
 		form   url.Values
 	}{
 		"foreign issuer":                 {"/login", url.Values{"iss": {"https://evil.example"}}},
 		"empty issuer":                   {"/login", url.Values{"iss": {""}}},
-		"issuer with a slash":            {"/login", url.Values{"iss": {acme.provider.Issuer() + "/"}}},
-		"connection of another issuer":   {initiatePath, url.Values{"iss": {other.provider.Issuer()}}},
+		"issuer with a slash":            {"/login", url.Values{"iss": {acme.Provider.Issuer() + "/"}}},
+		"connection of another issuer":   {initiatePath, url.Values{"iss": {other.Provider.Issuer()}}},
 		"unknown connection":             {"/login/initiate/nobody", nil},
 		"markup instead of a connection": {"/login/initiate/%3Cscript%3E", url.Values{"login_hint": {"<script>"}}},
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			page := e.sendCrossSiteRequest(e.newBrowser(), method, test.target, test.form)
-			if page.header.Get("Location") != "" || page.status != http.StatusNotFound && page.status != http.StatusOK ||
-				!strings.Contains(page.body, `action="/login/start"`) || strings.Contains(page.body, "evil") ||
-				strings.Contains(page.body, "<script") {
-				t.Errorf("%s by %s: %d\n%s", name, method, page.status, page.body)
+			page := e.SendCrossSiteRequest(e.NewBrowser(), method, test.target, test.form)
+			if page.Header.Get("Location") != "" || page.Status != http.StatusNotFound && page.Status != http.StatusOK ||
+				!strings.Contains(page.Body, `action="/login/start"`) || strings.Contains(page.Body, "evil") ||
+				strings.Contains(page.Body, "<script") {
+				t.Errorf("%s by %s: %d\n%s", name, method, page.Status, page.Body)
 			}
-			if len(page.header.Values("Set-Cookie")) != 0 {
+			if len(page.Header.Values("Set-Cookie")) != 0 {
 				t.Errorf("%s by %s sets cookies", name, method)
 			}
 		}
 	}
-	acme.propose(&command.PutConnection{
-		ID: "second", Issuer: acme.provider.Issuer(), ClientID: "another", Enabled: true, ClientSecret: []byte("sealed"),
-		ConnectionSettings: acme.settings,
+	acme.Propose(&command.PutConnection{
+		ID: "second", Issuer: acme.Provider.Issuer(), ClientID: "another", Enabled: true, ClientSecret: []byte("sealed"),
+		ConnectionSettings: acme.Settings,
 	})
-	if page := e.sendCrossSiteRequest(e.newBrowser(), http.MethodGet, "/login",
-		url.Values{"iss": {acme.provider.Issuer()}}); page.status != http.StatusNotFound {
-		t.Errorf("issuer shared by two connections: %d", page.status)
+	if page := e.SendCrossSiteRequest(e.NewBrowser(), http.MethodGet, "/login",
+		url.Values{"iss": {acme.Provider.Issuer()}}); page.Status != http.StatusNotFound {
+		t.Errorf("issuer shared by two connections: %d", page.Status)
 	}
 }
 
 // A connection can opt in to the shared redirect URI, which contains no connection ID.
 func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.settings.SharedRedirect = true
-	acme.putConnection(true)
-	acme.provider.SetClient(oidctest.Client{
-		ID: "client-acme", Secret: "client secret of acme", RedirectURIs: []string{e.server.URL + "/signin-oidc"},
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.Settings.SharedRedirect = true
+	acme.PutConnection(true)
+	acme.Provider.SetClient(oidctest.Client{
+		ID: "client-acme", Secret: "client secret of acme", RedirectURIs: []string{e.Server.URL + "/signin-oidc"},
 	})
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-	withID := strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+	withID := strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.Connection)+"?", 1)
 	if withID == callback {
 		t.Fatalf("the callback is %q", callback)
 	}
-	if done := e.get(b, callback); done.status != http.StatusSeeOther {
-		t.Errorf("callback: %d\n%s", done.status, done.body)
+	if done := e.Get(b, callback); done.Status != http.StatusSeeOther {
+		t.Errorf("callback: %d\n%s", done.Status, done.Body)
 	}
-	b = e.newBrowser()
-	callback = e.obtainCallbackURL(b, "alice@acme.example", "/")
-	e.wantRefusal(b,
-		e.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)),
+	b = e.NewBrowser()
+	callback = e.ObtainCallbackURL(b, "alice@acme.example", "/")
+	e.WantRefusal(b,
+		e.Get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.Connection)+"?", 1)),
 		oidc.ReasonOtherConnection)
 	// The error page offers a retry with the same connection, even though the callback URL contains no connection ID.
-	acme.configureIdP("", oidctest.NonceOther)
-	page := e.get(b, e.obtainCallbackURL(b, "alice@acme.example", "/"))
-	if !strings.Contains(page.body, `name="connection" value="`+string(acme.connection)+`"`) {
-		t.Errorf("the page offers no retry:\n%s", page.body)
+	acme.ConfigureIdP("", oidctest.NonceOther)
+	page := e.Get(b, e.ObtainCallbackURL(b, "alice@acme.example", "/"))
+	if !strings.Contains(page.Body, `name="connection" value="`+string(acme.Connection)+`"`) {
+		t.Errorf("the page offers no retry:\n%s", page.Body)
 	}
 }
 
 // The identity provider fetches our public keys and authenticates us without a client secret.
 func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.settings.AuthMethod = directory.AuthPrivateKey
-	acme.putConnection(true)
-	acme.provider.SetClient(oidctest.Client{ID: "client-acme", KeysURL: e.server.URL + "/.well-known/client-keys.json"})
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	if page := e.signIn(b, "alice@acme.example"); page.status != http.StatusServiceUnavailable {
-		t.Errorf("without a key: %d", page.status)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.Settings.AuthMethod = directory.AuthPrivateKey
+	acme.PutConnection(true)
+	acme.Provider.SetClient(oidctest.Client{ID: "client-acme", KeysURL: e.Server.URL + "/.well-known/client-keys.json"})
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	if page := e.SignIn(b, "alice@acme.example"); page.Status != http.StatusServiceUnavailable {
+		t.Errorf("without a key: %d", page.Status)
 	}
-	key, err := oidc.NewSigningKey(e.parts.Keyring, testIdentity, time.Now(), directory.KeyClientAssertion, "")
+	key, err := oidc.NewSigningKey(e.Parts.Keyring, Identity, time.Now(), directory.KeyClientAssertion, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.ledger.MustApply("", &key)
-	if page := e.signIn(b, "alice@acme.example"); page.status != http.StatusSeeOther {
-		t.Errorf("with a key: %d\n%s", page.status, page.body)
+	e.Ledger.MustApply("", &key)
+	if page := e.SignIn(b, "alice@acme.example"); page.Status != http.StatusSeeOther {
+		t.Errorf("with a key: %d\n%s", page.Status, page.Body)
 	}
-	keys := e.get(e.newBrowser(), "/.well-known/client-keys.json")
-	if keys.status != http.StatusOK || !strings.HasPrefix(keys.header.Get("Cache-Control"), "public, max-age=") ||
-		keys.header.Get("Content-Type") != "application/jwk-set+json" || strings.Contains(keys.body, `"d"`) ||
-		!strings.Contains(keys.body, key.ID) {
-		t.Errorf("%d %v\n%s", keys.status, keys.header, keys.body)
+	keys := e.Get(e.NewBrowser(), "/.well-known/client-keys.json")
+	if keys.Status != http.StatusOK || !strings.HasPrefix(keys.Header.Get("Cache-Control"), "public, max-age=") ||
+		keys.Header.Get("Content-Type") != "application/jwk-set+json" || strings.Contains(keys.Body, `"d"`) ||
+		!strings.Contains(keys.Body, key.ID) {
+		t.Errorf("%d %v\n%s", keys.Status, keys.Header, keys.Body)
 	}
 }
 
 // Users can list and end their own sessions. Cross-site requests cannot end them.
 func TestOwnSessions_canBeListedAndEnded(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	b := e.newBrowser()
-	second := e.newBrowser()
-	third := e.newBrowser()
-	bob := e.newBrowser()
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	acme.AddProvisionedUser("sub-bob", "bob@acme.example")
+	b := e.NewBrowser()
+	second := e.NewBrowser()
+	third := e.NewBrowser()
+	bob := e.NewBrowser()
 	for browser, email := range map[*oidctest.Browser]string{
 		b: "alice@acme.example", second: "alice@acme.example", third: "alice@acme.example", bob: "bob@acme.example",
 	} {
-		e.signIn(browser, email)
+		e.SignIn(browser, email)
 	}
 	const path = "/api/v1/session/sessions"
 	list := func(browser *oidctest.Browser) (current string, others []string) {
 		t.Helper()
-		a := e.get(browser, path)
+		a := e.Get(browser, path)
 		var doc struct {
 			Sessions []struct {
 				ID, Kind, Address string
 				Current           bool
 			}
 		}
-		if a.status != http.StatusOK || json.Unmarshal([]byte(a.body), &doc) != nil {
-			t.Fatalf("%d %s", a.status, a.body)
+		if a.Status != http.StatusOK || json.Unmarshal([]byte(a.Body), &doc) != nil {
+			t.Fatalf("%d %s", a.Status, a.Body)
 		}
 		for _, session := range doc.Sessions {
 			if session.Kind != "sso" || session.Address != "127.0.0.1" {
@@ -257,54 +257,54 @@ func TestOwnSessions_canBeListedAndEnded(t *testing.T) {
 		path + "/" + bobSession: http.StatusNotFound, path + "/nothing": http.StatusNotFound,
 		path + "/%00": http.StatusNotFound,
 	} {
-		if a := e.do(b, http.MethodDelete, target, nil, "Sec-Fetch-Site", "same-origin"); a.status != want {
-			t.Errorf("%s: %d", target, a.status)
+		if a := e.Do(b, http.MethodDelete, target, nil, "Sec-Fetch-Site", "same-origin"); a.Status != want {
+			t.Errorf("%s: %d", target, a.Status)
 		}
 	}
 	for _, target := range []string{path, path + "/" + current, path + "/" + others[0]} {
 		for _, header := range [][]string{
 			{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Origin", "https://evil.example"},
 		} {
-			if a := e.do(b, http.MethodDelete, target, nil, header...); a.status != http.StatusForbidden {
-				t.Errorf("%s from %q: %d", target, header, a.status)
+			if a := e.Do(b, http.MethodDelete, target, nil, header...); a.Status != http.StatusForbidden {
+				t.Errorf("%s from %q: %d", target, header, a.Status)
 			}
 		}
-		if a := e.do(e.newBrowser(), http.MethodDelete, target, nil); a.status != http.StatusUnauthorized {
-			t.Errorf("%s without a session: %d", target, a.status)
+		if a := e.Do(e.NewBrowser(), http.MethodDelete, target, nil); a.Status != http.StatusUnauthorized {
+			t.Errorf("%s without a session: %d", target, a.Status)
 		}
 	}
-	if a := e.do(b, http.MethodDelete, path+"/"+others[0], nil); a.status != http.StatusNoContent {
-		t.Errorf("ending one session: %d %s", a.status, a.body)
+	if a := e.Do(b, http.MethodDelete, path+"/"+others[0], nil); a.Status != http.StatusNoContent {
+		t.Errorf("ending one session: %d %s", a.Status, a.Body)
 	}
-	if a := e.do(b, http.MethodDelete, path, nil); a.status != http.StatusOK || a.body != `{"ended":1}` {
-		t.Errorf("ending all other sessions: %d %s", a.status, a.body)
+	if a := e.Do(b, http.MethodDelete, path, nil); a.Status != http.StatusOK || a.Body != `{"ended":1}` {
+		t.Errorf("ending all other sessions: %d %s", a.Status, a.Body)
 	}
 	for browser, want := range map[*oidctest.Browser]int{
 		b: http.StatusOK, second: http.StatusUnauthorized, third: http.StatusUnauthorized, bob: http.StatusOK,
 	} {
-		if status, _ := e.fetchSession(browser); status != want {
+		if status, _ := e.FetchSession(browser); status != want {
 			t.Errorf("%d, want %d", status, want)
 		}
 	}
-	if _, doc := e.fetchSession(b); doc["kind"] != "sso" {
+	if _, doc := e.FetchSession(b); doc["kind"] != "sso" {
 		t.Errorf("%v", doc)
 	}
-	if a := e.do(b, http.MethodDelete, path+"/"+current, nil); a.status != http.StatusNoContent ||
-		len(e.cookiesMatching(b, "domicile_session")) != 0 {
-		t.Errorf("ending the current session: %d", a.status)
+	if a := e.Do(b, http.MethodDelete, path+"/"+current, nil); a.Status != http.StatusNoContent ||
+		len(e.CookiesMatching(b, "domicile_session")) != 0 {
+		t.Errorf("ending the current session: %d", a.Status)
 	}
 }
 
 // If the identity provider rejects the client secret, the page shows our own explanation of the problem.
 func TestSignIn_explainsRejectedClientSecret(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.configureIdP("", oidctest.TokenClient)
-	b := e.newBrowser()
-	page := e.signIn(b, "alice@acme.example")
-	e.wantRefusal(b, page, oidc.ReasonClientSecret)
-	if !strings.Contains(page.body, "administrator must fix single sign-on") {
-		t.Errorf("%s", page.body)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	acme.ConfigureIdP("", oidctest.TokenClient)
+	b := e.NewBrowser()
+	page := e.SignIn(b, "alice@acme.example")
+	e.WantRefusal(b, page, oidc.ReasonClientSecret)
+	if !strings.Contains(page.Body, "administrator must fix single sign-on") {
+		t.Errorf("%s", page.Body)
 	}
 }

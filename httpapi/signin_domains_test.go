@@ -12,51 +12,51 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// addSecondConnection adds a second connection to the tenant's organization. The connection has its own identity provider and
+// AddSecondConnection adds a second connection to the tenant's organization. The connection has its own identity provider and
 // covers only the given domain.
-func (tn *tenant) addSecondConnection(domain string) *tenant {
-	e := tn.env
-	e.t.Helper()
-	sub := &tenant{
-		env: e, id: tn.id, slug: "subsidiary", connection: directory.ConnectionID(seal.NewID()), domains: []string{domain},
+func (tn *Tenant) AddSecondConnection(domain string) *Tenant {
+	e := tn.Env
+	e.T.Helper()
+	sub := &Tenant{
+		Env: e, ID: tn.ID, Slug: "subsidiary", Connection: directory.ConnectionID(seal.NewID()), domains: []string{domain},
 	}
-	sub.settings = directory.ConnectionSettings{AuthMethod: directory.AuthBasic, JustInTime: true}
-	sub.startProvider()
-	sub.putConnection(true)
+	sub.Settings = directory.ConnectionSettings{AuthMethod: directory.AuthBasic, JustInTime: true}
+	sub.StartProvider()
+	sub.PutConnection(true)
 	return sub
 }
 
 // If an organization has two identity providers, each user is sent to the correct one. Neither identity provider can
 // sign in the other's users.
 func TestSignIn_selectsConnectionByDomain(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example", "sub.example")
-	sub := acme.addSecondConnection("sub.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	sub.addProvisionedUser("sub-bob", "bob@sub.example")
-	guest := acme.addUser(directory.SourceInvited, "guest@acme.example", "guest@acme.example")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example", "sub.example")
+	sub := acme.AddSecondConnection("sub.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	sub.AddProvisionedUser("sub-bob", "bob@sub.example")
+	guest := acme.AddUser(directory.SourceInvited, "guest@acme.example", "guest@acme.example")
 	for _, test := range []struct {
 		provider *oidctest.Provider
 		form     url.Values
 	}{
-		{acme.provider, url.Values{"email": {"alice@acme.example"}}},
-		{sub.provider, url.Values{"email": {"Bob@Sub.example"}}},
-		{acme.provider, url.Values{"organization": {"acme"}}},
-		{sub.provider, url.Values{"organization": {"acme"}, "email": {"bob@sub.example"}}},
+		{acme.Provider, url.Values{"email": {"alice@acme.example"}}},
+		{sub.Provider, url.Values{"email": {"Bob@Sub.example"}}},
+		{acme.Provider, url.Values{"organization": {"acme"}}},
+		{sub.Provider, url.Values{"organization": {"acme"}, "email": {"bob@sub.example"}}},
 	} {
-		if authURL, _ := e.startSignIn(e.newBrowser(), test.form); !strings.HasPrefix(authURL, test.provider.Issuer()) {
+		if authURL, _ := e.StartSignIn(e.NewBrowser(), test.form); !strings.HasPrefix(authURL, test.provider.Issuer()) {
 			t.Errorf("%v redirects to %s", test.form, authURL)
 		}
 	}
-	page := e.get(e.newBrowser(), "/login/acme?login_hint=bob@sub.example")
-	if !strings.Contains(page.body, `<input type="hidden" name="email" value="bob@sub.example">`) {
-		t.Errorf("the organization's sign-in page lost the login hint:\n%s", page.body)
+	page := e.Get(e.NewBrowser(), "/login/acme?login_hint=bob@sub.example")
+	if !strings.Contains(page.Body, `<input type="hidden" name="email" value="bob@sub.example">`) {
+		t.Errorf("the organization's sign-in page lost the login hint:\n%s", page.Body)
 	}
 
 	for _, email := range []string{"alice@acme.example", "bob@sub.example"} {
-		b := e.newBrowser()
-		e.get(b, e.obtainCallbackURL(b, email, "/"))
-		if status, session := e.fetchSession(b); status != http.StatusOK {
+		b := e.NewBrowser()
+		e.Get(b, e.ObtainCallbackURL(b, email, "/"))
+		if status, session := e.FetchSession(b); status != http.StatusOK {
 			t.Errorf("%s: %d %v", email, status, session)
 		}
 	}
@@ -72,14 +72,14 @@ func TestSignIn_selectsConnectionByDomain(t *testing.T) {
 		{"nobody@acme.example", nil, oidc.ReasonNewcomerDomain},
 		{"carol@sub.example", map[string]any{"preferred_username": "alice@acme.example"}, oidc.ReasonNewcomerTaken},
 	} {
-		sub.addIdPUser("sub-of-"+test.email, test.email, test.claims)
-		b := e.newBrowser()
-		authURL := e.sendCrossSiteRequest(b, http.MethodGet, "/login/initiate/"+string(sub.connection),
-			nil).header.Get("Location")
-		e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, test.email)), test.want)
+		sub.AddIdPUser("sub-of-"+test.email, test.email, test.claims)
+		b := e.NewBrowser()
+		authURL := e.SendCrossSiteRequest(b, http.MethodGet, "/login/initiate/"+string(sub.Connection),
+			nil).Header.Get("Location")
+		e.WantRefusal(b, e.Get(b, e.AuthenticateAtIdP(b, authURL, test.email)), test.want)
 	}
-	view := e.ledger.FSM.View()
-	o, _ := view.Organization(acme.id)
+	view := e.Ledger.FSM.View()
+	o, _ := view.Organization(acme.ID)
 	for link := range o.LinksOf(guest) {
 		t.Errorf("the invited user was linked to the identity %+v", link)
 	}

@@ -17,32 +17,32 @@ import (
 func TestSignIn_opensSession(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
-			e := newTestEnv(t, dev)
-			acme := e.addTenant("acme", "acme.example")
-			id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b := e.newBrowser()
-			done := e.get(b, e.obtainCallbackURL(b, "alice@acme.example", "/projects?tab=1"))
-			if done.status != http.StatusSeeOther || done.header.Get("Location") != "/projects?tab=1" {
-				t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
+			e := NewEnv(t, dev)
+			acme := e.AddTenant("acme", "acme.example")
+			id := acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+			b := e.NewBrowser()
+			done := e.Get(b, e.ObtainCallbackURL(b, "alice@acme.example", "/projects?tab=1"))
+			if done.Status != http.StatusSeeOther || done.Header.Get("Location") != "/projects?tab=1" {
+				t.Fatalf("callback: %d to %q\n%s", done.Status, done.Header.Get("Location"), done.Body)
 			}
-			status, session := e.fetchSession(b)
+			status, session := e.FetchSession(b)
 			user, _ := session["user"].(map[string]any)
 			organization, _ := session["organization"].(map[string]any)
 			if status != http.StatusOK || user["id"] != string(id) || user["userName"] != "alice@acme.example" ||
 				user["email"] != "alice@acme.example" || organization["slug"] != "acme" ||
-				session["region"] != testIdentity.Region {
+				session["region"] != Identity.Region {
 				t.Errorf("session: %d %v", status, session)
 			}
 			expires, err := time.Parse(time.RFC3339, session["expires_at"].(string))
-			if err != nil || expires.Sub(e.ledger.Now()) > 12*time.Hour ||
-				expires.Sub(e.ledger.Now()) < 12*time.Hour-time.Minute {
+			if err != nil || expires.Sub(e.Ledger.Now()) > 12*time.Hour ||
+				expires.Sub(e.Ledger.Now()) < 12*time.Hour-time.Minute {
 				t.Errorf("expires_at %v: %v", session["expires_at"], err)
 			}
-			if home := e.get(b, "/"); home.status != http.StatusOK ||
-				!strings.Contains(home.body, "Person &lt;alice@acme.example&gt;") {
-				t.Errorf("home: %d\n%s", home.status, home.body)
+			if home := e.Get(b, "/"); home.Status != http.StatusOK ||
+				!strings.Contains(home.Body, "Person &lt;alice@acme.example&gt;") {
+				t.Errorf("home: %d\n%s", home.Status, home.Body)
 			}
-			if tx := e.cookiesMatching(b, "domicile_tx_"); len(tx) != 0 {
+			if tx := e.CookiesMatching(b, "domicile_tx_"); len(tx) != 0 {
 				t.Errorf("transaction cookies are left: %v", tx)
 			}
 		})
@@ -50,28 +50,28 @@ func TestSignIn_opensSession(t *testing.T) {
 }
 
 func TestSignIn_canStartAndFinishOnDifferentNodes(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-	e.activeNode.Store(1)
-	if done := e.get(b, callback); done.status != http.StatusSeeOther {
-		t.Fatalf("callback on the other node: %d\n%s", done.status, done.body)
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+	e.ActiveNode.Store(1)
+	if done := e.Get(b, callback); done.Status != http.StatusSeeOther {
+		t.Fatalf("callback on the other node: %d\n%s", done.Status, done.Body)
 	}
-	e.activeNode.Store(0)
-	if status, _ := e.fetchSession(b); status != http.StatusOK {
+	e.ActiveNode.Store(0)
+	if status, _ := e.FetchSession(b); status != http.StatusOK {
 		t.Errorf("session on the first node: %d", status)
 	}
 }
 
 func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	authURL, page := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-	done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	authURL, page := e.StartSignIn(b, url.Values{"email": {"alice@acme.example"}})
+	done := e.Get(b, e.AuthenticateAtIdP(b, authURL, "alice@acme.example"))
 	seen, ages := 0, make(map[string][]int)
-	for _, header := range append(page.header.Values("Set-Cookie"), done.header.Values("Set-Cookie")...) {
+	for _, header := range append(page.Header.Values("Set-Cookie"), done.Header.Values("Set-Cookie")...) {
 		c, err := http.ParseSetCookie(header)
 		if err != nil {
 			t.Fatal(err)
@@ -92,23 +92,23 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 	if seen != 5 { // five cookies: transaction, region, transaction deletion, session and logout hint
 		t.Errorf("%d cookies set", seen)
 	}
-	for _, a := range []reply{page, done} {
-		h := a.header
+	for _, a := range []Reply{page, done} {
+		h := a.Header
 		if h.Get("Cache-Control") != "no-store" || h.Get("Referrer-Policy") != "no-referrer" ||
 			h.Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("headers %v", h)
 		}
 	}
-	policy := page.header.Get("Content-Security-Policy")
+	policy := page.Header.Get("Content-Security-Policy")
 	if !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") ||
 		strings.Contains(policy, "script") {
 		t.Errorf("policy %q", policy)
 	}
-	if strings.Contains(page.body, "<script") || strings.Contains(page.body, "style=") {
-		t.Errorf("inline script or style:\n%s", page.body)
+	if strings.Contains(page.Body, "<script") || strings.Contains(page.Body, "style=") {
+		t.Errorf("inline script or style:\n%s", page.Body)
 	}
-	remembered := e.cookiesMatching(b, "domicile_region")
-	if len(remembered) != 1 || remembered[0].Value != testIdentity.Region {
+	remembered := e.CookiesMatching(b, "domicile_region")
+	if len(remembered) != 1 || remembered[0].Value != Identity.Region {
 		t.Errorf("region cookie %v", remembered)
 	}
 }
@@ -118,175 +118,175 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
-			e := newTestEnv(t, dev)
-			acme := e.addTenant("acme", "acme.example")
-			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b, late := e.newBrowser(), e.newBrowser()
-			callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
+			e := NewEnv(t, dev)
+			acme := e.AddTenant("acme", "acme.example")
+			acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+			b, late := e.NewBrowser(), e.NewBrowser()
+			callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
 			// Simulate a reload before the first response arrives.
-			late.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_tx_"))
-			if done := e.get(b, callback); done.status != http.StatusSeeOther {
-				t.Fatalf("callback: %d", done.status)
+			late.SetCookies(e.ServerURL(), e.CookiesMatching(b, "domicile_tx_"))
+			if done := e.Get(b, callback); done.Status != http.StatusSeeOther {
+				t.Fatalf("callback: %d", done.Status)
 			}
-			session := e.cookiesMatching(b, "domicile_session")[0].Value
-			e.activeNode.Store(1)
-			if page := e.get(b, callback); page.status != http.StatusSeeOther || page.header.Get("Location") != "/" {
-				t.Errorf("with a session: %d to %q\n%s", page.status, page.header.Get("Location"), page.body)
+			session := e.CookiesMatching(b, "domicile_session")[0].Value
+			e.ActiveNode.Store(1)
+			if page := e.Get(b, callback); page.Status != http.StatusSeeOther || page.Header.Get("Location") != "/" {
+				t.Errorf("with a session: %d to %q\n%s", page.Status, page.Header.Get("Location"), page.Body)
 			}
-			page := e.get(late, callback)
-			if left := e.cookiesMatching(late, "domicile_tx_"); !isSignInRetryRedirect(page) || len(left) != 1 {
-				t.Errorf("without a session: %d to %q, with cookies %v", page.status, page.header.Get("Location"), left)
+			page := e.Get(late, callback)
+			if left := e.CookiesMatching(late, "domicile_tx_"); !IsSignInRetryRedirect(page) || len(left) != 1 {
+				t.Errorf("without a session: %d to %q, with cookies %v", page.Status, page.Header.Get("Location"), left)
 			}
-			if status, _ := e.fetchSession(b); status != http.StatusOK ||
-				e.cookiesMatching(b, "domicile_session")[0].Value != session {
+			if status, _ := e.FetchSession(b); status != http.StatusOK ||
+				e.CookiesMatching(b, "domicile_session")[0].Value != session {
 				t.Errorf("the original session returned %d, or was replaced", status)
 			}
-			if status, _ := e.fetchSession(late); status != http.StatusUnauthorized {
+			if status, _ := e.FetchSession(late); status != http.StatusUnauthorized {
 				t.Errorf("the second browser has a session: %d", status)
 			}
-			if n := acme.provider.CountRequests(oidctest.EndpointToken); n != 1 {
+			if n := acme.Provider.CountRequests(oidctest.EndpointToken); n != 1 {
 				t.Errorf("%d codes were sent to the provider", n)
 			}
-			if page := e.get(e.newBrowser(), callback); !isSignInRetryRedirect(page) {
-				t.Errorf("another browser was not redirected to a new sign-in:\n%s", page.body)
+			if page := e.Get(e.NewBrowser(), callback); !IsSignInRetryRedirect(page) {
+				t.Errorf("another browser was not redirected to a new sign-in:\n%s", page.Body)
 			}
 		})
 	}
 }
 
 func TestSignIn_worksInParallelTabs(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	first := e.obtainCallbackURL(b, "alice@acme.example", "/first")
-	second := e.obtainCallbackURL(b, "alice@acme.example", "/second")
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	first := e.ObtainCallbackURL(b, "alice@acme.example", "/first")
+	second := e.ObtainCallbackURL(b, "alice@acme.example", "/second")
 	for target, callback := range map[string]string{"/first": first, "/second": second} {
-		if done := e.get(b, callback); done.header.Get("Location") != target {
-			t.Errorf("%d to %q, want %q", done.status, done.header.Get("Location"), target)
+		if done := e.Get(b, callback); done.Header.Get("Location") != target {
+			t.Errorf("%d to %q, want %q", done.Status, done.Header.Get("Location"), target)
 		}
 	}
 	for range 9 {
-		e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-		e.ledger.Advance(time.Second)
+		e.StartSignIn(b, url.Values{"email": {"alice@acme.example"}})
+		e.Ledger.Advance(time.Second)
 	}
-	if n := len(e.cookiesMatching(b, "domicile_tx_")); n != 5 {
+	if n := len(e.CookiesMatching(b, "domicile_tx_")); n != 5 {
 		t.Errorf("%d transactions are kept", n)
 	}
 }
 
 func TestSignIn_worksThroughOrganizationLink(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	page := e.get(b, "/login/acme")
-	if page.status != http.StatusOK || !strings.Contains(page.body, "Org acme") ||
-		!strings.Contains(page.body, `href="https://eu.example.com/login/acme"`) {
-		t.Errorf("%d\n%s", page.status, page.body)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	page := e.Get(b, "/login/acme")
+	if page.Status != http.StatusOK || !strings.Contains(page.Body, "Org acme") ||
+		!strings.Contains(page.Body, `href="https://eu.example.com/login/acme"`) {
+		t.Errorf("%d\n%s", page.Status, page.Body)
 	}
-	authURL, _ := e.startSignIn(b, url.Values{"organization": {"Acme"}})
+	authURL, _ := e.StartSignIn(b, url.Values{"organization": {"Acme"}})
 	if authURL == "" {
 		t.Fatal("the organization's link does not start a sign-in")
 	}
-	if done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example")); done.status != http.StatusSeeOther {
-		t.Errorf("callback: %d", done.status)
+	if done := e.Get(b, e.AuthenticateAtIdP(b, authURL, "alice@acme.example")); done.Status != http.StatusSeeOther {
+		t.Errorf("callback: %d", done.Status)
 	}
-	if page := e.get(b, "/login/nobody"); page.status != http.StatusNotFound || strings.Contains(page.body, "nobody") {
-		t.Errorf("unknown organization: %d\n%s", page.status, page.body)
+	if page := e.Get(b, "/login/nobody"); page.Status != http.StatusNotFound || strings.Contains(page.Body, "nobody") {
+		t.Errorf("unknown organization: %d\n%s", page.Status, page.Body)
 	}
-	acme.putConnection(false)
-	if page := e.get(b, "/login/acme"); page.status != http.StatusNotFound {
-		t.Errorf("organization without a connection: %d", page.status)
+	acme.PutConnection(false)
+	if page := e.Get(b, "/login/acme"); page.Status != http.StatusNotFound {
+		t.Errorf("organization without a connection: %d", page.Status)
 	}
 }
 
 // If an organization's plan does not include single sign-on, new sign-ins cannot start, and pending ones cannot finish.
 func TestSignIn_requiresPlanWithSSO(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
 	plans := command.SettingsFields{Plans: []directory.Plan{{Name: "free"}}, DefaultPlan: "free"}
-	e.ledger.MustApply("", &command.PutSettings{SettingsFields: plans})
-	e.wantRefusal(b, e.get(b, callback), oidc.ReasonPlan)
-	if authURL, page := e.startSignIn(e.newBrowser(), url.Values{"email": {"alice@acme.example"}}); authURL != "" ||
-		page.status != http.StatusForbidden || !strings.Contains(page.body, "plan") {
-		t.Errorf("start: %d %q\n%s", page.status, authURL, page.body)
+	e.Ledger.MustApply("", &command.PutSettings{SettingsFields: plans})
+	e.WantRefusal(b, e.Get(b, callback), oidc.ReasonPlan)
+	if authURL, page := e.StartSignIn(e.NewBrowser(), url.Values{"email": {"alice@acme.example"}}); authURL != "" ||
+		page.Status != http.StatusForbidden || !strings.Contains(page.Body, "plan") {
+		t.Errorf("start: %d %q\n%s", page.Status, authURL, page.Body)
 	}
-	if page := e.get(e.newBrowser(), "/login/acme"); page.status != http.StatusNotFound {
-		t.Errorf("the organization's link: %d", page.status)
+	if page := e.Get(e.NewBrowser(), "/login/acme"); page.Status != http.StatusNotFound {
+		t.Errorf("the organization's link: %d", page.Status)
 	}
 }
 
 // The sign-in page lists the other regions and preserves return_to, but does not echo an email parameter from the URL.
 func TestSignIn_offersOtherRegions(t *testing.T) {
-	e := newTestEnv(t, false)
-	page := e.get(e.newBrowser(), "/login?return_to=/secret&email=alice@acme.example")
-	if !strings.Contains(page.body, `name="region" value="eu"`) || strings.Contains(page.body, "alice") {
-		t.Errorf("page:\n%s", page.body)
+	e := NewEnv(t, false)
+	page := e.Get(e.NewBrowser(), "/login?return_to=/secret&email=alice@acme.example")
+	if !strings.Contains(page.Body, `name="region" value="eu"`) || strings.Contains(page.Body, "alice") {
+		t.Errorf("page:\n%s", page.Body)
 	}
-	if !strings.Contains(page.body, `name="return_to" value="/secret"`) {
-		t.Errorf("return_to is lost:\n%s", page.body)
+	if !strings.Contains(page.Body, `name="return_to" value="/secret"`) {
+		t.Errorf("return_to is lost:\n%s", page.Body)
 	}
 }
 
 // Looking up the identity provider for an email address must not reveal which users exist.
 func TestSignIn_preventsUserEnumeration(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	known, first := e.startSignIn(e.newBrowser(), url.Values{"email": {"alice@acme.example"}})
-	unknown, second := e.startSignIn(e.newBrowser(), url.Values{"email": {"nobody@acme.example"}})
-	if known == "" || unknown == "" || first.status != second.status {
-		t.Errorf("%d %q and %d %q", first.status, known, second.status, unknown)
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	known, first := e.StartSignIn(e.NewBrowser(), url.Values{"email": {"alice@acme.example"}})
+	unknown, second := e.StartSignIn(e.NewBrowser(), url.Values{"email": {"nobody@acme.example"}})
+	if known == "" || unknown == "" || first.Status != second.Status {
+		t.Errorf("%d %q and %d %q", first.Status, known, second.Status, unknown)
 	}
 	if hint, err := url.Parse(known); err != nil || hint.Query().Get("login_hint") != "alice@acme.example" {
 		t.Errorf("no login_hint in %q", known)
 	}
-	if authURL, page := e.startSignIn(e.newBrowser(), url.Values{"email": {"alice@elsewhere.example"}}); authURL != "" ||
-		page.status != http.StatusNotFound ||
-		!strings.Contains(page.body, `value="alice@elsewhere.example"`) {
-		t.Errorf("unknown domain: %d %q\n%s", page.status, authURL, page.body)
+	if authURL, page := e.StartSignIn(e.NewBrowser(), url.Values{"email": {"alice@elsewhere.example"}}); authURL != "" ||
+		page.Status != http.StatusNotFound ||
+		!strings.Contains(page.Body, `value="alice@elsewhere.example"`) {
+		t.Errorf("unknown domain: %d %q\n%s", page.Status, authURL, page.Body)
 	}
 }
 
 func TestSignIn_fetchesMissingClaimsFromUserinfo(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.configureIdP("", oidctest.ThinToken)
-	if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Fatalf("callback: %d\n%s", done.status, done.body)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	acme.ConfigureIdP("", oidctest.ThinToken)
+	if done := e.SignIn(e.NewBrowser(), "alice@acme.example"); done.Status != http.StatusSeeOther {
+		t.Fatalf("callback: %d\n%s", done.Status, done.Body)
 	}
-	if acme.provider.CountRequests(oidctest.EndpointUserinfo) != 1 {
+	if acme.Provider.CountRequests(oidctest.EndpointUserinfo) != 1 {
 		t.Error("the userinfo endpoint was not called exactly once")
 	}
 }
 
 func TestDeactivation_endsSessionsAtOnce(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	e.signIn(b, "alice@acme.example")
-	acme.propose(&command.ReplaceUser{ID: id, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
-	for node := range e.nodes {
-		e.activeNode.Store(int64(node))
-		if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	id := acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	e.SignIn(b, "alice@acme.example")
+	acme.Propose(&command.ReplaceUser{ID: id, UserFields: NewUserFields("alice@acme.example", false, "alice@acme.example")})
+	for node := range e.Nodes {
+		e.ActiveNode.Store(int64(node))
+		if status, _ := e.FetchSession(b); status != http.StatusUnauthorized {
 			t.Errorf("node %d returned %d, want 401", node, status)
 		}
 	}
-	if home := e.get(b, "/"); home.status != http.StatusSeeOther || home.header.Get("Location") != "/login" {
-		t.Errorf("home: %d", home.status)
+	if home := e.Get(b, "/"); home.Status != http.StatusSeeOther || home.Header.Get("Location") != "/login" {
+		t.Errorf("home: %d", home.Status)
 	}
 }
 
 func TestSession_expires(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	e.signIn(b, "alice@acme.example")
-	e.ledger.Advance(12*time.Hour + time.Second)
-	if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	e.SignIn(b, "alice@acme.example")
+	e.Ledger.Advance(12*time.Hour + time.Second)
+	if status, _ := e.FetchSession(b); status != http.StatusUnauthorized {
 		t.Errorf("after 12 hours: %d", status)
 	}
 }
@@ -294,70 +294,70 @@ func TestSession_expires(t *testing.T) {
 // A node that is cut off from the cluster cannot check sessions. It responds with 503, never 401, and does not delete
 // the cookie.
 func TestSession_returns503OnPartitionedNode(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	e.signIn(b, "alice@acme.example")
-	late := e.obtainCallbackURL(b, "alice@acme.example", "/")
-	e.ledger.SetUnavailable(true)
-	api := e.get(b, "/api/v1/session")
-	if api.status != http.StatusServiceUnavailable || api.header.Get("Retry-After") == "" ||
-		api.header.Get("Content-Type") != "application/problem+json" {
-		t.Errorf("session: %d %v", api.status, api.header)
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	e.SignIn(b, "alice@acme.example")
+	late := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+	e.Ledger.SetUnavailable(true)
+	api := e.Get(b, "/api/v1/session")
+	if api.Status != http.StatusServiceUnavailable || api.Header.Get("Retry-After") == "" ||
+		api.Header.Get("Content-Type") != "application/problem+json" {
+		t.Errorf("session: %d %v", api.Status, api.Header)
 	}
-	if home := e.get(b, "/"); home.status != http.StatusServiceUnavailable || home.header.Get("Refresh") == "" {
-		t.Errorf("home: %d %v", home.status, home.header)
+	if home := e.Get(b, "/"); home.Status != http.StatusServiceUnavailable || home.Header.Get("Refresh") == "" {
+		t.Errorf("home: %d %v", home.Status, home.Header)
 	}
-	for _, a := range []reply{
-		e.get(b, late),
-		e.do(b, http.MethodPost, "/logout", nil),
-		e.do(b, http.MethodPost, "/login/start", url.Values{"email": {"alice@acme.example"}}),
+	for _, a := range []Reply{
+		e.Get(b, late),
+		e.Do(b, http.MethodPost, "/logout", nil),
+		e.Do(b, http.MethodPost, "/login/start", url.Values{"email": {"alice@acme.example"}}),
 	} {
-		if a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
-			t.Errorf("%d %v", a.status, a.header)
+		if a.Status != http.StatusServiceUnavailable || a.Header.Get("Retry-After") == "" {
+			t.Errorf("%d %v", a.Status, a.Header)
 		}
 	}
-	e.ledger.SetUnavailable(false)
-	if status, _ := e.fetchSession(b); status != http.StatusOK {
+	e.Ledger.SetUnavailable(false)
+	if status, _ := e.FetchSession(b); status != http.StatusOK {
 		t.Errorf("after reconnecting: %d", status)
 	}
-	if done := e.get(b, late); done.status != http.StatusSeeOther {
-		t.Errorf("retrying the callback: %d", done.status)
+	if done := e.Get(b, late); done.Status != http.StatusSeeOther {
+		t.Errorf("retrying the callback: %d", done.Status)
 	}
 }
 
 func TestLogout_endsSession(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	e.signIn(b, "alice@acme.example")
-	stolen := e.newBrowser()
-	stolen.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_session"))
-	if page := e.get(b, "/logout"); page.status != http.StatusOK || !strings.Contains(page.body, `action="/logout"`) {
-		t.Errorf("confirmation page: %d\n%s", page.status, page.body)
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	e.SignIn(b, "alice@acme.example")
+	stolen := e.NewBrowser()
+	stolen.SetCookies(e.ServerURL(), e.CookiesMatching(b, "domicile_session"))
+	if page := e.Get(b, "/logout"); page.Status != http.StatusOK || !strings.Contains(page.Body, `action="/logout"`) {
+		t.Errorf("confirmation page: %d\n%s", page.Status, page.Body)
 	}
-	if status, _ := e.fetchSession(b); status != http.StatusOK {
+	if status, _ := e.FetchSession(b); status != http.StatusOK {
 		t.Fatal("a GET request ended the session")
 	}
-	if a := e.do(b, http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther {
-		t.Fatalf("logout: %d", a.status)
+	if a := e.Do(b, http.MethodPost, "/logout", nil); a.Status != http.StatusSeeOther {
+		t.Fatalf("logout: %d", a.Status)
 	}
-	if page := e.get(b, "/logout"); !strings.Contains(page.body, "You are signed out") {
-		t.Errorf("afterwards:\n%s", page.body)
+	if page := e.Get(b, "/logout"); !strings.Contains(page.Body, "You are signed out") {
+		t.Errorf("afterwards:\n%s", page.Body)
 	}
-	if len(e.cookiesMatching(b, "domicile_session")) != 0 {
+	if len(e.CookiesMatching(b, "domicile_session")) != 0 {
 		t.Error("the session cookie was not deleted")
 	}
-	if status, _ := e.fetchSession(stolen); status != http.StatusUnauthorized {
+	if status, _ := e.FetchSession(stolen); status != http.StatusUnauthorized {
 		t.Errorf("a copy of the cookie returned %d, want 401", status)
 	}
 }
 
 func TestForms_rejectCrossSitePosts(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.newBrowser()
-	e.signIn(b, "alice@acme.example")
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.NewBrowser()
+	e.SignIn(b, "alice@acme.example")
 	for _, path := range []string{"/logout", "/login/start"} {
 		for _, header := range [][]string{
 			{"Sec-Fetch-Site", "cross-site"},
@@ -365,34 +365,34 @@ func TestForms_rejectCrossSitePosts(t *testing.T) {
 			{"Sec-Fetch-Site", "", "Origin", "https://evil.example"},
 			{"Sec-Fetch-Site", "", "Origin", "null"},
 		} {
-			a := e.do(b, http.MethodPost, path, url.Values{"email": {"alice@acme.example"}}, header...)
-			if a.status != http.StatusForbidden || len(a.header.Values("Set-Cookie")) != 0 {
-				t.Errorf("%s with %q: %d", path, header, a.status)
+			a := e.Do(b, http.MethodPost, path, url.Values{"email": {"alice@acme.example"}}, header...)
+			if a.Status != http.StatusForbidden || len(a.Header.Values("Set-Cookie")) != 0 {
+				t.Errorf("%s with %q: %d", path, header, a.Status)
 			}
 		}
 	}
-	if status, _ := e.fetchSession(b); status != http.StatusOK {
+	if status, _ := e.FetchSession(b); status != http.StatusOK {
 		t.Error("a cross-site form ended the session")
 	}
 }
 
 func TestSignIn_logsNoPersonalData(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.addIdPUser("sub-mallory", "mallory@acme.example", nil)
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
-	e.get(b, callback)
-	e.get(b, callback)
-	e.signIn(e.newBrowser(), "mallory@acme.example")
-	acme.configureIdP("", oidctest.TokenError)
-	e.signIn(e.newBrowser(), "alice@acme.example")
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
+	acme.AddIdPUser("sub-mallory", "mallory@acme.example", nil)
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
+	e.Get(b, callback)
+	e.Get(b, callback)
+	e.SignIn(e.NewBrowser(), "mallory@acme.example")
+	acme.ConfigureIdP("", oidctest.TokenError)
+	e.SignIn(e.NewBrowser(), "alice@acme.example")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
 	}
-	logs := e.logs.String()
+	logs := e.Logs.String()
 	for _, secret := range []string{
 		"alice", "mallory", "acme.example", "client secret", u.Query().Get("code"), u.Query().Get("state"), "dom_us_",
 		"call +1",
@@ -408,27 +408,27 @@ func TestSignIn_logsNoPersonalData(t *testing.T) {
 
 // A user who is provisioned just before the callback arrives can sign in.
 func TestSignIn_acceptsUserProvisionedJustBeforeCallback(t *testing.T) {
-	e := newTestEnv(t, false)
-	acme := e.addTenant("acme", "acme.example")
-	acme.addIdPUser("sub-bob", "bob@acme.example", nil)
-	b := e.newBrowser()
-	callback := e.obtainCallbackURL(b, "bob@acme.example", "/")
-	acme.addUser(directory.SourceSCIM, "bob@acme.example", "bob@acme.example")
-	if done := e.get(b, callback); done.status != http.StatusSeeOther {
-		t.Errorf("callback: %d", done.status)
+	e := NewEnv(t, false)
+	acme := e.AddTenant("acme", "acme.example")
+	acme.AddIdPUser("sub-bob", "bob@acme.example", nil)
+	b := e.NewBrowser()
+	callback := e.ObtainCallbackURL(b, "bob@acme.example", "/")
+	acme.AddUser(directory.SourceSCIM, "bob@acme.example", "bob@acme.example")
+	if done := e.Get(b, callback); done.Status != http.StatusSeeOther {
+		t.Errorf("callback: %d", done.Status)
 	}
 }
 
 func TestSignIn_concurrentCallbacksSucceed(t *testing.T) {
-	e := newTestEnv(t, false)
-	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	e := NewEnv(t, false)
+	e.AddTenant("acme", "acme.example").AddProvisionedUser("sub-alice", "alice@acme.example")
 	var group sync.WaitGroup
 	for range 8 {
-		b := e.newBrowser()
-		callback := e.obtainCallbackURL(b, "alice@acme.example", "/")
+		b := e.NewBrowser()
+		callback := e.ObtainCallbackURL(b, "alice@acme.example", "/")
 		group.Go(func() {
-			if done := e.get(b, callback); done.status != http.StatusSeeOther {
-				t.Errorf("callback: %d", done.status)
+			if done := e.Get(b, callback); done.Status != http.StatusSeeOther {
+				t.Errorf("callback: %d", done.Status)
 			}
 		})
 	}
@@ -437,10 +437,10 @@ func TestSignIn_concurrentCallbacksSucceed(t *testing.T) {
 
 // An application may pass a login hint. The hint only prefills the form, and only if it is an email address.
 func TestLoginHint_prefillsOnlyEmailAddresses(t *testing.T) {
-	e := newTestEnv(t, false)
+	e := NewEnv(t, false)
 	for hint, want := range map[string]bool{"ada@acme.example": true, "<b>ada</b>": false, "ada": false} {
-		page := e.get(e.newBrowser(), e.server.URL+"/login?login_hint="+url.QueryEscape(hint))
-		if got := strings.Contains(page.body, `value="ada@acme.example"`); got != want || strings.Contains(page.body, "<b>") {
+		page := e.Get(e.NewBrowser(), e.Server.URL+"/login?login_hint="+url.QueryEscape(hint))
+		if got := strings.Contains(page.Body, `value="ada@acme.example"`); got != want || strings.Contains(page.Body, "<b>") {
 			t.Errorf("hint %q: shown %t, want %t", hint, got, want)
 		}
 	}

@@ -21,33 +21,33 @@ type pendingSwitch struct {
 
 // requestSwitch saves a request for the other protocol, with more JSON fields that each start with a comma.
 func (w *workforce) requestSwitch(b *oidctest.Browser, fields string) *pendingSwitch {
-	w.t.Helper()
+	w.T.Helper()
 	if w.isSAML {
-		return w.requestChange(b, `"protocol":"oidc","issuer":"`+w.tenant.provider.Issuer()+`","client_id":"first","client_secret":"secret"`+fields)
+		return w.requestChange(b, `"protocol":"oidc","issuer":"`+w.tenant.Provider.Issuer()+`","client_id":"first","client_secret":"secret"`+fields)
 	}
-	return w.requestChange(b, `"saml":{"metadata_url":"`+w.idp.Settings().URL+samltest.PathMetadata+`"}`+fields)
+	return w.requestChange(b, `"saml":{"metadata_url":"`+w.IdP.Settings().URL+samltest.PathMetadata+`"}`+fields)
 }
 
 func (w *workforce) requestChange(b *oidctest.Browser, fields string) *pendingSwitch {
-	w.t.Helper()
+	w.T.Helper()
 	s := &pendingSwitch{workforce: w, browser: b}
-	w.call("POST", "/connection-requests", `{"connection":"`+w.connection.ID+`",`+fields+`}`, &s.request)
+	w.Call("POST", "/connection-requests", `{"connection":"`+w.Connection.ID+`",`+fields+`}`, &s.request)
 	return s
 }
 
 // openAsOwner makes a user an owner, and returns a browser in which the user's account has signed in.
 func (w *workforce) openAsOwner(user string, a idpAccount) *oidctest.Browser {
-	w.t.Helper()
+	w.T.Helper()
 	w.makeOwner(user)
-	b := w.newBrowser()
+	b := w.NewBrowser()
 	if w.isSAML {
-		w.answerSAML(b, w.startSAML(b), a.fillResponse)
+		w.AnswerSAML(b, w.StartSAML(b), a.fillResponse)
 	} else {
 		defer w.addAccount(a, nil)()
-		w.tenant.signInViaOrgLink(b, "login@idp.example")
+		w.tenant.SignInViaOrgLink(b, "login@idp.example")
 	}
-	if got := string(w.sessionUserID(b)); got != user {
-		w.t.Fatalf("the owner is signed in as %q", got)
+	if got := string(w.SessionUserID(b)); got != user {
+		w.T.Fatalf("the owner is signed in as %q", got)
 	}
 	return b
 }
@@ -61,50 +61,50 @@ func (w *workforce) addAccount(a idpAccount, omit []string) (remove func()) {
 	for _, name := range omit {
 		claims[name] = nil
 	}
-	w.tenant.addIdPUser(a.id, "login@idp.example", claims)
-	return func() { w.tenant.provider.RemoveUser(a.id) }
+	w.tenant.AddIdPUser(a.id, "login@idp.example", claims)
+	return func() { w.tenant.Provider.RemoveUser(a.id) }
 }
 
-func (s *pendingSwitch) post(action string) reply {
-	return s.testEnv.do(s.browser, http.MethodPost, "/console/acme/requests/"+s.request.ID, url.Values{"do": {action}})
+func (s *pendingSwitch) post(action string) Reply {
+	return s.Env.Do(s.browser, http.MethodPost, "/console/acme/requests/"+s.request.ID, url.Values{"do": {action}})
 }
 
 // test runs a test sign-in with an account whose token omits the given claims, and returns the page.
 func (s *pendingSwitch) test(a idpAccount, omit ...string) string {
-	s.t.Helper()
+	s.T.Helper()
 	return s.finish(s.post("test"), a, omit...)
 }
 
-func (s *pendingSwitch) finish(started reply, a idpAccount, omit ...string) string {
-	s.t.Helper()
-	location := started.header.Get("Location")
+func (s *pendingSwitch) finish(started Reply, a idpAccount, omit ...string) string {
+	s.T.Helper()
+	location := started.Header.Get("Location")
 	if location == "" {
-		s.t.Fatalf("the test did not start: %d\n%s", started.status, started.body)
+		s.T.Fatalf("the test did not start: %d\n%s", started.Status, started.Body)
 	}
 	if s.request.SAML != nil {
-		s.respond(a.fillResponse)
-		return s.follow(s.browser, location).body
+		s.Respond(a.fillResponse)
+		return s.Follow(s.browser, location).Body
 	}
 	defer s.addAccount(a, omit)()
-	return s.get(s.browser, s.authenticateAtIdP(s.browser, location, "login@idp.example")).body
+	return s.Get(s.browser, s.AuthenticateAtIdP(s.browser, location, "login@idp.example")).Body
 }
 
 // wantTested checks whether the request is marked as tested. If it is not, the console must refuse to submit it.
 func (s *pendingSwitch) wantTested(want bool) {
-	s.t.Helper()
+	s.T.Helper()
 	var request api.ConnectionRequest
-	if s.call("GET", "/connection-requests/"+s.request.ID, "", &request); (request.Tested != nil) != want {
-		s.t.Errorf("the request was tested at %v, want tested = %t", request.Tested, want)
+	if s.Call("GET", "/connection-requests/"+s.request.ID, "", &request); (request.Tested != nil) != want {
+		s.T.Errorf("the request was tested at %v, want tested = %t", request.Tested, want)
 	}
 	if !want {
-		wantTexts(s.t, s.post("submit").body, "test sign-in must pass", `role="alert"`)
+		WantTexts(s.T, s.post("submit").Body, "test sign-in must pass", `role="alert"`)
 	}
 }
 
 // hasWarning reports whether the request's page warns that no test has passed.
 func (s *pendingSwitch) hasWarning() bool {
-	page := s.testEnv.do(s.browser, http.MethodGet, "/console/acme/requests/"+s.request.ID, nil)
-	return strings.Contains(page.body, "No test sign-in has passed")
+	page := s.Env.Do(s.browser, http.MethodGet, "/console/acme/requests/"+s.request.ID, nil)
+	return strings.Contains(page.Body, "No test sign-in has passed")
 }
 
 // unmatchedSection returns the part of a test's page that lists users under the given title.
@@ -122,11 +122,11 @@ func TestSwitchTest_passesIfTheTesterKeepsTheirUser(t *testing.T) {
 		w.wantNewUser(idpAccount{id: "id-bob", email: "bob@acme.example"})
 		s := w.requestSwitch(w.openAsOwner(ann, account), "")
 
-		wantTexts(t, s.test(idpAccount{id: "new-bob", email: "bob@acme.example"}), "not safe yet", "this account would be another user")
+		WantTexts(t, s.test(idpAccount{id: "new-bob", email: "bob@acme.example"}), "not safe yet", "this account would be another user")
 		s.wantTested(false)
-		wantTexts(t, s.test(idpAccount{id: "new-ann", email: "a.lee@acme.example"}), "not safe yet", "you would lose your user")
+		WantTexts(t, s.test(idpAccount{id: "new-ann", email: "a.lee@acme.example"}), "not safe yet", "you would lose your user")
 		s.wantTested(false)
-		wantTexts(t, s.test(idpAccount{id: "new-ann", email: account.email}), "Sign-in works", "You keep your user",
+		WantTexts(t, s.test(idpAccount{id: "new-ann", email: account.email}), "Sign-in works", "You keep your user",
 			"signed in as ann.lee@acme.example", "Matched by primary email address", "!may not be matched")
 		s.wantTested(true)
 	})
@@ -138,7 +138,7 @@ func TestSwitchTest_failsForARenamedOwnerFromAnOldRelease(t *testing.T) {
 		ann, renamed := w.addRenamedUser("id-ann", true)
 		s := w.requestSwitch(w.openAsOwner(ann, idpAccount{id: renamed.id}), "")
 		renamed.id = "new-ann"
-		wantTexts(t, s.test(renamed), "not safe yet", "you would lose your user", "!marked as tested")
+		WantTexts(t, s.test(renamed), "not safe yet", "you would lose your user", "!marked as tested")
 		s.wantTested(false)
 	})
 }
@@ -148,7 +148,7 @@ func TestSwitchTest_doesNotWaitForDirectorySync(t *testing.T) {
 	w := newWorkforce(t, false)
 	ann := w.store(directory.SourceInvited, "ann@acme.example", "", "ann@acme.example")
 	s := w.requestSwitch(w.openAsOwner(ann, idpAccount{id: "id-ann", email: "ann@acme.example"}), `,"just_in_time":false`)
-	wantTexts(t, s.test(idpAccount{id: "new-ann"}), "Sign-in does not work yet", "!The connection works")
+	WantTexts(t, s.test(idpAccount{id: "new-ann"}), "Sign-in does not work yet", "!The connection works")
 	s.wantTested(false)
 }
 
@@ -163,12 +163,12 @@ func TestSwitchTest_listsUsersWhomTheNewProviderLocksOut(t *testing.T) {
 	s := w.requestSwitch(w.openAsOwner(ann, account), "")
 
 	page := s.test(account, "email_verified")
-	wantTexts(t, page, "Sign-in works", "1 other user may not be matched", "!bob@", "!guest@")
-	wantTexts(t, unmatchedSection(page, "Would be rejected"), "ivy@acme.example")
-	wantTexts(t, s.test(account), "Sign-in works", "!may not be matched")
+	WantTexts(t, page, "Sign-in works", "1 other user may not be matched", "!bob@", "!guest@")
+	WantTexts(t, unmatchedSection(page, "Would be rejected"), "ivy@acme.example")
+	WantTexts(t, s.test(account), "Sign-in works", "!may not be matched")
 
-	s.browser = w.tenant.openSetupLink(api.NewSetupLink{Name: "it@acme.example", Steps: []string{"sign-in"}})
-	wantTexts(t, s.test(account, "email_verified"), "1 other user may not be matched", "!ivy@")
+	s.browser = w.tenant.OpenSetupLink(api.NewSetupLink{Name: "it@acme.example", Steps: []string{"sign-in"}})
+	WantTexts(t, s.test(account, "email_verified"), "1 other user may not be matched", "!ivy@")
 }
 
 func TestSwitchTest_followsTheTestersExternalID(t *testing.T) {
@@ -179,8 +179,8 @@ func TestSwitchTest_followsTheTestersExternalID(t *testing.T) {
 	w.provision("cat", "", "cat@acme.example")
 	s := w.requestSwitch(w.openAsOwner(ann, idpAccount{id: "id-ann", email: "ann@acme.example"}), "")
 	page := s.test(idpAccount{id: "0000000000000-ann"})
-	wantTexts(t, page, "Sign-in works", "Matched by the external ID", "1 other user may not")
-	wantTexts(t, unmatchedSection(page, "Would be rejected"), ">cat<")
+	WantTexts(t, page, "Sign-in works", "Matched by the external ID", "1 other user may not")
+	WantTexts(t, unmatchedSection(page, "Would be rejected"), ">cat<")
 }
 
 func TestSwitchTest_listsUsersWithAnUnconfirmedAddress(t *testing.T) {
@@ -195,9 +195,9 @@ func TestSwitchTest_listsUsersWithAnUnconfirmedAddress(t *testing.T) {
 				account := idpAccount{id: "id-bob", email: "bob@acme.example"}
 				s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
 				page := s.test(idpAccount{id: "new-bob", email: account.email})
-				wantTexts(t, page, "Sign-in works", "1 other user may not be matched", "!eve@")
+				WantTexts(t, page, "Sign-in works", "1 other user may not be matched", "!eve@")
 				section := unmatchedSection(page, "Email address not confirmed")
-				if wantTexts(t, section, "ann@acme.example"); strings.Contains(section, "Deactivated") == active {
+				if WantTexts(t, section, "ann@acme.example"); strings.Contains(section, "Deactivated") == active {
 					t.Errorf("the list is %s", section)
 				}
 			})
@@ -214,9 +214,9 @@ func TestSwitchTest_trustsIDsOnlyIfTheTestersStaysTheSame(t *testing.T) {
 	w.deactivate(leaver)
 	account := idpAccount{id: "id-bob", email: "bob@acme.example"}
 	s := w.requestChange(w.openAsOwner(w.wantNewUser(account), account), `"client_id":"second","client_secret":"secret"`)
-	wantTexts(t, s.test(account), "Sign-in works", "ID from an earlier sign-in", "!may not be matched")
+	WantTexts(t, s.test(account), "Sign-in works", "ID from an earlier sign-in", "!may not be matched")
 	account.id = "pairwise-bob"
-	wantTexts(t, unmatchedSection(s.test(account), "Email address not confirmed"), "ann@acme.example", "eve@acme.example")
+	WantTexts(t, unmatchedSection(s.test(account), "Email address not confirmed"), "ann@acme.example", "eve@acme.example")
 }
 
 func TestSwitchTest_listsAUserWhoseAccountHasAnotherAddress(t *testing.T) {
@@ -227,17 +227,17 @@ func TestSwitchTest_listsAUserWhoseAccountHasAnotherAddress(t *testing.T) {
 	w.want(ivy, idpAccount{id: "id-ivy", email: "ivy.lee@acme.example"})
 	account := idpAccount{id: "id-bob", email: "bob@acme.example"}
 	s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
-	wantTexts(t, unmatchedSection(s.test(account), "Would be rejected"), "ivy@acme.example")
+	WantTexts(t, unmatchedSection(s.test(account), "Would be rejected"), "ivy@acme.example")
 }
 
 func TestSwitchTest_needsAnExistingUserIfTheTesterHasNone(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	w.wantNewUser(idpAccount{id: "id-ann", email: "ann@acme.example"})
-	s := w.requestSwitch(w.tenant.openAsOperator(), "")
-	wantTexts(t, s.test(idpAccount{id: "new-bob", email: "bob@acme.example"}), "not safe yet", "someone who already has a user")
+	s := w.requestSwitch(w.tenant.OpenAsOperator(), "")
+	WantTexts(t, s.test(idpAccount{id: "new-bob", email: "bob@acme.example"}), "not safe yet", "someone who already has a user")
 	s.wantTested(false)
-	wantTexts(t, s.test(idpAccount{id: "new-ann", email: "ann@acme.example"}), "Sign-in works", "signed in as ann@acme.example")
+	WantTexts(t, s.test(idpAccount{id: "new-ann", email: "ann@acme.example"}), "Sign-in works", "signed in as ann@acme.example")
 	s.wantTested(true)
 }
 
@@ -247,9 +247,9 @@ func TestSwitchTest_isNotRecordedIfTheRequestChangesMeanwhile(t *testing.T) {
 	account := idpAccount{id: "id-ann", email: "ann@acme.example"}
 	s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
 	started := s.post("test")
-	w.call("PUT", "/connection-requests/"+s.request.ID, `{"protocol":"oidc","issuer":"`+w.tenant.provider.Issuer()+
+	w.Call("PUT", "/connection-requests/"+s.request.ID, `{"protocol":"oidc","issuer":"`+w.tenant.Provider.Issuer()+
 		`","client_id":"first","client_secret":"secret","scopes":["openid"]}`, nil)
-	wantTexts(t, s.finish(started, account), "The request changed during the test.")
+	WantTexts(t, s.finish(started, account), "The request changed during the test.")
 	s.wantTested(false)
 }
 
@@ -257,19 +257,19 @@ func TestSwitchTest_appliesToAConnectionThatTakesOverUsers(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	w.wantNewUser(idpAccount{id: "id-ann", email: "ann@acme.example"})
-	w.call("PATCH", "", `{"domains":["acme.example","acme.test"]}`, nil)
+	w.Call("PATCH", "", `{"domains":["acme.example","acme.test"]}`, nil)
 	for domain, texts := range map[string][]string{
 		"acme.example": {"not safe yet", "1 other user may not be matched"},
 		"acme.test":    {"Sign-in works", "A new user would be created."},
 	} {
-		s := &pendingSwitch{workforce: w, browser: w.tenant.openAsOperator()}
-		w.call("POST", "/connection-requests", `{"just_in_time":true,"domains":["`+domain+`"],"saml":{"metadata_url":"`+
-			w.idp.Settings().URL+samltest.PathMetadata+`"}}`, &s.request)
-		wantTexts(t, s.test(idpAccount{id: "id-bob", email: "bob@" + domain}), texts...)
+		s := &pendingSwitch{workforce: w, browser: w.tenant.OpenAsOperator()}
+		w.Call("POST", "/connection-requests", `{"just_in_time":true,"domains":["`+domain+`"],"saml":{"metadata_url":"`+
+			w.IdP.Settings().URL+samltest.PathMetadata+`"}}`, &s.request)
+		WantTexts(t, s.test(idpAccount{id: "id-bob", email: "bob@" + domain}), texts...)
 		if want := domain == "acme.example"; s.request.TakesOver != want || s.hasWarning() != want {
 			t.Errorf("%s: takes_over_users is %t, and the warning %t", domain, s.request.TakesOver, s.hasWarning())
 		}
-		w.call("DELETE", "/connection-requests/"+s.request.ID, "", nil)
+		w.Call("DELETE", "/connection-requests/"+s.request.ID, "", nil)
 	}
 }
 
@@ -277,10 +277,10 @@ func TestSwitchTest_warnsIfTheUsersConnectionIsAlreadyDisabled(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	w.wantNewUser(idpAccount{id: "id-ann", email: "ann@acme.example"})
-	w.call("POST", "/connections/"+w.connection.ID+"/disable", `{}`, nil)
-	s := &pendingSwitch{workforce: w, browser: w.tenant.openAsOperator()}
-	w.call("POST", "/connection-requests", `{"domains":["acme.example"],"saml":{"metadata_url":"`+
-		w.idp.Settings().URL+samltest.PathMetadata+`"}}`, &s.request)
+	w.Call("POST", "/connections/"+w.Connection.ID+"/disable", `{}`, nil)
+	s := &pendingSwitch{workforce: w, browser: w.tenant.OpenAsOperator()}
+	w.Call("POST", "/connection-requests", `{"domains":["acme.example"],"saml":{"metadata_url":"`+
+		w.IdP.Settings().URL+samltest.PathMetadata+`"}}`, &s.request)
 	if !s.hasWarning() {
 		t.Error("the page has no warning")
 	}
