@@ -8,11 +8,13 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"domicile/test/product/regiontest"
 )
 
 // newRateLimitedEnv returns an admin test environment with rate limits enabled and the clock stopped.
-func newRateLimitedEnv(t *testing.T) *AdminEnv {
-	env := NewAdminEnv(t)
+func newRateLimitedEnv(t *testing.T) *regiontest.AdminEnv {
+	env := regiontest.NewAdminEnv(t)
 	env.Ledger.Stop(time.Now())
 	env.RateLimited = true
 	env.ReplaceNodes(1)
@@ -23,20 +25,20 @@ func newRateLimitedEnv(t *testing.T) *AdminEnv {
 // organizations are not affected.
 func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	env := newRateLimitedEnv(t)
-	version := env.MustDo(http.StatusOK, AdminRequest{Method: "GET", Path: "/api/v1/settings"})["version"].(float64)
-	env.MustDo(http.StatusOK, AdminRequest{Method: "PUT", Path: "/api/v1/settings",
+	version := env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: "/api/v1/settings"})["version"].(float64)
+	env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "PUT", Path: "/api/v1/settings",
 		Body: `{"request_rate":3,"version":` + strconv.Itoa(int(version)) + `}`})
 	base := map[string]string{}
 	token := map[string]string{}
 	for _, slug := range []string{"noisy", "quiet"} {
 		path := env.CreateOrganization(slug)
-		created := env.MustDo(http.StatusCreated, AdminRequest{
+		created := env.MustDo(http.StatusCreated, regiontest.AdminRequest{
 			Method: "POST", Path: path + "/scim-tokens", Body: `{"name":"idp"}`,
 		})
 		base[slug], token[slug] = "/scim/v2/"+path[strings.LastIndex(path, "/")+1:], "Bearer "+created["token"].(string)
 	}
-	get := func(slug, path string) Reply {
-		return env.Do(AdminRequest{Method: "GET", Path: base[slug] + path, Token: token[slug]})
+	get := func(slug, path string) regiontest.Reply {
+		return env.Do(regiontest.AdminRequest{Method: "GET", Path: base[slug] + path, Token: token[slug]})
 	}
 	for range 6 {
 		if got := get("noisy", "/Users"); got.Status != http.StatusOK {
@@ -55,13 +57,13 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	if got := get("quiet", "/Users"); got.Status != http.StatusOK {
 		t.Errorf("other organization: %d %s", got.Status, got.Body)
 	}
-	if got := env.Do(AdminRequest{
+	if got := env.Do(regiontest.AdminRequest{
 		Method: "GET", Path: base["noisy"] + "/Users", Token: "Bearer wrong",
 	}); got.Status != http.StatusUnauthorized {
 		t.Errorf("invalid token: %d, want 401; only authenticated callers may see rate limits", got.Status)
 	}
 	for range 10 { // unauthenticated requests do not count toward the limit
-		env.Do(AdminRequest{Method: "GET", Path: base["quiet"] + "/Users", Token: "Bearer wrong"})
+		env.Do(regiontest.AdminRequest{Method: "GET", Path: base["quiet"] + "/Users", Token: "Bearer wrong"})
 	}
 	for range 5 {
 		if got := get("quiet", "/Users"); got.Status != http.StatusOK {
@@ -79,7 +81,7 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	}
 }
 
-func checkRateLimited(t *testing.T, path string, got Reply) {
+func checkRateLimited(t *testing.T, path string, got regiontest.Reply) {
 	t.Helper()
 	var body struct {
 		Schemas []string `json:"schemas"`
@@ -97,8 +99,8 @@ func checkRateLimited(t *testing.T, path string, got Reply) {
 func TestAPI_limitsOutboundRequests(t *testing.T) {
 	env := newRateLimitedEnv(t)
 	mine, other := env.NewOrgFixture("mine"), env.NewOrgFixture("other")
-	check := func(f *OrgFixture) AdminRequest {
-		return AdminRequest{
+	check := func(f *regiontest.OrgFixture) regiontest.AdminRequest {
+		return regiontest.AdminRequest{
 			Method: "GET", Path: f.Path + "/connection-requests/" + f.Params["request"] + "/discovery",
 			Session: f.Owner, Site: "same-origin",
 		}
@@ -107,7 +109,7 @@ func TestAPI_limitsOutboundRequests(t *testing.T) {
 		env.MustDo(http.StatusOK, check(mine))
 	}
 	body := `{"issuer":"https://idp.example","client_id":"x","client_secret":"y"}`
-	for _, a := range []AdminRequest{
+	for _, a := range []regiontest.AdminRequest{
 		check(mine),
 		{Method: "POST", Path: mine.Path + "/connection-requests", Session: mine.BreakGlass, Site: "same-origin", Body: body},
 		{

@@ -9,10 +9,11 @@ import (
 	"testing"
 
 	"domicile/httpapi"
+	"domicile/test/product/regiontest"
 )
 
 func TestUnknownRoute_errorFormatDependsOnPath(t *testing.T) {
-	env := NewAdminEnv(t)
+	env := regiontest.NewAdminEnv(t)
 	for _, test := range []struct {
 		method, path, mediaType string
 		status                  int
@@ -31,7 +32,7 @@ func TestUnknownRoute_errorFormatDependsOnPath(t *testing.T) {
 		{"GET", "/apidocs", "text/html; charset=utf-8", http.StatusNotFound},
 	} {
 		t.Run(test.method+" "+test.path, func(t *testing.T) {
-			got := env.Do(AdminRequest{Method: test.method, Path: test.path})
+			got := env.Do(regiontest.AdminRequest{Method: test.method, Path: test.path})
 			if got.Status != test.status || got.Header.Get("Content-Type") != test.mediaType {
 				t.Fatalf("%d %s\n%s", got.Status, got.Header.Get("Content-Type"), got.Body)
 			}
@@ -46,9 +47,9 @@ func TestUnknownRoute_errorFormatDependsOnPath(t *testing.T) {
 }
 
 func TestMiddleware_setsSecurityHeaders(t *testing.T) {
-	env := NewAdminEnv(t)
+	env := regiontest.NewAdminEnv(t)
 	for path, want := range map[string]map[string]string{
-		OrganizationsPath: {
+		regiontest.OrganizationsPath: {
 			"Cache-Control": "no-store", "X-Content-Type-Options": "nosniff", "Strict-Transport-Security": "max-age=31536000",
 			"Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'", "Content-Type": "application/json",
 		},
@@ -58,7 +59,7 @@ func TestMiddleware_setsSecurityHeaders(t *testing.T) {
 		},
 		"/api/v1/openapi.json": {"Cache-Control": "public, max-age=300", "Content-Type": "application/json"},
 	} {
-		got := env.Do(AdminRequest{Method: "GET", Path: path})
+		got := env.Do(regiontest.AdminRequest{Method: "GET", Path: path})
 		for name, value := range want {
 			if got.Header.Get(name) != value {
 				t.Errorf("%s: %s is %q, want %q", path, name, got.Header.Get(name), value)
@@ -68,44 +69,46 @@ func TestMiddleware_setsSecurityHeaders(t *testing.T) {
 			t.Errorf("%s: request id %q", path, got.Header.Get("X-Request-Id"))
 		}
 	}
-	if !strings.Contains(env.Do(AdminRequest{Method: "GET", Path: "/nothing"}).Header.Get("Content-Security-Policy"),
+	if !strings.Contains(env.Do(regiontest.AdminRequest{Method: "GET", Path: "/nothing"}).Header.Get("Content-Security-Policy"),
 		"frame-ancestors 'none'") {
 		t.Error("a page may be framed")
 	}
 }
 
 func TestMiddleware_normalizesOnlySCIMPaths(t *testing.T) {
-	env := NewAdminEnv(t)
+	env := regiontest.NewAdminEnv(t)
 	for _, path := range []string{
 		"/scim/v2/x/Schemas/", "/scim/v2/x//Schemas", "/scim//v2/x/Schemas//", "/scim/v2/x/Schemas?",
 	} {
-		if got := env.Do(AdminRequest{Method: "GET", Path: path, Token: "-"}); got.Status != http.StatusOK {
+		if got := env.Do(regiontest.AdminRequest{Method: "GET", Path: path, Token: "-"}); got.Status != http.StatusOK {
 			t.Errorf("%s: %d %s", path, got.Status, got.Body)
 		}
 	}
 	for _, path := range []string{"//api/v1/organizations", "/api/v1/organizations/"} {
-		if got := env.Do(AdminRequest{Method: "GET", Path: path}); got.Status != http.StatusNotFound {
+		if got := env.Do(regiontest.AdminRequest{Method: "GET", Path: path}); got.Status != http.StatusNotFound {
 			t.Errorf("%s: %d %s", path, got.Status, got.Body)
 		}
 	}
 }
 
 func TestMiddleware_servesHEADWithoutBody(t *testing.T) {
-	env := NewAdminEnv(t)
-	got := env.Do(AdminRequest{Method: "HEAD", Path: OrganizationsPath})
+	env := regiontest.NewAdminEnv(t)
+	got := env.Do(regiontest.AdminRequest{Method: "HEAD", Path: regiontest.OrganizationsPath})
 	if got.Status != http.StatusOK || got.Body != "" {
 		t.Fatalf("%d %q", got.Status, got.Body)
 	}
 }
 
 func TestMiddleware_closesConnectionsWhileDraining(t *testing.T) {
-	env := NewAdminEnv(t)
-	if got := env.Do(AdminRequest{Method: "GET", Path: OrganizationsPath}); got.Header.Get("Connection") != "" {
+	env := regiontest.NewAdminEnv(t)
+	if got := env.Do(regiontest.AdminRequest{
+		Method: "GET", Path: regiontest.OrganizationsPath,
+	}); got.Header.Get("Connection") != "" {
 		t.Fatal("a ready node closes connections")
 	}
 	env.NotReady.Store(true)
-	req := httptest.NewRequest("GET", OrganizationsPath, nil)
-	req.Header.Set("Authorization", "Bearer "+OperatorToken)
+	req := httptest.NewRequest("GET", regiontest.OrganizationsPath, nil)
+	req.Header.Set("Authorization", "Bearer "+regiontest.OperatorToken)
 	recorder := httptest.NewRecorder()
 	env.Nodes[0].ServeHTTP(recorder, req)
 	if recorder.Code != http.StatusOK || recorder.Header().Get("Connection") != "close" {
@@ -114,13 +117,13 @@ func TestMiddleware_closesConnectionsWhileDraining(t *testing.T) {
 }
 
 func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
-	env := NewAdminEnv(t)
+	env := regiontest.NewAdminEnv(t)
 	path := env.CreateOrganization("acme")
-	env.Do(AdminRequest{Method: "GET", Path: path + "?email=someone@acme.example"})
-	env.Do(AdminRequest{Method: "GET", Path: OrganizationsPath + "/someone@acme.example"})
-	env.Do(AdminRequest{Method: "POST", Path: OrganizationsPath, Body: `{"slug":"acme","name":"x"}`})
+	env.Do(regiontest.AdminRequest{Method: "GET", Path: path + "?email=someone@acme.example"})
+	env.Do(regiontest.AdminRequest{Method: "GET", Path: regiontest.OrganizationsPath + "/someone@acme.example"})
+	env.Do(regiontest.AdminRequest{Method: "POST", Path: regiontest.OrganizationsPath, Body: `{"slug":"acme","name":"x"}`})
 	logs := env.Logs.String()
-	if strings.Contains(logs, "someone") || strings.Contains(logs, OperatorToken) {
+	if strings.Contains(logs, "someone") || strings.Contains(logs, regiontest.OperatorToken) {
 		t.Fatalf("the logs contain an email address or a token:\n%s", logs)
 	}
 	var last map[string]any
@@ -133,7 +136,7 @@ func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
 			t.Fatalf("event %v", last)
 		}
 	}
-	if last["route"] != OrganizationsPath || last["status"] != float64(409) || last["error"] != "conflict" ||
+	if last["route"] != regiontest.OrganizationsPath || last["status"] != float64(409) || last["error"] != "conflict" ||
 		last["outcome"] != "refused" {
 		t.Fatalf("event %v", last)
 	}
@@ -159,7 +162,7 @@ func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
 }
 
 func TestNew_rejectsMissingDependencies(t *testing.T) {
-	complete := NewAdminEnv(t).Nodes[0].Services().HTTP
+	complete := regiontest.NewAdminEnv(t).Nodes[0].Services().HTTP
 	for name, removeDep := range map[string]func(*httpapi.Deps){
 		"no service": func(d *httpapi.Deps) { d.Console = nil },
 		"no clock":   func(d *httpapi.Deps) { d.Now = nil },
@@ -178,7 +181,7 @@ func TestNew_rejectsMissingDependencies(t *testing.T) {
 // BenchmarkWalk measures the overhead of the middleware. It requests the public OpenAPI document, because that handler
 // does nothing but a single write.
 func BenchmarkWalk(b *testing.B) {
-	env := NewAdminEnv(b)
+	env := regiontest.NewAdminEnv(b)
 	req := httptest.NewRequest("GET", "/api/v1/openapi.json", nil)
 	w := &discardWriter{header: make(http.Header)}
 	b.ReportAllocs()

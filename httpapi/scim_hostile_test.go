@@ -14,6 +14,7 @@ import (
 
 	"domicile/scim"
 	"domicile/scim/scimtest"
+	"domicile/test/product/regiontest"
 )
 
 // hostileRequest is a malicious SCIM request, together with the acceptable response status codes.
@@ -30,7 +31,7 @@ const maxAllocBytes = 1 << 30
 // wantRejected sends a request and checks that it is rejected quickly and within the memory limit. The response must be
 // a SCIM error with one of the expected status codes. Its body must repeat the status and include a detail, plus a
 // scimType if the status is 400.
-func wantRejected(env *SCIMEnv, t *testing.T, h hostileRequest) {
+func wantRejected(env *regiontest.SCIMEnv, t *testing.T, h hostileRequest) {
 	t.Helper()
 	defer scimtest.StartCPUTimeCheck(t, h.method+" "+h.path)()
 	var before, after runtime.MemStats
@@ -83,9 +84,9 @@ func wantRejected(env *SCIMEnv, t *testing.T, h hostileRequest) {
 
 // newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, along with their paths. It also
 // returns a function that lists all users and groups, so that tests can check that nothing has changed.
-func newPopulatedSCIMEnv(t *testing.T) (env *SCIMEnv, user, group string, state func() string) {
+func newPopulatedSCIMEnv(t *testing.T) (env *regiontest.SCIMEnv, user, group string, state func() string) {
 	t.Helper()
-	env = NewSCIMEnv(t)
+	env = regiontest.NewSCIMEnv(t)
 	create := func(path, body string) string {
 		r := send(env, t, "POST", path, body, nil)
 		if r.StatusCode != http.StatusCreated {

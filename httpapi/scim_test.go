@@ -1,7 +1,6 @@
 package httpapi_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -11,106 +10,15 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/fsm/command"
-	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
-	"domicile/internal/seal"
 	"domicile/scim"
-	"domicile/scim/scimtest"
+	"domicile/test/product/regiontest"
 )
-
-// SCIMEnv is a test region with an organization and a SCIM token, for making requests as an identity provider would.
-type SCIMEnv struct {
-	*Env
-	Org   directory.OrganizationID
-	Token string
-}
-
-func NewSCIMEnv(t testing.TB) *SCIMEnv {
-	t.Helper()
-	env := &SCIMEnv{Env: NewEnv(t, true)}
-	env.Org, env.Token = env.CreateOrganization(directory.ProfileInterop)
-	return env
-}
-
-// CreateOrganization creates an organization and returns its ID and a SCIM token.
-func (env *SCIMEnv) CreateOrganization(profile directory.SCIMProfile) (directory.OrganizationID, string) {
-	env.T.Helper()
-	org := directory.OrganizationID(seal.NewID())
-	env.Ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
-		Slug: "o-" + string(org[:8]), Name: "Organization", Profile: profile, SCIM: directory.SCIMActive,
-	}})
-	return org, env.CreateSCIMToken(org)
-}
-
-// CreateSCIMToken creates a SCIM token for the organization and returns it.
-func (e *Env) CreateSCIMToken(org directory.OrganizationID) string {
-	e.T.Helper()
-	secret, hash := seal.MintToken("dom_" + Identity.Region + "_")
-	e.Ledger.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
-		ID: directory.TokenID(seal.NewID()), Hash: directory.Hash(hash), Name: "test", Hint: "test",
-	}}})
-	return secret.Reveal()
-}
-
-func (env *SCIMEnv) BaseURL(org directory.OrganizationID) string {
-	return env.Server.URL + "/scim/v2/" + string(org)
-}
-
-// TestSCIMConversations replays typical request sequences from identity providers over real HTTP.
-func TestSCIMConversations(t *testing.T) {
-	env := NewSCIMEnv(t)
-	conversations, err := scimtest.Conversations()
-	if err != nil {
-		t.Fatal(err)
-	}
-	runner := scimtest.Runner{Tenant: func(_ context.Context, profile string) (scimtest.Tenant, error) {
-		orgProfile := map[string]directory.SCIMProfile{
-			"entra": directory.ProfileEntra, "strict": directory.ProfileStrict,
-		}[profile]
-		if orgProfile == "" {
-			orgProfile = directory.ProfileInterop
-		}
-		org, token := env.CreateOrganization(orgProfile)
-		return scimtest.Tenant{Base: env.BaseURL(org), Token: token}, nil
-	}}
-	report := runner.RunAll(t.Context(), conversations)
-	for _, failure := range report.Failures() {
-		t.Error(failure)
-	}
-	var table strings.Builder
-	if err := report.Tally().Print(&table); err != nil {
-		t.Fatal(err)
-	}
-	t.Log("\n" + table.String())
-}
-
-// The SCIM request sequences must also pass with the strict profile, unless they depend on a quirk.
-func TestSCIMConversations_passWithStrictProfile(t *testing.T) {
-	env := NewSCIMEnv(t)
-	conversations, err := scimtest.Conversations()
-	if err != nil {
-		t.Fatal(err)
-	}
-	runner := scimtest.Runner{Tenant: func(context.Context, string) (scimtest.Tenant, error) {
-		org, token := env.CreateOrganization(directory.ProfileStrict)
-		return scimtest.Tenant{Base: env.BaseURL(org), Token: token}, nil
-	}}
-	needsQuirk := map[string]bool{"entra-02-create-default-mapping": true}
-	for _, c := range conversations {
-		if needsQuirk[c.ID] || c.IdP == "interop" {
-			continue
-		}
-		for _, failure := range runner.Run(t.Context(), c).Failures {
-			t.Error(failure)
-		}
-	}
-}
 
 // This test covers the SCIM behavior that the HTTP layer implements, such as routing, media types, size limits and
 // response headers.
 func TestSCIMOverHTTP_validatesAndRoutesRequests(t *testing.T) {
-	env := NewSCIMEnv(t)
+	env := regiontest.NewSCIMEnv(t)
 	const user = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"%s"}`
 	first := send(env, t, "POST", "/Users", fmt.Sprintf(user, "first"), nil)
 	if first.StatusCode != http.StatusCreated {
@@ -239,7 +147,7 @@ func TestSCIMOverHTTP_validatesAndRoutesRequests(t *testing.T) {
 
 // The sync log records each request's ID and user agent, even if the HTTP layer rejects the request.
 func TestSCIMOverHTTP_recordsRequestsInSyncLog(t *testing.T) {
-	env := NewSCIMEnv(t)
+	env := regiontest.NewSCIMEnv(t)
 	agent := map[string]string{"User-Agent": "Okta SCIM Client 1.0.0 (Linux)"}
 	created := send(env, t, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a"}`, agent)
 	agent["Content-Type"] = "text/xml"
@@ -273,7 +181,7 @@ func TestSCIMOverHTTP_recordsRequestsInSyncLog(t *testing.T) {
 }
 
 // send sends a request to a path under the organization's SCIM base URL. Headers with an empty value are omitted.
-func send(env *SCIMEnv, t testing.TB, method, path, body string, headers map[string]string) *http.Response {
+func send(env *regiontest.SCIMEnv, t testing.TB, method, path, body string, headers map[string]string) *http.Response {
 	t.Helper()
 	r := env.NewRequest(method, env.BaseURL(env.Org)+path, body, "Authorization", "Bearer "+env.Token)
 	if body != "" {
@@ -296,12 +204,13 @@ func send(env *SCIMEnv, t testing.TB, method, path, body string, headers map[str
 
 // BenchmarkSCIMGet measures fetching a user by ID, without network I/O. The user is in two groups.
 func BenchmarkSCIMGet(b *testing.B) {
-	env := NewSCIMEnv(b)
+	env := regiontest.NewSCIMEnv(b)
 	_, id, _ := strings.Cut(send(env, b, "POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"u"}`, nil).Header.Get("Location"), "/Users/")
 	for _, name := range []string{"a", "b"} {
 		send(env, b, "POST", "/Groups",
-			fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[{"value":%q}]}`, name, id), nil)
+			fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[{"value":%q}]}`,
+				name, id), nil)
 	}
 	r := httptest.NewRequest("GET", env.BaseURL(env.Org)+"/Users/"+id, nil)
 	r.Header.Set("Authorization", "Bearer "+env.Token)

@@ -19,20 +19,25 @@ const (
 	connection = "admin/connection"
 	egress     = "internal/egress"
 	e2e        = "test/e2e" // real processes: three nodes, or two regions
-	httpapi    = "httpapi"  // two nodes that share a ledger, with a real identity provider and browser
 	oidc       = "oidc"
 	saml       = "internal/saml"
+
+	// These suites have two nodes that share a ledger, with a real identity provider and browser.
+	appsSuite   = "test/product/apps"
+	attackSuite = "test/product/attacks"
+	samlSuite   = "test/product/saml"
+	signInSuite = "test/product/signin"
 )
 
 // maliciousResponseTestRef returns a reference to the sign-in subtests in which the identity provider sends a malicious
 // response. The names of these subtests start with the attack number.
 func maliciousResponseTestRef(number, minCount int) testRef {
-	return testRef{httpapi, fmt.Sprintf("TestAttacks_maliciousProviderResponsesAreRejected/%02d_", number), minCount}
+	return testRef{attackSuite, fmt.Sprintf("TestAttacks_maliciousProviderResponsesAreRejected/%02d_", number), minCount}
 }
 
 // maliciousDiscoveryTestRef is like maliciousResponseTestRef, but for the identity provider's discovery document.
 func maliciousDiscoveryTestRef(number, minCount int) testRef {
-	return testRef{httpapi, fmt.Sprintf("TestAttacks_invalidDiscoveryDocumentIsRejected/%02d_", number), minCount}
+	return testRef{attackSuite, fmt.Sprintf("TestAttacks_invalidDiscoveryDocumentIsRejected/%02d_", number), minCount}
 }
 
 // cases lists the attacks by number. Test names contain these numbers, so do not renumber them.
@@ -47,7 +52,7 @@ var cases = [...]attack{
 	5: {"audience or authorized party is another client", []testRef{maliciousResponseTestRef(5, 4)}},
 	6: {
 		"nonce that is missing, wrong, or from another browser",
-		[]testRef{maliciousResponseTestRef(6, 2), {httpapi, "TestAttack06_nonceFromAnotherBrowserIsRejected", 1}},
+		[]testRef{maliciousResponseTestRef(6, 2), {attackSuite, "TestAttack06_nonceFromAnotherBrowserIsRejected", 1}},
 	},
 	7:  {"token from the future, from long ago, or without timestamps", []testRef{maliciousResponseTestRef(7, 6)}},
 	8:  {"subject missing, empty, too long or a number", []testRef{maliciousResponseTestRef(8, 4)}},
@@ -55,77 +60,77 @@ var cases = [...]attack{
 	10: {"access token hash or code hash does not match", []testRef{maliciousResponseTestRef(10, 2)}},
 	11: {"userinfo that describes another user or overrides the token", []testRef{maliciousResponseTestRef(11, 4)}},
 	12: {"logout or access token used as an ID token, and vice versa", []testRef{
-		maliciousResponseTestRef(12, 6), {httpapi, "TestAttack12_tokensOfWrongTypeAreRejected", 12},
+		maliciousResponseTestRef(12, 6), {signInSuite, "TestAttack12_tokensOfWrongTypeAreRejected", 12},
 	}},
 	13: {
 		"callback from another browser, or without a transaction",
-		[]testRef{{httpapi, "TestAttack13_callbackFromAnotherBrowserIsRefused", 5}},
+		[]testRef{{attackSuite, "TestAttack13_callbackFromAnotherBrowserIsRefused", 5}},
 	},
 	14: {
 		"one connection's transaction used at another connection's callback",
-		[]testRef{{httpapi, "TestAttack14_callbackForAnotherConnectionIsRefused", 1}},
+		[]testRef{{attackSuite, "TestAttack14_callbackForAnotherConnectionIsRefused", 1}},
 	},
 	15: {"mix-up at a shared redirect URI; the honest provider sends its issuer", []testRef{
-		maliciousResponseTestRef(15, 1), {httpapi, "TestAttack15_preventsMixUpWithSharedRedirectURI", 3},
+		maliciousResponseTestRef(15, 1), {attackSuite, "TestAttack15_preventsMixUpWithSharedRedirectURI", 3},
 	}},
 	16: {"mix-up where the provider does not send its issuer", []testRef{
-		{httpapi, "TestAttack16_preventsMixUpWithoutIssuerParameter", 1},
-		{httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
-		{httpapi, "TestAttack16_issuerParameterRemainsRequired", 1},
+		{attackSuite, "TestAttack16_preventsMixUpWithoutIssuerParameter", 1},
+		{attackSuite, "TestAttack16_sharedRedirectURIRequiresReview", 1},
+		{attackSuite, "TestAttack16_issuerParameterRemainsRequired", 1},
 	}},
 	17: {
 		"discovery names another provider's authorization endpoint",
-		[]testRef{{httpapi, "TestAttack17_preventsMixUpViaDiscoveryDocument", 1}},
+		[]testRef{{attackSuite, "TestAttack17_preventsMixUpViaDiscoveryDocument", 1}},
 	},
 	18: {"response has no issuer although the provider advertises it", []testRef{maliciousResponseTestRef(18, 1)}},
 	19: {
 		"duplicate callback parameters",
-		[]testRef{maliciousResponseTestRef(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}},
+		[]testRef{maliciousResponseTestRef(19, 1), {attackSuite, "TestAttack19_duplicateParametersAreRejected", 4}},
 	},
 	20: {"replayed callback, including on two nodes at once", []testRef{
-		{httpapi, "TestAttack20_replayedCallbackIsRefused", 1}, {httpapi, "TestAttack20_refusesReplayOnTwoNodesAtOnce", 1},
+		{attackSuite, "TestAttack20_replayedCallbackIsRefused", 1}, {attackSuite, "TestAttack20_refusesReplayOnTwoNodesAtOnce", 1},
 		{e2e, "TestAttack20_callbackSucceedsOnceAcrossNodes", 1},
 	}},
 	21: {
 		"callback after the connection was disabled or changed",
-		[]testRef{{httpapi, "TestAttack21_connectionChangeAbortsPendingSignIn", 6}},
+		[]testRef{{attackSuite, "TestAttack21_connectionChangeAbortsPendingSignIn", 6}},
 	},
 	22: {
 		"transaction cookie that is modified, expired, renamed or cross-region",
-		[]testRef{{httpapi, "TestAttack22_invalidTransactionCookieIsRefused", 7}},
+		[]testRef{{attackSuite, "TestAttack22_invalidTransactionCookieIsRefused", 7}},
 	},
-	23: {"provider that ignores the PKCE challenge", []testRef{{httpapi, "TestAttack23_rejectsStolenCodeEvenWithoutPKCE", 4}}},
+	23: {"provider that ignores the PKCE challenge", []testRef{{attackSuite, "TestAttack23_rejectsStolenCodeEvenWithoutPKCE", 4}}},
 	24: {
 		"one tenant's provider asserts another tenant's email address",
-		[]testRef{{httpapi, "TestAttack24_preventsCrossTenantSignIn", 1}},
+		[]testRef{{attackSuite, "TestAttack24_preventsCrossTenantSignIn", 1}},
 	},
 	25: {"same host, different directory tenant", []testRef{
-		{httpapi, "TestAttack25_otherEntraTenantCannotImpersonateUser", 5},
-		{httpapi, "TestAttack25_reassignedEmailCannotTakeOverAccount", 1},
+		{attackSuite, "TestAttack25_otherEntraTenantCannotImpersonateUser", 5},
+		{attackSuite, "TestAttack25_reassignedEmailCannotTakeOverAccount", 1},
 	}},
-	26: {"multi-tenant authority submitted", []testRef{{httpapi, "TestAttack26_multiTenantIssuerIsRejected", 1}}},
+	26: {"multi-tenant authority submitted", []testRef{{attackSuite, "TestAttack26_multiTenantIssuerIsRejected", 1}}},
 	27: {
 		"account from outside the organization at a shared provider",
-		[]testRef{{httpapi, "TestAttack27_refusesGoogleAccountOutsideHostedDomain", 13}},
+		[]testRef{{attackSuite, "TestAttack27_refusesGoogleAccountOutsideHostedDomain", 13}},
 	},
 	28: {
 		"new subject with the email address of a linked user",
-		[]testRef{{httpapi, "TestAttack28_reusedEmailCannotTakeOverAccount", 1}},
+		[]testRef{{attackSuite, "TestAttack28_reusedEmailCannotTakeOverAccount", 1}},
 	},
 	29: {"victim's email address, unverified", []testRef{maliciousResponseTestRef(29, 1)}},
 	30: {
 		"account preregistered with the victim's email address",
-		[]testRef{{httpapi, "TestAttack30_preventsAccountPreHijacking", 4}},
+		[]testRef{{attackSuite, "TestAttack30_preventsAccountPreHijacking", 4}},
 	},
-	31: {"look-alike email addresses", []testRef{{httpapi, "TestAttack31_lookalikeEmailAddressesDoNotMatch", 14}}},
-	32: {"user name of the administrator or the root user", []testRef{{httpapi, "TestAttack32_idpCannotSignInAsRoot", 1}}},
+	31: {"look-alike email addresses", []testRef{{attackSuite, "TestAttack31_lookalikeEmailAddressesDoNotMatch", 14}}},
+	32: {"user name of the administrator or the root user", []testRef{{attackSuite, "TestAttack32_idpCannotSignInAsRoot", 1}}},
 	33: {"user deactivated by SCIM, valid token, just-in-time creation enabled", []testRef{
-		{httpapi, "TestAttack33_deactivatedUserCannotSignIn", 1}, {httpapi, "TestAttack33_removedUsersCannotReturnViaJIT", 1},
+		{attackSuite, "TestAttack33_deactivatedUserCannotSignIn", 1}, {attackSuite, "TestAttack33_removedUsersCannotReturnViaJIT", 1},
 	}},
-	34: {"foreign or numeric SCIM IDs", []testRef{{httpapi, "TestAttack34_externalIDsAreOpaqueAndIsolated", 11}}},
+	34: {"foreign or numeric SCIM IDs", []testRef{{attackSuite, "TestAttack34_externalIDsAreOpaqueAndIsolated", 11}}},
 	35: {
 		"SCIM changes the email address of an invited user",
-		[]testRef{{httpapi, "TestAttack35_scimCannotTakeOverInvitedUser", 4}},
+		[]testRef{{attackSuite, "TestAttack35_scimCannotTakeOverInvitedUser", 4}},
 	},
 	36: {
 		"deactivation while 100 requests are in flight on all nodes",
@@ -138,98 +143,98 @@ var cases = [...]attack{
 		{egress, "TestAttack38_classifiesAddresses", 1},
 		{egress, "TestAttack38_rejectsUnsafeURLsAndResponses", 19},
 		{egress, "TestAttack38_dialRejectsDisallowedAddresses", 1},
-		{httpapi, "TestAttack38_internalIssuersAreRejected", 3},
-		{httpapi, "TestAttack38_blocksInternalURLsInDiscoveryDocument", 4},
+		{attackSuite, "TestAttack38_internalIssuersAreRejected", 3},
+		{attackSuite, "TestAttack38_blocksInternalURLsInDiscoveryDocument", 4},
 	}},
 	39: {"discovery or token endpoint that redirects", []testRef{
 		maliciousResponseTestRef(39, 1),
 		maliciousDiscoveryTestRef(39, 1),
 		{egress, "TestAttack39_redirectIsNotFollowed", 1},
 		{connection, "TestAttack39_discoveryDoesNotFollowRedirects", 1},
-		{httpapi, "TestAttack39_blocksRedirectToInternalHost", 4},
-		{httpapi, "TestAttack39_blocksRedirectDuringRegistration", 1},
+		{attackSuite, "TestAttack39_blocksRedirectToInternalHost", 4},
+		{attackSuite, "TestAttack39_blocksRedirectDuringRegistration", 1},
 	}},
 	40: {"DNS records that change between check and connection (rebinding)", []testRef{
-		{egress, "TestAttack40_blocksDNSRebinding", 1}, {httpapi, "TestAttack40_blocksDNSRebindingDuringRegistration", 31},
-		{httpapi, "TestAttack40_blocksDNSRebindingDuringSignIn", 4},
+		{egress, "TestAttack40_blocksDNSRebinding", 1}, {attackSuite, "TestAttack40_blocksDNSRebindingDuringRegistration", 31},
+		{attackSuite, "TestAttack40_blocksDNSRebindingDuringSignIn", 4},
 	}},
 	41: {"endless, slow or deeply nested documents", []testRef{
 		maliciousResponseTestRef(41, 1),
 		maliciousDiscoveryTestRef(41, 4),
 		{egress, "TestAttack41_enforcesPerRequestSizeLimit", 1},
 		{egress, "TestAttack41_slowResponsesTimeOut", 3},
-		{httpapi, "TestAttack41_endlessResponsesAreCutOff", 4},
-		{httpapi, "TestAttack41_isolatesSlowIdentityProvider", 2},
+		{attackSuite, "TestAttack41_endlessResponsesAreCutOff", 4},
+		{attackSuite, "TestAttack41_isolatesSlowIdentityProvider", 2},
 	}},
 	42: {"ten thousand tokens with unknown kids", []testRef{
-		{httpapi, "TestAttack42_limitsKeyFetchesUnderLoad", 1},
-		{httpapi, "TestAttack42_limitsFetchesForUnknownKeyIDs", 1},
+		{attackSuite, "TestAttack42_limitsKeyFetchesUnderLoad", 1},
+		{attackSuite, "TestAttack42_limitsFetchesForUnknownKeyIDs", 1},
 	}},
 	43: {"key set unavailable during rotation or at a cold start", []testRef{
-		{httpapi, "TestAttack43_signInSurvivesKeyRotationAndOutage", 1},
+		{attackSuite, "TestAttack43_signInSurvivesKeyRotationAndOutage", 1},
 		{oidc, "TestAttack43_restartedNodeUsesStoredMetadata", 1},
 		{oidc, "TestAttack43_restartedNodeToleratesUnresponsiveIdP", 1},
 	}},
 	44: {"token endpoint changed while the stored secret is retained", []testRef{
-		{httpapi, "TestAttack44_secretIsNeverSentToAnotherIdP", 1},
+		{attackSuite, "TestAttack44_secretIsNeverSentToAnotherIdP", 1},
 		{connection, "TestAttack44_preventsSecretReuseInConnection", 2},
 		{connection, "TestAttack44_preventsSecretReuseInRequest", 3},
 	}},
 	45: {"return URLs that leave the origin", []testRef{
 		{oidc, "TestAttack45_sanitizesReturnURL", 1},
 		{oidc, "TestAttack45_preventsOpenRedirects", 1},
-		{httpapi, "TestAttack45_preventsOpenRedirectAfterSignIn", 1},
-		{httpapi, "TestAttack45_preventsOpenRedirectsViaReturnURL", 9},
-		{httpapi, "TestAttack45_applicationURIsMustMatchExactly", 1},
+		{attackSuite, "TestAttack45_preventsOpenRedirectAfterSignIn", 1},
+		{attackSuite, "TestAttack45_preventsOpenRedirectsViaReturnURL", 9},
+		{attackSuite, "TestAttack45_applicationURIsMustMatchExactly", 1},
 	}},
 	46: {"session or transaction planted before sign-in", []testRef{
-		{httpapi, "TestAttack46_preventsSessionFixation", 1}, {httpapi, "TestAttack46_plantedCookieCannotHijackSignIn", 6},
+		{attackSuite, "TestAttack46_preventsSessionFixation", 1}, {attackSuite, "TestAttack46_plantedCookieCannotHijackSignIn", 6},
 	}},
-	47: {"cookies from a sibling host", []testRef{{httpapi, "TestAttack47_siblingHostCookiesAreIgnored", 1}}},
+	47: {"cookies from a sibling host", []testRef{{attackSuite, "TestAttack47_siblingHostCookiesAreIgnored", 1}}},
 	48: {"markup in errors, names and claims", []testRef{
 		maliciousResponseTestRef(48, 2),
-		{httpapi, "TestAttack48_markupIsEscaped", 1},
-		{httpapi, "TestAttack48_claimsAreEscapedOnPages", 1},
+		{attackSuite, "TestAttack48_markupIsEscaped", 1},
+		{attackSuite, "TestAttack48_claimsAreEscapedOnPages", 1},
 	}},
 	49: {"forged Host and forwarding headers", []testRef{
-		{httpapi, "TestAttack49_forgedHeadersAreIgnored", 14}, {httpapi, "TestAttack49_emailsIgnoreForgedHeaders", 1},
+		{attackSuite, "TestAttack49_forgedHeadersAreIgnored", 14}, {attackSuite, "TestAttack49_emailsIgnoreForgedHeaders", 1},
 	}},
 	50: {
 		"forged identity headers and tricks at forward-auth",
-		[]testRef{{httpapi, "TestAttack50_forwardAuthIgnoresSpoofedInput", 22}},
+		[]testRef{{appsSuite, "TestAttack50_forwardAuthIgnoresSpoofedInput", 22}},
 	},
-	51: {"forged, wrong or replayed logout tokens", []testRef{{httpapi, "TestAttack51_forgedBackChannelLogoutIsRejected", 32}}},
-	52: {"front-channel logout from any site", []testRef{{httpapi, "TestAttack52_forgedFrontChannelLogoutHasNoEffect", 13}}},
+	51: {"forged, wrong or replayed logout tokens", []testRef{{signInSuite, "TestAttack51_forgedBackChannelLogoutIsRejected", 32}}},
+	52: {"front-channel logout from any site", []testRef{{signInSuite, "TestAttack52_forgedFrontChannelLogoutHasNoEffect", 13}}},
 	53: {"sign-in initiated with a foreign issuer or a malicious target", []testRef{
-		{httpapi, "TestAttack53_maliciousTargetLinkIsIgnored", 1},
-		{httpapi, "TestAttack53_unknownIssuerShowsGenericSignInPage", 1},
+		{attackSuite, "TestAttack53_maliciousTargetLinkIsIgnored", 1},
+		{signInSuite, "TestAttack53_unknownIssuerShowsGenericSignInPage", 1},
 	}},
 	54: {"probing whether a user exists", []testRef{
-		{httpapi, "TestAttack54_usersCannotBeEnumerated", 10},
-		{httpapi, "TestAttack54_refusalsAreIndistinguishable", 1},
-		{httpapi, "TestAttack54_localSignInPreventsUserEnumeration", 1},
+		{attackSuite, "TestAttack54_usersCannotBeEnumerated", 10},
+		{attackSuite, "TestAttack54_refusalsAreIndistinguishable", 1},
+		{signInSuite, "TestAttack54_localSignInPreventsUserEnumeration", 1},
 	}},
 	55: {"break-glass: guessing, reuse, outsiders, subdomains", []testRef{
-		{httpapi, "TestAttack55_breakGlassRequiresEmailCode", 1},
-		{httpapi, "TestAttack55_codesCannotBeBruteForced", 1},
-		{httpapi, "TestAttack55_challengesCannotBeReused", 1},
-		{httpapi, "TestAttack55_removedBreakGlassAddressIsRefused", 1},
-		{httpapi, "TestAttack55_breakGlassSessionIsLimitedAndAudited", 1},
+		{signInSuite, "TestAttack55_breakGlassRequiresEmailCode", 1},
+		{signInSuite, "TestAttack55_codesCannotBeBruteForced", 1},
+		{signInSuite, "TestAttack55_challengesCannotBeReused", 1},
+		{signInSuite, "TestAttack55_removedBreakGlassAddressIsRefused", 1},
+		{signInSuite, "TestAttack55_breakGlassSessionIsLimitedAndAudited", 1},
 	}},
 	56: {"second identity linked without proof of the first", []testRef{
-		{httpapi, "TestAttack56_stolenSessionCannotLinkIdentity", 1},
-		{httpapi, "TestAttack56_ssoSessionCannotChangeLocalCredentials", 1},
+		{attackSuite, "TestAttack56_stolenSessionCannotLinkIdentity", 1},
+		{signInSuite, "TestAttack56_ssoSessionCannotChangeLocalCredentials", 1},
 	}},
 	57: {"secrets in logs, traces, metrics, the Raft log or snapshots", []testRef{
-		{httpapi, "TestAttack57_keepsSensitiveDataOutOfLogs", 1},
+		{appsSuite, "TestAttack57_keepsSensitiveDataOutOfLogs", 1},
 		{e2e, "TestAttack57_nodesLeakNoSecretsOrPersonalData", 1},
 	}},
 	58: {"provider with a self-signed or wrong certificate", []testRef{
-		{egress, "TestAttack58_rejectsUntrustedCertificates", 4}, {httpapi, "TestAttack58_rejectsInvalidTLSCertificates", 4},
+		{egress, "TestAttack58_rejectsUntrustedCertificates", 4}, {attackSuite, "TestAttack58_rejectsInvalidTLSCertificates", 4},
 	}},
 	59: {
 		"revocation of another tenant's users, or for another audience",
-		[]testRef{{httpapi, "TestAttack59_forgedTokenRevocationIsRejected", 26}},
+		[]testRef{{signInSuite, "TestAttack59_forgedTokenRevocationIsRejected", 26}},
 	},
 	60: {
 		"node clock off by 90 seconds",
@@ -239,7 +244,7 @@ var cases = [...]attack{
 	},
 	61: {"access token for an API that the client may not call", []testRef{
 		{apps, "TestAttack61_resourceMustBeCallableAPI", 1}, {apps, "TestAttack61_machineClientCannotExceedItsGrant", 1},
-		{httpapi, "TestAttack61_standardVerifierRejectsOtherAudiences", 1},
+		{appsSuite, "TestAttack61_standardVerifierRejectsOtherAudiences", 1},
 	}},
 	62: {"ID, logout or refresh token used as an access token, and vice versa", []testRef{
 		{apps, "TestAttack62_tokenTypesAreNotInterchangeable", 8},
@@ -249,38 +254,38 @@ var cases = [...]attack{
 		{apps, "TestAttack64_introspectionRevealsOnlyTokensForCaller", 1},
 		{apps, "TestAttack64_introspectionRequiresSecretOfAPI", 1},
 	}},
-	65: {"SAML: DTD, oversized body, or several responses", []testRef{{httpapi, "TestAttack65_malformedResponsesAreRejected", 8}}},
+	65: {"SAML: DTD, oversized body, or several responses", []testRef{{samlSuite, "TestAttack65_malformedResponsesAreRejected", 8}}},
 	66: {"SAML: oversized, deeply nested or namespace-heavy XML", []testRef{
 		{saml, "TestAttack66_expensiveXMLIsRejectedWithinBoundedMemory", 12},
 	}},
-	67: {"SAML: missing, weak or foreign signature", []testRef{{httpapi, "TestAttack67_onlyTheConnectionsKeysCanSign", 9}}},
-	68: {"SAML: signature wrapping", []testRef{{httpapi, "TestAttack68_signatureWrappingIsRejected", 16}}},
-	69: {"SAML: comment inside a NameID", []testRef{{httpapi, "TestAttack69_markupCannotShortenNameID", 4}}},
+	67: {"SAML: missing, weak or foreign signature", []testRef{{samlSuite, "TestAttack67_onlyTheConnectionsKeysCanSign", 9}}},
+	68: {"SAML: signature wrapping", []testRef{{samlSuite, "TestAttack68_signatureWrappingIsRejected", 16}}},
+	69: {"SAML: comment inside a NameID", []testRef{{samlSuite, "TestAttack69_markupCannotShortenNameID", 4}}},
 	70: {"SAML: assertion in a response that reports a failure", []testRef{
-		{httpapi, "TestAttack70_failedResponsesAreNotTrusted", 3},
+		{samlSuite, "TestAttack70_failedResponsesAreNotTrusted", 3},
 	}},
 	71: {"SAML: wrong issuer, destination, recipient or audience", []testRef{
-		{httpapi, "TestAttack71_responsesForOthersAreRejected", 9},
+		{samlSuite, "TestAttack71_responsesForOthersAreRejected", 9},
 	}},
 	72: {"SAML: response that is meant for another connection", []testRef{
-		{httpapi, "TestAttack72_responseWorksOnlyForItsConnection", 5},
+		{samlSuite, "TestAttack72_responseWorksOnlyForItsConnection", 5},
 	}},
 	73: {"SAML: expired, premature or incomplete assertion", []testRef{
-		{httpapi, "TestAttack73_assertionMustBeCurrentAndComplete", 8},
+		{samlSuite, "TestAttack73_assertionMustBeCurrentAndComplete", 8},
 	}},
-	74: {"SAML: response to another browser's request", []testRef{{httpapi, "TestAttack74_responseIsBoundToTheBrowser", 4}}},
-	75: {"SAML: replay on another node, or a reused assertion ID", []testRef{{httpapi, "TestAttack75_assertionIsAcceptedOnce", 3}}},
+	74: {"SAML: response to another browser's request", []testRef{{samlSuite, "TestAttack74_responseIsBoundToTheBrowser", 4}}},
+	75: {"SAML: replay on another node, or a reused assertion ID", []testRef{{samlSuite, "TestAttack75_assertionIsAcceptedOnce", 3}}},
 	76: {"SAML: takeover by a transient NameID, a foreign address or an alias", []testRef{
-		{httpapi, "TestAttack76_nameIDCannotTakeOverAnotherUser", 8},
+		{samlSuite, "TestAttack76_nameIDCannotTakeOverAnotherUser", 8},
 	}},
 	77: {"SAML: ForceAuthn ignored, or groups left out", []testRef{
-		{httpapi, "TestAttack77_forcedAuthenticationMustBeRecent", 1}, {httpapi, "TestAttack77_onlyUnknownGroupsAreKept", 1},
+		{samlSuite, "TestAttack77_forcedAuthenticationMustBeRecent", 1}, {samlSuite, "TestAttack77_onlyUnknownGroupsAreKept", 1},
 	}},
-	78: {"SAML: metadata from plain HTTP, or with foreign keys", []testRef{{httpapi, "TestAttack78_unsafeMetadataIsNotUsed", 8}}},
-	79: {"SAML: unsolicited response", []testRef{{httpapi, "TestAttack79_unsolicitedResponseIsDiscarded", 1}}},
-	80: {"SAML: request that reveals or demands too much", []testRef{{httpapi, "TestAttack80_requestsAreMinimalAndUnique", 1}}},
-	81: {"SAML: padding oracle in an unsigned response", []testRef{{httpapi, "TestAttack81_onlySignedResponsesAreDecrypted", 4}}},
-	82: {"SAML: assertion or personal data in a log", []testRef{{httpapi, "TestAttack82_assertionsAreNeverLogged", 1}}},
+	78: {"SAML: metadata from plain HTTP, or with foreign keys", []testRef{{samlSuite, "TestAttack78_unsafeMetadataIsNotUsed", 8}}},
+	79: {"SAML: unsolicited response", []testRef{{samlSuite, "TestAttack79_unsolicitedResponseIsDiscarded", 1}}},
+	80: {"SAML: request that reveals or demands too much", []testRef{{samlSuite, "TestAttack80_requestsAreMinimalAndUnique", 1}}},
+	81: {"SAML: padding oracle in an unsigned response", []testRef{{samlSuite, "TestAttack81_onlySignedResponsesAreDecrypted", 4}}},
+	82: {"SAML: assertion or personal data in a log", []testRef{{samlSuite, "TestAttack82_assertionsAreNeverLogged", 1}}},
 }
 
 // attackRows returns one report row for each attack.

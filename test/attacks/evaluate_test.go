@@ -28,16 +28,17 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 	replay := reportRow{
 		"20", "replay",
 		[]testRef{
-			{httpapi, "TestAttack20_replayedCallbackIsRefused", 1},
+			{attackSuite, "TestAttack20_replayedCallbackIsRefused", 1},
 			{e2e, "TestAttack20_twoNodes", 2},
-			{httpapi, "TestAttacks_answers/20_", 1},
+			{attackSuite, "TestAttacks_answers/20_", 1},
 		},
 	}
 	all := []string{
-		"run httpapi TestAttack20_replayedCallbackIsRefused", "pass httpapi TestAttack20_replayedCallbackIsRefused",
+		"run test/product/attacks TestAttack20_replayedCallbackIsRefused",
+		"pass test/product/attacks TestAttack20_replayedCallbackIsRefused",
 		"pass test/e2e TestAttack20_twoNodes/one", "pass test/e2e TestAttack20_twoNodes/other",
 		"pass test/e2e TestAttack20_twoNodes",
-		"pass httpapi TestAttacks_answers/20_twice", "pass httpapi TestAttacks_answers",
+		"pass test/product/attacks TestAttacks_answers/20_twice", "pass test/product/attacks TestAttacks_answers",
 	}
 	for _, test := range []struct {
 		name    string
@@ -49,7 +50,7 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 		{"a package is missing", all[:2], "LESS  1, see below", 2},
 		{"a subtest is missing", slices.Delete(slices.Clone(all), 2, 3), "LESS  3, see below", 1},
 		{
-			"a longer name does not match", append(slices.Clone(all[2:]), "pass httpapi TestAttack20_replayLater"),
+			"a longer name does not match", append(slices.Clone(all[2:]), "pass test/product/attacks TestAttack20_replayLater"),
 			"LESS  3, see below", 1,
 		},
 		{
@@ -58,11 +59,11 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 		},
 		{
 			"one failed",
-			append(slices.Clone(all[:6]), "fail httpapi TestAttacks_answers/20_again",
-				"fail httpapi TestAttacks_answers"), "FAIL  1 of 5", 0,
+			append(slices.Clone(all[:6]), "fail test/product/attacks TestAttacks_answers/20_again",
+				"fail test/product/attacks TestAttacks_answers"), "FAIL  1 of 5", 0,
 		},
 		{
-			"one was skipped", append(slices.Clone(all[2:]), "skip httpapi TestAttack20_replayedCallbackIsRefused"),
+			"one was skipped", append(slices.Clone(all[2:]), "skip test/product/attacks TestAttack20_replayedCallbackIsRefused"),
 			"FAIL  1 of 4", 0,
 		},
 		{
@@ -85,19 +86,20 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 // unnoticed.
 func TestFindUnlistedTests(t *testing.T) {
 	results := parseResults(t,
-		"pass httpapi TestAttack20_replayedCallbackIsRefused", "pass oidc TestAttack20_replayedCallbackIsRefused",
-		"pass httpapi TestAttack99_new",
-		"pass httpapi TestAttack_prefetchDoesNotConsumeCode",
-		"pass httpapi TestAttacks_maliciousProviderResponsesAreRejected/07_iat_ahead",
-		"pass httpapi TestAttacks_maliciousProviderResponsesAreRejected/77_new",
-		"pass httpapi TestOIDF_passesFormPostPlan/oidcc-client-test",
-		"pass httpapi TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud",
-		"pass httpapi TestAttack36_deactivationEndsSessionUnderLoad",
+		"pass test/product/attacks TestAttack20_replayedCallbackIsRefused", "pass oidc TestAttack20_replayedCallbackIsRefused",
+		"pass test/product/attacks TestAttack99_new",
+		"pass test/product/attacks TestAttack_prefetchDoesNotConsumeCode",
+		"pass test/product/attacks TestAttacks_maliciousProviderResponsesAreRejected/07_iat_ahead",
+		"pass test/product/attacks TestAttacks_maliciousProviderResponsesAreRejected/77_new",
+		"pass test/product/attacks TestOIDF_passesFormPostPlan/oidcc-client-test",
+		"pass test/product/attacks TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud",
+		"pass test/product/attacks TestAttack36_deactivationEndsSessionUnderLoad",
 	)
 	want := []string{
-		"httpapi TestAttack36_deactivationEndsSessionUnderLoad", "httpapi TestAttack99_new",
-		"httpapi TestAttacks_maliciousProviderResponsesAreRejected/77_new",
-		"httpapi TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud", "oidc TestAttack20_replayedCallbackIsRefused",
+		"oidc TestAttack20_replayedCallbackIsRefused",
+		"test/product/attacks TestAttack36_deactivationEndsSessionUnderLoad", "test/product/attacks TestAttack99_new",
+		"test/product/attacks TestAttacks_maliciousProviderResponsesAreRejected/77_new",
+		"test/product/attacks TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud",
 	}
 	if got := results.findUnlistedTests(); !slices.Equal(got, want) {
 		t.Errorf("unlistedTests() = %q", got)

@@ -4,12 +4,13 @@ package main
 // form post and logout.
 type conformancePlan struct {
 	name    string
-	test    string // name of the test in package httpapi; it has one subtest per module
+	pkg     string // package path relative to the module root
+	test    string // name of the test; it has one subtest per module
 	modules []string
 }
 
 var plans = []conformancePlan{
-	{"Basic RP", "TestOIDF_passesBasicPlan", []string{
+	{"Basic RP", attackSuite, "TestOIDF_passesBasicPlan", []string{
 		"oidcc-client-test",
 		"oidcc-client-test-invalid-iss",
 		"oidcc-client-test-missing-sub",
@@ -33,7 +34,7 @@ var plans = []conformancePlan{
 		"oidcc-client-test-aggregated-claims",
 		"oidcc-client-test-distributed-claims",
 	}},
-	{"Form Post RP", "TestOIDF_passesFormPostPlan", []string{
+	{"Form Post RP", attackSuite, "TestOIDF_passesFormPostPlan", []string{
 		"oidcc-client-test",
 		"oidcc-client-test-invalid-iss",
 		"oidcc-client-test-missing-sub",
@@ -50,7 +51,7 @@ var plans = []conformancePlan{
 		"oidcc-client-test-client-secret-basic",
 		"oidcc-client-test-form-post-error",
 	}},
-	{"Config RP", "TestOIDF_passesConfigPlan", []string{
+	{"Config RP", attackSuite, "TestOIDF_passesConfigPlan", []string{
 		"oidcc-client-test-discovery-openid-config",
 		"oidcc-client-test-discovery-jwks-uri-keys",
 		"oidcc-client-test-discovery-issuer-mismatch",
@@ -58,13 +59,13 @@ var plans = []conformancePlan{
 		"oidcc-client-test-signing-key-rotation-just-before-signing",
 		"oidcc-client-test-signing-key-rotation",
 	}},
-	{"RP-Initiated and Front-Channel Logout", "TestOIDF_passesRPInitiatedLogoutPlan", []string{
+	{"RP-Initiated and Front-Channel Logout", signInSuite, "TestOIDF_passesRPInitiatedLogoutPlan", []string{
 		"oidcc-client-test-rp-init-logout",
 		"oidcc-client-test-rp-init-logout-other-state",
 		"oidcc-client-test-rp-init-logout-no-state",
 		"oidcc-client-test-rp-frontchannel-rpinitlogout",
 	}},
-	{"Back-Channel Logout RP", "TestOIDF_passesBackchannelLogoutPlan", []string{
+	{"Back-Channel Logout RP", signInSuite, "TestOIDF_passesBackchannelLogoutPlan", []string{
 		"oidcc-client-test-rp-backchannel-rpinitlogout",
 		"oidcc-client-test-rp-backchannel-rpinitlogout-alg-none",
 		"oidcc-client-test-rp-backchannel-rpinitlogout-no-event",
@@ -74,7 +75,7 @@ var plans = []conformancePlan{
 		"oidcc-client-test-rp-backchannel-rpinitlogout-wrong-event",
 		"oidcc-client-test-rp-backchannel-rpinitlogout-wrong-iss",
 	}},
-	{"3rd Party-Init RP", "TestOIDF_supportsThirdPartyInitiatedSignIn", []string{
+	{"3rd Party-Init RP", attackSuite, "TestOIDF_supportsThirdPartyInitiatedSignIn", []string{
 		"oidcc-client-test-3rd-party-init-login",
 	}},
 }
@@ -83,7 +84,7 @@ var plans = []conformancePlan{
 func (p conformancePlan) rows() []reportRow {
 	rows := make([]reportRow, len(p.modules))
 	for i, module := range p.modules {
-		rows[i] = reportRow{"", module, []testRef{{httpapi, p.test + "/" + module, 1}}}
+		rows[i] = reportRow{"", module, []testRef{{p.pkg, p.test + "/" + module, 1}}}
 	}
 	return rows
 }

@@ -1,0 +1,28 @@
+package identity_test
+
+import (
+	"testing"
+
+	"domicile/fsm/command"
+)
+
+func TestOverride_thatIsHeldDoesNotReplaceTheRoleOfANewMember(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ override, added string }{
+		{"administrator", "member"}, {"member", "administrator"}, {"member", "member"},
+	} {
+		t.Run(c.override+"/"+c.added, func(t *testing.T) {
+			t.Parallel()
+			o := newGroupOrg(t, "saml", command.MaxLevel)
+			ann := o.overrideAnn(c.override, "")
+			team := o.access(ann).Teams[0].ID
+			o.configure(`"groups":{"claim":""}`)
+			o.Call("PUT", "/teams/"+team+"/members/"+ann, `{"role":"`+c.added+`"}`, nil)
+			if teams := o.access(ann).Teams; len(teams) != 1 || teams[0].Role != c.added {
+				t.Errorf("teams = %+v", teams)
+			}
+			o.configure(withGroups)
+			o.wantRoleAfterSignIn(c.added) // an override that agrees with the new role still restricts her
+		})
+	}
+}

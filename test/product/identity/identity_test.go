@@ -1,0 +1,425 @@
+package identity_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/saml/samltest"
+	"domicile/internal/seal"
+	"domicile/oidc"
+	"domicile/test/product/regiontest"
+)
+
+func TestIdentity_addressOutranksAnEqualUserName(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		ann := w.PutSCIMUser("", true, "1001", "ann@acme.example")
+		bob := idpAccount{id: "1001", nameID: "1001", email: "bob@acme.example"}
+		w.want(oidc.ReasonAmbiguousUser, bob)
+		w.want(w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example"), bob)
+		w.want(ann, idpAccount{id: "ann", email: "ann@acme.example"})
+	})
+}
+
+func TestIdentity_equalNameIDTakesNoLinkedUser(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann, account := w.PutSCIMUser("", true, "1001", "ann@acme.example"), idpAccount{nameID: "aroe", email: "ann@acme.example"}
+	w.want(ann, account)
+	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "1001"})
+	w.wantNewUser(idpAccount{nameID: "1001", email: "bob@acme.example"})
+	w.want(ann, account)
+}
+
+func TestIdentity_connectionGetsNoUserOfAnother(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		w.Call("PATCH", "", `{"domains":["acme.example","parent.example"]}`, nil)
+		parent := &command.PutConnection{
+			ID: "parent", Issuer: w.tenant.Provider.Issuer(), ClientID: "parent", Enabled: true,
+			Domains:            []string{"parent.example"},
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		}
+		w.tenant.Propose(parent)
+		john := w.PutSCIMUser("", true, "jsmith", "john@parent.example", "john@acme.example")
+		w.edit(john, func(f *command.UserFields) { f.ExternalID = "00u-john-0123456789" })
+		w.wantNewUser(idpAccount{id: "jsmith", nameID: "jsmith", email: "jane@acme.example"})
+		w.want(oidc.ReasonForeignUser, idpAccount{id: "00u-john-0123456789", email: "joe@acme.example"})
+		w.want(oidc.ReasonForeignUser, idpAccount{id: "alias", email: "john@acme.example"})
+	})
+}
+
+func TestIdentity_aliasMatchesOnlyIfNoOtherUserHadIt(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		bob, account := w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example"), idpAccount{
+			id: "b", email: "bob@acme.example",
+		}
+		cat := w.PutSCIMUser("", true, "cat@acme.example", "cat@acme.example")
+		w.deleteUser(bob)
+		w.PutSCIMUser(cat, true, "cat.new@acme.example", "cat.new@acme.example")
+		ann := w.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example", "bob@acme.example", "cat@acme.example",
+			"a@acme.example")
+		w.want(oidc.ReasonInactive, account)
+		w.tenant.Propose(&command.EraseUser{ID: directory.ResourceID(bob)})
+		w.want(oidc.ReasonAmbiguousUser, account)
+		w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "c", email: "cat@acme.example"})
+		w.want(ann, idpAccount{id: "a", email: "a@acme.example"})
+	})
+}
+
+func TestIdentity_nextHolderOfANameIDIsNotThePreviousOne(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	ann := w.PutSCIMUser("", true, "e1", "ann@acme.example")
+	w.want(ann, idpAccount{nameID: "ann@acme.example"})
+	w.PutSCIMUser(ann, true, "e1", "ann.lee@acme.example", "ann@acme.example")
+	w.want(w.PutSCIMUser("", true, "e2", "ann@acme.example"), idpAccount{nameID: "ann@acme.example"})
+	w.want(ann, idpAccount{nameID: "ann.lee@acme.example"})
+
+	john := w.PutSCIMUser("", true, "jsmith", "john@acme.example")
+	w.want(john, idpAccount{nameID: "jsmith", email: "john@acme.example"})
+	w.PutSCIMUser(john, true, "john.smith", "john@acme.example")
+	w.want(john, idpAccount{nameID: "jsmith", email: "john@acme.example"})
+	w.wantNewUser(idpAccount{nameID: "jsmith", email: "jane@acme.example"})
+	w.want(john, idpAccount{nameID: "john.smith", email: "john@acme.example"})
+}
+
+func TestIdentity_linkByAddressFollowsAnOwnersChange(t *testing.T) {
+	t.Parallel()
+	for name, newcomerFirst := range map[string]bool{"Ann first": false, "next holder first": true} {
+		t.Run(name, func(t *testing.T) {
+			w, old := newWorkforce(t, true), idpAccount{nameID: "ann@acme.example"}
+			ann := w.wantNewUser(old)
+			w.Call("PATCH", "/users/"+ann, `{"email":"ann.lee@acme.example"}`, nil)
+			if newcomerFirst {
+				w.wantNewUser(old)
+			}
+			if w.want(ann, idpAccount{nameID: "ann.lee@acme.example"}); !newcomerFirst {
+				w.wantNewUser(old)
+			}
+		})
+	}
+}
+
+func TestIdentity_aliasTakesNoInvitation(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	bob := directory.ResourceID(seal.NewID())
+	w.tenant.Propose(&command.CreateUser{
+		ID: bob, Source: directory.SourceInvited,
+		UserFields: regiontest.NewUserFields("bob@acme.example", true, "bob@acme.example"),
+		Invitation: command.Invitation{Grants: []command.Grant{{Role: directory.RoleAdministrator}}},
+	})
+	ann := w.user(w.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example", "bob@acme.example"))
+	if _, pending := w.State().Invitation(bob); !pending || w.State().DeriveAccess(ann, 0).Role != directory.RoleMember {
+		t.Error("the alias took the invitation")
+	}
+}
+
+func TestIdentity_deletedUserStaysOutAfterARenameUntilErased(t *testing.T) {
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		forEachWorkforce(t, func(t *testing.T, w *workforce) {
+			ann, account := w.addRenamedUser("p1", byOldRelease)
+			w.deleteUser(ann)
+			w.want(oidc.ReasonInactive, account)
+			w.want(oidc.ReasonInactive, idpAccount{id: "p1", email: "a.lee@acme.example"})
+			w.tenant.Propose(&command.EraseUser{ID: directory.ResourceID(ann)})
+			if retired := w.State().RetiredLinksOf(directory.ResourceID(ann)); len(retired) != 0 {
+				t.Errorf("the erasure left %+v", retired)
+			}
+			w.wantNewUser(account)
+		})
+	})
+}
+
+func TestIdentity_leaverWhomSCIMRenamesStaysOut(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		for name, signedIn := range map[string]bool{"lea": true, "max": false} {
+			account := idpAccount{id: "p-" + name, email: name + "@acme.example"}
+			leaver := w.PutSCIMUser("", true, account.email, account.email)
+			if signedIn {
+				w.want(leaver, account)
+			}
+			w.PutSCIMUser(leaver, true, "deleted-"+name)
+			w.deleteUser(leaver)
+			w.want(oidc.ReasonInactive, account)
+			w.want(w.PutSCIMUser("", true, account.email, account.email), account) // a rehire
+		}
+	})
+}
+
+func TestIdentity_leaversAccountTakesNoColleague(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		ann := w.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example")
+		w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example")
+		cat := w.PutSCIMUser("", true, "cat@acme.example", "cat@acme.example")
+		w.want(ann, idpAccount{id: "a", email: "ann@acme.example"})
+		w.Ledger.Clock.Advance(time.Second)
+		w.deleteUser(ann)
+		w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "bob@acme.example"})
+		w.PutSCIMUser(cat, true, "cat@acme.example", "ann@acme.example")
+		w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "ann@acme.example"})
+		w.tenant.Propose(&command.RestoreUser{ID: directory.ResourceID(ann)})
+		w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "a", email: "bob@acme.example"})
+	})
+}
+
+func TestIdentity_deletedUsersExternalIDTakesNoNewHire(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		leaver := w.PutSCIMUser("", true, "lea@acme.example", "lea@acme.example")
+		w.edit(leaver, func(f *command.UserFields) { f.ExternalID = "00u-leaver-0123456789" })
+		w.deleteUser(leaver)
+		hire := w.PutSCIMUser("", true, "lea@acme.example", "lea@acme.example")
+		w.edit(hire, func(f *command.UserFields) { f.ExternalID = "00u-newbie-0123456789" })
+		w.want(oidc.ReasonInactive, idpAccount{id: "00u-leaver-0123456789", email: "lea@acme.example"})
+		w.want(hire, idpAccount{id: "00u-newbie-0123456789", email: "lea@acme.example"})
+
+		w.deleteUser(hire)
+		again := w.PutSCIMUser("", true, "lea@acme.example", "lea@acme.example")
+		w.edit(again, func(f *command.UserFields) { f.ExternalID = "nickname" })
+		w.want(again, idpAccount{id: "00u-newbie-0123456789", email: "lea@acme.example"})
+	})
+}
+
+func TestIdentity_deactivatedUserStaysOutAfterASwitchToSAML(t *testing.T) {
+	t.Parallel()
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		w := newWorkforce(t, false)
+		ann, account := w.addRenamedUser("00u-ann-0123456789", byOldRelease)
+		w.deactivate(ann)
+		w.useSAML("")
+		w.want(oidc.ReasonInactive, account) // the NameID is the sub claim
+		if account.id = "unrelated"; !byOldRelease {
+			w.want(oidc.ReasonInactive, account)
+		}
+	})
+}
+
+func TestIdentity_activeUserIsPreferredToADeactivatedOne(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		for name, c := range map[string]struct{ id, externalID string }{
+			"ann": {"00u-ann-0123456789", "00u-ann-0123456789"}, "bea": {"opaque", "nickname"},
+		} {
+			put := func(address string) string {
+				id := w.PutSCIMUser("", true, address, address)
+				w.edit(id, func(f *command.UserFields) { f.ExternalID = c.externalID })
+				return id
+			}
+			old := put(name + "@acme.example")
+			w.want(old, idpAccount{id: c.id, email: name + "@acme.example"})
+			w.deactivate(old)
+			renamed := put(name + ".lee@acme.example")
+			if c.id != c.externalID { // the leaver's nickname may have gone to a new hire
+				w.want(oidc.ReasonInactive, idpAccount{id: c.id, email: name + "@acme.example"})
+			}
+			w.want(renamed, idpAccount{id: c.id, email: name + ".lee@acme.example"})
+		}
+	})
+}
+
+func TestIdentity_newHireGetsTheAddressOfADeactivatedUser(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "dan@acme.example"}
+	leaver := w.PutSCIMUser("", true, "dan@acme.example", "dan@acme.example")
+	w.want(leaver, account)
+	w.deactivate(leaver)
+	w.want(oidc.ReasonInactive, account)
+	w.want(w.PutSCIMUser("", true, "e2", "dan@acme.example"), account)
+
+	account = idpAccount{nameID: "jsmith", email: "john@acme.example"}
+	leaver = w.PutSCIMUser("", true, "jsmith", "john@acme.example")
+	w.want(leaver, account)
+	w.deactivate(leaver)
+	w.want(oidc.ReasonInactive, account)
+	w.want(w.PutSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
+}
+
+func TestIdentity_storedSubjectDecidesAfterAChangeOfClient(t *testing.T) {
+	t.Parallel()
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		w, holder := newWorkforce(t, false), idpAccount{id: "s2", email: "ann@acme.example", name: "Ann Other"}
+		ann, account := w.addRenamedUser("s1", byOldRelease)
+		w.useClient("second")
+		if byOldRelease {
+			w.want(oidc.ReasonDifferentAccount, holder)
+		}
+		w.want(ann, account)
+		w.wantNewUser(holder)
+	})
+}
+
+func TestIdentity_usersMatchByAddressIfAChangeOfClientChangesSubjects(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann, account := w.addRenamedUser("s1", false)
+	bob := w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example")
+	w.want(bob, idpAccount{id: "s2", email: "bob@acme.example"})
+	w.useClient("second")
+	account.id = "pairwise-1"
+	w.want(ann, account)
+	w.want(bob, idpAccount{id: "pairwise-2", email: "bob@acme.example"})
+}
+
+func TestIdentity_shortIDFromAnotherProviderIdentifiesNobody(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann := w.wantNewUser(idpAccount{id: "7", email: "ann@acme.example"})
+	w.useSAML("")
+	w.wantNewUser(idpAccount{id: "7", email: "bob@acme.example"})
+	w.want(ann, idpAccount{id: "8", email: "ann@acme.example"})
+}
+
+func TestIdentity_changeOfNameIDFormat(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	byAddress, persistent := idpAccount{nameID: "ann@acme.example"}, idpAccount{id: "p1", email: "ann@acme.example"}
+	ann := w.wantNewUser(byAddress)
+	leaver := w.wantNewUser(idpAccount{id: "p2", email: "lea@acme.example"})
+	w.deactivate(leaver)
+	w.want(ann, persistent)
+	w.want(oidc.ReasonLinkConflict, idpAccount{id: "p3", email: "ann@acme.example"})
+	w.want(oidc.ReasonIdentifierChanged, byAddress)
+	w.tenant.Propose(&command.DeleteLink{Connection: w.tenant.Connection, All: true})
+	w.want(ann, byAddress)
+	w.want(oidc.ReasonInactive, idpAccount{id: "p2", email: "lea.new@acme.example"})
+}
+
+func TestIdentity_sameNameIDWithAnotherQualifierIsAnotherPerson(t *testing.T) {
+	t.Parallel()
+	account := func(qualifier, email string) idpAccount {
+		return idpAccount{id: "42", email: email, response: withQualifier(qualifier)}
+	}
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		w := newWorkforce(t, true)
+		dan := w.PutSCIMUser("", true, "dan@acme.example", "dan@acme.example")
+		if byOldRelease {
+			w.linkAsOldRelease(dan, "name:42")
+			w.want(oidc.ReasonLinkConflict, account("B", "eve@acme.example"))
+		}
+		w.want(dan, account("A", "dan@acme.example"))
+		w.want(oidc.ReasonLinkConflict, account("B", "eve@acme.example"))
+		w.want(oidc.ReasonLinkConflict, account("B", ""))
+		w.want(dan, account("A", "dan.new@acme.example"))
+	})
+}
+
+func TestIdentity_settingAnIDAttributeKeepsEachUser(t *testing.T) {
+	t.Parallel()
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		w := newWorkforce(t, true)
+		ann, account := w.addRenamedUser("p1", byOldRelease)
+		w.useSAML(`"saml":{"attributes":{"id":"uid"}}`)
+		account.extra = map[string]string{"uid": "u1"}
+		colleague := idpAccount{id: "p2", email: "ann@acme.example", extra: map[string]string{"uid": "u2"}}
+		if byOldRelease {
+			w.want(oidc.ReasonDifferentAccount, colleague)
+		}
+		w.want(ann, account)
+		w.wantNewUser(colleague)
+	})
+}
+
+func TestIdentity_deletedLinkIsMatchedAfresh(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann, account := w.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example"), idpAccount{id: "s1", email: "ann@acme.example"}
+	w.want(ann, account)
+	w.useClient("second")
+	w.tenant.Propose(&command.DeleteLink{All: true, User: directory.ResourceID(ann)})
+	account.email = "bob@acme.example"
+	w.wantNewUser(account)
+}
+
+func TestJustInTime_userFollowsTheIdentityProvider(t *testing.T) {
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		forEachWorkforce(t, func(t *testing.T, w *workforce) {
+			ann, account := w.addRenamedUser("p1", byOldRelease)
+			check := func(a idpAccount, name, email string) {
+				t.Helper()
+				w.want(ann, a)
+				u := w.user(ann)
+				if u.DisplayName != name || u.Email() != email || u.UserName != email ||
+					!strings.Contains(u.Attributes.Text(), email) {
+					t.Errorf("after %+v, the user is %q <%s>, named %s", a, u.DisplayName, u.Email(), u.UserName)
+				}
+			}
+			check(account, "Ann Lee", "ann.lee@acme.example")
+			w.wantNewUser(idpAccount{id: "p2", email: "ann@acme.example"})
+			check(idpAccount{id: "p1"}, "Ann Lee", "ann.lee@acme.example")
+			bob := w.wantNewUser(idpAccount{id: "p3", email: "bob@acme.example"})
+			for _, address := range []string{"root@acme.example", "ann@elsewhere.example", "bob@acme.example"} {
+				check(idpAccount{id: "p1", email: address}, "Ann Lee", "ann.lee@acme.example")
+			}
+			w.want(bob, idpAccount{id: "p3", email: "robert@acme.example"})
+			check(idpAccount{id: "p1", email: "bob@acme.example"}, "Ann Lee", "bob@acme.example")
+		})
+	})
+}
+
+func TestJustInTime_changeIsAnEvent(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	w.addRenamedUser("p1", false)
+	if feed := w.Do(regiontest.AdminRequest{
+		Method: "GET", Path: w.Path + "/events",
+	}); strings.Count(feed.Body, `"user.updated"`) != 1 {
+		t.Errorf("want one user.updated event in %s", feed.Body)
+	}
+}
+
+func TestJustInTime_unchangedSignInKeepsAnOwnersEdit(t *testing.T) {
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		forEachWorkforce(t, func(t *testing.T, w *workforce) {
+			ann, account := w.addRenamedUser("p1", byOldRelease)
+			if byOldRelease {
+				account.email = "ann@acme.example"
+			}
+			w.Ledger.Clock.Advance(time.Second)
+			w.Call("PATCH", "/users/"+ann, `{"email":"lee@acme.example","display_name":"Dr. Lee"}`, nil)
+			edited := w.user(ann)
+			w.want(ann, account)
+			link, _ := w.State().LinkOf(edited.ID, w.tenant.Connection)
+			w.want(ann, account)
+			if again, _ := w.State().LinkOf(edited.ID, w.tenant.Connection); w.user(ann) != edited || again != link {
+				t.Errorf("the sign-ins wrote %+v and %+v", w.user(ann), again)
+			}
+		})
+	})
+}
+
+func TestJustInTime_firstAddressInTheConnectionsDomainsCounts(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	bob := w.wantNewUser(idpAccount{id: "p1", response: func(r *samltest.Response) {
+		r.Attributes = []samltest.Attribute{{Name: "mail", Values: []string{"bob@private.example", "bob@acme.example"}}}
+	}})
+	if got := w.user(bob).Email(); got != "bob@acme.example" {
+		t.Errorf("the address is %s", got)
+	}
+}
+
+func TestJustInTime_displayName(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		parts := map[string]string{"given_name": "Tom", "family_name": "Ng", "givenName": "Tom", "surname": "Ng"}
+		for want, a := range map[string]idpAccount{
+			"Tom Ng":   {id: "p1", email: "tom@acme.example", extra: parts},
+			"Anne Roe": {id: "p2", email: "anne@acme.example", name: "Anne\u00a0Roe"},
+			"A B C":    {id: "p3", email: "abc@acme.example", name: "A\u3000\u200bB\n\tC"},
+		} {
+			if got := w.user(w.wantNewUser(a)).DisplayName; got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	})
+}
+
+func TestJustInTime_missingAddressHasItsOwnReason(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		w.want(oidc.ReasonNewcomerNoEmail, idpAccount{id: "p1", extra: map[string]string{"displayName": "Ann"}})
+		if row := w.LastSignIn(); row.Reason != "newcomer_email" || row.Exact != "newcomer_no_email" ||
+			!strings.Contains(row.Received, "displayName") {
+			t.Errorf("the log has %+v", row)
+		}
+	})
+}
