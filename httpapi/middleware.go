@@ -22,13 +22,18 @@ import (
 // routeHandler wraps a route in the common middleware. It precomputes everything that does not depend on the request.
 type routeHandler struct {
 	*server
-	route   route
-	span    serverSpan
+	route route
+	span  serverSpan
+	classState
+}
+
+// classState is what the routes of one class share.
+type classState struct {
 	metrics *telemetry.RouteClassMetrics
 	headers []staticHeader
 }
 
-// staticHeader is a fixed response header of a route. All of the route's responses share the same slice of values. This is
+// staticHeader is a fixed response header of a route class. All of its responses share the same slice of values. This is
 // safe because the slice has no spare capacity, so appending to it makes a copy.
 type staticHeader struct {
 	name  string
@@ -40,11 +45,22 @@ func (srv *server) newRouteHandler(r route) gin.HandlerFunc {
 	if r.doc != nil && r.doc.IsPublic() { // other API routes validate the query string after authentication; see apiRoutes
 		r.handler = handler(openapi.RejectUnknownParameters(r.doc, nil, openapi.Handler(r.handler)))
 	}
-	rh := &routeHandler{
-		server: srv, route: r, span: srv.newServerSpan(r),
-		metrics: srv.Metrics.ForRouteClass(r.class.name), headers: srv.responseHeaders(r.class),
-	}
+	rh := &routeHandler{server: srv, route: r, span: srv.newServerSpan(r), classState: srv.stateOfClass(r.class)}
 	return rh.serve
+}
+
+// stateOfClass returns the state of a route class, and creates it on first use. Only the construction of the router calls it,
+// so it needs no lock.
+func (srv *server) stateOfClass(cl *routeClass) classState {
+	state, ok := srv.classes[cl]
+	if !ok {
+		if srv.classes == nil {
+			srv.classes = make(map[*routeClass]classState)
+		}
+		state = classState{metrics: srv.Metrics.ForRouteClass(cl.name), headers: srv.responseHeaders(cl)}
+		srv.classes[cl] = state
+	}
+	return state
 }
 
 func (rh *routeHandler) serve(c *gin.Context) {
@@ -165,11 +181,10 @@ func (srv *server) registerFallbackHandlers(engine *gin.Engine) {
 				return routingError(status)
 			}
 			handlers[root] = &routeHandler{
-				server:  srv,
-				route:   route{path: root + "*", class: &cl, handler: handle},
-				span:    srv.newServerSpan(route{path: root}),
-				metrics: srv.Metrics.ForRouteClass(cl.name),
-				headers: srv.responseHeaders(classUnmatched),
+				server:     srv,
+				route:      route{path: root + "*", class: &cl, handler: handle},
+				span:       srv.newServerSpan(route{path: root}),
+				classState: srv.stateOfClass(classUnmatched),
 			}
 		}
 		return func(c *gin.Context) { handlers[pathRoot(c.Request.URL.Path)].serve(c) }

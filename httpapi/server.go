@@ -76,6 +76,7 @@ type server struct {
 	pages   *ui.Pages
 	brands  brand.Finder
 	tracer  trace.Tracer
+	classes map[*routeClass]classState
 	secure  bool                   // whether the region's public URL uses HTTPS
 	openAPI func() ([]byte, error) // returns the OpenAPI document, which is generated on first use
 }
