@@ -50,11 +50,15 @@ func readLastReleaseVersion(t *testing.T) string {
 // still exist with the same type, and requests must have no new required fields. The commit that removes -dev from the
 // version must save the new document as the next baseline.
 func TestOpenAPI_isBackwardCompatible(t *testing.T) {
-	released := loadReleasedContract(t, readLastReleaseVersion(t))
+	last := readLastReleaseVersion(t)
+	released := loadReleasedContract(t, last)
 	current := buildCurrentContract(t)
 	if version := release.Version(); !strings.Contains(version, "-dev") {
-		if saved := loadReleasedContract(t, version); !maps.Equal(saved.provided, current.provided) ||
-			!maps.Equal(saved.required, current.required) {
+		saved := released
+		if version != last {
+			saved = loadReleasedContract(t, version)
+		}
+		if !maps.Equal(saved.provided, current.provided) || !maps.Equal(saved.required, current.required) {
 			t.Errorf("the document that was saved for %s differs from the current one; save it again", version)
 		}
 	}

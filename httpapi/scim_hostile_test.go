@@ -116,11 +116,14 @@ func newPopulatedSCIMEnv(t *testing.T) (env *regiontest.SCIMEnv, user, group str
 func TestSCIM_rejectsMaliciousBodies(t *testing.T) {
 	env, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
-	for _, in := range scimtest.HostileJSON() {
+	all := []string{"POST /Users", "PUT " + user, "PATCH " + user, "POST /Groups", "PUT " + group, "PATCH " + group, "POST /Bulk"}
+	for i, in := range scimtest.HostileJSON() {
 		t.Run(in.Name, func(t *testing.T) {
-			for _, to := range []string{
-				"POST /Users", "PUT " + user, "PATCH " + user, "POST /Groups", "PUT " + group, "PATCH " + group, "POST /Bulk",
-			} {
+			endpoints := all
+			if testing.Short() {
+				endpoints = all[i%len(all):][:1]
+			}
+			for _, to := range endpoints {
 				method, path, _ := strings.Cut(to, " ")
 				wantRejected(env, t, hostileRequest{
 					method, path, in.Text, map[string]string{"Content-Type": "application/scim+json"}, []int{400},
@@ -197,6 +200,10 @@ func TestSCIM_rejectsInvalidHTTPRequests(t *testing.T) {
 	env, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
 	oversize := strings.Repeat(" ", 1<<20)
+	bomb := 1_000_000
+	if testing.Short() {
+		bomb = 50_000
+	}
 	patch := func(operations string) string {
 		return `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operations + `]}`
 	}
@@ -244,11 +251,11 @@ func TestSCIM_rejectsInvalidHTTPRequests(t *testing.T) {
 			[]int{400},
 		},
 		"a bomb of small values": {
-			"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat("{},", 5_000_000) + `{}]}`, nil,
+			"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat("{},", 5*bomb) + `{}]}`, nil,
 			[]int{400, 413},
 		},
 		"a bomb of members": {
-			"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat(`"a",`, 3_000_000) + `"a"]}`, nil,
+			"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat(`"a",`, 3*bomb) + `"a"]}`, nil,
 			[]int{400, 413},
 		},
 		"a foreign media type": {

@@ -176,21 +176,48 @@ func TestEvents_snapshotEndsWithFeedCursor(t *testing.T) {
 	}
 }
 
+// pollRecorder records the response to a long poll, and reports when the handler clears the read deadline.
+type pollRecorder struct {
+	*httptest.ResponseRecorder
+	cleared chan struct{}
+}
+
+func (r pollRecorder) SetReadDeadline(deadline time.Time) error {
+	if deadline.IsZero() {
+		close(r.cleared)
+	}
+	return nil
+}
+
+// startLongPoll sends a request, and returns once the handler has authenticated it and cleared the read deadline. If the
+// handler did not clear it, the server's read timeout would end a long poll.
+func startLongPoll(t *testing.T, env *regiontest.AdminEnv, target, token string) <-chan pollRecorder {
+	t.Helper()
+	request := httptest.NewRequestWithContext(t.Context(), http.MethodGet, target, nil)
+	request.Header.Set("Authorization", token)
+	recorder, result := pollRecorder{httptest.NewRecorder(), make(chan struct{})}, make(chan pollRecorder, 1)
+	go func() {
+		env.Nodes[0].ServeHTTP(recorder, request)
+		result <- recorder
+	}()
+	select {
+	case <-recorder.cleared:
+	case <-result:
+		t.Fatalf("the long poll did not wait without a read deadline: %d %s", recorder.Code, recorder.Body)
+	}
+	return result
+}
+
 // A long poll returns as soon as an event occurs. A stream resumes from Last-Event-ID and delivers new events.
 func TestEvents_supportLongPollingAndStreaming(t *testing.T) {
 	env, path, organization := newEventsFixture(t)
-	env.Server = httptest.NewUnstartedServer(env.Nodes[0])
-	env.Server.Config.ReadTimeout = 100 * time.Millisecond // a long poll must outlast the read timeout
-	env.Server.Start()
-	t.Cleanup(env.Server.Close)
 	end := listEvents(env, path+"/events").Next
-	result := make(chan api.Events, 1)
-	go func() { result <- listEvents(env, path+"/events?wait=20&after="+end) }()
-	time.Sleep(300 * time.Millisecond)
 	start := time.Now()
+	result := startLongPoll(t, env, path+"/events?wait=20&after="+end, "Bearer "+regiontest.OperatorToken)
+	time.Sleep(100 * time.Millisecond) // lets the poll find no event first; the test also passes if it starts later
 	env.Ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
-	if got := <-result; len(got.Events) == 0 || time.Since(start) > 5*time.Second {
-		t.Errorf("%d events after %v", len(got.Events), time.Since(start))
+	if got := <-result; !strings.Contains(got.Body.String(), `"user.deleted"`) || time.Since(start) >= 20*time.Second {
+		t.Errorf("want an event before the end of the wait, got %d after %v: %s", got.Code, time.Since(start), got.Body)
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -250,15 +277,11 @@ func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
 	if line, err := stream.ReadString('\n'); line != "id: "+end+"\n" {
 		t.Errorf("the stream begins with %q, %v", line, err)
 	}
-	result := make(chan regiontest.Reply, 1)
-	go func() {
-		result <- env.Do(regiontest.AdminRequest{Method: "GET", Path: path + "/events?wait=20&after=" + end, Token: token})
-	}()
-	time.Sleep(200 * time.Millisecond)
+	result := startLongPoll(t, env, path+"/events?wait=20&after="+end, token)
 	env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: path + "/keys/" + key["id"].(string)})
 	env.Ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
-	if got := <-result; got.Status != http.StatusUnauthorized {
-		t.Errorf("the long poll returned status %d: %s", got.Status, got.Body)
+	if got := <-result; got.Code != http.StatusUnauthorized {
+		t.Errorf("the long poll returned status %d: %s", got.Code, got.Body)
 	}
 	if rest, err := io.ReadAll(stream); strings.Contains(string(rest), "user.") {
 		t.Errorf("the stream continued after the revocation: %s, %v", rest, err)

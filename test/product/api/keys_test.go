@@ -245,6 +245,9 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	if len(permissions) < 15 {
 		t.Fatalf("too few permissions: %v", permissions)
 	}
+	if testing.Short() {
+		permissions = permissions[:4]
+	}
 	paramPattern := regexp.MustCompile(`:[a-z]+`) // path parameters are replaced with an ID that does not exist
 	for _, permission := range permissions {
 		token := "Bearer " + env.MustDo(http.StatusCreated, regiontest.AdminRequest{

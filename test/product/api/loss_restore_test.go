@@ -209,7 +209,7 @@ func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 	p := newProvisionedOrg(t, 14)
 	group := p.createGroup("Staff", p.users)
 	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, buildSCIMGroupJSON("Staff", p.users[1:]))
-	time.Sleep(2 * time.Millisecond)
+	p.Ledger.Advance(time.Second)
 	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, buildSCIMGroupJSON("Staff", nil))
 	path, byUser := p.getLatestLoss()
 	first, later := byUser[p.users[0]][0], byUser[p.users[1]][0]

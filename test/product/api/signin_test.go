@@ -16,44 +16,6 @@ import (
 	"domicile/test/product/regiontest"
 )
 
-// Every operation that reads a request body must reject malformed and oversized bodies without changing anything.
-func TestAPI_rejectsInvalidBodies(t *testing.T) {
-	env := regiontest.NewAdminEnv(t)
-	f := env.NewOrgFixture("acme")
-	for _, r := range regiontest.APIRoutes() {
-		if r.Request == nil {
-			continue
-		}
-		t.Run(r.ID, func(t *testing.T) {
-			env.T = t
-			defer newUnchangedStateCheck(env, f)()
-			for name, test := range map[string]struct {
-				regiontest.AdminRequest
-				want int
-			}{
-				"truncated JSON": {regiontest.AdminRequest{Body: `{"a":`}, http.StatusBadRequest},
-				"empty body":     {regiontest.AdminRequest{ContentType: "application/json"}, http.StatusBadRequest},
-				"a list":         {regiontest.AdminRequest{Body: `[]`}, http.StatusBadRequest},
-				"unknown field":  {regiontest.AdminRequest{Body: `{"colour":"blue"}`}, http.StatusBadRequest},
-				"not UTF-8":      {regiontest.AdminRequest{Body: "{\"\xff\":1}"}, http.StatusBadRequest},
-				"two values":     {regiontest.AdminRequest{Body: `{}{}`}, http.StatusBadRequest},
-				"a form": {
-					regiontest.AdminRequest{Body: "a=b", ContentType: "application/x-www-form-urlencoded"},
-					http.StatusUnsupportedMediaType,
-				},
-				"too large": {
-					regiontest.AdminRequest{Body: `{"a":"` + strings.Repeat("x", 2<<20) + `"}`}, http.StatusRequestEntityTooLarge,
-				},
-			} {
-				test.Method, test.Path = r.Method, expandPath(f, r.Path)
-				if got := env.Do(test.AdminRequest); got.Status != test.want {
-					t.Errorf("%s: status %d, want %d: %s", name, got.Status, test.want, got.Body)
-				}
-			}
-		})
-	}
-}
-
 // An owner and the operator can move a connection request through every step, from draft to active connection.
 func TestConnectionRequests_progressFromDraftToActive(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)

@@ -178,6 +178,7 @@ func TestBasicOP_existingSession(t *testing.T) {
 	}
 	reauthenticate := func(name, value string) func(*relyingParty) {
 		return func(rp *relyingParty) {
+			rp.Ledger.Stop(rp.Ledger.Now())
 			before := authTime(rp, rp.signInWith())
 			rp.Ledger.Advance(2 * time.Second)
 			after := authTime(rp, rp.signInWith(name, value))

@@ -44,7 +44,11 @@ func TestToken_limitsOnlyUnauthenticatedClientsByNetwork(t *testing.T) {
 	if n := countAdmitted(env, 600, "shop", "wrong") + countAdmitted(env, 600, "spa", ""); n != 1000 {
 		t.Errorf("%d requests without a valid secret were admitted, want 1000", n)
 	}
-	if n := countAdmitted(env, 10_000, "shop", regiontest.ShopSecret); n != 10_000 {
+	requests := 10_000
+	if testing.Short() {
+		requests = 1200
+	}
+	if n := countAdmitted(env, requests, "shop", regiontest.ShopSecret); n != requests {
 		t.Errorf("%d requests with a valid secret were admitted, want all", n)
 	}
 }

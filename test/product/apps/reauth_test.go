@@ -42,6 +42,7 @@ func redeemCodeForAuthTime(env *regiontest.AppEnv, code string) time.Time {
 	return time.Unix(claims.AuthTime, 0)
 }
 
+// checkRecentAuthTime checks that the user has just authenticated. The clock must be stopped, so that real time does not count.
 func checkRecentAuthTime(env *regiontest.AppEnv, code string) {
 	env.Env.T.Helper()
 	if age := env.Ledger.Now().Sub(redeemCodeForAuthTime(env, code)); age > 5*time.Second || age < -5*time.Second {
@@ -79,6 +80,7 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := regiontest.NewAppEnv(t, false)
+			env.Ledger.Stop(env.Ledger.Now())
 			test.connSettings.AuthMethod = directory.AuthBasic
 			env.Settings = test.connSettings
 			env.PutConnection(true)
@@ -171,6 +173,7 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	t.Run("prompt=login", func(t *testing.T) {
 		env := regiontest.NewAppEnv(t, false)
+		env.Ledger.Stop(env.Ledger.Now())
 		env.ConfigureIdP("", oidctest.AuthTimeMissing)
 		b := env.NewSignedInBrowser(regiontest.AppUserEmail)
 		env.Ledger.Advance(time.Hour)
@@ -180,6 +183,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	})
 	t.Run("max_age", func(t *testing.T) {
 		env := regiontest.NewAppEnv(t, false)
+		env.Ledger.Stop(env.Ledger.Now())
 		env.ConfigureIdP("", oidctest.AuthTimeMissing)
 		b := env.NewBrowser()
 		returnTo := env.StartPendingRequest(b, "max_age", "600")

@@ -217,6 +217,7 @@ func TestReturnToApp_keepsCookiesSmall(t *testing.T) {
 // The application's prompt=login still applies after the sign-in transaction has expired.
 func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 	env := regiontest.NewAppEnv(t, false)
+	env.Ledger.Stop(env.Ledger.Now())
 	b := env.NewSignedInBrowser(regiontest.AppUserEmail)
 	env.Ledger.Advance(time.Hour)
 	callback := env.ObtainCallbackURL(b, regiontest.AppUserEmail, env.StartPendingRequest(b, "prompt", "login"))

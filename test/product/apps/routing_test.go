@@ -280,6 +280,7 @@ func TestAccountChooser_excludesOtherOrganizations(t *testing.T) {
 func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 	t.Parallel()
 	env := regiontest.NewAppEnv(t, false)
+	env.Ledger.Stop(env.Ledger.Now())
 	env.UpdateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
 	sub := env.AddSecondConnection("sub.example")
 	sub.AddProvisionedUser("bob", "bob@sub.example")

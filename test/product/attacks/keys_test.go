@@ -65,8 +65,14 @@ func newForgedJWT(kind string, claims map[string]any) string {
 // Users must still be able to sign in after a real key rotation.
 func TestAttack42_limitsKeyFetchesUnderLoad(t *testing.T) {
 	t.Parallel()
-	const count, step, refetchInterval = 10_000, 15 * time.Millisecond, 30 * time.Second
+	const duration, refetchInterval = 150 * time.Second, 30 * time.Second
+	count := 10_000
+	if testing.Short() {
+		count = 200
+	}
+	step := duration / time.Duration(count)
 	e := regiontest.NewEnv(t, false)
+	e.Ledger.Stop(time.Now()) // real time would allow more fetches on a slow machine
 	acme := e.AddTenant("acme", "acme.example")
 	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
 	claims := func() map[string]any {
@@ -124,7 +130,7 @@ func TestAttack42_limitsKeyFetchesUnderLoad(t *testing.T) {
 		t.Errorf("got %d sessions, want %d", state.Sessions.Count(o), sessionsBefore)
 	}
 	for i, f := range forgers {
-		if len(f.fetched) < 2 || len(f.fetched) > int(count*step/refetchInterval)+2 {
+		if len(f.fetched) < 2 || len(f.fetched) > int(duration/refetchInterval)+2 {
 			t.Errorf("node %d fetched keys %d times", i, len(f.fetched))
 		}
 		for j := 1; j < len(f.fetched); j++ {

@@ -93,15 +93,17 @@ func (tl *trapListener) checkNoConnections(t *testing.T) {
 }
 
 // internalHosts returns host:port pairs for internal hosts that no legitimate identity provider would use. Every pair
-// uses the listener's port.
+// uses the listener's port. A short run gets only the first three.
 func (tl *trapListener) internalHosts() []string {
 	var hosts []string
 	for _, host := range []string{
-		"0.0.0.0", "[::]", "[::ffff:0.0.0.0]", "[64:ff9b::7f00:1]", "169.254.169.254", "[fd00:ec2::254]", "[fe80::1]",
-		"10.0.0.1", "192.168.0.1",
-		"172.16.0.1", "100.64.0.1", "100.100.100.200", "metadata.acme.example", "0", "0x0.0x0",
+		"0.0.0.0", "[::ffff:0.0.0.0]", "metadata.acme.example", "[::]", "[64:ff9b::7f00:1]", "169.254.169.254",
+		"[fd00:ec2::254]", "[fe80::1]", "10.0.0.1", "192.168.0.1", "172.16.0.1", "100.64.0.1", "100.100.100.200", "0", "0x0.0x0",
 	} {
 		hosts = append(hosts, host+":"+tl.port)
+	}
+	if testing.Short() {
+		return hosts[:3]
 	}
 	return hosts
 }

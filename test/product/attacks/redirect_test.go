@@ -24,6 +24,19 @@ type returnURLInput struct {
 	maxLen       int  // maximum URL length in bytes; 0 means unlimited
 }
 
+// targetURLs returns URLs that try to leave the given origin. A short run gets every twentieth.
+func targetURLs(origin string) []string {
+	all := redirect.TargetURLs(origin)
+	if !testing.Short() {
+		return all
+	}
+	var sample []string
+	for i := 0; i < len(all); i += 20 {
+		sample = append(sample, all[i])
+	}
+	return sample
+}
+
 // This test submits more than a thousand return URLs to every input that accepts one, at both the start and the end of
 // a sign-in. No URL may redirect the browser to another origin, and accepted URLs must be used unchanged.
 func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
@@ -32,11 +45,11 @@ func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
 	acme := e.AddTenant("acme", "acme.example")
 	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
 	base := regiontest.MustParseURL(t, e.Server.URL+"/signin-oidc/x?code=y")
-	targets := redirect.TargetURLs(e.Server.URL)
+	targets := targetURLs(e.Server.URL)
 	for _, g := range returnURLInputs(e, acme) {
 		t.Run(g.name, func(t *testing.T) {
 			e.T = t
-			b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: e.ClientTLSConfig()})
+			b := e.NewBrowser()
 			if got := g.submit(b, "/projects/7?tab=b"); got != "/projects/7?tab=b" {
 				t.Fatalf("a valid local path redirects to %q", got)
 			}
@@ -188,7 +201,7 @@ func overwriteReturnURL(e *regiontest.Env, b *oidctest.Browser, target string) {
 func TestAttack45_applicationURIsMustMatchExactly(t *testing.T) {
 	env := regiontest.NewAppEnv(t, false)
 	registered := []string{regiontest.ShopLogoutURI, "https://shop.example/"}
-	b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: env.ClientTLSConfig()})
+	b := env.NewBrowser()
 	base := regiontest.MustParseURL(t, env.Server.URL+apps.PathLogout)
 	externalRedirect := func(a regiontest.Reply) string {
 		location := a.Header.Get("Location")
@@ -202,7 +215,7 @@ func TestAttack45_applicationURIsMustMatchExactly(t *testing.T) {
 			url.QueryEscape(regiontest.ShopLogoutURI))); got != regiontest.ShopLogoutURI {
 		t.Fatalf("the registered address leads to %q", got)
 	}
-	for _, target := range redirect.TargetURLs("https://shop.example") {
+	for _, target := range targetURLs("https://shop.example") {
 		form := url.Values{"client_id": {"shop"}, "post_logout_redirect_uri": {target}}
 		for name, a := range map[string]regiontest.Reply{
 			"logout":           env.Get(b, apps.PathLogout+"?"+form.Encode()),

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"domicile/internal/egress"
 	"domicile/internal/egress/egresstest"
@@ -51,7 +50,7 @@ const unallocatedIP = "3000::1"
 func TestAttack40_blocksDNSRebindingDuringRegistration(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)
 	f, trap := env.NewOrgFixture("acme"), newTrapListener(t)
-	setEgress(env, egress.Config{AllowPorts: []uint16{trap.portNumber}, AllowHTTP: true, ConnectTimeout: 200 * time.Millisecond})
+	setEgress(env, egress.Config{AllowPorts: []uint16{trap.portNumber}, AllowHTTP: true})
 	const host = "idp.rebind.example"
 	issuer := "https://" + host + ":" + trap.port
 	register := func(t *testing.T, a regiontest.AdminRequest) string {

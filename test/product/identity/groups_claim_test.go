@@ -38,6 +38,7 @@ func newGroupOrg(t *testing.T, protocol string, level uint64) *groupOrg {
 		SAMLOrg: (&regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, ledger, false)}).AddSAMLOrg("acme"), protocol: protocol,
 		claim: "groups",
 	}
+	o.SeedConnection()
 	o.Connect("")
 	o.oidc = &regiontest.Tenant{Env: o.Env, ID: o.ID, Slug: o.Slug, Connection: directory.ConnectionID(o.Connection.ID)}
 	o.oidc.StartProvider()
@@ -340,6 +341,7 @@ func TestSignInGroups_fromOneLoginAreTrimmed(t *testing.T) {
 	t.Parallel()
 	o := (&regiontest.AdminEnv{Env: regiontest.NewEnv(t, false)}).AddSAMLOrg("acme")
 	o.IdP.Change(func(s *samltest.Settings) { s.EntityID = "https://app.onelogin.com/saml/metadata/1" })
+	o.SeedConnection()
 	o.Connect(withGroups)
 	wantTeams(o, signInWithGroups(o, "Sales; Admins ;"), "Admins", "Sales")
 }

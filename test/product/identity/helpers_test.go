@@ -54,6 +54,7 @@ func newWorkforce(t *testing.T, isSAML bool) *workforce {
 	t.Cleanup(w.tenant.Provider.Close)
 	o.Connection.ID = string(w.tenant.Connection)
 	if w.useClient("first"); isSAML {
+		w.SeedConnection()
 		w.useSAML("")
 	}
 	return w

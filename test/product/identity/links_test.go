@@ -123,6 +123,7 @@ func TestUnlink_worksDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
 	o := (&regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, command.Level14),
 		false)}).AddSAMLOrg("acme")
+	o.SeedConnection()
 	o.Connect("")
 	user := o.MustSignIn()
 	o.MustDo(http.StatusServiceUnavailable, regiontest.AdminRequest{

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 
 	"domicile/admin/admintest"
@@ -136,8 +137,8 @@ func (env *AdminEnv) CreateOrganization(slug string) string {
 // OrganizationsPath is the API's path for the list of organizations.
 const OrganizationsPath = "/api/v1/organizations"
 
-// APIRoutes returns the API routes that require a permission.
-func APIRoutes() []*openapi.Route {
+// APIRoutes returns the API routes that require a permission. Callers share the result, and must not change it.
+var APIRoutes = sync.OnceValue(func() []*openapi.Route {
 	var routes []*openapi.Route
 	for _, operation := range api.Specs() {
 		if operation.Scope != "" {
@@ -145,7 +146,7 @@ func APIRoutes() []*openapi.Route {
 		}
 	}
 	return routes
-}
+})
 
 // CreateAPIKeyAuthHeader creates a region-wide API key with the given JSON fields, and returns it as an Authorization
 // header value.

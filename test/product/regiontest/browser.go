@@ -1,7 +1,6 @@
 package regiontest
 
 import (
-	"crypto/tls"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,11 +11,8 @@ import (
 
 // NewBrowser returns a browser without cookies that trusts the region's certificate.
 func (e *Env) NewBrowser() *oidctest.Browser {
-	return oidctest.NewBrowser(&http.Transport{TLSClientConfig: e.ClientTLSConfig()})
+	return oidctest.NewBrowser(e.transport)
 }
-
-// ClientTLSConfig returns a configuration that trusts the region and its identity providers.
-func (e *Env) ClientTLSConfig() *tls.Config { return &tls.Config{RootCAs: e.Roots} }
 
 // Do sends a request from the browser. A POST is sent as a same-origin form submission.
 func (e *Env) Do(b *oidctest.Browser, method, target string, form url.Values, header ...string) Reply {

@@ -38,9 +38,11 @@ type Env struct {
 	NotReady    atomic.Bool
 	Logs        *LogBuffer
 
-	Server *httptest.Server
-	Roots  *x509.CertPool
-	TLS    *tls.Config
+	Server    *httptest.Server
+	Roots     *x509.CertPool
+	TLS       *tls.Config
+	transport *http.Transport // shared by all browsers, which saves a handshake for each
+
 	fakeMailbox
 	PhoneSender FakePhoneSender
 
@@ -68,11 +70,11 @@ func NewEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *Env {
 	if dev {
 		e.Server.Start()
 	} else {
-		e.Server.StartTLS()
-		e.Roots.AddCert(e.Server.Certificate())
-		e.TLS = &tls.Config{Certificates: e.Server.TLS.Certificates}
+		e.startTLS()
 	}
 	t.Cleanup(e.Server.Close)
+	e.transport = e.newTransport()
+	t.Cleanup(e.transport.CloseIdleConnections)
 	e.Parts = servicestest.Parts(t, ledger, e.DNS)
 	e.Parts.Providers = egress.New(egress.Config{
 		AllowLoopback: true, AllowHTTP: dev, RootCAs: e.Roots, Resolver: e.DNS.Resolver(),

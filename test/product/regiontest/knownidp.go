@@ -81,8 +81,7 @@ func NewKnownIdPEnv(t *testing.T, issuer string, domains ...string) *KnownIdPEnv
 
 // NewBrowser returns a browser that rewrites the same hosts as the nodes do.
 func (p *KnownIdPEnv) NewBrowser() *oidctest.Browser {
-	plain := &http.Transport{TLSClientConfig: p.Env.ClientTLSConfig(), DisableKeepAlives: true}
-	return oidctest.NewBrowser(&HostRewriter{hosts: p.hosts, next: plain})
+	return oidctest.NewBrowser(&HostRewriter{hosts: p.hosts, next: p.transport})
 }
 
 func findFreeListenAddress(t *testing.T) string {

@@ -100,8 +100,7 @@ func (e *Env) SendWithForgedHeaders(
 		}
 		request.Header.Set(name, value)
 	}
-	transport := http.Transport{TLSClientConfig: e.ClientTLSConfig(), DisableKeepAlives: true}
-	resp := e.RoundTrip(transport.RoundTrip, request)
+	resp := e.RoundTrip(e.transport.RoundTrip, request)
 	b.SetCookies(e.ServerURL(), (&http.Response{Header: resp.Header}).Cookies())
 	return resp
 }

@@ -1,16 +1,23 @@
 package regiontest
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"sync"
 	"testing"
+	"time"
 
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
+	"domicile/internal/seal"
+	"domicile/oidc"
 	"domicile/oidc/oidctest"
 )
 
@@ -24,10 +31,11 @@ type SAMLOrg struct {
 }
 
 // NewSAMLOrg returns the organization "acme" in a new region with two nodes. The settings are merged into the request that
-// creates the connection, which otherwise uses a metadata URL and creates users just in time.
+// configures the connection, which otherwise uses a metadata URL and creates users just in time.
 func NewSAMLOrg(t *testing.T, settings string) *SAMLOrg {
 	t.Helper()
 	o := (&AdminEnv{NewEnv(t, false)}).AddSAMLOrg("acme")
+	o.SeedConnection()
 	o.Connect(settings)
 	return o
 }
@@ -55,6 +63,36 @@ func (env *AdminEnv) AddSAMLOrg(slug string) *SAMLOrg {
 	o.IdP.Change(func(s *samltest.Settings) { s.URL, s.Now = server.URL, env.Ledger.Clock.Now })
 	o.Respond(func(*samltest.Response) {})
 	return o
+}
+
+// sharedSAMLKey returns the key that SeedConnection gives to every connection.
+var sharedSAMLKey = sync.OnceValues(func() (seal.Secret, error) { return saml.NewKey("Domicile", time.Now()) })
+
+// SeedConnection stores a SAML connection directly in the ledger, with a key that all tests share. Connect then keeps that key.
+// Otherwise it generates an RSA key, which takes longer than most tests. Seed at most one connection in a region, so that
+// connections have different keys.
+func (o *SAMLOrg) SeedConnection() {
+	o.T.Helper()
+	key, err := sharedSAMLKey()
+	if err != nil {
+		o.T.Fatal(err)
+	}
+	o.Connection.ID = cmp.Or(o.Connection.ID, seal.NewID())
+	id, idp := directory.ConnectionID(o.Connection.ID), o.IdP.Settings()
+	sealed, err := o.Parts.Keyring.Seal(oidc.ClientSecretScope(Identity, o.ID, id), key)
+	if err != nil {
+		o.T.Fatal(err)
+	}
+	var version uint64
+	if old, ok := o.Ledger.FSM.View().Connection(id); ok {
+		version = old.Version
+	}
+	o.Ledger.MustApply(o.ID, &command.PutConnection{
+		ID: id, ExpectVersion: version, Issuer: idp.EntityID, ClientID: id.SAMLClientID(), ClientSecret: sealed, Enabled: true,
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthSAML, SAML: directory.SAMLSettings{
+			SSOURL: idp.URL + samltest.PathSSO, Certificates: []string{string(idp.Keys[0].Certificate)},
+		}},
+	})
 }
 
 // Connect creates the organization's connection, or replaces it if it exists.
@@ -98,11 +136,6 @@ func (o *SAMLOrg) Respond(change func(*samltest.Response)) {
 			change(r)
 		}
 	})
-}
-
-// NewBrowser returns a browser without cookies that trusts the region's certificate.
-func (o *SAMLOrg) NewBrowser() *oidctest.Browser {
-	return oidctest.NewBrowser(o.Server.Client().Transport)
 }
 
 // Follow opens a URL, follows all redirects and automatic forms, and returns the last page.
