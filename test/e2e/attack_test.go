@@ -56,6 +56,7 @@ func (f *fixture) cookiesOf(t *testing.T, browser *oidctest.Browser, prefix stri
 // If the same callback is sent to two nodes several times concurrently, exactly one request must create a session. The
 // identity provider in this test allows the authorization code to be reused, so only the ledger can prevent the replay.
 func TestAttack20_callbackSucceedsOnceAcrossNodes(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
 	f := newFixture(t, r, ada)
@@ -125,6 +126,11 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 		acknowledged, last atomic.Int64
 		served, rejected   atomic.Int64
 	)
+	stopClients := func() {
+		stop.Store(true)
+		clients.Wait()
+	}
+	defer stopClients()
 	for i := range 100 {
 		clients.Go(func() {
 			for n := i; !stop.Load(); n++ {
@@ -136,8 +142,11 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 					return
 				case resp.StatusCode == http.StatusUnauthorized:
 					rejected.Add(1)
+				case resp.StatusCode == http.StatusServiceUnavailable && f.hasLostLeader(t.Context(), node):
+					time.Sleep(time.Second) // as Retry-After asks
 				case resp.StatusCode != http.StatusOK:
 					t.Errorf("%s returned status %d", node.Name, resp.StatusCode)
+					return
 				case deactivated != 0 && start-deactivated > maxDelay.Nanoseconds():
 					t.Errorf("%s accepted the session %s after the deactivation", node.Name, time.Duration(start-deactivated))
 				default:
@@ -157,8 +166,7 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 	eventually(t, "the maximum delay has passed and requests are rejected", func() bool {
 		return time.Since(time.Unix(0, acknowledged.Load())) > 2*maxDelay && rejected.Load() > 1000
 	})
-	stop.Store(true)
-	clients.Wait()
+	stopClients()
 	t.Logf("%d served, %d rejected; the last served request started %s after the SCIM response",
 		served.Load(), rejected.Load(), time.Duration(last.Load()-acknowledged.Load()))
 }
@@ -167,6 +175,7 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 // does not know that the session has ended. The node may accept that session only briefly (see the cutoff constant). It
 // must never return 401 for other users who are still signed in.
 func TestAttack37_resumedNodeRejectsRevokedSession(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	ada, bob := newIdPUser("ada", "Ada Byron"), newIdPUser("bob", "Bob")
 	f := newFixture(t, r, ada, bob)
@@ -182,14 +191,7 @@ func TestAttack37_resumedNodeRejectsRevokedSession(t *testing.T) {
 			}
 		}
 	}
-	leader, err := r.AwaitLeader(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	followers, err := r.FindFollowers(t.Context())
-	if err != nil || len(followers) != 2 {
-		t.Fatalf("followers %v, %v", followers, err)
-	}
+	leader, followers := findRoles(t, r)
 	paused, others := followers[0], []*region.Node{leader, followers[1]}
 	for _, browser := range []*oidctest.Browser{deactivatedBrowser, activeBrowser} {
 		if status, _ := f.getSession(t, browser, paused); status != http.StatusOK {
@@ -197,7 +199,7 @@ func TestAttack37_resumedNodeRejectsRevokedSession(t *testing.T) {
 		}
 	}
 	signal(syscall.SIGSTOP, paused)
-	f.setUserActive(t, leader, id, false)
+	mustSucceed(t, f.deactivate(t.Context(), leader, id))
 	signal(syscall.SIGSTOP, others...)
 	signal(syscall.SIGCONT, paused)
 	resumed := time.Now()

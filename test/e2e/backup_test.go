@@ -97,6 +97,7 @@ func countVoters(t *testing.T, r *region.Region, node *region.Node) int {
 
 // A region takes a backup as soon as it starts and then once an hour, regardless of which node is the leader.
 func TestBackup_runsOnSchedule(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	r := startRegion(t, func(o *region.Options) {
 		o.Configure = func(_ int, c *config.Config) { c.Backup.To = dir }
@@ -117,18 +118,14 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 		return regexp.MustCompile(`(?m)^domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09$`).MatchString(
 			fetchBody(t.Context(), t, r, node.Ops+"/metrics"))
 	}
-	leader, err := r.AwaitLeader(t.Context())
-	if err != nil {
-		t.Fatal(err)
+	leaderHasVerified := func() bool {
+		leader, _ := findRoles(t, r)
+		return hasVerified(leader)
 	}
-	eventually(t, "the leader has verified the backup", func() bool { return hasVerified(leader) })
-	if err := runCLI(t, r, leader, "member", "transfer"); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the new leader has verified the backup", func() bool {
-		next, err := r.AwaitLeader(t.Context())
-		return err == nil && next != leader && hasVerified(next)
-	})
+	eventually(t, "the leader has verified the backup", leaderHasVerified)
+	leader, _ := findRoles(t, r)
+	transferLeadership(t, r, leader)
+	eventually(t, "the new leader has verified the backup", leaderHasVerified)
 	if found := backups(); len(found) != 1 {
 		t.Errorf("got backups %q within one hour, want exactly one", found)
 	}
@@ -137,6 +134,7 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 // If all machines of a region are lost, one node can be restored from a backup, and the others can join it with empty
 // data directories. Users, tokens and sessions must all be preserved.
 func TestBackup_restoresLostRegion(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada-canary", "Ada Canary-Name")
 	f := newFixture(t, r, ada)
@@ -228,29 +226,19 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 // An operator can use any node to list the members, transfer leadership and remove a node. The removed node can rejoin
 // with an empty data directory.
 func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	for _, node := range r.Nodes {
-		before, err := r.AwaitLeader(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := runCLI(t, r, node, "member", "transfer"); err != nil {
-			t.Fatal(err)
-		}
-		eventually(t, "another node is the leader", func() bool {
-			leader, err := r.AwaitLeader(t.Context())
-			return err == nil && leader != before
-		})
+		transferLeadership(t, r, node)
 		f.provisionUser(t, node, newIdPUser("while-"+node.Name, "W"))
 	}
 	removed := r.Nodes[0]
 	if err := runCLI(t, r, r.Nodes[2], "member", "remove", removed.Name); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(listMembers(t, r, r.Nodes[1])); n != 2 {
-		t.Errorf("%d members are left", n)
-	}
+	// A node lists the members from its own state, which may not have the removal yet.
+	eventually(t, "two members are left", func() bool { return len(listMembers(t, r, r.Nodes[1])) == 2 })
 	eventually(t, "the removed node is not ready", func() bool { return !removed.IsReady(t.Context()) })
 	if err := r.Nodes[1].Kill(); err != nil {
 		t.Fatal(err)
@@ -267,6 +255,8 @@ func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 	if err := os.RemoveAll(removed.DataDir()); err != nil {
 		t.Fatal(err)
 	}
+	// A write waits only five seconds for a leader, which may not be enough to start a node and hold an election.
+	eventually(t, "the two voters have a leader", func() bool { return r.Nodes[1].IsReady(t.Context()) && r.Nodes[2].IsReady(t.Context()) })
 	if err := runCLI(t, r, r.Nodes[2], "member", "allow", removed.Name); err != nil {
 		t.Fatal(err)
 	}
@@ -281,6 +271,7 @@ func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 
 // The API streams a backup with a descriptive file name. The CLI can verify that backup while the region is down.
 func TestBackup_canBeVerifiedOffline(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	newFixture(t, r)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, r.Nodes[1].URL+"/api/v1/backup", nil)

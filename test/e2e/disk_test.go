@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"domicile/cluster"
 	"domicile/test/region"
@@ -20,12 +19,10 @@ import (
 // If the leader's disk fails to sync a write, the leader must exit without acknowledging the write, and the other nodes
 // must continue. After the failed node restarts, every node must have every acknowledged write.
 func TestDisk_failedSyncStopsNode(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
-	leader, err := r.AwaitLeader(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	leader, _ := findRoles(t, r)
 	if err := leader.InjectDiskErrors(); err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +50,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 			}
 		})
 	}
-	exit, err := leader.Wait(20 * time.Second)
+	exit, err := leader.Wait(patience)
 	writers.Wait()
 	if failed, ok := errors.AsType[*exec.ExitError](exit); err != nil || !ok || failed.ExitCode() != cluster.ExitStalled {
 		t.Fatalf("the node exited with %v, %v; want exit status %d", exit, err, cluster.ExitStalled)
@@ -80,6 +77,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 
 // The metrics for the Raft log's free list match bbolt's statistics.
 func TestMetrics_reportRaftLogFreeList(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, func(o *region.Options) { o.Size = 1 })
 	for _, name := range []string{
 		"domicile_raft_boltdb_freelist_bytes", "domicile_raft_boltdb_free_page_bytes", "domicile_storage_log_free_page_bytes",
@@ -95,6 +93,7 @@ func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 // that disk. The restored node must accept writes, and the other nodes must be able to join with empty data
 // directories.
 func TestRestore_recoversRegionFromSurvivingDisk(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada")
 	f := newFixture(t, r, ada)

@@ -18,6 +18,7 @@ import (
 // A write sent to any node is immediately visible on every node. It survives both a leader failure and a restart of all
 // nodes.
 func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	var ids []string
@@ -35,10 +36,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	for i := range 30 {
 		write(r.Nodes[i%3])
 	}
-	leader, err := r.AwaitLeader(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	leader, _ := findRoles(t, r)
 	if err := leader.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -114,6 +112,7 @@ func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) 
 
 // A node with another cluster's data directory or certificate cannot join, and logs the reason.
 func TestForeignNodes_areRejected(t *testing.T) {
+	t.Parallel()
 	us := startRegion(t, nil)
 	eu := startRegion(t, func(o *region.Options) { o.ID = "eu" })
 	f := newFixture(t, us, newIdPUser("ada", "Ada"))
@@ -166,7 +165,7 @@ func requireStartFailure(t *testing.T, node *region.Node, want string) {
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if exit, err := node.Wait(20 * time.Second); err != nil || exit == nil {
+	if exit, err := node.Wait(patience); err != nil || exit == nil {
 		t.Fatalf("the node exited with %v, %v; want a failure", exit, err)
 	}
 	raw, err := os.ReadFile(node.LogFile())

@@ -25,9 +25,10 @@ const (
 	nodeUnavailable = "unavailable"
 )
 
-// Once a revocation has been acknowledged, no node reports its tokens as active. The test does not retry these checks,
+// Once a revocation has been acknowledged, no node reports its tokens as active. The test accepts only the first answer,
 // because the guarantee has no delay.
 func TestIntrospection_reflectsAcknowledgedRevocationsOnEveryNode(t *testing.T) {
+	t.Parallel()
 	var users []oidctest.User
 	for _, login := range []string{"ada", "bob", "cyd", "dan", "eve", "fay", "gus", "hal", "ivy"} {
 		users = append(users, newIdPUser(login, login))
@@ -58,20 +59,25 @@ func TestIntrospection_reflectsAcknowledgedRevocationsOnEveryNode(t *testing.T) 
 
 // testIsolatedNode isolates a follower, which then keeps serving its local state until the cutoff.
 func (f *apiFixture) testIsolatedNode(t *testing.T, bystander tokenHolder, leaverUser, newcomerUser oidctest.User) {
-	leader, err := f.AwaitLeader(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	followers, err := f.FindFollowers(t.Context())
-	if err != nil || len(followers) != 2 {
-		t.Fatalf("followers %v, %v", followers, err)
-	}
+	leader, followers := findRoles(t, f.Region)
 	isolated, follower := followers[0], followers[1]
 	leaver, machine := f.newUserWithTokens(t, leader, leaverUser), f.newMachineWithToken(t, leader)
 	f.requireResult(t, f.Nodes, tokenActive, append(machine.tokens, leaver.tokens...)...)
 
+	// This read confirms the node's state, so the node must serve that state until the cutoff has passed.
+	confirmed := time.Now()
+	mustSucceed(t, f.CallAdmin(t.Context(), isolated, http.MethodGet, "/organizations/"+f.org.ID, nil, nil))
 	f.Isolate(isolated)
 	since := time.Now()
+	requireActiveUntilCutoff := func(tokens []string) {
+		t.Helper()
+		for _, token := range tokens {
+			result := f.introspect(isolated, token)
+			if age := time.Since(confirmed); result != tokenActive && (result != nodeUnavailable || age < cutoff) {
+				t.Fatalf("a token is %s at the isolated node, %s after its state was confirmed", result, age)
+			}
+		}
+	}
 	var group sync.WaitGroup
 	defer group.Wait()
 	revoke := func(what string, holder tokenHolder, send func() error) {
@@ -88,7 +94,7 @@ func (f *apiFixture) testIsolatedNode(t *testing.T, bystander tokenHolder, leave
 	revoke("the deactivation", leaver, func() error { return f.deactivate(t.Context(), leader, leaver.id) })
 	eventually(t, "the deactivation is applied", func() bool { return f.introspect(follower, leaver.tokens[0]) == tokenInactive })
 	// An identity provider retries a slow request. The retry changes nothing, but the isolated node still admits the user.
-	f.requireResult(t, []*region.Node{isolated}, tokenActive, leaver.tokens...)
+	requireActiveUntilCutoff(leaver.tokens)
 	for _, node := range []*region.Node{leader, follower} {
 		revoke("the retry at "+node.Name, leaver, func() error { return f.deactivate(t.Context(), node, leaver.id) })
 	}
@@ -99,20 +105,15 @@ func (f *apiFixture) testIsolatedNode(t *testing.T, bystander tokenHolder, leave
 		group.Go(func() { f.requireResult(t, []*region.Node{isolated}, nodeUnavailable, token) })
 	}
 	for time.Since(since) <= cutoff {
-		for _, token := range bystander.tokens {
-			if result := f.introspect(isolated, token); result != tokenActive && result != nodeUnavailable {
-				t.Fatalf("a valid token is %s at the isolated node", result)
-			}
-		}
+		requireActiveUntilCutoff(bystander.tokens)
 		time.Sleep(50 * time.Millisecond)
 	}
 	f.requireResult(t, []*region.Node{isolated}, nodeUnavailable, bystander.tokens...)
 	group.Wait()
 
 	f.Reconnect(isolated)
-	eventually(t, "the isolated node has caught up", func() bool {
-		return f.introspect(isolated, newcomers[0]) != nodeUnavailable
-	})
+	// One answer does not prove that the node is back. Its first confirmation may have begun almost a cutoff ago.
+	eventually(t, "the isolated node has caught up", func() bool { return isolated.IsReady(t.Context()) })
 	f.requireResult(t, f.Nodes, tokenActive, append(newcomers, bystander.tokens...)...)
 	f.requireResult(t, f.Nodes, tokenInactive, append(machine.tokens, leaver.tokens...)...)
 }
@@ -199,14 +200,6 @@ func (f *apiFixture) revokeMachine(ctx context.Context, node *region.Node, id st
 	return f.CallAdmin(ctx, node, http.MethodDelete, "/organizations/"+f.org.ID+"/machine-clients/"+id, nil, nil)
 }
 
-// deactivate is like setUserActive, but can be called from any goroutine.
-func (f *apiFixture) deactivate(ctx context.Context, node *region.Node, id string) error {
-	return f.org.SCIMClient(node).Do(ctx, http.MethodPatch, "/Users/"+id, map[string]any{
-		"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
-		"Operations": []map[string]any{{"op": "replace", "path": "active", "value": false}},
-	}, nil)
-}
-
 // postAsClient posts a form with a client's credentials, and returns the response with its decoded body.
 func (f *apiFixture) postAsClient(address string, c clientCredentials, form url.Values) (*http.Response, map[string]any, error) {
 	form.Set("client_id", c.ID)
@@ -247,12 +240,22 @@ func (f *apiFixture) introspect(node *region.Node, token string) string {
 }
 
 // requireResult introspects every token at every node at the same time, so that no node gets extra time to catch up.
+// If an answer is expected, a node that has lost its leader may first respond with 503.
 func (f *apiFixture) requireResult(t *testing.T, nodes []*region.Node, want string, tokens ...string) {
 	t.Helper()
 	results := make([]string, len(nodes)*len(tokens))
 	var group sync.WaitGroup
 	for i := range results {
-		group.Go(func() { results[i] = f.introspect(nodes[i/len(tokens)], tokens[i%len(tokens)]) })
+		node, token := nodes[i/len(tokens)], tokens[i%len(tokens)]
+		group.Go(func() {
+			for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+				results[i] = f.introspect(node, token)
+				if results[i] == want || results[i] != nodeUnavailable || !f.hasLostLeader(t.Context(), node) ||
+					time.Now().After(deadline) {
+					return
+				}
+			}
+		})
 	}
 	group.Wait()
 	for i, got := range results {

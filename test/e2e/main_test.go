@@ -1,7 +1,9 @@
 package e2e
 
 import (
+	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -18,6 +20,7 @@ import (
 // binary is built once for all tests.
 var binary string
 
+// Most tests run in parallel, because they mostly wait. Tests that keep a region busy and count its errors do not.
 func TestMain(m *testing.M) { os.Exit(region.BuildAndRunTests(m, &binary)) }
 
 // startRegion starts a region for one test and waits until the region's ledger has reached the current level.
@@ -28,9 +31,7 @@ func startRegion(t *testing.T, change func(*region.Options)) *region.Region {
 		change(&o)
 	}
 	r := region.New(t, o)
-	if err := r.AwaitLevel(t.Context(), command.MaxLevel); err != nil {
-		t.Fatal(err)
-	}
+	eventually(t, "the ledger is at the current level", func() bool { return r.AwaitLevel(t.Context(), command.MaxLevel) == nil })
 	return r
 }
 
@@ -40,6 +41,7 @@ type fixture struct {
 	org      region.Organization
 	idp      *oidctest.Provider
 	idpUsers []oidctest.User
+	term     uint64 // the Raft term when the fixture was created
 }
 
 const (
@@ -62,6 +64,11 @@ func newFixture(t *testing.T, r *region.Region, users ...oidctest.User) *fixture
 	}
 	t.Cleanup(idp.Close)
 	f := &fixture{Region: r, idp: idp, idpUsers: users}
+	eventually(t, "the first node reports its term", func() bool {
+		status, err := r.Nodes[0].FetchStatus(t.Context())
+		f.term = status.Term
+		return err == nil
+	})
 	if f.org, err = r.NewOrganization(t.Context(), r.Nodes[0], "acme", "", "acme.example"); err != nil {
 		t.Fatal(err)
 	}
@@ -75,11 +82,18 @@ func newFixture(t *testing.T, r *region.Region, users ...oidctest.User) *fixture
 	return f
 }
 
-// callSCIM sends a SCIM request to a node and returns the status and the decoded body.
+// callSCIM sends a SCIM request to a node and returns the status and the decoded body. It repeats a read that fails because
+// the node has lost its leader.
 func (f *fixture) callSCIM(t *testing.T, node *region.Node, method, path string, body any) (int, map[string]any) {
 	t.Helper()
-	status, raw, err := region.SendJSONRequest(t.Context(), f.Client, method, f.org.SCIMBaseURL(node)+path, f.org.Token,
-		"application/scim+json", body)
+	var status int
+	var raw []byte
+	var err error
+	eventually(t, node.Name+" has a leader", func() bool {
+		status, raw, err = region.SendJSONRequest(t.Context(), f.Client, method, f.org.SCIMBaseURL(node)+path, f.org.Token,
+			"application/scim+json", body)
+		return method != http.MethodGet || status != http.StatusServiceUnavailable || !f.hasLostLeader(t.Context(), node)
+	})
 	if err != nil {
 		t.Fatalf("%s %s at %s: %v", method, path, node.Name, err)
 	}
@@ -114,6 +128,24 @@ func (f *fixture) setUserActive(t *testing.T, node *region.Node, id string, acti
 	})
 	if status != http.StatusOK {
 		t.Fatalf("set active %t: status %d: %v", active, status, resp)
+	}
+}
+
+// deactivate deactivates a user, and can be called from any goroutine. Like an identity provider, it retries after a 503,
+// which the node returns if an election takes longer than a write may wait.
+func (f *fixture) deactivate(ctx context.Context, node *region.Node, id string) error {
+	for deadline := time.Now().Add(patience); ; time.Sleep(time.Second) {
+		status, body, err := region.SendJSONRequest(ctx, f.Client, http.MethodPatch, f.org.SCIMBaseURL(node)+"/Users/"+id,
+			f.org.Token, "application/scim+json", map[string]any{
+				"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
+				"Operations": []map[string]any{{"op": "replace", "path": "active", "value": false}},
+			})
+		if err != nil || status == http.StatusOK {
+			return err
+		}
+		if status != http.StatusServiceUnavailable || !f.hasLostLeader(ctx, node) || time.Now().After(deadline) {
+			return fmt.Errorf("deactivate %s at %s: status %d: %s", id, node.Name, status, body)
+		}
 	}
 }
 
@@ -166,14 +198,18 @@ func (r rerouteTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	return http.DefaultTransport.RoundTrip(request)
 }
 
-// eventually polls until the condition is true. It fails the test if that takes more than 20 seconds.
+// patience is how long a test waits for a condition. It is shorter than the minute after which a node repeats its background
+// jobs, so a job that should run at once cannot pass with its second run.
+const patience = 45 * time.Second
+
+// eventually polls until the condition is true. It fails the test if that takes longer than patience.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
+	deadline := time.Now().Add(patience)
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("timed out after 20 s waiting until: %s", what)
+			t.Fatalf("timed out after %s waiting until: %s", patience, what)
 		}
-		time.Sleep(10 * time.Millisecond)
+		time.Sleep(25 * time.Millisecond)
 	}
 }

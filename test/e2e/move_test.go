@@ -14,6 +14,7 @@ import (
 // After an organization moves between two clusters of a region, its SCIM token and client secret must still work. Its
 // webhook must receive the move event from the old cluster, and later events from the new one.
 func TestMove_keepsCredentialsAndWebhook(t *testing.T) {
+	t.Parallel()
 	single := func(o *region.Options) { o.Size = 1 }
 	one, two := startRegion(t, single), startRegion(t, single)
 	ada := newIdPUser("ada", "Ada Byron")
@@ -34,7 +35,7 @@ func TestMove_keepsCredentialsAndWebhook(t *testing.T) {
 			if got != want {
 				t.Errorf("the webhook got %q, want %s", got, want)
 			}
-		case <-time.After(30 * time.Second):
+		case <-time.After(patience):
 			t.Fatalf("the webhook got no %s", want)
 		}
 	}

@@ -20,6 +20,7 @@ const cutoff = 5 * time.Second
 // never respond with 401, and it must catch up once the partition heals. The test isolates first a follower and then
 // the leader. Meanwhile, the other nodes deactivate a user, sign in another user, and create a SCIM token.
 func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, func(o *region.Options) { o.Relays = true })
 	activeUser := newIdPUser("bob", "Bob")
 	leavers := []oidctest.User{newIdPUser("ada", "Ada Byron"), newIdPUser("eve", "Eve")}
@@ -31,14 +32,7 @@ func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
 	}
 	activeCookies := f.signInThroughNode(t, r.Nodes[0], activeUser)
 	for i, role := range []string{"follower", "leader"} {
-		leader, err := r.AwaitLeader(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		followers, err := r.FindFollowers(t.Context())
-		if err != nil || len(followers) != 2 {
-			t.Fatalf("followers %v, %v", followers, err)
-		}
+		leader, followers := findRoles(t, r)
 		p := partitionScenario{
 			fixture: f, activeSession: activeCookies, endedSession: f.signInThroughNode(t, leader, leavers[i]),
 			isolated: followers[0], others: []*region.Node{leader, followers[1]},
@@ -75,7 +69,8 @@ func (p *partitionScenario) run(t *testing.T, leaverID string, newcomer oidctest
 	}
 	p.Isolate(p.isolated)
 	since := time.Now()
-	p.setUserActive(t, p.others[0], leaverID, false)
+	mustSucceed(t, p.deactivate(t.Context(), p.others[0], leaverID))
+	p.awaitSessionStatus(t, p.others[1], p.activeSession, http.StatusOK) // the election may have outlasted the cutoff
 	fresh := p.signInThroughNode(t, p.others[1], newcomer)
 	var created struct{ Token string }
 	err := p.CallAdmin(t.Context(), p.others[0], http.MethodPost, "/organizations/"+p.org.ID+"/scim-tokens",

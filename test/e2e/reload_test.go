@@ -12,6 +12,7 @@ import (
 
 // SIGHUP does not stop a node. The node reloads its files and logs what changed.
 func TestSIGHUP_reloadsConfiguration(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, func(o *region.Options) { o.Size = 1 })
 	node := r.Nodes[0]
 	before := node.PID()
@@ -22,7 +23,7 @@ func TestSIGHUP_reloadsConfiguration(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = `"msg":"reloaded the configuration","changed":["operator_token_file"],"needs_restart":[]`
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
 		log, err := os.ReadFile(node.LogFile())
 		if err != nil {
 			t.Fatal(err)

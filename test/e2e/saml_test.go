@@ -19,16 +19,11 @@ import (
 // The leader creates the connection and starts the sign-in. It is killed just before the browser posts the response, which
 // therefore reaches a follower during the election. That follower needs our private key to decrypt the assertion.
 func TestSAML_signInSurvivesKilledLeader(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
-	leader, err := r.AwaitLeader(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	followers, err := r.FindFollowers(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	leader, followers := findRoles(t, r)
 	f := &fixture{Region: r}
+	var err error
 	if f.org, err = r.NewOrganization(t.Context(), leader, "acme", "", "acme.example"); err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 // Nodes must not leak names, email addresses, codes, tokens, passwords, keys or secrets. After a full run, the test
 // searches for these values in every file that a node wrote, in each node's metrics and status, and in a backup.
 func TestAttack57_nodesLeakNoSecretsOrPersonalData(t *testing.T) {
+	t.Parallel()
 	inbox := newMailbox(t)
 	r := startRegion(t, func(o *region.Options) {
 		o.Configure = func(_ int, c *config.Config) {

@@ -15,6 +15,7 @@ import (
 // A sign-in can start on one node and finish on another. Every node accepts the session, and rejects it once the user
 // is deactivated.
 func TestSignIn_worksAcrossNodes(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
 	mallory := newIdPUser("mallory", "Mallory")
@@ -93,6 +94,7 @@ func (f *fixture) listSignIns(t *testing.T, node *region.Node, query string) []m
 // If someone enters an invalid recovery code for a break-glass account, the attempt is logged with the email address
 // that was entered. Attempts with any other email address are not logged.
 func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	change := map[string]any{"break_glass": []string{"glass@acme.example"}}
@@ -127,6 +129,7 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 }
 
 func TestUserDeletion_endsSessions(t *testing.T) {
+	t.Parallel()
 	r := startRegion(t, nil)
 	grace := newIdPUser("grace", "Grace")
 	f := newFixture(t, r, grace)

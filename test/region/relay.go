@@ -3,6 +3,7 @@ package region
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -16,7 +17,7 @@ import (
 // delivered when the node is reconnected, as it would be after temporary packet loss.
 //
 // All nodes have the same IP address, so a relay identifies the dialing node by looking up which process owns the
-// socket.
+// socket. That is slow on a busy machine, so it happens only once a node is isolated.
 type relaySet struct {
 	nodes     []*Node
 	listeners []net.Listener
@@ -24,9 +25,11 @@ type relaySet struct {
 	work      sync.WaitGroup
 
 	mu       sync.Mutex
-	isolated map[*Node]bool        // guarded by mu, as are the fields below
-	changed  chan struct{}         // closed and replaced whenever the isolated map changes
-	open     map[net.Conn]struct{} // open connections; nil after the relays are closed
+	isolated map[*Node]bool // guarded by mu, as are the fields below
+	changed  chan struct{}  // closed and replaced whenever the isolated map changes
+	// open holds the open connections, each with a function that returns the node that caused it. The map is nil after the
+	// relays are closed.
+	open map[net.Conn]func() *Node
 }
 
 // openRelays starts a relay in front of each node. It sets the node's Peer field to the relay's address. The node
@@ -37,7 +40,7 @@ func openRelays(nodes []*Node) (*relaySet, error) {
 		done:     make(chan struct{}),
 		isolated: make(map[*Node]bool),
 		changed:  make(chan struct{}),
-		open:     make(map[net.Conn]struct{}),
+		open:     make(map[net.Conn]func() *Node),
 	}
 	for _, node := range nodes {
 		listener, err := listenOnUnassignedPort(nodes)
@@ -88,20 +91,30 @@ func (r *relaySet) close() error {
 
 // setIsolated isolates or reconnects a node.
 func (r *relaySet) setIsolated(node *Node, isolated bool) {
+	// Identify the open connections first, so that the lookups do not delay the heartbeats between the other nodes.
+	r.mu.Lock()
+	dialers := slices.Collect(maps.Values(r.open))
+	r.mu.Unlock()
+	for _, dialer := range dialers {
+		dialer()
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.isolated[node] = isolated
+	if delete(r.isolated, node); isolated {
+		r.isolated[node] = true
+	}
 	close(r.changed)
 	r.changed = make(chan struct{})
 }
 
-// waitUntilConnected blocks until neither node is isolated. It returns false if the relays are closed first.
-func (r *relaySet) waitUntilConnected(a, b *Node) bool {
+// waitUntilConnected blocks until neither end of a connection is isolated. If the dialing node is unknown, it blocks until
+// no node is isolated. It returns false if the relays are closed first.
+func (r *relaySet) waitUntilConnected(dialer func() *Node, to *Node) bool {
 	for {
 		r.mu.Lock()
-		isolated, changed := r.isolated[a] || r.isolated[b], r.changed
+		isolated, changed := slices.Collect(maps.Keys(r.isolated)), r.changed
 		r.mu.Unlock()
-		if !isolated {
+		if len(isolated) == 0 || !slices.Contains(isolated, to) && dialer() != nil && !slices.Contains(isolated, dialer()) {
 			return true
 		}
 		select {
@@ -114,13 +127,13 @@ func (r *relaySet) waitUntilConnected(a, b *Node) bool {
 
 // trackConn registers a connection so that it is closed together with the relays. It returns false if the relays are
 // already closed.
-func (r *relaySet) trackConn(conn net.Conn) bool {
+func (r *relaySet) trackConn(conn net.Conn, dialer func() *Node) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.open == nil {
 		return false
 	}
-	r.open[conn] = struct{}{}
+	r.open[conn] = dialer
 	return true
 }
 
@@ -139,17 +152,18 @@ func (r *relaySet) serve(listener net.Listener, to *Node) {
 		}
 		r.work.Go(func() {
 			defer r.closeConn(conn)
-			if r.trackConn(conn) {
-				r.forwardConn(conn, to)
+			dialer := sync.OnceValue(func() *Node { return r.findDialingNode(conn) })
+			if r.trackConn(conn, dialer) {
+				r.forwardConn(conn, dialer, to)
 			}
 		})
 	}
 }
 
 // forwardConn waits until neither end of a connection is isolated, and then forwards the connection to a node.
-func (r *relaySet) forwardConn(conn net.Conn, to *Node) {
-	from := r.findDialingNode(conn)
-	if from == nil || !r.waitUntilConnected(from, to) {
+func (r *relaySet) forwardConn(conn net.Conn, dialer func() *Node, to *Node) {
+	awaitConnected := func() bool { return r.waitUntilConnected(dialer, to) }
+	if !awaitConnected() {
 		return
 	}
 	onward, err := net.Dial("tcp4", to.PeerListen)
@@ -157,23 +171,23 @@ func (r *relaySet) forwardConn(conn net.Conn, to *Node) {
 		return
 	}
 	defer r.closeConn(onward)
-	if !r.trackConn(onward) {
+	if !r.trackConn(onward, dialer) {
 		return
 	}
 	var both sync.WaitGroup
-	both.Go(func() { r.copyStream(onward, conn, from, to) })
-	both.Go(func() { r.copyStream(conn, onward, from, to) })
+	both.Go(func() { copyStream(onward, conn, awaitConnected) })
+	both.Go(func() { copyStream(conn, onward, awaitConnected) })
 	both.Wait()
 }
 
 // copyStream copies data in one direction until the stream ends, and then closes both connections.
-func (r *relaySet) copyStream(to, from net.Conn, a, b *Node) {
+func copyStream(to, from net.Conn, awaitConnected func() bool) {
 	defer to.Close()
 	defer from.Close()
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buffer)
-		if !r.waitUntilConnected(a, b) { // EOF is also held back during a partition
+		if !awaitConnected() { // EOF is also held back during a partition
 			return
 		}
 		if n > 0 {
@@ -211,14 +225,17 @@ func (r *relaySet) findDialingNode(conn net.Conn) *Node {
 
 // findSocketName returns the name of the socket that connects two local addresses, in the form "socket:[inode]". See proc(5).
 func findSocketName(from, to net.Addr) (string, error) {
-	table, err := os.ReadFile("/proc/net/tcp")
-	if err != nil {
-		return "", err
-	}
 	ends := formatProcAddr(from) + " " + formatProcAddr(to)
-	for line := range strings.Lines(string(table)) {
-		if fields := strings.Fields(line); len(fields) > 9 && fields[1]+" "+fields[2] == ends {
-			return "socket:[" + fields[9] + "]", nil
+	for range 3 { // The table is no snapshot: a read can miss a socket while others are opened and closed.
+		table, err := os.ReadFile("/proc/net/tcp")
+		if err != nil {
+			return "", err
+		}
+		if _, rest, found := strings.Cut(string(table), ends); found {
+			line, _, _ := strings.Cut(rest, "\n")
+			if fields := strings.Fields(line); len(fields) > 6 {
+				return "socket:[" + fields[6] + "]", nil
+			}
 		}
 	}
 	return "", fmt.Errorf("no socket connects %s to %s", from, to)
