@@ -10,6 +10,7 @@ import (
 )
 
 func TestAppCommand_managesApplications(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	if out := s.run("app", "list"); out != "No applications.\n" {
 		t.Fatalf("output for an empty list: %q", out)
@@ -64,6 +65,7 @@ func TestAppCommand_managesApplications(t *testing.T) {
 }
 
 func TestAppCommand_setsTokenOptions(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	create := []string{"app", "create", "--name", "Phone", "--redirect-uri", "com.example.app:/callback"}
 	s.assertError(1, "only public applications", create...)
@@ -84,6 +86,7 @@ func TestAppCommand_setsTokenOptions(t *testing.T) {
 }
 
 func TestAppCommand_removesLimitOnlyOnRequest(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var limited, open api.CreatedApplication
@@ -98,6 +101,7 @@ func TestAppCommand_removesLimitOnlyOnRequest(t *testing.T) {
 }
 
 func TestMachineClientCommand_createsExportsAndRevokes(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("api", "create", "--name", "Invoices", "--identifier", "urn:invoices", "--scope", "read,write", "--machine-scope", "read")

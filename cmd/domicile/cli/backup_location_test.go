@@ -8,10 +8,8 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -91,6 +89,7 @@ func (n *stoppedNode) assertResult(code int, pattern string, args ...string) {
 }
 
 func TestRestore_rejectsLatestBackupFromEmptyRegion(t *testing.T) {
+	t.Parallel()
 	const real, empty = "us-20261222T200000Z.backup", "us-20261222T210000Z.backup"
 	n := newStoppedNode(t)
 	n.assertResult(1, "has no backups", "restore", "--from", "latest")
@@ -109,6 +108,7 @@ func TestRestore_rejectsLatestBackupFromEmptyRegion(t *testing.T) {
 }
 
 func TestBackupCommands_rejectInvalidInput(t *testing.T) {
+	t.Parallel()
 	const name = "us-20261222T200000Z.backup"
 	n := newStoppedNode(t)
 	n.assertResult(0, "wrote, read and deleted", "backup", "probe")
@@ -145,6 +145,7 @@ func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*serv
 }
 
 func TestOrgRestore_failsFastIfBackupLocationIsMissing(t *testing.T) {
+	t.Parallel()
 	s := newShell(t, withBackups(filepath.Join(t.TempDir(), "missing"), nil))
 	s.run("org", "create", "acme")
 	// The timeout is shorter than the retry delay, so the test fails if a command retries.
@@ -181,6 +182,7 @@ func (s *shell) runAndWatch(ctx context.Context, address, text string, onMatch f
 }
 
 func TestClient_printsReasonWhileRetrying(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	busy := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
@@ -204,6 +206,7 @@ func TestClient_printsReasonWhileRetrying(t *testing.T) {
 // If a backup fails after progress has been printed, the command must report the error, even though the response has
 // already started.
 func TestBackupNow_reportsErrorAfterPrintingProgress(t *testing.T) {
+	t.Parallel()
 	progressSeen, markSeen := context.WithTimeout(t.Context(), time.Minute)
 	defer markSeen()
 	dir := t.TempDir()
@@ -231,61 +234,8 @@ func FuzzFollowBackupProgress(f *testing.F) {
 	})
 }
 
-func TestDocumentedScript_listsRevocationsSinceBackup(t *testing.T) {
-	s := newShell(t)
-	create := func(args ...string) string {
-		var created struct {
-			ID       string `json:"id"`
-			ClientID string `json:"client_id"`
-		}
-		s.runJSON(&created, args...)
-		if created.ID == "" {
-			return created.ClientID
-		}
-		return created.ID
-	}
-	acme := create("org", "create", "acme")
-	early := create("token", "create", "acme")
-	token := create("token", "create", "acme")
-	client := create("scim-client", "create", "acme")
-	key := create("key", "create", "--name", "Region", "--right", "people:read")
-	orgKey := create("key", "create", "--name", "Own", "--right", "people:read", "--of", "acme")
-	s.run("token", "revoke", "acme", early)
-	since := time.Now().Add(time.Hour)
-	s.ledger.Stop(since)
-	s.run("token", "revoke", "acme", token)
-	s.run("scim-client", "delete", "acme", client)
-	s.run("key", "revoke", key, "--yes")
-	s.run("key", "revoke", orgKey, "--of", "acme", "--yes")
-	dir := t.TempDir()
-	s.run("audit", "export", "acme", "--out", filepath.Join(dir, "acme.jsonl"))
-	s.run("audit", "export", "--out", filepath.Join(dir, "region.jsonl"))
-
-	manual, err := os.ReadFile("../../../docs/backup.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	script := regexp.MustCompile("(?s)```sh\nsince=\\S+(.*?)```").FindSubmatch(manual)
-	if script == nil {
-		t.Fatal("script not found in docs/backup.md")
-	}
-	shell := exec.CommandContext(t.Context(), "sh", "-ec", "since="+since.UTC().Format(time.RFC3339)+string(script[1]))
-	shell.Dir = dir
-	out, err := shell.CombinedOutput()
-	var got []string
-	for line := range strings.Lines(string(out)) {
-		got = append(got, strings.Join(strings.Fields(line)[1:], " "))
-	}
-	want := []string{
-		"token.revoked " + acme + " " + token, "client.deleted " + acme + " " + client,
-		"key.deleted " + acme + " " + orgKey, "key.deleted region " + key,
-	}
-	if err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %q, %v; want %q", got, err, want)
-	}
-}
-
 func TestRestore_rejectsCopyOfDeletedOrganization(t *testing.T) {
+	t.Parallel()
 	const real, saved = "us-20261222T200000Z.backup", "us-20261222T210000Z-9.deleted"
 	n := newStoppedNode(t)
 	n.writeBackup(real, 5)

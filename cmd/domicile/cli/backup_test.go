@@ -11,6 +11,7 @@ import (
 // This test checks only how the output file is handled, because the test region's backups are unencrypted and always
 // fail verification. Real backups are tested in test/e2e.
 func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	dir := t.TempDir()
@@ -60,6 +61,7 @@ func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 }
 
 func TestBackupVerify_rejectsInvalidInput(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	ring := writeFile(t, "keyring.json", string(seal.GenerateKeyring().Encode()))
 	file := writeFile(t, "us.backup", "something else\n")

@@ -11,6 +11,7 @@ import (
 )
 
 func TestBrandCommand_managesBrands(t *testing.T) {
+	t.Parallel()
 	const svg = `<svg xmlns="http://www.w3.org/2000/svg"/>`
 	s := newShell(t)
 	s.run("org", "create", "acme")

@@ -3,6 +3,8 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"log"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -23,6 +25,14 @@ import (
 
 const testToken = servicestest.OperatorToken
 
+func TestMain(m *testing.M) {
+	// A developer's environment must not point a command at a real region.
+	if err := errors.Join(os.Unsetenv("DOMICILE_URL"), os.Unsetenv("DOMICILE_TOKEN_FILE")); err != nil {
+		log.Fatal(err)
+	}
+	os.Exit(m.Run())
+}
+
 // shell runs commands against a test region that is served on loopback.
 type shell struct {
 	t         *testing.T
@@ -34,8 +44,6 @@ type shell struct {
 
 func newShell(t *testing.T, options ...func(*services.Parts)) *shell {
 	t.Helper()
-	t.Setenv("DOMICILE_URL", "")
-	t.Setenv("DOMICILE_TOKEN_FILE", "")
 	ledger, dns := admintest.NewLedger(t), dnstest.New(t)
 	parts := servicestest.Parts(t, ledger, dns)
 	for _, option := range options {
@@ -110,6 +118,7 @@ func (s *shell) runJSON(v any, args ...string) {
 }
 
 func TestOrgCommand_managesOrganizations(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	if out := s.run("org", "list"); out != "No organizations.\n" {
 		t.Fatalf("output for an empty list: %q", out)
@@ -155,6 +164,7 @@ func TestOrgCommand_managesOrganizations(t *testing.T) {
 }
 
 func TestTokenCommand_managesSCIMTokens(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var created api.CreatedScimToken
@@ -179,6 +189,7 @@ func TestTokenCommand_managesSCIMTokens(t *testing.T) {
 }
 
 func TestConnectionCommand_managesConnections(t *testing.T) {
+	t.Parallel()
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme")
 	if out := s.run("connection", "list", "acme"); out != "No connections.\n" {
@@ -292,7 +303,8 @@ func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
 
 // Every command must treat a wrong number of arguments and an unknown flag as usage errors.
 func TestExitStatus_isTwoForUsageErrors(t *testing.T) {
-	s := newShell(t)
+	t.Parallel()
+	s := &shell{t: t}
 	var walk func(cmd *cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		path := strings.Fields(cmd.CommandPath())[1:]

@@ -64,7 +64,7 @@ func (s *shell) runInteractive(reply string, args ...string) (string, error) {
 		if !strings.Contains(question, args[len(args)-1]) {
 			s.t.Errorf("%v: unexpected prompt %q", args, question)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		s.t.Errorf("%v: no prompt appeared", args)
 	}
 	return out.String(), err
@@ -72,6 +72,7 @@ func (s *shell) runInteractive(reply string, args ...string) (string, error) {
 
 // On a terminal, a destructive command prompts for confirmation, and proceeds only if the reply is yes.
 func TestConfirm_promptsOnTerminal(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	for _, reply := range []string{"", "no", "n", "yess", "acme"} {
@@ -97,6 +98,7 @@ func TestConfirm_promptsOnTerminal(t *testing.T) {
 // Without a terminal, a destructive command requires --yes. Commands that did not ask for confirmation in earlier
 // releases are exempt. The null device does not count as a terminal.
 func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	null, err := os.Open(os.DevNull)
@@ -120,6 +122,7 @@ func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
 
 // An interrupt must cancel a prompt that is waiting for input.
 func TestConfirm_stopsOnInterrupt(t *testing.T) {
+	t.Parallel()
 	ctx, interrupt := context.WithCancel(t.Context())
 	time.AfterFunc(10*time.Millisecond, interrupt)
 	_, command := newTerminal(t)
@@ -131,6 +134,7 @@ func TestConfirm_stopsOnInterrupt(t *testing.T) {
 // Every command that removes something must ask for confirmation. Newly added destructive commands must also require
 // --yes when there is no terminal.
 func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
+	t.Parallel()
 	var guarded []string
 	var walk func(*cobra.Command)
 	walk = func(cmd *cobra.Command) {

@@ -17,6 +17,7 @@ import (
 )
 
 func TestDoctor_rejectsBadInput(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.assertError(2, "usage: domicile doctor", "doctor", "us")
 	s.assertError(2, "--recovery must not be empty", "doctor", "--recovery", "")
@@ -52,7 +53,7 @@ func TestDoctor_takesMissingFlagsFromRecoveryFile(t *testing.T) {
 }
 
 func TestDoctor_keepsFileTokenFromOtherURLs(t *testing.T) {
-	t.Setenv("DOMICILE_TOKEN_FILE", "")
+	t.Parallel()
 	recovery := &bundle.Recovery{URL: "https://eu.example", OperatorToken: seal.NewSecret("file")}
 	for _, url := range []string{"https://us.example", "http://eu.example", "https://eu.example:8443"} {
 		if c, err := (&target{url: url}).doctorClient(recovery); c != nil || err == nil || !strings.Contains(err.Error(), "--token-file") {
@@ -62,6 +63,7 @@ func TestDoctor_keepsFileTokenFromOtherURLs(t *testing.T) {
 }
 
 func TestDoctor_asksAgainWhileBackupIsAdded(t *testing.T) {
+	t.Parallel()
 	at := time.Date(2030, 1, 31, 12, 0, 0, 0, time.UTC)
 	for misses, want := range map[int32]int{2: 0, 3: 1} {
 		var requests atomic.Int32
@@ -83,6 +85,7 @@ func TestDoctor_asksAgainWhileBackupIsAdded(t *testing.T) {
 }
 
 func TestDoctor_recognizesOtherSites(t *testing.T) {
+	t.Parallel()
 	for body, want := range map[string]string{
 		`{"keys":[{"kid":"a"}]}`: "", `{"keys":[]}`: "", `{}`: "responds with other content", `<html>`: "responds with other content",
 		`{"keys":[{"kid":"` + strings.Repeat("a", maxKeySetSize) + `"}]}`: "responds with other content",
@@ -101,6 +104,7 @@ func TestDoctor_recognizesOtherSites(t *testing.T) {
 }
 
 func TestDoctor_wrapsLinesAndPrintsEachCauseOnce(t *testing.T) {
+	t.Parallel()
 	down := doctor.Finding{Status: doctor.Unknown, Nodes: []string{"us-3"}, Message: "not checked", Fix: "Start it."}
 	disks, seeds := down, down
 	disks.Check, seeds.Check = "disks", "seeds"

@@ -31,6 +31,7 @@ func (s *shell) moveAcmeTo(to *shell) {
 }
 
 func TestUserErase_leavesNoPersonalDataInAnyOutput(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	var ann api.User
@@ -90,6 +91,7 @@ func TestUserErase_leavesNoPersonalDataInAnyOutput(t *testing.T) {
 }
 
 func TestImport_erasedPeopleStayErased(t *testing.T) {
+	t.Parallel()
 	const id = "3f0c9a52-7b1e-4c7a-9d55-0a1b2c3d4e5f"
 	for name, c := range map[string]struct {
 		table          string
@@ -130,6 +132,7 @@ func TestImport_erasedPeopleStayErased(t *testing.T) {
 }
 
 func TestOrgCopy_erasureDoesNotAffectOriginal(t *testing.T) {
+	t.Parallel()
 	const name = "eu-20261222T200000Z.backup"
 	location, us := t.TempDir(), newShell(t)
 	eu := newOtherCluster(t, 1, func(p *services.Parts) {
@@ -149,17 +152,4 @@ func TestOrgCopy_erasureDoesNotAffectOriginal(t *testing.T) {
 	eu.run("org", "delete", "acme", "--yes")
 	eu.run("org", "restore", "acme", "--from", name, "--yes")
 	eu.run("user", "get", "acme", "ann@acme.example")
-}
-
-func testMirrorDropsWithheldAttributes(f *mirrorFixture) {
-	const attributes = "SELECT attributes FROM domicile.people"
-	f.createUsers("ada")
-	f.withNewAPIKey("--attribute", "title").runMirrorOnce()
-	f.assertRows(attributes, `{"title": "Engineer"}`)
-	var keys []api.Key
-	f.runJSON(&keys, "key", "list")
-	f.run("key", "revoke", keys[0].ID, "--yes")
-	f.run("org", "update", "acme", "--withhold", "title")
-	f.withNewAPIKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
-	f.assertRows(attributes, "{}")
 }

@@ -11,6 +11,7 @@ import (
 // Events show users and organizations by name instead of by ID. This includes deleted users whose name appeared in an
 // earlier event.
 func TestEventsTail_showsNamesInsteadOfIDs(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	s.run("user", "invite", "acme", "rosa@acme.example")
@@ -38,6 +39,7 @@ func TestEventsTail_showsNamesInsteadOfIDs(t *testing.T) {
 
 // The command "webhook test" succeeds only if the receiver accepts the event.
 func TestWebhookTestCommand_failsIfReceiverRejectsEvent(t *testing.T) {
+	t.Parallel()
 	for result, wantErr := range map[string]string{
 		`"status": 200`: "", `"status": 204`: "",
 		`"status": 404`: "the receiver did not accept the event: 404",

@@ -13,7 +13,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -107,6 +106,7 @@ func readJSON[T any](t *testing.T, path string) (v T) {
 }
 
 func TestOrgExport_writesOrganizationData(t *testing.T) {
+	t.Parallel()
 	s, secrets := newShellWithOrganization(t)
 	dir := filepath.Join(t.TempDir(), "Müller & Söhne")
 	out := s.run("org", "export", "acme", "--out", dir)
@@ -205,6 +205,7 @@ func TestOrgExport_writesOrganizationData(t *testing.T) {
 // An owner can export without the operator's help. The owner needs only the organization's ID and an organization API
 // key with all read permissions.
 func TestOrgExport_worksWithOwnerAPIKey(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme")
@@ -223,6 +224,7 @@ func TestOrgExport_worksWithOwnerAPIKey(t *testing.T) {
 
 // An existing output file is rejected before any request is sent, and is left unchanged.
 func TestExport_rejectsExistingOutput(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	file := writeFile(t, "file.json", "mine")
 	dir := filepath.Dir(file)
@@ -251,6 +253,7 @@ func TestExport_rejectsExistingOutput(t *testing.T) {
 // An export retries while the region is busy. An interrupted export removes everything that it created, but keeps an
 // empty directory that existed before.
 func TestOrgExport_cleansUpAfterInterruptOrError(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	existing, created := t.TempDir(), filepath.Join(t.TempDir(), "acme")
@@ -297,41 +300,8 @@ func TestOrgExport_cleansUpAfterInterruptOrError(t *testing.T) {
 	}
 }
 
-func TestOrgExport_requestsSingleRowsOnlyFromOlderNodes(t *testing.T) {
-	s, _ := newShellWithOrganization(t)
-	s.run("user", "give-role", "acme", "p204@acme.example", "administrator")
-	run := func(older bool) (dir string, rowRequests int32) {
-		var count atomic.Int32
-		address := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
-			if strings.Contains(r.URL.Path, "/sync-log/") || strings.Contains(r.URL.Path, "/users/") {
-				count.Add(1)
-			}
-			rejected := older && (r.URL.Query().Has("documents") || r.URL.Query().Has("explain_roles"))
-			if rejected {
-				http.Error(w, `{"status":400,"detail":"unknown query parameter"}`, http.StatusBadRequest)
-			}
-			return rejected
-		})
-		dir = t.TempDir()
-		if err := s.runAgainstURL(t.Context(), address, "org", "export", "acme", "--out", dir); err != nil {
-			t.Fatal(err)
-		}
-		return dir, count.Load()
-	}
-	dir, requests := run(false)
-	olderDir, olderRequests := run(true)
-	if requests != 0 || olderRequests < 205 {
-		t.Errorf("%d requests for single rows, and %d to an older node", requests, olderRequests)
-	}
-	for _, name := range []string{"users.json", "sync-log.json"} {
-		got := readJSON[json.RawMessage](t, filepath.Join(dir, name))
-		if want := readJSON[json.RawMessage](t, filepath.Join(olderDir, name)); !slices.Equal(got, want) {
-			t.Errorf("%s differs:\n%.2000s\nwant\n%.2000s", name, got, want)
-		}
-	}
-}
-
 func TestListUsers_explainsRolesOnlyWithPermissionToReadTeams(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme")

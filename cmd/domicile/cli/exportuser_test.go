@@ -18,6 +18,7 @@ import (
 )
 
 func TestUserExport_writesPersonalData(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	scim := s.newSCIMRequester("acme")

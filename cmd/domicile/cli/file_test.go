@@ -57,6 +57,7 @@ func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 
 // WriteFile must not replace a pipe or a symbolic link with a regular file.
 func TestWriteFile_preservesPipesAndSymlinks(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	pipe := filepath.Join(dir, "pipe")
 	link := filepath.Join(dir, "latest")
@@ -119,6 +120,7 @@ func TestWriteFile_preservesPipesAndSymlinks(t *testing.T) {
 
 // Untrusted text must not be able to control the terminal.
 func TestOutput_escapesControlCharacters(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{
 		"\x1b[8mhidden": `\x1b[8mhidden`, "Ann\rRoot": `Ann\rRoot`, "a\tb\nc": `a\tb\nc`,
 		"abc\u202etxt.exe": `abc\u202etxt.exe`,

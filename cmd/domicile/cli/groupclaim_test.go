@@ -8,6 +8,7 @@ import (
 )
 
 func TestGroupFlags_changeOnlyWhatTheyName(t *testing.T) {
+	t.Parallel()
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme", "--root-email", "root@acme.example")
 	var connection api.Connection

@@ -93,6 +93,7 @@ func (s *shell) getUser(slug, name string) (user api.User) {
 }
 
 func TestImport_doesNotMatchByUnverifiedEmail(t *testing.T) {
+	t.Parallel()
 	r := newRealmFixture(t)
 	r.run("user", "invite", "acme", "ann@acme.example", "--role", "owner")
 	r.runImport(1, r.writeRealmExport("s3cret", stranger)...).assertFinding(t, "realm.json:#1", "--trust-emails")
@@ -108,6 +109,7 @@ func TestImport_doesNotMatchByUnverifiedEmail(t *testing.T) {
 }
 
 func TestImport_unlinksUnverifiedAccountOnSCIMTakeover(t *testing.T) {
+	t.Parallel()
 	r := newRealmFixture(t)
 	r.runImport(0, r.writeRealmExport("s3cret", stranger)...)
 	if !r.canSignIn("mallory@acme.example") || !r.getUser("acme", "ann@acme.example").EmailUnverified {
@@ -132,6 +134,7 @@ func TestImport_unlinksUnverifiedAccountOnSCIMTakeover(t *testing.T) {
 }
 
 func TestImport_signInIgnoresUnverifiedEmail(t *testing.T) {
+	t.Parallel()
 	r := newRealmFixture(t)
 	args := r.writeRealmExport("s3cret",
 		`{"id":"1","username":"a","email":"ann@acme.example","emailVerified":false,"enabled":true,"credentials":[{}]}`)
@@ -144,6 +147,7 @@ func TestImport_signInIgnoresUnverifiedEmail(t *testing.T) {
 }
 
 func TestImport_isIdempotentForUnverifiedUser(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	args := []string{writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\n"), "--organization", "acme"}
@@ -152,6 +156,7 @@ func TestImport_isIdempotentForUnverifiedUser(t *testing.T) {
 }
 
 func TestImport_rejectsUnverifiedEmailAtOlderLevel(t *testing.T) {
+	t.Parallel()
 	s := newShell(t, func(p *services.Parts) {
 		p.Ledger = fsmtest.New(t, state.Identity{
 			Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster,
@@ -166,6 +171,7 @@ func TestImport_rejectsUnverifiedEmailAtOlderLevel(t *testing.T) {
 }
 
 func TestImport_createsNoConnectionBesideSAML(t *testing.T) {
+	t.Parallel()
 	r := newRealmFixture(t)
 	certificate := writeFile(t, "idp.pem", saml.EncodeCertificate(string(samltest.DefaultKey().Certificate)))
 	r.run("connection", "set", "acme", "--saml-entity-id", "urn:example:idp", "--saml-sso-url", "https://idp.example/sso",
@@ -177,6 +183,7 @@ func TestImport_createsNoConnectionBesideSAML(t *testing.T) {
 }
 
 func TestImport_doesNotMatchByUserName(t *testing.T) {
+	t.Parallel()
 	r := newRealmFixture(t)
 	r.provisionUser("acme", "ann", "ann@acme.example")
 	r.runImport(1,
@@ -186,6 +193,7 @@ func TestImport_doesNotMatchByUserName(t *testing.T) {
 }
 
 func TestImport_matchesAliasOnlyBySlug(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.run("org", "create", "acme")
@@ -203,6 +211,7 @@ func TestImport_matchesAliasOnlyBySlug(t *testing.T) {
 }
 
 func TestImport_rejectsMismatchedOrganizationIdentifiers(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta", "--reference-id", "2")
@@ -218,6 +227,7 @@ func TestImport_rejectsMismatchedOrganizationIdentifiers(t *testing.T) {
 }
 
 func TestImport_preservesFieldsWhenAssigningSCIMID(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "id,email,name,active,department\n1,ann@acme.example,Ann,false,Sales\n"),
@@ -238,6 +248,7 @@ func TestImport_preservesFieldsWhenAssigningSCIMID(t *testing.T) {
 }
 
 func TestImport_doesNotFallBackToEmailSignIn(t *testing.T) {
+	t.Parallel()
 	r := newRealmFixture(t)
 	const ann = `{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":true,"enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
 	r.runImport(1, r.writeRealmExport("**********", ann)...)
@@ -250,6 +261,7 @@ func TestImport_doesNotFallBackToEmailSignIn(t *testing.T) {
 }
 
 func TestImport_inactiveUserCanBeActivated(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "email,active\nann@acme.example,false\nbob@guest.example,false\n"),
@@ -268,6 +280,7 @@ func TestImport_inactiveUserCanBeActivated(t *testing.T) {
 }
 
 func TestImport_rejectsOversizedFile(t *testing.T) {
+	t.Parallel()
 	file := writeFile(t, "large.csv", "")
 	if err := os.Truncate(file, maxImportFileSize+1); err != nil {
 		t.Fatal(err)
@@ -283,6 +296,7 @@ func TestImport_rejectsOversizedFile(t *testing.T) {
 }
 
 func TestMove_rejectsUserImportedIntoBothClusters(t *testing.T) {
+	t.Parallel()
 	one, two := newShell(t), newOtherCluster(t, 0)
 	realm := writeFile(t, "realm.json", fmt.Sprintf(usersOnly, stranger))
 	one.run("org", "create", "acme")
@@ -302,6 +316,7 @@ func TestMove_rejectsUserImportedIntoBothClusters(t *testing.T) {
 }
 
 func TestImport_assigningSCIMIDDoesNotReactivateUser(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var token api.CreatedScimToken
@@ -326,6 +341,7 @@ func TestImport_assigningSCIMIDDoesNotReactivateUser(t *testing.T) {
 }
 
 func TestImport_reportsRestrictionsThatItCannotApply(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	realm := writeFile(t, "realm.json", `{"realm":"saas","organizations":[{"id":"o1","alias":"acme","enabled":false}]}`)
@@ -336,6 +352,7 @@ func TestImport_reportsRestrictionsThatItCannotApply(t *testing.T) {
 
 // An import does not deactivate an existing user, so the user could use anything that an inactive row granted.
 func TestImport_inactiveRowGrantsActiveUserNothing(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	importTable := func(table string) importResult {
@@ -370,6 +387,7 @@ func TestImport_inactiveRowGrantsActiveUserNothing(t *testing.T) {
 }
 
 func TestImport_doesNotLinkDisabledAccountToActiveUser(t *testing.T) {
+	t.Parallel()
 	r := newRealmFixture(t)
 	const ann = `{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":true,"enabled":%t,` +
 		`"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
@@ -383,6 +401,7 @@ func TestImport_doesNotLinkDisabledAccountToActiveUser(t *testing.T) {
 }
 
 func TestImport_refusesAnErasedUserWhoseAddressIsAnAlias(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var token api.CreatedScimToken

@@ -101,6 +101,7 @@ func (r importResult) assertFinding(t *testing.T, where, reason string) {
 }
 
 func TestImport_importsCSVFile(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example", "--root-email", "root@acme.example")
 	file := writeFile(t, "users.csv", `User ID,E-Mail,First Name,Last Name,Active,Role,Teams,Tenant
@@ -162,6 +163,7 @@ func TestImport_importsCSVFile(t *testing.T) {
 }
 
 func TestImport_resumesAfterFailure(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	table := "id,email,team\n"
@@ -189,6 +191,7 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 // An import must succeed without creating a duplicate if one of its users is invited after the import's commands are
 // prepared but before they are applied.
 func TestImport_handlesConcurrentInvite(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.ledger.SetBeforeApplyHook(func(c command.Command) error {
@@ -254,6 +257,7 @@ func writeKeycloakExport(t *testing.T, issuer string) string {
 }
 
 func TestImport_importsKeycloakRealm(t *testing.T) {
+	t.Parallel()
 	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // the identity provider does not use TLS
 	provider, err := oidctest.New(oidctest.Config{
 		// Ann has a different email address at the identity provider, so only her account link can identify her.
@@ -370,6 +374,7 @@ const (
 )
 
 func TestImport_takesOverSCIMEndpoint(t *testing.T) {
+	t.Parallel()
 	for _, path := range []string{"/scim/v2", "/api/v1/scim", "/scim/v2/customers/42", "/scim/v2/acme", ""} {
 		t.Run(path, func(t *testing.T) {
 			s := newShell(t)
@@ -452,6 +457,7 @@ func checkProvisioningAfterImport(t *testing.T, idp identityProvider) {
 }
 
 func TestImport_revokedTokenStaysRevoked(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta")
@@ -472,6 +478,7 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 }
 
 func TestImport_neverReducesExistingAccess(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	table := func(code int, content string) importResult {
@@ -501,6 +508,7 @@ func TestImport_neverReducesExistingAccess(t *testing.T) {
 }
 
 func TestImport_reportsTeamAndGroupWithSameName(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	table := []string{
@@ -527,6 +535,7 @@ func TestImport_reportsTeamAndGroupWithSameName(t *testing.T) {
 }
 
 func TestImport_rejectsInvalidUsage(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta")
@@ -543,43 +552,5 @@ func TestImport_rejectsInvalidUsage(t *testing.T) {
 		"--organization", "acme"))
 	if !strings.Contains(out, "users.csv note ignored columns: shoe") || !strings.Contains(out, "people 1 0 0") {
 		t.Errorf("the report is\n%s", out)
-	}
-}
-
-func TestImport_usesSmallBatchesOfWholeRowsUntilAuditLogIsHalfFull(t *testing.T) {
-	s := newShell(t)
-	var org api.Organization
-	s.runJSON(&org, "org", "create", "acme")
-	largestBatch := func(prefix string) (largest int) {
-		table := "id,email,teams\n"
-		for i := range 300 {
-			table += fmt.Sprintf("%s%d,%[1]s%[2]d@acme.example,Sales;Support\n", prefix, i)
-		}
-		defer s.ledger.SetBeforeApplyHook(nil)
-		s.ledger.SetBeforeApplyHook(func(c command.Command) error {
-			if batch, ok := c.Payload.(*command.Import); ok {
-				largest = max(largest, len(batch.Steps))
-				if kind := batch.Steps[0].Kind(); kind != command.KindPutTeam && kind != command.KindCreateUser {
-					t.Errorf("a batch begins in the middle of a row, with %T", batch.Steps[0])
-				}
-			}
-			return nil
-		})
-		s.runImport(0, writeFile(t, "users.csv", table), "--organization", "acme")
-		return largest
-	}
-	if n := largestBatch("a"); n != 256 {
-		t.Errorf("the largest batch has %d steps, want 256", n)
-	}
-	for i := range directory.MaxAuditRows / 2 {
-		if _, err := s.ledger.Propose(t.Context(), command.Command{
-			Organization: directory.OrganizationID(org.ID),
-			Payload:      &command.Import{Steps: []command.Payload{&command.PutSCIMPath{Path: fmt.Sprint("/old/scim/", i)}}},
-		}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if n := largestBatch("b"); n <= 256 {
-		t.Errorf("with a half-full audit log, the largest batch has only %d steps", n)
 	}
 }

@@ -38,6 +38,7 @@ func (s *shell) withOldNode() *shell {
 }
 
 func TestImport_sendsOnlySafeRowsToPreviousRelease(t *testing.T) {
+	t.Parallel()
 	s := newShell(t).withOldNode()
 	s.run("org", "create", "acme")
 	s.run("org", "create", "mallory", "--name", "Globex")

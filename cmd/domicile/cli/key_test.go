@@ -8,6 +8,7 @@ import (
 )
 
 func TestKeyCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "other")
@@ -37,6 +38,7 @@ func TestKeyCommand(t *testing.T) {
 }
 
 func TestKeyRevoke_listsDescendantKeys(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	var first api.CreatedKey
 	s.runJSON(&first, "key", "create", "--name", "First", "--right", "keys:write")
@@ -64,6 +66,7 @@ func TestKeyRevoke_listsDescendantKeys(t *testing.T) {
 }
 
 func TestSetupLinkCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	created := s.run("setup-link", "create", "acme", "--step", "sign-in", "--name", "it@acme.example", "--return-url",
@@ -82,6 +85,7 @@ func TestSetupLinkCommand(t *testing.T) {
 }
 
 func TestConsoleCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	link := s.run("console")
 	if !strings.HasPrefix(link, "https://us.example.com/enter/dom_us_link_") || strings.Count(link, "\n") != 1 {

@@ -35,6 +35,7 @@ func newShellWithWrongLink(t *testing.T) *shell {
 }
 
 func TestLinkCheck_printsARepairThatWorks(t *testing.T) {
+	t.Parallel()
 	s := newShellWithWrongLink(t)
 	if out := collapseSpaces(s.run("link", "check", "--all")); !strings.Contains(out, "acme ann id-bob other_users_id bob") {
 		t.Errorf("the region's list is %q", out)
@@ -49,6 +50,7 @@ func TestLinkCheck_printsARepairThatWorks(t *testing.T) {
 }
 
 func TestLinkReset_needsConfirmation(t *testing.T) {
+	t.Parallel()
 	s := newShellWithWrongLink(t)
 	s.assertError(2, "add --yes to unlink and sign out the connection's users (1)", "link", "reset", "acme", "idp")
 	s.assertError(1, "not found", "link", "reset", "acme", "nothing", "--yes")

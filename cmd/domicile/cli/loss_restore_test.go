@@ -15,6 +15,7 @@ import (
 // When a group is renamed, its members lose their team memberships. The commands explain why, and can restore selected
 // memberships.
 func TestLossRestore_restoresAccessAfterGroupRename(t *testing.T) {
+	t.Parallel()
 	s := newShellWithGroups(t, "site-a")
 	var org api.Organization
 	s.runJSON(&org, "org", "get", "acme")
@@ -73,6 +74,7 @@ func TestLossRestore_restoresAccessAfterGroupRename(t *testing.T) {
 // After a group is deleted, its mapping still shows the group's name. "mapping take-over" moves the mapping to a new
 // group with the same name.
 func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
+	t.Parallel()
 	s := newShellWithGroups(t, "IT")
 	s.run("mapping", "apply", "acme",
 		writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`), "--yes")
@@ -99,6 +101,7 @@ func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 // A user may edit a group name in an exported file and forget to update the ID next to it. The old ID must not silently
 // take precedence.
 func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
+	t.Parallel()
 	s := newShellWithGroups(t, "Interns", "Admins")
 	s.run("mapping", "apply", "acme",
 		writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`), "--yes")
@@ -115,6 +118,7 @@ func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 
 // As in other commands, the --since and --until flags accept a date, or a time in the format that tables use.
 func TestLossRestore_parsesSinceAndUntil(t *testing.T) {
+	t.Parallel()
 	for input, want := range map[string][2]string{
 		"2030-01-31 12:00:03Z":      {"2030-01-31T12:00:03Z", "2030-01-31T12:00:03.999999Z"},
 		"2030-01-31 12:00Z":         {"2030-01-31T12:00:00Z", "2030-01-31T12:00:00.999999Z"},

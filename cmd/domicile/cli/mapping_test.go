@@ -42,6 +42,7 @@ func (s *shell) createGroup(organization, name string) {
 // Mapping files may use any encoding that editors produce. Errors are reported before anything changes, and they
 // identify the file or the invalid entry.
 func TestMapping_decodesAndValidatesFiles(t *testing.T) {
+	t.Parallel()
 	const good = `{"mode":"auto","auto":{"roles":[{"group":"küche & \"Bar\"","role":"administrator"}]}}`
 	s := newShellWithGroups(t, `Küche & "Bar"`)
 	utf16LE := []byte{0xff, 0xfe}
@@ -86,6 +87,7 @@ func TestMapping_decodesAndValidatesFiles(t *testing.T) {
 
 // If the preview is out of date when the user confirms, the command shows the current preview and prompts again.
 func TestMapping_promptsAgainAfterStalePreview(t *testing.T) {
+	t.Parallel()
 	s := newShellWithGroups(t, "Sales")
 	person, shell := newTerminal(t)
 	root := New("test")
@@ -121,6 +123,7 @@ func TestMapping_promptsAgainAfterStalePreview(t *testing.T) {
 
 // With --yes there is no prompt, so a stale preview makes the command fail and print the current preview.
 func TestMapping_failsOnStalePreviewWithYesFlag(t *testing.T) {
+	t.Parallel()
 	s := newShellWithGroups(t, "Sales")
 	region, err := url.Parse(s.url)
 	if err != nil {
@@ -145,6 +148,7 @@ func TestMapping_failsOnStalePreviewWithYesFlag(t *testing.T) {
 // With --convert, applying the mappings also converts existing unprovisioned users to SCIM users. The preview shows the
 // access that those users gain.
 func TestMapping_convertsExistingUsers(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var org api.Organization
@@ -190,6 +194,7 @@ func TestMapping_convertsExistingUsers(t *testing.T) {
 
 // Commands can refer to a team by name, no matter which characters the name contains.
 func TestTeamLookup_acceptsAnyCharactersInName(t *testing.T) {
+	t.Parallel()
 	s := newShellWithGroups(t, "Sales")
 	for _, name := range []string{`Süd "1" / O'Hara`, "100 %", "a?b#c", ".."} {
 		s.run("team", "create", "acme", "--name", name)
@@ -205,6 +210,7 @@ func TestTeamLookup_acceptsAnyCharactersInName(t *testing.T) {
 
 // Given a team or role, "explain" prints why the user does or does not have it.
 func TestExplain_acceptsTeamOrRole(t *testing.T) {
+	t.Parallel()
 	s := newShellWithGroups(t, "IT", "Sales")
 	s.provisionUser("acme", "ada", "ada@acme.example")
 	s.run("user", "invite", "acme", "ivy@acme.example")

@@ -14,6 +14,7 @@ import (
 )
 
 func TestMemberCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	lines := strings.Split(s.run("member", "list"), "\n")
 	if !strings.HasPrefix(lines[0], "NODE  ROLE    STATE  ADDRESS") ||
@@ -48,12 +49,14 @@ func TestMemberCommand(t *testing.T) {
 }
 
 func TestFormatNodeRole(t *testing.T) {
+	t.Parallel()
 	if role := formatNodeRole(&api.Member{}); role != "learner" {
 		t.Errorf("a member without a vote is a %s", role)
 	}
 }
 
 func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
+	t.Parallel()
 	s := newShell(t, func(p *services.Parts) {
 		p.Operator = fixedMembersOperator{p.Operator, []directory.Member{
 			{Node: "us-1", Issuer: "0123456789abcdef", Health: directory.Health{DiskFree: 5, DiskSize: 100, DiskFull: true}},
@@ -70,6 +73,7 @@ func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
 }
 
 func TestMemberKeep_excludesOtherNodesAfterConfirmation(t *testing.T) {
+	t.Parallel()
 	nodes := admintest.NewFakeCluster("us-1", "us-2", "us-3")
 	s := newShell(t, func(p *services.Parts) { p.Operator = nodes })
 	s.assertError(1, "this node's data has not diverged", "member", "keep", "us-2", "--yes")
@@ -95,6 +99,7 @@ type fixedMembersOperator struct {
 func (o fixedMembersOperator) FetchMemberStatus(context.Context) []directory.Member { return o.members }
 
 func TestCheckIssuers_requiresNewCAOnAllNodes(t *testing.T) {
+	t.Parallel()
 	renewed := api.Member{Node: "us-1", State: "up", Issuer: "new"}
 	for want, members := range map[string][]api.Member{
 		"<nil>":                              {renewed},

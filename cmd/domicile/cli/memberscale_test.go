@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"domicile/internal/api"
 )
@@ -162,12 +164,28 @@ func TestMemberScale(t *testing.T) {
 			if tc.wantErr == "" {
 				s.run(args...)
 			} else {
-				s.assertError(1, tc.wantErr, append(args, "--timeout", "2s")...)
+				// The command retries until it is interrupted, and then reports the last problem.
+				ctx, interrupt := context.WithCancel(t.Context())
+				defer interrupt()
+				err := s.runAndWatch(ctx, s.url, "waiting:", interrupt, args...)
+				if ExitCode(err) != 1 || !strings.Contains(err.Error(), tc.wantErr) {
+					t.Errorf("got %v, want %q", err, tc.wantErr)
+				}
 			}
 			if got := changes(); got != tc.changes {
 				t.Errorf("changed %q, want %q", got, tc.changes)
 			}
 		})
+	}
+}
+
+func TestMemberScale_givesUpAfterTimeout(t *testing.T) {
+	s, account, _ := scaleFixture{replicas: 3, members: "us-1"}.serve(t)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // shorter than the default of --timeout
+	defer cancel()
+	err := s.runAgainstURL(ctx, s.url, "member", "scale", "us", "5", "--service-account", account, "--timeout", "100ms")
+	if ExitCode(err) != 1 || !strings.Contains(err.Error(), "gave up") || ctx.Err() != nil {
+		t.Errorf("got %v, and the test's own context has the error %v", err, ctx.Err())
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 )
 
 func TestMoveStatus_reportsMoveWithinRegion(t *testing.T) {
+	t.Parallel()
 	one, _ := newShellWithOrganization(t)
 	two := newShell(t, func(p *services.Parts) {
 		p.Region.URL = "https://us2.example.com"

@@ -12,6 +12,7 @@ import (
 
 // Commands accept a user's ID, user name or email address. Email addresses are case-insensitive.
 func TestUserLookup_acceptsIDNameOrEmail(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	var rosa api.UserWithGroups
@@ -55,6 +56,7 @@ func TestUserLookup_acceptsIDNameOrEmail(t *testing.T) {
 
 // An email address that two users share is rejected as ambiguous.
 func TestUserLookup_rejectsAmbiguousEmail(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	ids := make(map[string]string)
@@ -75,6 +77,7 @@ func TestUserLookup_rejectsAmbiguousEmail(t *testing.T) {
 
 // With -o json, commands that normally print a sentence print valid JSON instead.
 func TestOutput_printsMessagesAsJSON(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	s.run("user", "invite", "acme", "rosa@acme.example")
@@ -102,6 +105,7 @@ func TestOutput_printsMessagesAsJSON(t *testing.T) {
 
 // An ID that begins with a hyphen must not be parsed as a flag. Early releases created such IDs.
 func TestArguments_acceptIDWithLeadingHyphen(t *testing.T) {
+	t.Parallel()
 	old := "-" + strings.Repeat("aB3_-9", 7)
 	for line, want := range map[string]string{
 		"credentials delete acme " + old + " --url x":         "credentials delete acme --url x -- " + old,

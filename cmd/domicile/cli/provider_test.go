@@ -12,6 +12,7 @@ import (
 )
 
 func TestProviderCommand(t *testing.T) {
+	t.Parallel()
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	if out := s.run("provider", "list"); out != "No identity providers.\n" {
 		t.Fatalf("an empty list is %q", out)
@@ -54,6 +55,7 @@ func TestProviderCommand(t *testing.T) {
 }
 
 func TestConnectionAlgorithmCommand(t *testing.T) {
+	t.Parallel()
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme")
 	var created api.Connection

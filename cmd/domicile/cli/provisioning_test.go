@@ -12,6 +12,7 @@ import (
 )
 
 func TestSettingsCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	out := collapseSpaces(s.run("settings", "set", "--plan", "basic=sign-in", "--plan", "business=sign-in+scim",
@@ -48,6 +49,7 @@ func TestSettingsCommand(t *testing.T) {
 }
 
 func TestOrgCommand_configuresSCIMProvisioning(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme", "--scim", "off", "--scim-principal", "Okta", "--scim-token-mode", "single",
@@ -76,6 +78,7 @@ func TestOrgCommand_configuresSCIMProvisioning(t *testing.T) {
 }
 
 func TestSCIMClientCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	if out := s.run("scim-client", "list", "acme"); out != "No SCIM clients.\n" {
@@ -99,6 +102,7 @@ func TestSCIMClientCommand(t *testing.T) {
 }
 
 func TestSchemaCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	const urn = "urn:example:scim:schemas:Badge:1.0:User"
@@ -120,6 +124,7 @@ func TestSchemaCommand(t *testing.T) {
 }
 
 func TestUserCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var ann api.UserWithGroups
@@ -159,6 +164,7 @@ func TestUserCommand(t *testing.T) {
 }
 
 func TestUserInvite_addsUserToTeams(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("team", "create", "acme", "--name", "Payments")
@@ -173,6 +179,7 @@ func TestUserInvite_addsUserToTeams(t *testing.T) {
 }
 
 func TestSyncLogCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("user", "invite", "acme", "ann@acme.example")
@@ -206,6 +213,7 @@ func TestSyncLogCommand(t *testing.T) {
 }
 
 func TestPagination_fetchesPagesUpToLimit(t *testing.T) {
+	t.Parallel()
 	requests := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests++

@@ -7,6 +7,7 @@ import (
 )
 
 func TestDescribeRoute_comparesWithFirstRequest(t *testing.T) {
+	t.Parallel()
 	okta := &api.RoutedConnection{ID: "a", Name: "Okta", Issuer: "https://a.example"}
 	entra := &api.RoutedConnection{ID: "b", Name: "Entra", Issuer: "https://b.example"}
 	first := api.Recovered{Routes: []api.RecoveryRoute{{Domain: "acme.example", Current: entra, New: okta}}}

@@ -25,6 +25,7 @@ func newShellWithBackups(t *testing.T) (*shell, directory.OrganizationID, func()
 }
 
 func TestOrgRestore_failsIfAnyStepIsRejected(t *testing.T) {
+	t.Parallel()
 	s, acme, backUp := newShellWithBackups(t)
 	team := func(id, name string) *command.PutTeam {
 		return &command.PutTeam{ID: directory.TeamID(id), TeamFields: directory.TeamFields{Name: name}, NameKey: name}
@@ -45,6 +46,7 @@ func TestOrgRestore_failsIfAnyStepIsRejected(t *testing.T) {
 }
 
 func TestOrgRestore_printsUndoCommand(t *testing.T) {
+	t.Parallel()
 	s, _, backUp := newShellWithBackups(t)
 	s.run("org", "update", "acme", "--require-sso")
 	backUp()
@@ -70,6 +72,7 @@ func TestOrgRestore_printsUndoCommand(t *testing.T) {
 }
 
 func TestOrgRestore_reportsIncompletePreview(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	cmd := newOrgRestoreCommand(new(target))
 	cmd.SetOut(&out)

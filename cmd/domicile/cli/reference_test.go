@@ -8,6 +8,7 @@ import (
 )
 
 func TestSetReferenceIDCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--reference-id", "17", "--withhold", "manager, title")
 	s.run("org", "create", "other")

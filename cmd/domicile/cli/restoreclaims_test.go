@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
 	"sync/atomic"
 	"testing"
 )
@@ -36,53 +38,25 @@ func (n *stoppedNode) assertNoDataDir() {
 	}
 }
 
-func TestRestore_failsWhileAnotherVolumeClaimExists(t *testing.T) {
-	const wantErr = `nothing was restored.*claims \(data-us-3\)`
-	restore := newRestoreArgsBuilder(t, func(claim string) int {
-		if claim == "data-us-3" {
-			return http.StatusOK
+func TestRestore_failsIfVolumeClaimCheckFails(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var requests atomic.Int32
+	restore := newRestoreArgsBuilder(t, func(string) int {
+		if requests.Add(1) > 1 { // the command has seen the first response
+			interrupt()
 		}
-		return http.StatusNotFound
+		return http.StatusForbidden
 	})
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
-	n.assertResult(1, wantErr, restore("--from", "latest")...)
-	n.assertResult(1, wantErr, restore("--backup", n.path(guardedBackup))...)
-	n.assertNoDataDir()
-
-	n.assertResult(0, "seq", "restore", "--from", "latest")
-	before, err := os.ReadFile(n.path("data/node.json"))
-	n.must(err)
-	n.assertResult(1, wantErr, restore("--from-data", n.path("data"), "--yes")...)
-	if after, err := os.ReadFile(n.path("data/node.json")); err != nil || string(after) != string(before) {
-		t.Errorf("the surviving node's data was modified in place: %v", err)
+	err := Execute(ctx, New("test"), restore("--from", "latest", "--config", n.path("domicile.yaml")))
+	if ExitCode(err) != 1 || !regexp.MustCompile("data-us-2 could not be checked.*403").MatchString(err.Error()) {
+		t.Errorf("got %v, want the response of the Kubernetes API", err)
 	}
-
-	n.must(os.Rename(n.path("data"), n.path("survivor")))
-	n.assertResult(1, wantErr, restore("--from-data", n.path("survivor"), "--yes")...)
-	n.assertNoDataDir()
-}
-
-func TestRestore_failsIfVolumeClaimCheckFails(t *testing.T) {
-	restore := newRestoreArgsBuilder(t, func(string) int { return http.StatusForbidden })
-	n := newStoppedNode(t)
-	n.writeBackup(guardedBackup, 1)
-	n.assertResult(1, "data-us-2 could not be checked.*403", restore("--from", "latest", "--claims-timeout", "2s")...)
+	n.assertResult(1, "data-us-2 could not be checked.*deadline exceeded", restore("--from", "latest", "--claims-timeout", "1ns")...)
 	n.assertResult(2, "not a valid volume claim name", restore("--from", "latest", "--unless-claims", "pvc/data-us-4")...)
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
 	n.assertResult(2, "only in a Kubernetes pod", restore("--from", "latest")...)
 	n.assertNoDataDir()
-}
-
-func TestRestore_waitsForKubernetesPermissions(t *testing.T) {
-	var permitted atomic.Bool
-	restore := newRestoreArgsBuilder(t, func(string) int {
-		if !permitted.Swap(true) {
-			return http.StatusForbidden
-		}
-		return http.StatusNotFound
-	})
-	n := newStoppedNode(t)
-	n.writeBackup(guardedBackup, 1)
-	n.assertResult(0, "(?m)^file +"+guardedBackup, restore("--from", "latest")...)
 }

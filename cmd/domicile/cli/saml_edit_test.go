@@ -11,6 +11,7 @@ import (
 )
 
 func TestRequestEdit_appliesFlagsAndKeepsRequestedChanges(t *testing.T) {
+	t.Parallel()
 	s, issuer, provider := newShell(t), admintest.NewIssuer(t), samltest.NewProvider("urn:example:idp")
 	server := httptest.NewServer(provider)
 	defer server.Close()

@@ -32,6 +32,7 @@ func requireRows(t *testing.T, out string, rows ...string) {
 }
 
 func TestConnectionCommand_managesSAMLConnection(t *testing.T) {
+	t.Parallel()
 	s, idp := newShell(t), startSAMLProvider(t)
 	s.run("org", "create", "acme")
 	var setup api.SAMLSetup
@@ -80,6 +81,7 @@ func TestConnectionCommand_managesSAMLConnection(t *testing.T) {
 }
 
 func TestConnectionRequestCommand_editsSAMLRequest(t *testing.T) {
+	t.Parallel()
 	s, idp := newShell(t), startSAMLProvider(t)
 	metadataURL, ssoURL := idp.Settings().URL+samltest.PathMetadata, idp.Settings().URL+samltest.PathSSO
 	s.run("org", "create", "acme", "--root-email", "root@acme.example")
@@ -130,6 +132,7 @@ func TestConnectionRequestCommand_editsSAMLRequest(t *testing.T) {
 }
 
 func TestConnectionCommand_rejectsSAMLFilesThatWouldBeIgnored(t *testing.T) {
+	t.Parallel()
 	s, idp := newShell(t), startSAMLProvider(t)
 	s.run("org", "create", "acme")
 	var c api.Connection
@@ -143,6 +146,7 @@ func TestConnectionCommand_rejectsSAMLFilesThatWouldBeIgnored(t *testing.T) {
 }
 
 func TestConnectionSet_doesNotReplaceAnotherApplicationOfTheSameProvider(t *testing.T) {
+	t.Parallel()
 	s, idp := newShell(t), startSAMLProvider(t)
 	s.run("org", "create", "acme", "--domain", "acme.example,sister.example")
 	setFromFile := func(flags ...string) []string {
@@ -163,6 +167,7 @@ func TestConnectionSet_doesNotReplaceAnotherApplicationOfTheSameProvider(t *test
 }
 
 func TestConnectionCommand_readsBundlesAndNamesOtherFiles(t *testing.T) {
+	t.Parallel()
 	s, idp := newShell(t), startSAMLProvider(t)
 	s.run("org", "create", "acme")
 	metadata := writeFile(t, "metadata.xml", string(idp.Metadata()))

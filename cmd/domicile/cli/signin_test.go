@@ -17,6 +17,7 @@ import (
 func collapseSpaces(out string) string { return strings.Join(strings.Fields(out), " ") }
 
 func TestConnectionRequestCommand(t *testing.T) {
+	t.Parallel()
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	secret := writeFile(t, "secret", "canary-51c2\n")
 	s.run("org", "create", "acme", "--root-email", "root@acme.example")
@@ -121,6 +122,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 }
 
 func TestDomainCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	if out := s.run("domain", "list", "acme"); out != "No domains.\n" {
@@ -164,6 +166,7 @@ func TestDomainCommand(t *testing.T) {
 }
 
 func TestSessionAndLinkCommands(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme", "--session-lifetime", "1h", "--session-idle", "10m", "--require-sso", "--phone-may-change")
 	if out := s.run("org", "update", "acme", "--phone-must-confirm"); !strings.Contains(out, "sessions         1h0m0s\n") ||
@@ -188,6 +191,7 @@ func TestSessionAndLinkCommands(t *testing.T) {
 }
 
 func TestSignInLogCommand(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	if out := s.run("sign-in", "list", "acme"); out != "No entries.\n" {

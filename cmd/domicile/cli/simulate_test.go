@@ -11,6 +11,7 @@ import (
 )
 
 func TestSimulate(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var created api.CreatedScimToken
@@ -45,6 +46,7 @@ func TestSimulate(t *testing.T) {
 }
 
 func TestSimulate_rejectsInvalidUsage(t *testing.T) {
+	t.Parallel()
 	s := &shell{t: t}
 	out, stderr, code := s.runRaw("", "simulate", "--list")
 	for _, d := range simulate.Dialects() {
@@ -74,6 +76,7 @@ func TestSimulate_rejectsInvalidUsage(t *testing.T) {
 }
 
 func TestSimulate_printsDifferences(t *testing.T) {
+	t.Parallel()
 	r := &simulate.Report{Differences: []simulate.Difference{}}
 	for range maxPrintedDifferences + 5 {
 		r.Differences = append(r.Differences, simulate.Difference{

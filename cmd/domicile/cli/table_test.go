@@ -10,6 +10,7 @@ import (
 )
 
 func TestNewDetailTable_formatsValues(t *testing.T) {
+	t.Parallel()
 	at := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 	for name, test := range map[string]struct {
 		value any
@@ -54,6 +55,7 @@ func TestNewDetailTable_formatsValues(t *testing.T) {
 }
 
 func TestNewListTable_formatsLists(t *testing.T) {
+	t.Parallel()
 	got := newListTable([]api.ScimClient{{}, {Tokens: make([]api.ScimToken, 2), RedirectURIs: []string{"a:", "b:"}}},
 		"URIS redirect_uris, TOKENS tokens", nil, "").rows
 	if want := [][]string{{"-", "0"}, {"a:,b:", "2"}}; !slices.EqualFunc(got, want, slices.Equal) {
@@ -62,6 +64,7 @@ func TestNewListTable_formatsLists(t *testing.T) {
 }
 
 func TestConnectionRequestDiffRows_showsOldAndNewValues(t *testing.T) {
+	t.Parallel()
 	got := connectionRequestDiffRows(&api.ConnectionRequest{
 		Changes: []api.Change{{Field: "max_age", To: 31536000.0}, {Field: "domains", From: []any{"a", "b"}, To: []any{"a"}}},
 	})
@@ -73,6 +76,7 @@ func TestConnectionRequestDiffRows_showsOldAndNewValues(t *testing.T) {
 }
 
 func TestUserGroups_areListedByName(t *testing.T) {
+	t.Parallel()
 	got := userGroupsRow(&api.UserWithGroups{
 		Groups: []api.UserGroup{{ID: "1", DisplayName: "Sales"}, {ID: "2", DisplayName: "Support"}},
 	})

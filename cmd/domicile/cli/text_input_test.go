@@ -23,6 +23,7 @@ func forEachFlag(cmd *cobra.Command, visit func(command string, f *pflag.Flag)) 
 // Flags must normalize valid input in the same way as the API fields that they set. Invalid input is passed on
 // unchanged, so that the API can explain why it is invalid.
 func TestFlags_normalizeTextInput(t *testing.T) {
+	t.Parallel()
 	flags, choices, times := 0, 0, 0
 	forEachFlag(New("test"), func(command string, f *pflag.Flag) {
 		switch value := f.Value.(type) {
@@ -71,6 +72,7 @@ func TestFlags_normalizeTextInput(t *testing.T) {
 
 // Arguments must be normalized in the same way as flags, because users often paste them.
 func TestArguments_normalizePastedText(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "rep", "--name", "Rep", "--domain", "https://Rep.example/, @bücher.example", "--root-email",
 		"Root <root@rep.example>")
@@ -108,6 +110,7 @@ func TestArguments_normalizePastedText(t *testing.T) {
 // If an API key is not allowed to look up organizations by slug, the error names the missing permission. Using the
 // organization ID still works.
 func TestAPIKey_needsReadPermissionForSlugLookup(t *testing.T) {
+	t.Parallel()
 	s := newShell(t)
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme")

@@ -32,6 +32,7 @@ func newNodeWithSharedVolume(t *testing.T) *testNode {
 }
 
 func TestCheck_treatsBackupAndMailProblemsAsWarnings(t *testing.T) {
+	t.Parallel()
 	// Outgoing connections to loopback are blocked outside dev mode, so no request may reach this server.
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		t.Error("the check called a blocked address")
@@ -61,13 +62,14 @@ func TestCheck_treatsBackupAndMailProblemsAsWarnings(t *testing.T) {
 }
 
 func TestBackup_warnsIfStoredOnDataVolume(t *testing.T) {
+	t.Parallel()
 	tn := newNodeWithSharedVolume(t)
 	if result, err := Check(t.Context(), tn.configPath()); err != nil ||
 		!slices.Equal(result.Warnings, []string{backup.DataVolumeWarning}) {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
 	n, log := tn.serve()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
 		files, _ := filepath.Glob(filepath.Join(n.cfg.Backup.To, "*.backup"))
 		if len(files) > 0 && strings.Contains(log.String(), "same volume") &&
 			slices.Contains(n.backups.warnings(), api.BackupOnDataVolume) {

@@ -54,6 +54,7 @@ func TestCheckConfig_worksWithoutReferencedFiles(t *testing.T) {
 }
 
 func TestCheckConfig_rejectsInvalidConfigurations(t *testing.T) {
+	t.Parallel()
 	for want, change := range map[string][2]string{
 		"pasword_file": {"password_file", "pasword_file"},
 		"backup.to":    {"s3://bucket", "bucket"},

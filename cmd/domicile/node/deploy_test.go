@@ -119,6 +119,7 @@ func checkQuery(t *testing.T, source, query string, known map[string][]string) {
 // The Prometheus rules and the dashboard must use only existing metrics. Every alert must have a test, and
 // docs/monitoring.md must document exactly these alerts.
 func TestDeploy_rulesAndDashboardUseExistingMetrics(t *testing.T) {
+	t.Parallel()
 	known := collectExportedMetrics(t)
 	if known["domicile_raft_fsm_saturation_ratio_bucket"] == nil || known["domicile_storage_stalls_total"] == nil {
 		t.Fatalf("the test's registry lacks metrics of the real node: only %d names", len(known))

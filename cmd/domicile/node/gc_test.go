@@ -22,7 +22,7 @@ func TestDelayFirstGC_limitsGarbageAndRestoresSettings(t *testing.T) {
 	for range 300 {
 		runtime.KeepAlive(make([]byte, 1<<20))
 	}
-	for deadline := time.Now().Add(10 * time.Second); read("/gc/gogc:percent") != servingGCPercent; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(patience); read("/gc/gogc:percent") != servingGCPercent; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("GOGC is still %d", read("/gc/gogc:percent"))
 		}

@@ -31,7 +31,7 @@ func (tn *testNode) serveWithReload() (*node, *logBuffer, func()) {
 
 func waitForLog(t *testing.T, log *logBuffer, text string) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !strings.Contains(log.String(), text); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); !strings.Contains(log.String(), text); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("the log lacks %q:\n%s", text, log)
 		}
@@ -39,6 +39,7 @@ func waitForLog(t *testing.T, log *logBuffer, text string) {
 }
 
 func TestKeyringReload_rejectsUnsafeKeyring(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	n, log, hangUp := tn.serveWithReload()
 	original := n.keys.keyring.Clone()
@@ -68,20 +69,6 @@ func TestKeyringReload_rejectsUnsafeKeyring(t *testing.T) {
 	if key := seal.Sealed(readFile(t, tn.path("data/destinations"))).KeyID(); key != rotated.ActiveID() {
 		t.Errorf("the call counts are encrypted with %s, want %s", key, rotated.ActiveID())
 	}
-}
-
-func TestReload_succeedsWhileKeyringCommandHangs(t *testing.T) {
-	tn := newTestNode(t)
-	script := fmt.Sprintf("test -e %s && exec sleep 600; cat %s", tn.path("hang"), tn.path("keyring.json"))
-	tn.replaceInFile("domicile.yaml", "keyring_file: "+tn.path("keyring.json"),
-		fmt.Sprintf("keyring_command: [sh, -c, %q]", script))
-	_, log, hangUp := tn.serveWithReload()
-	writeFile(t, tn.path("hang"), nil)
-	hangUp()
-	hangUp()
-	writeFile(t, tn.path("operator-token"), []byte("another-operator-token"))
-	hangUp()
-	waitForLog(t, log, `"changed":["operator_token_file"]`)
 }
 
 func TestCheckCanActivateKey(t *testing.T) {
@@ -120,6 +107,7 @@ func TestCheckRemovedKeys_reportsWhyKeyIsNeeded(t *testing.T) {
 }
 
 func TestCAKey_isReportedIfStoredWithCredentials(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	n, log, hangUp := tn.serveWithReload()
 	if err := checkCAKeyAbsent(n.cfg); err != nil {

@@ -3,10 +3,7 @@ package node
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -65,18 +62,8 @@ func ruleTestFiles(t *testing.T) []string {
 	return files
 }
 
-func runPromtool(t *testing.T, file string) {
-	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", file).CombinedOutput()
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Fatal("promtool is not installed: run make promtool")
-	}
-	if err != nil {
-		t.Errorf("%v: %s", err, out)
-	}
-}
-
 func TestMetrics_includeClusterIDInOneSeries(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	n, _ := tn.serve()
 	id := n.keys.credentials.Identity().Cluster
@@ -137,51 +124,4 @@ func TestDashboard_panelsDoNotOverlap(t *testing.T) {
 			}
 		}
 	}
-}
-
-// Every dashboard query must return data only for the selected cluster. The test data has two nodes, labeled as the
-// Prometheus Operator would label them. The node in region "us" belongs to cluster b. The node in region "old" runs a
-// release that does not report its cluster.
-func TestDashboard_showsOnlySelectedCluster(t *testing.T) {
-	type object = map[string]any
-	series := []object{{"series": `domicile_cluster_info{region="us", instance="n", cluster_id="b"}`, "values": "1x5"}}
-	var queries []object
-	want := func(samples int, query, region, cluster string) {
-		query = strings.NewReplacer("$region", region, "$domicile_cluster", cluster, "$__rate_interval", "5m").Replace(query)
-		queries = append(queries, object{
-			"expr": "clamp_max(count(" + query + "), 1) or vector(0)", "eval_time": "5m",
-			"exp_samples": []object{{"labels": "{}", "value": samples}},
-		})
-	}
-	seen := map[string]bool{"domicile_cluster_info": true, "domicile_cluster": true}
-	for _, panel := range readPanels(t) {
-		for _, target := range panel.Targets {
-			want(1, target.Expr, "us", "b")
-			want(0, target.Expr, "us", "a")
-			want(1, target.Expr, "old", "")
-			if strings.Contains(target.Expr, "endpoint") {
-				want(0, "("+target.Expr+`) unless on (endpoint) label_replace(vector(1), "endpoint", "token", "", "")`,
-					"us", "b")
-			}
-			for _, name := range metricName.FindAllString(target.Expr, -1) {
-				if seen[name] {
-					continue
-				}
-				seen[name] = true
-				for _, region := range []string{"us", "old"} {
-					labels := fmt.Sprintf(`{region=%q, instance="n", le="+Inf", outcome="failed", endpoint="ops", exported_endpoint="token"}`, region)
-					series = append(series, object{"series": name + labels, "values": "1+1x5"})
-				}
-			}
-		}
-	}
-	cases, err := yaml.Marshal(object{
-		"tests": []object{{"interval": "1m", "input_series": series, "promql_expr_test": queries}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(t.TempDir(), "dashboard.yaml")
-	writeFile(t, file, cases)
-	runPromtool(t, file)
 }

@@ -12,6 +12,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -20,7 +21,10 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -35,6 +39,17 @@ import (
 )
 
 const operatorToken = "made-up-operator-token"
+
+// patience is how long a test waits for a condition. It only ends a test that has failed.
+const patience = time.Minute
+
+func TestMain(m *testing.M) {
+	// A new node listens for three seconds before it founds a region, so several tests share a core.
+	if err := flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0))); err != nil {
+		panic(err)
+	}
+	os.Exit(m.Run())
+}
 
 // testNode is a directory with all the files that one node of region us needs.
 type testNode struct {
@@ -201,8 +216,23 @@ func (tn *testNode) getOpsEndpoint(path string) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
+// awaitReady waits until /readyz succeeds, and returns its text.
+func (tn *testNode) awaitReady() string {
+	tn.t.Helper()
+	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
+		status, text := tn.getOpsEndpoint("/readyz")
+		if status == http.StatusOK {
+			return text
+		}
+		if time.Now().After(deadline) {
+			tn.t.Fatalf("/readyz returned %d %s", status, text)
+		}
+	}
+}
+
 // Check must accept a valid configuration, and must reject every configuration that Serve rejects.
 func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
+	t.Parallel()
 	for name, corrupt := range map[string]func(*testNode){
 		"unknown log level": func(tn *testNode) { tn.replaceInFile("domicile.yaml", "level: error", "level: warning") },
 		"seed without port": func(tn *testNode) { tn.replaceInFile("domicile.yaml", "seeds: [", "seeds: [us-2, ") },
@@ -252,7 +282,7 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 			}
 			corrupt(tn)
 			_, checkErr := Check(t.Context(), tn.configPath())
-			ctx, stop := context.WithTimeout(t.Context(), 5*time.Second)
+			ctx, stop := context.WithTimeout(t.Context(), patience)
 			defer stop()
 			serveErr := Serve(ctx, tn.configPath())
 			if checkErr == nil || serveErr == nil || ctx.Err() != nil {
@@ -268,6 +298,7 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 // If there are fewer seeds than bootstrap_expect, Check only warns. That setting keeps its original value after nodes
 // are removed, and a node with a new disk must still be able to rejoin the region.
 func TestCheck_warnsAboutTooFewSeeds(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "seeds: ["+tn.peer+"], bootstrap_expect: 1",
 		`seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 5`)
@@ -280,6 +311,7 @@ func TestCheck_warnsAboutTooFewSeeds(t *testing.T) {
 }
 
 func TestCheck_leavesNoFilesBehind(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "log:", "traces: {file: "+tn.path("spans")+"}\nlog:")
 	before, _ := filepath.Glob(tn.path("*"))
@@ -292,6 +324,7 @@ func TestCheck_leavesNoFilesBehind(t *testing.T) {
 }
 
 func TestCheck_succeedsWhileNodeIsRunning(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	tn.serve()
 	result, err := Check(t.Context(), tn.configPath())
@@ -302,19 +335,13 @@ func TestCheck_succeedsWhileNodeIsRunning(t *testing.T) {
 
 // Check reads a stopped node's Raft log, and fails if the keyring cannot decrypt it.
 func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	t.Run("run once", func(t *testing.T) {
 		once := *tn
 		once.t = t
 		once.serve()
-		for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-			if status, _ := once.getOpsEndpoint("/readyz"); status == http.StatusOK {
-				return
-			}
-			if time.Now().After(deadline) {
-				t.Fatal("the node is not ready")
-			}
-		}
+		once.awaitReady()
 	})
 	if _, err := Check(t.Context(), tn.configPath()); err != nil {
 		t.Fatal(err)
@@ -328,6 +355,7 @@ func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 // If a node begins to shut down before its region has a leader, it must flush its buffered records as soon as a leader
 // is elected.
 func TestRun_flushesOnShutdown(t *testing.T) {
+	t.Parallel()
 	var n *node
 	t.Run("run once", func(t *testing.T) {
 		tn := newTestNode(t)
@@ -351,17 +379,19 @@ func TestRun_flushesOnShutdown(t *testing.T) {
 	}
 }
 
+var twoRequestsInFlight = regexp.MustCompile(`(?m)^domicile_http_requests_in_flight\S* 2$`)
+
 // Long polls and event streams must not delay shutdown. Their clients receive a complete response and can retry on
 // another node.
 func TestRun_shutdownEndsLongPollsAndStreams(t *testing.T) {
-	var start time.Time
+	t.Parallel()
+	var pollTimeout time.Time
 	results := make(chan error, 2)
 	t.Run("run", func(t *testing.T) {
 		tn := newTestNode(t)
 		tn.serve()
-		for status := 0; status != http.StatusOK; time.Sleep(10 * time.Millisecond) {
-			status, _ = tn.getOpsEndpoint("/readyz")
-		}
+		tn.awaitReady()
+		pollTimeout = time.Now().Add(30 * time.Second)
 		for path, accept := range map[string]string{
 			"/api/v1/events?after=latest&wait=30": "", "/api/v1/events?after=latest": "text/event-stream",
 		} {
@@ -377,11 +407,17 @@ func TestRun_shutdownEndsLongPollsAndStreams(t *testing.T) {
 				results <- err
 			}()
 		}
-		time.Sleep(time.Second)
-		start = time.Now()
+		for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
+			if _, metrics := tn.getOpsEndpoint("/metrics"); twoRequestsInFlight.MatchString(metrics) {
+				return
+			}
+			if time.Now().After(deadline) {
+				t.Fatal("the requests did not arrive")
+			}
+		}
 	})
-	if took := time.Since(start); took > 10*time.Second {
-		t.Errorf("it took %s to stop", took)
+	if time.Now().After(pollTimeout) {
+		t.Error("the node stopped only after the long poll had timed out")
 	}
 	for range 2 {
 		if err := <-results; err != nil {
@@ -415,6 +451,7 @@ func lastReloadLogEntry(t *testing.T, log *logBuffer) reloadLogEntry {
 // A reload applies the settings that can change at run time, and logs the settings that need a restart. If a file is
 // invalid, the previous value is kept.
 func TestReload_appliesReloadableSettings(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	n, log := tn.serve()
 	_, first := tn.callAPI(operatorToken)
@@ -478,6 +515,7 @@ func TestReload_appliesReloadableSettings(t *testing.T) {
 
 // An expired public certificate is reported by Check, /readyz, the metrics and the log, but the node stays ready.
 func TestExpiredCertificate_doesNotAffectReadiness(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	tn.writeCertificate("public", time.Now().Add(-time.Hour))
 	result, err := Check(t.Context(), tn.configPath())
@@ -485,24 +523,14 @@ func TestExpiredCertificate_doesNotAffectReadiness(t *testing.T) {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
 	n, log := tn.serve()
-	deadline := time.Now().Add(10 * time.Second)
-	status, text := tn.getOpsEndpoint("/readyz")
-	for ; status != http.StatusOK && time.Now().Before(deadline); status, text = tn.getOpsEndpoint("/readyz") {
-		time.Sleep(10 * time.Millisecond)
-	}
-	if status != http.StatusOK || !strings.Contains(text, "[!]certificate the public certificate expired") {
-		t.Errorf("/readyz returned %d %s", status, text)
+	if text := tn.awaitReady(); !strings.Contains(text, "[!]certificate the public certificate expired") {
+		t.Errorf("/readyz returned %s", text)
 	}
 	if _, text := tn.getOpsEndpoint("/metrics"); !strings.Contains(text,
 		"domicile_public_certificate_expiry_timestamp_seconds") {
 		t.Error("the expiry metric is missing")
 	}
-	for !strings.Contains(log.String(), "the public certificate expired") {
-		if time.Now().After(deadline) {
-			t.Fatalf("no warning in the log:\n%s", log)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+	waitForLog(t, log, "the public certificate expired")
 	expiry := n.keys.live.certificate.Load().Leaf.NotAfter
 	for left, want := range map[time.Duration]string{
 		15 * 24 * time.Hour: "", 13*24*time.Hour + time.Minute: "in 13 days", -49 * time.Hour: "2 days ago",
@@ -516,6 +544,7 @@ func TestExpiredCertificate_doesNotAffectReadiness(t *testing.T) {
 
 // Files may be encoded as UTF-16, and may have a byte order mark, CRLF line endings or trailing spaces.
 func TestFiles_acceptCommonTextEncodings(t *testing.T) {
+	t.Parallel()
 	crlf := func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("\n"), []byte(" \r\n")) }
 	for name, save := range map[string]func([]byte) []byte{
 		"byte-order mark": func(text []byte) []byte { return append([]byte("\uFEFF"), crlf(text)...) },
@@ -528,6 +557,7 @@ func TestFiles_acceptCommonTextEncodings(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			tn := newTestNode(t)
 			for _, file := range []string{
 				"domicile.yaml", "operator-token", "keyring.json", "ca.pem", "us-1.pem", "us-1.key", "public.pem", "public.key",
@@ -544,6 +574,7 @@ func TestFiles_acceptCommonTextEncodings(t *testing.T) {
 
 // Released fields of /status keep their meaning: "commit" is a position in the log, not the Git commit of the build.
 func TestStatus_keepsReleasedFields(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	tn.serve()
 	_, text := tn.getOpsEndpoint("/status")
@@ -557,6 +588,7 @@ func TestStatus_keepsReleasedFields(t *testing.T) {
 }
 
 func TestVersion_appearsInLogStatusAndMetrics(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	_, log := tn.serve()
 	if first, _, _ := strings.Cut(log.String(), "\n"); !strings.Contains(first,

@@ -132,6 +132,7 @@ func TestTelemetry_ignoresCrossHostRedirects(t *testing.T) {
 }
 
 func TestTracing_continuesTraceFromTrustedProxy(t *testing.T) {
+	t.Parallel()
 	c := newCollector(t)
 	// The trace and span IDs spell "trace-of-a-proxy" and "its-span", so that the test can search for them in the
 	// exported protocol buffers.

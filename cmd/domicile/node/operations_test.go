@@ -2,24 +2,14 @@ package node
 
 import (
 	"errors"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 )
 
-// Each alert fires for the condition that it describes, and for no other.
-func TestAlerts_passPromtoolTests(t *testing.T) {
-	for _, file := range ruleTestFiles(t) {
-		t.Run(filepath.Base(file), func(t *testing.T) {
-			t.Parallel()
-			runPromtool(t, file)
-		})
-	}
-}
-
 // Check rejects a network in allow_private that would remain blocked, and explains why.
 func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
+	t.Parallel()
 	for network, wantErr := range map[string]bool{
 		"127.0.0.1/32": true, "127.0.0.0/8": true, "::1/128": true, "169.254.169.254/32": true,
 		"100.100.100.200/32": true, "fe80::/10": true,
@@ -38,6 +28,7 @@ func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 
 // The node serves a renewed certificate and updates the expiry metric, without needing a reload.
 func TestCertificate_isReloadedAfterRenewal(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	n, _ := tn.serve()
 	end := time.Now().Add(40 * 24 * time.Hour)

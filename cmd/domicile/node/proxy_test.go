@@ -16,6 +16,7 @@ import (
 // A trusted layer 4 load balancer can pass the client's IP address with either version of the PROXY protocol. If it
 // omits the header, the connection is rejected. A header from any other peer is treated as an invalid HTTP request.
 func TestProxyProtocol_acceptsHeaderOnlyFromTrustedPeers(t *testing.T) {
+	t.Parallel()
 	send := func(trusted, header string) (result string) {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {

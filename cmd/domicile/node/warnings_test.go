@@ -6,6 +6,7 @@ import (
 )
 
 func TestCheck_warnsAboutCAKeyOnNode(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	writeFile(t, tn.path("ca.key"), nil)
 	if result, err := Check(t.Context(), tn.configPath()); err != nil ||
@@ -15,6 +16,7 @@ func TestCheck_warnsAboutCAKeyOnNode(t *testing.T) {
 }
 
 func TestResidencyReport_includesKeyringError(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	n, log, hangUp := tn.serveWithReload()
 	writeFile(t, tn.path("keyring.json"), []byte("{"))
@@ -27,6 +29,7 @@ func TestResidencyReport_includesKeyringError(t *testing.T) {
 }
 
 func TestCheck_warnsAboutPeerSettings(t *testing.T) {
+	t.Parallel()
 	const nine = `["a:1", "b:1", "c:1", "d:1", "e:1", "f:1", "g:1", "h:1"]`
 	for _, test := range []struct{ seeds, expect, want string }{
 		{nine, "2", "use an odd number"},
@@ -48,6 +51,7 @@ func TestCheck_warnsAboutPeerSettings(t *testing.T) {
 }
 
 func TestCheck_namesKeyOfMissingSecret(t *testing.T) {
+	t.Parallel()
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "log:",
 		`mail: {smtp: "127.0.0.1:1", from: a@example.com, username: a, password_file: `+tn.path("none")+"}\nlog:")

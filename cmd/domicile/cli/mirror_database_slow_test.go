@@ -1,3 +1,5 @@
+//go:build slow
+
 package cli
 
 import (
@@ -171,8 +173,8 @@ func testMirrorDisablesTransactionTimeout(f *mirrorFixture) {
 		DELETE FROM domicile.mirror`)
 	limited := f.withDatabaseURL(f.server.URL("postgres", f.database) + parameters)
 	f.createUsers("ada")
-	limited.runMirrorOnce("--give-up-after", "5s")
+	limited.runMirrorOnce("--give-up-after", "1m")
 	f.createUsers("alan")
-	limited.runMirrorOnceWithoutSnapshot("--give-up-after", "5s")
+	limited.runMirrorOnceWithoutSnapshot("--give-up-after", "1m")
 	f.assertRows("TABLE timeouts", "0; 0")
 }

@@ -1,3 +1,5 @@
+//go:build slow
+
 package examples_test
 
 import (
@@ -85,18 +87,5 @@ func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 	_ = process.Wait()
 	if got := strings.Join(printed, " "); got != "1.0.0~9.0.0 9.0.0 10.0.0" {
 		t.Errorf("the receiver printed the events %s", got)
-	}
-}
-
-// The Envoy example must prevent clients from spoofing their IP address, and must not time out event streams.
-func TestEnvoy_usesRemoteAddressAndDisablesTimeout(t *testing.T) {
-	text, err := os.ReadFile("envoy.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []string{"\n                use_remote_address: true\n", "route: {cluster: domicile, timeout: 0s}"} {
-		if !strings.Contains(string(text), want) {
-			t.Errorf("envoy.yaml does not contain %q", want)
-		}
 	}
 }

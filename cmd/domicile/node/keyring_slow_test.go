@@ -1,6 +1,9 @@
+//go:build slow
+
 package node
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -9,6 +12,7 @@ import (
 )
 
 func TestLoadKeyring_runsKeyringCommand(t *testing.T) {
+	t.Parallel()
 	ring := seal.GenerateKeyring()
 	load := func(script string) (*seal.Keyring, error) {
 		return loadKeyring(t.Context(), config.Config{KeyringCommand: []string{"sh", "-c", script, string(ring.Encode())}})
@@ -24,4 +28,19 @@ func TestLoadKeyring_runsKeyringCommand(t *testing.T) {
 			t.Errorf("%s: got %v, want %q and no arguments", script, err, want)
 		}
 	}
+}
+
+func TestReload_succeedsWhileKeyringCommandHangs(t *testing.T) {
+	t.Parallel()
+	tn := newTestNode(t)
+	script := fmt.Sprintf("test -e %s && exec sleep 600; cat %s", tn.path("hang"), tn.path("keyring.json"))
+	tn.replaceInFile("domicile.yaml", "keyring_file: "+tn.path("keyring.json"),
+		fmt.Sprintf("keyring_command: [sh, -c, %q]", script))
+	_, log, hangUp := tn.serveWithReload()
+	writeFile(t, tn.path("hang"), nil)
+	hangUp()
+	hangUp()
+	writeFile(t, tn.path("operator-token"), []byte("another-operator-token"))
+	hangUp()
+	waitForLog(t, log, `"changed":["operator_token_file"]`)
 }

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cli
 
 import (
@@ -76,7 +78,7 @@ func (f *mirrorFixture) assertRows(query, want string) {
 // waitForRows polls until the query returns want. Use it when a mirror runs in the background.
 func (f *mirrorFixture) waitForRows(query, want string) {
 	f.t.Helper()
-	for end := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		got, err := f.query(query)
 		if err == nil && got == want {
 			return

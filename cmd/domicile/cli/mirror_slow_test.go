@@ -1,3 +1,5 @@
+//go:build slow
+
 package cli
 
 import (
@@ -13,11 +15,13 @@ import (
 	"domicile/cmd/domicile/mirror"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/internal/api"
 	"domicile/test/postgres"
 )
 
 // The subtests share one PostgreSQL server, because creating one takes a second.
 func TestMirror(t *testing.T) {
+	t.Parallel()
 	server, err := postgres.New(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +136,7 @@ func testMirrorAttributes(f *mirrorFixture) {
 	f.createUsers("grace")
 	select {
 	case <-ended:
-	case <-time.After(30 * time.Second):
+	case <-time.After(time.Minute):
 	}
 	if err := stop(); err == nil || !strings.Contains(err.Error(), "is being updated by another mirror") {
 		f.t.Errorf("two mirrors with different attributes: %v", err)
@@ -430,4 +434,17 @@ func testMirrorDocs(f *mirrorFixture) {
 			f.t.Errorf("the manual lacks %s.%s", table, name)
 		}
 	}
+}
+
+func testMirrorDropsWithheldAttributes(f *mirrorFixture) {
+	const attributes = "SELECT attributes FROM domicile.people"
+	f.createUsers("ada")
+	f.withNewAPIKey("--attribute", "title").runMirrorOnce()
+	f.assertRows(attributes, `{"title": "Engineer"}`)
+	var keys []api.Key
+	f.runJSON(&keys, "key", "list")
+	f.run("key", "revoke", keys[0].ID, "--yes")
+	f.run("org", "update", "acme", "--withhold", "title")
+	f.withNewAPIKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
+	f.assertRows(attributes, "{}")
 }
