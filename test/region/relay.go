@@ -17,7 +17,7 @@ import (
 // delivered when the node is reconnected, as it would be after temporary packet loss.
 //
 // All nodes have the same IP address, so a relay identifies the dialing node by looking up which process owns the
-// socket. That is slow on a busy machine, so it happens only once a node is isolated.
+// socket. It does that only once a node is isolated.
 type relaySet struct {
 	nodes     []*Node
 	listeners []net.Listener
@@ -221,29 +221,4 @@ func (r *relaySet) findDialingNode(conn net.Conn) *Node {
 		}
 	}
 	return nil
-}
-
-// findSocketName returns the name of the socket that connects two local addresses, in the form "socket:[inode]". See proc(5).
-func findSocketName(from, to net.Addr) (string, error) {
-	ends := formatProcAddr(from) + " " + formatProcAddr(to)
-	for range 3 { // The table is no snapshot: a read can miss a socket while others are opened and closed.
-		table, err := os.ReadFile("/proc/net/tcp")
-		if err != nil {
-			return "", err
-		}
-		if _, rest, found := strings.Cut(string(table), ends); found {
-			line, _, _ := strings.Cut(rest, "\n")
-			if fields := strings.Fields(line); len(fields) > 6 {
-				return "socket:[" + fields[6] + "]", nil
-			}
-		}
-	}
-	return "", fmt.Errorf("no socket connects %s to %s", from, to)
-}
-
-// formatProcAddr formats an IPv4 address as in /proc/net/tcp.
-func formatProcAddr(address net.Addr) string {
-	tcp := address.(*net.TCPAddr)
-	ip := tcp.IP.To4()
-	return fmt.Sprintf("%02X%02X%02X%02X:%04X", ip[3], ip[2], ip[1], ip[0], tcp.Port)
 }
