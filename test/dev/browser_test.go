@@ -2,6 +2,7 @@ package dev
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -21,56 +22,52 @@ import (
 	"domicile/test/region"
 )
 
-// chromium returns the headless Chromium that most tests share. The browser starts on first use and is stopped by
+// chromium returns the headless Chromium that all tests share. The browser starts on first use and is stopped by
 // closeBrowser.
 var chromium = sync.OnceValues(func() (context.Context, error) {
-	browser, end, err := launchChromium(context.Background(), filepath.Join(devEnv.dir, "..", "chromium"))
+	path, err := exec.LookPath("chromium")
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("the browser tests need Debian's chromium (make browser installs it): %w", err)
 	}
-	closeBrowser = end
+	allocator, cancelAllocator := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1000, 800),
+		chromedp.UserDataDir(filepath.Join(devEnv.dir, "..", "chromium")),
+		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
+		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE *.localhost, EXCLUDE localhost, EXCLUDE 127.0.0.1"),
+		// Without a GPU, animations and the browser's own toolbars cost more than the pages do.
+		chromedp.Flag("force-prefers-reduced-motion", true), chromedp.Flag("disable-software-rasterizer", true),
+		chromedp.Flag("kiosk", true),
+		// Navigations reuse a process. That changes nothing that a page can observe.
+		chromedp.Flag("disable-site-isolation-trials", true),
+		chromedp.Flag("disable-features", strings.Join(unusedFeatures, ",")))...)
+	browser, cancel := chromedp.NewContext(allocator)
+	closeBrowser = func() {
+		cancel()
+		cancelAllocator()
+	}
 	_, err = chromedp.Run(browser, chromedp.Navigate("about:blank"))
 	return browser, err
 })
 
-var closeBrowser = func() {}
-
-// launchChromium starts Chromium with the given profile directory, and returns a function that stops it.
-func launchChromium(
-	ctx context.Context, profile string, extra ...chromedp.ExecAllocatorOption,
-) (context.Context, func(), error) {
-	path, err := exec.LookPath("chromium")
-	if err != nil {
-		return nil, nil, fmt.Errorf("the browser tests need Debian's chromium (make browser installs it): %w", err)
-	}
-	options := append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1000, 800),
-		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.UserDataDir(profile))
-	allocator, cancelAllocator := chromedp.NewExecAllocator(ctx, append(options, extra...)...)
-	browser, cancel := chromedp.NewContext(allocator)
-	return browser, func() {
-		cancel()
-		cancelAllocator()
-	}, nil
+// unusedFeatures are features of Chromium that start processes or do work for each window or page.
+var unusedFeatures = []string{
+	"InitialWebUI", "WebUIReloadButton", "WebUIOmniboxPopup", "WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup",
+	"PreloadTopChromeWebUI", "SpareRendererForSitePerProcess", "RenderDocument", "PaintHolding", "Translate", "OptimizationHints",
+	"LensOverlay", "MediaRouter", "AutofillServerCommunication",
 }
 
-// newBrowser opens a browser with no cookies or history. It uses a new context in the shared Chromium process, or
-// starts a separate process if extra options are given.
-func newBrowser(t *testing.T, extra ...chromedp.ExecAllocatorOption) context.Context {
+var closeBrowser = func() {}
+
+// newBrowser opens a browser with no cookies or history, as a new context in the shared Chromium process.
+func newBrowser(t *testing.T, options ...chromedp.CreateBrowserContextOption) context.Context {
 	t.Helper()
-	var browser context.Context
-	var end func()
-	var err error
-	if extra != nil {
-		browser, end, err = launchChromium(t.Context(), t.TempDir(), extra...)
-	} else if browser, err = chromium(); err == nil {
-		browser, end = chromedp.NewContext(browser, chromedp.WithNewBrowserContext())
-	}
+	shared, err := chromium()
 	if err != nil {
 		t.Fatal(err)
 	}
+	browser, end := chromedp.NewContext(shared, chromedp.WithNewBrowserContext(options...))
 	t.Cleanup(end)
-	limited, cancelLimit := context.WithTimeout(browser, 5*time.Minute)
+	limited, cancelLimit := context.WithTimeout(browser, 10*time.Minute)
 	t.Cleanup(cancelLimit)
 	return limited
 }
@@ -92,7 +89,7 @@ func clickAndWait(t *testing.T, browser context.Context, what, selector string) 
 	t.Helper()
 	runStep(t, browser, what, chromedp.WaitVisible(selector),
 		chromedp.Evaluate[chromedp.Void]("void (window.left = true)"), chromedp.Click(selector))
-	for range 400 {
+	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
 		if loaded, err := chromedp.Run(browser,
 			chromedp.Evaluate[bool]("!window.left && document.readyState != 'loading'")); err == nil && loaded {
 			return
@@ -105,15 +102,14 @@ func clickAndWait(t *testing.T, browser context.Context, what, selector string) 
 
 // currentPage returns the URL and the text of the current page.
 func currentPage(browser context.Context) (location, text string) {
-	location, _ = chromedp.Run(browser, chromedp.Location())
-	text, _ = chromedp.Run(browser, chromedp.Evaluate[string]("document.body ? document.body.innerText : ''"))
-	return location, text
+	page, _ := chromedp.Run(browser, chromedp.Evaluate[[2]string]("[location.href, document.body?.innerText ?? '']"))
+	return page[0], page[1]
 }
 
 // awaitText waits until the current page has the given URL prefix and contains the given text.
 func awaitText(t *testing.T, browser context.Context, prefix, text string) {
 	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
+	deadline := time.Now().Add(patience)
 	for time.Now().Before(deadline) {
 		if location, body := currentPage(browser); strings.HasPrefix(location, prefix) && strings.Contains(body, text) {
 			return
@@ -238,15 +234,28 @@ func readAuthorizationParams(t *testing.T, browser context.Context) url.Values {
 	return u.Query()
 }
 
+// demoUser returns an account at the demo identity provider. It reads the manifest again, because tests add accounts.
 func demoUser(t *testing.T, email string) dev.LoginManifest {
 	t.Helper()
-	for _, l := range devEnv.IdP.Users {
+	manifest, err := dev.ReadManifest(devEnv.dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, l := range manifest.IdP.Users {
 		if l.Email == email {
 			return l
 		}
 	}
 	t.Fatalf("%s is not a demo user", email)
 	return dev.LoginManifest{}
+}
+
+// addDemoCustomer adds an account and a client to the demo identity provider.
+func addDemoCustomer(t *testing.T, email, clientID string) {
+	t.Helper()
+	if err := errors.Join(dev.AddUser(t.Context(), devEnv.dir, email), dev.AddClient(t.Context(), devEnv.dir, clientID)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // setUserActive finds a user by userName and activates or deactivates the user with a SCIM PATCH, as an IdP would.

@@ -33,11 +33,15 @@ func submitForm(t *testing.T, browser context.Context, action string, fields ...
 // passkey, verifies a domain, and then connects and tests the identity provider. The operator approves the connection.
 // Finally, groups are provisioned and mapped. A provisioned user can sign in, and loses access when deactivated by the
 // identity provider.
-func TestBrowser_onboardsCustomerInConsole(t *testing.T) { onboardCustomer(t, true) }
+func TestBrowser_onboardsCustomerInConsole(t *testing.T) {
+	t.Parallel()
+	onboardCustomer(t, true)
+}
 
 // Onboarding also works without JavaScript. The owner is invited and signs in with an emailed code. If a form is
 // submitted after the session has ended, the entered values are preserved.
 func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
+	t.Parallel()
 	owner, console, email := onboardCustomer(t, false)
 	runStep(t, owner, "open the people page", chromedp.Navigate(console+"/people"),
 		chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
@@ -60,11 +64,14 @@ func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 // console, and the owner's email address.
 func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, console, email string) {
 	t.Helper()
-	eu, spare := devEnv.Regions[1], devEnv.IdP.Spare
+	eu := devEnv.Regions[1]
 	home := homeURL(eu)
 	slug := "hopper-" + strings.ToLower(rand.Text()[:8]) // unique, so that the test can be repeated
 	rootEmail := "root@" + slug + ".example"
 	console = home + "/console/" + slug
+	domain := slug + "-staff.example"
+	grace := "grace@" + domain
+	addDemoCustomer(t, grace, slug)
 
 	operator, owner := newBrowser(t), newBrowser(t)
 	if !withJavaScript {
@@ -83,7 +90,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 		chromedp.Click(".dialog > summary"))
 	submitForm(t, operator, "create", "#name", "Hopper", "#slug", slug, `input[name="root.email"]`, rootEmail)
 	awaitText(t, operator, home+"/region/organizations", "Hopper was created.")
-	t.Cleanup(func() { // deleting the organization releases the domain
+	t.Cleanup(func() {
 		if err := region.RunBinary(context.WithoutCancel(t.Context()), devEnv.binary, "org", "delete", slug, "--yes", "--dev",
 			devEnv.dir, "--region", eu.ID); err != nil {
 			t.Error(err)
@@ -103,8 +110,8 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	}
 	awaitText(t, owner, console, "Finish your setup")
 	takeScreenshots(t, owner, "console-overview")
-	connectIdentityProvider(t, operator, owner, home, slug)
-	organization := provisionGroup(t, owner, console, withJavaScript)
+	connectIdentityProvider(t, operator, owner, home, slug, domain)
+	organization := provisionGroup(t, owner, console, grace, withJavaScript)
 
 	runStep(t, owner, "open the group mappings", chromedp.Navigate(console+"/rules"))
 	submitForm(t, owner, "review", `input[name="auto.roles.group"]`, "Compilers",
@@ -114,7 +121,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	submitForm(t, owner, "apply")
 	awaitText(t, owner, console+"/rules", "Compilers")
 
-	person, grace := newBrowser(t), "grace@"+spare.Domain
+	person := newBrowser(t)
 	signInWithSSO(t, person, eu, demoUser(t, grace))
 	awaitText(t, person, home+"/", "Grace Brewster")
 	setUserActive(t, organization, grace, false)
@@ -132,21 +139,21 @@ func disableJavaScript(t *testing.T, browser context.Context) {
 	}))
 }
 
-// connectIdentityProvider sets up single sign-on. The owner verifies the demo's unclaimed domain, and then connects and tests
+// connectIdentityProvider sets up single sign-on. The owner verifies a domain, and then connects and tests
 // the demo identity provider. The operator approves the connection, and the owner activates it.
-func connectIdentityProvider(t *testing.T, operator, owner context.Context, home, slug string) {
+func connectIdentityProvider(t *testing.T, operator, owner context.Context, home, slug, domain string) {
 	t.Helper()
-	spare, console := devEnv.IdP.Spare, home+"/console/"+slug
+	console := home + "/console/" + slug
 	runStep(t, owner, "open the domains page", chromedp.Navigate(console+"/domains"), chromedp.Click(".dialog summary"))
 	takeScreenshots(t, owner, "console-domains")
-	submitForm(t, owner, "claim", `input[name="name"]`, spare.Domain)
+	submitForm(t, owner, "claim", `input[name="name"]`, domain)
 	awaitText(t, owner, console+"/domains", "Not verified")
 	value, err := chromedp.Run(owner,
 		chromedp.Evaluate[string](`document.querySelectorAll(".values [data-copy]")[1].dataset.copy`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	publishTXTRecord(t, "_domicile-challenge."+spare.Domain, value)
+	publishTXTRecord(t, "_domicile-challenge."+domain, value)
 	submitForm(t, owner, "verify")
 	awaitText(t, owner, console+"/domains", "Verified")
 
@@ -154,12 +161,12 @@ func connectIdentityProvider(t *testing.T, operator, owner context.Context, home
 	clickAndWait(t, owner, "start the guided setup", ".head a.primary")
 	clickAndWait(t, owner, "choose the provider", `.tiles a[href*="/urls?provider=generic"]`)
 	clickAndWait(t, owner, "go to the credentials", "#continue")
-	submitForm(t, owner, "save", "#issuer", devEnv.IdP.Issuer, "#client_id", spare.ClientID, "#client_secret",
-		spare.ClientSecret, "#domains", spare.Domain)
+	submitForm(t, owner, "save", "#issuer", devEnv.IdP.Issuer, "#client_id", slug, "#client_secret",
+		devEnv.IdP.Spare.ClientSecret, "#domains", domain)
 	clickAndWait(t, owner, "go to the test", "#continue")
 	submitForm(t, owner, "test")
 	awaitText(t, owner, devEnv.IdP.Issuer, "Demo identity provider")
-	submitIdPCredentials(t, owner, demoUser(t, "grace@"+spare.Domain))
+	submitIdPCredentials(t, owner, demoUser(t, "grace@"+domain))
 	awaitText(t, owner, home, "Data from the identity provider")
 	takeScreenshots(t, owner, "console-test")
 	clickAndWait(t, owner, "go to the review", "#continue")
@@ -181,7 +188,7 @@ func connectIdentityProvider(t *testing.T, operator, owner context.Context, home
 
 // provisionGroup creates a SCIM token in the console and uses it to provision a user and a group.
 func provisionGroup(
-	t *testing.T, owner context.Context, console string, withJavaScript bool,
+	t *testing.T, owner context.Context, console, grace string, withJavaScript bool,
 ) (organization dev.OrganizationManifest) {
 	t.Helper()
 	runStep(t, owner, "open the directory sync page", chromedp.Navigate(console+"/directory-sync"),
@@ -200,7 +207,6 @@ func provisionGroup(
 	}
 	runStep(t, owner, "wait for the provider", chromedp.Navigate(console+"/directory-sync"))
 	awaitText(t, owner, console+"/directory-sync", "Waiting for the first request")
-	grace := "grace@" + devEnv.IdP.Spare.Domain
 	var created struct {
 		ID string `json:"id"`
 	}

@@ -116,24 +116,19 @@ func TestRestart_keepsData(t *testing.T) {
 		"KEPT@nordwind.example"); status != http.StatusConflict {
 		t.Errorf("status %d for a user that existed before the restart, want 409", status)
 	}
-	if err := devEnv.stop(); err != nil {
-		t.Fatal(err)
-	}
-	if err := devEnv.start("--fresh"); err != nil {
-		t.Fatal(err)
-	}
-	if fresh := devEnv.Regions[1].Organizations[0]; fresh.ID == o.ID {
-		t.Error("--fresh kept the organization")
-	}
 }
 
 // A script may request tokens as soon as the manifest exists, so the signing keys must exist by then.
 func TestStart_waitsForSigningKeys(t *testing.T) {
+	old := devEnv.Regions[1].Organizations[0]
 	if err := devEnv.stop(); err != nil {
 		t.Fatal(err)
 	}
 	if err := devEnv.start("--fresh"); err != nil {
 		t.Fatal(err)
+	}
+	if devEnv.Regions[1].Organizations[0].ID == old.ID {
+		t.Error("--fresh kept the organization")
 	}
 	for _, r := range devEnv.Regions {
 		for _, node := range r.Nodes {
@@ -155,7 +150,7 @@ func TestSecondInstance_cannotUseSameDirectory(t *testing.T) {
 
 func awaitReady(t *testing.T, ops string) {
 	t.Helper()
-	deadline := time.Now().Add(30 * time.Second)
+	deadline := time.Now().Add(patience)
 	for {
 		if resp, err := client.Get(ops + "/readyz"); err == nil {
 			_ = resp.Body.Close()

@@ -14,6 +14,7 @@ import (
 
 // The browser posts the response to the application after a sign-in, from an iframe, and without JavaScript.
 func TestBrowser_postsAuthorizationResponse(t *testing.T) {
+	t.Parallel()
 	us := devEnv.Regions[0]
 	mux := http.NewServeMux()
 	app := httptest.NewServer(mux)

@@ -11,6 +11,7 @@ import (
 
 // A consultant enters their address on the general sign-in page, gets one code, and chooses an organization.
 func TestBrowser_invitedUserChoosesOrganization(t *testing.T) {
+	t.Parallel()
 	eu := devEnv.Regions[1]
 	suffix := strings.ToLower(rand.Text()[:8]) // unique, so that the test can be repeated
 	email := "kim@consultants-" + suffix + ".example"

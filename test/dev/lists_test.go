@@ -49,6 +49,7 @@ func openAsOperator(t *testing.T, browser context.Context) {
 }
 
 func TestBrowser_usesReadersTimeZone(t *testing.T) {
+	t.Parallel()
 	region := devEnv.Regions[0]
 	home := homeURL(region)
 	console := home + "/console/" + region.Organizations[0].Slug
@@ -112,6 +113,7 @@ func TestBrowser_usesReadersTimeZone(t *testing.T) {
 }
 
 func TestBrowser_selectsAllUsersWithAndWithoutJavaScript(t *testing.T) {
+	t.Parallel()
 	region := devEnv.Regions[0]
 	domain := strings.ToLower(rand.Text()[:8]) + ".example"
 	for _, name := range []string{"a", "b", "c"} {

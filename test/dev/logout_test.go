@@ -19,6 +19,7 @@ import (
 // Signing out ends the session in the region. It also ends the session at the identity provider, using RP-Initiated
 // Logout. The next sign-in asks for a password again.
 func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
+	t.Parallel()
 	us := devEnv.Regions[0]
 	browser := newSignedInBrowser(t, us, "ada@acme.example", "Ada Byron")
 
@@ -46,6 +47,7 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 // out of the application also ends the sessions at the region and the identity provider. Likewise, signing out of the
 // region ends the application's session.
 func TestBrowser_supportsApplicationSignInAndSignOut(t *testing.T) {
+	t.Parallel()
 	us := devEnv.Regions[0]
 	app := startExampleApp(t, us)
 	browser := newBrowser(t)
@@ -92,6 +94,7 @@ func startExampleApp(t *testing.T, r dev.RegionManifest) string {
 // When a session ends, the leader sends a back-channel logout token to the application. An off-the-shelf library
 // accepts the token.
 func TestBrowser_sendsBackChannelLogout(t *testing.T) {
+	t.Parallel()
 	us := devEnv.Regions[0]
 	codes, tokens := make(chan string, 10), make(chan string, 10)
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -142,7 +145,7 @@ func TestBrowser_sendsBackChannelLogout(t *testing.T) {
 		if err != nil || ended.Subject != userInfo.Subject || ended.SessionID == "" {
 			t.Errorf("the logout token for %s is %+v: %v", userInfo.Subject, ended, err)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(patience):
 		t.Error("the application received no logout token")
 	}
 }

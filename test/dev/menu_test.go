@@ -97,6 +97,7 @@ func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, 
 // language. Every page must load, fit the screen and be translated. Pages must also be small and make no requests to
 // other hosts.
 func TestBrowser_rendersEveryMenuPage(t *testing.T) {
+	t.Parallel()
 	us := devEnv.Regions[0]
 	acme := "/organizations/" + us.Organizations[0].ID
 	suffix := "@" + strings.ToLower(rand.Text()[:8]) + ".example" // unique, so that the test can be repeated
@@ -130,8 +131,6 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 	}, &guest)
 	callAsOperator(t, us, http.MethodPost, "/console-links", nil, &operator)
 
-	first := newBrowser(t)
-	runStep(t, first, "open the browser", chromedp.Navigate("about:blank"))
 	for _, viewer := range []struct {
 		role, link string // if link is empty, the user signs in by email
 		minPages   int
@@ -139,7 +138,7 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 		{"owner", "", 15}, {"administrator", "", 5}, {"leader", "", 3}, {"member", "", 2}, {"guest", guest.URL, 3},
 		{"operator", operator.URL, 7},
 	} {
-		browser, closeBrowserContext := chromedp.NewContext(first, chromedp.WithNewBrowserContext())
+		browser := newBrowser(t)
 		if viewer.link == "" {
 			signInByEmail(t, browser, us, viewer.role+suffix)
 		} else {
@@ -149,7 +148,6 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 			}
 		}
 		checkMenuPages(t, browser, viewer.role, homeURL(us), viewer.minPages)
-		closeBrowserContext()
 	}
 }
 

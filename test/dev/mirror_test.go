@@ -175,7 +175,7 @@ func forEachPage[Page any](t *testing.T, r dev.RegionManifest, path string, visi
 // awaitRows waits until the mirror has the expected rows.
 func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string) {
 	t.Helper()
-	for deadline := time.Now().Add(60 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
 		got := c.readRows()
 		if maps.Equal(got, want) {
 			return
@@ -286,6 +286,7 @@ func (c *consumer) readCursor(t *testing.T) string {
 
 // The example webhook receiver accepts only requests that are signed with its secret.
 func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
+	t.Parallel()
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Fatalf("the example receiver requires Python: %v", err)
@@ -311,7 +312,7 @@ func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 		callAsOperator(t, us, http.MethodPost, "/webhooks/"+created.ID+"/test", nil, &delivery)
 		return delivery
 	}
-	deadline := time.Now().Add(60 * time.Second)
+	deadline := time.Now().Add(patience)
 	for delivery := deliver(); delivery.Status != http.StatusNoContent; delivery = deliver() {
 		if delivery.Status != 0 || time.Now().After(deadline) { // status 0 means that the receiver is not listening yet
 			t.Fatalf("unexpected result of a test delivery: %+v", delivery)

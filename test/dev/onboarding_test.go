@@ -39,7 +39,7 @@ func startSaaS(t *testing.T) (string, <-chan api.Event) {
 // awaitEvent returns the next event of the given type. It skips others, because a webhook can receive an event twice.
 func awaitEvent(t *testing.T, events <-chan api.Event, eventType string) api.Event {
 	t.Helper()
-	for timeout := time.After(time.Minute); ; {
+	for timeout := time.After(patience); ; {
 		select {
 		case event := <-events:
 			if event.Type == eventType {
@@ -54,7 +54,7 @@ func awaitEvent(t *testing.T, events <-chan api.Event, eventType string) api.Eve
 // awaitEmails waits until the mail sink has an email for the recipient, and returns all of that recipient's emails.
 func awaitEmails(t *testing.T, to string) []mailtest.Message {
 	t.Helper()
-	for range 400 {
+	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
 		var all []mailtest.Message
 		if err := (region.API{Client: client, Base: devEnv.Mail.Inbox}).Do(t.Context(), http.MethodGet, "/messages", nil,
 			&all); err != nil {
@@ -79,9 +79,6 @@ func TestBrowser_onboardsCustomerByAPI(t *testing.T) {
 		if err := region.RunBinary(t.Context(), devEnv.binary, "dev", args[0], args[1], "--data", devEnv.dir); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if err := devEnv.loadManifest(); err != nil {
-		t.Fatal(err)
 	}
 	undo := func(method, path string, body any) {
 		t.Cleanup(func() {

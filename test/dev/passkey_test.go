@@ -51,7 +51,7 @@ func callAsOperator(t *testing.T, r dev.RegionManifest, method, path string, bod
 // the newest matching email.
 func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
+	deadline := time.Now().Add(patience)
 	for time.Now().Before(deadline) {
 		_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, devEnv.Mail.Inbox+"/messages", "", "", nil)
 		var emails []mailtest.Message
@@ -101,6 +101,7 @@ func signInWithPasskey(t *testing.T, browser context.Context, page string) {
 // The root user and a break-glass account enroll passkeys through emailed links and sign in. The root user needs only
 // the passkey. The break-glass account also needs an emailed code, and can access only the sign-in settings.
 func TestBrowser_signsInWithEnrolledPasskeys(t *testing.T) {
+	t.Parallel()
 	eu := devEnv.Regions[1]
 	home := homeURL(eu)
 	slug := "keys-" + strings.ToLower(rand.Text()[:8]) // unique, so that the test can be repeated

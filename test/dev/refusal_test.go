@@ -16,6 +16,7 @@ import (
 // If a user exists at the identity provider but was never provisioned, signing in must show a helpful error page that
 // links back to the sign-in page.
 func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
+	t.Parallel()
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
 	signInWithSSO(t, browser, us, demoUser(t, "mallory@acme.example"))
@@ -28,6 +29,7 @@ func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 // If the identity provider returns an error, the error page explains who must fix the problem. The page does not echo
 // the identity provider's error description, and it has a button that restarts the sign-in.
 func TestBrowser_explainsIdentityProviderError(t *testing.T) {
+	t.Parallel()
 	us := devEnv.Regions[0]
 	tests := []struct{ code, text string }{
 		{"access_denied", "denied or that the sign-in was canceled"},
@@ -56,6 +58,7 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 // automatically. The new sign-in succeeds without a prompt, because the user now has a session at the identity
 // provider.
 func TestBrowser_restartsExpiredSignIn(t *testing.T) {
+	t.Parallel()
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
 	ada := demoUser(t, "ada@acme.example")
@@ -70,6 +73,7 @@ func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 // After signing in, a user may open the callback URL again, or navigate back to the identity provider and trigger a
 // second callback. In both cases, the user must end up on the page that was originally requested.
 func TestBrowser_handlesReplayedCallback(t *testing.T) {
+	t.Parallel()
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
 	callbacks := recordRequests(t, browser, homeURL(us)+"/signin-oidc/")

@@ -48,6 +48,7 @@ func TestBrowser_samlSignInCreatesUserAndTeams(t *testing.T) {
 
 // The console's script restores the input of a page's other forms after one is submitted, but it cannot restore a file.
 func TestBrowser_chosenMetadataFileDoesNotBreakOtherForms(t *testing.T) {
+	t.Parallel()
 	browser := newBrowser(t)
 	openAsOperator(t, browser)
 	page := homeURL(devEnv.Regions[0]) + "/console/" + devEnv.SAML.Organization.Slug + "/sign-in"

@@ -30,13 +30,7 @@ func startGuidedSetup(t *testing.T) *newOrganization {
 	slug := "guided-" + strings.ToLower(rand.Text()[:8]) // unique, so that the test can be repeated
 	o := &newOrganization{t: t, region: devEnv.Regions[1], slug: slug, domain: slug + ".example", owner: newBrowser(t)}
 	o.user, o.setup = "nina@"+o.domain, homeURL(o.region)+"/console/"+slug+"/setup"
-	for _, err := range []error{
-		dev.AddUser(t.Context(), devEnv.dir, o.user), dev.AddClient(t.Context(), devEnv.dir, slug), devEnv.loadManifest(),
-	} {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
+	addDemoCustomer(t, o.user, slug)
 	var created api.Organization
 	callAsOperator(t, o.region, http.MethodPost, "/organizations", map[string]any{
 		"slug": slug, "name": "Kestrel", "scim": "off", "root": map[string]any{"email": "root@" + o.domain},
@@ -103,6 +97,7 @@ func (o *newOrganization) testSignIn() {
 
 // The owner only follows the buttons of the guided setup. Whatever others do appears without a reload.
 func TestBrowser_guidedSetupLeadsToUserWithTeam(t *testing.T) {
+	t.Parallel()
 	o := startGuidedSetup(t)
 	o.next("start")
 	takeScreenshots(t, o.owner, "guided-provider")
@@ -182,6 +177,7 @@ func TestBrowser_guidedSetupLeadsToUserWithTeam(t *testing.T) {
 }
 
 func TestBrowser_guidedSetupNamesTheFixForCommonMistakes(t *testing.T) {
+	t.Parallel()
 	o := startGuidedSetup(t)
 	issuer, secret := devEnv.IdP.Issuer, devEnv.IdP.Spare.ClientSecret
 	wantFix := func(mistake, selector, fix string) {

@@ -10,7 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/chromedp/cdproto/target"
 	"github.com/chromedp/chromedp"
 
 	"domicile/cmd/domicile/dev"
@@ -19,6 +21,7 @@ import (
 
 // If a user enters an email address and then switches regions, the user can sign in there without retyping it.
 func TestBrowser_keepsEmailWhenSwitchingRegions(t *testing.T) {
+	t.Parallel()
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
 	runStep(t, browser, "open the sign-in page", chromedp.Navigate(eu.LoginURL))
@@ -46,6 +49,7 @@ func TestBrowser_keepsEmailWhenSwitchingRegions(t *testing.T) {
 // The sign-in page treats an email address from another region exactly like an unknown email address. In both cases, it
 // lets the user switch regions.
 func TestBrowser_treatsEmailFromOtherRegionAsUnknown(t *testing.T) {
+	t.Parallel()
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
 	pageTextFor := func(email string) string {
@@ -105,12 +109,16 @@ func TestBrowser_signInWorksAcrossNodes(t *testing.T) {
 			r.Out.URL.Host = strings.TrimPrefix(third.URL, "http://")
 		case region:
 			r.Out.URL.Host = strings.TrimPrefix(first.URL, "http://")
+		case r.In.URL.Hostname() != "127.0.0.1":
+			r.Out.URL.Host = "" // fails the browser's background requests
 		}
 		r.Out.Host = r.In.Host
 	}, ErrorLog: log.New(io.Discard, "", 0)}) // discard errors from the browser's background requests
 	t.Cleanup(proxy.Close)
 
-	browser := newBrowser(t, chromedp.ProxyServer(proxy.URL), chromedp.Flag("proxy-bypass-list", "<-loopback>"))
+	browser := newBrowser(t, func(p *target.CreateBrowserContextParams) {
+		p.ProxyServer, p.ProxyBypassList = proxy.URL, "<-loopback>"
+	})
 	signInWithSSO(t, browser, eu, demoUser(t, "otto@nordwind.example"))
 	awaitText(t, browser, homeURL(eu)+"/", "Otto Wilhelm")
 
@@ -161,10 +169,12 @@ func TestBrowser_signInSurvivesLeaderFailure(t *testing.T) {
 
 func findLeader(t *testing.T, r dev.RegionManifest) dev.NodeManifest {
 	t.Helper()
-	for _, n := range r.Nodes {
-		_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, n.Ops+"/status", "", "", nil)
-		if err == nil && strings.Contains(string(raw), `"role": "leader"`) {
-			return n
+	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+		for _, n := range r.Nodes {
+			_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, n.Ops+"/status", "", "", nil)
+			if err == nil && strings.Contains(string(raw), `"role": "leader"`) {
+				return n
+			}
 		}
 	}
 	t.Fatal("the region has no leader")
