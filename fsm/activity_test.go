@@ -98,11 +98,11 @@ func TestActivity_expiresAfter30Days(t *testing.T) {
 func TestActivity_movesWithOrganizationButIsNotCopied(t *testing.T) {
 	source := newCountingLedger(t)
 	source.mustApply("acme", source.signInCommand(0, 1))
-	for reason, scope := range map[directory.ArrivalKind]state.ArchiveScope{
-		directory.ArrivalMoved: state.FullScope, directory.ArrivalCopied: 0,
+	for reason, purpose := range map[directory.ArrivalKind]state.ArchivePurpose{
+		directory.ArrivalMoved: state.ForSameHost, directory.ArrivalCopied: state.ForTestCopy,
 	} {
 		var archive bytes.Buffer
-		if err := source.fsm.View().WriteArchive(&archive, source.organization("acme"), scope); err != nil {
+		if err := source.fsm.View().WriteArchive(&archive, source.organization("acme"), purpose); err != nil {
 			t.Fatal(err)
 		}
 		l := newLedger(t)

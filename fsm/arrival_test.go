@@ -33,7 +33,7 @@ func newRandomRegion(t testing.TB, seed uint64, entries int) (*FSM, *generator) 
 func encodeArchive(t testing.TB, view *state.View, o *state.Organization) []byte {
 	t.Helper()
 	var archive bytes.Buffer
-	if err := view.WriteArchive(&archive, o, state.FullScope); err != nil {
+	if err := view.WriteArchive(&archive, o, state.ForSameHost); err != nil {
 		t.Fatal(err)
 	}
 	return archive.Bytes()

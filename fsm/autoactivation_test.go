@@ -96,7 +96,7 @@ func (l onboarding) restoreFrom(view *state.View) {
 // reloadFromArchive deletes acme and loads it from an archive.
 func (l onboarding) reloadFromArchive(reason directory.ArrivalKind) {
 	var archive strings.Builder
-	if err := l.fsm.View().WriteArchive(&archive, l.organization("acme"), state.FullScope); err != nil {
+	if err := l.fsm.View().WriteArchive(&archive, l.organization("acme"), state.ForSameHost); err != nil {
 		l.Fatal(err)
 	}
 	l.mustApply("acme", &command.DeleteOrganization{})

@@ -37,14 +37,14 @@ func TestBrand_isValidatedAndArchived(t *testing.T) {
 	}
 	view := ledger.FSM.View()
 	o, _ := view.Organization("acme")
-	for scope, want := range map[state.ArchiveScope]directory.BrandFields{state.WithRecords: brand, 0: {}} {
+	for purpose, want := range map[state.ArchivePurpose]directory.BrandFields{state.ForAnotherRegion: brand, state.ForTestCopy: {}} {
 		var archive bytes.Buffer
-		if err := view.WriteArchive(&archive, o, scope); err != nil {
+		if err := view.WriteArchive(&archive, o, purpose); err != nil {
 			t.Fatal(err)
 		}
 		if arrived, err := state.ReadArchive(&archive, "acme", command.MaxLevel); err != nil ||
 			arrived.Brand().BrandFields != want {
-			t.Errorf("scope %d: %v", scope, err)
+			t.Errorf("purpose %d: %v", purpose, err)
 		}
 	}
 }

@@ -527,7 +527,7 @@ func TestLegacyTestCopy_erasureLeavesOriginalIntact(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.Level10} {
 		l := newLedgerAt(t, command.Level9)
 		var archive bytes.Buffer
-		if err := l.fsm.View().WriteArchive(&archive, l.organization("acme"), state.FullScope); err != nil {
+		if err := l.fsm.View().WriteArchive(&archive, l.organization("acme"), state.ForSameHost); err != nil {
 			t.Fatal(err)
 		}
 		l.mustApply("acme", &command.DeleteUser{ID: userID(0), Erase: true})

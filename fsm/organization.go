@@ -85,7 +85,6 @@ func deleteOrganization(tx *txn, o *state.Organization, d *command.DeleteOrganiz
 	if tx.state.Level() >= command.Level7 {
 		tx.state.PutTombstone(o, d.Copy, d.Frozen)
 	}
-	state.Freezes.Delete(tx.state, &directory.Freeze{Organization: tx.organizationID})
 	tx.state.DeleteOrganization(o)
 	tx.auditManual(directory.AuditOrganizationDeleted, o.Record().Slug, "")
 	return tx.resultForChange(o.Record().Created), nil

@@ -102,7 +102,7 @@ func TestLogs_omitsRowsFromPreviousCluster(t *testing.T) {
 	from.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme}})
 	o, _ := from.FSM.View().Organization(acme)
 	var archive strings.Builder
-	if err := from.FSM.View().WriteArchive(&archive, o, state.FullScope); err != nil {
+	if err := from.FSM.View().WriteArchive(&archive, o, state.ForSameHost); err != nil {
 		t.Fatal(err)
 	}
 	l.MustApply(acme, &command.StagePart{Content: archive.String()})

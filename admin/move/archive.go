@@ -15,10 +15,10 @@ import (
 
 // outgoingArchive holds an organization that is ready to be written to an archive.
 type outgoingArchive struct {
-	view  *state.View
-	o     *state.Organization
-	scope state.ArchiveScope
-	index archiveIndex
+	view    *state.View
+	o       *state.Organization
+	purpose state.ArchivePurpose
+	index   archiveIndex
 }
 
 // createArchive returns the organization's archive as a download. It records the export in the audit logs before any
@@ -65,6 +65,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	}
 	a.index.OfCopy = live.IsTestCopy()
 	if note.Copy {
+		a.purpose = state.ForTestCopy
 		anonymize(fork, o)
 	} else {
 		move, to := view.LatestMove(o.Record().ID), &note.Destination.Region
@@ -77,7 +78,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		if move.State == directory.MoveFrozen { // use the time of the freeze, because the data cannot have changed since
 			a.index.Created = move.Modified.UTC()
 		}
-		a.scope, a.index.Frozen, a.index.Tasks = archiveScope(&s.Region, to), move.Frozen, listManualTasks(view, live,
+		a.purpose, a.index.Frozen, a.index.Tasks = movePurpose(&s.Region, to), move.Frozen, listManualTasks(view, live,
 			&s.Region, to)
 		prepareWebhooks(fork, o, to.ID != s.Region.ID)
 		if a.index.Secrets, err = s.decryptSecrets(view, live); err != nil {
@@ -88,20 +89,20 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	if a.index.Frozen == 0 {
 		// Check the size now, while it is still possible to respond with an error. Skip the check for a frozen
 		// organization to keep the downtime short.
-		_, err = SplitArchive(a.view, o, a.scope, func(directory.PartID, []byte) error { return ctx.Err() })
+		_, err = SplitArchive(a.view, o, a.purpose, func(directory.PartID, []byte) error { return ctx.Err() })
 	}
 	return a, err
 }
 
-// archiveScope returns the kinds of data that can be carried over from one region to the other.
-func archiveScope(from, to *directory.Region) state.ArchiveScope {
+// movePurpose returns the kind of move, which determines the data that can be carried over.
+func movePurpose(from, to *directory.Region) state.ArchivePurpose {
 	switch {
 	case from.ID != to.ID:
-		return state.WithRecords
+		return state.ForAnotherRegion
 	case hostOf(from.LoginURL) != hostOf(to.LoginURL):
-		return state.WithRecords | state.WithTokens
+		return state.ForAnotherHost
 	}
-	return state.FullScope
+	return state.ForSameHost
 }
 
 // StaleCursor is a position that does not exist in any feed. A webhook with this cursor tells its receiver to read a
@@ -139,7 +140,7 @@ func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all [
 // write writes the parts that the destination does not have yet, followed by the index.
 func (a *outgoingArchive) write(lines *json.Encoder, send envelopeSealer, have []string) error {
 	slices.Sort(have)
-	_, err := SplitArchive(a.view, a.o, a.scope, func(id directory.PartID, content []byte) error {
+	_, err := SplitArchive(a.view, a.o, a.purpose, func(id directory.PartID, content []byte) error {
 		a.index.Parts = append(a.index.Parts, id[:]...)
 		name := encoding.EncodeToString(id[:])
 		if _, has := slices.BinarySearch(have, name); has {

@@ -29,10 +29,10 @@ var gear = func() (table [256]uint64) {
 // SplitArchive splits an organization's archive into parts and returns the part IDs in order. It passes each part to the emit
 // function, which must not retain the bytes.
 func SplitArchive(
-	view *state.View, o *state.Organization, scope state.ArchiveScope, emit func(directory.PartID, []byte) error,
+	view *state.View, o *state.Organization, purpose state.ArchivePurpose, emit func(directory.PartID, []byte) error,
 ) ([]directory.PartID, error) {
 	c := chunker{emit: emit}
-	if err := view.WriteArchive(&c, o, scope); err != nil {
+	if err := view.WriteArchive(&c, o, purpose); err != nil {
 		return nil, err
 	}
 	err := c.flush()

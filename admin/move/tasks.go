@@ -18,8 +18,8 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 			all = append(all, api.MoveTask{Assignee: assignee, Description: description, Value: value})
 		}
 	}
-	id, scope := o.Record().ID, archiveScope(from, to)
-	crossRegion, usesSCIM := scope&state.WithTokens == 0, o.Record().SCIM == directory.SCIMActive
+	id, purpose := o.Record().ID, movePurpose(from, to)
+	crossRegion, usesSCIM := purpose == state.ForAnotherRegion, o.Record().SCIM == directory.SCIMActive
 	// If the organization has already arrived, any tokens and API keys that it has were created after the move.
 	arrived := view.LatestMove(id).State == directory.MoveArrived
 	for c := range o.Connections() {
@@ -77,7 +77,7 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 			cmp.Or(webhook.Name, webhook.URL))
 	}
 	add(state.Invitations.Count(o) > 0, "owner", "Send open invitations again.", "")
-	add(scope&state.WithPasskeys == 0 && o.CredentialsCount() > 0, "people", "Set up passkeys and recovery codes again.", "")
+	add(purpose != state.ForSameHost && o.CredentialsCount() > 0, "people", "Set up passkeys and recovery codes again.", "")
 	add(true, "people", "Sign in again.", to.LoginURL)
 	return all
 }

@@ -280,9 +280,9 @@ func TestRecover_failsIfCopyIsUnreadable(t *testing.T) {
 func TestRecover_rejectsBackupOfTestCopy(t *testing.T) {
 	w := newWorld(t)
 	original, o := w.view(), w.organization()
-	arrive := func(scope state.ArchiveScope, kind directory.ArrivalKind) {
+	arrive := func(purpose state.ArchivePurpose, kind directory.ArrivalKind) {
 		w.MustApply(acme, &command.DeleteOrganization{})
-		parts, err := move.SplitArchive(original, o, scope, func(id directory.PartID, content []byte) error {
+		parts, err := move.SplitArchive(original, o, purpose, func(id directory.PartID, content []byte) error {
 			w.MustApply(acme, &command.StagePart{ID: id, Content: string(content)})
 			return nil
 		})
@@ -291,10 +291,10 @@ func TestRecover_rejectsBackupOfTestCopy(t *testing.T) {
 		}
 		w.MustApply(acme, &command.Arrive{Reason: kind, Parts: parts})
 	}
-	arrive(0, directory.ArrivalCopied)
+	arrive(state.ForTestCopy, directory.ArrivalCopied)
 	name := w.takeBackup()
 	w.restore(api.Recovery{Backup: name})
-	arrive(state.FullScope, directory.ArrivalMoved)
+	arrive(state.ForSameHost, directory.ArrivalMoved)
 	wantConflict := func(when string) {
 		if _, err := w.runRecovery(t.Context(), asOperator,
 			api.Recovery{Backup: name, RemoveNewer: true}); directory.KindOf(err) != directory.KindConflict {
@@ -363,7 +363,7 @@ func TestRecover_skipsErasedPersonInOldCopy(t *testing.T) {
 		}
 		w.restore(api.Recovery{Backup: earlier, ExtraIDs: []string{"ann"}})
 		var archive bytes.Buffer
-		if err := w.view().WriteArchive(&archive, w.organization(), state.FullScope); err != nil {
+		if err := w.view().WriteArchive(&archive, w.organization(), state.ForSameHost); err != nil {
 			t.Fatal(err)
 		}
 		for _, address := range []string{"ann@acme.example", "annie@acme.example"} {

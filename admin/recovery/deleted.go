@@ -124,7 +124,7 @@ func (r *recovery) recreateOrganization(
 	if err := draftView.CheckOrganization(o); err != nil {
 		return nil, err
 	}
-	parts, err := move.SplitArchive(draftView, o, state.FullScope, func(part directory.PartID, content []byte) (err error) {
+	parts, err := move.SplitArchive(draftView, o, state.ForRestore, func(part directory.PartID, content []byte) (err error) {
 		switch _, staged := now.ArchivePart(id, part); {
 		case staged:
 		case !r.preview && r.isPastDeadline():

@@ -19,6 +19,7 @@ var (
 		version: func(t *directory.Team) uint64 { return t.Version },
 
 		nothingToErase: "The table contains only team names.",
+		lifeCycle:      lifeCycle{moved, copied, restored, deleted},
 	})
 	teamsByName = &index[*directory.Team]{less: func(a, b *directory.Team) bool {
 		return a.NameKey < b.NameKey || a.NameKey == b.NameKey && a.ID < b.ID

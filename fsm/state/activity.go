@@ -15,6 +15,7 @@ var (
 		organization: func(a *directory.DailyActivity) directory.OrganizationID { return a.Organization },
 
 		nothingToErase: "The table contains only counts.",
+		lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
 	})
 	// activityStart holds the time at which counting began, which tells a day without activity from a day without data.
 	// From level 12 on, each organization has exactly one record.
@@ -23,6 +24,7 @@ var (
 		order: func(_, _ *directory.Time) bool { return false },
 
 		nothingToErase: "The table contains only a timestamp.",
+		lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
 	})
 )
 

@@ -17,6 +17,7 @@ var (
 		maxRecords: directory.MaxAPIs,
 
 		nothingToErase: "The table contains only region settings.",
+		lifeCycle:      regionData,
 	})
 	apisByIdentifier = &index[*directory.API]{less: func(a, b *directory.API) bool { return a.Identifier < b.Identifier }}
 
@@ -30,6 +31,7 @@ var (
 		maxRecords:   directory.MaxMachineClients,
 
 		nothingToErase: "The table refers to users only by ID.",
+		lifeCycle:      lifeCycle{movedWithinRegion, notCopied, restored, deleted},
 	})
 	machineClientsByID = &index[*directory.MachineClient]{less: lessMachineClient, regionWide: true}
 )

@@ -10,47 +10,18 @@ import (
 	"domicile/fsm/wire"
 )
 
-// An archive is a snapshot of a single organization, including its API keys and webhooks. It contains no region data,
-// sessions or events.
-
-// ArchiveScope selects what an archive contains in addition to users, groups, teams and roles.
-type ArchiveScope uint8
-
-// Archive scopes.
-const (
-	WithRecords  ArchiveScope = 1 << iota // all data not covered by another scope, such as connections, webhooks and logs
-	WithTokens                            // tokens, which are tied to their region
-	WithPasskeys                          // passkeys, which are tied to one host name
-
-	FullScope = WithRecords | WithTokens | WithPasskeys
-)
-
-// frameScopes maps each type of snapshot frame to its archive scope. Unlisted types belong to WithRecords. By default,
-// a new table is therefore included when an organization moves, but omitted from test copies.
-var frameScopes = map[byte]ArchiveScope{
-	frameOrganization: 0, frameUser: 0, frameGroup: 0, frameTeam: 0, frameGrant: 0, frameAccess: 0,
-	frameToken: WithTokens, frameSCIMClient: WithTokens, frameKey: WithTokens, frameMachineClient: WithTokens,
-	frameCredentials: WithPasskeys,
-}
-
-func (s ArchiveScope) includes(frame byte) bool {
-	required, listed := frameScopes[frame]
-	if !listed {
-		required = WithRecords
-	}
-	return s&required == required
-}
+// An archive is a snapshot of a single organization. The life cycle of each snapshot part decides whether it is included.
 
 // WriteArchive writes an archive of the given organization to w.
-func (v *View) WriteArchive(w io.Writer, o *Organization, scope ArchiveScope) error {
+func (v *View) WriteArchive(w io.Writer, o *Organization, purpose ArchivePurpose) error {
 	return v.writeFrames(w, func(f frameWriter) {
 		for _, p := range organizationParts {
-			if scope.includes(p.tag()) {
+			if p.rules().isArchived(purpose) {
 				p.snapshot(f, o)
 			}
 		}
 		for t := range tablesIn(regionParts) {
-			if scope.includes(t.tag()) {
+			if t.rules().isArchived(purpose) {
 				t.writeArchive(f, v, o.record.ID)
 			}
 		}
@@ -100,7 +71,7 @@ func (a *ArrivingOrganization) yieldTables(yield func(anyTable, store) bool) {
 		}
 	}
 	for t := range tablesIn(regionParts) {
-		if !yield(t, a.archiveState) {
+		if t.rules().canArrive() && !yield(t, a.archiveState) {
 			return
 		}
 	}

@@ -12,6 +12,7 @@ var Brands = declareTable(table[*directory.Brand]{
 	version: func(b *directory.Brand) uint64 { return b.Version },
 
 	nothingToErase: "The table contains only organization settings.",
+	lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
 })
 
 // Brand returns the organization's brand, or a zero Brand if it has none.

@@ -22,6 +22,7 @@ var connectionFacts = declareTable(table[*directory.ConnectionFact]{
 	maxRecords: directory.MaxConnectionFacts,
 
 	nothingToErase: "The table contains only the history of organization settings.",
+	lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
 })
 
 // ConnectionFacts iterates over the history of the organization's connections.

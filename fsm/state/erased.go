@@ -23,10 +23,10 @@ var erasedUsers = declareTable(table[*directory.ErasedUser]{
 		}
 		return a.User < b.User || a.User == b.User && a.Hash < b.Hash
 	},
-	expiry:               func(e *directory.ErasedUser) directory.Time { return e.At + directory.ErasedRetention },
-	organization:         func(e *directory.ErasedUser) directory.OrganizationID { return e.Organization },
-	outlivesOrganization: true,
-	nothingToErase:       "The table contains only IDs and hashes.",
+	expiry:         func(e *directory.ErasedUser) directory.Time { return e.At + directory.ErasedRetention },
+	organization:   func(e *directory.ErasedUser) directory.OrganizationID { return e.Organization },
+	nothingToErase: "The table contains only IDs and hashes.",
+	lifeCycle:      lifeCycle{moved, notCopied, restored, kept},
 })
 
 // Kinds of identifiers that are stored as hashes. These strings are part of the hash input and must not change.

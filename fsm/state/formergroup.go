@@ -20,8 +20,9 @@ import (
 var (
 	formerGroups = declareTable(table[*directory.FormerGroup]{
 		frame: frameFormerGroup, fields: record.FormerGroup,
-		order:   func(a, b *directory.FormerGroup) bool { return a.Group.Number < b.Group.Number },
-		indexes: []*index[*directory.FormerGroup]{formerByExternalID, formerByExpiry, formerByName},
+		order:     func(a, b *directory.FormerGroup) bool { return a.Group.Number < b.Group.Number },
+		indexes:   []*index[*directory.FormerGroup]{formerByExternalID, formerByExpiry, formerByName},
+		lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 	})
 	formerByExternalID = &index[*directory.FormerGroup]{
 		filter: func(f *directory.FormerGroup) bool { return f.Group.ExternalID != "" && f.Successor == 0 },

@@ -20,6 +20,7 @@ var formerNames = declareTable(table[*directory.FormerName]{
 	onErase: func(t *table[*directory.FormerName], e *erasure) {
 		t.deleteAll(e.organization, formerNamesInTable(t, e.organization, e.user.ID))
 	},
+	lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 })
 
 var formerNamesByName = &index[*directory.FormerName]{less: func(a, b *directory.FormerName) bool {

@@ -6,8 +6,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Freezes marks the organizations that are about to be deleted. The table's "organization" field is deliberately nil.
-// This keeps the freeze out of the copy that is saved before the deletion.
+// Freezes marks the organizations that are about to be deleted.
 var Freezes = declareTable(table[*directory.Freeze]{
 	frame: frameFreeze, fields: record.Freeze,
 	order:   func(a, b *directory.Freeze) bool { return a.Organization < b.Organization },
@@ -15,6 +14,10 @@ var Freezes = declareTable(table[*directory.Freeze]{
 	expiry:  func(f *directory.Freeze) directory.Time { return f.Expires },
 
 	nothingToErase: "The table contains only organization IDs.",
+	lifeCycle:      lifeCycle{notMoved, notCopied, notRestored, deleted},
+	onDelete: func(t *table[*directory.Freeze], s *State, id directory.OrganizationID) {
+		t.Delete(s, &directory.Freeze{Organization: id})
+	},
 })
 
 // ActiveFreeze returns the active freeze of an organization.
@@ -36,7 +39,9 @@ func (v *View) ExtractOrganization(o *Organization) *View {
 	s.founded = v.founded
 	tree.Set(&s.organizations, organizationRow{o.record.ID, o})
 	for t := range tablesIn(regionParts) {
-		t.addArrivingRecords(s, v, o.record.ID)
+		if t.rules().isArchived(ForRestore) {
+			t.addArrivingRecords(s, v, o.record.ID)
+		}
 	}
 	for role := range Roles.all(v) {
 		Roles.Put(s, role)

@@ -16,6 +16,7 @@ var (
 		indexes:      []*index[*directory.Grant]{grantsByTeam, overrides},
 		expiry:       func(g *directory.Grant) directory.Time { return g.Expires },
 		organization: func(g *directory.Grant) directory.OrganizationID { return g.Organization },
+		lifeCycle:    lifeCycle{moved, copied, restored, deleted},
 	})
 	grantsByTeam = &index[*directory.Grant]{
 		filter: func(g *directory.Grant) bool { return g.Team != "" },

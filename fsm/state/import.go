@@ -19,6 +19,7 @@ var (
 		onErase: func(t *table[*directory.ImportRecord], e *erasure) {
 			t.Delete(e.organization, &directory.ImportRecord{ID: e.user.ID})
 		},
+		lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 	})
 	importsByID     = &index[*directory.ImportRecord]{regionWide: true, less: lessImportRecord}
 	importsBySCIMID = &index[*directory.ImportRecord]{
@@ -34,6 +35,7 @@ var (
 		order: func(_, _ *directory.SCIMPath) bool { return false },
 
 		nothingToErase: "The table contains only an organization setting.",
+		lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
 	})
 )
 

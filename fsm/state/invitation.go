@@ -17,6 +17,7 @@ var Invitations = declareTable(table[*directory.Invitation]{
 	onErase: func(t *table[*directory.Invitation], e *erasure) {
 		t.Delete(e.organization, &directory.Invitation{User: e.user.ID})
 	},
+	lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 })
 
 // Invitation returns a user's pending invitation. The invitation is kept if the user is deleted and later restored.

@@ -22,6 +22,7 @@ var Keys = declareTable(table[*directory.Key]{
 	organization: func(k *directory.Key) directory.OrganizationID { return k.Organization },
 
 	nothingToErase: "The table refers to users only by ID.",
+	lifeCycle:      lifeCycle{movedWithinRegion, notCopied, restored, deleted},
 })
 
 // KeyByHash returns the key with the given hash, regardless of its organization and kind. The caller must check the

@@ -151,7 +151,8 @@ func (l *loader) shouldSkip(tag byte) bool {
 	if l.match == nil && !l.archive || tag >= numFrameTags {
 		return false
 	}
-	return frameTable[tag].last || l.skipping && frameTable[tag].inOrganization
+	frame := &frameTable[tag]
+	return frame.last || frame.inOrganization && (l.skipping || !frame.part.rules().canArrive())
 }
 
 func (l *loader) readHeader(r *wire.Reader) error {

@@ -16,6 +16,8 @@ var (
 		indexes:    []*index[*directory.Message]{messagesByRecipient},
 		maxRecords: directory.MaxMessages,
 		onErase:    eraseMessages,
+		lifeCycle:  lifeCycle{notMoved, notCopied, notRestored, deleted},
+		onDelete:   deleteMessages,
 	})
 	// messagesByRecipient indexes emails by recipient, so that they can be deleted when the recipient is erased. It
 	// omits notices about the root user and break-glass addresses. Those notices warn of a possible account takeover,
@@ -91,10 +93,10 @@ func (s *State) AckMessage(id directory.MessageID) bool {
 	return had
 }
 
-// dropOrganizationMessages deletes an organization's outbox messages. It keeps logout messages, so that the
+// deleteMessages deletes an organization's outbox messages. It keeps logout messages, so that the
 // organization's users are still signed out of applications.
-func (s *State) dropOrganizationMessages(id directory.OrganizationID) {
-	messages.deleteFunc(s, func(m *directory.Message) bool { return m.Organization == id && m.Kind != directory.MessageLogout })
+func deleteMessages(t *table[*directory.Message], s *State, id directory.OrganizationID) {
+	t.deleteFunc(s, func(m *directory.Message) bool { return m.Organization == id && m.Kind != directory.MessageLogout })
 }
 
 // sweepMessages deletes expired messages. It keeps the messages that have the latest command's seq, so that their IDs

@@ -26,6 +26,10 @@ var (
 		},
 
 		nothingToErase: "The table contains only names of organizations and clusters.",
+		lifeCycle:      lifeCycle{notMoved, notCopied, notRestored, deleted},
+		onDelete: func(t *table[*directory.Move], s *State, id directory.OrganizationID) {
+			t.Delete(s, &directory.Move{Organization: id})
+		},
 	})
 	// ArchiveParts holds uploaded archive parts until a command creates an organization from them.
 	ArchiveParts = declareTable(table[*directory.ArchivePart]{
@@ -37,6 +41,7 @@ var (
 		maxRecords: directory.MaxPendingArchiveParts,
 
 		nothingToErase: "The table contains only data about organizations outside this cluster. The data is kept for at most a week.",
+		lifeCycle:      lifeCycle{notMoved, notCopied, notRestored, kept},
 	})
 )
 
@@ -110,10 +115,9 @@ func (s *State) RemoveMovedOrganization(o *Organization, move *directory.Move) {
 
 // deleteFromRegionTables removes an organization's records from the region's tables.
 func (s *State) deleteFromRegionTables(id directory.OrganizationID) {
-	for t := range tablesIn(regionParts) {
-		t.deleteOrganizationRecords(s, id)
+	for _, p := range regionParts {
+		p.deleteOrganizationRecords(s, id)
 	}
-	Moves.Delete(s, &directory.Move{Organization: id})
 }
 
 // ArchivePart returns an uploaded part of an organization's archive.

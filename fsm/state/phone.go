@@ -11,6 +11,7 @@ var phones = declareTable(table[*directory.Phone]{
 	onErase: func(t *table[*directory.Phone], e *erasure) {
 		t.Delete(e.organization, &directory.Phone{User: e.user.Number})
 	},
+	lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 })
 
 // Phone returns the phone numbers that a user has set or confirmed. It returns an empty record if there are none.

@@ -12,9 +12,10 @@ import (
 var (
 	references = declareTable(table[*directory.Reference]{
 		frame: frameReference, fields: record.Reference,
-		order:   func(a, b *directory.Reference) bool { return a.Kind < b.Kind || a.Kind == b.Kind && a.ID < b.ID },
-		indexes: []*index[*directory.Reference]{referencesByValue},
-		onErase: eraseReference,
+		order:     func(a, b *directory.Reference) bool { return a.Kind < b.Kind || a.Kind == b.Kind && a.ID < b.ID },
+		indexes:   []*index[*directory.Reference]{referencesByValue},
+		onErase:   eraseReference,
+		lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 	})
 	referencesByValue = &index[*directory.Reference]{less: func(a, b *directory.Reference) bool {
 		return a.Kind < b.Kind || a.Kind == b.Kind && a.Value < b.Value

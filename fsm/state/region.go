@@ -58,6 +58,7 @@ var knownNodes = declareTable(table[*directory.KnownNode]{
 	order: func(a, b *directory.KnownNode) bool { return a.Name < b.Name },
 
 	nothingToErase: "The table contains only node names.",
+	lifeCycle:      regionData,
 })
 
 // KnownNode returns the node with the given name. The node can be a current or a former member of the cluster.

@@ -21,6 +21,7 @@ var (
 		onErase: func(t *table[*directory.RetiredLink], e *erasure) {
 			t.deleteAll(e.organization, retiredLinksInTable(t, e.organization, e.user.ID))
 		},
+		lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 	})
 	retiredBySubject = newRetiredLinkIndex(func(r *directory.RetiredLink) string { return r.Subject })
 	retiredByOtherID = newRetiredLinkIndex(func(r *directory.RetiredLink) string { return r.Account.Other.Subject })

@@ -13,6 +13,7 @@ var Roles = declareTable(table[*directory.Role]{
 	order: func(a, b *directory.Role) bool { return a.ID < b.ID },
 
 	nothingToErase: "The table contains only region settings.",
+	lifeCycle:      regionData,
 })
 
 // Role returns the custom role with the given ID.

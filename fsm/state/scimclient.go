@@ -16,6 +16,7 @@ var (
 		organization: func(scimclient *directory.SCIMClient) directory.OrganizationID { return scimclient.Organization },
 
 		nothingToErase: "The table contains only credentials of identity providers.",
+		lifeCycle:      lifeCycle{movedWithinRegion, notCopied, restored, deleted},
 	})
 	scimClientsByID = &index[*directory.SCIMClient]{less: lessSCIMClient, regionWide: true}
 )

@@ -22,6 +22,7 @@ var groupConfirmations = declareTable(table[*directory.GroupConfirmation]{
 	organization: func(c *directory.GroupConfirmation) directory.OrganizationID { return c.Organization },
 
 	nothingToErase: "The table refers to users only by number.",
+	lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
 })
 
 // GroupConfirmation returns the record of a user's memberships in the groups of a connection.

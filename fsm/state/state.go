@@ -135,19 +135,16 @@ func (s *State) unindexNames(org *directory.Organization) {
 	}
 }
 
-// DeleteOrganization removes an organization and all of its data.
+// DeleteOrganization removes an organization, and the records that are declared as deleted with it.
 func (s *State) DeleteOrganization(o *Organization) {
 	s.unindexNames(o.record)
-	for session := range o.Sessions() {
-		s.queueLogoutMessages(session)
+	for _, p := range lastParts {
+		p.deleteOrganizationRecords(s, o.record.ID)
 	}
-	s.clearSessions(o)
 	for t := range tablesIn(organizationParts) {
 		t.clearOrganization(o)
 	}
-	s.dropOrganizationMessages(o.record.ID)
 	s.deleteFromRegionTables(o.record.ID)
-	s.replaceEventsWithPlaceholders(o)
 	tree.Delete(&s.organizations, organizationRow{id: o.record.ID})
 	delete(s.touched, o.record.ID)
 	if o.changes != nil {

@@ -34,7 +34,10 @@ type table[P any] struct {
 	version      func(P) uint64                   // returns the seq of the command that wrote a record; may be nil
 	maxRecords   int                              // maximum number of records per store; 0 means no limit
 
-	outlivesOrganization bool // whether records are kept after their organization is deleted
+	// Every table must declare its life cycle. A region table whose records are deleted with their organization needs
+	// either the "organization" field or onDelete.
+	lifeCycle lifeCycle
+	onDelete  func(t *table[P], s *State, id directory.OrganizationID) // deletes an organization's records from a region table
 
 	// Every table must set exactly one of onErase and nothingToErase. The table is passed to onErase because a
 	// variable's initializer cannot refer to the variable itself.
@@ -263,9 +266,13 @@ func (t *table[P]) clearOrganizationAndReindex(s *State, o *Organization) {
 	}
 }
 
-// deleteOrganizationRecords removes an organization's records from a region table, unless they must outlive the organization.
+// deleteOrganizationRecords removes an organization's records from a region table, unless they are declared as kept.
 func (t *table[P]) deleteOrganizationRecords(s *State, id directory.OrganizationID) {
-	if !t.outlivesOrganization {
+	switch {
+	case t.lifeCycle.deletion == kept:
+	case t.onDelete != nil:
+		t.onDelete(t, s, id)
+	default:
 		t.deleteAll(s, t.organizationRecords(s, id))
 	}
 }
@@ -336,7 +343,7 @@ func sweepExpired[P any](s *State, t *table[P], expire func(o *Organization, rec
 		}
 		var o *Organization
 		st := writableStore(s)
-		if t.organization != nil && !t.outlivesOrganization {
+		if t.organization != nil && t.lifeCycle.deletion == deleted {
 			o, _ = s.WritableOrganization(t.organization(record))
 			st = o
 		}
@@ -352,7 +359,6 @@ func sweepExpired[P any](s *State, t *table[P], expire func(o *Organization, rec
 type anyTable interface {
 	snapshotPart
 	clearOrganization(o *Organization)
-	deleteOrganizationRecords(s *State, id directory.OrganizationID)
 	writeArchive(f frameWriter, st store, id directory.OrganizationID)
 	hasConflict(s *State, st store, id directory.OrganizationID) bool
 	addArrivingRecords(s *State, from store, id directory.OrganizationID)
@@ -362,7 +368,8 @@ type anyTable interface {
 	checkRegionWide(c *checker, v *View)
 }
 
-func (t *table[P]) tag() byte { return t.frame }
+func (t *table[P]) tag() byte        { return t.frame }
+func (t *table[P]) rules() lifeCycle { return t.lifeCycle }
 
 func (t *table[P]) erase(e *erasure) {
 	if t.onErase != nil {

@@ -19,6 +19,7 @@ var tombstones = declareTable(table[*directory.Tombstone]{
 	},
 
 	nothingToErase: "The table contains only numbers and hashes.",
+	lifeCycle:      lifeCycle{notMoved, notCopied, notRestored, kept},
 })
 
 // Tombstone returns a copy of an organization's tombstone, which records when the organization was deleted or arrived

@@ -24,6 +24,7 @@ var transactions = declareTable(table[*usedTransaction]{
 	expiry: func(t *usedTransaction) directory.Time { return t.expires + 1 },
 
 	nothingToErase: "The table contains only hashes of random values.",
+	lifeCycle:      regionData,
 })
 
 // IsTransactionUsed reports whether a sign-in transaction was consumed.

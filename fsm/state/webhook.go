@@ -17,6 +17,7 @@ var Webhooks = declareTable(table[*directory.Webhook]{
 	organization: func(w *directory.Webhook) directory.OrganizationID { return w.Organization },
 
 	nothingToErase: "The table contains only settings and a feed position.",
+	lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
 })
 
 // Webhook returns the organization's webhook with the given ID. An empty organization ID selects a region-level

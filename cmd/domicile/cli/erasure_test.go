@@ -76,7 +76,7 @@ func TestUserErase_leavesNoPersonalDataInAnyOutput(t *testing.T) {
 	outputs["audit log as CSV"] = s.run("audit", "list", "acme", "--csv")
 	var snapshot, archive bytes.Buffer
 	o, _ = view.Organization(org)
-	if err := errors.Join(view.WriteSnapshot(&snapshot), view.WriteArchive(&archive, o, state.FullScope)); err != nil {
+	if err := errors.Join(view.WriteSnapshot(&snapshot), view.WriteArchive(&archive, o, state.ForSameHost)); err != nil {
 		t.Fatal(err)
 	}
 	outputs["audit export"], outputs["snapshot"], outputs["archive"] = string(file), snapshot.String(), archive.String()
