@@ -168,6 +168,10 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 		return directory.Errorf(directory.KindConflict, "issuer",
 			"this connection has been replaced by another; if the organization needs it again, create the connection manually")
 	}
+	if collections.Count(o.ConnectionFacts()) >= directory.MaxConnectionFacts {
+		return directory.Errorf(directory.KindConflict, "issuer",
+			"the organization's connections have changed too often to tell whether this one was replaced; create the connection manually")
+	}
 	if in.ClientSecret == "" && in.AuthMethod != string(directory.AuthPrivateKey) {
 		return directory.Errorf(directory.KindInvalid, "client_secret",
 			"the client secret is masked or missing; create the connection manually and import again")

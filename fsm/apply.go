@@ -299,25 +299,26 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	if tx.state.Level() == command.Level1 && r.Level >= command.Level9 {
 		tx.state.SetBootstrappedAt(tx.now)
 	}
-	startsFeed := tx.state.Level() < command.Level5 && r.Level >= command.Level5
-	reachesLevel10 := tx.state.Level() < command.Level10 && r.Level >= command.Level10
-	if reachesLevel10 {
+	from := tx.state.Level()
+	reaches := func(level uint64) bool { return from < level && r.Level >= level }
+	if reaches(command.Level10) {
 		tx.recordKeyCreators()
 	}
-	reachesLevel12 := tx.state.Level() < command.Level12 && r.Level >= command.Level12
-	reachesLevel15 := tx.state.Level() < command.Level15 && r.Level >= command.Level15
 	tx.state.SetLevel(r.Level)
-	if startsFeed {
+	if reaches(command.Level5) {
 		tx.state.BeginFeed(tx.seq)
 	}
-	if reachesLevel10 {
+	if reaches(command.Level10) {
 		tx.dropErasuresFromTestCopies()
 	}
-	if reachesLevel12 {
+	if reaches(command.Level12) {
 		tx.startCountingActivity()
 	}
-	if reachesLevel15 {
+	if reaches(command.Level15) {
 		tx.bindAllEarlierRequests()
+	}
+	if reaches(command.Level16) {
+		tx.storeFactsFromAuditLogs()
 	}
 	return tx.resultForChange(tx.now), nil
 }

@@ -63,6 +63,7 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 	}
 	tx.state.StartCountingActivity(o)
 	tx.bindEarlierRequests(o)
+	tx.storeFactsFromAuditLog(o, cmd.Reason == directory.ArrivalCopied)
 	tx.state.Reseal(tx.organizationID, cmd.Secrets)
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {

@@ -111,7 +111,7 @@ func findChangesSinceSaved(o *state.Organization, request *directory.ConnectionR
 	replaced = make(map[string]string)
 	for row := range o.AuditRows() {
 		switch {
-		case row.At < request.Created, row.Event == "request.changed" && row.Subject == string(request.ID):
+		case precedesLastSave(row, request):
 			return replaced, disabled
 		case row.Event == "request.disabled":
 			other, ok := o.ConnectionRequest(directory.ConnectionRequestID(row.Subject))
@@ -130,4 +130,9 @@ func findChangesSinceSaved(o *state.Organization, request *directory.ConnectionR
 		}
 	}
 	return replaced, disabled
+}
+
+// precedesLastSave reports whether an audit row records that a request was saved, or is older than the request.
+func precedesLastSave(row *directory.AuditRow, request *directory.ConnectionRequest) bool {
+	return row.At < request.Created || row.Event == "request.changed" && row.Subject == string(request.ID)
 }

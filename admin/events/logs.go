@@ -116,14 +116,8 @@ func isLogPosition(view *state.View, o *state.Organization, pos directory.EventP
 	if pos.Ordinal < offsetRegion || o == nil {
 		return pos.Ordinal >= offsetRegion && pos.Seq <= view.Seq()
 	}
-	if view.Tombstone(o.Record().ID).Deleted != 0 {
-		// Reject positions from before the organization was restored. A restore recovers the log rows, but not the
-		// events that followed them.
-		for row := range o.AuditRowsFrom(pos.Seq + 1) {
-			if row.Event == "organization.restored" {
-				return false
-			}
-		}
+	if pos.At <= view.Tombstone(o.Record().ID).Deleted {
+		return false // A restore recovers the log rows, but not the events that followed them.
 	}
 	next := eventMerger{after: directory.EventPosition{Seq: pos.Seq, Ordinal: pos.Ordinal - 1}, size: 1}
 	next.addLogs(o, pos.Seq)

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"slices"
+	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -93,17 +94,25 @@ func (p *planner) newTokenStep(change string, token *directory.Token, payload co
 
 // findKeysWithRevokedCreator returns the API keys and setup links that were created, directly or indirectly, by a
 // region API key that was revoked after the organization was deleted. A cascading revocation could not reach these
-// keys, because their organization no longer existed.
+// keys, because their organization no longer existed. If the region's audit log does not go back to the deletion, every
+// creator that no longer exists counts as revoked.
 func findKeysWithRevokedCreator(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
 	deleted := now.Tombstone(id).Deleted
-	revoked := make(map[string]bool)
+	revoked, complete := make(map[string]bool), false
 	for row := range now.RegionAuditRows() {
 		if row.Event == "key.deleted" && row.At >= deleted {
-			revoked[directory.ActorKeyPrefix+row.Subject] = true
+			revoked[row.Subject] = true
 		}
+		complete = complete || row.Chain() == directory.ChainOther && row.At <= deleted
+	}
+	isRevoked := func(creator string) bool {
+		name, isKey := strings.CutPrefix(creator, directory.ActorKeyPrefix)
+		_, inRegion := now.Key("", directory.KeyID(name))
+		_, inDraft := fork.Key(id, directory.KeyID(name))
+		return isKey && (revoked[name] || !complete && !inRegion && !inDraft)
 	}
 	for key := range fork.KeysOf(id) {
-		if revoked[key.Actor] || slices.ContainsFunc(key.Creators, func(creator string) bool { return revoked[creator] }) {
+		if isRevoked(key.Actor) || slices.ContainsFunc(key.Creators, isRevoked) {
 			keys = append(keys, key)
 		}
 	}

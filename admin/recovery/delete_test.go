@@ -279,22 +279,11 @@ func TestRecover_failsIfCopyIsUnreadable(t *testing.T) {
 
 func TestRecover_rejectsBackupOfTestCopy(t *testing.T) {
 	w := newWorld(t)
-	original, o := w.view(), w.organization()
-	arrive := func(purpose state.ArchivePurpose, kind directory.ArrivalKind) {
-		w.MustApply(acme, &command.DeleteOrganization{})
-		parts, err := move.SplitArchive(original, o, purpose, func(id directory.PartID, content []byte) error {
-			w.MustApply(acme, &command.StagePart{ID: id, Content: string(content)})
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		w.MustApply(acme, &command.Arrive{Reason: kind, Parts: parts})
-	}
-	arrive(state.ForTestCopy, directory.ArrivalCopied)
+	original := w.view()
+	w.replaceWithArchive(original, state.ForTestCopy, directory.ArrivalCopied)
 	name := w.takeBackup()
 	w.restore(api.Recovery{Backup: name})
-	arrive(state.ForSameHost, directory.ArrivalMoved)
+	w.replaceWithArchive(original, state.ForSameHost, directory.ArrivalMoved)
 	wantConflict := func(when string) {
 		if _, err := w.runRecovery(t.Context(), asOperator,
 			api.Recovery{Backup: name, RemoveNewer: true}); directory.KindOf(err) != directory.KindConflict {
@@ -372,4 +361,19 @@ func TestRecover_skipsErasedPersonInOldCopy(t *testing.T) {
 			}
 		}
 	}
+}
+
+// replaceWithArchive deletes the organization without a copy, and imports its state from a view.
+func (w *world) replaceWithArchive(from *state.View, purpose state.ArchivePurpose, kind directory.ArrivalKind) {
+	w.t.Helper()
+	w.MustApply(acme, &command.DeleteOrganization{})
+	o, _ := from.Organization(acme)
+	parts, err := move.SplitArchive(from, o, purpose, func(id directory.PartID, content []byte) error {
+		w.MustApply(acme, &command.StagePart{ID: id, Content: string(content)})
+		return nil
+	})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.MustApply(acme, &command.Arrive{Reason: kind, Parts: parts})
 }

@@ -72,7 +72,7 @@ func (r *recovery) restoreDeletedOrganization(
 	if len(r.Parts) > 0 {
 		return nil, directory.Errorf(directory.KindInvalid, "parts", "a deleted organization can only be restored in full")
 	}
-	if err := checkBackupUsable(then, tombstone); err != nil {
+	if err := checkBackupUsable(then, now, tombstone); err != nil {
 		return nil, err
 	}
 	r.WithoutUndo = true // A deleted organization has no current state to back up.
@@ -172,7 +172,7 @@ func (r *recovery) recreateOrganization(
 			r.recordStep(step, outcomeDone, "")
 		} else {
 			r.recordStep(step, outcomeHeldBack,
-				"the API key that created this item was revoked after the organization was deleted")
+				"the API key that created this item has been revoked")
 		}
 	}
 	for _, name := range missing {

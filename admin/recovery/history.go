@@ -6,13 +6,24 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/collections"
 )
 
 // The functions in this file use the audit log and the event feed to find out what happened since the backup. Comparing
 // the backup with the current state is not always enough.
 
+// auditRowsSinceBackup also compares times, because restoring a region turns its seq back.
 func (p *planner) auditRowsSinceBackup() iter.Seq[*directory.AuditRow] {
-	return p.now.AuditRowsFrom(p.then.region.Seq() + 1)
+	return collections.Filter(p.now.AuditRowsFrom(0), func(row *directory.AuditRow) bool {
+		return row.Seq > p.then.region.Seq() || row.At > p.then.region.Timestamp()
+	})
+}
+
+// mayHaveEvicted reports whether the audit log may have evicted rows of one chain that are newer than the backup.
+func (p *planner) mayHaveEvicted(chain directory.AuditChain) bool {
+	rows := collections.Filter(p.auditRowsSinceBackup(), func(row *directory.AuditRow) bool { return row.Chain() == chain })
+	return collections.Count(rows) >= directory.MaxAuditRows
 }
 
 // isAuditCompleteSinceBackup reports whether the audit log goes back as far as the backup. If so, the log contains every later
@@ -20,20 +31,28 @@ func (p *planner) auditRowsSinceBackup() iter.Seq[*directory.AuditRow] {
 func (p *planner) isAuditCompleteSinceBackup() bool {
 	for row := range p.now.AuditRowsFrom(0) {
 		if row.Chain() == directory.ChainOther {
-			return row.Seq <= p.then.region.Seq() && !p.hasAuditGap()
+			return row.Seq <= p.then.region.Seq() && !p.mayHaveEvicted(directory.ChainOther) && !p.hasAuditGap()
 		}
 	}
 	return false
 }
 
-// hasAuditGap reports whether the organization was restored without a copy since the backup, which loses a part of its history.
+// hasAuditGap reports whether the organization may have been restored without a copy since the backup, which loses a part of its
+// history. If the row that says so may have been evicted, any deletion or move counts.
 func (p *planner) hasAuditGap() bool {
 	for row := range p.auditRowsSinceBackup() {
 		if slices.Contains(row.Changes, directory.AuditGap) {
 			return true
 		}
 	}
-	return false
+	t := p.now.region.Tombstone(p.now.Record().ID)
+	mayHaveLeft := max(t.Deleted, t.Arrived) >= p.then.region.Timestamp() || isOlderThanErasures(p.then, p.now.region)
+	return mayHaveLeft && p.mayHaveEvicted(directory.ChainOther)
+}
+
+// isOlderThanErasures reports whether the region may have forgotten erasures and tombstones that are newer than a backup.
+func isOlderThanErasures(then orgView, now *state.View) bool {
+	return now.Timestamp() >= then.region.Timestamp()+directory.ErasedRetention
 }
 
 // findDeletionIfUnchanged returns the audit row that records the deletion of a connection or webhook. It returns false

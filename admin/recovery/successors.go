@@ -118,13 +118,13 @@ func (p *planner) displacesSuccessor(id directory.ConnectionID, next *directory.
 			changed = append(changed, next)
 		}
 	}
-	facts, _ := p.now.ConnectionFactsSince(p.then.Organization)
+	facts, complete := p.now.ConnectionFactsSince(p.then.Organization)
 	then, after := p.then.DomainServers(), directory.DomainServers(p.now.Record().Domains, changed)
 	for domain, server := range p.now.DomainServers() {
 		if after[domain] == server {
 			continue
 		}
-		if _, existed := p.then.Connection(server); existed && !p.exactly && wasIDTaken(server, facts) {
+		if _, existed := p.then.Connection(server); existed && !p.exactly && (!complete || wasIDTaken(server, facts)) {
 			return true
 		}
 		predecessor := then[domain]

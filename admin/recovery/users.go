@@ -14,10 +14,11 @@ func (p *planner) restoreUsers() {
 	if p.deprovisioned == nil {
 		p.deprovisioned = p.findDeprovisionedEmails()
 	}
-	restoredBefore := p.findUsersRestoredAfterIdPDeletion()
+	restoredBefore, evicted := p.findUsersRestoredAfterIdPDeletion(), p.mayHaveEvicted(directory.ChainBulk)
 	for old := range p.then.AllUsers() {
 		if deleted, ok := p.now.DeletedUser(old.ID); ok && !deleted.Expired(p.now.region.Timestamp()) {
-			p.restoreDeletedUser(deleted, restoredBefore[old.ID])
+			// A user who has not changed between the backup and the deletion was not restored in between.
+			p.restoreDeletedUser(deleted, restoredBefore[old.ID] || evicted && deleted.User.Version != old.Version)
 		}
 		if current, ok := p.now.User(old.ID); ok && old.Active && !current.Active {
 			p.applyStep(newUserStep(changeRevert, current,
@@ -37,7 +38,7 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, restoredBef
 	switch {
 	case user.Source == directory.SourceSCIM || directory.IsProviderActor(deleted.Actor):
 		s = s.requireOptIn("the identity provider deleted this user")
-	case deleted.Actor == "" || restoredBefore:
+	case deleted.Actor == "" || restoredBefore || isOlderThanErasures(p.then, p.now.region):
 		s = s.requireOptIn("the identity provider may have deleted this user")
 	case slices.ContainsFunc(userNameAndEmails(user), func(address string) bool { return p.deprovisioned[address] }):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this email address")
@@ -70,7 +71,7 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 
 // revertManualUserChanges reverses the manual changes that activated, restored or invited users since the backup.
 func (p *planner) revertManualUserChanges() {
-	activated := p.findManuallyActivatedUsers()
+	activated, evicted := p.findManuallyActivatedUsers(), p.mayHaveEvicted(directory.ChainBulk)
 	for user := range p.now.AllUsers() {
 		old, deleted := p.findUserInBackup(user.ID)
 		if deleted && user.Source == directory.SourceInvited {
@@ -81,10 +82,15 @@ func (p *planner) revertManualUserChanges() {
 				user = reverted
 			}
 		}
-		if old != nil && !old.Active && user.Active && (activated[user.ID] || user.Source != directory.SourceSCIM) {
+		isManual := activated[user.ID] || user.Source != directory.SourceSCIM
+		if old != nil && !old.Active && user.Active && (isManual || evicted) {
 			deactivation := newReplaceUserCommand(user, user, false)
 			deactivation.KeepInvitations = p.now.region.Level() >= command.Level15
-			p.applyStep(newUserStep(changeRevert, user, deactivation))
+			s := newUserStep(changeRevert, user, deactivation)
+			if !isManual {
+				s = s.requireOptIn("the audit log no longer shows whether the identity provider activated this user")
+			}
+			p.applyStep(s)
 		}
 		current, ok := p.now.User(user.ID)
 		if !ok || old != nil && !deleted || current.Source == directory.SourceRoot {

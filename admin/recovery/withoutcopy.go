@@ -22,10 +22,10 @@ type draft struct {
 	doubts    []string
 }
 
-// checkBackupUsable returns an error unless the tombstone records all erasures since the backup.
-func checkBackupUsable(then orgView, t *directory.Tombstone) error {
+// checkBackupUsable returns an error unless the region has records of all erasures since the backup.
+func checkBackupUsable(then orgView, now *state.View, t *directory.Tombstone) error {
 	beforeArrival := then.region.Timestamp() < t.Arrived || then.region.Timestamp() == t.Arrived && then.IsTestCopy()
-	if t.Deleted == 0 || then.region.Level() < command.Level7 || beforeArrival {
+	if t.Deleted == 0 || then.region.Level() < command.Level7 || beforeArrival || isOlderThanErasures(then, now) {
 		return directory.Errorf(directory.KindConflict, "backup",
 			"cannot restore the deleted organization from this backup, which may contain erased users; specify a newer backup")
 	}

@@ -36,7 +36,7 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = command.Level9
 		case slices.Contains(level8Samples, p):
 			want = command.Level8
-		case slices.Contains(level7Samples, p):
+		case slices.Contains(level7Samples, p), slices.Contains(level16Samples, p): // Level 16 added no fields.
 			want = command.Level7
 		case slices.Contains(level6Samples, p):
 			want = command.Level6

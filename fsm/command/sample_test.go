@@ -135,11 +135,17 @@ var level14Samples = []command.Payload{
 	},
 }
 
+// level16Samples contains the command that raises the level to 16, and a command whose effect changed at that level.
+var level16Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level16},
+	&command.Arrive{Reason: directory.ArrivalCopied, From: otherCluster, Parts: []directory.PartID{{1, 2}}},
+}
+
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
-		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples)
+		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

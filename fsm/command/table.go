@@ -25,10 +25,11 @@ const (
 	Level13 = wire.Level13
 	Level14 = wire.Level14
 	Level15 = wire.Level15
+	Level16 = wire.Level16
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level15
+const MaxLevel = Level16
 
 // kindInfo describes a command kind.
 type kindInfo struct {

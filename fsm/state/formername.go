@@ -72,14 +72,14 @@ func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
 	if old.ExternalID != "" && old.ExternalID != user.ExternalID {
 		s.putFormerName(o, old.ID, old.ExternalID, true)
 	}
-	addIfRemoved := func(name string) {
-		if name != user.UserNameKey && !slices.Contains(user.Emails, name) {
-			s.putFormerName(o, old.ID, name, false)
-		}
+	removed := slices.DeleteFunc(append([]string{old.UserNameKey}, old.Emails...), func(name string) bool {
+		return name == user.UserNameKey || slices.Contains(user.Emails, name)
+	})
+	if s.level >= wire.Level16 { // Aliases must not evict the external ID, user name and primary address of the same change.
+		removed = removed[:min(len(removed), directory.MaxFormerNames-1)]
 	}
-	addIfRemoved(old.UserNameKey)
-	for _, address := range old.Emails {
-		addIfRemoved(address)
+	for _, name := range removed {
+		s.putFormerName(o, old.ID, name, false)
 	}
 }
 

@@ -258,6 +258,7 @@ var (
 			lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 		},
 		phones, references, Brands, formerNames, MachineClients, dailyActivity, activityStart, groupConfirmations, RetiredLinks,
+		testCopyMarks,
 	}
 
 	lastParts = []snapshotPart{

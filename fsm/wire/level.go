@@ -33,4 +33,7 @@ const (
 	// v0.20: retired links and the evidence of links; connection requests that are bound to a connection; successors of
 	// connections; more settings for SAML and for groups from sign-ins; absent group claims, and the overrides that they hold
 	Level15 = 15
+	// v0.22: facts that outlast the bounded logs: test copies, users whom a limit erased early, and connection requests whose
+	// history was evicted
+	Level16 = 16
 )

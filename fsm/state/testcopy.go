@@ -1,0 +1,23 @@
+package state
+
+import "domicile/fsm/wire"
+
+// testCopyMarks has one record if the organization is a test copy.
+var testCopyMarks = declareTable(table[*bool]{
+	frame: frameTestCopy, fields: wire.Fields.Bool,
+	order:      func(_, _ *bool) bool { return false },
+	maxRecords: 1,
+
+	nothingToErase: "The table contains only a flag.",
+	lifeCycle:      lifeCycle{moved, copied, restored, deleted},
+})
+
+// IsTestCopy reports whether the organization is a test copy. Data from below level 16 has no mark. There, a test copy is
+// recognized by the first row of its audit log, until that row is evicted.
+func (o *Organization) IsTestCopy() bool {
+	first, ok := o.audit.rows.Min()
+	return testCopyMarks.Count(o) > 0 || ok && first.Event == "organization.copied"
+}
+
+// MarkTestCopy stores that the organization is a test copy. It requires level 16.
+func (o *Organization) MarkTestCopy() { testCopyMarks.Put(o, new(true)) }
