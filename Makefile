@@ -1,4 +1,4 @@
-# Start with `make run` and `make test`. `make help` lists the other targets.
+# Start with `make run`, `make check` and `make test`. `make help` lists the other targets.
 SHELL := /bin/bash
 GO ?= go
 BIN := bin/domicile
@@ -20,7 +20,7 @@ DESTDIR ?=
 UNITS := domicile.service domicile-mirror.service
 # Slow tests live in these suites, or in files with the build tag slow. They mostly wait, so make test starts them first.
 SLOW_SUITES := test/e2e test/alerts test/dev test/simulate
-SLOW := -tags=nomsgpack,slow
+ALL_TIERS := -tags=nomsgpack,slow
 STATICCHECK := $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 .PHONY: help
@@ -66,18 +66,27 @@ package-check: package ## install, upgrade and remove the .deb in a temporary ro
 
 .PHONY: install-check
 install-check: package jq ## follow docs/install.md with the .deb, on hosts in namespaces (needs root, openssl and curl)
-	@command -v ip >/dev/null || { apt-get update -qq && apt-get install -y -qq iproute2; }
+	@test/require.sh iproute2
 	test/install/check.sh $(ARGS)
 
 .PHONY: run
 run: build ## run two regions, a demo identity provider and a mail sink locally (domicile dev)
 	$(BIN) dev $(ARGS)
 
+.PHONY: check
+# The quick tests get an empty PATH, so that none can come to depend on an installed program. go test itself passes if no test matches.
+check: export GOGC := 300
+check: PKG = $(filter-out $(if $(SLOW),,$(addprefix domicile/,$(SLOW_SUITES))),$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(TIER) ./...))
+check: TIER = $(if $(SLOW),$(ALL_TIERS))
+check: ## run the quick tests, which need only Go; PKG=./fsm RUN=Name runs one, and SLOW=1 lets it be a slow one
+	@set -o pipefail; $(GO) test $(or $(TIER),-short -exec 'env PATH=') -count=1 -vet=off -p 4 -run '$(subst ','\'',$(value RUN))' $(PKG) | \
+	  awk '{ print; fflush() } /^(ok|FAIL)/ && !/no tests to run/ { ran = 1 } END { if (!ran) { print "no test matches; a slow test needs SLOW=1"; exit 1 } }'
+
 .PHONY: test
 # Suites that run real processes mostly wait, so they start first and overlap with the others. lint has already run vet.
 test: export GOGC := 300
-test: browser strace jq promtool postgresql pgbouncer nginx build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes
-	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test $(SLOW) -count=1 -timeout 20m -vet=off -p 4 $(addprefix ./,$(SLOW_SUITES)) ./cluster ./...
+test: test-programs build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes
+	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test $(ALL_TIERS) -count=1 -timeout 20m -vet=off -p 4 $(addprefix ./,$(SLOW_SUITES)) ./cluster ./...
 
 .PHONY: race
 race: export CGO_ENABLED := 1
@@ -89,60 +98,24 @@ race: SKIP += TestImportArchive_reproducesOrganization TestPrepare_mappingChange
 race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded
 race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync
 race: ## test the concurrent packages with the race detector
-	$(GO) test $(SLOW) -race -count=1 -timeout 20m -skip '^($(subst $() ,|,$(SKIP)))$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
-	$(GO) test $(SLOW) -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
+	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -skip '^($(subst $() ,|,$(SKIP)))$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
+	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
 
 .PHONY: lint
 lint: ## run gofmt, vet and staticcheck on every module
 	@test -z "$$(gofmt -l .)" || { echo "not gofmt-ed:"; gofmt -l .; exit 1; }
 	@set -e; for module in $(dir $(wildcard go.mod test/*/go.mod deploy/examples/*/go.mod)); do \
-	  echo "== vet and staticcheck $$module"; (cd $$module; $(GO) vet ./...; $(STATICCHECK) ./...); done
+	  echo "== vet and staticcheck $$module"; (cd $$module; $(GO) vet $(ALL_TIERS) ./...; $(STATICCHECK) $(ALL_TIERS) ./...); done
 
-.PHONY: browser
-browser: ## install Debian's Chromium if missing (for the browser tests)
-	@command -v chromium >/dev/null || { apt-get update -qq && apt-get install -y -qq chromium; }
-
-.PHONY: strace
-strace: ## install Debian's strace if missing (to inject disk errors in tests)
-	@command -v strace >/dev/null || { apt-get update -qq && apt-get install -y -qq strace; }
-
-.PHONY: jq
-jq: ## install Debian's jq if missing (to test a script from the manual)
-	@command -v jq >/dev/null || { apt-get update -qq && apt-get install -y -qq jq; }
-
-# Debian 12 ships promtool only in the prometheus package. Installing that would start the server, so it is only unpacked.
-.PHONY: promtool
-promtool: ## install Debian's promtool if missing (to test the alerts)
-	@command -v promtool >/dev/null || { set -e; apt-get update -qq; \
-	  if apt-cache show promtool 2>/dev/null | grep -q .; then apt-get install -y -qq promtool; else \
-	  dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; chown _apt "$$dir"; cd "$$dir"; apt-get download -qq prometheus; \
-	  dpkg-deb -x prometheus_*.deb files; install files/usr/bin/promtool /usr/local/bin/; fi; }
-
-# By default, the package creates a database and starts a server. Tests start their own.
-.PHONY: postgresql
-postgresql: ## install Debian's PostgreSQL if missing (to test domicile mirror)
-	@command -v initdb >/dev/null || ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || { set -e; \
-	  conf=/etc/postgresql-common/createcluster.d/domicile.conf; trap 'rm -f "$$conf"' EXIT; \
-	  mkdir -p "$${conf%/*}"; echo 'create_main_cluster = off' >"$$conf"; \
-	  apt-get update -qq; DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends postgresql; }
-
-# Installing the package would start and enable a server, so only its libraries are installed, and the program is unpacked.
-.PHONY: pgbouncer
-pgbouncer: ## install Debian's PgBouncer if missing (to test domicile mirror)
-	@command -v pgbouncer >/dev/null || test -x /usr/sbin/pgbouncer || { set -e; apt-get update -qq; \
-	  dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; chown _apt "$$dir"; cd "$$dir"; apt-get download -qq pgbouncer; \
-	  libraries=$$(dpkg-deb -f pgbouncer_*.deb Depends | tr , '\n' | grep '^ *lib' | paste -sd,); \
-	  DEBIAN_FRONTEND=noninteractive apt-get satisfy -y -qq --no-install-recommends "$$libraries"; \
-	  dpkg-deb -x pgbouncer_*.deb files; install files/usr/sbin/pgbouncer /usr/local/bin/; }
-
-# As with PgBouncer, installing the package would start a server.
-.PHONY: nginx
-nginx: ## install Debian's nginx if missing (to test the example configuration)
-	@command -v nginx >/dev/null || test -x /usr/sbin/nginx || { set -e; apt-get update -qq; \
-	  dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; chown _apt "$$dir"; cd "$$dir"; apt-get download -qq nginx; \
-	  libraries=$$(dpkg-deb -f nginx_*.deb Depends | tr , '\n' | grep '^ *lib' | paste -sd,); \
-	  DEBIAN_FRONTEND=noninteractive apt-get satisfy -y -qq --no-install-recommends "$$libraries"; \
-	  dpkg-deb -x nginx_*.deb files; install files/usr/sbin/nginx /usr/local/bin/; }
+.PHONY: test-programs browser strace jq promtool postgresql pgbouncer nginx etcd
+test-programs: ## install the programs that make test needs, if they are missing (with sudo, unless you are root)
+	@test/require.sh chromium strace jq promtool postgresql pgbouncer nginx
+strace jq promtool postgresql pgbouncer nginx:
+	@test/require.sh $@
+browser:
+	@test/require.sh chromium
+etcd:
+	@test/require.sh etcd-server
 
 .PHONY: screenshots
 screenshots: build browser ## save a screenshot of every page to bin/screens (needs a running make run)
@@ -157,8 +130,8 @@ accessibility: build browser ## check every page with axe-core, in each appearan
 # By default, minimizing one interesting input can take a minute, which would leave no time for fuzzing.
 fuzz: ## run each fuzz target for FUZZTIME (default 30s); FUZZFLAGS=-parallel=1 keeps the machine usable
 	@set -e; for pkg in $$($(GO) list ./...); do \
-	  for f in $$($(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
-	    echo "== $$pkg $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(FUZZTIME),30s) -fuzzminimizetime 20x $(FUZZFLAGS) $$pkg; done; done
+	  for f in $$($(GO) test $(ALL_TIERS) -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
+	    echo "== $$pkg $$f"; $(GO) test $(ALL_TIERS) -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(FUZZTIME),30s) -fuzzminimizetime 20x $(FUZZFLAGS) $$pkg; done; done
 
 .PHONY: conformance
 conformance: ## replay the SCIM conversations (or CONVERSATIONS=directory) against a follower, and report by provider and RFC section
@@ -255,10 +228,6 @@ upgrade: build ## test a rolling upgrade under load from every release to the cu
 bench: build etcd ## benchmark teams and roles for 100,000 users, and a 3-node region interleaved with plain gin, plain raft and etcd
 	$(GO) test -run '^$$' -bench 'Access|Attributes' ./admin/access ./admin/events
 	$(GO) -C test/bench run . -binary $(CURDIR)/$(BIN) $(ARGS)
-
-.PHONY: etcd
-etcd: ## install Debian's etcd-server if missing (the baseline for make bench)
-	@command -v etcd >/dev/null || { apt-get update -qq && apt-get install -y -qq etcd-server; }
 
 .PHONY: clean
 clean: ## remove bin/ and .dev/

@@ -1,0 +1,56 @@
+package domicile_test
+
+import (
+	"bytes"
+	"go/ast"
+	"go/token"
+	"go/types"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// slowImports lists the packages that start other programs.
+var slowImports = []string{"os/exec", "github.com/chromedp", module + "/test/region", module + "/test/postgres"}
+
+// readSlowSuites returns the suites that make check leaves out.
+func readSlowSuites(t *testing.T) []string {
+	makefile, err := os.ReadFile("Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Fields(string(regexp.MustCompile(`(?m)^SLOW_SUITES :=(.*)`).FindSubmatch(makefile)[1]))
+}
+
+func TestTiers_areSeparatedByWhereATestLives(t *testing.T) {
+	c, slowSuites := codebase{T: t, fset: token.NewFileSet()}, readSlowSuites(t)
+	c.parse()
+	for _, f := range c.files {
+		isTagged := bytes.HasPrefix(f.text, []byte("//go:build slow"))
+		if isTagged != strings.HasSuffix(f.path, "_slow_test.go") {
+			c.reportViolation(f.tree.Name, "a file has the build tag slow if, and only if, its name ends in _slow_test.go")
+		}
+		if !f.test || isTagged || slices.Contains(slowSuites, f.pkg) {
+			continue
+		}
+		for _, spec := range f.tree.Imports {
+			if slices.ContainsFunc(slowImports, func(name string) bool { return isPackageOrSubpackage(importPath(spec), name) }) {
+				c.reportViolation(spec, "a quick test starts no other program; move it to a slow suite or a file with the tag slow")
+			}
+		}
+		ast.Inspect(f.tree, func(n ast.Node) bool {
+			if branch, ok := n.(*ast.IfStmt); ok && strings.Contains(types.ExprString(branch.Cond), "testing.Short()") &&
+				slices.ContainsFunc(branch.Body.List, isBareReturn) {
+				c.reportViolation(branch, "testing.Short may choose the size of a test, but must not skip it")
+			}
+			return true
+		})
+	}
+}
+
+func isBareReturn(statement ast.Stmt) bool {
+	r, ok := statement.(*ast.ReturnStmt)
+	return ok && len(r.Results) == 0
+}
