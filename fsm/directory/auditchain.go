@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // AuditChain identifies a category of rows in an audit log. Each category is pruned separately, oldest row first. Each
@@ -56,7 +57,12 @@ func (v AuditValue) digest(text string) [20]byte {
 }
 
 // toValidUTF8 replaces invalid UTF-8 bytes in text in the same way as a JSON export does.
-func toValidUTF8(text string) string { return string([]rune(text)) }
+func toValidUTF8(text string) string {
+	if utf8.ValidString(text) {
+		return text
+	}
+	return string([]rune(text))
+}
 
 // LinkTo appends r to its chain, after the given row. Pass a nil row if the chain is empty. The salts for r are derived
 // from the given secret, which the caller must not retain.
