@@ -76,7 +76,8 @@ run: build ## run two regions, a demo identity provider and a mail sink locally 
 .PHONY: check
 # The quick tests get an empty PATH, so that none can come to depend on an installed program. go test itself passes if no test matches.
 check: export GOGC := 300
-check: PKG = $(filter-out $(if $(SLOW),,$(addprefix domicile/,$(SLOW_SUITES))),$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(TIER) ./...))
+check: PKG = $(filter-out $(if $(SLOW),,$(addprefix domicile/,$(SLOW_SUITES))),$(or $(TESTED),$(error go list has failed)))
+check: TESTED = $(shell $(GO) list -buildvcs=false $(TIER) -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 check: TIER = $(if $(SLOW),$(ALL_TIERS))
 check: ## run the quick tests, which need only Go; PKG=./fsm RUN=Name runs one, and SLOW=1 lets it be a slow one
 	@set -o pipefail; $(GO) test $(or $(TIER),-short -exec 'env PATH=') -count=1 -vet=off -p 4 -run '$(subst ','\'',$(value RUN))' $(PKG) | \
