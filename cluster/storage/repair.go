@@ -9,6 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+const gapAdvice = "Restore the missing snapshot, or empty the data directory and let this node rejoin the cluster"
+
 // repairLog makes the log consistent with the newest snapshot, which may be nil.
 //
 // If the log entry at the snapshot's index has a different term than the snapshot, neither that entry nor any later one
@@ -28,7 +30,7 @@ func repairLog(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta, 
 		covered = newest.Index
 	}
 	if first > covered+1 {
-		return fmt.Errorf("log entries are missing: the log begins at entry %d, but the newest snapshot ends at entry %d. Restore the missing snapshot, or empty the data directory and let this node rejoin the cluster", first, covered)
+		return fmt.Errorf("log entries are missing: the log begins at entry %d, but the newest snapshot ends at entry %d. %s", first, covered, gapAdvice)
 	}
 	if newest == nil {
 		return truncateStaleTail(logs, 0, 0, last, logger)
@@ -49,6 +51,24 @@ func repairLog(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta, 
 	}
 	logger.Warn("deleted a log that conflicted with the newest snapshot; no committed entries were lost",
 		"first", first, "last", last, "snapshot", newest.ID, "entry_term", entry.Term, "snapshot_term", newest.Term)
+	return nil
+}
+
+// checkNoGap returns an error if the repaired log lacks an entry after the newest snapshot, which would make Raft panic. Stale
+// entries below a snapshot that was removed hide such a gap from repairLog.
+func checkNoGap(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta) error {
+	last, err := logs.LastIndex()
+	if err != nil {
+		return fmt.Errorf("cannot read the log: %w", err)
+	}
+	for _, end := range runEnds {
+		if newest != nil {
+			end = max(end, newest.Index)
+		}
+		if end < last && errors.Is(logs.GetLog(end+1, new(raft.Log)), raft.ErrLogNotFound) {
+			return fmt.Errorf("log entries are missing after entry %d, and no snapshot covers them. %s", end, gapAdvice)
+		}
+	}
 	return nil
 }
 

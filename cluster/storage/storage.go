@@ -185,7 +185,10 @@ func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 		// Fail if the directory cannot be synced, because a crash could then lose raft.db and the vote stored in it.
 		return nil, err
 	}
-	return snapshots, repairLog(s.bolt, keys.runEnds, newest, config.Logger)
+	if err := repairLog(s.bolt, keys.runEnds, newest, config.Logger); err != nil {
+		return nil, err
+	}
+	return snapshots, checkNoGap(s.bolt, keys.runEnds, newest)
 }
 
 // Close stops the background goroutines and closes the files. It must be called only once. It waits for calls in
