@@ -70,7 +70,7 @@ func writeDropIn(cfg config.Config) error {
 // start starts the service, and returns the end of a sentence about the node's state. If files have changed, it
 // restarts a service that is running with the previous ones.
 func (in *installation) start(ctx context.Context) (string, error) {
-	if _, err := os.Stat("/run/systemd/system"); err != nil {
+	if !hasSystemd() {
 		command := "sudo -u " + serviceUser
 		if needsPrivilegedPort(in.config) {
 			command = fmt.Sprintf("sudo setpriv --reuid %d --regid %d --init-groups --inh-caps +net_bind_service --ambient-caps +net_bind_service", in.account.uid, in.account.gid)
@@ -129,11 +129,11 @@ func (in *installation) awaitListener(ctx context.Context) error {
 
 // markServiceOutdated records that the service's process, if it has one, is running with files that are about to change.
 func markServiceOutdated(ctx context.Context) error {
-	if systemctl(ctx, "is-active", unit) != nil {
+	if !hasSystemd() {
 		return nil
 	}
 	process, err := serviceProcess(ctx)
-	if err != nil {
+	if err != nil || process == "MainPID=0" {
 		return err
 	}
 	return os.WriteFile(outdatedFile, []byte(process), 0o600)
@@ -158,7 +158,12 @@ func serviceProcess(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot tell whether the service needs a restart: systemctl show: %w", err)
 	}
-	return string(output), nil
+	return strings.TrimSpace(string(output)), nil
+}
+
+func hasSystemd() bool {
+	_, err := os.Stat("/run/systemd/system")
+	return err == nil
 }
 
 func systemctl(ctx context.Context, args ...string) error {
