@@ -94,7 +94,7 @@ race: export CGO_ENABLED := 1
 # raft 1.8.0 reads a node's entry without locking while its address changes (updateLastAppended), so only make test runs that test.
 race: SKIP := TestMembership_survivesAddressChanges
 # These tests would take minutes here, so only make test runs them. Shorter tests cover their concurrent parts.
-race: SKIP += TestSimulation_randomFaults TestFeed_reproducesState TestFSM_isDeterministic TestModel TestErasure_leavesNoPersonalData
+race: SKIP += TestSimulation_randomFaults TestFeed_reproducesState TestFSM_isDeterministic TestModel TestErasure_leavesNoPersonalData.*
 race: SKIP += TestImportArchive_reproducesOrganization TestPrepare_mappingChangeHasSameEffect.* TestRegionAudit_keepsDeletionRecordsForOneYear
 race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded
 race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync

@@ -2,6 +2,7 @@ package directory
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"slices"
 	"strconv"
@@ -83,22 +84,23 @@ func (r *AuditRow) IsLinked() bool { return r.Number != 0 && len(r.Values) == le
 // Hash returns a hash that covers the row and all earlier rows in its chain. The row must be linked. See docs/audit.md
 // for the format.
 func (r *AuditRow) Hash() Hash {
-	parts := []string{
-		fmt.Sprintf("%x", r.Previous[:]), strconv.FormatUint(r.Number, 10), FormatPair(r.Seq, r.Ordinal),
-		strconv.FormatInt(int64(r.At), 10),
-		r.Actor, r.Event, string(r.Organization),
+	encoded := make([]byte, 0, 1024)
+	add := func(parts ...string) {
+		for _, part := range parts {
+			part = toValidUTF8(part)
+			encoded = append(append(strconv.AppendInt(encoded, int64(len(part)), 10), ':'), part...)
+		}
 	}
+	add(hex.EncodeToString(r.Previous[:]), strconv.FormatUint(r.Number, 10), FormatPair(r.Seq, r.Ordinal),
+		strconv.FormatInt(int64(r.At), 10), r.Actor, r.Event, string(r.Organization))
 	for _, change := range r.Changes {
-		parts = append(parts, change.Field)
+		add(change.Field)
 	}
 	for i, text := range r.erasableFields() {
-		parts = append(parts, fmt.Sprintf("%x", r.Values[i].digest(*text)))
+		digest := r.Values[i].digest(*text)
+		add(hex.EncodeToString(digest[:]))
 	}
-	h := sha256.New()
-	for _, part := range parts {
-		fmt.Fprintf(h, "%d:%s", len(toValidUTF8(part)), toValidUTF8(part))
-	}
-	return Hash(h.Sum(nil))
+	return sha256.Sum256(encoded)
 }
 
 // preserveHash stores the digests of the erased strings, so that an erasure does not change the row's hash. The
