@@ -69,9 +69,6 @@ func (tx *txn) findRecentDeprovisioning(o *state.Organization, address string) s
 			return "deleted"
 		}
 	}
-	if tx.state.WasNameErasedEarly(tx.organizationID, address) {
-		return "deleted"
-	}
 	return ""
 }
 

@@ -52,7 +52,7 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 	// If the list of deleted users is full, deleting a user evicts the oldest entry. Allow this even if the evicted
 	// user was an owner, because the caller does not choose who is evicted, and rejecting the eviction would block all
 	// deletions.
-	atLimit := state.DeletedUsers.Count(after) == directory.MaxDeletedUsers
+	atLimit := state.DeletedUsers.Count(after) >= max(directory.MaxDeletedUsers, state.DeletedUsers.Count(before))
 	for _, id := range findAffectedUsers(before, after) {
 		was := before.OwnerStatus(id, tx.now)
 		is := after.OwnerStatus(id, tx.now)

@@ -41,4 +41,10 @@ func TestOwnerProtection_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 	if err := protected(&command.EraseUser{ID: userID(1)}); directory.KindOf(err) != directory.KindForbidden {
 		t.Errorf("erasing the oldest deleted user, an owner: %v", err)
 	}
+	l.mustApply("", &command.RaiseLevel{Level: command.Level16})
+	l.mustApply("acme", createUserCommand(directory.MaxDeletedUsers+1))
+	l.mustApply("acme", &command.DeleteUser{ID: userID(directory.MaxDeletedUsers + 1)})
+	if err := protected(&command.EraseUser{ID: userID(1)}); directory.KindOf(err) != directory.KindForbidden {
+		t.Errorf("erasing the owner while the organization is above the limit: %v", err)
+	}
 }

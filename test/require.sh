@@ -21,7 +21,7 @@ unpack() (
     chown _apt "$dir"
     cd "$dir"
     apt-get download -qq "$1"
-    apt-get satisfy -y -qq --no-install-recommends "$(dpkg-deb -f "$1"_*.deb Depends | tr , '\n' | grep '^ *lib' | paste -sd,)"
+    apt-get satisfy -y -qq --no-install-recommends "$(dpkg-deb -f "$1"_*.deb Depends | tr , '\n' | grep '^ *lib' | grep -v libjs- | paste -sd,)"
     dpkg-deb -x "$1"_*.deb files
     install "files$2" /usr/local/bin/
 )

@@ -30,9 +30,10 @@ const (
 
 // eventMerger merges any number of sorted event sequences. It keeps only the first page of events after a given position.
 type eventMerger struct {
-	after  directory.EventPosition
-	size   int
-	events []PositionedEvent
+	after   directory.EventPosition
+	deleted directory.Time // log rows up to this time are left out, because isLogPosition rejects their positions
+	size    int
+	events  []PositionedEvent
 }
 
 // add merges one sequence of events into the page. The sequence must be sorted by position.
@@ -42,7 +43,7 @@ func (m *eventMerger) add(log iter.Seq[PositionedEvent]) {
 		if i == m.size {
 			return
 		}
-		if m.after.Before(row.Position) {
+		if m.after.Before(row.Position) && (row.Log == nil || row.Position.At > m.deleted) {
 			m.events = slices.Insert(m.events[:min(len(m.events), m.size-1)], i, row)
 		}
 	}

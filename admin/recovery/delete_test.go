@@ -123,6 +123,12 @@ func TestRecover_invalidatesFeedCursorAtLogEntry(t *testing.T) {
 	if _, err := feed.ReadAfter(t.Context(), asOperator, page.Next, want); directory.KindOf(err) != directory.KindGone {
 		t.Errorf("continuing the feed returned %v", err)
 	}
+	want.Size = 1
+	for page = (events.Page{More: true}); page.More; {
+		if page, err = feed.ReadAfter(t.Context(), asOperator, page.Next, want); err != nil {
+			t.Fatalf("paging from the start of the feed returned %v", err)
+		}
+	}
 }
 
 func TestDelete_copyExcludesOtherOrganizations(t *testing.T) {

@@ -13,11 +13,14 @@ import (
 // The functions in this file use the audit log and the event feed to find out what happened since the backup. Comparing
 // the backup with the current state is not always enough.
 
-// auditRowsSinceBackup also compares times, because restoring a region turns its seq back.
+// isAfterBackup reports whether a change is newer than the backup. It also compares times, because restoring a region turns its
+// seq back.
+func (p *planner) isAfterBackup(seq uint64, at directory.Time) bool {
+	return seq > p.then.region.Seq() || at > p.then.region.Timestamp()
+}
+
 func (p *planner) auditRowsSinceBackup() iter.Seq[*directory.AuditRow] {
-	return collections.Filter(p.now.AuditRowsFrom(0), func(row *directory.AuditRow) bool {
-		return row.Seq > p.then.region.Seq() || row.At > p.then.region.Timestamp()
-	})
+	return collections.Filter(p.now.AuditRowsFrom(0), func(row *directory.AuditRow) bool { return p.isAfterBackup(row.Seq, row.At) })
 }
 
 // mayHaveEvicted reports whether the audit log may have evicted rows of one chain that are newer than the backup.
@@ -89,7 +92,7 @@ func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {
 			last[directory.ResourceID(row.Subject)] = row.Seq
 		}
 	}
-	for event := range p.now.EventsAfter(directory.EventPosition{Seq: p.then.region.Seq()}) {
+	for event := range p.now.EventsAfter(directory.EventPosition{}) {
 		if event.Kind == directory.UserActivated && directory.IsProviderActor(event.Actor) && event.Seq > last[event.ID] {
 			delete(last, event.ID)
 		}
@@ -119,8 +122,8 @@ func (p *planner) findUsersRestoredAfterIdPDeletion() map[directory.ResourceID]b
 // or deleted since the backup.
 func (p *planner) findDeprovisionedEmails() map[string]bool {
 	addresses := make(map[string]bool)
-	add := func(user *directory.User, seq uint64) {
-		if user.Source == directory.SourceSCIM && seq > p.then.region.Seq() {
+	add := func(user *directory.User, seq uint64, at directory.Time) {
+		if user.Source == directory.SourceSCIM && p.isAfterBackup(seq, at) {
 			for _, address := range userNameAndEmails(user) {
 				addresses[address] = true
 			}
@@ -128,11 +131,11 @@ func (p *planner) findDeprovisionedEmails() map[string]bool {
 	}
 	for user := range p.now.UsersBySource(directory.SourceSCIM, 0) {
 		if !user.Active {
-			add(user, user.Version)
+			add(user, user.Version, user.Modified)
 		}
 	}
 	for deleted := range p.now.DeletedUsers() {
-		add(deleted.User, deleted.Seq)
+		add(deleted.User, deleted.Seq, deleted.Deleted)
 	}
 	return addresses
 }

@@ -22,19 +22,22 @@ func TestRecover_distrustsABackupThatIsOlderThanTheRecordsOfErasures(t *testing.
 	}
 }
 
-func TestRecover_findsAChangeWithALowerSeqThanTheBackup(t *testing.T) {
+func TestRecover_findsChangesWithALowerSeqThanTheBackup(t *testing.T) {
 	t.Parallel()
 	abandoned, w := newWorld(t), newWorld(t) // The second world is the region after its restore.
-	for range 5 {
+	for range 9 {
 		abandoned.MustApply("", &command.NoteBackup{Began: abandoned.view().Timestamp(), Seq: abandoned.view().Seq(), Size: 1})
 	}
 	abandoned.backupDir = w.backupDir
 	name := abandoned.takeBackup()
 	w.Advance(time.Hour)
 	w.changeWebhook(func(hook *command.PutWebhook) { hook.Secret = []byte("rotated") })
-	for range 5 {
+	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
+	w.applyAsIdP(&command.CreateUser{ID: "ann-2", Source: directory.SourceSCIM, UserFields: fieldsWithTitle("ann", "Chef", true)})
+	w.applyAsIdP(&command.DeleteUser{ID: "ann-2"})
+	for range 9 {
 		w.MustApply("", &command.NoteBackup{Began: w.view().Timestamp(), Seq: w.view().Seq(), Size: 1})
 	}
 	w.MustApply(acme, &command.DeleteWebhook{ID: "hook"})
-	w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "hook")
+	w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "ann", "hook")
 }

@@ -4,6 +4,8 @@ package directory
 const (
 	MaxDeletedUsers  = 10_000
 	DeletedRetention = 30 * day
+	// MaxRecentlyDeletedUsers replaces MaxDeletedUsers for the users who were deleted within DeletedRetention.
+	MaxRecentlyDeletedUsers = 1_000_000
 )
 
 // DeletedUser is a deleted user that can still be restored. The user is invisible to SCIM, cannot sign in, and has no

@@ -37,8 +37,6 @@ const (
 	erasedInvitee   = "invited name"
 	erasedShared    = "shared name"
 	erasedExternal  = "external id"
-	erasedEarlyName = "name erased early"
-	erasedEarlyID   = "external id erased early"
 )
 
 // erasedUserKey hashes an identifier and returns its key in erasedUsers.

@@ -33,7 +33,7 @@ const (
 	// v0.20: retired links and the evidence of links; connection requests that are bound to a connection; successors of
 	// connections; more settings for SAML and for groups from sign-ins; absent group claims, and the overrides that they hold
 	Level15 = 15
-	// v0.22: facts that outlast the bounded logs: test copies, users whom a limit erased early, and connection requests whose
-	// history was evicted
+	// v0.22: marks of test copies; the limit on deleted users spares recent ones; connection requests whose audit rows were
+	// evicted are outdated; aliases evict no former name of the same change
 	Level16 = 16
 )

@@ -24,25 +24,6 @@ func (m *matcher) findLeaver() *directory.User {
 	return nil
 }
 
-// wasErasedEarly reports whether the account may be that of a leaver whom the limit on deleted users has erased.
-func (m *matcher) wasErasedEarly() bool {
-	return m.wasIDErasedEarly(0) || slices.ContainsFunc(m.sentNames(), func(name string) bool {
-		return isAddress(name) && m.view.WasNameErasedEarly(m.connection.Organization, name)
-	})
-}
-
-func (m *matcher) wasIDErasedEarly(since directory.Time) bool {
-	return slices.ContainsFunc(m.externalIDs(), func(value string) bool {
-		return isUniqueID(value) && m.view.WasIDErasedEarly(m.connection.Organization, value, since)
-	})
-}
-
-// hadTwinErasedEarly is like findDeprovisionedTwin for a twin whom the limit on deleted users has erased. Only a just-in-time
-// user is certain not to have replaced that twin.
-func (m *matcher) hadTwinErasedEarly(user *directory.User) bool {
-	return user.Source == directory.SourceJIT && m.wasIDErasedEarly(user.Created)
-}
-
 func (m *matcher) findLeaverByLink() *directory.User {
 	for _, retired := range m.findRetiredLinks() {
 		// A caller may have deleted a link because it led to the wrong user. SCIM knows a leaver by other means.

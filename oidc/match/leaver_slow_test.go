@@ -19,38 +19,24 @@ func (l *ledger) deprovision(id string) {
 	}
 }
 
-func TestLeaver_staysOutWhenTheLimitErasesThemEarly(t *testing.T) {
+func TestLeaver_isNotEvictedByLaterDeletionsWithinThirtyDays(t *testing.T) {
 	t.Parallel()
-	const annID, bobID = "0000000000000000-ann", "0000000000000000-bob"
 	l := newJustInTimeLedger(t)
-	l.addUser(directory.SourceJIT, "bob", bobID, true, "bob@acme.example")
-	l.openSession("bob", "sub-bob")
-	l.addUser(directory.SourceSCIM, "robert", bobID, true, "robert@acme.example")
-	l.addUser(directory.SourceSCIM, "ann", annID, true, "ann@acme.example")
-	l.addUser(directory.SourceSCIM, "cat", "", true, "cat@acme.example")
-	for _, id := range []string{"robert", "ann", "cat"} {
-		l.deprovision(id)
+	settings, _ := l.FSM.View().Organization(acme)
+	keep := command.OrganizationFields(settings.Record().OrganizationFields)
+	keep.DeletePolicy = directory.PolicyDeactivate
+	l.mustApply(&command.UpdateOrganization{OrganizationFields: keep})
+	leave := func(name string) {
+		l.addUser(directory.SourceSCIM, name, "", true, name+"@acme.example")
+		l.deprovision(name)
 	}
-	l.mustApply(&command.EraseUser{ID: "cat"})
+	leave("ann")
 	for i := range directory.MaxDeletedUsers {
-		l.addUser(directory.SourceSCIM, fmt.Sprint("user-", i), "", true)
-		l.deprovision(fmt.Sprint("user-", i))
+		leave(fmt.Sprint("user-", i))
 	}
-	l.wantRefusal(Inactive, "sub-ann", "", "ann@acme.example")
-	l.wantRefusal(Inactive, "sub-ann", annID, "renamed@acme.example")
-	l.wantRefusal(Inactive, "sub-bob", bobID, "bob@acme.example")
-	l.wantRefusal(0, "sub-cat", "", "cat@acme.example")
-	invitation := command.Command{Organization: acme, Actor: "operator", Payload: &command.CreateUser{
-		ID: "invited", Source: directory.SourceInvited, Invitation: command.Invitation{Expires: l.FSM.View().Timestamp() + 1<<40},
-		UserFields: command.UserFields{Active: true, UserName: "ann@acme.example", UserNameKey: "ann@acme.example", Attributes: "{}"},
-	}}
-	if result, _ := l.Propose(t.Context(), invitation); result.Error == nil || result.Error.Field != "confirm" {
-		t.Errorf("an invitation without confirmation returned %v", result.Error)
-	}
-
-	l.addUser(directory.SourceSCIM, "rehired", annID, true, "ann@acme.example")
-	l.wantRefusal(0, "sub-ann", annID, "ann@acme.example")
-	l.Advance(31 * 24 * time.Hour)
-	l.addUser(directory.SourceSCIM, "later", "", true)
-	l.wantRefusal(0, "sub-robert", "", "robert@acme.example")
+	l.wantRefusal(Inactive, "sub-ann", "ann@acme.example")
+	l.Advance(30 * 24 * time.Hour)
+	leave("later")
+	l.wantRefusal(0, "sub-ann", "ann@acme.example")
+	l.wantRefusal(Inactive, "sub-0", "user-0@acme.example")
 }

@@ -17,10 +17,10 @@ func newJustInTimeLedger(t *testing.T) *ledger {
 	return l
 }
 
-func (l *ledger) wantRefusal(want Refusal, subject, externalID, address string) {
+func (l *ledger) wantRefusal(want Refusal, subject, address string) {
 	l.tb.Helper()
 	conn, _ := l.FSM.View().Connection(connection)
-	id := Identity{IDs: sub(subject), ExternalID: externalID, Emails: []string{address}, EmailVerified: true}
+	id := Identity{IDs: sub(subject), Emails: []string{address}, EmailVerified: true}
 	if got := Decide(l.FSM.View(), conn, &id).Refusal; got != want {
 		l.tb.Errorf("%s: refusal %d, want %d", address, got, want)
 	}
@@ -33,5 +33,5 @@ func TestLeaver_keepsTheirAddressWhenManyAliasesAreRemovedWithIt(t *testing.T) {
 	}
 	l.addUser(directory.SourceSCIM, "ann", "", true, addresses...)
 	l.mustApply(&command.ReplaceUser{ID: "ann", UserFields: command.UserFields{UserName: "gone", UserNameKey: "gone", Attributes: "{}"}})
-	l.wantRefusal(Inactive, "sub-ann", "", "ann@acme.example")
+	l.wantRefusal(Inactive, "sub-ann", "ann@acme.example")
 }

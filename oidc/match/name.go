@@ -262,7 +262,7 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 		(isOtherProvisionedUser(c.user, deleted[0]) || !maySucceed(c.user, deleted[0], m.email)) {
 		return candidate{user: deleted[0].User, refusal: Inactive}
 	}
-	if leaver := cmp.Or(m.findDeprovisionedTwin(c.user), m.findLeaverBehindAlias(c.user)); leaver != nil || m.hadTwinErasedEarly(c.user) {
+	if leaver := cmp.Or(m.findDeprovisionedTwin(c.user), m.findLeaverBehindAlias(c.user)); leaver != nil {
 		return candidate{user: leaver, refusal: Inactive}
 	}
 	for _, retired := range m.findRetiredLinks() {

@@ -25,7 +25,7 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 	case known.user == nil:
 		return candidate{}, false
 	case known.user.Active:
-		if leaver := m.findDeprovisionedTwin(known.user); provisioned == nil && (leaver != nil || m.hadTwinErasedEarly(known.user)) {
+		if leaver := m.findDeprovisionedTwin(known.user); leaver != nil && provisioned == nil {
 			return candidate{user: leaver, refusal: Inactive}, true
 		}
 		return known, true

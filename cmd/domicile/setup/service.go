@@ -149,7 +149,7 @@ func isServiceOutdated(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	process, err := serviceProcess(ctx)
-	return process == string(outdated), err
+	return process == strings.TrimSpace(string(outdated)), err
 }
 
 // serviceProcess returns the ID of the service's process, as systemd prints it.
