@@ -136,7 +136,7 @@ fuzz: ## run each fuzz target for FUZZTIME (default 30s); FUZZFLAGS=-parallel=1 
 
 .PHONY: conformance
 conformance: ## replay the SCIM conversations (or CONVERSATIONS=directory) against a follower, and report by provider and RFC section
-	$(GO) test -count=1 -v -run TestConversations ./test/conformance $(if $(CONVERSATIONS),-conversations $(abspath $(CONVERSATIONS)))
+	$(GO) test $(ALL_TIERS) -count=1 -v -run TestConversations ./test/conformance $(if $(CONVERSATIONS),-conversations $(abspath $(CONVERSATIONS)))
 
 .PHONY: attacks
 attacks: browser ## list known attacks and the OpenID Foundation's test modules, each with its tests
