@@ -100,7 +100,7 @@ race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded
 race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync
 race: ## test the concurrent packages with the race detector
 	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -skip '^($(subst $() ,|,$(SKIP)))$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
-	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
+	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages ./test/product/...
 
 .PHONY: lint
 lint: ## run gofmt, vet and staticcheck on every module

@@ -2,9 +2,7 @@ package domicile_test
 
 import (
 	"bytes"
-	"go/ast"
 	"go/token"
-	"go/types"
 	"os"
 	"regexp"
 	"slices"
@@ -13,7 +11,7 @@ import (
 )
 
 // slowImports lists the packages that start other programs.
-var slowImports = []string{"os/exec", "github.com/chromedp", module + "/test/region", module + "/test/postgres"}
+var slowImports = []string{"os/exec", "github.com/chromedp", module + "/test/postgres"}
 
 // readSlowSuites returns the suites that make check leaves out.
 func readSlowSuites(t *testing.T) []string {
@@ -32,6 +30,9 @@ func TestTiers_areSeparatedByWhereATestLives(t *testing.T) {
 		if isTagged != strings.HasSuffix(f.path, "_slow_test.go") {
 			c.reportViolation(f.tree.Name, "a file has the build tag slow if, and only if, its name ends in _slow_test.go")
 		}
+		if f.pkg != "test/tier" && f.path != "tiers_test.go" && bytes.Contains(f.text, []byte("testing.Short(")) {
+			c.reportViolation(f.tree.Name, "use tier.Count, which can choose the size of a test, but cannot skip it")
+		}
 		if !f.test || isTagged || slices.Contains(slowSuites, f.pkg) {
 			continue
 		}
@@ -40,17 +41,5 @@ func TestTiers_areSeparatedByWhereATestLives(t *testing.T) {
 				c.reportViolation(spec, "a quick test starts no other program; move it to a slow suite or a file with the tag slow")
 			}
 		}
-		ast.Inspect(f.tree, func(n ast.Node) bool {
-			if branch, ok := n.(*ast.IfStmt); ok && strings.Contains(types.ExprString(branch.Cond), "testing.Short()") &&
-				slices.ContainsFunc(branch.Body.List, isBareReturn) {
-				c.reportViolation(branch, "testing.Short may choose the size of a test, but must not skip it")
-			}
-			return true
-		})
 	}
-}
-
-func isBareReturn(statement ast.Stmt) bool {
-	r, ok := statement.(*ast.ReturnStmt)
-	return ok && len(r.Results) == 0
 }

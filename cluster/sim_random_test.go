@@ -16,6 +16,7 @@ import (
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
 	"domicile/internal/pause"
+	"domicile/test/tier"
 )
 
 var (
@@ -23,12 +24,9 @@ var (
 	seedCount = flag.Uint64("seeds", 20, "how many seeds the random simulations run")
 )
 
-// chooseSeeds returns the seeds of the random simulations. With -short, it returns only the first.
+// chooseSeeds returns the seeds of the random simulations.
 func chooseSeeds() (seeds []uint64) {
-	if testing.Short() {
-		return []uint64{*firstSeed}
-	}
-	for i := range *seedCount {
+	for i := range tier.Count(1, *seedCount) {
 		seeds = append(seeds, *firstSeed+i)
 	}
 	return seeds

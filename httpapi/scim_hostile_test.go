@@ -15,6 +15,7 @@ import (
 	"domicile/scim"
 	"domicile/scim/scimtest"
 	"domicile/test/product/regiontest"
+	"domicile/test/tier"
 )
 
 // hostileRequest is a malicious SCIM request, together with the acceptable response status codes.
@@ -119,11 +120,8 @@ func TestSCIM_rejectsMaliciousBodies(t *testing.T) {
 	all := []string{"POST /Users", "PUT " + user, "PATCH " + user, "POST /Groups", "PUT " + group, "PATCH " + group, "POST /Bulk"}
 	for i, in := range scimtest.HostileJSON() {
 		t.Run(in.Name, func(t *testing.T) {
-			endpoints := all
-			if testing.Short() {
-				endpoints = all[i%len(all):][:1]
-			}
-			for _, to := range endpoints {
+			for n := range tier.Count(1, len(all)) {
+				to := all[(i+n)%len(all)]
 				method, path, _ := strings.Cut(to, " ")
 				wantRejected(env, t, hostileRequest{
 					method, path, in.Text, map[string]string{"Content-Type": "application/scim+json"}, []int{400},
@@ -200,10 +198,7 @@ func TestSCIM_rejectsInvalidHTTPRequests(t *testing.T) {
 	env, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
 	oversize := strings.Repeat(" ", 1<<20)
-	bomb := 1_000_000
-	if testing.Short() {
-		bomb = 50_000
-	}
+	bomb := tier.Count(50_000, 1_000_000)
 	patch := func(operations string) string {
 		return `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operations + `]}`
 	}

@@ -503,6 +503,17 @@ func TestImport_doesNotBringBackReplacedConnection(t *testing.T) {
 			o.add(o.oidcClient("b"), acmeDomain)
 			o.remove(id)
 		}, api.ImportRefused},
+		"another client, evicted from the history": {func(o *lifecycleOrg, id string) {
+			o.set(id, o.oidcClient("b"))
+			connection, _ := o.Ledger.FSM.View().Connection(directory.ConnectionID(id))
+			for n := 0; n <= directory.MaxConnectionFacts; {
+				put := &command.PutConnection{ID: "other", Issuer: "https://other.example", ClientID: "other", Enabled: true}
+				for range directory.MaxDomains {
+					put.Domains, n = append(put.Domains, fmt.Sprintf("d%d.example", n)), n+1
+				}
+				o.Ledger.MustApply(connection.Organization, put)
+			}
+		}, api.ImportRefused},
 	} {
 		o := newLifecycleOrg(t, command.MaxLevel)
 		runImport := func() api.ImportOutcome {

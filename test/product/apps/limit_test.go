@@ -10,6 +10,7 @@ import (
 
 	"domicile/oidc/apps"
 	"domicile/test/product/regiontest"
+	"domicile/test/tier"
 )
 
 // newRateLimitedAppEnv returns an environment with a stopped clock, a second confidential application and a public one.
@@ -44,10 +45,7 @@ func TestToken_limitsOnlyUnauthenticatedClientsByNetwork(t *testing.T) {
 	if n := countAdmitted(env, 600, "shop", "wrong") + countAdmitted(env, 600, "spa", ""); n != 1000 {
 		t.Errorf("%d requests without a valid secret were admitted, want 1000", n)
 	}
-	requests := 10_000
-	if testing.Short() {
-		requests = 1200
-	}
+	requests := tier.Count(1200, 10_000)
 	if n := countAdmitted(env, requests, "shop", regiontest.ShopSecret); n != requests {
 		t.Errorf("%d requests with a valid secret were admitted, want all", n)
 	}

@@ -16,6 +16,7 @@ import (
 	"domicile/internal/seal"
 	"domicile/oidc"
 	"domicile/test/product/regiontest"
+	"domicile/test/tier"
 )
 
 // tokenForger is an HTTP transport that simulates a compromised token endpoint. It returns a forged ID token for any
@@ -66,10 +67,7 @@ func newForgedJWT(kind string, claims map[string]any) string {
 func TestAttack42_limitsKeyFetchesUnderLoad(t *testing.T) {
 	t.Parallel()
 	const duration, refetchInterval = 150 * time.Second, 30 * time.Second
-	count := 10_000
-	if testing.Short() {
-		count = 200
-	}
+	count := tier.Count(200, 10_000)
 	step := duration / time.Duration(count)
 	e := regiontest.NewEnv(t, false)
 	e.Ledger.Stop(time.Now()) // real time would allow more fetches on a slow machine

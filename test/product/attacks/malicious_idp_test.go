@@ -30,6 +30,7 @@ import (
 	"domicile/oidc"
 	"domicile/oidc/oidctest"
 	"domicile/test/product/regiontest"
+	"domicile/test/tier"
 )
 
 func mustParseAddrs(texts ...string) []netip.Addr {
@@ -102,10 +103,7 @@ func (tl *trapListener) internalHosts() []string {
 	} {
 		hosts = append(hosts, host+":"+tl.port)
 	}
-	if testing.Short() {
-		return hosts[:3]
-	}
-	return hosts
+	return hosts[:tier.Count(3, len(hosts))]
 }
 
 // maliciousIdP is an attacker-controlled identity provider that tries to reach our internal network. It closes the

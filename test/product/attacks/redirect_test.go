@@ -13,6 +13,7 @@ import (
 	"domicile/oidc/oidctest"
 	"domicile/test/attacks/redirect"
 	"domicile/test/product/regiontest"
+	"domicile/test/tier"
 )
 
 // returnURLInput describes an endpoint or parameter that accepts a return URL.
@@ -27,11 +28,8 @@ type returnURLInput struct {
 // targetURLs returns URLs that try to leave the given origin. A short run gets every twentieth.
 func targetURLs(origin string) []string {
 	all := redirect.TargetURLs(origin)
-	if !testing.Short() {
-		return all
-	}
 	var sample []string
-	for i := 0; i < len(all); i += 20 {
+	for i := 0; i < len(all); i += tier.Count(20, 1) {
 		sample = append(sample, all[i])
 	}
 	return sample

@@ -193,7 +193,7 @@ func TestOverview_listsMoveAndItsTasks(t *testing.T) {
 	var archive strings.Builder
 	view := env.Ledger.FSM.View()
 	o, _ := view.Organization(f.ID)
-	if err := view.WriteArchive(&archive, o, state.FullScope); err != nil {
+	if err := view.WriteArchive(&archive, o, state.ForSameHost); err != nil {
 		t.Fatal(err)
 	}
 	f.Propose(&command.DeleteOrganization{})
