@@ -89,8 +89,8 @@ func (s *Service) listDeletedUsers(ctx context.Context, call api.Call, in api.Us
 		return api.DeletedUsers{}, err
 	}
 	search := directory.Fold(strings.TrimSpace(in.Search))
-	rest := collections.Filter(o.DeletedUsers(), func(u *directory.DeletedUser) bool {
-		return u.Seq < before && (search == "" || u.User.MatchesSearch(search))
+	rest := collections.Filter(o.DeletedUsersBefore(before), func(u *directory.DeletedUser) bool {
+		return search == "" || u.User.MatchesSearch(search)
 	})
 	rows, next := paging.TakePage(rest, size, func(u *directory.DeletedUser) string { return strconv.FormatUint(u.Seq, 10) })
 	return api.DeletedUsers{

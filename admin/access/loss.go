@@ -163,19 +163,18 @@ func (s *Service) iterateAffectedUsers(o *state.Organization, loss *directory.Lo
 		facts = iterateRestoredAccess(o, loss, n)
 	}
 	return func(yield func(affectedUser) bool) {
-		find := newUserFinder(o)
 		var last directory.Number
 		var lost []directory.LossFact
 		for fact := range facts {
 			if fact.User != last && last != 0 {
-				if p, ok := find(last); ok && !yield(affectedUser{p.user, p.deleted, lost}) {
+				if p, ok := findAffectedUser(o, last); ok && !yield(affectedUser{p.user, p.deleted, lost}) {
 					return
 				}
 				lost = nil
 			}
 			last, lost = fact.User, append(lost, fact)
 		}
-		if p, ok := find(last); ok {
+		if p, ok := findAffectedUser(o, last); ok {
 			yield(affectedUser{p.user, p.deleted, lost})
 		}
 	}
@@ -197,19 +196,13 @@ func iterateRestoredAccess(o *state.Organization, loss *directory.Loss, n direct
 	return slices.Values(slices.Compact(all))
 }
 
-// newUserFinder returns a function that looks up users by number, including deleted users.
-func newUserFinder(o *state.Organization) func(directory.Number) (affectedUser, bool) {
-	deleted := make(map[directory.Number]*directory.User, state.DeletedUsers.Count(o))
-	for row := range o.DeletedUsers() {
-		deleted[row.User.Number] = row.User
+// findAffectedUser looks up a user by number, including deleted users.
+func findAffectedUser(o *state.Organization, number directory.Number) (affectedUser, bool) {
+	if deleted, ok := o.DeletedUserByNumber(number); ok {
+		return affectedUser{user: deleted.User, deleted: true}, true
 	}
-	return func(number directory.Number) (affectedUser, bool) {
-		if user, ok := o.UserByNumber(number); ok {
-			return affectedUser{user: user}, true
-		}
-		user, ok := deleted[number]
-		return affectedUser{user: user, deleted: true}, ok
-	}
+	user, ok := o.UserByNumber(number)
+	return affectedUser{user: user}, ok
 }
 
 func toAPIAffectedUser(o *state.Organization, loss *directory.Loss, p *affectedUser) api.LossOfUser {
@@ -438,9 +431,8 @@ func (s *Service) RevokeRestoredAccess(ctx context.Context, call api.Call, in ap
 		return api.None{}, err
 	}
 	var ids []directory.ResourceID
-	find := newUserFinder(o)
 	for fact := range iterateRestoredAccess(o, loss, 0) {
-		p, ok := find(fact.User)
+		p, ok := findAffectedUser(o, fact.User)
 		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) {
 			// The records are sorted by user, so comparing with the last ID in the list is enough to avoid duplicates.
 			ids = append(ids, p.user.ID)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 )
@@ -36,7 +37,7 @@ func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 		return nil, conflictErrorf("several existing users have this email address")
 	case len(users) == 1:
 		return users[0], nil
-	case r.SCIMID == "" && p.deleted[r.email()]:
+	case r.SCIMID == "" && len(findDeletedUsers(o, r.email())) > 0:
 		return nil, conflictErrorf("a user with this email address was deleted from this organization")
 	}
 	return nil, nil
@@ -75,7 +76,7 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 		if name == "" || !r.Active {
 			continue
 		}
-		if p.deprovisioned[name] {
+		if slices.ContainsFunc(findDeletedUsers(o, name), mayBeDeprovisioned) {
 			return conflictErrorf("a user with this name or email address was deleted by the identity provider; provision the user again through the identity provider")
 		}
 		users := slices.Collect(o.UsersByEmail(name))
@@ -92,4 +93,17 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 		}
 	}
 	return nil
+}
+
+// findDeletedUsers returns the deleted users who have a case-folded name as their user name or primary address.
+func findDeletedUsers(o *state.Organization, name string) []*directory.DeletedUser {
+	return slices.DeleteFunc(slices.Collect(o.DeletedUsersByName(name)), func(d *directory.DeletedUser) bool {
+		return d.User.UserNameKey != name && d.User.Email() != name
+	})
+}
+
+// mayBeDeprovisioned reports whether the identity provider may have deleted a user. The actor is unknown after a deleted
+// organization is restored without its copy.
+func mayBeDeprovisioned(d *directory.DeletedUser) bool {
+	return d.User.Source == directory.SourceSCIM || d.Actor == ""
 }

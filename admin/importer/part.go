@@ -29,25 +29,13 @@ type Part struct {
 	dryRun       bool
 	provisioning bool            // the identity provider has started provisioning, so the import files may be out of date
 	teams        []teamIDs       // indexed by position in the request
-	deleted      map[string]bool // usernames and email addresses of deleted users
-
-	deprovisioned map[string]bool // usernames and email addresses of users whom the identity provider may have deleted
 }
 
 // Import imports the rows of a request and writes their outcomes to *out.
 func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOutcomes) (err error) {
-	p.dryRun, p.teams, p.deleted = in.DryRun, make([]teamIDs, len(in.Teams)), make(map[string]bool)
+	p.dryRun, p.teams = in.DryRun, make([]teamIDs, len(in.Teams))
 	for token := range p.currentOrg().Tokens() {
 		p.provisioning = p.provisioning || token.LastUsed != 0
-	}
-	p.deprovisioned = make(map[string]bool)
-	for deleted := range p.currentOrg().DeletedUsers() {
-		p.deleted[deleted.User.UserNameKey], p.deleted[deleted.User.Email()] = true, true
-		// Assume that the identity provider deleted the user if the actor is unknown. The actor is unknown after a
-		// deleted organization is restored without the copy that was saved before its deletion.
-		if deleted.User.Source == directory.SourceSCIM || deleted.Actor == "" {
-			p.deprovisioned[deleted.User.UserNameKey], p.deprovisioned[deleted.User.Email()] = true, true
-		}
 	}
 	out.Teams, out.People = make([]api.ImportOutcome, len(in.Teams)), make([]api.ImportOutcome, len(in.People))
 	for i := range in.Teams {

@@ -12,13 +12,21 @@ import (
 // removes expired records, and emits the corresponding events, only when it applies a new entry.
 type expirySweeper struct{ Deps }
 
+// maxSweepsPerRun limits the entries of one run. An entry removes only a few hundred records of each table.
+const maxSweepsPerRun = 100
+
 func (s expirySweeper) run(ctx context.Context) error {
-	view, err := s.Viewer.View(ctx, state.Local())
-	if err != nil {
-		return fmt.Errorf("cannot check for expired records: %w", err)
+	for range maxSweepsPerRun {
+		view, err := s.Viewer.View(ctx, state.Local())
+		if err != nil {
+			return fmt.Errorf("cannot check for expired records: %w", err)
+		}
+		if !view.HasExpiredRecords(toLedgerTime(s.Now())) {
+			return nil
+		}
+		if err := s.propose(ctx, "", &command.AckMessages{}); err != nil {
+			return err
+		}
 	}
-	if !view.HasExpiredRecords(toLedgerTime(s.Now())) {
-		return nil
-	}
-	return s.propose(ctx, "", &command.AckMessages{})
+	return nil
 }

@@ -161,3 +161,21 @@ func TestRecover_invalidatesFeedCursorAfterTheRowOfTheRestoreWasEvicted(t *testi
 		t.Errorf("continuing the feed returned %v", err)
 	}
 }
+
+func TestRecover_withoutCopyKeepsMoreLeaversThanTheBackupsLevelAllowed(t *testing.T) {
+	t.Parallel()
+	w := newWorldAtLevel(t, command.Level14)
+	for i := range directory.MaxDeletedUsers {
+		id := directory.ResourceID(fmt.Sprint("user-", i))
+		w.applyAsIdP(newCreateUserCommand(id, directory.SourceSCIM))
+		w.applyAsIdP(&command.DeleteUser{ID: id})
+	}
+	name := w.takeBackup()
+	w.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	w.applyAsIdP(&command.DeleteUser{ID: "bob"})
+	w.MustApply(acme, &command.DeleteOrganization{})
+	w.run(w.runRecovery, api.Recovery{Backup: name})
+	if _, ok := w.organization().DeletedUser("user-0"); !ok {
+		t.Error("the first leaver was erased")
+	}
+}

@@ -79,7 +79,7 @@ func (d *draft) reconcileUsers() {
 			groups := slices.Collect(o.GroupsOf(user.Number))
 			fork.DeleteUser(o, user)
 			fork.DeleteStaleCredentials(o, user.UserNameKey)
-			fork.PutDeletedUser(o, &directory.DeletedUser{
+			d.putDeletedUser(&directory.DeletedUser{
 				Organization: t.Organization,
 				User:         user,
 				Groups:       groups,
@@ -107,6 +107,15 @@ func (d *draft) reconcileUsers() {
 	}
 	if doubted > 0 {
 		d.warnf("some users (%d in total) are restored as deactivated. Since the backup, their email address may have changed, or the identity provider may have started to manage them", doubted)
+	}
+}
+
+// putDeletedUser evicts nobody from level 16 on. The draft has the backup's level, whose limit could erase a recent leaver.
+func (d *draft) putDeletedUser(deleted *directory.DeletedUser) {
+	if d.now.Level() >= command.Level16 {
+		state.DeletedUsers.Put(d.o, deleted)
+	} else {
+		d.fork.PutDeletedUser(d.o, deleted)
 	}
 }
 

@@ -132,14 +132,14 @@ func (s *State) expireGrant(o *Organization, grant *directory.Grant) {
 }
 
 func (c *checker) checkGrants(v *View, o *Organization) {
-	deleted := deletedUserNumbers(o)
 	for grant := range o.AllGrants() {
 		_, stored := o.StoredTeam(grant.Team)
 		c.assert(stored || grant.Override || grant.Team == "", "a grant refers to team %s, which is not in the teams table",
 			grant.Team)
 		c.assert(grant.Validate() == nil, "user number %d has an invalid grant", grant.User)
 		_, exists := o.UserByNumber(grant.User)
-		c.assert(exists || deleted[grant.User], "user number %d has a grant but does not exist", grant.User)
+		_, isDeleted := o.DeletedUserByNumber(grant.User)
+		c.assert(exists || isDeleted, "user number %d has a grant but does not exist", grant.User)
 		c.assert(grant.Team != "" || v.HasRole(grant.Role), "user number %d is assigned role %q, which does not exist",
 			grant.User, grant.Role)
 	}

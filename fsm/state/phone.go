@@ -52,9 +52,9 @@ func (c *checker) checkPhones(o *Organization) {
 	if phones.Count(o) == 0 {
 		return
 	}
-	deleted := deletedUserNumbers(o)
 	for phone := range phones.all(o) {
 		_, exists := o.UserByNumber(phone.User)
-		c.assert(exists || deleted[phone.User], "user number %d has a phone number but does not exist", phone.User)
+		_, isDeleted := o.DeletedUserByNumber(phone.User)
+		c.assert(exists || isDeleted, "user number %d has a phone number but does not exist", phone.User)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/text"
 )
@@ -42,7 +43,8 @@ func (c *client) resolveUser(ctx context.Context, path, name string, scope userS
 		}
 	}
 	if scope != currentUsers && len(found) == 0 {
-		all, err := listAll[api.UserWithGroups](ctx, c, path+"/deleted-users", "deleted_users", nil, 0)
+		all, err := listAll[api.UserWithGroups](ctx, c, path+"/deleted-users", "deleted_users",
+			url.Values{"search": {directory.Truncate(name, maxSearch)}}, 0)
 		if err != nil {
 			return "", err
 		}
@@ -53,6 +55,9 @@ func (c *client) resolveUser(ctx context.Context, path, name string, scope userS
 	}
 	return requireSingleMatch(found, name, func(u api.UserWithGroups) (id, label string) { return u.ID, u.UserName })
 }
+
+// maxSearch is the length that every search of the API accepts.
+const maxSearch = 200
 
 // hasNameOrEmail reports whether the given name matches the user name or any email address of u.
 func hasNameOrEmail(u *api.UserWithGroups, name string) bool {
