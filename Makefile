@@ -18,8 +18,8 @@ LDFLAGS := $(if $(DEBUG),,-w) -X domicile/internal/release.commit=$(COMMIT)
 PREFIX ?= /usr/local
 DESTDIR ?=
 UNITS := domicile.service domicile-mirror.service
-# Slow tests live in these suites, or in files with the build tag slow. They mostly wait, so make test starts them first.
-SLOW_SUITES := test/e2e test/alerts test/dev test/simulate
+# Slow tests live in these suites, or in files with the build tag slow. make test starts the suites first, because several mostly wait.
+SLOW_SUITES := test/e2e test/dev test/alerts test/simulate test/product/attacks test/product/identity test/product/saml
 ALL_TIERS := -tags=nomsgpack,slow
 STATICCHECK := $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 

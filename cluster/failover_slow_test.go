@@ -115,21 +115,39 @@ func (l *writeLoad) waitForWrites(t *testing.T, n int) {
 	}, nil)
 }
 
-func TestFailover_leaderCrashLosesNoWrites(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Loopback: true})
-	c.WaitReady()
-	l := startLoad(t, c, 8)
-	l.waitForWrites(t, 200)
-	for range 2 {
-		leader := c.WaitForLeader()
-		c.Kill(leader)
-		l.waitForWrites(t, 200)
-		c.Start(leader)
-		l.waitForWrites(t, 200)
+// onBothNetworks runs a test on three ready nodes twice: with real sockets, and with the production timeouts on a fake clock.
+func onBothNetworks(t *testing.T, test func(*testing.T, *clustertest.Cluster)) {
+	run := func(t *testing.T, options clustertest.Options) {
+		c := clustertest.New(t, 3, options)
+		c.WaitReady()
+		test(t, c)
 	}
-	c.WaitReady()
-	// Failures are allowed, because a write may have been in flight on the killed node.
-	l.stopAndVerify(t, true)
+	t.Run("sockets", func(t *testing.T) { run(t, clustertest.Options{Loopback: true}) })
+	t.Run("fake clock", func(t *testing.T) { clustertest.OnFakeClock(t, func(t *testing.T) { run(t, clustertest.Options{}) }) })
+}
+
+func TestFailover_leaderCrashLosesNoWrites(t *testing.T) {
+	onBothNetworks(t, func(t *testing.T, c *clustertest.Cluster) {
+		l := startLoad(t, c, 8)
+		l.waitForWrites(t, 200)
+		takeovers := 0.0
+		for range 2 {
+			leader := c.WaitForLeader()
+			c.Kill(leader)
+			l.waitForWrites(t, 200)
+			for _, i := range c.Running() {
+				takeovers += metricValue(t, c.Node(i), "domicile_cluster_crash_takeovers_total")
+			}
+			c.Start(leader)
+			l.waitForWrites(t, 200)
+		}
+		c.WaitReady()
+		if takeovers == 0 {
+			t.Error("no survivor detected either crash")
+		}
+		// Failures are allowed, because a write may have been in flight on the killed node.
+		l.stopAndVerify(t, true)
+	})
 }
 
 func TestFailover_writesSucceedDuringHandover(t *testing.T) {
@@ -154,51 +172,53 @@ func TestFailover_writesSucceedDuringHandover(t *testing.T) {
 }
 
 func TestFailover_survivesRollingRestart(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Loopback: true})
-	c.WaitReady()
-	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
-	for i := range 3 {
-		c.Stop(i)
-		other := c.Running()[0]
-		propose(t, c.Node(other), clustertest.CreateOrganizationCommand(10+i))
-		c.Start(i)
-		c.WaitReady()
-	}
-	for i := range 3 {
-		if !hasOrganization(t, c.Node(i), 1) || !hasOrganization(t, c.Node(i), 12) {
-			t.Errorf("node %d lost a write over the restarts", i)
+	onBothNetworks(t, func(t *testing.T, c *clustertest.Cluster) {
+		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
+		for i := range 3 {
+			c.Stop(i)
+			other := c.Running()[0]
+			propose(t, c.Node(other), clustertest.CreateOrganizationCommand(10+i))
+			c.Start(i)
+			c.WaitReady()
 		}
-	}
-	c.WaitForEqualDigests()
+		for i := range 3 {
+			if !hasOrganization(t, c.Node(i), 1) || !hasOrganization(t, c.Node(i), 12) {
+				t.Errorf("node %d lost a write over the restarts", i)
+			}
+		}
+		c.WaitForEqualDigests()
+	})
 }
 
 func TestFailover_recoversAfterPartition(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Loopback: true})
-	c.WaitReady()
-	old := c.WaitForLeader()
-	c.Network.Isolate(old)
+	onBothNetworks(t, func(t *testing.T, c *clustertest.Cluster) {
+		old := c.WaitForLeader()
+		c.Network.Isolate(old)
 
-	// The majority keeps working.
-	others := []int{(old + 1) % 3, (old + 2) % 3}
-	propose(t, c.Node(others[0]), clustertest.CreateOrganizationCommand(1))
-	if !hasOrganization(t, c.Node(others[1]), 1) {
-		t.Error("the majority does not see its own write")
-	}
-	// The minority neither accepts writes nor confirms reads.
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	defer cancel()
-	if _, err := c.Node(old).Propose(ctx,
-		clustertest.CreateOrganizationCommand(2)); directory.KindOf(err) != directory.KindUnavailable {
-		t.Errorf("write on the minority side: %v, want unavailable", err)
-	}
-	if _, err := c.Node(old).View(ctx, state.Confirmed()); directory.KindOf(err) != directory.KindUnavailable {
-		t.Errorf("confirmed read on the minority side: %v, want unavailable", err)
-	}
+		// The majority keeps working.
+		others := []int{(old + 1) % 3, (old + 2) % 3}
+		propose(t, c.Node(others[0]), clustertest.CreateOrganizationCommand(1))
+		if !hasOrganization(t, c.Node(others[1]), 1) {
+			t.Error("the majority does not see its own write")
+		}
+		// The minority neither accepts writes nor confirms reads.
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
+		if _, err := c.Node(old).Propose(ctx,
+			clustertest.CreateOrganizationCommand(2)); directory.KindOf(err) != directory.KindUnavailable {
+			t.Errorf("write on the minority side: %v, want unavailable", err)
+		}
+		ctx, cancel = context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
+		if _, err := c.Node(old).View(ctx, state.Confirmed()); directory.KindOf(err) != directory.KindUnavailable {
+			t.Errorf("confirmed read on the minority side: %v, want unavailable", err)
+		}
 
-	c.Network.Heal()
-	c.WaitReady()
-	if !hasOrganization(t, c.Node(old), 1) {
-		t.Error("the former leader does not see what was written without it")
-	}
-	c.WaitForEqualDigests()
+		c.Network.Heal()
+		c.WaitReady()
+		if !hasOrganization(t, c.Node(old), 1) {
+			t.Error("the former leader does not see what was written without it")
+		}
+		c.WaitForEqualDigests()
+	})
 }

@@ -14,19 +14,19 @@ import (
 
 // A read on any node sees every previously acknowledged write, even during leadership transfers.
 func TestRead_seesEarlierWritesDuringLeadershipTransfers(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Loopback: true})
-	c.WaitReady()
-	for round := range 40 {
-		if round%8 == 3 {
-			leader := c.WaitForLeader()
-			go func() { _ = c.Node(leader).TransferLeadership(context.Background()) }()
+	onBothNetworks(t, func(t *testing.T, c *clustertest.Cluster) {
+		for round := range 40 {
+			if round%8 == 3 {
+				leader := c.WaitForLeader()
+				go func() { _ = c.Node(leader).TransferLeadership(context.Background()) }()
+			}
+			propose(t, c.Node(round%3), clustertest.CreateOrganizationCommand(round))
+			if reader := (round + 1 + round/3%2) % 3; !hasOrganization(t, c.Node(reader), round) {
+				t.Fatalf("node %d does not see write %d of node %d", reader, round, round%3)
+			}
 		}
-		propose(t, c.Node(round%3), clustertest.CreateOrganizationCommand(round))
-		if reader := (round + 1 + round/3%2) % 3; !hasOrganization(t, c.Node(reader), round) {
-			t.Fatalf("node %d does not see write %d of node %d", reader, round, round%3)
-		}
-	}
-	c.WaitForEqualDigests()
+		c.WaitForEqualDigests()
+	})
 }
 
 // Deadlines are in the ledger's time, so nodes whose clocks differ by hours can still write.

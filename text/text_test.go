@@ -2,10 +2,10 @@ package text_test
 
 import (
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
+	"domicile/test/tier"
 	"domicile/text"
 	"domicile/text/texttest"
 )
@@ -155,7 +155,7 @@ func FuzzKindParse(f *testing.F) {
 		if !ok {
 			return
 		}
-		start := cpuTime(t)
+		start := tier.CPUTime(t)
 		one, err := k.Parse(strings.Repeat(given, 10))
 		if all, listErr := k.ParseList(given); listErr == nil && err == nil {
 			for _, part := range append(all, one) {
@@ -164,19 +164,10 @@ func FuzzKindParse(f *testing.F) {
 				}
 			}
 		}
-		if took := cpuTime(t) - start; took > time.Second && len(given) < 10_000 {
+		if took := tier.CPUTime(t) - start; took > time.Second && len(given) < 10_000 {
 			t.Errorf("%s: %d bytes took %s", kind, len(given), took)
 		}
 	})
-}
-
-// cpuTime returns the CPU time that the process has used. Unlike elapsed time, it does not depend on the machine's load.
-func cpuTime(t *testing.T) time.Duration {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func FuzzParseDuration(f *testing.F) {

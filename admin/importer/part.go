@@ -27,8 +27,8 @@ type Part struct {
 	NewID        func() string
 
 	dryRun       bool
-	provisioning bool            // the identity provider has started provisioning, so the import files may be out of date
-	teams        []teamIDs       // indexed by position in the request
+	provisioning bool      // the identity provider has started provisioning, so the import files may be out of date
+	teams        []teamIDs // indexed by position in the request
 }
 
 // Import imports the rows of a request and writes their outcomes to *out.

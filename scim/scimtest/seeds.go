@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"domicile/test/tier"
 )
 
 // Seeds is a corpus for fuzz targets. It contains the inputs that identity providers send, grouped by kind and without
@@ -120,21 +120,11 @@ const cpuTimeLimit = 5 * time.Second
 //	defer scimtest.StartCPUTimeCheck(t, input)()
 func StartCPUTimeCheck(t testing.TB, input string) func() {
 	t.Helper()
-	start := cpuTime(t)
+	start := tier.CPUTime(t)
 	return func() {
 		t.Helper()
-		if took := cpuTime(t) - start; took > cpuTimeLimit {
+		if took := tier.CPUTime(t) - start; took > cpuTimeLimit {
 			t.Errorf("%.200q took %s", input, took)
 		}
 	}
-}
-
-// cpuTime returns the user and system CPU time that this process has used.
-func cpuTime(t testing.TB) time.Duration {
-	t.Helper()
-	var usage unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &usage); err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

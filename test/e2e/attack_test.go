@@ -199,7 +199,7 @@ func TestAttack37_resumedNodeRejectsRevokedSession(t *testing.T) {
 		}
 	}
 	signal(syscall.SIGSTOP, paused)
-	mustSucceed(t, f.deactivate(t.Context(), leader, id))
+	f.setUserActive(t, leader, id, false)
 	signal(syscall.SIGSTOP, others...)
 	signal(syscall.SIGCONT, paused)
 	resumed := time.Now()

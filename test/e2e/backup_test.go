@@ -237,8 +237,9 @@ func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 	if err := runCLI(t, r, r.Nodes[2], "member", "remove", removed.Name); err != nil {
 		t.Fatal(err)
 	}
-	// A node lists the members from its own state, which may not have the removal yet.
-	eventually(t, "two members are left", func() bool { return len(listMembers(t, r, r.Nodes[1])) == 2 })
+	if n := len(listMembers(t, r, r.Nodes[1])); n != 2 {
+		t.Errorf("%d members are left", n)
+	}
 	eventually(t, "the removed node is not ready", func() bool { return !removed.IsReady(t.Context()) })
 	if err := r.Nodes[1].Kill(); err != nil {
 		t.Fatal(err)

@@ -24,6 +24,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	var ids []string
 	write := func(node *region.Node) {
 		ids = append(ids, f.provisionUser(t, node, newIdPUser(fmt.Sprintf("p%d", len(ids)), "P")))
+		f.expectNoElection(t, node)
 		for _, reader := range r.Nodes {
 			if reader.PID() == 0 {
 				continue
@@ -55,6 +56,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	if err := r.StartNodes(t.Context(), r.Nodes...); err != nil {
 		t.Fatal(err)
 	}
+	f.expectNoElection(t, r.Nodes[0])
 	for _, id := range ids {
 		for _, node := range r.Nodes {
 			if status, _ := f.callSCIM(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {

@@ -91,12 +91,12 @@ func (f *apiFixture) testIsolatedNode(t *testing.T, bystander tokenHolder, leave
 		})
 	}
 	revoke("the machine client's revocation", machine, func() error { return f.revokeMachine(t.Context(), follower, machine.id) })
-	revoke("the deactivation", leaver, func() error { return f.deactivate(t.Context(), leader, leaver.id) })
+	revoke("the deactivation", leaver, func() error { return f.patchActive(t.Context(), leader, leaver.id, false) })
 	eventually(t, "the deactivation is applied", func() bool { return f.introspect(follower, leaver.tokens[0]) == tokenInactive })
 	// An identity provider retries a slow request. The retry changes nothing, but the isolated node still admits the user.
 	requireActiveUntilCutoff(leaver.tokens)
 	for _, node := range []*region.Node{leader, follower} {
-		revoke("the retry at "+node.Name, leaver, func() error { return f.deactivate(t.Context(), node, leaver.id) })
+		revoke("the retry at "+node.Name, leaver, func() error { return f.patchActive(t.Context(), node, leaver.id, false) })
 	}
 
 	// The isolated node does not know these two, so only an error is a correct response, even before the cutoff.

@@ -3,7 +3,9 @@ package e2e
 import (
 	"context"
 	"slices"
+	"sync"
 	"testing"
+	"time"
 
 	"domicile/test/region"
 )
@@ -20,25 +22,57 @@ func findRoles(t *testing.T, r *region.Region) (leader *region.Node, followers [
 	return leader, slices.DeleteFunc(slices.Clone(r.Nodes), func(n *region.Node) bool { return n == leader })
 }
 
-// transferLeadership runs "member transfer" at a node until another node leads, and returns that node. A transfer starts an
-// election, which the old leader wins if its successor is slow.
-func transferLeadership(t *testing.T, r *region.Region, at *region.Node) (next *region.Node) {
+// transferLeadership runs "member transfer" at a node, and returns the new leader. A transfer starts an election, which the old
+// leader wins if its successor is slow. Only then is the command repeated.
+func transferLeadership(t *testing.T, r *region.Region, at *region.Node) *region.Node {
 	t.Helper()
-	eventually(t, "another node is the leader", func() bool {
+	for attempt := 1; ; attempt++ {
 		before, _ := findRoles(t, r)
-		if err := runCLI(t, r, at, "member", "transfer"); err != nil {
-			t.Log(err)
-			return false
+		term := fetchTerm(t, before)
+		err := runCLI(t, r, at, "member", "transfer")
+		next, _ := findRoles(t, r)
+		if err == nil && next != before {
+			return next
 		}
-		next, _ = findRoles(t, r)
-		return next != before
-	})
-	return next
+		if attempt == 3 || fetchTerm(t, next) == term {
+			t.Fatalf("after attempt %d, %s is the leader: %v", attempt, next.Name, err)
+		}
+	}
 }
 
-// hasLostLeader reports whether a node has been without a leader since the fixture was created, or is too busy to say. Only
-// such a node has a reason to respond with 503.
-func (f *fixture) hasLostLeader(ctx context.Context, node *region.Node) bool {
+func fetchTerm(t *testing.T, node *region.Node) (term uint64) {
+	t.Helper()
+	eventually(t, node.Name+" reports its term", func() bool {
+		status, err := node.FetchStatus(t.Context())
+		term = status.Term
+		return err == nil
+	})
+	return term
+}
+
+// elections tracks a region's elections, because only they give a node a reason to respond with 503.
+type elections struct {
+	mu   sync.Mutex
+	term uint64    // guarded by mu
+	last time.Time // when a test last saw a sign of an election; guarded by mu
+}
+
+// expectNoElection forgets the elections so far, such as those that the test has caused.
+func (e *elections) expectNoElection(t *testing.T, node *region.Node) {
+	t.Helper()
+	term := fetchTerm(t, node)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.term, e.last = term, time.Time{}
+}
+
+// hasLostLeader reports whether a node is without a leader, has recently been, or is too busy to say.
+func (e *elections) hasLostLeader(ctx context.Context, node *region.Node) bool {
 	status, err := node.FetchStatus(ctx)
-	return err != nil || status.Leader == "" || status.Term != f.term
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if err != nil || status.Leader == "" || status.Term > e.term {
+		e.term, e.last = max(e.term, status.Term), time.Now()
+	}
+	return time.Since(e.last) < cutoff
 }

@@ -41,7 +41,7 @@ type fixture struct {
 	org      region.Organization
 	idp      *oidctest.Provider
 	idpUsers []oidctest.User
-	term     uint64 // the Raft term when the fixture was created
+	elections
 }
 
 const (
@@ -64,11 +64,7 @@ func newFixture(t *testing.T, r *region.Region, users ...oidctest.User) *fixture
 	}
 	t.Cleanup(idp.Close)
 	f := &fixture{Region: r, idp: idp, idpUsers: users}
-	eventually(t, "the first node reports its term", func() bool {
-		status, err := r.Nodes[0].FetchStatus(t.Context())
-		f.term = status.Term
-		return err == nil
-	})
+	f.expectNoElection(t, r.Nodes[0])
 	if f.org, err = r.NewOrganization(t.Context(), r.Nodes[0], "acme", "", "acme.example"); err != nil {
 		t.Fatal(err)
 	}
@@ -122,29 +118,23 @@ func (f *fixture) provisionUser(t *testing.T, node *region.Node, p oidctest.User
 
 func (f *fixture) setUserActive(t *testing.T, node *region.Node, id string, active bool) {
 	t.Helper()
-	status, resp := f.callSCIM(t, node, http.MethodPatch, "/Users/"+id, map[string]any{
-		"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
-		"Operations": []map[string]any{{"op": "replace", "value": map[string]any{"active": active}}},
-	})
-	if status != http.StatusOK {
-		t.Fatalf("set active %t: status %d: %v", active, status, resp)
-	}
+	mustSucceed(t, f.patchActive(t.Context(), node, id, active))
 }
 
-// deactivate deactivates a user, and can be called from any goroutine. Like an identity provider, it retries after a 503,
-// which the node returns if an election takes longer than a write may wait.
-func (f *fixture) deactivate(ctx context.Context, node *region.Node, id string) error {
+// patchActive activates or deactivates a user, and can be called from any goroutine.
+// Like an identity provider, it retries after a 503, which the node returns if an election takes longer than a write may wait.
+func (f *fixture) patchActive(ctx context.Context, node *region.Node, id string, active bool) error {
 	for deadline := time.Now().Add(patience); ; time.Sleep(time.Second) {
 		status, body, err := region.SendJSONRequest(ctx, f.Client, http.MethodPatch, f.org.SCIMBaseURL(node)+"/Users/"+id,
 			f.org.Token, "application/scim+json", map[string]any{
 				"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
-				"Operations": []map[string]any{{"op": "replace", "path": "active", "value": false}},
+				"Operations": []map[string]any{{"op": "replace", "value": map[string]any{"active": active}}},
 			})
 		if err != nil || status == http.StatusOK {
 			return err
 		}
 		if status != http.StatusServiceUnavailable || !f.hasLostLeader(ctx, node) || time.Now().After(deadline) {
-			return fmt.Errorf("deactivate %s at %s: status %d: %s", id, node.Name, status, body)
+			return fmt.Errorf("change %s at %s: status %d: %s", id, node.Name, status, body)
 		}
 	}
 }

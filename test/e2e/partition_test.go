@@ -69,7 +69,7 @@ func (p *partitionScenario) run(t *testing.T, leaverID string, newcomer oidctest
 	}
 	p.Isolate(p.isolated)
 	since := time.Now()
-	mustSucceed(t, p.deactivate(t.Context(), p.others[0], leaverID))
+	p.setUserActive(t, p.others[0], leaverID, false)
 	p.awaitSessionStatus(t, p.others[1], p.activeSession, http.StatusOK) // the election may have outlasted the cutoff
 	fresh := p.signInThroughNode(t, p.others[1], newcomer)
 	var created struct{ Token string }
@@ -104,6 +104,9 @@ func (p *partitionScenario) awaitSessionStatus(t *testing.T, node *region.Node, 
 	t.Helper()
 	eventually(t, node.Name+" returns the expected session status", func() bool {
 		resp := p.getWithCookies(t, node, "/api/v1/session", cookies)
+		if resp != nil && resp.StatusCode != want && resp.StatusCode != http.StatusServiceUnavailable {
+			t.Fatalf("%s returned status %d for a session, want %d or 503", node.Name, resp.StatusCode, want)
+		}
 		return resp != nil && resp.StatusCode == want
 	})
 }

@@ -106,7 +106,7 @@ func TestNodeRemoval_causesNoErrorsUnderLoad(t *testing.T) {
 	f := newFixture(t, r)
 	leaving := r.Nodes[2]
 	stop := make(chan struct{}) // closed to stop sending requests to the leaving node
-	ticks := startRegionClock(t, f)
+	ticks := startClock(t)
 	var load sync.WaitGroup
 	for i, node := range r.Nodes {
 		load.Go(func() {
@@ -142,16 +142,13 @@ func TestNodeRemoval_causesNoErrorsUnderLoad(t *testing.T) {
 
 const tick = 100 * time.Millisecond
 
-// startRegionClock returns a counter that advances once per tick, but only while the region confirms reads. It measures a
-// wait inside the product, without the time in which a busy machine holds up everything.
-func startRegionClock(t *testing.T, f *fixture) *atomic.Int64 {
+// startClock returns a counter that advances once per tick. It leaves out the time in which a busy machine holds up the test itself.
+func startClock(t *testing.T) *atomic.Int64 {
 	var ticks atomic.Int64
 	var clock sync.WaitGroup
 	clock.Go(func() {
 		for pause.For(t.Context(), tick) == nil {
-			if f.CallAdmin(t.Context(), f.Nodes[0], http.MethodGet, "/organizations/"+f.org.ID, nil, nil) == nil {
-				ticks.Add(1)
-			}
+			ticks.Add(1)
 		}
 	})
 	t.Cleanup(clock.Wait)

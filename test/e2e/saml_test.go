@@ -23,6 +23,7 @@ func TestSAML_signInSurvivesKilledLeader(t *testing.T) {
 	r := startRegion(t, nil)
 	leader, followers := findRoles(t, r)
 	f := &fixture{Region: r}
+	f.expectNoElection(t, leader)
 	var err error
 	if f.org, err = r.NewOrganization(t.Context(), leader, "acme", "", "acme.example"); err != nil {
 		t.Fatal(err)

@@ -27,6 +27,7 @@ type scaleFixture struct {
 	members, removed    string // space-separated node names; us-1 is always down
 	leader              string // defaults to us-0
 	failingChange       string // the fake servers return an error for this change
+	failsOnce           bool   // failingChange succeeds when it is repeated
 }
 
 // serve starts the fake servers. It returns:
@@ -42,6 +43,9 @@ func (f scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 		switch {
 		case description == f.failingChange:
 			http.Error(w, `{"status": 409, "detail": "not now", "message": "not now"}`, http.StatusConflict)
+			if f.failsOnce {
+				f.failingChange = ""
+			}
 		case slices.Contains(changes, description):
 			w.WriteHeader(http.StatusNotFound)
 		default:
@@ -140,6 +144,10 @@ func TestMemberScale(t *testing.T) {
 		},
 		"removal is rejected": {
 			scaleFixture{replicas: 5, members: five, failingChange: "remove us-4"}, "3", "remove us-3", "remove us-4: not now",
+		},
+		"removal is repeated": {
+			scaleFixture{replicas: 5, members: five, failingChange: "remove us-4", failsOnce: true}, "3",
+			"remove us-3, remove us-4, note 3", "",
 		},
 		"up for the first time": {scaleFixture{replicas: 3, members: three}, "5", "note 5", ""},
 		"up again": {

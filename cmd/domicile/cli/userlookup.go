@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/text"
 )
@@ -43,8 +42,11 @@ func (c *client) resolveUser(ctx context.Context, path, name string, scope userS
 		}
 	}
 	if scope != currentUsers && len(found) == 0 {
-		all, err := listAll[api.UserWithGroups](ctx, c, path+"/deleted-users", "deleted_users",
-			url.Values{"search": {directory.Truncate(name, maxSearch)}}, 0)
+		var query url.Values
+		if len(name) <= maxSearch {
+			query = url.Values{"search": {name}}
+		}
+		all, err := listAll[api.UserWithGroups](ctx, c, path+"/deleted-users", "deleted_users", query, 0)
 		if err != nil {
 			return "", err
 		}

@@ -21,7 +21,8 @@ const (
 	// maxWaitingSignIns is the number of sign-ins that may wait for one identity provider on a node. The test exceeds
 	// this limit by excessSignIns.
 	maxWaitingSignIns, excessSignIns = 64, 8
-	// hangTimeout is never reached, because the test decides when the requests time out.
+	// hangTimeout is never reached, because the test decides when the requests time out. Only the route's own
+	// limit of 30 seconds remains.
 	hangTimeout = 10 * time.Minute
 )
 

@@ -30,7 +30,6 @@ import (
 	"domicile/oidc"
 	"domicile/oidc/oidctest"
 	"domicile/test/product/regiontest"
-	"domicile/test/tier"
 )
 
 func mustParseAddrs(texts ...string) []netip.Addr {
@@ -103,7 +102,7 @@ func (tl *trapListener) internalHosts() []string {
 	} {
 		hosts = append(hosts, host+":"+tl.port)
 	}
-	return hosts[:tier.Count(3, len(hosts))]
+	return hosts
 }
 
 // maliciousIdP is an attacker-controlled identity provider that tries to reach our internal network. It closes the

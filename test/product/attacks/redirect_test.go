@@ -13,7 +13,6 @@ import (
 	"domicile/oidc/oidctest"
 	"domicile/test/attacks/redirect"
 	"domicile/test/product/regiontest"
-	"domicile/test/tier"
 )
 
 // returnURLInput describes an endpoint or parameter that accepts a return URL.
@@ -25,16 +24,6 @@ type returnURLInput struct {
 	maxLen       int  // maximum URL length in bytes; 0 means unlimited
 }
 
-// targetURLs returns URLs that try to leave the given origin. A short run gets every twentieth.
-func targetURLs(origin string) []string {
-	all := redirect.TargetURLs(origin)
-	var sample []string
-	for i := 0; i < len(all); i += tier.Count(20, 1) {
-		sample = append(sample, all[i])
-	}
-	return sample
-}
-
 // This test submits more than a thousand return URLs to every input that accepts one, at both the start and the end of
 // a sign-in. No URL may redirect the browser to another origin, and accepted URLs must be used unchanged.
 func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
@@ -43,7 +32,7 @@ func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
 	acme := e.AddTenant("acme", "acme.example")
 	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
 	base := regiontest.MustParseURL(t, e.Server.URL+"/signin-oidc/x?code=y")
-	targets := targetURLs(e.Server.URL)
+	targets := redirect.TargetURLs(e.Server.URL)
 	for _, g := range returnURLInputs(e, acme) {
 		t.Run(g.name, func(t *testing.T) {
 			e.T = t
@@ -213,7 +202,7 @@ func TestAttack45_applicationURIsMustMatchExactly(t *testing.T) {
 			url.QueryEscape(regiontest.ShopLogoutURI))); got != regiontest.ShopLogoutURI {
 		t.Fatalf("the registered address leads to %q", got)
 	}
-	for _, target := range targetURLs("https://shop.example") {
+	for _, target := range redirect.TargetURLs("https://shop.example") {
 		form := url.Values{"client_id": {"shop"}, "post_logout_redirect_uri": {target}}
 		for name, a := range map[string]regiontest.Reply{
 			"logout":           env.Get(b, apps.PathLogout+"?"+form.Encode()),

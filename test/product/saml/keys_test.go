@@ -99,7 +99,8 @@ func TestSAML_uploadedMetadataNeedsAnUpdateAfterRollover(t *testing.T) {
 
 func TestSAML_ourKeyIsReplacedWithOverlap(t *testing.T) {
 	t.Parallel()
-	o := regiontest.NewSAMLOrg(t, `"saml":{"encrypt_assertions":true,"sign_requests":true}`)
+	o := (&regiontest.AdminEnv{Env: regiontest.NewEnv(t, false)}).AddSAMLOrg("acme")
+	o.Connect(`"saml":{"encrypt_assertions":true,"sign_requests":true}`) // The region generates the first key.
 	// check signs in with a request that must be signed by one key, and a response that is encrypted to another.
 	check := func(signer, recipient *x509.Certificate, decrypts bool) {
 		t.Helper()

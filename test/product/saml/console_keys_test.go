@@ -1,5 +1,3 @@
-//go:build slow
-
 package saml_test
 
 import (

@@ -1,5 +1,3 @@
-//go:build slow
-
 package attacks_test
 
 import (
