@@ -96,7 +96,7 @@ race: SKIP := TestMembership_survivesAddressChanges
 # These tests would take minutes here, so only make test runs them. Shorter tests cover their concurrent parts.
 race: SKIP += TestSimulation_randomFaults TestFeed_reproducesState TestFSM_isDeterministic TestModel TestErasure_leavesNoPersonalData.*
 race: SKIP += TestImportArchive_reproducesOrganization TestPrepare_mappingChangeHasSameEffect.* TestRegionAudit_keepsDeletionRecordsForOneYear
-race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded Test.*Evicted.* TestRecover_withoutCopyKeepsMoreLeavers.*
+race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded Test.*(Is|Was|Were|Not)Evicted.* TestRecover_withoutCopyKeepsMoreLeavers.*
 race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync
 race: ## test the concurrent packages with the race detector
 	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -skip '^($(subst $() ,|,$(SKIP)))$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit

@@ -146,8 +146,8 @@ func TestMemberScale(t *testing.T) {
 			scaleFixture{replicas: 5, members: five, failingChange: "remove us-4"}, "3", "remove us-3", "remove us-4: not now",
 		},
 		"removal is repeated": {
-			scaleFixture{replicas: 5, members: five, failingChange: "remove us-4", failsOnce: true}, "3",
-			"remove us-3, remove us-4, note 3", "",
+			scaleFixture{replicas: 5, members: three + " us-3", removed: "us-4", failingChange: "remove us-3", failsOnce: true},
+			"3", "remove us-3, note 3", "",
 		},
 		"up for the first time": {scaleFixture{replicas: 3, members: three}, "5", "note 5", ""},
 		"up again": {
