@@ -30,10 +30,9 @@ const (
 
 // eventMerger merges any number of sorted event sequences. It keeps only the first page of events after a given position.
 type eventMerger struct {
-	after   directory.EventPosition
-	deleted directory.Time // log rows up to this time are left out, because isLogPosition rejects their positions
-	size    int
-	events  []PositionedEvent
+	after  directory.EventPosition
+	size   int
+	events []PositionedEvent
 }
 
 // add merges one sequence of events into the page. The sequence must be sorted by position.
@@ -43,7 +42,7 @@ func (m *eventMerger) add(log iter.Seq[PositionedEvent]) {
 		if i == m.size {
 			return
 		}
-		if m.after.Before(row.Position) && (row.Log == nil || row.Position.At > m.deleted) {
+		if m.after.Before(row.Position) {
 			m.events = slices.Insert(m.events[:min(len(m.events), m.size-1)], i, row)
 		}
 	}

@@ -264,7 +264,6 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 	merged := eventMerger{after: after, size: opts.Size + 1}
 	merged.add(rowsToEvents(view, call.Attributes, feed.EventsAfter(after), after))
 	if opts.Logs && isOrganization {
-		merged.deleted = view.Tombstone(o.Record().ID).Deleted
 		merged.addLogs(o, after.Seq)
 	} else if opts.Logs {
 		merged.addAllLogs(view)

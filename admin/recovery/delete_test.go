@@ -123,11 +123,9 @@ func TestRecover_invalidatesFeedCursorAtLogEntry(t *testing.T) {
 	if _, err := feed.ReadAfter(t.Context(), asOperator, page.Next, want); directory.KindOf(err) != directory.KindGone {
 		t.Errorf("continuing the feed returned %v", err)
 	}
-	want.Size = 1
-	for page = (events.Page{More: true}); page.More; {
-		if page, err = feed.ReadAfter(t.Context(), asOperator, page.Next, want); err != nil {
-			t.Fatalf("paging from the start of the feed returned %v", err)
-		}
+	all, err := feed.ReadAfter(t.Context(), asOperator, directory.EventPosition{}, want)
+	if err != nil || !slices.ContainsFunc(all.Events, func(e events.PositionedEvent) bool { return e.Position == page.Next }) {
+		t.Errorf("the feed has lost a log entry from before the deletion: %v", err)
 	}
 }
 
