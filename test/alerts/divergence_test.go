@@ -19,13 +19,17 @@ import (
 	"domicile/test/region"
 )
 
-const excluded = `domicile_cluster_divergence{state="excluded"}`
+const (
+	excluded = `domicile_cluster_divergence{state="excluded"}`
+	disputed = `domicile_cluster_divergence{state="disputed"}`
+)
 
 func divergeOneNode(t *testing.T) []timeline {
 	const page = "DomicileNodeExcluded us-3"
 	r := startRegion(t, region.Options{})
 	healthy := r.corruptLedgers(changeChecksum, r.Nodes[2])
-	diverged := r.scrapeWhen(sumIs(excluded, 1), sumIs(ready, 2), hasOneLeader)
+	// The data is disputed for a moment, until the slower of the two other voters has responded.
+	diverged := r.scrapeWhen(sumIs(excluded, 1), sumIs(disputed, 0), sumIs(ready, 2), hasOneLeader)
 	// The excluded node is still scraped. It must not hide that the region then loses its leader.
 	check(t, r.Nodes[0].Kill())
 	leaderless := r.scrapeWhen(sumIs(ready, 0), sumIs(hasLeader, 0))
@@ -66,8 +70,8 @@ func startDiskImage(t *testing.T) []timeline {
 func divergeAllChecksums(t *testing.T) []timeline {
 	r := startRegion(t, region.Options{})
 	healthy := r.corruptLedgers(changeChecksum, r.Nodes[1:]...)
-	disputed := r.scrapeWhen(sumIs(`domicile_cluster_divergence{state="disputed"}`, 3), sumIs(ready, 1), hasOneLeader)
-	return []timeline{{healthy.lasting(longEnough), disputed.lasting(2, "DomicileDataDisputed", notReady)}}
+	diverged := r.scrapeWhen(sumIs(disputed, 3), sumIs(ready, 1), hasOneLeader)
+	return []timeline{{healthy.lasting(longEnough), diverged.lasting(2, "DomicileDataDisputed", notReady)}}
 }
 
 func divergeAllStates(t *testing.T) []timeline {
