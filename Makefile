@@ -110,7 +110,7 @@ lint: ## run gofmt, vet and staticcheck on every module
 
 .PHONY: test-programs browser strace jq promtool postgresql pgbouncer nginx etcd
 test-programs: ## install the programs that make test needs, if they are missing (with sudo, unless you are root)
-	@test/require.sh chromium strace jq promtool postgresql pgbouncer nginx
+	@test/require.sh chromium-headless-shell strace jq promtool postgresql pgbouncer nginx
 strace jq promtool postgresql pgbouncer nginx:
 	@test/require.sh $@
 browser:
@@ -139,7 +139,9 @@ conformance: ## replay the SCIM conversations (or CONVERSATIONS=directory) again
 	$(GO) test $(ALL_TIERS) -count=1 -v -run TestConversations ./test/conformance $(if $(CONVERSATIONS),-conversations $(abspath $(CONVERSATIONS)))
 
 .PHONY: attacks
-attacks: browser ## list known attacks and the OpenID Foundation's test modules, each with its tests
+attacks: export GOFLAGS += $(ALL_TIERS)
+attacks: ## list known attacks and the OpenID Foundation's test modules, each with its tests
+	@test/require.sh chromium-headless-shell
 	$(GO) run ./test/attacks
 
 .PHONY: chaos

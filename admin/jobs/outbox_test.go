@@ -19,6 +19,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/test/wait"
 )
 
 // receiver is a local server that acts as an application's back-channel logout endpoint. It records the session IDs
@@ -168,13 +169,13 @@ func TestOutbox_retriesEnrollmentWhileRecipientIsEligible(t *testing.T) {
 		}
 	})
 	env.createOrganization("acme", "rosa@acme.example")
-	eventually(t, "it is acknowledged", func() bool {
+	wait.Until(t, "it is acknowledged", func() bool {
 		env.runOutbox(o)
 		env.Advance(time.Second)
 		return env.countPendingMessages() == 0
 	})
 	env.setBreakGlassEmails("acme", "rosa@acme.example", "ana@acme.example")
-	eventually(t, "the second address is processed", func() bool {
+	wait.Until(t, "the second address is processed", func() bool {
 		env.runOutbox(o)
 		env.Advance(time.Second)
 		return len(calls) == 3
@@ -205,7 +206,7 @@ func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 			return directory.Errorf(directory.KindNotFound, "", "taken back already")
 		}
 	})
-	eventually(t, "it is acknowledged", func() bool {
+	wait.Until(t, "it is acknowledged", func() bool {
 		env.runOutbox(jobs)
 		env.Advance(time.Second)
 		return env.countPendingMessages() == 0
@@ -227,7 +228,7 @@ func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 	env.queueLogouts("shop", 1)
 	env.address = "127.0.0.1:1"
 	o := env.newOutbox(func(d *Deps) { d.Mailer = nil })
-	eventually(t, "all are acknowledged", func() bool {
+	wait.Until(t, "all are acknowledged", func() bool {
 		env.runOutbox(o)
 		return env.countPendingMessages() == 0
 	})
@@ -263,10 +264,10 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	}
 	env.SetBeforeApplyHook(returnUnavailableError)
 	leader.Store(1)
-	eventually(t, "the first leader delivers", func() bool { return len(shop.receivedSIDs()) == 20 })
+	wait.Until(t, "the first leader delivers", func() bool { return len(shop.receivedSIDs()) == 20 })
 	leader.Store(2)
 	env.SetBeforeApplyHook(nil)
-	eventually(t, "the second leader acknowledges it", func() bool { return env.countPendingMessages() == 0 })
+	wait.Until(t, "the second leader acknowledges it", func() bool { return env.countPendingMessages() == 0 })
 	twice := shop.receivedSIDs()
 	if got := slices.Compact(slices.Clone(twice)); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || len(twice) != 40 {
 		t.Errorf("%d deliveries of %v", len(twice), got)
@@ -274,7 +275,7 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	leader.Store(1)
 	env.createApplications("wiki")
 	env.queueLogouts("wiki", 1)
-	eventually(t, "the first leader takes over again", func() bool { return env.countPendingMessages() == 0 })
+	wait.Until(t, "the first leader takes over again", func() bool { return env.countPendingMessages() == 0 })
 	if n := len(shop.receivedSIDs()); n != 41 {
 		t.Errorf("%d deliveries in the end", n)
 	}
@@ -301,7 +302,7 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 		c.Run(ctx)
 		close(done)
 	}()
-	eventually(t, "the other messages are delivered, and the slow receiver gets requests", func() bool {
+	wait.Until(t, "the other messages are delivered, and the slow receiver gets requests", func() bool {
 		return len(quick.receivedSIDs()) == len(sids) && len(env.sink.Messages()) == 1 && env.countPendingMessages() == 50 &&
 			slow.requests.Load() >= queueWorkers
 	})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"domicile/fsm/directory"
+	"domicile/test/wait"
 )
 
 var errBadRequest = directory.Errorf(directory.KindInvalid, "", "answered 400")
@@ -86,12 +87,12 @@ func TestOutbox_prioritizesNewLogoutsOverRetries(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	eventually(t, "a retry is in progress", func() bool {
+	wait.Until(t, "a retry is in progress", func() bool {
 		poll()
 		return rejected.Load() > many
 	})
 	env.queueLogoutsWithPrefix("shop", "later", 1)
-	eventually(t, "the new logout is delivered", func() bool {
+	wait.Until(t, "the new logout is delivered", func() bool {
 		poll()
 		return delivered.Load() == 1
 	})
@@ -129,5 +130,5 @@ func TestOutbox_newLeaderDeliversNewLogoutsFirst(t *testing.T) {
 	if err := o.run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the new logout is delivered before the backlog", first.Load)
+	wait.Until(t, "the new logout is delivered before the backlog", first.Load)
 }

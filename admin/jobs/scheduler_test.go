@@ -10,19 +10,10 @@ import (
 	"time"
 
 	"domicile/internal/seal"
+	"domicile/test/wait"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
-
-// eventually polls until the condition is true. It fails the test if that takes more than a minute.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out after a minute waiting until %s", what)
-		}
-	}
-}
 
 // Jobs run independently on the leader. A job that hangs or panics does not block the others.
 func TestScheduler_runsJobsIndependently(t *testing.T) {
@@ -58,7 +49,7 @@ func TestScheduler_runsJobsIndependently(t *testing.T) {
 		close(done)
 	}()
 	leads.Store(true)
-	eventually(t, "all jobs run", func() bool {
+	wait.Until(t, "all jobs run", func() bool {
 		return hangs.Load() && good.Load() > 10 && counterValue(t, c.Metrics.runs.WithLabelValues("panics", "failed")) > 2 &&
 			counterValue(t, c.Metrics.runs.WithLabelValues("fails", "failed")) > 2
 	})
@@ -86,7 +77,7 @@ func TestScheduler_followerRunsNoJobs(t *testing.T) {
 		c.Run(ctx)
 		close(done)
 	}()
-	eventually(t, "the follower has checked for leadership", func() bool { return checks.Load() > 5 })
+	wait.Until(t, "the follower has checked for leadership", func() bool { return checks.Load() > 5 })
 	cancel()
 	<-done
 	if ran.Load() != 0 {
@@ -115,10 +106,10 @@ func TestScheduler_newLeaderRunsJobsImmediately(t *testing.T) {
 	}()
 	for term := range int64(2) {
 		leads.Store(true)
-		eventually(t, "the job runs", func() bool { return ran.Load() == term+1 })
+		wait.Until(t, "the job runs", func() bool { return ran.Load() == term+1 })
 		leads.Store(false)
 		before := checks.Load()
-		eventually(t, "the node notices that it lost leadership", func() bool { return checks.Load() > before+1 })
+		wait.Until(t, "the node notices that it lost leadership", func() bool { return checks.Load() > before+1 })
 	}
 	cancel()
 	<-done

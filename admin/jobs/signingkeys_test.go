@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/seal"
+	"domicile/test/wait"
 )
 
 // newSigningKeysJob returns a signing key job that increments *created for each key that it creates.
@@ -120,11 +121,11 @@ func TestSigningKeys_areCreatedWhenLevelIncreases(t *testing.T) {
 		c.Run(ctx)
 		close(done)
 	}()
-	eventually(t, "the job has run", func() bool {
+	wait.Until(t, "the job has run", func() bool {
 		return counterValue(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0
 	})
 	env.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
-	eventually(t, "the keys exist", func() bool { return env.keyCount(directory.KeyIDToken) == 1 })
+	wait.Until(t, "the keys exist", func() bool { return env.keyCount(directory.KeyIDToken) == 1 })
 	stop()
 	<-done
 }

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"domicile/test/wait"
 )
 
 func TestReseal_reencryptsAllData(t *testing.T) {
@@ -51,15 +53,6 @@ func newResealFixture(t *testing.T) *fixture {
 	bench := newFixture(t)
 	bench.reseal, bench.settings.tick = true, 2*time.Millisecond
 	return bench
-}
-
-func waitUntil(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !cond(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
 }
 
 // findFilesSealedWith returns the files in dir that contain data sealed with the given key. It scans the raw bytes for
@@ -135,7 +128,7 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 	})
 	for range 3 {
 		bench.ring.Replace(bench.ring.WithNewActiveKey())
-		waitUntil(t, "the disk is resealed", s.IsResealed)
+		wait.Until(t, "the disk is resealed", s.IsResealed)
 	}
 	stop.Store(true)
 	writer.Wait()
@@ -208,12 +201,12 @@ func TestReseal_waitsForPendingSnapshot(t *testing.T) {
 	sink, err := s.Snapshots.Create(raft.SnapshotVersionMax, 9, 1, raft.Configuration{}, 1, transport)
 	requireNoError(t, err)
 	bench.ring.Replace(bench.ring.WithNewActiveKey())
-	waitUntil(t, "the resealer is waiting or done", func() bool {
+	wait.Until(t, "the resealer is waiting or done", func() bool {
 		return s.IsResealed() || strings.Contains(bench.log.String(), "waiting for a snapshot")
 	})
 	_, err = sink.Write([]byte(marker))
 	requireNoError(t, err, sink.Close())
-	waitUntil(t, "the disk is resealed", s.IsResealed)
+	wait.Until(t, "the disk is resealed", s.IsResealed)
 	if got := findFilesSealedWith(t, bench.dir, old); got != nil {
 		t.Errorf("the old key is still in %v", got)
 	}
@@ -232,7 +225,7 @@ func TestReseal_resumesAfterInterruption(t *testing.T) {
 	s, first := bench.open(t), bench.ring.ActiveID()
 	bench.ring.Replace(bench.ring.WithNewActiveKey())
 	second := bench.ring.ActiveID()
-	waitUntil(t, "the resealer reports low disk space", func() bool {
+	wait.Until(t, "the resealer reports low disk space", func() bool {
 		return strings.Contains(bench.log.String(), "Free up space")
 	})
 	storeEntries(t, s.Logs, newLogEntries(1, 3, 1))
@@ -247,7 +240,7 @@ func TestReseal_resumesAfterInterruption(t *testing.T) {
 		t.Fatalf("Resealed is %t, and the second key is in %v", s.IsResealed(), findFilesSealedWith(t, bench.dir, second))
 	}
 	free.Store(1 << 40)
-	waitUntil(t, "the disk is resealed", s.IsResealed)
+	wait.Until(t, "the disk is resealed", s.IsResealed)
 	if got := findFilesSealedWith(t, bench.dir, second); got != nil {
 		t.Errorf("the second key is still in %v", got)
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"domicile/test/wait"
 )
 
 // fakeClock is a clock that tests advance manually.
@@ -122,11 +124,7 @@ func TestLimiter_delaysRejections(t *testing.T) {
 			}
 		})
 	}
-	for deadline := time.Now().Add(10 * time.Second); l.delayed.Load() < 100; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d of 100 rejections are delayed", l.delayed.Load())
-		}
-	}
+	wait.Until(t, "all 100 rejections are delayed", func() bool { return l.delayed.Load() >= 100 })
 	cancel()
 	wg.Wait()
 	l.delayed.Add(maxDelayed)

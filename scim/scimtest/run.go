@@ -26,7 +26,8 @@ type Tenant struct {
 	Token string
 }
 
-// TenantFactory creates an empty tenant with the profile "default", "entra" or "strict".
+// TenantFactory creates an empty tenant with the profile "default", "entra" or "strict". It must be safe for
+// concurrent use.
 type TenantFactory func(ctx context.Context, profile string) (Tenant, error)
 
 // Runner replays conversations. The Tenant field is required.
@@ -115,12 +116,20 @@ func usesTenant(steps []Step, tenant string) bool {
 	return slices.ContainsFunc(steps, func(s Step) bool { return s.Tenant == tenant || usesTenant(s.Parallel, tenant) })
 }
 
-// RunAll replays conversations one after the other.
+// RunAll replays several conversations at once, so that their writes share log entries and disk flushes. Each
+// conversation has its own tenants.
 func (r *Runner) RunAll(ctx context.Context, conversations []Conversation) Report {
-	report := make(Report, 0, len(conversations))
-	for _, c := range conversations {
-		report = append(report, r.Run(ctx, c))
+	report := make(Report, len(conversations))
+	var running sync.WaitGroup
+	slots := make(chan struct{}, 8)
+	for i, c := range conversations {
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			report[i] = r.Run(ctx, c)
+		})
 	}
+	running.Wait()
 	return report
 }
 

@@ -23,7 +23,7 @@ func main() {
 }
 
 func run(ctx context.Context) error {
-	command := exec.CommandContext(ctx, "go", "test", "-tags=nomsgpack,slow", "-json", "-count=1",
+	command := exec.CommandContext(ctx, "go", "test", "-json", "-count=1",
 		"-run", "^(TestAttack|TestOIDF)", "./...")
 	command.Stderr = os.Stderr
 	out, err := command.StdoutPipe()

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"text/tabwriter"
@@ -44,9 +43,9 @@ func TestConversations(t *testing.T) {
 		o, err := r.NewOrganization(ctx, follower, fmt.Sprintf("tenant-%d", tenants.Add(1)), profile)
 		return scimtest.Tenant{Base: o.SCIMBaseURL(follower), Token: o.Token}, err
 	}}
-	own := runConcurrently(t.Context(), runner, conversations)
+	own := runner.RunAll(t.Context(), conversations)
 	runner.Profile = "strict"
-	strict := runConcurrently(t.Context(), runner, conversations)
+	strict := runner.RunAll(t.Context(), conversations)
 	strict.MarkExpected(isExpectedRejection)
 	printReport(t, own, strict)
 	for profile, report := range map[string]scimtest.Report{"own profile": own, "strict": strict} {
@@ -62,23 +61,6 @@ func TestConversations(t *testing.T) {
 	if *conversationsDir == "" {
 		checkStrictRejections(t, strict)
 	}
-}
-
-// runConcurrently replays several conversations at once, so that their writes share log entries and disk flushes. Each
-// conversation has its own organizations.
-func runConcurrently(ctx context.Context, runner scimtest.Runner, conversations []scimtest.Conversation) scimtest.Report {
-	report := make(scimtest.Report, len(conversations))
-	var running sync.WaitGroup
-	slots := make(chan struct{}, 8)
-	for i, c := range conversations {
-		slots <- struct{}{}
-		running.Go(func() {
-			defer func() { <-slots }()
-			report[i] = runner.Run(ctx, c)
-		})
-	}
-	running.Wait()
-	return report
 }
 
 func loadConversations(t *testing.T) []scimtest.Conversation {

@@ -20,26 +20,26 @@ import (
 
 	"domicile/cmd/domicile/dev"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // chromium returns the headless Chromium that all tests share. The browser starts on first use and is stopped by
-// closeBrowser.
+// closeBrowser. The headless shell has the same engine as the full browser, but needs far less CPU for each window.
 var chromium = sync.OnceValues(func() (context.Context, error) {
-	path, err := exec.LookPath("chromium")
+	path, err := exec.LookPath("chromium-headless-shell")
 	if err != nil {
-		return nil, fmt.Errorf("the browser tests need Debian's chromium (make browser installs it): %w", err)
+		return nil, fmt.Errorf("the browser tests need Debian's chromium-headless-shell (make test installs it): %w", err)
 	}
 	allocator, cancelAllocator := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1000, 800),
 		chromedp.UserDataDir(filepath.Join(devEnv.dir, "..", "chromium")),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE *.localhost, EXCLUDE localhost, EXCLUDE 127.0.0.1"),
-		// Without a GPU, animations and the browser's own toolbars cost more than the pages do.
+		// Without a GPU, animations cost more than the pages do.
 		chromedp.Flag("force-prefers-reduced-motion", true), chromedp.Flag("disable-software-rasterizer", true),
-		chromedp.Flag("kiosk", true),
 		// Navigations reuse a process. That changes nothing that a page can observe.
 		chromedp.Flag("disable-site-isolation-trials", true),
-		chromedp.Flag("disable-features", strings.Join(unusedFeatures, ",")))...)
+		chromedp.Flag("disable-features", "SpareRendererForSitePerProcess,RenderDocument,PaintHolding"))...)
 	browser, cancel := chromedp.NewContext(allocator)
 	closeBrowser = func() {
 		cancel()
@@ -48,13 +48,6 @@ var chromium = sync.OnceValues(func() (context.Context, error) {
 	_, err = chromedp.Run(browser, chromedp.Navigate("about:blank"))
 	return browser, err
 })
-
-// unusedFeatures are features of Chromium that start processes or do work for each window or page.
-var unusedFeatures = []string{
-	"InitialWebUI", "WebUIReloadButton", "WebUIOmniboxPopup", "WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup",
-	"PreloadTopChromeWebUI", "SpareRendererForSitePerProcess", "RenderDocument", "PaintHolding", "Translate", "OptimizationHints",
-	"LensOverlay", "MediaRouter", "AutofillServerCommunication",
-}
 
 var closeBrowser = func() {}
 
@@ -89,7 +82,7 @@ func clickAndWait(t *testing.T, browser context.Context, what, selector string) 
 	t.Helper()
 	runStep(t, browser, what, chromedp.WaitVisible(selector),
 		chromedp.Evaluate[chromedp.Void]("void (window.left = true)"), chromedp.Click(selector))
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(wait.Timeout); time.Now().Before(deadline); {
 		if loaded, err := chromedp.Run(browser,
 			chromedp.Evaluate[bool]("!window.left && document.readyState != 'loading'")); err == nil && loaded {
 			return
@@ -109,7 +102,7 @@ func currentPage(browser context.Context) (location, text string) {
 // awaitText waits until the current page has the given URL prefix and contains the given text.
 func awaitText(t *testing.T, browser context.Context, prefix, text string) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(wait.Timeout)
 	for time.Now().Before(deadline) {
 		if location, body := currentPage(browser); strings.HasPrefix(location, prefix) && strings.Contains(body, text) {
 			return

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
@@ -150,7 +151,7 @@ func TestSecondInstance_cannotUseSameDirectory(t *testing.T) {
 
 func awaitReady(t *testing.T, ops string) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(wait.Timeout)
 	for {
 		if resp, err := client.Get(ops + "/readyz"); err == nil {
 			_ = resp.Body.Close()

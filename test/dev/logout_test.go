@@ -14,6 +14,7 @@ import (
 	"domicile/cmd/domicile/dev"
 	"domicile/test/example"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // Signing out ends the session in the region. It also ends the session at the identity provider, using RP-Initiated
@@ -145,7 +146,7 @@ func TestBrowser_sendsBackChannelLogout(t *testing.T) {
 		if err != nil || ended.Subject != userInfo.Subject || ended.SessionID == "" {
 			t.Errorf("the logout token for %s is %+v: %v", userInfo.Subject, ended, err)
 		}
-	case <-time.After(patience):
+	case <-time.After(wait.Timeout):
 		t.Error("the application received no logout token")
 	}
 }

@@ -18,14 +18,12 @@ import (
 	"domicile/cmd/domicile/dev"
 	"domicile/test/port"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // devEnv is the `domicile dev` instance that all tests in this package share. A test may run in parallel unless
 // it stops a process, changes a demo user or the region's settings, or compares all of a region's data.
 var devEnv *devInstance
-
-// patience is how long a test waits for a condition. It only ends a test that has failed.
-const patience = time.Minute
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
@@ -78,7 +76,7 @@ func (i *devInstance) start(args ...string) error {
 	if err := i.cmd.Start(); err != nil {
 		return err
 	}
-	deadline := time.Now().Add(3 * patience)
+	deadline := time.Now().Add(3 * wait.Timeout)
 	for !strings.Contains(i.out.String(), "Ctrl-C") {
 		if time.Now().After(deadline) || i.cmd.ProcessState != nil || syscall.Kill(i.cmd.Process.Pid, 0) != nil {
 			_ = i.cmd.Process.Kill()

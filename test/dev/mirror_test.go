@@ -17,6 +17,7 @@ import (
 	"domicile/internal/api"
 	"domicile/test/port"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 const examples = "../../deploy/examples"
@@ -175,7 +176,7 @@ func forEachPage[Page any](t *testing.T, r dev.RegionManifest, path string, visi
 // awaitRows waits until the mirror has the expected rows.
 func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Timeout); ; time.Sleep(50 * time.Millisecond) {
 		got := c.readRows()
 		if maps.Equal(got, want) {
 			return
@@ -312,7 +313,7 @@ func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 		callAsOperator(t, us, http.MethodPost, "/webhooks/"+created.ID+"/test", nil, &delivery)
 		return delivery
 	}
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(wait.Timeout)
 	for delivery := deliver(); delivery.Status != http.StatusNoContent; delivery = deliver() {
 		if delivery.Status != 0 || time.Now().After(deadline) { // status 0 means that the receiver is not listening yet
 			t.Fatalf("unexpected result of a test delivery: %+v", delivery)

@@ -18,6 +18,7 @@ import (
 	"domicile/internal/api"
 	"domicile/mail/mailtest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // startSaaS starts a server that stands for the operator's product. It returns the server's URL and the events that its
@@ -39,7 +40,7 @@ func startSaaS(t *testing.T) (string, <-chan api.Event) {
 // awaitEvent returns the next event of the given type. It skips others, because a webhook can receive an event twice.
 func awaitEvent(t *testing.T, events <-chan api.Event, eventType string) api.Event {
 	t.Helper()
-	for timeout := time.After(patience); ; {
+	for timeout := time.After(wait.Timeout); ; {
 		select {
 		case event := <-events:
 			if event.Type == eventType {
@@ -54,7 +55,7 @@ func awaitEvent(t *testing.T, events <-chan api.Event, eventType string) api.Eve
 // awaitEmails waits until the mail sink has an email for the recipient, and returns all of that recipient's emails.
 func awaitEmails(t *testing.T, to string) []mailtest.Message {
 	t.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(wait.Timeout); time.Now().Before(deadline); {
 		var all []mailtest.Message
 		if err := (region.API{Client: client, Base: devEnv.Mail.Inbox}).Do(t.Context(), http.MethodGet, "/messages", nil,
 			&all); err != nil {

@@ -19,6 +19,7 @@ import (
 	"domicile/cmd/domicile/dev"
 	"domicile/mail/mailtest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // addAuthenticator adds a virtual platform authenticator to the browser. User verification always succeeds.
@@ -51,7 +52,7 @@ func callAsOperator(t *testing.T, r dev.RegionManifest, method, path string, bod
 // the newest matching email.
 func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(wait.Timeout)
 	for time.Now().Before(deadline) {
 		_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, devEnv.Mail.Inbox+"/messages", "", "", nil)
 		var emails []mailtest.Message

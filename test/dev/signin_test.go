@@ -17,6 +17,7 @@ import (
 
 	"domicile/cmd/domicile/dev"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // If a user enters an email address and then switches regions, the user can sign in there without retyping it.
@@ -169,7 +170,7 @@ func TestBrowser_signInSurvivesLeaderFailure(t *testing.T) {
 
 func findLeader(t *testing.T, r dev.RegionManifest) dev.NodeManifest {
 	t.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Timeout); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
 		for _, n := range r.Nodes {
 			_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, n.Ops+"/status", "", "", nil)
 			if err == nil && strings.Contains(string(raw), `"role": "leader"`) {

@@ -12,6 +12,7 @@ import (
 
 	"domicile/oidc/oidctest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // getWithCookies sends a GET request to a node and returns the response with its body closed. If the request fails, it
@@ -157,13 +158,13 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 			}
 		})
 	}
-	eventually(t, "all clients are served", func() bool { return served.Load() > 1000 })
+	wait.Until(t, "all clients are served", func() bool { return served.Load() > 1000 })
 	if rejected.Load() != 0 {
 		t.Errorf("%d requests were rejected before the deactivation", rejected.Load())
 	}
 	f.setUserActive(t, r.Nodes[1], id, false)
 	acknowledged.Store(time.Now().UnixNano())
-	eventually(t, "the maximum delay has passed and requests are rejected", func() bool {
+	wait.Until(t, "the maximum delay has passed and requests are rejected", func() bool {
 		return time.Since(time.Unix(0, acknowledged.Load())) > 2*maxDelay && rejected.Load() > 1000
 	})
 	stopClients()
@@ -231,11 +232,11 @@ func TestAttack37_resumedNodeRejectsRevokedSession(t *testing.T) {
 	}
 	signal(syscall.SIGCONT, others...)
 	for _, node := range r.Nodes {
-		eventually(t, node.Name+" responds again", func() bool {
+		wait.Until(t, node.Name+" responds again", func() bool {
 			status, _ := f.getSession(t, activeBrowser, node)
 			return status == http.StatusOK
 		})
-		eventually(t, node.Name+" rejects the deactivated user", func() bool {
+		wait.Until(t, node.Name+" rejects the deactivated user", func() bool {
 			status, _ := f.getSession(t, deactivatedBrowser, node)
 			return status == http.StatusUnauthorized
 		})

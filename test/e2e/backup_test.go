@@ -15,6 +15,7 @@ import (
 	"domicile/cmd/domicile/node/config"
 	"domicile/fsm/directory"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // runCLI runs a client command against a node with the operator token.
@@ -31,7 +32,7 @@ func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 		Seq    uint64 `json:"seq"`
 		Digest string `json:"digest"`
 	}
-	eventually(t, "all nodes have the same digest", func() bool {
+	wait.Until(t, "all nodes have the same digest", func() bool {
 		bodies = nil
 		for _, node := range r.Nodes {
 			bodies = append(bodies, fetchBody(t.Context(), t, r, node.Ops+"/digest"))
@@ -53,7 +54,7 @@ func addRSAApplication(t *testing.T, r *region.Region) {
 	}, nil); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the region has all signing keys", func() bool {
+	wait.Until(t, "the region has all signing keys", func() bool {
 		return strings.Contains(fetchBody(t.Context(), t, r, r.Nodes[0].URL+"/oidc/jwks"), `"RS256"`)
 	})
 }
@@ -63,7 +64,7 @@ func addRSAApplication(t *testing.T, r *region.Region) {
 func awaitStableDigest(t *testing.T, r *region.Region) (seq uint64, text string) {
 	t.Helper()
 	since := time.Now()
-	eventually(t, "the region is idle", func() bool {
+	wait.Until(t, "the region is idle", func() bool {
 		now, changed := awaitDigest(t, r)
 		if now != seq || changed != text {
 			seq, text, since = now, changed, time.Now()
@@ -109,7 +110,7 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 		}
 		return found
 	}
-	eventually(t, "the first backup exists", func() bool { return len(backups()) == 1 })
+	wait.Until(t, "the first backup exists", func() bool { return len(backups()) == 1 })
 	if err := region.RunBinary(t.Context(), binary, "backup", "verify", backups()[0], "--keyring",
 		r.PKIFile("keyring.json")); err != nil {
 		t.Error(err)
@@ -122,10 +123,10 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 		leader, _ := findRoles(t, r)
 		return hasVerified(leader)
 	}
-	eventually(t, "the leader has verified the backup", leaderHasVerified)
+	wait.Until(t, "the leader has verified the backup", leaderHasVerified)
 	leader, _ := findRoles(t, r)
 	transferLeadership(t, r, leader)
-	eventually(t, "the new leader has verified the backup", leaderHasVerified)
+	wait.Until(t, "the new leader has verified the backup", leaderHasVerified)
 	if found := backups(); len(found) != 1 {
 		t.Errorf("got backups %q within one hour, want exactly one", found)
 	}
@@ -197,7 +198,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	if err := r.StartNodes(t.Context(), r.Nodes[0]); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "all nodes are voters again", func() bool { return countVoters(t, r, r.Nodes[0]) == 3 })
+	wait.Until(t, "all nodes are voters again", func() bool { return countVoters(t, r, r.Nodes[0]) == 3 })
 
 	if gotSeq, after := awaitDigest(t, r); after != before || gotSeq != seq {
 		t.Errorf("digest %s at seq %d after the restore, want %s at %d", after, gotSeq, before, seq)
@@ -240,7 +241,7 @@ func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 	if n := len(listMembers(t, r, r.Nodes[1])); n != 2 {
 		t.Errorf("%d members are left", n)
 	}
-	eventually(t, "the removed node is not ready", func() bool { return !removed.IsReady(t.Context()) })
+	wait.Until(t, "the removed node is not ready", func() bool { return !removed.IsReady(t.Context()) })
 	if err := r.Nodes[1].Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -257,14 +258,14 @@ func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A write waits only five seconds for a leader, which may not be enough to start a node and hold an election.
-	eventually(t, "the two voters have a leader", func() bool { return r.Nodes[1].IsReady(t.Context()) && r.Nodes[2].IsReady(t.Context()) })
+	wait.Until(t, "the two voters have a leader", func() bool { return r.Nodes[1].IsReady(t.Context()) && r.Nodes[2].IsReady(t.Context()) })
 	if err := runCLI(t, r, r.Nodes[2], "member", "allow", removed.Name); err != nil {
 		t.Fatal(err)
 	}
 	if err := r.StartNodes(t.Context(), removed); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the node is a voter again", func() bool { return countVoters(t, r, r.Nodes[1]) == 3 })
+	wait.Until(t, "the node is a voter again", func() bool { return countVoters(t, r, r.Nodes[1]) == 3 })
 	if status, _ := f.callSCIM(t, removed, http.MethodGet, "/Users", nil); status != http.StatusOK {
 		t.Errorf("%s returned status %d", removed.Name, status)
 	}

@@ -16,6 +16,7 @@ import (
 	"domicile/admin/backup/backuptest"
 	"domicile/cmd/domicile/node/config"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // regionWithBucket is a region that backs up to a bucket.
@@ -79,7 +80,7 @@ func (r regionWithBucket) checkObjectsUnchanged(before map[string][]byte) {
 func (r regionWithBucket) awaitMetric(sample string) {
 	r.t.Helper()
 	pattern := regexp.MustCompile(`(?m)^` + sample + `$`)
-	eventually(r.t, sample, func() bool {
+	wait.Until(r.t, sample, func() bool {
 		leader, err := r.AwaitLeader(r.t.Context())
 		return err == nil && pattern.MatchString(fetchBody(r.t.Context(), r.t, r.Region, leader.Ops+"/metrics"))
 	})
@@ -115,7 +116,7 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	before, backups := r.bucket.Objects(), r.listBackups()
 	newest := backups[len(backups)-1]
 	for _, node := range r.Nodes {
-		eventually(t, "the log names the backup to restore", func() bool {
+		wait.Until(t, "the log names the backup to restore", func() bool {
 			log, err := os.ReadFile(node.LogFile())
 			return err == nil && strings.Contains(string(log), "the newest is "+path.Base(newest)) &&
 				strings.Contains(string(log), "domicile restore --config FILE --from latest")
@@ -155,7 +156,7 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	r.awaitMetric(`domicile_backup_blocked\{reason="earlier_backups"\S* 1`)
 	for _, node := range r.Nodes {
 		r.requireError(runCLI(t, r.Region, node, "backup", "now"), old)
-		eventually(t, "every node shows the leader's warning", func() bool {
+		wait.Until(t, "every node shows the leader's warning", func() bool {
 			_, last, err := region.SendJSONRequest(t.Context(), r.Client, http.MethodGet, node.URL+"/api/v1/backup/last",
 				r.Operator, "", nil)
 			return err == nil && strings.Contains(string(last), `"code":"earlier_backups"`)

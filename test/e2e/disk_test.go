@@ -14,6 +14,7 @@ import (
 
 	"domicile/cluster"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // If the leader's disk fails to sync a write, the leader must exit without acknowledging the write, and the other nodes
@@ -50,7 +51,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 			}
 		})
 	}
-	exit, err := leader.Wait(patience)
+	exit, err := leader.Wait(wait.Timeout)
 	writers.Wait()
 	if failed, ok := errors.AsType[*exec.ExitError](exit); err != nil || !ok || failed.ExitCode() != cluster.ExitStalled {
 		t.Fatalf("the node exited with %v, %v; want exit status %d", exit, err, cluster.ExitStalled)
@@ -83,7 +84,7 @@ func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 		"domicile_raft_boltdb_freelist_bytes", "domicile_raft_boltdb_free_page_bytes", "domicile_storage_log_free_page_bytes",
 	} {
 		positive := regexp.MustCompile(`(?m)^` + name + ` [1-9]`)
-		eventually(t, name+" is above 0", func() bool {
+		wait.Until(t, name+" is above 0", func() bool {
 			return positive.MatchString(fetchBody(t.Context(), t, r, r.Nodes[0].Ops+"/metrics"))
 		})
 	}
@@ -147,7 +148,7 @@ func TestRestore_recoversRegionFromSurvivingDisk(t *testing.T) {
 	if err := r.StartNodes(t.Context(), r.Nodes[0], r.Nodes[2]); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "all nodes are voters again", func() bool { return countVoters(t, r, survivor) == 3 })
+	wait.Until(t, "all nodes are voters again", func() bool { return countVoters(t, r, survivor) == 3 })
 	if err := survivor.Kill(); err != nil { // the other nodes must have all the data by now
 		t.Fatal(err)
 	}

@@ -27,6 +27,7 @@ import (
 	"domicile/internal/seal"
 	"domicile/mail/mailtest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // doctorFixture is a region behind a load balancer with TLS, with a mail server and a backup location.
@@ -85,7 +86,7 @@ func writeRecoveryFile(t *testing.T, r *region.Region, url string) string {
 	mustSucceed(t, err)
 	defer dir.Close()
 	var d api.Diagnostics
-	eventually(t, "the region has a founding time", func() bool {
+	wait.Until(t, "the region has a founding time", func() bool {
 		return r.CallAdmin(t.Context(), r.Nodes[0], http.MethodGet, "/diagnostics", nil, &d) == nil && d.Founded != nil
 	})
 	mustSucceed(t, dir.RecordFounding(bundle.Founding{Founded: d.Founded.UnixMicro()}))
@@ -215,7 +216,7 @@ func TestDoctor_findsNodeThatWasLeftBehind(t *testing.T) {
 	staged, err := next.WithActiveKey(ring.ActiveID())
 	mustSucceed(t, err)
 	awaitKey := func(loaded, active int) {
-		eventually(t, "the nodes load the keyring", func() bool {
+		wait.Until(t, "the nodes load the keyring", func() bool {
 			var status api.Keyring
 			return p.CallAdmin(t.Context(), p.Nodes[0], http.MethodGet, "/keyring", nil, &status) == nil &&
 				slices.ContainsFunc(status.Keys, func(k api.SealingKey) bool {
@@ -289,7 +290,7 @@ func checkDiagnosticsOperation(t *testing.T, p *doctorFixture) {
 		})
 	}
 	requests.Wait()
-	eventually(t, "a node reports a verified backup", func() bool {
+	wait.Until(t, "a node reports a verified backup", func() bool {
 		var d api.Diagnostics
 		mustSucceed(t, p.CallAdmin(t.Context(), node, http.MethodGet, "/diagnostics", nil, &d))
 		return slices.ContainsFunc(d.Nodes, func(n api.NodeDiagnostics) bool { return n.BackupVerified != nil })

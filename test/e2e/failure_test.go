@@ -13,6 +13,7 @@ import (
 
 	"domicile/cmd/domicile/node/config"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // A write sent to any node is immediately visible on every node. It survives both a leader failure and a restart of all
@@ -149,7 +150,7 @@ func TestForeignNodes_areRejected(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = stray.Close() })
-		eventually(t, "the log names the other cluster", func() bool {
+		wait.Until(t, "the log names the other cluster", func() bool {
 			raw, err := os.ReadFile(node.LogFile())
 			return err == nil && strings.Contains(string(raw), "cluster")
 		})
@@ -167,7 +168,7 @@ func requireStartFailure(t *testing.T, node *region.Node, want string) {
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if exit, err := node.Wait(patience); err != nil || exit == nil {
+	if exit, err := node.Wait(wait.Timeout); err != nil || exit == nil {
 		t.Fatalf("the node exited with %v, %v; want a failure", exit, err)
 	}
 	raw, err := os.ReadFile(node.LogFile())

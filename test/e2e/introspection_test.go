@@ -14,6 +14,7 @@ import (
 
 	"domicile/oidc/oidctest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 const invoicesAPI = "https://invoices.example"
@@ -92,7 +93,7 @@ func (f *apiFixture) testIsolatedNode(t *testing.T, bystander tokenHolder, leave
 	}
 	revoke("the machine client's revocation", machine, func() error { return f.revokeMachine(t.Context(), follower, machine.id) })
 	revoke("the deactivation", leaver, func() error { return f.patchActive(t.Context(), leader, leaver.id, false) })
-	eventually(t, "the deactivation is applied", func() bool { return f.introspect(follower, leaver.tokens[0]) == tokenInactive })
+	wait.Until(t, "the deactivation is applied", func() bool { return f.introspect(follower, leaver.tokens[0]) == tokenInactive })
 	// An identity provider retries a slow request. The retry changes nothing, but the isolated node still admits the user.
 	requireActiveUntilCutoff(leaver.tokens)
 	for _, node := range []*region.Node{leader, follower} {
@@ -113,7 +114,7 @@ func (f *apiFixture) testIsolatedNode(t *testing.T, bystander tokenHolder, leave
 
 	f.Reconnect(isolated)
 	// One answer does not prove that the node is back. Its first confirmation may have begun almost a cutoff ago.
-	eventually(t, "the isolated node has caught up", func() bool { return isolated.IsReady(t.Context()) })
+	wait.Until(t, "the isolated node has caught up", func() bool { return isolated.IsReady(t.Context()) })
 	f.requireResult(t, f.Nodes, tokenActive, append(newcomers, bystander.tokens...)...)
 	f.requireResult(t, f.Nodes, tokenInactive, append(machine.tokens, leaver.tokens...)...)
 }
@@ -248,7 +249,7 @@ func (f *apiFixture) requireResult(t *testing.T, nodes []*region.Node, want stri
 	for i := range results {
 		node, token := nodes[i/len(tokens)], tokens[i%len(tokens)]
 		group.Go(func() {
-			for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+			for deadline := time.Now().Add(wait.Timeout); ; time.Sleep(100 * time.Millisecond) {
 				results[i] = f.introspect(node, token)
 				if results[i] == want || results[i] != nodeUnavailable || !f.hasLostLeader(t.Context(), node) ||
 					time.Now().After(deadline) {

@@ -14,6 +14,7 @@ import (
 
 	"domicile/cmd/domicile/node/config"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // growFromFirstNode makes the first node found the region alone, as the only seed of all nodes.
@@ -50,7 +51,7 @@ func TestJoin_halfJoinedNodeRestartsItselfWithTheRestoredData(t *testing.T) {
 
 	mustSucceed(t, region.RunBinary(t.Context(), binary, "restore", "--config", r.Nodes[0].ConfigFile(), "--backup", backup))
 	mustSucceed(t, r.StartNodes(t.Context(), r.Nodes...))
-	eventually(t, "all nodes are voters", func() bool { return countVoters(t, r, forgotten) == 3 })
+	wait.Until(t, "all nodes are voters", func() bool { return countVoters(t, r, forgotten) == 3 })
 	for id, want := range map[string]int{kept: http.StatusOK, lost: http.StatusNotFound} {
 		if status, _ := f.callSCIM(t, forgotten, http.MethodGet, "/Users/"+id, nil); status != want {
 			t.Errorf("user %s has status %d, want %d", id, status, want)
@@ -72,7 +73,7 @@ func TestJoin_firstNodeRejoinsAfterLosingItsDisk(t *testing.T) {
 	ada := f.provisionUser(t, first, newIdPUser("ada", "Ada"))
 	backup := filepath.Join(t.TempDir(), "us.backup")
 	mustSucceed(t, runCLI(t, r, first, "backup", "create", "--out", backup))
-	eventually(t, "all nodes are voters", func() bool { return countVoters(t, r, r.Nodes[1]) == 3 && countVoters(t, r, r.Nodes[2]) == 3 })
+	wait.Until(t, "all nodes are voters", func() bool { return countVoters(t, r, r.Nodes[1]) == 3 && countVoters(t, r, r.Nodes[2]) == 3 })
 	mustSucceed(t, errors.Join(first.Kill(), os.RemoveAll(first.DataDir())))
 
 	err := region.RunBinary(t.Context(), binary, "restore", "--config", first.ConfigFile(), "--backup", backup)

@@ -16,6 +16,7 @@ import (
 	"domicile/internal/api"
 	"domicile/internal/seal"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 func mustSucceed(t *testing.T, err error) {
@@ -82,7 +83,7 @@ func countInLog(node *region.Node, text string) int {
 
 func waitForLog(t *testing.T, node *region.Node, text string) {
 	t.Helper()
-	eventually(t, node.Name+" logs "+text, func() bool { return countInLog(node, text) > 0 })
+	wait.Until(t, node.Name+" logs "+text, func() bool { return countInLog(node, text) > 0 })
 }
 
 // This test rotates the certificate authority as docs/operations.md describes, without stopping any node.
@@ -107,7 +108,7 @@ func TestRotateAuthority_checksRunningNodes(t *testing.T) {
 	}
 	renew(f.Nodes[0])
 	renew(f.Nodes[1])
-	eventually(t, "the error names the node that was not renewed", func() bool {
+	wait.Until(t, "the error names the node that was not renewed", func() bool {
 		err := finish()
 		if err == nil {
 			t.Fatal("the old CA was dropped while us-3 needs it")
@@ -115,10 +116,10 @@ func TestRotateAuthority_checksRunningNodes(t *testing.T) {
 		return strings.Contains(err.Error(), "us-3 has a certificate from CA") && !strings.Contains(err.Error(), "us-2")
 	})
 	renew(f.Nodes[2])
-	eventually(t, "the old CA is dropped", func() bool { return finish() == nil })
+	wait.Until(t, "the old CA is dropped", func() bool { return finish() == nil })
 	mustSucceed(t, runPKI(t, f.Region, "rotate-ca", "--finish")) // works without contacting the region
 	copyPKIFile(t, f.Region, "ca.pem", f.Nodes...)
-	eventually(t, "connections under the old CA are closed", func() bool {
+	wait.Until(t, "connections under the old CA are closed", func() bool {
 		return slices.ContainsFunc(f.Nodes, func(node *region.Node) bool {
 			return countInLog(node, "closed a peer connection") > 0
 		})
@@ -139,7 +140,7 @@ func TestRevokedNode_reportsRevocation(t *testing.T) {
 	revoked := r.Nodes[2]
 	waitForReason := func(reason string) {
 		t.Helper()
-		eventually(t, "/readyz says "+reason, func() bool {
+		wait.Until(t, "/readyz says "+reason, func() bool {
 			response, err := r.Client.Get(revoked.Ops + "/readyz")
 			mustSucceed(t, err)
 			defer response.Body.Close()
@@ -192,7 +193,7 @@ func TestRotateKeyring_worksWithoutRestart(t *testing.T) {
 	}
 	waitForKey := func(id, what string, matches func(api.SealingKey) bool) {
 		t.Helper()
-		eventually(t, what, func() bool {
+		wait.Until(t, what, func() bool {
 			var status api.Keyring
 			mustSucceed(t, f.CallAdmin(t.Context(), f.Nodes[0], http.MethodGet, "/keyring", nil, &status))
 			i := slices.IndexFunc(status.Keys, func(key api.SealingKey) bool { return key.ID == id })

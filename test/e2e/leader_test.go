@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // On a busy machine, a leader can miss its heartbeats and be replaced at any time. These functions allow for that.
@@ -15,7 +16,7 @@ import (
 // findRoles returns the leader and the other nodes. It asks only once, because two answers could contradict each other.
 func findRoles(t *testing.T, r *region.Region) (leader *region.Node, followers []*region.Node) {
 	t.Helper()
-	eventually(t, "the region has a leader", func() bool {
+	wait.Until(t, "the region has a leader", func() bool {
 		leader, _ = r.AwaitLeader(t.Context())
 		return leader != nil
 	})
@@ -42,7 +43,7 @@ func transferLeadership(t *testing.T, r *region.Region, at *region.Node) *region
 
 func fetchTerm(t *testing.T, node *region.Node) (term uint64) {
 	t.Helper()
-	eventually(t, node.Name+" reports its term", func() bool {
+	wait.Until(t, node.Name+" reports its term", func() bool {
 		status, err := node.FetchStatus(t.Context())
 		term = status.Term
 		return err == nil

@@ -15,6 +15,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/oidc/oidctest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // binary is built once for all tests.
@@ -31,7 +32,7 @@ func startRegion(t *testing.T, change func(*region.Options)) *region.Region {
 		change(&o)
 	}
 	r := region.New(t, o)
-	eventually(t, "the ledger is at the current level", func() bool { return r.AwaitLevel(t.Context(), command.MaxLevel) == nil })
+	wait.Until(t, "the ledger is at the current level", func() bool { return r.AwaitLevel(t.Context(), command.MaxLevel) == nil })
 	return r
 }
 
@@ -85,7 +86,7 @@ func (f *fixture) callSCIM(t *testing.T, node *region.Node, method, path string,
 	var status int
 	var raw []byte
 	var err error
-	eventually(t, node.Name+" has a leader", func() bool {
+	wait.Until(t, node.Name+" has a leader", func() bool {
 		status, raw, err = region.SendJSONRequest(t.Context(), f.Client, method, f.org.SCIMBaseURL(node)+path, f.org.Token,
 			"application/scim+json", body)
 		return method != http.MethodGet || status != http.StatusServiceUnavailable || !f.hasLostLeader(t.Context(), node)
@@ -124,7 +125,7 @@ func (f *fixture) setUserActive(t *testing.T, node *region.Node, id string, acti
 // patchActive activates or deactivates a user, and can be called from any goroutine.
 // Like an identity provider, it retries after a 503, which the node returns if an election takes longer than a write may wait.
 func (f *fixture) patchActive(ctx context.Context, node *region.Node, id string, active bool) error {
-	for deadline := time.Now().Add(patience); ; time.Sleep(time.Second) {
+	for deadline := time.Now().Add(wait.Timeout); ; time.Sleep(time.Second) {
 		status, body, err := region.SendJSONRequest(ctx, f.Client, http.MethodPatch, f.org.SCIMBaseURL(node)+"/Users/"+id,
 			f.org.Token, "application/scim+json", map[string]any{
 				"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
@@ -186,20 +187,4 @@ func (r rerouteTransport) RoundTrip(request *http.Request) (*http.Response, erro
 		request.URL = &url.URL{Scheme: "http", Host: r.to, Path: request.URL.Path, RawQuery: request.URL.RawQuery}
 	}
 	return http.DefaultTransport.RoundTrip(request)
-}
-
-// patience is how long a test waits for a condition. It is shorter than the minute after which a node repeats its background
-// jobs, so a job that should run at once cannot pass with its second run.
-const patience = 45 * time.Second
-
-// eventually polls until the condition is true. It fails the test if that takes longer than patience.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out after %s waiting until: %s", patience, what)
-		}
-		time.Sleep(25 * time.Millisecond)
-	}
 }

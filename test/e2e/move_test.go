@@ -9,6 +9,7 @@ import (
 
 	"domicile/internal/api"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // After an organization moves between two clusters of a region, its SCIM token and client secret must still work. Its
@@ -35,7 +36,7 @@ func TestMove_keepsCredentialsAndWebhook(t *testing.T) {
 			if got != want {
 				t.Errorf("the webhook got %q, want %s", got, want)
 			}
-		case <-time.After(patience):
+		case <-time.After(wait.Timeout):
 			t.Fatalf("the webhook got no %s", want)
 		}
 	}

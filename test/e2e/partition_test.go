@@ -11,6 +11,7 @@ import (
 
 	"domicile/oidc/oidctest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // cutoff is how long a node may keep serving from its local state after its last contact with the other nodes.
@@ -90,7 +91,7 @@ func (p *partitionScenario) run(t *testing.T, leaverID string, newcomer oidctest
 		p.awaitSessionStatus(t, node, p.activeSession, http.StatusOK)
 		p.awaitSessionStatus(t, node, fresh, http.StatusOK)
 		p.awaitSessionStatus(t, node, p.endedSession, http.StatusUnauthorized)
-		eventually(t, node.Name+" accepts the new token", func() bool {
+		wait.Until(t, node.Name+" accepts the new token", func() bool {
 			status, _, err := region.SendJSONRequest(t.Context(), p.Client, http.MethodGet,
 				p.org.SCIMBaseURL(node)+"/Users/"+leaverID,
 				created.Token, "", nil)
@@ -102,7 +103,7 @@ func (p *partitionScenario) run(t *testing.T, leaverID string, newcomer oidctest
 // awaitSessionStatus waits until a node responds to a session request with the expected status.
 func (p *partitionScenario) awaitSessionStatus(t *testing.T, node *region.Node, cookies []*http.Cookie, want int) {
 	t.Helper()
-	eventually(t, node.Name+" returns the expected session status", func() bool {
+	wait.Until(t, node.Name+" returns the expected session status", func() bool {
 		resp := p.getWithCookies(t, node, "/api/v1/session", cookies)
 		if resp != nil && resp.StatusCode != want && resp.StatusCode != http.StatusServiceUnavailable {
 			t.Fatalf("%s returned status %d for a session, want %d or 503", node.Name, resp.StatusCode, want)

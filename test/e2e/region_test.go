@@ -18,6 +18,7 @@ import (
 	"domicile/mail/mailtest"
 	"domicile/test/port"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // A region that is restored from a backup, as in a disaster recovery drill, must not send anything until an operator
@@ -93,7 +94,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	if err := runCLI(t, r, node, "quiet", "end", "--yes"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the pending email is sent", func() bool { return len(sink.Messages()) == 1 })
+	wait.Until(t, "the pending email is sent", func() bool { return len(sink.Messages()) == 1 })
 	if after := quiet(); after.Since != nil {
 		t.Errorf("the region is still quiet: %+v", after)
 	}
@@ -131,7 +132,7 @@ func TestNodeRemoval_causesNoErrorsUnderLoad(t *testing.T) {
 	if err := runCLI(t, r, r.Nodes[0], "member", "remove", leaving.Name); err != nil {
 		t.Error(err)
 	}
-	eventually(t, "the removed node is not ready", func() bool { return !leaving.IsReady(t.Context()) })
+	wait.Until(t, "the removed node is not ready", func() bool { return !leaving.IsReady(t.Context()) })
 	time.Sleep(time.Second) // time for the load balancer's next health check
 	close(stop)
 	if err := leaving.Stop(); err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // SIGHUP does not stop a node. The node reloads its files and logs what changed.
@@ -23,7 +24,7 @@ func TestSIGHUP_reloadsConfiguration(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = `"msg":"reloaded the configuration","changed":["operator_token_file"],"needs_restart":[]`
-	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Timeout); ; time.Sleep(20 * time.Millisecond) {
 		log, err := os.ReadFile(node.LogFile())
 		if err != nil {
 			t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"domicile/internal/saml/samltest"
 	"domicile/oidc/oidctest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // The leader creates the connection and starts the sign-in. It is killed just before the browser posts the response, which
@@ -73,7 +74,7 @@ func TestSAML_signInSurvivesKilledLeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, node := range r.Nodes {
-		eventually(t, "the session is accepted at "+node.Name, func() bool {
+		wait.Until(t, "the session is accepted at "+node.Name, func() bool {
 			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusOK
 		})

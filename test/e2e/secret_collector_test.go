@@ -16,6 +16,7 @@ import (
 	"domicile/oidc/local/localtest"
 	"domicile/oidc/oidctest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // mailbox is a mail server that stores the emails it receives.
@@ -42,7 +43,7 @@ func newMailbox(t *testing.T) *mailbox {
 func (m *mailbox) awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	found := ""
-	eventually(t, "an email to "+to, func() bool {
+	wait.Until(t, "an email to "+to, func() bool {
 		for _, email := range m.Messages() {
 			if match := pattern.FindStringSubmatch(email.Body); match != nil && strings.Join(email.To, " ") == to {
 				found = match[1]
@@ -186,7 +187,7 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 		t.Fatalf("%+v, %v", app, err)
 	}
 	c.record("application's secret", app.Secret)
-	eventually(t, "the region has a signing key", func() bool {
+	wait.Until(t, "the region has a signing key", func() bool {
 		return strings.Contains(fetchBody(t.Context(), t, c.Region, c.Nodes[0].URL+"/oidc/jwks"), `"kid"`)
 	})
 	_, text := c.requestPage(t, browser, "/oidc/authorize?"+url.Values{

@@ -10,6 +10,7 @@ import (
 
 	"domicile/oidc/oidctest"
 	"domicile/test/region"
+	"domicile/test/wait"
 )
 
 // A sign-in can start on one node and finish on another. Every node accepts the session, and rejects it once the user
@@ -27,7 +28,7 @@ func TestSignIn_worksAcrossNodes(t *testing.T) {
 		t.Fatalf("the sign-in ended with status %d", resp.StatusCode)
 	}
 	for _, node := range r.Nodes {
-		eventually(t, "the session is accepted at "+node.Name, func() bool {
+		wait.Until(t, "the session is accepted at "+node.Name, func() bool {
 			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusOK
 		})
@@ -39,7 +40,7 @@ func TestSignIn_worksAcrossNodes(t *testing.T) {
 
 	f.setUserActive(t, r.Nodes[2], id, false)
 	for _, node := range r.Nodes {
-		eventually(t, "the session is rejected at "+node.Name, func() bool {
+		wait.Until(t, "the session is rejected at "+node.Name, func() bool {
 			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusUnauthorized
 		})
@@ -66,7 +67,7 @@ func TestSignIn_worksAcrossNodes(t *testing.T) {
 	if match == nil {
 		t.Fatalf("the page has no reference code:\n%s", page)
 	}
-	eventually(t, "the reference is in the sign-in log", func() bool {
+	wait.Until(t, "the reference is in the sign-in log", func() bool {
 		rows := f.listSignIns(t, r.Nodes[2], "reference="+string(match[1]))
 		return len(rows) == 1 && rows[0]["reason"] == "not_provisioned" && rows[0]["address"] != ""
 	})
@@ -121,7 +122,7 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 			t.Fatalf("%s: status %d", email, resp.StatusCode)
 		}
 	}
-	eventually(t, "the failed attempt is in the sign-in log", func() bool {
+	wait.Until(t, "the failed attempt is in the sign-in log", func() bool {
 		rows := f.listSignIns(t, r.Nodes[0], "")
 		return len(rows) == 1 && rows[0]["way"] == "break_glass" && rows[0]["reason"] == "recovery_wrong" &&
 			rows[0]["email"] == "glass@acme.example"
@@ -142,7 +143,7 @@ func TestUserDeletion_endsSessions(t *testing.T) {
 		t.Fatalf("delete: status %d: %v", status, resp)
 	}
 	for _, node := range r.Nodes {
-		eventually(t, "the session is rejected at "+node.Name, func() bool {
+		wait.Until(t, "the session is rejected at "+node.Name, func() bool {
 			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusUnauthorized
 		})

@@ -16,6 +16,7 @@ import (
 	"domicile/cmd/domicile/node/config"
 	"domicile/internal/api"
 	"domicile/internal/egress"
+	"domicile/test/wait"
 )
 
 // newNodeWithSharedVolume returns a test node whose data and backups are on the same volume. It uses /dev/shm, which is
@@ -69,7 +70,7 @@ func TestBackup_warnsIfStoredOnDataVolume(t *testing.T) {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
 	n, log := tn.serve()
-	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Timeout); ; time.Sleep(10 * time.Millisecond) {
 		files, _ := filepath.Glob(filepath.Join(n.cfg.Backup.To, "*.backup"))
 		if len(files) > 0 && strings.Contains(log.String(), "same volume") &&
 			slices.Contains(n.backups.warnings(), api.BackupOnDataVolume) {

@@ -4,7 +4,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"testing"
-	"time"
+
+	"domicile/test/wait"
 )
 
 func TestDelayFirstGC_limitsGarbageAndRestoresSettings(t *testing.T) {
@@ -22,9 +23,5 @@ func TestDelayFirstGC_limitsGarbageAndRestoresSettings(t *testing.T) {
 	for range 300 {
 		runtime.KeepAlive(make([]byte, 1<<20))
 	}
-	for deadline := time.Now().Add(patience); read("/gc/gogc:percent") != servingGCPercent; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("GOGC is still %d", read("/gc/gogc:percent"))
-		}
-	}
+	wait.Until(t, "GOGC has its value for serving", func() bool { return read("/gc/gogc:percent") == servingGCPercent })
 }

@@ -11,6 +11,7 @@ import (
 
 	"domicile/internal/api"
 	"domicile/internal/seal"
+	"domicile/test/wait"
 )
 
 // serveWithReload is like serve, but also starts the reload goroutine. The returned function simulates SIGHUP.
@@ -31,7 +32,7 @@ func (tn *testNode) serveWithReload() (*node, *logBuffer, func()) {
 
 func waitForLog(t *testing.T, log *logBuffer, text string) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !strings.Contains(log.String(), text); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Timeout); !strings.Contains(log.String(), text); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("the log lacks %q:\n%s", text, log)
 		}

@@ -36,12 +36,10 @@ import (
 	"domicile/internal/seal"
 	"domicile/internal/telemetry"
 	"domicile/test/port"
+	"domicile/test/wait"
 )
 
 const operatorToken = "made-up-operator-token"
-
-// patience is how long a test waits for a condition. It only ends a test that has failed.
-const patience = time.Minute
 
 func TestMain(m *testing.M) {
 	// A new node listens for three seconds before it founds a region, so several tests share a core.
@@ -219,7 +217,7 @@ func (tn *testNode) getOpsEndpoint(path string) (int, string) {
 // awaitReady waits until /readyz succeeds, and returns its text.
 func (tn *testNode) awaitReady() string {
 	tn.t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Timeout); ; time.Sleep(20 * time.Millisecond) {
 		status, text := tn.getOpsEndpoint("/readyz")
 		if status == http.StatusOK {
 			return text
@@ -282,7 +280,7 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 			}
 			corrupt(tn)
 			_, checkErr := Check(t.Context(), tn.configPath())
-			ctx, stop := context.WithTimeout(t.Context(), patience)
+			ctx, stop := context.WithTimeout(t.Context(), wait.Timeout)
 			defer stop()
 			serveErr := Serve(ctx, tn.configPath())
 			if checkErr == nil || serveErr == nil || ctx.Err() != nil {
@@ -407,14 +405,10 @@ func TestRun_shutdownEndsLongPollsAndStreams(t *testing.T) {
 				results <- err
 			}()
 		}
-		for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
-			if _, metrics := tn.getOpsEndpoint("/metrics"); twoRequestsInFlight.MatchString(metrics) {
-				return
-			}
-			if time.Now().After(deadline) {
-				t.Fatal("the requests did not arrive")
-			}
-		}
+		wait.Until(t, "both requests have arrived", func() bool {
+			_, metrics := tn.getOpsEndpoint("/metrics")
+			return twoRequestsInFlight.MatchString(metrics)
+		})
 	})
 	if time.Now().After(pollTimeout) {
 		t.Error("the node stopped only after the long poll had timed out")
