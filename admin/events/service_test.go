@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"domicile/admin/admintest"
@@ -161,5 +162,25 @@ func FuzzParseCursor(f *testing.F) {
 		if err == nil && text != "" && events.FormatCursor(pos) != cursor {
 			t.Errorf("%q is read as %+v, which is %q", text, pos, events.FormatCursor(pos))
 		}
+	})
+}
+
+func TestReadAfter_returnsAsSoonAsEventOccurs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := admintest.NewLedger(t)
+		l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
+		s, call := events.New(l), api.Call{Organization: acme}
+		earlier, err := s.ReadAfter(t.Context(), call, directory.EventPosition{}, events.ReadOptions{Size: 100})
+		if err != nil {
+			t.Fatal(err)
+		}
+		const untilEvent = 2500 * time.Millisecond
+		time.AfterFunc(untilEvent, func() { createUser(l, "ada") })
+		start := time.Now()
+		page, err := s.ReadAfter(t.Context(), call, earlier.Next, events.ReadOptions{Size: 100, Wait: 20 * time.Second})
+		if delay := time.Since(start) - untilEvent; err != nil || len(page.Events) == 0 || delay > 50*time.Millisecond {
+			t.Errorf("got %d events %v after the change, %v", len(page.Events), delay, err)
+		}
+		time.Sleep(2 * time.Second) // The service stops watching the ledger.
 	})
 }

@@ -60,12 +60,16 @@ func TestNameservers_failOverToNextServer(t *testing.T) {
 			if dials.Load() != 1 {
 				t.Errorf("the Go resolver made %d attempts", dials.Load())
 			}
-			if next := servers.orderedServers()[0]; next.String() != second.Address && mode == dnstest.Silent {
-				t.Error("the silent server is still queried first")
+			if mode == dnstest.Silent {
+				servers.delay = time.Hour // A slow response from the second server must not cause a query to the first.
 			}
+			queriesBefore := first.QueryCount("udp")
 			records, err := r.LookupTXT(t.Context(), testHostname+".")
 			if err != nil || len(records) != 2 || len(records[1]) != 300 {
 				t.Errorf("%v, %v", records, err)
+			}
+			if extra := first.QueryCount("udp") - queriesBefore; extra != 0 && mode == dnstest.Silent {
+				t.Errorf("the silent server got %d more queries, want 0", extra)
 			}
 		})
 	}

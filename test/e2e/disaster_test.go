@@ -80,7 +80,7 @@ func (r regionWithBucket) checkObjectsUnchanged(before map[string][]byte) {
 func (r regionWithBucket) awaitMetric(sample string) {
 	r.t.Helper()
 	pattern := regexp.MustCompile(`(?m)^` + sample + `$`)
-	wait.Until(r.t, sample, func() bool {
+	wait.Until(r.t, "the leader exports "+sample, func() bool {
 		leader, err := r.AwaitLeader(r.t.Context())
 		return err == nil && pattern.MatchString(fetchBody(r.t.Context(), r.t, r.Region, leader.Ops+"/metrics"))
 	})

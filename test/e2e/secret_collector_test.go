@@ -43,7 +43,7 @@ func newMailbox(t *testing.T) *mailbox {
 func (m *mailbox) awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	found := ""
-	wait.Until(t, "an email to "+to, func() bool {
+	wait.Until(t, "an email to "+to+" arrives", func() bool {
 		for _, email := range m.Messages() {
 			if match := pattern.FindStringSubmatch(email.Body); match != nil && strings.Join(email.To, " ") == to {
 				found = match[1]

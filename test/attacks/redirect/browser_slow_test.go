@@ -17,12 +17,12 @@ import (
 // TestOrigin_matchesChromium compares Origin with Chromium for every URL in the corpus. If Chromium cannot parse a URL,
 // Origin is allowed to be more cautious and report a foreign origin.
 func TestOrigin_matchesChromium(t *testing.T) {
-	path, err := exec.LookPath("chromium")
+	path, err := exec.LookPath("chromium-headless-shell")
 	if err != nil {
-		t.Fatalf("this test needs Debian's chromium (make browser installs it): %v", err)
+		t.Fatalf("this test needs Debian's chromium-headless-shell (make test installs it): %v", err)
 	}
 	allocator, cancel := chromedp.NewExecAllocator(t.Context(), append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.UserDataDir(t.TempDir()))...)
+		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU)...)
 	t.Cleanup(cancel)
 	browser, cancel := chromedp.NewContext(allocator)
 	t.Cleanup(cancel)
