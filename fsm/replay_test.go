@@ -192,7 +192,7 @@ var replays = []replay{
 		"raise_level_15", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "open_session_9",
 		"open_session_10", "put_connection_7", "put_request_8", "put_request_9", "delete_link_2", "delete_link_3",
 	}},
-	{"replay_16", false, []string{ // a test copy arrives
+	{"replay_16", true, []string{ // a test copy arrives
 		"raise_level_16", "stage_part", "arrive_3",
 	}},
 }

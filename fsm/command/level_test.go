@@ -67,7 +67,7 @@ var releasedLevels = struct {
 		4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet, 7: command.KindReseal,
 		8: command.KindRotateRefresh, 9: command.KindKeepNode, 10: command.KindFreezeOrganization,
 		11: command.KindRecordTestSignIn, 12: command.KindNoteRecovery, 13: command.KindNoteRecovery,
-		14: command.KindNoteRecovery, 15: command.KindNoteRecovery,
+		14: command.KindNoteRecovery, 15: command.KindNoteRecovery, 16: command.KindNoteRecovery,
 	},
 	[]string{
 		"command.AckWebhook Level6", "command.Arrive Level15", "command.CreateUser Level10", "command.CreateUser Level11",
