@@ -19,7 +19,7 @@ PREFIX ?= /usr/local
 DESTDIR ?=
 UNITS := domicile.service domicile-mirror.service
 # Slow tests live in these suites, or in files with the build tag slow. make test starts the suites first, because several mostly wait.
-SLOW_SUITES := test/e2e test/dev test/alerts test/simulate test/product/attacks test/product/identity test/product/saml
+SLOW_SUITES := test/e2e test/dev test/alerts test/simulate test/product/...
 ALL_TIERS := -tags=nomsgpack,slow
 STATICCHECK := $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
@@ -74,13 +74,17 @@ run: build ## run two regions, a demo identity provider and a mail sink locally 
 	$(BIN) dev $(ARGS)
 
 .PHONY: check
+# Linking would take half of the time, so the test binaries stay in bin/tests, where go test reuses those that are up to date. Their
+# names must differ, so a package whose name is taken goes into the next batch.
 # The quick tests get an empty PATH, so that none can come to depend on an installed program. go test itself passes if no test matches.
 check: export GOGC := 300
-check: PKG = $(filter-out $(if $(SLOW),,$(addprefix domicile/,$(SLOW_SUITES))),$(or $(TESTED),$(error go list has failed)))
+check: PKG = $(filter-out $(if $(SLOW),,$(addprefix domicile/,$(subst ...,%,$(SLOW_SUITES)))),$(or $(TESTED),$(error go list has failed)))
 check: TESTED = $(shell $(GO) list -buildvcs=false $(TIER) -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 check: TIER = $(if $(SLOW),$(ALL_TIERS))
 check: ## run the quick tests, which need only Go; PKG=./fsm RUN=Name runs one, and SLOW=1 lets it be a slow one
-	@set -o pipefail; $(GO) test $(or $(TIER),-short -exec 'env PATH=') -count=1 -vet=off -p 4 -run '$(subst ','\'',$(value RUN))' $(PKG) | \
+	@set -o pipefail; $(GO) list $(TIER) $(PKG) | \
+	  awk -F/ '{ n = ++seen[$$NF]; batch[n] = batch[n] " " $$0 } END { for (n = 1; n in batch; n++) print "-o bin/tests/" n "/" batch[n] }' | \
+	  xargs -r -L1 $(GO) test $(or $(TIER),-short -exec 'env PATH=') -count=1 -vet=off -p 4 -run '$(subst ','\'',$(value RUN))' | \
 	  awk '{ print; fflush() } /^(ok|FAIL)/ && !/no tests to run/ { ran = 1 } END { if (!ran) { print "no test matches; a slow test needs SLOW=1"; exit 1 } }'
 
 .PHONY: test
@@ -91,6 +95,7 @@ test: test-programs build lint ## run all tests: unit, architecture, and SCIM an
 
 .PHONY: race
 race: export CGO_ENABLED := 1
+race: export GOGC := 300
 # raft 1.8.0 reads a node's entry without locking while its address changes (updateLastAppended), so only make test runs that test.
 race: SKIP := TestMembership_survivesAddressChanges
 # These tests would take minutes here, so only make test runs them. Shorter tests cover their concurrent parts.
@@ -99,8 +104,8 @@ race: SKIP += TestImportArchive_reproducesOrganization TestPrepare_mappingChange
 race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded Test.*(Is|Was|Were|Not)Evicted.* TestRecover_withoutCopyKeepsMoreLeavers.*
 race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync
 race: ## test the concurrent packages with the race detector
-	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -skip '^($(subst $() ,|,$(SKIP)))$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
-	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages ./test/product/...
+	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -skip '^($(subst $() ,|,$(SKIP)))$$' ./cluster/... ./internal/seal ./internal/telemetry ./fsm/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
+	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages ./test/product/...
 
 .PHONY: lint
 lint: ## run gofmt, vet and staticcheck on every module

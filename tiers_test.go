@@ -19,7 +19,8 @@ func readSlowSuites(t *testing.T) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.Fields(string(regexp.MustCompile(`(?m)^SLOW_SUITES :=(.*)`).FindSubmatch(makefile)[1]))
+	patterns := regexp.MustCompile(`(?m)^SLOW_SUITES :=(.*)`).FindSubmatch(makefile)[1]
+	return strings.Fields(strings.ReplaceAll(string(patterns), "/...", ""))
 }
 
 func TestTiers_areSeparatedByWhereATestLives(t *testing.T) {
@@ -33,7 +34,7 @@ func TestTiers_areSeparatedByWhereATestLives(t *testing.T) {
 		if f.pkg != "test/tier" && f.path != "tiers_test.go" && bytes.Contains(f.text, []byte("testing.Short(")) {
 			c.reportViolation(f.tree.Name, "use tier.Count, which can choose the size of a test, but cannot skip it")
 		}
-		if !f.test || isTagged || slices.Contains(slowSuites, f.pkg) {
+		if !f.test || isTagged || slices.ContainsFunc(slowSuites, func(suite string) bool { return isPackageOrSubpackage(f.pkg, suite) }) {
 			continue
 		}
 		for _, spec := range f.tree.Imports {

@@ -11,7 +11,6 @@ import (
 
 	"domicile/admin/admintest"
 	"domicile/test/product/regiontest"
-	"domicile/test/tier"
 )
 
 const keysPath = "/api/v1/keys"
@@ -246,7 +245,6 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	if len(permissions) < 15 {
 		t.Fatalf("too few permissions: %v", permissions)
 	}
-	permissions = permissions[:tier.Count(4, len(permissions))]
 	paramPattern := regexp.MustCompile(`:[a-z]+`) // path parameters are replaced with an ID that does not exist
 	for _, permission := range permissions {
 		token := "Bearer " + env.MustDo(http.StatusCreated, regiontest.AdminRequest{

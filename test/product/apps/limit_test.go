@@ -10,7 +10,6 @@ import (
 
 	"domicile/oidc/apps"
 	"domicile/test/product/regiontest"
-	"domicile/test/tier"
 )
 
 // newRateLimitedAppEnv returns an environment with a stopped clock, a second confidential application and a public one.
@@ -45,7 +44,7 @@ func TestToken_limitsOnlyUnauthenticatedClientsByNetwork(t *testing.T) {
 	if n := countAdmitted(env, 600, "shop", "wrong") + countAdmitted(env, 600, "spa", ""); n != 1000 {
 		t.Errorf("%d requests without a valid secret were admitted, want 1000", n)
 	}
-	requests := tier.Count(1200, 10_000)
+	const requests = 10_000
 	if n := countAdmitted(env, requests, "shop", regiontest.ShopSecret); n != requests {
 		t.Errorf("%d requests with a valid secret were admitted, want all", n)
 	}

@@ -1,5 +1,3 @@
-//go:build slow
-
 package api_test
 
 import (

@@ -1,5 +1,3 @@
-//go:build slow
-
 package api_test
 
 import (
@@ -9,8 +7,6 @@ import (
 	"domicile/fsm/command"
 	"domicile/internal/api"
 )
-
-// The tests in this file are slow, because each makes the region generate RSA keys.
 
 func TestRestore_remembersSuccessorThatWasDeleted(t *testing.T) {
 	t.Parallel()
