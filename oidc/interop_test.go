@@ -82,6 +82,7 @@ func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
 func TestSignInLog_includesDiagnostics(t *testing.T) {
 	for level, want := range map[uint64]string{command.Level2: "", command.Level3: "iat_from_now=180"} {
 		f := newFlow(t, level)
+		f.Stop(time.Now()) // Otherwise a new second could begin between issuing and checking the token.
 		f.drift = 3 * time.Minute
 		f.addAlice(nil)
 		f.mustSignIn("alice@acme.example")
@@ -149,6 +150,7 @@ func TestFlow_toleratesClockSkew(t *testing.T) {
 	} {
 		t.Run(drift.String(), func(t *testing.T) {
 			f := newFlow(t, command.Level2)
+			f.Stop(time.Now()) // Otherwise a new second could begin between issuing and checking the token.
 			f.settings.MaxAge = 60
 			f.putConnection(flowSecret, "")
 			f.drift = drift
