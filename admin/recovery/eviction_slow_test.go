@@ -125,8 +125,17 @@ func TestRecover_skipsKeyWithRevokedCreatorAfterTheAuditRowWasEvicted(t *testing
 	w.deleteOrganization()
 	w.Advance(time.Second)
 	w.MustApply("", &command.DeleteKey{ID: "revoked"})
-	for range directory.MaxRegionAudit {
-		w.MustApply("", &command.NoteBackup{Began: w.view().Timestamp(), Seq: w.view().Seq(), Size: 1})
+	fields := directory.KeyFields{Name: "Other", Rights: []string{"keys:read"}, Expires: w.view().Timestamp() + directory.DeletedRetention}
+	w.MustApplyMany("", directory.MaxRegionAudit, func(i int) command.Payload {
+		if i%2 == 0 {
+			return &command.CreateKey{ID: "other", Hash: directory.Hash{10}, KeyFields: fields}
+		}
+		return &command.DeleteKey{ID: "other"}
+	})
+	for row := range w.view().RegionAuditRows() {
+		if row.Subject == "revoked" {
+			t.Fatalf("the row %s was not evicted", row.Event)
+		}
 	}
 	w.wantHeldBack(w.restore(api.Recovery{}), "child of revoked")
 }
