@@ -271,6 +271,19 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 	}
 }
 
+func TestWebhook_ignoresInvalidRetryAfter(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r, requests := w.newFixedResponseReceiver(http.StatusTooManyRequests, "Retry-After", "tomorrow")
+		w.createWebhook(t, r, "user.")
+		w.createUser("ada")
+		w.startSenders(t)
+		if first, second := <-requests, <-requests; second.Sub(first) > 3*time.Second {
+			t.Errorf("retried after %s, want the usual first delay", second.Sub(first))
+		}
+	})
+}
+
 // The result of a delivery reports the target of a redirect, without its credentials and query.
 func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	w := newWorld(t)

@@ -369,6 +369,30 @@ func TestWebhook_newLeaderKeepsBackoff(t *testing.T) {
 	})
 }
 
+func TestWebhook_newLeaderRepeatsInterruptedDelivery(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w, eventIDs := newWorld(t), make(chan string, 10)
+		url := w.serve(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
+			eventIDs <- request.Header.Get("Webhook-Id")
+			<-request.Context().Done()
+		}))
+		w.createWebhook(t, &receiver{URL: url}, "user.")
+		w.createUser("ada")
+		stop := w.startStoppableSenders(t)
+		interrupted := <-eventIDs
+		stop()
+		w.startSenders(t)
+		select {
+		case repeated := <-eventIDs:
+			if repeated != interrupted || repeated == "" {
+				t.Errorf("the new leader sent event %q, want %q", repeated, interrupted)
+			}
+		case <-time.After(time.Second):
+			t.Error("the new leader did not send the event again")
+		}
+	})
+}
+
 // A receiver that is down does not delay other receivers.
 func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
 	runWithFakeClock(t, func(t *testing.T) {
