@@ -26,10 +26,11 @@ const (
 	Level14 = wire.Level14
 	Level15 = wire.Level15
 	Level16 = wire.Level16
+	Level17 = wire.Level17
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level16
+const MaxLevel = Level17
 
 // kindInfo describes a command kind.
 type kindInfo struct {
