@@ -139,14 +139,15 @@ type ReadOptions struct {
 
 // ReadAfter returns a page of the events after a position. It returns the same errors as List.
 func (s *Service) ReadAfter(ctx context.Context, call api.Call, after directory.EventPosition, opts ReadOptions) (Page, error) {
-	deadline := time.Now().Add(opts.Wait)
+	deadline, watch := time.Now().Add(opts.Wait), s.Watch(directory.OrganizationID(call.Organization))
+	defer watch.Close()
 	for freshness := state.Confirmed(); ; freshness = state.Local() {
 		view, err := s.viewer.View(ctx, freshness)
 		if err != nil {
 			return Page{}, err
 		}
 		page, err := readPage(view, call, after, opts)
-		if err != nil || len(page.Events) > 0 || !s.notifier.wait(ctx, view.Seq(), time.Until(deadline)) {
+		if err != nil || len(page.Events) > 0 || !watch.wait(ctx, time.Until(deadline), s.notifier.stopped) {
 			return page, err
 		}
 	}
@@ -273,11 +274,6 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 		page.Next = page.Events[last].Position
 	}
 	return page, nil
-}
-
-// Wait blocks until the ledger has advanced past seq or the timeout expires.
-func (s *Service) Wait(ctx context.Context, seq uint64, timeout time.Duration) {
-	s.notifier.wait(ctx, seq, timeout)
 }
 
 // FindLastExpiredPosition returns the position up to which events have expired.

@@ -178,7 +178,8 @@ func TestReadAfter_returnsAsSoonAsEventOccurs(t *testing.T) {
 		time.AfterFunc(untilEvent, func() { createUser(l, "ada") })
 		start := time.Now()
 		page, err := s.ReadAfter(t.Context(), call, earlier.Next, events.ReadOptions{Size: 100, Wait: 20 * time.Second})
-		if delay := time.Since(start) - untilEvent; err != nil || len(page.Events) == 0 || delay > 50*time.Millisecond {
+		delay := time.Since(start) - untilEvent
+		if err != nil || len(page.Events) == 0 || delay < 0 || delay > 50*time.Millisecond {
 			t.Errorf("got %d events %v after the change, %v", len(page.Events), delay, err)
 		}
 		time.Sleep(2 * time.Second) // The service stops watching the ledger.

@@ -278,8 +278,9 @@ func TestWebhook_ignoresInvalidRetryAfter(t *testing.T) {
 		w.createWebhook(t, r, "user.")
 		w.createUser("ada")
 		w.startSenders(t)
-		if first, second := <-requests, <-requests; second.Sub(first) > 3*time.Second {
-			t.Errorf("retried after %s, want the usual first delay", second.Sub(first))
+		first, second := <-requests, <-requests
+		if delay := second.Sub(first); delay < 900*time.Millisecond || delay > 1100*time.Millisecond {
+			t.Errorf("retried after %s, want the usual first delay of a second", delay)
 		}
 	})
 }

@@ -3,7 +3,6 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"sync"
 	"time"
 
 	"domicile/admin/events"
@@ -20,59 +19,19 @@ const (
 	// The retry delay equals the time since the first failure, clamped to these limits.
 	minRetryDelay = time.Second
 	maxRetryDelay = 10 * time.Minute
-	maxRetryAfter = time.Hour        // upper limit for Retry-After, which delays even events that end a user's access
-	batchSize     = 100              // number of events that are read and acknowledged together
-	ackInterval   = time.Second      // time after which a partial batch is acknowledged
-	idleTimeout   = 30 * time.Second // maximum time to wait for new events
+	maxRetryAfter = time.Hour   // upper limit for Retry-After, which delays even events that end a user's access
+	batchSize     = 100         // number of events that are read and acknowledged together
+	ackInterval   = time.Second // time after which a partial batch is acknowledged
 )
 
 // typeSnapshot is the event type that tells a receiver to read a snapshot. It is sent if events expired before they
 // could be delivered.
 const typeSnapshot = "snapshot.needed"
 
-// senderSet tracks the webhooks that this node delivers events to. Each webhook has its own goroutine, so a failing
-// receiver does not delay the others.
-type senderSet struct {
-	mu      sync.Mutex
-	running map[webhookKey]bool
-	wg      sync.WaitGroup
-}
-
-type webhookKey struct {
-	organization directory.OrganizationID
-	id           directory.WebhookID
-}
-
-func newSenderSet() *senderSet { return &senderSet{running: make(map[webhookKey]bool)} }
-
-// Run starts a sender goroutine for each unpaused webhook that does not have one. The senders stop when isLeader
-// returns false or ctx is done.
-func (s *Service) Run(ctx context.Context, isLeader func() bool) error {
-	view, err := s.Viewer.View(ctx, state.Local())
-	if err != nil {
-		return err
-	}
-	for w := range view.Webhooks() {
-		key := webhookKey{w.Organization, w.ID}
-		s.mu.Lock()
-		if !s.running[key] && !w.Paused {
-			s.running[key] = true
-			s.wg.Go(func() { s.runSender(ctx, key, isLeader) })
-		}
-		s.mu.Unlock()
-	}
-	return nil
-}
-
-// Wait blocks until all senders started by Run have stopped.
-func (s *Service) Wait() { s.wg.Wait() }
-
+// runSender delivers a webhook's events until the webhook is paused or deleted, or this node is no longer the leader.
 func (s *Service) runSender(ctx context.Context, key webhookKey, isLeader func() bool) {
-	defer func() {
-		s.mu.Lock()
-		delete(s.running, key)
-		s.mu.Unlock()
-	}()
+	watch := s.Events.Watch(key.organization)
+	defer watch.Close()
 	var expedited *expediteState
 	for ctx.Err() == nil && isLeader() {
 		view, err := s.Viewer.View(ctx, state.Confirmed()) // the view must include deliveries made by earlier leaders
@@ -90,20 +49,39 @@ func (s *Service) runSender(ctx context.Context, key webhookKey, isLeader func()
 		}
 		var wait time.Duration
 		if !expedited.isThrottled(s.Now()) {
-			failing := s.sendBatch(ctx, w, expedited)
+			failing, idle := s.sendBatch(ctx, w, expedited)
+			if idle {
+				s.waitForEvents(ctx, watch, w, isLeader)
+			}
 			if failing == 0 {
 				continue
 			}
 			wait = seal.Jitter(min(max(s.Now().Sub(failing.UTC()), minRetryDelay), maxRetryDelay))
 		}
-		s.waitForRetry(ctx, w, wait, expedited, isLeader)
+		s.waitForRetry(ctx, watch, w, wait, expedited, isLeader)
+	}
+}
+
+// waitForEvents waits until the webhook has something to send or is changed. It reads only local views, because most
+// writes to an organization, such as sign-ins, add no event.
+func (s *Service) waitForEvents(ctx context.Context, watch *events.Watch, w *directory.Webhook, isLeader func() bool) {
+	for watch.Wait(ctx, events.NoTimeout) && isLeader() {
+		view, err := s.Viewer.View(ctx, state.Local())
+		if err != nil {
+			return
+		}
+		if current, _ := view.Webhook(w.Organization, w.ID); current != w ||
+			!events.IsUpToDate(view, newFeedCall(w), w.Cursor, w.SubscribesToLogs()) {
+			return
+		}
 	}
 }
 
 // waitForRetry waits until the next attempt is due or the webhook is changed. Events that end a user's access are still
 // sent during the wait, as long as the receiver responds and has not sent Retry-After.
 func (s *Service) waitForRetry(
-	ctx context.Context, w *directory.Webhook, wait time.Duration, expedited *expediteState, isLeader func() bool,
+	ctx context.Context, watch *events.Watch, w *directory.Webhook, wait time.Duration, expedited *expediteState,
+	isLeader func() bool,
 ) {
 	end := time.Now().Add(wait)
 	responsive := true
@@ -127,16 +105,21 @@ func (s *Service) waitForRetry(
 			responsive = s.sendExpeditedEvents(ctx, current, view, expedited, retry)
 			retry = false
 		}
-		s.Events.Wait(ctx, view.Seq(), left)
+		watch.Wait(ctx, left)
 	}
 }
 
 // sendBatch sends the next events in order and acknowledges them. It returns the time when the receiver started
-// failing, or 0 if it is not failing.
-func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited *expediteState) directory.Time {
+// failing, or 0 if it is not failing. It also reports whether there were no events.
+func (s *Service) sendBatch(
+	ctx context.Context, w *directory.Webhook, expedited *expediteState,
+) (failing directory.Time, idle bool) {
 	page, err := s.readNextEvents(ctx, w)
 	if err != nil {
-		return s.timestamp()
+		return s.timestamp(), false
+	}
+	if len(page.Events) == 0 {
+		return 0, true
 	}
 	ack := command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: w.Cursor}
 	began := s.Now()
@@ -146,7 +129,7 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 			event.Kind == directory.OrganizationMoved && w.Organization != "" {
 			attempt := s.deliver(ctx, w, event, expedited)
 			if ctx.Err() != nil {
-				return s.timestamp() // this node is stopping; the next leader will retry
+				return s.timestamp(), false // this node is stopping; the next leader will retry
 			}
 			ack.Attempts = append(ack.Attempts, attempt)
 			if !isAccepted(attempt) {
@@ -166,20 +149,15 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 			break
 		}
 	}
-	if len(page.Events) > 0 {
-		s.acknowledge(ctx, w, &ack, expedited)
-	}
-	return ack.Failing
+	s.acknowledge(ctx, w, &ack, expedited)
+	return ack.Failing, false
 }
 
-// readNextEvents returns the webhook's next events. If there are none, it waits up to idleTimeout and returns an empty
-// page. If the webhook's position has expired from the feed, it returns a snapshot.needed event instead.
+// readNextEvents returns the webhook's next events. If the webhook's position has expired from the feed, it returns a
+// snapshot.needed event instead.
 func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
 	call := newFeedCall(w)
 	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, events.ReadOptions{Size: batchSize, Logs: w.SubscribesToLogs()})
-	if err == nil && len(page.Events) == 0 {
-		s.Events.Wait(ctx, page.View.Seq(), idleTimeout) // wakes on a new event or a change to the webhook
-	}
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
 	}

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"cmp"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -33,5 +34,53 @@ func TestDiff_visitsExactlyTheChangedItems(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("after %d writes, the differences are %v, want %v", writes, got, want)
 		}
+	}
+}
+
+func TestDiff_comparesTreesThatShareNothing(t *testing.T) {
+	multiples := func(step, count int) Of[int] {
+		items := New(cmp.Less[int])
+		for i := range count {
+			Set(&items, i*step)
+		}
+		return items
+	}
+	for _, c := range []struct{ evens, triples, removed, added int }{
+		{0, 0, 0, 0}, {0, 3000, 0, 3000}, {3000, 0, 3000, 0}, {3, 3000, 2, 2999}, {3000, 2000, 2000, 1000},
+	} {
+		removed, added := 0, 0
+		Diff(multiples(2, c.evens), multiples(3, c.triples), func(a, b *int) {
+			switch {
+			case b == nil:
+				removed++
+			case a == nil:
+				added++
+			default:
+				t.Errorf("%d differs from %d", *a, *b)
+			}
+		})
+		if removed != c.removed || added != c.added {
+			t.Errorf("%+v: %d removed, %d added", c, removed, added)
+		}
+	}
+}
+
+// NaN differs from itself, so Diff visits every item that it compares.
+func TestDiff_skipsSharedSubtrees(t *testing.T) {
+	type item struct {
+		key   int
+		value float64
+	}
+	next := New(func(a, b item) bool { return a.key < b.key })
+	for key := range 50_000 {
+		Append(&next, item{key, math.NaN()})
+	}
+	old := next
+	IncrementPublishCount()
+	Delete(&next, item{key: 20_000})
+	compared := 0
+	Diff(old, next, func(_, _ *item) { compared++ })
+	if compared == 0 || compared > 10*degree {
+		t.Errorf("compared %d items after one deletion", compared)
 	}
 }

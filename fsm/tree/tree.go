@@ -3,6 +3,7 @@ package tree
 import (
 	"iter"
 	"sync/atomic"
+	"unsafe"
 )
 
 // Of is an ordered set with copy-on-write semantics. Copying a set by assignment is cheap, because both copies share
@@ -31,7 +32,7 @@ type Of[T any] interface {
 	delete(key T) (T, bool)
 	load(item T) (T, bool) // like set, but faster for items that arrive in order
 	less(a, b T) bool
-	runs() [][]T                                       // all items in order, as non-empty slices of the tree's nodes
+	root() unsafe.Pointer                              // the root as a *node[T], or nil if the tree is empty
 	readBatchFrom(pivot T) (items [batchSize]T, n int) // the first few items at or after pivot
 	cursorAfter(item T) func() (T, bool)               // a cursor that starts after the given item, which must be in the tree
 }
