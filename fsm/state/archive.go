@@ -3,7 +3,6 @@ package state
 import (
 	"fmt"
 	"io"
-	"iter"
 	"slices"
 
 	"domicile/fsm/directory"
@@ -101,21 +100,6 @@ func (v *View) CheckOrganization(o *Organization) error {
 	c := checker{regionWideCounts: make(map[any]int)}
 	c.checkOrganization(v, o)
 	return c.err
-}
-
-// organizationRecords iterates over the records in st that belong to the given organization.
-func (t *table[P]) organizationRecords(st store, id directory.OrganizationID) iter.Seq[P] {
-	_, all := st.(*Organization)
-	return func(yield func(P) bool) {
-		if !all && t.organization == nil {
-			return
-		}
-		for record := range t.all(st) {
-			if (all || t.organization(record) == id) && !yield(record) {
-				return
-			}
-		}
-	}
 }
 
 func (t *table[P]) writeArchive(f frameWriter, st store, id directory.OrganizationID) {

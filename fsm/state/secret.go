@@ -8,14 +8,25 @@ import (
 	"domicile/fsm/directory"
 )
 
+var (
+	regionTablesWithSecrets       = tablesWithSecrets(regionParts)
+	organizationTablesWithSecrets = tablesWithSecrets(organizationParts)
+)
+
+func tablesWithSecrets(parts []snapshotPart) []anyTable {
+	return slices.DeleteFunc(slices.Collect(tablesIn(parts)), func(t anyTable) bool { return !t.hasSecrets() })
+}
+
+func (t *table[P]) hasSecrets() bool { return t.secrets != nil }
+
 // Secrets returns the sealed secrets of the given organization. An empty ID selects the region's own secrets. The
 // caller must not modify the result.
 func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret) {
-	for table := range tablesIn(regionParts) {
+	for _, table := range regionTablesWithSecrets {
 		all = append(all, table.listSecrets(t, owner)...)
 	}
 	if o, ok := t.Organization(owner); ok {
-		for table := range tablesIn(organizationParts) {
+		for _, table := range organizationTablesWithSecrets {
 			all = append(all, table.listSecrets(o, owner)...)
 		}
 	}
@@ -38,35 +49,48 @@ func (t *tables) SecretOwners() []directory.OrganizationID {
 
 // SecretKeyIDs returns the encryption key ID of every secret. The list is sorted and may contain duplicates.
 func (t *tables) SecretKeyIDs() (ids []string) {
-	for _, owner := range t.SecretOwners() {
-		for _, secret := range t.Secrets(owner) {
-			ids = append(ids, secret.Sealed.KeyID())
+	for _, table := range regionTablesWithSecrets {
+		ids = table.appendSecretKeyIDs(ids, t)
+	}
+	for o := range t.Organizations() {
+		for _, table := range organizationTablesWithSecrets {
+			ids = table.appendSecretKeyIDs(ids, o)
 		}
 	}
 	slices.Sort(ids)
 	return ids
 }
 
+func (t *table[P]) appendSecretKeyIDs(ids []string, st store) []string {
+	if t.Count(st) == 0 {
+		return ids
+	}
+	for record := range t.all(st) {
+		for _, secret := range t.secrets(record) {
+			if len(*secret.Sealed) > 0 {
+				ids = append(ids, secret.Sealed.KeyID())
+			}
+		}
+	}
+	return ids
+}
+
 // Reseal replaces sealed secrets with re-encrypted ones, either for an organization or for the region. The plaintexts
 // are the same, so record versions do not change.
 func (s *State) Reseal(owner directory.OrganizationID, replacements []directory.ResealedSecret) {
-	for table := range tablesIn(regionParts) {
+	for _, table := range regionTablesWithSecrets {
 		table.reseal(s, owner, replacements)
 	}
 	if o, ok := s.WritableOrganization(owner); ok {
-		for table := range tablesIn(organizationParts) {
+		for _, table := range organizationTablesWithSecrets {
 			table.reseal(o, owner, replacements)
 		}
 	}
 }
 
-// recordsWithSecrets iterates over the records of an organization or of the region. It yields nothing if the table has
-// no secrets.
+// recordsWithSecrets iterates over the records of an organization or of the region.
 func (t *table[P]) recordsWithSecrets(st store, owner directory.OrganizationID) iter.Seq[P] {
-	switch {
-	case t.secrets == nil:
-		return t.emptySet.rows.All()
-	case t.organization == nil && owner == "":
+	if t.organization == nil && owner == "" {
 		return t.all(st)
 	}
 	return t.organizationRecords(st, owner)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"sort"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/tree"
@@ -30,9 +31,11 @@ type table[P any] struct {
 	tieBreak func(a, b P) bool      // orders records with equal expiry; if nil, they are sorted by organization and primary key
 	byExpiry *index[P]              // built from expiry and tieBreak; sorted by expiry, earliest first
 
-	organization func(P) directory.OrganizationID // returns the organization of a record; may be nil
-	version      func(P) uint64                   // returns the seq of the command that wrote a record; may be nil
-	maxRecords   int                              // maximum number of records per store; 0 means no limit
+	// organization returns the organization of a record, and may be nil. A region table that sets it must be ordered by
+	// organization first.
+	organization func(P) directory.OrganizationID
+	version      func(P) uint64 // returns the seq of the command that wrote a record; may be nil
+	maxRecords   int            // maximum number of records per store; 0 means no limit
 
 	// Every table must declare its life cycle. A region table whose records are deleted with their organization needs
 	// either the "organization" field or onDelete.
@@ -318,6 +321,22 @@ func (t *table[P]) from(st store, key P) iter.Seq[P] {
 	return tree.From(t.readOnlySet(st.ownRecordSets()).rows, key)
 }
 
+// organizationRecords iterates over the records in st that belong to the given organization.
+func (t *table[P]) organizationRecords(st store, id directory.OrganizationID) iter.Seq[P] {
+	if _, isOrganization := st.(*Organization); isOrganization {
+		return t.all(st)
+	}
+	if t.organization == nil {
+		return t.emptySet.rows.All()
+	}
+	rows := t.readOnlySet(st.ownRecordSets()).rows
+	first := sort.Search(rows.Len(), func(i int) bool {
+		record, _ := rows.GetAt(i)
+		return t.organization(record) >= id
+	})
+	return tree.TakeWhile(rows.FromIndex(first), func(record P) bool { return t.organization(record) == id })
+}
+
 // indexTree returns the tree for the given index. If the index is region-wide, st must be the region.
 func (t *table[P]) indexTree(st store, idx *index[P]) tree.Of[P] {
 	return t.readOnlySet(st.ownRecordSets()).indexes[idx.position]
@@ -362,6 +381,8 @@ type anyTable interface {
 	writeArchive(f frameWriter, st store, id directory.OrganizationID)
 	hasConflict(s *State, st store, id directory.OrganizationID) bool
 	addArrivingRecords(s *State, from store, id directory.OrganizationID)
+	hasSecrets() bool
+	appendSecretKeyIDs(ids []string, st store) []string
 	listSecrets(st store, owner directory.OrganizationID) []directory.Secret
 	reseal(st writableStore, owner directory.OrganizationID, replacements []directory.ResealedSecret)
 	check(c *checker, v *View, st store)
@@ -401,7 +422,12 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 	own := t.readOnlySet(st.ownRecordSets())
 	region := t.readOnlySet(&v.sets)
 	counts := make([]int, len(t.indexes))
+	var lastOwner directory.OrganizationID
 	for row := range own.rows.All() {
+		if t.organization != nil {
+			c.assert(lastOwner <= t.organization(row), "frame %d is not ordered by organization", t.frame)
+			lastOwner = t.organization(row)
+		}
 		for i, idx := range t.indexes {
 			if !idx.includes(row) {
 				continue
