@@ -95,16 +95,20 @@ func (s *Service) listPendingReviews(ctx context.Context, _ api.Call, in api.Pag
 	if err != nil {
 		return api.Reviews{}, err
 	}
-	rest := collections.Filter(findPendingReviews(view), func(r *api.Review) bool {
+	rest := collections.Filter(findPendingReviews(view, directory.OrganizationID(org)), func(r *api.Review) bool {
 		return r.Organization.ID > org || r.Organization.ID == org && r.ID > id
 	})
 	page, next := paging.TakePage(rest, size, func(r *api.Review) string { return r.Organization.ID + "/" + r.ID })
 	return api.Reviews{NextPage: next, Reviews: collections.Map(page, func(r *api.Review) api.Review { return *r })}, nil
 }
 
-func findPendingReviews(view *state.View) iter.Seq[*api.Review] {
+// findPendingReviews iterates over the requests that await review, starting with those of the given organization.
+func findPendingReviews(view *state.View, from directory.OrganizationID) iter.Seq[*api.Review] {
+	awaitsReview := func(s state.Summary) bool {
+		return s.SyncRequested || s.HasConnectionRequestIn(directory.ConnectionRequestSubmitted)
+	}
 	return func(yield func(*api.Review) bool) {
-		for o := range view.Organizations() {
+		for o := range view.SelectOrganizations(from, awaitsReview) {
 			org := o.Record()
 			requester := api.ConnectionRequestOwner{ID: string(org.ID), Slug: org.Slug, Name: org.Name}
 			if org.SCIM == directory.SCIMRequested && !yield(&api.Review{

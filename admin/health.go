@@ -52,8 +52,8 @@ func (s *Service) getHealth(_ context.Context, _ api.Call, o *state.Organization
 	}, nil
 }
 
-// listFailingOrganizations returns a page of the organizations with failures. For an organization without recent
-// failures, it reads at most one log row.
+// listFailingOrganizations returns a page of the organizations with failures. It reads only the logs of organizations
+// with recent failures.
 func (s *Service) listFailingOrganizations(ctx context.Context, _ api.Call, in api.Paging) (api.FailingOrganizations, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {
@@ -64,7 +64,9 @@ func (s *Service) listFailingOrganizations(ctx context.Context, _ api.Call, in a
 		return api.FailingOrganizations{}, err
 	}
 	since := s.healthWindowStart()
-	rest := collections.Filter(view.Organizations(), func(o *state.Organization) bool { return string(o.Record().ID) > after })
+	rest := view.SelectOrganizations(directory.OrganizationID(after), func(s state.Summary) bool {
+		return s.LastFailure >= since && string(s.ID) != after
+	})
 	all := collections.MapSeq(rest, func(o *state.Organization) api.FailingOrganization {
 		return api.FailingOrganization{
 			ID: string(o.Record().ID), Slug: o.Record().Slug, Name: o.Record().Name,

@@ -187,10 +187,13 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 		return api.Organizations{}, nil
 	}
 	search := directory.Fold(strings.TrimSpace(in.Search))
-	rest := collections.Filter(collections.MapSeq(view.Organizations(), (*state.Organization).Record),
-		func(o *directory.Organization) bool {
-			return string(o.ID) > after && call.CanAccess(string(o.ID)) && organizationMatches(o, search)
-		})
+	words := slices.Collect(directory.SearchWords(search))
+	candidates := view.SelectOrganizations(directory.OrganizationID(after), func(s state.Summary) bool {
+		isMissing := func(word string) bool { return !strings.Contains(s.SearchText, word) }
+		return !slices.ContainsFunc(words, isMissing) && string(s.ID) != after && call.CanAccess(string(s.ID))
+	})
+	rest := collections.Filter(collections.MapSeq(candidates, (*state.Organization).Record),
+		func(o *directory.Organization) bool { return organizationMatches(o, search) })
 	page, next := paging.TakePage(rest, size, func(o *directory.Organization) string { return string(o.ID) })
 	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.toAPIOrganization)}, nil
 }

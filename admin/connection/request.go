@@ -701,7 +701,12 @@ func (s *Service) listAllConnectionRequests(
 	if err != nil {
 		return api.ConnectionRequests{}, err
 	}
-	rest := collections.Filter(allConnectionRequests(view), func(r *directory.ConnectionRequest) bool {
+	hasRequests := state.Summary.HasConnectionRequests
+	if wanted, ok := directory.ParseConnectionRequestState(in.State); ok {
+		hasRequests = func(s state.Summary) bool { return s.HasConnectionRequestIn(wanted) }
+	}
+	organizations := view.SelectOrganizations(directory.OrganizationID(org), hasRequests)
+	rest := collections.Filter(connectionRequestsOf(organizations), func(r *directory.ConnectionRequest) bool {
 		afterCursor := string(r.Organization) > org || string(r.Organization) == org && string(r.ID) > id
 		return afterCursor && (in.State == "" || r.State.String() == in.State)
 	})
@@ -717,10 +722,10 @@ func (s *Service) listAllConnectionRequests(
 	}, nil
 }
 
-// allConnectionRequests iterates over all requests in the region, sorted by organization and ID.
-func allConnectionRequests(view *state.View) iter.Seq[*directory.ConnectionRequest] {
+// connectionRequestsOf iterates over the requests of each organization in ID order.
+func connectionRequestsOf(organizations iter.Seq[*state.Organization]) iter.Seq[*directory.ConnectionRequest] {
 	return func(yield func(*directory.ConnectionRequest) bool) {
-		for o := range view.Organizations() {
+		for o := range organizations {
 			for request := range o.ConnectionRequests() {
 				if !yield(request) {
 					return

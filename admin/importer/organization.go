@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"strings"
+
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -56,7 +58,12 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 // matches.
 func findMatchingOrganizations(view *state.View, in *api.ImportOrganization, includeReferenced bool) []*directory.Organization {
 	var exact, named []*directory.Organization
-	for o := range view.Organizations() {
+	key := directory.Fold(in.KnownAs)
+	if key == "" {
+		return nil
+	}
+	mayMatch := func(s state.Summary) bool { return key == string(s.ID) || strings.Contains(s.SearchText, key) }
+	for o := range view.SelectOrganizations("", mayMatch) {
 		switch by := findMatchingField(o.Record(), in); {
 		case by == "" || !includeReferenced && o.Record().ReferenceID != "":
 		case by == "name":

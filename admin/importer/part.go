@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -29,11 +30,14 @@ type Part struct {
 	dryRun       bool
 	provisioning bool      // the identity provider has started provisioning, so the import files may be out of date
 	teams        []teamIDs // indexed by position in the request
+
+	foreignIDs func() map[directory.ResourceID]bool // calls findForeignIDs when it is first needed
 }
 
 // Import imports the rows of a request and writes their outcomes to *out.
 func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOutcomes) (err error) {
 	p.dryRun, p.teams = in.DryRun, make([]teamIDs, len(in.Teams))
+	p.foreignIDs = sync.OnceValue(func() map[directory.ResourceID]bool { return p.findForeignIDs(in.People) })
 	for token := range p.currentOrg().Tokens() {
 		p.provisioning = p.provisioning || token.LastUsed != 0
 	}

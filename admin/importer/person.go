@@ -9,6 +9,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/internal/seal"
 )
 
@@ -151,13 +152,16 @@ var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}
 // a UUID that is unique in the region.
 func (p *Part) newUserID(r *personRow) directory.ResourceID {
 	rowID := directory.ResourceID(r.ID)
-	free := uuidPattern.MatchString(r.ID)
-	for o := range p.Draft.view.Organizations() {
-		if free = free && !o.IsIDInUse(rowID); !free {
-			return cmp.Or(p.deriveUserID(r), directory.ResourceID(p.NewID()))
-		}
+	if !uuidPattern.MatchString(r.ID) || p.currentOrg().IsIDInUse(rowID) || p.foreignIDs()[rowID] {
+		return cmp.Or(p.deriveUserID(r), directory.ResourceID(p.NewID()))
 	}
 	return rowID
+}
+
+// findForeignIDs returns the IDs in the rows that other organizations use.
+func (p *Part) findForeignIDs(people []api.ImportPerson) map[directory.ResourceID]bool {
+	ids := collections.Map(people, func(person api.ImportPerson) directory.ResourceID { return directory.ResourceID(person.ID) })
+	return p.Draft.base.FindIDsInOtherOrganizations(p.Organization, ids)
 }
 
 func (p *Part) createUser(r *personRow) (*directory.User, error) {

@@ -91,9 +91,9 @@ func (f *failureNotifier) updateServerBackoff(failed bool) {
 func (f *failureNotifier) findDueOrganizations(view *state.View, now time.Time) []*state.Organization {
 	var due []*state.Organization
 	next := make(map[directory.OrganizationID]*pendingReport)
-	for o := range view.Organizations() {
+	for o := range view.SelectOrganizations("", func(s state.Summary) bool { return s.UnreportedFailures }) {
 		org, counts := o.Record(), o.SyncCounts()
-		if counts.Failures <= counts.Notified || org.RootEmail == "" {
+		if org.RootEmail == "" {
 			continue
 		}
 		p := f.pending[org.ID]

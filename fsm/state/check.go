@@ -30,6 +30,7 @@ func (v *View) Check() error {
 	for t := range tablesIn(slices.Concat(regionParts, organizationParts, lastParts)) {
 		t.checkRegionWide(&c, v)
 	}
+	c.checkSummaries(v)
 	c.checkProviders(v)
 	c.checkAttemptCounters(v)
 	c.checkMessages(v)

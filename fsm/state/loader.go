@@ -66,6 +66,7 @@ func (l *loader) load(in io.Reader) error {
 		}
 		l.frames++
 		if done {
+			l.state.updateSummaries()
 			clear(l.state.touched)
 			return nil
 		}

@@ -27,6 +27,7 @@ func New(identity Identity) *State {
 // Publish returns a view of everything written so far. It is cheap, because it copies only a few pointers for each tree
 // and each modified organization.
 func (s *State) Publish() *View {
+	s.updateSummaries()
 	clear(s.touched)
 	s.recycleChanges()
 	view := &View{s.tables}
@@ -146,6 +147,7 @@ func (s *State) DeleteOrganization(o *Organization) {
 	}
 	s.deleteFromRegionTables(o.record.ID)
 	tree.Delete(&s.organizations, organizationRow{id: o.record.ID})
+	tree.Delete(&s.summaries, Summary{ID: o.record.ID})
 	delete(s.touched, o.record.ID)
 	if o.changes != nil {
 		delete(s.pendingChanges, o.record.ID)

@@ -39,6 +39,7 @@ type tables struct {
 	slugs         tree.Of[nameRow]         // maps slugs to organizations
 	domains       tree.Of[nameRow]         // maps domains to organizations
 	referenceIDs  tree.Of[nameRow]         // maps reference IDs to organizations
+	summaries     tree.Of[Summary]         // ordered by organization ID; updated by Publish
 	events                                 // events of all organizations
 	sets          recordSets               // the region's tables, plus the region-wide indexes of organization tables
 
@@ -69,6 +70,7 @@ func newTables(identity Identity) tables {
 		slugs:         tree.New(lessName),
 		domains:       tree.New(lessName),
 		referenceIDs:  tree.New(lessName),
+		summaries:     tree.New(lessSummary),
 		events:        events{tree.New(lessEvent)},
 	}
 }

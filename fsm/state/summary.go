@@ -1,0 +1,103 @@
+package state
+
+import (
+	"iter"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/tree"
+)
+
+// Summary holds the facts by which the operator's lists and the leader's jobs select organizations. Summaries are
+// adjacent in memory, so scanning them is much faster than visiting each organization. Each node derives them when it
+// publishes a view, and they are not part of a snapshot.
+type Summary struct {
+	ID directory.OrganizationID
+	// SearchText contains all spellings of the case-folded name, slug and domains, and the case-folded reference ID.
+	// It depends on the node's Unicode tables, so no command may use it.
+	SearchText         string
+	LastFailure        directory.Time // time of the last refused sign-in or failed sync request; 0 if there was none
+	UnreportedFailures bool           // the owners have not been told of some failed sync requests
+	SyncRequested      bool           // a request for directory sync awaits review
+
+	requestStates uint32                  // one bit for each state that a connection request is in
+	record        *directory.Organization // the record from which SearchText was built
+}
+
+// HasConnectionRequests reports whether the organization has any connection request.
+func (s Summary) HasConnectionRequests() bool { return s.requestStates != 0 }
+
+// HasConnectionRequestIn reports whether the organization has a connection request in the given state.
+func (s Summary) HasConnectionRequestIn(state directory.ConnectionRequestState) bool {
+	return s.requestStates&(1<<state) != 0
+}
+
+func lessSummary(a, b Summary) bool { return a.ID < b.ID }
+
+// SelectOrganizations iterates in ID order over the organizations whose summary matches, starting at the given ID.
+func (v *View) SelectOrganizations(from directory.OrganizationID, match func(Summary) bool) iter.Seq[*Organization] {
+	return func(yield func(*Organization) bool) {
+		for summary := range tree.From(v.summaries, Summary{ID: from}) {
+			if !match(summary) {
+				continue
+			}
+			if o, _ := v.Organization(summary.ID); !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+// updateSummaries updates the summaries of the organizations that were written since the last Publish.
+func (s *State) updateSummaries() {
+	for id, o := range s.touched { // any order: each organization has its own summary
+		old, _ := s.summaries.Get(Summary{ID: id})
+		if next := o.summarize(old); next != old {
+			tree.Set(&s.summaries, next)
+		}
+	}
+}
+
+// summarize returns the organization's summary. It reuses the search text of an earlier summary if possible.
+func (o *Organization) summarize(old Summary) Summary {
+	counts := o.SyncCounts()
+	next := Summary{
+		ID: o.record.ID, SearchText: old.SearchText, record: o.record,
+		LastFailure:        max(counts.LastFailure, o.LastRefusalTime()),
+		UnreportedFailures: counts.Failures > counts.Notified,
+		SyncRequested:      o.record.SCIM == directory.SCIMRequested,
+	}
+	if o.record != old.record {
+		next.SearchText = searchTextOf(o.record)
+	}
+	requests := ConnectionRequests.readOnlySet(&o.sets).rows
+	for i := range requests.Len() { // An iterator would allocate memory for every write.
+		request, _ := requests.GetAt(i)
+		next.requestStates |= 1 << request.State
+	}
+	return next
+}
+
+func searchTextOf(org *directory.Organization) string {
+	texts := append([]string{directory.Fold(org.Name), org.Slug}, org.Domains...)
+	for i, text := range texts {
+		texts[i] = directory.ExpandSpellings(text)
+	}
+	return strings.Join(append(texts, directory.Fold(org.ReferenceID)), "\t")
+}
+
+// LastRefusalTime returns the time of the most recently recorded refusal, or 0 if there is none.
+func (o *Organization) LastRefusalTime() directory.Time {
+	if row, ok := signIns.indexTree(o, refusals).Max(); ok {
+		return row.At
+	}
+	return 0
+}
+
+func (c *checker) checkSummaries(v *View) {
+	for o := range v.Organizations() {
+		summary, _ := v.summaries.Get(Summary{ID: o.record.ID})
+		c.assert(summary == o.summarize(Summary{}), "organization %s has a missing or stale summary", o.record.ID)
+	}
+	c.assertCount("summaries", v.summaries.Len(), v.organizations.Len())
+}
