@@ -3,8 +3,6 @@ package oidc
 import (
 	"cmp"
 	"context"
-	"strings"
-	"unicode"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -42,8 +40,8 @@ func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLoc
 		return slug // the caller's next lookup will report the error
 	}
 	exact := directory.Fold(name)
-	normalized := keepAlphanumeric(directory.StripDiacritics(exact))
-	if _, ok := view.OrganizationBySlug(slug); ok || normalized == "" {
+	key := directory.NameKey(exact)
+	if _, ok := view.OrganizationBySlug(slug); ok || key == "" {
 		return slug
 	}
 	if o, ok := view.OrganizationByDomain(cmp.Or(directory.EmailDomain(exact), exact)); ok &&
@@ -51,14 +49,17 @@ func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLoc
 		return o.Record().Slug
 	}
 	var exactMatches, looseMatches []string
-	for o := range view.Organizations() {
+	for o := range view.OrganizationsByName(key) {
 		record := o.Record()
 		switch {
-		case !nameMatches(record.Name, normalized) || !includeLocal && !hasSingleSignOn(view, o):
+		case !includeLocal && !hasSingleSignOn(view, o):
 		case directory.Fold(record.Name) == exact:
 			exactMatches = append(exactMatches, record.Slug)
 		default:
 			looseMatches = append(looseMatches, record.Slug)
+		}
+		if len(exactMatches) > 1 {
+			break
 		}
 	}
 	switch {
@@ -68,25 +69,4 @@ func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLoc
 		return looseMatches[0]
 	}
 	return slug
-}
-
-// nameMatches reports whether a name matches the normalized input, ignoring non-alphanumeric characters. Alternative
-// spellings also match, such as "mueller" for "müller".
-func nameMatches(name, normalized string) bool {
-	for spelling := range strings.SplitSeq(directory.ExpandSpellings(directory.Fold(name)), "\t") {
-		if keepAlphanumeric(spelling) == normalized {
-			return true
-		}
-	}
-	return false
-}
-
-// keepAlphanumeric removes all non-alphanumeric characters from text.
-func keepAlphanumeric(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsDigit(r) {
-			return r
-		}
-		return -1
-	}, text)
 }

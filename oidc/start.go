@@ -203,12 +203,9 @@ func findConnection(view *state.View, req StartRequest) (*directory.Connection, 
 // findConnectionByIssuer returns the enabled connection with the given issuer. It returns false if several connections
 // share the issuer, because the user's organization would be ambiguous.
 func findConnectionByIssuer(view *state.View, issuer string) (*directory.Connection, bool) {
-	if !view.IsProviderInUse(issuer) {
-		return nil, false
-	}
 	var found *directory.Connection
-	for connection := range view.AllConnections() {
-		if connection.Issuer != issuer || !connection.Enabled || connection.IsSAML() {
+	for connection := range view.ConnectionsByIssuer(issuer) {
+		if !connection.Enabled {
 			continue
 		}
 		if found != nil {

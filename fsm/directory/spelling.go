@@ -46,6 +46,28 @@ func ExpandSpellings(folded string) string {
 	return all
 }
 
+// NameKey returns the key under which a name that somebody has typed is looked up. The name must be case-folded.
+func NameKey(folded string) string { return keepAlphanumeric(StripDiacritics(folded)) }
+
+// NameKeys returns the distinct keys that find a name: each of its spellings, without spaces and punctuation.
+func NameKeys(name string) (keys []string) {
+	for spelling := range strings.SplitSeq(ExpandSpellings(Fold(name)), "\t") {
+		if key := keepAlphanumeric(spelling); key != "" && !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+func keepAlphanumeric(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return r
+		}
+		return -1
+	}, text)
+}
+
 // ContainsSpelling reports whether any spelling of the text contains the given substring. Both arguments must be
 // case-folded.
 func ContainsSpelling(text, part string) bool {

@@ -31,6 +31,8 @@ func (v *View) Check() error {
 		t.checkRegionWide(&c, v)
 	}
 	c.checkSummaries(v)
+	c.checkSpellings(v)
+	c.checkInvitedUsers(v)
 	c.checkProviders(v)
 	c.checkAttemptCounters(v)
 	c.checkMessages(v)

@@ -17,6 +17,8 @@ var (
 	Moves = declareTable(table[*directory.Move]{
 		frame: frameMove, fields: record.Move,
 		order:   func(a, b *directory.Move) bool { return a.Organization < b.Organization },
+		indexes: []*index[*directory.Move]{outboundMovesByReferenceID},
+		names:   namesOfOutboundMove,
 		version: func(m *directory.Move) uint64 { return m.Version },
 		expiry: func(m *directory.Move) directory.Time {
 			if m.State != directory.MoveLeft {
@@ -31,6 +33,12 @@ var (
 			t.Delete(s, &directory.Move{Organization: id})
 		},
 	})
+	outboundMovesByReferenceID = &index[*directory.Move]{
+		filter: func(m *directory.Move) bool { return m.State == directory.MoveLeft && m.ReferenceID != "" },
+		less: func(a, b *directory.Move) bool {
+			return a.ReferenceID < b.ReferenceID || a.ReferenceID == b.ReferenceID && a.Organization < b.Organization
+		},
+	}
 	// ArchiveParts holds uploaded archive parts until a command creates an organization from them.
 	ArchiveParts = declareTable(table[*directory.ArchivePart]{
 		frame: frameArchivePart, fields: record.ArchivePart,
@@ -44,6 +52,18 @@ var (
 		lifeCycle:      lifeCycle{notMoved, notCopied, notRestored, kept},
 	})
 )
+
+// namesOfOutboundMove returns the names that LatestOutboundMove accepts for a move.
+func namesOfOutboundMove(m *directory.Move) []string {
+	if m.State != directory.MoveLeft {
+		return nil
+	}
+	names := append([]string{string(m.Organization), m.Slug}, m.Domains...)
+	for _, id := range m.Connections {
+		names = append(names, string(id))
+	}
+	return names
+}
 
 var noMove = new(directory.Move) // must not be modified
 
@@ -72,10 +92,8 @@ func (t *tables) LatestOutboundMove(name string) (last *directory.Move, found bo
 	if id || slug || domain {
 		return nil, false
 	}
-	for m := range Moves.all(t) {
-		matches := string(m.Organization) == name || m.Slug == name || slices.Contains(m.Domains, name) ||
-			slices.Contains(m.Connections, directory.ConnectionID(name))
-		if matches && m.State == directory.MoveLeft && (last == nil || last.Version < m.Version) {
+	for m := range Moves.allByName(t, name) {
+		if last == nil || last.Version < m.Version {
 			last = m
 		}
 	}
@@ -85,10 +103,9 @@ func (t *tables) LatestOutboundMove(name string) (last *directory.Move, found bo
 // LatestOutboundMoveByReferenceID is like LatestOutboundMove, but looks up the organization by the reference ID that it
 // had when it left this cluster.
 func (t *tables) LatestOutboundMoveByReferenceID(id string) (*directory.Move, bool) {
-	for m := range Moves.all(t) {
-		if id != "" && m.ReferenceID == id && m.State == directory.MoveLeft {
-			return m, true
-		}
+	m, ok := Moves.indexTree(t, outboundMovesByReferenceID).FirstAtOrAfter(&directory.Move{ReferenceID: id})
+	if ok && m.ReferenceID == id {
+		return m, true
 	}
 	return nil, false
 }

@@ -120,6 +120,7 @@ func (s *State) PutOrganization(org *directory.Organization) {
 	}
 	tree.Set(&s.organizations, organizationRow{o.record.ID, o})
 	tree.Set(&s.slugs, nameRow{org.Slug, org.ID})
+	s.indexSpellings(org)
 	if org.ReferenceID != "" {
 		tree.Set(&s.referenceIDs, nameRow{org.ReferenceID, org.ID})
 	}
@@ -130,6 +131,7 @@ func (s *State) PutOrganization(org *directory.Organization) {
 
 func (s *State) unindexNames(org *directory.Organization) {
 	tree.Delete(&s.slugs, nameRow{name: org.Slug})
+	s.unindexSpellings(org)
 	tree.Delete(&s.referenceIDs, nameRow{name: org.ReferenceID})
 	for _, domain := range org.Domains {
 		tree.Delete(&s.domains, nameRow{name: domain})
@@ -139,6 +141,7 @@ func (s *State) unindexNames(org *directory.Organization) {
 // DeleteOrganization removes an organization, and the records that are declared as deleted with it.
 func (s *State) DeleteOrganization(o *Organization) {
 	s.unindexNames(o.record)
+	s.unindexInvitedUsers(o)
 	for _, p := range lastParts {
 		p.deleteOrganizationRecords(s, o.record.ID)
 	}
@@ -173,6 +176,7 @@ func (o *Organization) PutUser(old, user *directory.User) {
 func (o *Organization) addUser(old, user *directory.User) {
 	o.savePersonForFeed(user.Number)
 	o.users.Set(user, old)
+	o.reindexInvitedUser(old, user)
 	if old == nil || !haveSameNames(old, user) {
 		o.names.Put(user.Number, searchableText(user))
 		if old != nil {
@@ -215,6 +219,7 @@ func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	}
 	o.removeFromAllGroups(user.Number)
 	o.unindexUser(user, nil)
+	o.reindexInvitedUser(user, nil)
 	o.names.Put(user.Number, "")
 	tree.Delete(&o.sorted, sortedNameOf(user))
 	o.users.Delete(user)

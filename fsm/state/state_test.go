@@ -71,7 +71,7 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 	dailyActivity.Put(o, &directory.DailyActivity{Organization: "acme"})
 	activityStart.Put(o, new(directory.Time(900)))
 	Freezes.Put(s, &directory.Freeze{Organization: "going", Seq: 1, Expires: 9999})
-	Moves.Put(s, &directory.Move{Organization: "away", State: directory.MoveLeft, Modified: 900})
+	Moves.Put(s, &directory.Move{Organization: "away", State: directory.MoveLeft, Modified: 900, ReferenceID: "7"})
 	ArchiveParts.Put(s, &directory.ArchivePart{Organization: "coming", Content: "part", Expires: 9999})
 	Sessions.Put(o, &directory.Session{
 		ID: "session", Hash: directory.Hash{2}, Organization: "acme", User: "user-0", UserNumber: 1,

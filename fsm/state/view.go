@@ -38,6 +38,7 @@ type tables struct {
 	organizations tree.Of[organizationRow] // ordered by organization ID
 	slugs         tree.Of[nameRow]         // maps slugs to organizations
 	domains       tree.Of[nameRow]         // maps domains to organizations
+	spellings     tree.Of[nameRow]         // maps the keys of names to organizations
 	referenceIDs  tree.Of[nameRow]         // maps reference IDs to organizations
 	summaries     tree.Of[Summary]         // ordered by organization ID; updated by Publish
 	events                                 // events of all organizations
@@ -69,6 +70,7 @@ func newTables(identity Identity) tables {
 		organizations: tree.New(func(a, b organizationRow) bool { return a.id < b.id }),
 		slugs:         tree.New(lessName),
 		domains:       tree.New(lessName),
+		spellings:     tree.New(lessSpelling),
 		referenceIDs:  tree.New(lessName),
 		summaries:     tree.New(lessSummary),
 		events:        events{tree.New(lessEvent)},

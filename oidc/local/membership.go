@@ -25,12 +25,10 @@ type membership struct {
 //   - those where the user has signed in before
 //   - those without a pending invitation
 //   - the one that added the user most recently
-//
-// The search always visits every organization, so the response time does not reveal whether one matched.
 func findMemberships(view *state.View, email string, now directory.Time) []membership {
 	var found []membership
 	domain := directory.EmailDomain(email)
-	for o := range view.Organizations() {
+	for o := range view.OrganizationsThatInvited(email) {
 		acct, ok := findAccount(o, email)
 		if !ok || acct.kind != directory.AccountInvited {
 			continue
