@@ -67,7 +67,7 @@ type Scheduler struct {
 // the region's level increases.
 type job struct {
 	name     string
-	interval time.Duration // time between runs, with 10% jitter
+	interval time.Duration // time between the starts of two runs, with 10% jitter
 	run      func(context.Context) error
 	wait     func() // called after cancellation to wait for the job's background work; may be nil
 }
@@ -159,8 +159,10 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 			remaining = 0
 		} else if level := s.regionLevel(ctx); level > 0 && (remaining <= 0 || level > lastLevel) {
 			lastLevel = max(lastLevel, level)
+			started := time.Now()
 			s.runOnce(ctx, j)
-			remaining = seal.Jitter(j.interval) - pause/2 // subtract half a poll interval to round to the nearest poll
+			remaining = seal.Jitter(j.interval) - pause/2       // subtract half a poll interval to round to the nearest poll
+			remaining -= min(time.Since(started), j.interval/2) // a long run does not delay the next, but the job still rests
 		}
 		slept = seal.Jitter(pause)
 		timer.Reset(slept)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"domicile/internal/seal"
@@ -116,6 +117,26 @@ func TestScheduler_newLeaderRunsJobsImmediately(t *testing.T) {
 	if ran.Load() != 2 || waited.Load() != 1 {
 		t.Errorf("ran %d times and was waited for %d times", ran.Load(), waited.Load())
 	}
+}
+
+func TestScheduler_longRunDoesNotDelayNextRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const interval = 15 * time.Minute
+		c := New(Deps{Viewer: newTestEnv(t), IsLeader: func() bool { return true }, Metrics: NewMetrics(prometheus.NewRegistry())})
+		ctx, cancel := context.WithCancel(t.Context())
+		var starts []time.Time
+		c.jobs = []job{{"slow", interval, func(context.Context) error {
+			if starts = append(starts, time.Now()); len(starts) == 2 {
+				cancel()
+			}
+			time.Sleep(interval / 3)
+			return nil
+		}, nil}}
+		c.Run(ctx)
+		if gap := starts[1].Sub(starts[0]); (gap - interval).Abs() > interval/9 {
+			t.Errorf("the runs started %s apart, want about %s", gap, interval)
+		}
+	})
 }
 
 func TestJitter(t *testing.T) {
