@@ -98,6 +98,8 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindCheckDomain:             orgHandler(recordDomainCheck),
 	command.KindDeleteDomain:            orgHandler(deleteDomain),
 	command.KindPutProvider:             typedHandler(putProvider),
+	command.KindTouchProviders:          typedHandler(touchProviders),
+	command.KindDropProviders:           typedHandler(dropProviders),
 	command.KindPutSigningKey:           typedHandler(putSigningKey),
 	command.KindPutApplication:          typedHandler(putApplication),
 	command.KindDeleteApplication:       typedHandler(deleteApplication),

@@ -60,7 +60,7 @@ var notModeled = map[command.Kind]bool{
 	command.KindCreateToken: true, command.KindRevokeToken: true, command.KindTouchTokens: true,
 	command.KindPutConnectionRequest: true, command.KindStepConnectionRequest: true, command.KindDeleteConnectionRequest: true,
 	command.KindPutDomain: true, command.KindCheckDomain: true, command.KindDeleteDomain: true,
-	command.KindPutProvider: true, command.KindPutSigningKey: true,
+	command.KindPutProvider: true, command.KindTouchProviders: true, command.KindDropProviders: true, command.KindPutSigningKey: true,
 	command.KindOfferAlgorithm: true, command.KindPinAlgorithm: true, command.KindRemindSecret: true,
 	command.KindCountAttempt: true, command.KindNoteBackup: true,
 }

@@ -12,9 +12,8 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 	if refusal := validateProviderDocument(p); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next := directory.Provider{Issuer: p.Issuer}
-	old, exists := tx.state.Provider(p.Issuer)
-	if exists {
+	next := directory.Provider{Issuer: strings.Clone(p.Issuer)} // the issuer outlives the document that it came with
+	if old, exists := tx.state.Provider(p.Issuer); exists {
 		next = *old
 	}
 	cached := next.CachedCopy(p.Document)
@@ -27,7 +26,7 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 	if at <= cached.Fetched || !textChanged && !p.Document.ShouldUpdateFetchTime(cached, at) {
 		return command.Result{Version: next.Version}, nil
 	}
-	if refusal := ensureProviderCacheSpace(tx, exists); refusal != nil {
+	if refusal := ensureProviderCacheSpace(tx, p.Issuer); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if textChanged {
@@ -70,16 +69,70 @@ func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	return nil
 }
 
-// ensureProviderCacheSpace ensures that a new issuer fits in the cache. If the cache is full, it evicts unused issuers. It
-// returns an error if the cache is still full.
-func ensureProviderCacheSpace(tx *txn, exists bool) *directory.Error {
-	if exists || state.Providers.Count(tx.state) < directory.MaxProviders {
-		return nil
+// ensureProviderCacheSpace returns an error if an issuer does not fit in the cache. Below level 17, it first evicts the
+// unused issuers from a full cache. From that level on, the leader finds them, because the search would delay all writes.
+func ensureProviderCacheSpace(tx *txn, issuer string) *directory.Error {
+	if tx.state.Level() < command.Level17 && !tx.state.HasRoomForProvider(issuer) {
+		tx.state.DropUnusedProviders()
 	}
-	tx.state.DropUnusedProviders()
-	if state.Providers.Count(tx.state) >= directory.MaxProviders {
+	if !tx.state.HasRoomForProvider(issuer) {
 		return directory.Errorf(directory.KindTooLarge, "", "at most %d identity providers can be cached",
 			directory.MaxProviders)
+	}
+	return nil
+}
+
+func touchProviders(tx *txn, p *command.TouchProviders) (command.Result, *directory.Error) {
+	if refusal := checkProviderBatch(len(p.Documents)); refusal != nil {
+		return command.Result{}, refusal
+	}
+	for _, d := range p.Documents {
+		if refusal := validateProviderDocument(&command.PutProvider{Issuer: d.Issuer, Document: d.Document, TTL: d.TTL}); refusal != nil {
+			return command.Result{}, refusal
+		}
+	}
+	changed := false
+	for i := range p.Documents {
+		changed = touchProvider(tx, &p.Documents[i]) || changed
+	}
+	return command.Result{Changed: changed}, nil
+}
+
+// touchProvider advances the fetch time of a stored document, and reports whether it did.
+func touchProvider(tx *txn, d *command.UnchangedDocument) bool {
+	old, exists := tx.state.Provider(d.Issuer)
+	if !exists {
+		return false
+	}
+	at := min(d.Fetched, tx.now) // the service's clock may be ahead of the ledger's
+	if cached := old.CachedCopy(d.Document); cached.Text == "" || cached.Fetched != d.Seen || at <= cached.Fetched {
+		return false
+	}
+	next := *old
+	cached := next.CachedCopy(d.Document)
+	cached.Fetched, cached.TTL, next.Version = at, d.TTL, tx.seq
+	state.Providers.Put(tx.state, &next)
+	return true
+}
+
+func dropProviders(tx *txn, p *command.DropProviders) (command.Result, *directory.Error) {
+	if refusal := checkProviderBatch(len(p.Issuers)); refusal != nil {
+		return command.Result{}, refusal
+	}
+	changed := false
+	for _, issuer := range p.Issuers {
+		if !tx.state.IsProviderInUse(issuer) {
+			_, had := state.Providers.Delete(tx.state, &directory.Provider{Issuer: issuer})
+			changed = changed || had
+		}
+	}
+	return command.Result{Changed: changed}, nil
+}
+
+func checkProviderBatch(size int) *directory.Error {
+	if size > command.MaxProvidersPerCommand {
+		return directory.Errorf(directory.KindTooLarge, "", "at most %d identity providers can be updated at once",
+			command.MaxProvidersPerCommand)
 	}
 	return nil
 }

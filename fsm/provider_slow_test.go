@@ -39,3 +39,21 @@ func TestPutProvider_evictsUnusedIssuersAtLimit(t *testing.T) {
 	l.mustReject("", put("https://more"), directory.KindTooLarge)
 	l.mustApply("", l.newPutProviderCommand(directory.ProviderMetadata, "m", testEpoch))
 }
+
+// From level 17 on, the ledger evicts nothing, and only an issuer without a connection can be rejected.
+func TestPutProvider_alwaysHasRoomForIssuersInUse(t *testing.T) {
+	l := newLedger(t).withAcme(0)
+	l.mustApply("", &command.RaiseLevel{Level: command.Level17})
+	put := func(issuer string) *command.PutProvider {
+		return &command.PutProvider{Issuer: issuer, Document: directory.ProviderKeys, Text: "k", Fetched: testEpoch}
+	}
+	for i := range directory.MaxProviders + 1 { // acme's connection adds room for one
+		l.mustApply("", put(fmt.Sprint("https://", i)))
+	}
+	l.mustReject("", put("https://more"), directory.KindTooLarge)
+	l.mustApply("", put(anIssuer))
+	view := cloneViaSnapshot(t, l.fsm).View()
+	if n, err := state.Providers.Count(view), view.Check(); n != directory.MaxProviders+2 || err != nil {
+		t.Errorf("%d providers are stored: %v", n, err)
+	}
+}

@@ -164,3 +164,49 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	}
 	l.checkAndReloadFromSnapshot()
 }
+
+func TestTouchProviders_advancesOnlyTheCopyThatWasSeen(t *testing.T) {
+	const keys = directory.ProviderKeys
+	l := newLedger(t)
+	l.mustApply("", &command.RaiseLevel{Level: command.Level17})
+	seen := testEpoch - anHour
+	l.mustApply("", l.newPutProviderCommand(keys, "k", seen))
+	touch := func(documents ...command.UnchangedDocument) *command.TouchProviders {
+		return &command.TouchProviders{Documents: documents}
+	}
+	valid := command.UnchangedDocument{Issuer: anIssuer, Document: keys, Seen: seen, Fetched: testEpoch + anHour, TTL: anHour}
+	before, _ := l.fsm.View().Provider(anIssuer)
+	ignored := l.mustApply("", touch(
+		command.UnchangedDocument{Issuer: "https://unknown", Document: keys, Fetched: testEpoch},
+		command.UnchangedDocument{Issuer: anIssuer, Document: directory.ProviderMetadata, Fetched: testEpoch},
+		command.UnchangedDocument{Issuer: anIssuer, Document: keys, Seen: seen - 1, Fetched: testEpoch},
+		command.UnchangedDocument{Issuer: anIssuer, Document: keys, Seen: seen, Fetched: seen - 1},
+	))
+	l.mustReject("", touch(valid, command.UnchangedDocument{Issuer: anIssuer, Document: 3}), directory.KindInvalid)
+	l.mustReject("", touch(valid, command.UnchangedDocument{Issuer: anIssuer, Document: keys, TTL: -1}), directory.KindInvalid)
+	l.mustReject("", touch(make([]command.UnchangedDocument, command.MaxProvidersPerCommand+1)...), directory.KindTooLarge)
+	if p, _ := l.fsm.View().Provider(anIssuer); p != before || ignored.Changed {
+		t.Fatalf("the provider changed to %+v", p)
+	}
+	r := l.mustApply("", touch(valid))
+	want := directory.ProviderCopy{Text: "k", Fetched: l.fsm.View().Timestamp(), TTL: anHour}
+	if p, _ := l.fsm.View().Provider(anIssuer); p.Keys != want || p.Version != r.Seq || !r.Changed || before.Keys.Fetched != seen {
+		t.Errorf("the provider is %+v, want the keys %+v", p, want)
+	}
+}
+
+func TestDropProviders_keepsIssuersInUse(t *testing.T) {
+	l := newLedger(t).withAcme(0)
+	l.mustApply("", &command.RaiseLevel{Level: command.Level17})
+	issuers := []string{anIssuer, "https://unused"}
+	for _, issuer := range issuers {
+		l.mustApply("", &command.PutProvider{Issuer: issuer, Document: directory.ProviderKeys, Text: "k", Fetched: testEpoch})
+	}
+	l.mustReject("", &command.DropProviders{Issuers: make([]string, command.MaxProvidersPerCommand+1)}, directory.KindTooLarge)
+	l.mustApply("", &command.DropProviders{Issuers: issuers})
+	for _, issuer := range issuers {
+		if _, kept := l.fsm.View().Provider(issuer); kept != (issuer == anIssuer) {
+			t.Errorf("%s is kept: %t", issuer, kept)
+		}
+	}
+}

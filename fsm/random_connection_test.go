@@ -29,8 +29,28 @@ func (gen *generator) randomConnectionCommand(org directory.OrganizationID) comm
 	case n < 38:
 		return gen.randomPutSigningKeyCommand()
 	default:
+		return gen.randomProviderCommand()
+	}
+}
+
+// randomProviderCommand returns a command that stores, confirms or drops the documents of identity providers.
+func (gen *generator) randomProviderCommand() command.Payload {
+	if gen.view.Level() < command.Level17 || gen.IntN(2) == 0 {
 		return gen.randomPutProviderCommand()
 	}
+	if gen.IntN(4) == 0 {
+		return &command.DropProviders{Issuers: []string{gen.randomName("https://idp", 3), gen.randomName("https://idp", 3)}}
+	}
+	touch := new(command.TouchProviders)
+	for range 1 + gen.IntN(4) {
+		put := gen.randomPutProviderCommand()
+		d := command.UnchangedDocument{Issuer: put.Issuer, Document: put.Document, Fetched: max(put.Fetched, gen.now), TTL: put.TTL}
+		if stored, ok := gen.view.Provider(d.Issuer); ok && gen.IntN(5) > 0 {
+			d.Seen = stored.CachedCopy(d.Document).Fetched
+		}
+		touch.Documents = append(touch.Documents, d)
+	}
+	return touch
 }
 
 // randomPutProviderCommand returns a command that stores an identity provider's discovery document or key set. The

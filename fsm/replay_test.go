@@ -195,6 +195,7 @@ var replays = []replay{
 	{"replay_16", true, []string{ // a test copy arrives
 		"raise_level_16", "stage_part", "arrive_3",
 	}},
+	{"replay_17_providers", false, []string{"raise_level_17", "put_provider", "touch_providers", "drop_providers"}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/saml"
+	"domicile/oidc/provider"
 )
 
 // SAMLMetadata returns our metadata for a connection. An identity provider needs it before the connection exists, so any
@@ -71,8 +73,9 @@ const (
 
 // metadataDownloads remembers each connection's last download, so that sign-ins share it. It is safe for concurrent use.
 type metadataDownloads struct {
-	mu   sync.Mutex
-	last map[metadataKey]metadataDownload // guarded by mu
+	mu      sync.Mutex
+	last    map[metadataKey]metadataDownload // guarded by mu
+	sweepAt int                              // size of last at which old downloads are deleted; guarded by mu
 }
 
 // metadataKey includes the interval, so that a scheduled download never delays the reaction to an unknown key.
@@ -94,10 +97,11 @@ func (d *metadataDownloads) get(key metadataKey, next metadataDownload) metadata
 	if last, ok := d.last[key]; ok && next.started.Sub(last.started) < key.maxAge {
 		return last
 	}
-	for key, last := range d.last {
-		if next.started.Sub(last.started) >= key.maxAge {
-			delete(d.last, key)
-		}
+	if len(d.last) >= d.sweepAt { // sweep when the map has doubled, so that a download does not pay for all others
+		maps.DeleteFunc(d.last, func(key metadataKey, last metadataDownload) bool {
+			return next.started.Sub(last.started) >= key.maxAge
+		})
+		d.sweepAt = 2 * len(d.last)
 	}
 	d.last[key] = next
 	return next
@@ -165,37 +169,30 @@ func (s *Service) withMetadata(c *directory.Connection, found saml.Provider) (*d
 	return &next, errors.Join(saml.CheckSSOURL(found.SSOURL, s.deps.Dev), next.Validate())
 }
 
-// samlRefreshConcurrency is the number of connections whose metadata is downloaded at the same time.
-const samlRefreshConcurrency = 4
-
 // refreshSAMLConnections checks the expiry of all enabled SAML connections, and refreshes those that have a metadata URL.
 func (s *Service) refreshSAMLConnections(ctx context.Context) error {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return err
 	}
-	var group sync.WaitGroup
-	var failed atomic.Int32
-	slots := make(chan struct{}, samlRefreshConcurrency)
+	var connections []*directory.Connection
 	for c := range view.AllConnections() {
-		if !c.Enabled || !c.IsSAML() || ctx.Err() != nil {
-			continue
+		if c.Enabled && c.IsSAML() {
+			connections = append(connections, c)
 		}
-		slots <- struct{}{}
-		group.Go(func() {
-			defer func() { <-slots }()
-			corrected, err := s.correctSAMLExpiry(ctx, c)
-			if !corrected && c.SAML.MetadataURL != "" { // a corrected connection has a new version, and waits for the next run
-				_, err = s.refreshSAMLMetadata(ctx, c, scheduledRefreshAge)
-			}
-			if err != nil {
-				failed.Add(1)
-				s.deps.Logger.WarnContext(ctx, "failed to refresh SAML metadata; keeping the last copy",
-					slog.String("connection", string(c.ID)), slog.Any("error", err))
-			}
-		})
 	}
-	group.Wait()
+	var failed atomic.Int32
+	provider.ForEachPaced(ctx, connections, func(c *directory.Connection) {
+		corrected, err := s.correctSAMLExpiry(ctx, c)
+		if !corrected && c.SAML.MetadataURL != "" { // a corrected connection has a new version, and waits for the next run
+			_, err = s.refreshSAMLMetadata(ctx, c, scheduledRefreshAge)
+		}
+		if err != nil {
+			failed.Add(1)
+			s.deps.Logger.WarnContext(ctx, "failed to refresh SAML metadata; keeping the last copy",
+				slog.String("connection", string(c.ID)), slog.Any("error", err))
+		}
+	})
 	if n := failed.Load(); n > 0 {
 		return fmt.Errorf("cannot refresh the metadata of %d SAML connections", n)
 	}

@@ -141,11 +141,21 @@ var level16Samples = []command.Payload{
 	&command.Arrive{Reason: directory.ArrivalCopied, From: otherCluster, Parts: []directory.PartID{{1, 2}}},
 }
 
+var level17Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level17},
+	&command.TouchProviders{Documents: []command.UnchangedDocument{
+		{Issuer: "https://idp.example", Document: directory.ProviderMetadata, Seen: start - 1, Fetched: start, TTL: 300_000_000},
+		{Issuer: "https://unknown.example", Document: directory.ProviderKeys, Seen: start - 1, Fetched: start},
+	}},
+	&command.DropProviders{Issuers: []string{"https://idp.example", "https://unknown.example"}},
+}
+
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
-		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples)
+		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
+		level17Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.
@@ -181,7 +191,7 @@ func sampleCommand(p command.Payload) command.Command {
 	case command.KindRaiseLevel, command.KindPutSettings, command.KindTouchTokens, command.KindTouchSessions,
 		command.KindCountAttempt, command.KindAckMessages, command.KindPutProvider, command.KindPutSigningKey,
 		command.KindPutApplication, command.KindDeleteApplication, command.KindPutRole, command.KindDeleteRole,
-		command.KindNoteBackup, command.KindPutAPI, command.KindDeleteAPI:
+		command.KindNoteBackup, command.KindPutAPI, command.KindDeleteAPI, command.KindTouchProviders, command.KindDropProviders:
 		c.Organization, c.Actor = "", "operator"
 	case command.KindReplaceUser, command.KindUpdateGroup:
 		c.Note = sampleNote()

@@ -172,6 +172,9 @@ var table = [...]kindInfo{
 	KindRecordTestSignIn: {"record_test_sign_in", wire.Level11, alwaysRevokes, newPayload[RecordTestSignIn]},
 
 	KindNoteRecovery: {"note_recovery", wire.Level12, neverRevokes, newPayload[NoteRecovery]},
+
+	KindTouchProviders: {"touch_providers", wire.Level17, neverRevokes, newPayload[TouchProviders]},
+	KindDropProviders:  {"drop_providers", wire.Level17, neverRevokes, newPayload[DropProviders]},
 }
 
 // AllKinds returns all known kinds.

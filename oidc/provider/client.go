@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"container/list"
 	"context"
 	"errors"
 	"log/slog"
@@ -13,7 +14,8 @@ import (
 	"domicile/fsm/state"
 )
 
-const maxProviders = 4096
+// spareProviders is the number of issuers that a node caches in addition to one for each connection in the region.
+const spareProviders = 4096
 
 // Deps holds the dependencies of a Client. All fields are required.
 type Deps struct {
@@ -26,17 +28,14 @@ type Deps struct {
 	Dev      bool // development mode: allow plain HTTP endpoints
 }
 
-// Client sends requests to identity providers. It caches discovery documents and key sets for up to maxProviders
-// issuers. These documents always come from the issuer itself, so organizations can safely share them. A Client is safe
-// for concurrent use.
+// Client sends requests to identity providers. It caches discovery documents and key sets by issuer. These documents
+// always come from the issuer itself, so organizations can safely share them. A Client is safe for concurrent use.
 type Client struct {
 	fetch  *fetcher
 	store  *ledgerStore
 	viewer state.Viewer
 	now    func() time.Time
-
-	mu       sync.Mutex
-	byIssuer map[string]*Provider // guarded by mu
+	cache  providerCache
 }
 
 // New returns a Client. Fetched documents are written to the ledger in the background, so the caller must also call
@@ -44,43 +43,39 @@ type Client struct {
 func New(deps Deps) *Client {
 	return &Client{
 		fetch: &fetcher{http: deps.HTTP, metrics: deps.Metrics, allowHTTP: deps.Dev},
-		store: newLedgerStore(&deps), viewer: deps.Viewer, now: deps.Now, byIssuer: make(map[string]*Provider),
+		store: newLedgerStore(&deps), viewer: deps.Viewer, now: deps.Now,
+		cache: providerCache{byIssuer: make(map[string]*list.Element)},
 	}
 }
 
-// Run writes newly fetched documents to the ledger until ctx is done.
-func (c *Client) Run(ctx context.Context) { c.store.run(ctx) }
-
-// Flush writes all queued documents to the ledger immediately.
-func (c *Client) Flush(ctx context.Context) { c.store.flush(ctx) }
-
-// Provider returns the cached state for an issuer, creating it if necessary.
-func (c *Client) Provider(issuer string) *Provider {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p, ok := c.byIssuer[issuer]
-	if !ok {
-		c.evictIfFull()
-		p = c.newProvider(issuer)
-		c.byIssuer[issuer] = p
-	}
-	p.lastUsed = c.now()
-	return p
-}
-
-// evictIfFull evicts the least recently used provider if the cache is full.
-func (c *Client) evictIfFull() {
-	if len(c.byIssuer) < maxProviders {
-		return
-	}
-	var oldest string
-	for issuer, candidate := range c.byIssuer {
-		if oldest == "" || candidate.lastUsed.Before(c.byIssuer[oldest].lastUsed) {
-			oldest = issuer
+// Run writes newly fetched documents to the ledger, and limits the size of the cache, until ctx is done.
+func (c *Client) Run(ctx context.Context) {
+	var group sync.WaitGroup
+	defer group.Wait()
+	group.Go(func() { c.store.putChangedUntilDone(ctx) })
+	ticker := time.NewTicker(touchInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		c.store.touchUnchanged(ctx)
+		if view, err := c.viewer.View(ctx, state.Local()); err == nil {
+			c.cache.trim(view.ConnectionCount() + spareProviders)
 		}
 	}
-	delete(c.byIssuer, oldest)
 }
+
+// Flush writes all queued documents to the ledger immediately.
+func (c *Client) Flush(ctx context.Context) {
+	c.store.touchUnchanged(ctx)
+	c.store.putChanged(ctx)
+}
+
+// Provider returns the cached state for an issuer, creating it if necessary.
+func (c *Client) Provider(issuer string) *Provider { return c.cache.get(issuer, c.newProvider) }
 
 func (c *Client) newProvider(issuer string) *Provider {
 	p := &Provider{slots: make(chan struct{}, maxConcurrency)}

@@ -218,8 +218,16 @@ func (d *document[T]) loadNewerCopy(ctx context.Context, since time.Time) (parse
 	if !d.isUsable(stored) || !stored.fetched.After(since) {
 		return parsedDocument[T]{}, false
 	}
-	value, err := d.parse([]byte(stored.text))
+	value, err := d.parseIfChanged(stored.text)
 	return parsedDocument[T]{value, stored}, err == nil
+}
+
+// parseIfChanged parses a document, unless it equals this node's copy.
+func (d *document[T]) parseIfChanged(text string) (T, error) {
+	if cached, _ := d.peek(); text != "" && text == cached.text {
+		return cached.value, nil
+	}
+	return d.parse([]byte(text))
 }
 
 // fetchAndParse fetches and parses the document. It uses a shorter timeout if there is an older copy to fall back on.
@@ -231,13 +239,17 @@ func (d *document[T]) fetchAndParse(ctx context.Context, hasFallback bool) (pars
 		ctx, cancel = context.WithTimeout(ctx, renewTimeout)
 		defer cancel()
 	}
-	text, ttl, err := d.fetch(ctx)
+	body, ttl, err := d.fetch(ctx)
 	if err != nil {
 		return parsedDocument[T]{}, err
 	}
-	value, err := d.parse(text)
+	text := d.load(ctx).text // an unchanged document shares its memory with the ledger's copy
+	if text != string(body) {
+		text = string(body)
+	}
+	value, err := d.parseIfChanged(text)
 	if err != nil {
 		return parsedDocument[T]{}, &Error{Kind: InvalidResponse, Status: http.StatusOK, Bytes: len(text), Cause: err}
 	}
-	return parsedDocument[T]{value, rawDocument{string(text), d.now(), ttl}}, nil
+	return parsedDocument[T]{value, rawDocument{text, d.now(), ttl}}, nil
 }

@@ -60,11 +60,10 @@ func decodeMetadata(text []byte) (*Metadata, error) {
 
 // Provider holds the cached documents and other state for one issuer.
 type Provider struct {
-	meta     *document[*Metadata]
-	keys     *document[[]verificationKey]
-	slots    chan struct{}
-	skew     atomic.Int64 // last measured offset of the issuer's clock, in seconds; positive if it is ahead of ours
-	lastUsed time.Time    // guarded by Client.mu
+	meta  *document[*Metadata]
+	keys  *document[[]verificationKey]
+	slots chan struct{}
+	skew  atomic.Int64 // last measured offset of the issuer's clock, in seconds; positive if it is ahead of ours
 }
 
 // TryAcquire reserves one of the provider's concurrency slots and returns a function that releases it. It returns false

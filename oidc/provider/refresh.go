@@ -2,61 +2,62 @@ package provider
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
 
 const (
-	refreshConcurrency = 4                // number of identity providers refreshed concurrently
 	metadataRefreshAge = time.Hour        // age at which a discovery document is fetched again
 	keysRefreshAge     = keysTTL / 2      // age at which a key set is fetched again
 	maxRefreshInterval = 17 * time.Minute // longest expected time until the next call to Refresh
 )
 
-// Refresh fetches the discovery document and key set of every identity provider that has an enabled connection, a few
-// providers at a time. This keeps the ledger's copies current in case of an outage, and other nodes do not need to
-// fetch the documents themselves. One node in the region calls Refresh every 15 minutes.
+// Refresh fetches the discovery document and key set of every identity provider that has an enabled connection. This
+// keeps the ledger's copies current in case of an outage, and other nodes do not need to fetch the documents themselves.
+// One node in the region calls Refresh every 15 minutes.
 //
-// Refresh skips documents that will still be fresh at the next call. It queues the fetched documents, and Run writes
-// them to the ledger. If ctx is done or a fetch fails, Refresh returns an error. After failed fetches, the error
+// Refresh skips documents that will still be fresh at the next call. It queues the documents that have changed, and Run
+// writes them to the ledger. If ctx is done or a fetch fails, Refresh returns an error. After failed fetches, the error
 // includes the number of affected identity providers.
 func (c *Client) Refresh(ctx context.Context) error {
 	view, err := c.viewer.View(ctx, state.Local())
 	if err != nil {
 		return err
 	}
-	issuers := make(map[string]bool)
-	for connection := range view.AllConnections() {
-		if connection.Enabled && !connection.IsSAML() {
-			issuers[connection.Issuer] = true
-		}
-	}
-	var wg sync.WaitGroup
+	issuers := enabledIssuers(view)
+	err = c.store.dropUnused(ctx, view)
 	var failed atomic.Int32
-	sem := make(chan struct{}, refreshConcurrency)
-	for issuer := range issuers {
-		select {
-		case sem <- struct{}{}:
-		case <-ctx.Done():
-			wg.Wait()
-			return ctx.Err()
+	ForEachPaced(ctx, issuers, func(issuer string) {
+		if !c.refreshIssuer(ctx, issuer) {
+			failed.Add(1)
 		}
-		wg.Go(func() {
-			defer func() { <-sem }()
-			if !c.refreshIssuer(ctx, issuer) {
-				failed.Add(1)
-			}
-		})
+	})
+	if ctx.Err() != nil {
+		return ctx.Err()
 	}
-	wg.Wait()
+	c.store.touchUnchanged(ctx)
 	if n := failed.Load(); n > 0 {
-		return fmt.Errorf("%d of %d identity providers did not respond", n, len(issuers))
+		err = errors.Join(err, fmt.Errorf("%d of %d identity providers did not respond", n, len(issuers)))
 	}
-	return ctx.Err()
+	return err
+}
+
+// enabledIssuers returns the issuers of the enabled OpenID Connect connections, in the order of the connections' IDs. That
+// order is the same in each refresh, so an issuer is fetched at regular intervals. It also mixes the hosts.
+func enabledIssuers(view *state.View) (issuers []string) {
+	seen := make(map[string]bool)
+	for connection := range view.AllConnections() {
+		if connection.Enabled && !connection.IsSAML() && !seen[connection.Issuer] {
+			seen[connection.Issuer] = true
+			issuers = append(issuers, connection.Issuer)
+		}
+	}
+	return issuers
 }
 
 func (c *Client) refreshIssuer(ctx context.Context, issuer string) bool {
@@ -65,6 +66,11 @@ func (c *Client) refreshIssuer(ctx context.Context, issuer string) bool {
 	if keysErr := p.keys.refresh(ctx, keysRefreshAge, maxRefreshInterval); err == nil {
 		err = keysErr
 	}
+	// A copy that was not due may still be missing from the ledger, because a write failed or the ledger had no room.
+	meta, _ := p.meta.peek()
+	keys, _ := p.keys.peek()
+	c.store.enqueue(ctx, documentKey{issuer, directory.ProviderMetadata}, meta.rawDocument)
+	c.store.enqueue(ctx, documentKey{issuer, directory.ProviderKeys}, keys.rawDocument)
 	c.fetch.metrics.recordRefresh(err == nil)
 	return err == nil
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"domicile/fsm/command"
@@ -13,9 +14,10 @@ import (
 )
 
 const (
-	storeQueueSize       = 64               // if the queue is full, a document is not stored until it is fetched again
-	storeTimeout         = 10 * time.Second // timeout for storing one document; long enough to wait for a leader election
+	storeConcurrency     = 8                // number of documents written concurrently, so that they can share log entries
+	storeTimeout         = 10 * time.Second // timeout for one command; long enough to wait for a leader election
 	storeAttempts        = 3                // maximum number of write attempts if other nodes write concurrently
+	fullRetryInterval    = 15 * time.Minute // how long no issuer is added after the ledger had no room for one
 	maxLoggedConnections = 10               // maximum number of connection IDs in one log line
 
 	actor = "oidc" // recorded as the actor in this package's ledger commands
@@ -28,10 +30,11 @@ type ledgerStore struct {
 	viewer   state.Viewer
 	logger   *slog.Logger
 	metrics  *Metrics
-	queue    chan pendingDocument
+	now      func() time.Time
 
-	mu      sync.Mutex
-	pending map[documentKey]bool // queued or being written; guarded by mu
+	changed   documentQueue // documents that need a command each
+	unchanged documentQueue // documents whose fetch times are written in batches
+	fullUntil atomic.Int64  // see fullRetryInterval; in Unix microseconds
 }
 
 // documentKey identifies a document in the ledger.
@@ -40,16 +43,13 @@ type documentKey struct {
 	document directory.ProviderDocument
 }
 
-// pendingDocument is a fetched document that may need to be written to the ledger.
-type pendingDocument struct {
-	documentKey
-	rawDocument
-}
+func (d rawDocument) ledgerTime() directory.Time { return directory.Time(d.fetched.UnixMicro()) }
+func (d rawDocument) ledgerTTL() directory.Time  { return directory.Time(d.ttl / time.Microsecond) }
 
 func newLedgerStore(deps *Deps) *ledgerStore {
 	return &ledgerStore{
-		proposer: deps.Proposer, viewer: deps.Viewer, logger: deps.Logger, metrics: deps.Metrics,
-		queue: make(chan pendingDocument, storeQueueSize), pending: make(map[documentKey]bool),
+		proposer: deps.Proposer, viewer: deps.Viewer, logger: deps.Logger, metrics: deps.Metrics, now: deps.Now,
+		changed: documentQueue{added: make(chan struct{}, 1)},
 	}
 }
 
@@ -92,97 +92,90 @@ func (s *ledgerStore) logEndpointHostChanges(ctx context.Context, issuer string,
 // enqueue queues a document for writing unless the ledger is already up to date. It never blocks.
 func (s *ledgerStore) enqueue(ctx context.Context, key documentKey, doc rawDocument) {
 	view, err := s.viewer.View(ctx, state.Local())
-	if err != nil || newPutCommand(view, pendingDocument{key, doc}) == nil {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.pending[key] {
-		return
-	}
-	select {
-	case s.queue <- pendingDocument{key, doc}:
-		s.pending[key] = true
+	switch {
+	case err != nil || !needsWrite(view, key, doc):
+	case view.Level() >= command.Level17 && doc.text == findStoredDocument(view, key).Text:
+		s.unchanged.add(key, doc)
 	default:
+		s.changed.add(key, doc)
 	}
 }
 
-// newPutCommand returns the command that stores a document. It returns nil if the ledger is up to date or cannot store
-// the document.
-func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
-	stored := findStoredDocument(view, doc.documentKey)
-	put := &command.PutProvider{
-		Issuer: doc.issuer, Document: doc.document, Seen: stored.Hash(),
-		Fetched: directory.Time(doc.fetched.UnixMicro()), TTL: directory.Time(doc.ttl / time.Microsecond),
+// needsWrite reports whether the ledger's copy of a document is out of date, and the document is small enough to replace it.
+func needsWrite(view *state.View, key documentKey, doc rawDocument) bool {
+	stored := findStoredDocument(view, key)
+	if view.Level() < command.Level2 || len(doc.text) > directory.MaxProviderDocument || doc.ledgerTime() <= stored.Fetched {
+		return false
 	}
-	if view.Level() < command.Level2 || len(doc.text) > directory.MaxProviderDocument || put.Fetched <= stored.Fetched {
-		return nil
+	return doc.text != stored.Text || key.document.ShouldUpdateFetchTime(&stored, doc.ledgerTime())
+}
+
+// newPutCommand returns the command that stores a document.
+func newPutCommand(view *state.View, key documentKey, doc rawDocument) *command.PutProvider {
+	stored := findStoredDocument(view, key)
+	put := &command.PutProvider{
+		Issuer: key.issuer, Document: key.document, Seen: stored.Hash(), Fetched: doc.ledgerTime(), TTL: doc.ledgerTTL(),
 	}
 	if doc.text == stored.Text {
-		if !doc.document.ShouldUpdateFetchTime(&stored, put.Fetched) {
-			return nil
-		}
 		return put
 	}
 	put.Text = doc.text
-	if doc.document == directory.ProviderMetadata {
+	if key.document == directory.ProviderMetadata {
 		put.Moves = findEndpointHostChanges(stored.Text, put.Text)
 	}
 	return put
 }
 
-// run writes queued documents one at a time until ctx is done. If a write fails, the document is queued again the next
-// time it is fetched.
-func (s *ledgerStore) run(ctx context.Context) {
+// putChangedUntilDone writes changed documents as soon as they are queued, until ctx is done.
+func (s *ledgerStore) putChangedUntilDone(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case doc := <-s.queue:
-			s.write(ctx, doc)
+		case <-s.changed.added:
+			s.putChanged(ctx)
 		}
 	}
 }
 
-// flush writes all queued documents and returns when the queue is empty.
-func (s *ledgerStore) flush(ctx context.Context) {
-	for {
-		select {
-		case doc := <-s.queue:
-			s.write(ctx, doc)
-		default:
+// putChanged writes the queued documents that need a command each. If a write fails, the document is queued again the
+// next time it is fetched or refreshed.
+func (s *ledgerStore) putChanged(ctx context.Context) {
+	var writes sync.WaitGroup
+	defer writes.Wait()
+	var warning sync.Once // the other writes usually fail for the same reason
+	slots := make(chan struct{}, storeConcurrency)
+	for key, doc := range s.changed.take() {
+		if !acquire(ctx, slots) {
 			return
 		}
+		writes.Go(func() {
+			defer func() { <-slots }()
+			if err := s.put(ctx, key, doc); err != nil && ctx.Err() == nil {
+				warning.Do(func() {
+					s.logger.WarnContext(ctx, "failed to store a document from the identity provider", slog.Any("error", err))
+				})
+			}
+		})
 	}
 }
 
-func (s *ledgerStore) write(ctx context.Context, doc pendingDocument) {
-	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
-	defer cancel()
-	err := s.writeWithRetry(ctx, doc)
-	if err != nil && ctx.Err() == nil {
-		s.logger.WarnContext(ctx, "failed to store a document from the identity provider", slog.Any("error", err))
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.pending, doc.documentKey)
-}
-
-// writeWithRetry replaces the ledger's copy of a document, and retries if another node wrote it concurrently.
-func (s *ledgerStore) writeWithRetry(ctx context.Context, doc pendingDocument) error {
+// put replaces the ledger's copy of a document, and retries if another node wrote it concurrently.
+func (s *ledgerStore) put(ctx context.Context, key documentKey, doc rawDocument) error {
 	freshness, err := state.Local(), error(nil)
 	for range storeAttempts {
 		var view *state.View
 		if view, err = s.viewer.View(ctx, freshness); err != nil {
 			return err
 		}
-		put := newPutCommand(view, doc)
-		if put == nil {
+		// Below level 17, a full ledger searches all issuers for unused ones before it rejects a new one.
+		isFull := !view.HasRoomForProvider(key.issuer) && s.now().UnixMicro() < s.fullUntil.Load()
+		if isFull || !needsWrite(view, key, doc) {
 			return nil
 		}
-		var result command.Result
-		if result, err = s.proposer.Propose(ctx, command.Command{Actor: actor, Payload: put}); err == nil {
-			err = result.Err()
+		err = s.propose(ctx, newPutCommand(view, key, doc))
+		if directory.KindOf(err) == directory.KindTooLarge {
+			s.fullUntil.Store(s.now().Add(fullRetryInterval).UnixMicro())
 		}
 		if directory.KindOf(err) != directory.KindStale {
 			return err
@@ -190,6 +183,17 @@ func (s *ledgerStore) writeWithRetry(ctx context.Context, doc pendingDocument) e
 		freshness = state.Confirmed()
 	}
 	return err
+}
+
+// propose returns an error if a command cannot be proposed or the ledger rejects it.
+func (s *ledgerStore) propose(ctx context.Context, p command.Payload) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	result, err := s.proposer.Propose(ctx, command.Command{Actor: actor, Payload: p})
+	if err != nil {
+		return err
+	}
+	return result.Err()
 }
 
 // findEndpointHostChanges returns the endpoints whose host differs between two discovery documents.

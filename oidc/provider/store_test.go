@@ -1,7 +1,6 @@
 package provider
 
 import (
-	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -30,38 +29,43 @@ func newClient(ledger *fsmtest.Ledger) *Client {
 	})
 }
 
-// TestLedgerStore_limitsQueueSize checks that a document is queued only once, and is dropped if it is too large or the
-// queue is full.
-func TestLedgerStore_limitsQueueSize(t *testing.T) {
+func TestLedgerStore_writesNewestQueuedCopy(t *testing.T) {
 	ledger := newLedger(t)
-	store := newClient(ledger).store
-	doc := rawDocument{"text", ledger.Now(), 0}
-	for range 3 {
-		store.enqueue(t.Context(), documentKey{"one", directory.ProviderMetadata}, doc)
+	client := newClient(ledger)
+	key, now := documentKey{"one", directory.ProviderKeys}, ledger.Now()
+	for _, doc := range []rawDocument{{"old", now.Add(-2 * time.Second), 0}, {"new", now, 0}, {"late", now.Add(-time.Second), 0}} {
+		client.store.enqueue(t.Context(), key, doc)
 	}
-	if len(store.queue) != 1 {
-		t.Errorf("%d documents are queued, want 1", len(store.queue))
-	}
-	store.enqueue(t.Context(), documentKey{"large", directory.ProviderKeys}, rawDocument{
-		strings.Repeat("x", directory.MaxProviderDocument+1), ledger.Now(), 0,
+	client.store.enqueue(t.Context(), documentKey{"large", directory.ProviderKeys}, rawDocument{
+		strings.Repeat("x", directory.MaxProviderDocument+1), now, 0,
 	})
-	if len(store.queue) != 1 {
-		t.Error("a document that is too large for the ledger was queued")
-	}
-	for i := range 2 * storeQueueSize {
-		store.enqueue(t.Context(), documentKey{fmt.Sprint(i), directory.ProviderKeys}, doc)
-	}
-	if len(store.queue) != storeQueueSize || len(store.pending) != storeQueueSize {
-		t.Errorf("%d documents are queued and %d are marked as pending", len(store.queue), len(store.pending))
-	}
-	store.flush(t.Context())
-	if len(store.pending) != 0 {
-		t.Errorf("%d documents are still marked as pending after the flush", len(store.pending))
-	}
 	ledger.SetUnavailable(true)
-	store.enqueue(t.Context(), documentKey{"cut off", directory.ProviderKeys}, doc)
-	if len(store.queue) != 0 {
-		t.Error("a node that is cut off queued a document")
+	client.store.enqueue(t.Context(), documentKey{"cut off", directory.ProviderKeys}, rawDocument{"text", now, 0})
+	ledger.SetUnavailable(false)
+	before := ledger.FSM.View().Seq()
+	client.Flush(t.Context())
+	if view := ledger.FSM.View(); view.Seq() != before+1 || findStoredDocument(view, key).Text != "new" {
+		t.Errorf("%d commands stored %+v, want one command and the newest copy", view.Seq()-before, findStoredDocument(view, key))
+	}
+}
+
+// While a node collects fetch times, another node may store a different copy. The copy that was fetched last must win,
+// and a fetch time must never be attached to the other text.
+func TestLedgerStore_touchesOnlyTheCopyThatWasFetched(t *testing.T) {
+	for want, otherFetched := range map[string]time.Duration{"ours": -time.Second, "theirs": time.Second} {
+		ledger := newLedger(t)
+		ledger.MustApply("", &command.RaiseLevel{Level: command.Level17})
+		one, two := newClient(ledger), newClient(ledger)
+		key, at := documentKey{"issuer", directory.ProviderKeys}, ledger.Now().Add(-time.Minute).Truncate(time.Second)
+		one.store.enqueue(t.Context(), key, rawDocument{"ours", at.Add(-time.Hour), 0})
+		one.Flush(t.Context())
+		one.store.enqueue(t.Context(), key, rawDocument{"ours", at, 0})
+		two.store.enqueue(t.Context(), key, rawDocument{"theirs", at.Add(otherFetched), 0})
+		two.Flush(t.Context())
+		one.Flush(t.Context())
+		if got := one.store.load(t.Context(), key); got.text != want || !got.fetched.Equal(at.Add(max(otherFetched, 0))) {
+			t.Errorf("the ledger has %+v, want %q", got, want)
+		}
 	}
 }
 
@@ -90,14 +94,14 @@ func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 		return nil
 	})
 	two.enqueue(t.Context(), key, second)
-	two.flush(t.Context())
+	two.putChanged(t.Context())
 	p, _ := ledger.FSM.View().Provider(issuer)
 	if p.Metadata.Text != second.text || len(p.Moves) != 1 || p.Moves[0].From != "one.example" ||
 		p.Moves[0].To != "two.example" {
 		t.Errorf("the ledger has %+v, moves %+v", p.Metadata, p.Moves)
 	}
 	one.enqueue(t.Context(), key, first) // the older document arrives late
-	one.flush(t.Context())
+	one.putChanged(t.Context())
 	if current, _ := ledger.FSM.View().Provider(issuer); current.Version != p.Version {
 		t.Errorf("an older document replaced the newer one: %+v", current)
 	}
