@@ -89,7 +89,7 @@ func (s *State) AddArrivingOrganization(a *ArrivingOrganization) (seq uint64) {
 	for t, st := range a.yieldTables {
 		t.addArrivingRecords(s, st, id)
 	}
-	s.addArrivingInvitedUsers(a)
+	s.indexArrivingInvitedUsers(a)
 	s.touched[id] = o
 	s.PutOrganization(o.record)
 	o.changes = s.changesOf(id)

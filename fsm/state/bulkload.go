@@ -16,7 +16,7 @@ import (
 func (o *Organization) loadUsers(users []*directory.User, concurrently bool) {
 	var steps sync.WaitGroup
 	for _, step := range []func(*Organization, []*directory.User){
-		(*Organization).loadRecords, (*Organization).loadEmailIndexes, (*Organization).loadNameIndexes,
+		(*Organization).loadRecords, (*Organization).loadEmailIndex, (*Organization).loadNameIndexes,
 	} {
 		steps.Go(func() { step(o, users) })
 		if !concurrently {
@@ -33,7 +33,7 @@ func (o *Organization) loadRecords(users []*directory.User) {
 	tree.FillByText(&o.usersByExternalID, external, func(user *directory.User) string { return user.ExternalID })
 }
 
-func (o *Organization) loadEmailIndexes(users []*directory.User) {
+func (o *Organization) loadEmailIndex(users []*directory.User) {
 	emails := make([]emailRow, 0, countEmails(users))
 	for _, user := range users {
 		for _, email := range user.Emails {
@@ -41,7 +41,6 @@ func (o *Organization) loadEmailIndexes(users []*directory.User) {
 		}
 	}
 	tree.FillByText(&o.usersByEmail, emails, func(row emailRow) string { return row.email })
-	o.loadInvitedUsers(users)
 }
 
 func countEmails(users []*directory.User) (count int) {

@@ -1,8 +1,8 @@
 package state
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
+	"cmp"
+	"hash/fnv"
 	"iter"
 	"slices"
 
@@ -29,10 +29,10 @@ func lessInvited(a, b invitedRow) bool {
 	return a.organization < b.organization || a.organization == b.organization && a.user < b.user
 }
 
-// hashUserName uses SHA-256, so that nobody can cheaply choose many names that collide.
 func hashUserName(key string) uint32 {
-	sum := sha256.Sum256([]byte(key))
-	return binary.BigEndian.Uint32(sum[:])
+	hash := fnv.New32a()
+	hash.Write([]byte(key))
+	return hash.Sum32()
 }
 
 func (o *Organization) invitedRowOf(user *directory.User) invitedRow {
@@ -55,17 +55,17 @@ func (r *recordSets) invitedUsers() tree.Of[invitedRow] {
 // user name.
 func (t *tables) OrganizationsThatInvited(key string) iter.Seq[*Organization] {
 	return func(yield func(*Organization) bool) {
-		hash := hashUserName(key)
-		for row := range tree.From(t.sets.invitedUsers(), invitedRow{hash: hash}) {
-			if row.hash != hash {
+		index, next := t.sets.invitedUsers(), invitedRow{hash: hashUserName(key)}
+		for {
+			row, ok := index.FirstAtOrAfter(next)
+			if !ok || row.hash != next.hash {
 				return
 			}
-			o, ok := t.Organization(row.organization)
-			if !ok {
-				continue
-			}
-			if user, ok := o.UserByName(key); ok && isInvited(user) && user.Number == row.user && !yield(o) {
-				return
+			next.organization = row.organization + "\x00" // visit each organization once, however many of its names collide
+			if o, ok := t.Organization(row.organization); ok {
+				if user, _ := o.UserByName(key); isInvited(user) && !yield(o) {
+					return
+				}
 			}
 		}
 	}
@@ -87,45 +87,50 @@ func (o *Organization) reindexInvitedUser(old, user *directory.User) {
 	o.parentSets[frameUser] = index
 }
 
-// loadInvitedUsers is a bulk version of reindexInvitedUser, for new users.
-func (o *Organization) loadInvitedUsers(users []*directory.User) {
-	var rows []invitedRow
-	for _, user := range users {
-		if isInvited(user) {
+func (o *Organization) appendInvitedRows(rows []invitedRow) []invitedRow {
+	if o.UserCount(directory.SourceInvited) > 0 {
+		for user := range o.UsersBySource(directory.SourceInvited, 0) {
 			rows = append(rows, o.invitedRowOf(user))
 		}
 	}
-	o.parentSets.addInvitedUsers(rows)
+	return rows
 }
 
-// addArrivingInvitedUsers copies the index that was built when the archive was read.
-func (s *State) addArrivingInvitedUsers(a *ArrivingOrganization) {
-	s.sets.addInvitedUsers(slices.Collect(a.archiveState.sets.invitedUsers().All()))
-}
-
-func (r *recordSets) addInvitedUsers(rows []invitedRow) {
-	if len(rows) > 0 {
-		index := r.invitedUsers()
-		tree.Fill(&index, rows, func(row invitedRow) uint64 { return uint64(row.hash) })
-		r[frameUser] = index
+func (t *tables) allInvitedRows() (rows []invitedRow) {
+	for o := range t.Organizations() {
+		rows = o.appendInvitedRows(rows)
 	}
+	return rows
+}
+
+// indexLoadedInvitedUsers builds the index after a snapshot or an archive has been read. That is several times as fast as
+// adding the users one by one.
+func (s *State) indexLoadedInvitedUsers() { s.indexInvitedUsers(s.allInvitedRows()) }
+
+// indexArrivingInvitedUsers copies the index that was built when the archive was read.
+func (s *State) indexArrivingInvitedUsers(a *ArrivingOrganization) {
+	s.indexInvitedUsers(slices.Collect(a.archiveState.sets.invitedUsers().All()))
+}
+
+func (s *State) indexInvitedUsers(rows []invitedRow) {
+	index := s.sets.invitedUsers()
+	tree.Fill(&index, rows, func(row invitedRow) uint64 { return uint64(row.hash) })
+	s.sets[frameUser] = index
 }
 
 func (s *State) unindexInvitedUsers(o *Organization) {
-	index := s.sets.invitedUsers()
-	for user := range o.UsersBySource(directory.SourceInvited, 0) {
-		tree.Delete(&index, o.invitedRowOf(user))
+	index, rows := s.sets.invitedUsers(), o.appendInvitedRows(nil)
+	slices.SortFunc(rows, func(a, b invitedRow) int { return cmp.Compare(a.hash, b.hash) }) // deleting in order is faster
+	for _, row := range rows {
+		tree.Delete(&index, row)
 	}
 	s.sets[frameUser] = index
 }
 
 func (c *checker) checkInvitedUsers(v *View) {
-	index, count := v.sets.invitedUsers(), 0
-	for o := range v.Organizations() {
-		for user := range o.UsersBySource(directory.SourceInvited, 0) {
-			assertIndexed(c, "invited users", index, o.invitedRowOf(user))
-			count++
-		}
+	index, rows := v.sets.invitedUsers(), v.allInvitedRows()
+	for _, row := range rows {
+		assertIndexed(c, "invited users", index, row)
 	}
-	c.assertCount("invited users", index.Len(), count)
+	c.assertCount("invited users", index.Len(), len(rows))
 }

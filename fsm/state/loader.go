@@ -67,6 +67,7 @@ func (l *loader) load(in io.Reader) error {
 		l.frames++
 		if done {
 			l.state.updateSummaries()
+			l.state.indexLoadedInvitedUsers()
 			clear(l.state.touched)
 			return nil
 		}

@@ -2,7 +2,6 @@ package state
 
 import (
 	"bytes"
-	"fmt"
 	"iter"
 	"strings"
 	"testing"
@@ -75,10 +74,9 @@ func TestOrganizationsThatInvited_followsChangesOfUsers(t *testing.T) {
 }
 
 func TestOrganizationsThatInvited_separatesNamesWithEqualHashes(t *testing.T) {
-	var names [2]string
-	for seen := make(map[uint32]string); names[0] == ""; seen[hashUserName(names[1])] = names[1] {
-		names[1] = fmt.Sprint("user", len(seen))
-		names[0] = seen[hashUserName(names[1])]
+	names := []string{"costarring", "liquid"}
+	if hashUserName(names[0]) != hashUserName(names[1]) {
+		t.Fatal("the names do not collide")
 	}
 	s := newInvitingState()
 	o, _ := s.WritableOrganization("a")
