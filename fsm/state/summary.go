@@ -37,7 +37,7 @@ func lessSummary(a, b Summary) bool { return a.ID < b.ID }
 // SelectOrganizations iterates in ID order over the organizations whose summary matches, starting at the given ID.
 func (v *View) SelectOrganizations(from directory.OrganizationID, match func(Summary) bool) iter.Seq[*Organization] {
 	return func(yield func(*Organization) bool) {
-		for summary := range tree.From(v.summaries, Summary{ID: from}) {
+		for summary := range tree.FromFirst(v.summaries, func(s Summary) bool { return s.ID >= from }) {
 			if !match(summary) {
 				continue
 			}

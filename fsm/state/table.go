@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"sort"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/tree"
@@ -329,12 +328,8 @@ func (t *table[P]) organizationRecords(st store, id directory.OrganizationID) it
 	if t.organization == nil {
 		return t.emptySet.rows.All()
 	}
-	rows := t.readOnlySet(st.ownRecordSets()).rows
-	first := sort.Search(rows.Len(), func(i int) bool {
-		record, _ := rows.GetAt(i)
-		return t.organization(record) >= id
-	})
-	return tree.TakeWhile(rows.FromIndex(first), func(record P) bool { return t.organization(record) == id })
+	rest := tree.FromFirst(t.readOnlySet(st.ownRecordSets()).rows, func(record P) bool { return t.organization(record) >= id })
+	return tree.TakeWhile(rest, func(record P) bool { return t.organization(record) == id })
 }
 
 // indexTree returns the tree for the given index. If the index is region-wide, st must be the region.

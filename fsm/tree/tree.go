@@ -2,6 +2,7 @@ package tree
 
 import (
 	"iter"
+	"sort"
 	"sync/atomic"
 	"unsafe"
 )
@@ -64,6 +65,15 @@ func Delete[T any](t *Of[T], key T) (T, bool) {
 func Append[T any](t *Of[T], item T) (T, bool) {
 	*t = (*t).copyIfPublished()
 	return (*t).load(item)
+}
+
+// FromFirst iterates in order over the items, starting at the first one for which reached returns true. That function
+// must also return true for all later items. Compared with From, it takes longer to start and less time for each item.
+func FromFirst[T any](t Of[T], reached func(T) bool) iter.Seq[T] {
+	return t.FromIndex(sort.Search(t.Len(), func(i int) bool {
+		item, _ := t.GetAt(i)
+		return reached(item)
+	}))
 }
 
 // batchSize is the number of items that From fetches before it switches to a cursor. That is enough for most loops,
