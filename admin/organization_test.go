@@ -140,6 +140,23 @@ func TestUpdateOrganization_ownerCannotChangeOperatorFields(t *testing.T) {
 	}
 }
 
+func TestListOrganizations_searchesNamesSlugsDomainsAndReferenceIDs(t *testing.T) {
+	h := newHarness(t)
+	h.CreateOrganization(t, "other")
+	org := h.CreateOrganization(t, "acme")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.ParseOrganizationPatch(`{"name": "Müller Rockets", "domains": ["space.example"], "reference_id": "Org-77"}`))
+	for search, want := range map[string]int{
+		"MÜLLER": 1, "mueller": 1, "muller": 1, "rockets, acme": 1, "space.ex": 1, "org-77": 1, "": 2,
+		"org-7": 0, "rockets boats": 0, "rockets other": 0,
+	} {
+		found := apitest.Run(t, h, api.Do.ListOrganizations, apitest.AsOperator(), api.OrganizationQuery{Search: search})
+		if got := found.Organizations; len(got) != want || want == 1 && got[0].ID != org {
+			t.Errorf("%q finds %+v, want %d organizations", search, got, want)
+		}
+	}
+}
+
 func TestListOrganizations(t *testing.T) {
 	h := newHarness(t)
 	for i := range 7 {

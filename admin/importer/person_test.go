@@ -1,0 +1,56 @@
+package importer_test
+
+import (
+	"fmt"
+	"testing"
+
+	"domicile/admin/admintest"
+	"domicile/admin/importer"
+	"domicile/fsm"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/seal"
+)
+
+// emailParser reads a resource that consists of an email address.
+type emailParser struct{ importer.Resources }
+
+func (emailParser) ParseImportedUser(_ *state.Organization, resource []byte) (command.UserFields, []string, error) {
+	return userFields(string(resource)), nil, nil
+}
+
+func userFields(email string) command.UserFields {
+	return command.UserFields{Active: true, UserName: email, UserNameKey: email, Emails: []string{email}, Attributes: "{}"}
+}
+
+func TestImport_keepsOnlyUUIDsThatNoOtherOrganizationUses(t *testing.T) {
+	l := admintest.NewLedger(t)
+	for _, id := range []directory.OrganizationID{"acme", "other"} {
+		l.MustApply(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id)}})
+	}
+	free, taken, deleted := seal.NewID(), seal.NewID(), seal.NewID()
+	for _, id := range []string{taken, deleted} {
+		l.MustApply("other", &command.CreateUser{
+			ID: directory.ResourceID(id), Source: directory.SourceSCIM, UserFields: userFields(id + "@other.example"),
+		})
+	}
+	l.MustApply("other", &command.DeleteUser{ID: directory.ResourceID(deleted)})
+	var in api.ImportPart
+	for i, id := range []string{free, taken, deleted, "not-a-uuid"} {
+		in.People = append(in.People, api.ImportPerson{ID: id, Resource: fmt.Appendf(nil, "user%d@acme.example", i)})
+	}
+	part := importer.Part{
+		Draft: importer.NewDraft(l.FSM.View(), fsm.DryRun), Organization: "acme", Resources: emailParser{}, NewID: seal.NewID,
+	}
+	var out api.ImportOutcomes
+	if err := part.Import(t.Context(), &in, &out); err != nil {
+		t.Fatal(err)
+	}
+	for i, row := range out.People {
+		if id := in.People[i].ID; row.Outcome != api.ImportCreated || (row.ID == id) != (id == free) {
+			t.Errorf("row %d with the ID %s: %+v", i, id, row)
+		}
+	}
+}
