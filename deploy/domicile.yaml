@@ -118,6 +118,7 @@ traces:
 # An OTLP/HTTP collector that receives metrics once a minute. Prometheus scrapes them at ops_listen.
 metrics:
   endpoint: ""
+  omit_healthy: false                         # report only failing webhooks, and client secrets that expire within 60 days
 
 # Lets OTEL_* environment variables set collectors, sampler and service name where this file does not (docs/monitoring.md).
 otel_variables: false

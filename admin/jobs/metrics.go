@@ -1,14 +1,10 @@
 package jobs
 
 import (
-	"context"
 	"errors"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"domicile/fsm/directory"
-	"domicile/fsm/state"
 	"domicile/mail"
 )
 
@@ -93,73 +89,3 @@ func emailOutcome(err error) string {
 	}
 	return outcomeFailed
 }
-
-// Gauges is a Prometheus collector for pending outbox messages, expiring client secrets and failing webhooks. Every
-// node reads the values from the ledger on each scrape.
-type Gauges struct {
-	viewer state.Viewer
-	now    func() time.Time
-
-	waiting, oldest, secrets, refused *prometheus.Desc
-}
-
-// NewGauges returns a new collector. The caller must register it.
-func NewGauges(viewer state.Viewer, now func() time.Time) *Gauges {
-	return &Gauges{
-		viewer: viewer, now: now,
-		waiting: prometheus.NewDesc("domicile_errands_waiting",
-			"Number of outbox messages waiting for delivery, by kind.", []string{"kind"}, nil),
-		oldest: prometheus.NewDesc("domicile_errand_oldest_seconds",
-			"Age of the oldest outbox message waiting for delivery, by kind; 0 if there is none.", []string{"kind"}, nil),
-		secrets: prometheus.NewDesc("domicile_oidc_client_secret_expires_in_seconds",
-			"Seconds until a connection's client secret or client certificate expires. Reported only for enabled connections with a known expiry time.",
-			[]string{"connection"}, nil),
-		refused: prometheus.NewDesc("domicile_webhook_refused_seconds",
-			"Number of seconds for which a webhook has been failing to deliver its oldest pending event, or 0 if deliveries are succeeding.",
-			[]string{"webhook"}, nil),
-	}
-}
-
-// Describe implements prometheus.Collector.
-func (g *Gauges) Describe(descriptions chan<- *prometheus.Desc) {
-	descriptions <- g.waiting
-	descriptions <- g.oldest
-	descriptions <- g.secrets
-	descriptions <- g.refused
-}
-
-// Collect implements prometheus.Collector. A node without data exports nothing.
-func (g *Gauges) Collect(metrics chan<- prometheus.Metric) {
-	view, err := g.viewer.View(context.Background(), state.Local())
-	if err != nil {
-		return
-	}
-	gauge := func(desc *prometheus.Desc, value float64, label string) {
-		metrics <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, label)
-	}
-	now := toLedgerTime(g.now())
-	waiting, oldest := make(map[string]float64), make(map[string]float64)
-	for message := range view.Messages() {
-		kind := kindName(message)
-		waiting[kind]++
-		oldest[kind] = max(oldest[kind], toSeconds(now-message.At))
-	}
-	for _, kind := range messageKinds() {
-		gauge(g.waiting, waiting[kind], kind)
-		gauge(g.oldest, oldest[kind], kind)
-	}
-	for connection := range view.AllConnections() {
-		if connection.Enabled && connection.SecretExpires != 0 {
-			gauge(g.secrets, toSeconds(connection.SecretExpires-now), string(connection.ID))
-		}
-	}
-	for webhook := range view.Webhooks() {
-		refused := 0.0
-		if webhook.Failing != 0 && (!webhook.Paused || webhook.Gone != 0) {
-			refused = toSeconds(now - webhook.Failing)
-		}
-		gauge(g.refused, refused, string(webhook.ID))
-	}
-}
-
-func toSeconds(t directory.Time) float64 { return float64(t) / 1e6 }

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
 // Check is a named health check. Its error message is visible to anyone who can reach the private listener.
@@ -88,7 +87,7 @@ func (o *OpsServer) Serve(ctx context.Context) error {
 func (o *OpsServer) newHandler() http.Handler {
 	mux := http.NewServeMux()
 	if o.cfg.Registry != nil {
-		mux.Handle("GET /metrics", promhttp.HandlerFor(o.cfg.Registry, promhttp.HandlerOpts{Registry: o.cfg.Registry}))
+		mux.Handle("GET /metrics", newScrapeHandler(o.cfg.Registry))
 	}
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeChecks(w, o.cfg.Live, nil) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { writeChecks(w, o.cfg.Ready, o.cfg.Warnings) })

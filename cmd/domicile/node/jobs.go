@@ -70,7 +70,7 @@ func newScheduler(
 	region, _ := cfg.ToDirectoryRegions()
 	identity := k.credentials.Identity()
 	clusterIdentity := state.Identity{Region: identity.Region, Cluster: identity.Cluster}
-	o.registry.MustRegister(jobs.NewGauges(node, time.Now))
+	o.registry.MustRegister(jobs.NewGauges(node, time.Now, cfg.Metrics.OmitHealthy))
 	return jobs.New(jobs.Deps{
 		Viewer:    node,
 		Proposer:  node,

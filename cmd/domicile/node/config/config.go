@@ -86,7 +86,7 @@ type Config struct {
 	Log Log `yaml:"log"`
 	// Traces configures the export of traces.
 	Traces Traces `yaml:"traces"`
-	// Metrics configures the export of metrics to a collector. The /metrics endpoint is available either way.
+	// Metrics configures the series and their export to a collector. The /metrics endpoint is available either way.
 	Metrics Metrics `yaml:"metrics,omitempty"`
 	// OTelVariables lets OTEL_* environment variables set the collectors, the sampler and the service name. Settings in
 	// the configuration file take precedence.
@@ -243,9 +243,11 @@ type Traces struct {
 	TrustForwarded bool `yaml:"trust_forwarded,omitempty"`
 }
 
-// Metrics configures the export of OpenTelemetry metrics.
+// Metrics configures which series a node reports, and their export to an OpenTelemetry collector.
 type Metrics struct {
 	Endpoint string `yaml:"endpoint"` // OTLP/HTTP collector, with or without /v1/metrics; if empty, metrics can only be scraped
+	// OmitHealthy omits the series of webhooks that are not failing, and of client secrets that do not expire soon.
+	OmitHealthy bool `yaml:"omit_healthy,omitempty"`
 }
 
 // Load reads a configuration file, fills in the defaults and validates it.
