@@ -233,7 +233,7 @@ upgrade: build ## test a rolling upgrade under load from every release to the cu
 	$(GO) run ./test/chaos -upgrade -binary $(BIN) $(ARGS)
 
 .PHONY: bench
-bench: build etcd ## benchmark teams and roles for 100,000 users, and a 3-node region interleaved with plain gin, plain raft and etcd
+bench: build etcd ## benchmark a 3-node region beside plain gin, plain raft and etcd, 100,000 users, and a SaaS with many organizations
 	$(GO) test -run '^$$' -bench 'Access|Attributes' ./admin/access ./admin/events
 	$(GO) -C test/bench run . -binary $(CURDIR)/$(BIN) $(ARGS)
 

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 
 	"domicile/cmd/domicile/node/config"
@@ -20,17 +22,33 @@ import (
 // minute to minute.
 type benchmarkTargets []*benchmarkTarget
 
+// binaries returns the binaries under test, and binaryLabels the prefixes of their lines in the report.
+func (s settings) binaries() []string {
+	return slices.DeleteFunc([]string{s.binary, s.beside}, func(path string) bool { return path == "" })
+}
+
+var binaryLabels = []string{"", "beside: "}
+
+// scaleBaseline is the release that the goals for large operations and for a restart under load are relative to.
+const scaleBaseline = "v0.19"
+
+// isRelease reports whether the binary is the named release.
+func isRelease(ctx context.Context, binary, release string) bool {
+	version, err := exec.CommandContext(ctx, binary, "--version").Output()
+	return err == nil && strings.Contains(string(version), release+" ")
+}
+
 // startBenchmarkTargets starts a region for each binary. On error, it still returns the regions that were started, so that the
 // caller can close them.
 func startBenchmarkTargets(ctx context.Context, s settings, dir string, users int) (all benchmarkTargets, err error) {
-	for i, binary := range slices.DeleteFunc([]string{s.binary, s.beside}, func(path string) bool { return path == "" }) {
+	for i, binary := range s.binaries() {
 		p, err := startBenchmarkTarget(ctx, region.Options{
 			Binary: binary, Dir: filepath.Join(dir, strconv.Itoa(i)), Configure: func(_ int, c *config.Config) {
 				c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")} // see forwardedFor
 			},
 		}, users)
 		if p != nil {
-			p.label = []string{"", "beside: "}[i]
+			p.label = binaryLabels[i]
 			all = append(all, p)
 		}
 		if err != nil {
@@ -77,6 +95,16 @@ func (p *benchmarkTarget) recordCost(row string, value float64) {
 	p.costs[i].rounds = append(p.costs[i].rounds, value)
 }
 
+// costsOf returns a copy of the values that were recorded for a row.
+func (p *benchmarkTarget) costsOf(row string) []float64 {
+	for _, c := range p.costs {
+		if c.row == row {
+			return slices.Clone(c.rounds)
+		}
+	}
+	return nil
+}
+
 // comparisonGoal allows a benchmark to use up to 10% more time or memory than with the reference binary, which is set
 // by the -beside flag.
 var comparisonGoal = goal{max: 1.1}
@@ -88,13 +116,16 @@ func (all benchmarkTargets) printComparison(w io.Writer, goals map[string]goal) 
 		return
 	}
 	fmt.Fprintf(w, "\ntime or memory of %s relative to %s, medians over the rounds\n", all[0].Binary, all[1].Binary)
+	all.printCostRatios(w, func(row string) goal { return cmp.Or(goals[row], comparisonGoal) })
+}
+
+// printCostRatios prints the first region's costs relative to the second region's.
+func (all benchmarkTargets) printCostRatios(w io.Writer, goalOf func(row string) goal) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, ours := range all[0].costs {
-		for _, theirs := range all[1].costs {
-			if ours.row == theirs.row {
-				value := medianRatio(ours.rounds, theirs.rounds, func(cost float64) float64 { return cost })
-				fmt.Fprintf(t, "  %s\t%.2f\t%s\n", ours.row, value, cmp.Or(goals[ours.row], comparisonGoal).evaluate(value))
-			}
+		if theirs := all[1].costsOf(ours.row); theirs != nil {
+			value := medianRatio(ours.rounds, theirs, func(cost float64) float64 { return cost })
+			fmt.Fprintf(t, "  %s\t%.2f\t%s\n", ours.row, value, goalOf(ours.row).evaluate(value))
 		}
 	}
 	_ = t.Flush()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"strconv"
 )
 
@@ -33,6 +34,15 @@ func (c *conn) do(request []byte) (int, []byte, error) {
 		c.net = nil
 	}
 	return status, c.body, err
+}
+
+// call sends a request and returns the response body, which is valid until the next call. Any status but 200 is an error.
+func (c *conn) call(method, path, token string, body []byte) ([]byte, error) {
+	status, response, err := c.do(formatRequest(method, c.address, path, token, body))
+	if err == nil && status != http.StatusOK {
+		err = statusError(method+" "+path, status, response)
+	}
+	return response, err
 }
 
 func (c *conn) roundTrip(request []byte) (int, error) {

@@ -42,6 +42,11 @@ func (p *benchmarkTarget) signInToConsole(ctx context.Context) (string, error) {
 
 // newConsoleWorkload returns a workload whose clients repeatedly load a page of the organization's console.
 func newConsoleWorkload(page func(p *benchmarkTarget, n int) string) workload {
+	return newPageWorkload(func(p *benchmarkTarget, n int) string { return "/console/" + p.org.Slug + page(p, n) })
+}
+
+// newPageWorkload returns a workload whose clients repeatedly load a page as the operator.
+func newPageWorkload(path func(p *benchmarkTarget, n int) string) workload {
 	return func(p *benchmarkTarget, count int) []client {
 		cookie, err := p.signInToConsole(context.Background())
 		if err != nil {
@@ -53,8 +58,7 @@ func newConsoleWorkload(page func(p *benchmarkTarget, n int) string) workload {
 			n := i
 			clients[i] = func() error {
 				n += count
-				path := "/console/bench" + page(p, n)
-				status, body, err := c.do(fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: %s\r\nCookie: %s\r\n\r\n", path,
+				status, body, err := c.do(fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: %s\r\nCookie: %s\r\n\r\n", path(p, n),
 					c.address, cookie))
 				if err == nil && status != http.StatusOK {
 					err = statusError("page", status, body)

@@ -16,7 +16,7 @@ func measureDiskUsage(ctx context.Context, w io.Writer, p *benchmarkTarget) erro
 	if err := p.runCLI(ctx, "backup", "create", "--out", backup); err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "backup: %.2f s, %d MiB; data directory: %d MiB\n", time.Since(began).Seconds(),
+	fmt.Fprintf(w, "%sbackup: %.2f s, %d MiB; data directory: %d MiB\n", p.label, time.Since(began).Seconds(),
 		totalSize(backup)>>20, totalSize(node.DataDir())>>20)
 	return os.Remove(backup)
 }

@@ -1,10 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 )
@@ -53,11 +56,51 @@ func (p *benchmarkTarget) recreateAllUsersGroup(ctx context.Context) (time.Durat
 	return time.Since(began), err
 }
 
-func (p *benchmarkTarget) deleteGroup(id string) error {
-	c := &conn{address: p.nodeAddress(0)}
-	status, body, err := c.do(formatRequest(http.MethodDelete, c.address, p.scimPath("/Groups/"+id), p.org.Token, nil))
-	if err == nil && status != http.StatusNoContent {
-		return statusError("delete a group", status, body)
+// createGroup creates a group and returns its ID. After a 503, the group may exist, so it is looked up before the next attempt.
+func (p *benchmarkTarget) createGroup(address, name string, members []string) (id string, err error) {
+	body := fmt.Appendf(make([]byte, 0, 50*len(members)),
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[`, name)
+	for _, id := range members {
+		body = append(append(append(body, `{"value":"`...), id...), `"},`...)
 	}
-	return err
+	body = append(bytes.TrimSuffix(body, []byte(",")), "]}"...)
+	c, isRetry := &conn{address: address}, false
+	err = retryWhileBusy(func() (err error) {
+		if isRetry {
+			if id, err = p.findGroup(c, name); err != nil || id != "" {
+				return err
+			}
+		}
+		isRetry = true
+		id, err = p.createResource(c, "/Groups", body)
+		return err
+	})
+	return id, err
+}
+
+// findGroup returns the ID of the group with the given name, or "" if there is none.
+func (p *benchmarkTarget) findGroup(c *conn, name string) (string, error) {
+	path := p.scimPath("/Groups?attributes=id&filter=" + url.QueryEscape(fmt.Sprintf("displayName eq %q", name)))
+	body, err := c.call(http.MethodGet, path, p.org.Token, nil)
+	if err != nil {
+		return "", err
+	}
+	var list struct{ Resources []struct{ ID string } }
+	if err := json.Unmarshal(body, &list); err != nil || len(list.Resources) == 0 {
+		return "", err
+	}
+	return list.Resources[0].ID, nil
+}
+
+// deleteGroup deletes a group. After a 503, the group may be gone, so a retry also accepts 404.
+func (p *benchmarkTarget) deleteGroup(id string) error {
+	c, isRetry := &conn{address: p.nodeAddress(0)}, false
+	return retryWhileBusy(func() error {
+		status, body, err := c.do(formatRequest(http.MethodDelete, c.address, p.scimPath("/Groups/"+id), p.org.Token, nil))
+		if err == nil && status != http.StatusNoContent && (status != http.StatusNotFound || !isRetry) {
+			err = statusError("delete a group", status, body)
+		}
+		isRetry = true
+		return err
+	})
 }

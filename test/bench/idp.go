@@ -15,20 +15,26 @@ import (
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"domicile/test/bench/model"
 )
 
 // fakeIdentityProvider is an OpenID provider. It is minimal so that the benchmark measures Domicile rather than the
 // provider. It does not authenticate users, and each authorization code simply contains the token's claims. The
 // provider records the total time spent in its token endpoint.
+//
+// Every first path segment is the issuer of a tenant. The server also accepts the webhooks of a model.
 type fakeIdentityProvider struct {
-	issuer string
+	url    string
 	keys   []byte
 	signer jose.Signer
 	server *http.Server
 	spent  atomic.Int64 // nanoseconds in the token endpoint
+
+	webhooks atomic.Int64 // number of deliveries
 }
 
-func startIdentityProvider() (*fakeIdentityProvider, error) {
+func startIdentityProvider(address string) (*fakeIdentityProvider, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -43,24 +49,28 @@ func startIdentityProvider() (*fakeIdentityProvider, error) {
 	if err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	p := &fakeIdentityProvider{issuer: "http://" + listener.Addr().String(), keys: keys, signer: signer}
+	p := &fakeIdentityProvider{url: "http://" + listener.Addr().String(), keys: keys, signer: signer}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /.well-known/openid-configuration", p.handleDiscovery)
-	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(p.keys) })
-	mux.HandleFunc("POST /token", p.handleToken)
+	mux.HandleFunc("GET /{tenant}/.well-known/openid-configuration", p.handleDiscovery)
+	mux.HandleFunc("GET /{tenant}/keys", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(p.keys) })
+	mux.HandleFunc("POST /{tenant}/token", p.handleToken)
+	mux.HandleFunc("POST "+model.WebhookPath, func(http.ResponseWriter, *http.Request) { p.webhooks.Add(1) })
 	p.server = &http.Server{Handler: mux}
 	go func() { _ = p.server.Serve(listener) }()
 	return p, nil
 }
 
-func (p *fakeIdentityProvider) handleDiscovery(w http.ResponseWriter, _ *http.Request) {
+func (p *fakeIdentityProvider) issuer(tenant string) string { return p.url + "/" + tenant }
+
+func (p *fakeIdentityProvider) handleDiscovery(w http.ResponseWriter, r *http.Request) {
+	issuer := p.issuer(r.PathValue("tenant"))
 	_ = json.NewEncoder(w).Encode(map[string]any{
-		"issuer": p.issuer, "authorization_endpoint": p.issuer + "/authorize", "token_endpoint": p.issuer + "/token",
-		"jwks_uri": p.issuer + "/keys", "id_token_signing_alg_values_supported": []string{"ES256"},
+		"issuer": issuer, "authorization_endpoint": issuer + "/authorize", "token_endpoint": issuer + "/token",
+		"jwks_uri": issuer + "/keys", "id_token_signing_alg_values_supported": []string{"ES256"},
 		"response_types_supported": []string{"code"}, "subject_types_supported": []string{"public"},
 		"code_challenge_methods_supported": []string{"S256"},
 	})
@@ -83,8 +93,8 @@ func (p *fakeIdentityProvider) handleToken(w http.ResponseWriter, r *http.Reques
 	}
 	now := time.Now()
 	claims := fmt.Appendf(nil,
-		`{"iss":%q,"aud":%q,"sub":"sub-%s","email":%q,"email_verified":true,"preferred_username":%q,"nonce":%q,"iat":%d,"exp":%d}`,
-		p.issuer, client, email, email, email, nonce, now.Unix(), now.Add(5*time.Minute).Unix())
+		`{"iss":%q,"aud":%q,"sub":%q,"email":%q,"email_verified":true,"preferred_username":%q,"nonce":%q,"iat":%d,"exp":%d}`,
+		p.issuer(r.PathValue("tenant")), client, model.Subject(email), email, email, nonce, now.Unix(), now.Add(5*time.Minute).Unix())
 	signed, err := p.signer.Sign(claims)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)

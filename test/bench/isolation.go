@@ -61,9 +61,7 @@ var isolationSteps = []isolationStep{
 		wait := measureWaitsDuring([]bystanders{b.newPutClients(1)}, func() { err = switchMappings("manual")(b, ctx) })
 		return errors.Join(err, wait[0].err)
 	}},
-	{"export", nil, func(b *isolationBench, ctx context.Context) error {
-		return b.runCLI(ctx, "org", "export", b.org.ID, "--out", filepath.Join(b.Dir, "export"))
-	}},
+	{"export", nil, (*isolationBench).export},
 	{"backup", nil, func(b *isolationBench, ctx context.Context) error {
 		return b.CallAdmin(ctx, b.Nodes[0], http.MethodPost, "/backups", nil, nil)
 	}},
@@ -76,9 +74,7 @@ var isolationSteps = []isolationStep{
 	{"deletion", nil, (*isolationBench).deleteOrganization},
 	{"restore", (*isolationBench).deleteOrganization, (*isolationBench).restoreOrganization},
 	{"move", (*isolationBench).prepareMove, (*isolationBench).move},
-	{"import", (*isolationBench).writeImportFile, func(b *isolationBench, ctx context.Context) error {
-		return b.runCLI(ctx, "import", b.importFile(), "--organization", "imported")
-	}},
+	{"import", (*isolationBench).writeImportFile, (*isolationBench).importUsers},
 }
 
 func isolationRowNames() (names []string) {
@@ -88,21 +84,26 @@ func isolationRowNames() (names []string) {
 	return names
 }
 
+// startIsolationBench starts a region with a backup location and a large organization. The caller must close the result even if there
+// is an error.
+func startIsolationBench(ctx context.Context, options region.Options, users int) (*isolationBench, error) {
+	backups := filepath.Join(options.Dir, "backups")
+	if err := os.MkdirAll(backups, 0o700); err != nil {
+		return &isolationBench{}, err
+	}
+	options.Configure = func(_ int, c *config.Config) { c.Backup.To = backups }
+	p, err := startBenchmarkTarget(ctx, options, users)
+	return &isolationBench{benchmarkTarget: p}, err
+}
+
 // measureIsolation runs the selected steps in a new region, and prints the longest wait of a small organization during each.
 func measureIsolation(ctx context.Context, w io.Writer, s settings, dir string) error {
-	dir = filepath.Join(dir, "isolation")
-	if err := os.MkdirAll(filepath.Join(dir, "backups"), 0o700); err != nil {
-		return err
-	}
-	p, err := startBenchmarkTarget(ctx, region.Options{Binary: s.binary, Dir: dir, Configure: func(_ int, c *config.Config) {
-		c.Backup.To = filepath.Join(dir, "backups")
-	}}, s.large)
-	b := &isolationBench{benchmarkTarget: p}
+	b, err := startIsolationBench(ctx, region.Options{Binary: s.binary, Dir: filepath.Join(dir, "isolation")}, s.large)
 	defer b.close()
 	if err != nil {
 		return err
 	}
-	if err := b.addBystanders(ctx, p); err != nil {
+	if err := b.addBystanders(ctx, b.benchmarkTarget); err != nil {
 		return err
 	}
 	fmt.Fprintf(w, "\nA small organization during operations on %d users\n", s.large)
@@ -229,6 +230,10 @@ func (b *isolationBench) setSuspended(ctx context.Context, suspended bool) error
 	return b.CallAdmin(ctx, b.Nodes[0], http.MethodPatch, "/organizations/"+b.org.ID, map[string]any{"suspended": suspended}, nil)
 }
 
+func (b *isolationBench) export(ctx context.Context) error {
+	return b.runCLI(ctx, "org", "export", b.org.ID, "--out", filepath.Join(b.Dir, "export"))
+}
+
 func (b *isolationBench) deleteOrganization(ctx context.Context) error {
 	if b.deleted {
 		return nil
@@ -250,7 +255,7 @@ func (b *isolationBench) prepareMove(ctx context.Context) error {
 	if err := b.restoreOrganization(ctx); err != nil {
 		return err
 	}
-	r, err := region.Start(ctx, region.Options{Binary: b.Binary, Dir: filepath.Join(b.Dir, "destination")})
+	r, err := region.Start(ctx, region.Options{Binary: b.Binary, Dir: filepath.Join(b.Dir, "destination"), Size: b.Size})
 	if err != nil {
 		return err
 	}
@@ -294,6 +299,10 @@ func (b *isolationBench) writeImportFile(ctx context.Context) error {
 		fmt.Fprintf(file, "%d,u%[1]d@imported.example,Person %[1]d,Team %d\n", n+1, n%importedTeams)
 	}
 	return os.WriteFile(b.importFile(), file.Bytes(), 0o600)
+}
+
+func (b *isolationBench) importUsers(ctx context.Context) error {
+	return b.runCLI(ctx, "import", b.importFile(), "--organization", "imported")
 }
 
 // runCLI runs a command of the target's binary as the operator.

@@ -30,6 +30,9 @@ type settings struct {
 	million       bool
 	signIn        bool
 	feed          bool
+	model         float64
+	modelCache    string
+	modelPort     int
 }
 
 // defaultLargeUsers is the default number of users in the large directory.
@@ -68,6 +71,10 @@ func runCommand() error {
 		"measure only the row with this name, or the rows whose names start with this word; separate several with |")
 	flag.BoolVar(&s.signIn, "signin", false, "measure sign-ins and deactivation instead")
 	flag.BoolVar(&s.feed, "feed", false, "measure the change feed and webhooks instead")
+	flag.Float64Var(&s.model, "model", 0,
+		"instead, measure this fraction of a SaaS with 24,000 organizations and a million users, on one node with GOMEMLIMIT")
+	flag.StringVar(&s.modelCache, "model-cache", defaultModelCache(), "directory that keeps the models that were built")
+	flag.IntVar(&s.modelPort, "model-port", 9652, "loopback port of the models' identity providers and webhook receivers")
 	flag.Usage = usage
 	flag.Parse()
 	for _, text := range strings.Split(counts, ",") {
@@ -82,6 +89,9 @@ func runCommand() error {
 	}
 	if s.users < 1 || s.large != 0 && s.large < 1000 {
 		return errors.New("-people must be at least 1, and -large must be 0 or at least 1000")
+	}
+	if s.model != 0 && s.model < minModelFraction {
+		return fmt.Errorf("-model must be at least %g", minModelFraction)
 	}
 	if !slices.ContainsFunc(rowNames(), s.isSelected) {
 		return fmt.Errorf("-only %q does not match any row; the rows are: %s", s.only, strings.Join(rowNames(), "; "))
@@ -106,6 +116,9 @@ To compare a release with this tree, build its commit, which RELEASES names:
 
 // isSelected reports whether the flags select the named row.
 func (s settings) isSelected(name string) bool {
+	if s.model != 0 && !slices.Contains(modelRowNames(), name) {
+		return false
+	}
 	if s.million && s.only == "" {
 		return slices.Contains(millionRows, name)
 	}
@@ -138,6 +151,10 @@ func runBenchmarks(ctx context.Context, s settings) error {
 		{[]string{distanceRow}, !s.skipBaselines, measureDistances},
 		{largeRowNames(), s.large > 0, measureLargeRegions},
 		{isolationRowNames(), s.large > 0, measureIsolation},
+		{operationRowNames(), s.large > 0, measureOperations},
+		{modelRowNames(), true, measureModel},
+		{entryRowNames(), true, measureEntrySizes},
+		{crowdRowNames(), true, measureCrowds},
 	} {
 		if part.enabled && slices.ContainsFunc(part.rows, s.isSelected) {
 			if err := part.measure(ctx, os.Stdout, s, dir); err != nil {

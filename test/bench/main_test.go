@@ -77,6 +77,54 @@ func TestPrintComparison_includesOnlyCommonRows(t *testing.T) {
 	}
 }
 
+func TestModelFlag_selectsOnlyTheModel(t *testing.T) {
+	for _, name := range rowNames() {
+		if got := (settings{model: 1}).isSelected(name); got != strings.HasPrefix(name, modelPrefix) {
+			t.Errorf("-model selects %q: %t", name, got)
+		}
+	}
+}
+
+// A 503 does not say whether the write was applied.
+func TestGroups_areCreatedAndDeletedOnceAfter503(t *testing.T) {
+	for _, applied := range []bool{false, true} {
+		const id = "00000000-0000-4000-8000-000000000001"
+		groups, answered := 0, make(map[string]bool)
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			change := map[string]int{http.MethodPost: 1, http.MethodDelete: -1}[r.Method]
+			switch {
+			case change == 0:
+				fmt.Fprintf(w, `{"Resources":[%s]}`, strings.Repeat(`{"id":"`+id+`"}`, groups))
+			case !answered[r.Method]:
+				if answered[r.Method] = true; applied {
+					groups += change
+				}
+				w.WriteHeader(http.StatusServiceUnavailable)
+			case change > 0:
+				groups++
+				w.WriteHeader(http.StatusCreated)
+				fmt.Fprintf(w, `{"id":%q}`, id)
+			case groups == 0:
+				w.WriteHeader(http.StatusNotFound)
+			default:
+				groups--
+				w.WriteHeader(http.StatusNoContent)
+			}
+		}))
+		defer server.Close()
+		p := &benchmarkTarget{Region: &region.Region{Nodes: []*region.Node{{URL: server.URL}}}}
+		if got, err := p.createGroup(p.nodeAddress(0), "everybody", nil); got != id || err != nil || groups != 1 {
+			t.Fatalf("applied %t: created %q, and there are %d groups: %v", applied, got, groups, err)
+		}
+		if err := p.deleteGroup(id); err != nil || groups != 0 {
+			t.Errorf("applied %t: %d groups are left: %v", applied, groups, err)
+		}
+		if p.deleteGroup(id) == nil {
+			t.Errorf("applied %t: a group that never existed was deleted", applied)
+		}
+	}
+}
+
 func TestBystanders_retryWhileRegionIsBusy(t *testing.T) {
 	for status, fails := range map[int]bool{http.StatusServiceUnavailable: false, http.StatusInternalServerError: true} {
 		started, tries := make(chan struct{}), 0

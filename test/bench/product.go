@@ -17,7 +17,7 @@ import (
 	"domicile/test/region"
 )
 
-// benchmarkTarget is a three-node region under test, populated with users and groups.
+// benchmarkTarget is a region under test, populated with users and groups.
 type benchmarkTarget struct {
 	*region.Region
 	org          region.Organization
@@ -29,6 +29,8 @@ type benchmarkTarget struct {
 	allUsersGroupID string // ID of the all-users group; set only in a large directory
 
 	joiners []string // IDs of additional users that newMembershipToggleClients adds to groups
+
+	model *modelRegion // set only if the region was restored from a model
 
 	label   string // prefix for the target's lines in the report
 	results results
@@ -180,15 +182,6 @@ func (p *benchmarkTarget) createResource(c *conn, endpoint string, resource []by
 		return "", statusError("create without id", status, body)
 	}
 	return string(body[start+len(idPrefix) : start+len(idPrefix)+36]), nil
-}
-
-func (p *benchmarkTarget) createGroup(address, name string, members []string) (string, error) {
-	body := fmt.Appendf(make([]byte, 0, 50*len(members)),
-		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[`, name)
-	for _, id := range members {
-		body = append(append(append(body, `{"value":"`...), id...), `"},`...)
-	}
-	return p.createResource(&conn{address: address}, "/Groups", append(bytes.TrimSuffix(body, []byte(",")), "]}"...))
 }
 
 // A workload creates the clients for a benchmark. Client i sends its requests to node i mod 3.

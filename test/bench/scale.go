@@ -79,7 +79,10 @@ func measureLargeRegions(ctx context.Context, w io.Writer, s settings, dir strin
 		}
 	}
 	if s.isSelected(largePrefix + largeRestart) {
-		return measureIdleRestarts(ctx, w, all)
+		if err := measureIdleRestarts(ctx, w, all, largePrefix+largeRestart); err != nil {
+			return err
+		}
+		printBusyRestartRatio(ctx, w, all)
 	}
 	return nil
 }
@@ -100,7 +103,7 @@ func populateLargeRegion(ctx context.Context, w io.Writer, p *benchmarkTarget, s
 	fmt.Fprintf(w, "\n%s%d users of 1 KB, created at %.0f/s\n", p.label, s.large,
 		float64(len(added))/time.Since(began).Seconds())
 	if s.isSelected(largePrefix + largeBusyRestart) {
-		if err := measureRestart(ctx, w, p, largeBusyRestart); err != nil {
+		if err := measureRestart(ctx, w, p, largePrefix+largeBusyRestart); err != nil {
 			return err
 		}
 	}
@@ -182,14 +185,16 @@ func isWritingSnapshot(r *region.Region) bool {
 
 // measureHeapSizes triggers a garbage collection on every node and returns each node's live heap size in bytes.
 func measureHeapSizes(ctx context.Context, r *region.Region) ([]float64, error) {
-	if _, err := scrapeMetric(ctx, r, "/debug/pprof/heap?gc=1", ""); err != nil {
+	// The profile reads the size right after the collection. Pools are empty only after the second one.
+	const path, name = "/debug/pprof/heap?gc=1&debug=1", "# HeapAlloc ="
+	if _, err := scrapeMetric(ctx, r, path, name); err != nil {
 		return nil, err
 	}
-	return scrapeMetric(ctx, r, "/metrics", "go_memstats_heap_alloc_bytes")
+	return scrapeMetric(ctx, r, path, name)
 }
 
 // scrapeMetric requests the given path from each node's operations listener, and returns each node's value for the
-// named metric. If the name is empty, it only sends the requests.
+// named metric.
 func scrapeMetric(ctx context.Context, r *region.Region, path, name string) ([]float64, error) {
 	var values []float64
 	for _, node := range r.Nodes {
@@ -207,7 +212,7 @@ func scrapeMetric(ctx context.Context, r *region.Region, path, name string) ([]f
 			return nil, err
 		}
 		for line := range strings.Lines(string(body)) {
-			if text, ok := strings.CutPrefix(line, name+" "); ok && name != "" {
+			if text, ok := strings.CutPrefix(line, name+" "); ok {
 				value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 				if err != nil {
 					return nil, err
@@ -216,7 +221,7 @@ func scrapeMetric(ctx context.Context, r *region.Region, path, name string) ([]f
 			}
 		}
 	}
-	if name != "" && len(values) != len(r.Nodes) {
+	if len(values) != len(r.Nodes) {
 		return nil, fmt.Errorf("only %d of %d nodes reported %s", len(values), len(r.Nodes), name)
 	}
 	return values, nil

@@ -34,18 +34,23 @@ type signInBench struct {
 
 // newSignInBench connects an OpenID provider to the benchmark organization.
 func newSignInBench(ctx context.Context, p *benchmarkTarget) (*signInBench, error) {
-	provider, err := startIdentityProvider()
+	provider, err := startIdentityProvider("127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
 	var created struct{ ID string }
-	fields := map[string]any{"issuer": provider.issuer, "client_id": "bench", "client_secret": "bench"}
+	fields := map[string]any{"issuer": provider.issuer("bench"), "client_id": "bench", "client_secret": "bench"}
 	err = p.CallAdmin(ctx, p.Nodes[0], http.MethodPost, "/organizations/"+p.org.ID+"/connections", fields, &created)
+	return p.signInThrough(provider, created.ID), err
+}
+
+// signInThrough returns a signInBench for an existing connection to the provider.
+func (p *benchmarkTarget) signInThrough(provider *fakeIdentityProvider, connection string) *signInBench {
 	respond := func(ctx context.Context, nodeURL, email string, query url.Values) (*http.Request, error) {
 		params := url.Values{"code": {provider.issueCode(email, query.Get("nonce"))}, "state": {query.Get("state")}}
-		return http.NewRequestWithContext(ctx, http.MethodGet, nodeURL+"/signin-oidc/"+created.ID+"?"+params.Encode(), nil)
+		return http.NewRequestWithContext(ctx, http.MethodGet, nodeURL+"/signin-oidc/"+connection+"?"+params.Encode(), nil)
 	}
-	return &signInBench{benchmarkTarget: p, idp: provider, respond: respond}, err
+	return &signInBench{benchmarkTarget: p, idp: provider, respond: respond}
 }
 
 // measureSignIn prints the latency and throughput of sign-ins, and how long it takes until all nodes reject the session
@@ -80,7 +85,7 @@ func (b *signInBench) newBrowser(n int) (*browser, error) {
 		return nil, err
 	}
 	return &browser{
-		signInBench: b, start: b.Nodes[n%3], finish: b.Nodes[(n+1)%3],
+		signInBench: b, start: b.Nodes[n%len(b.Nodes)], finish: b.Nodes[(n+1)%len(b.Nodes)],
 		client: &http.Client{
 			Jar: jar, Transport: b.Client.Transport,
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
