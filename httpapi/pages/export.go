@@ -57,7 +57,7 @@ func (s exportSource) Get(ctx context.Context, o api.Spec, id string, query, out
 }
 
 // GetSCIM implements export.Source.
-func (s exportSource) GetSCIM(ctx context.Context, path string, out any) error {
+func (s exportSource) GetSCIM(ctx context.Context, path string, out json.Unmarshaler) error {
 	resp, err := api.Run(ctx, s.req.Console, api.Do.DryRunScim, s.req.NewCall(), api.ScimTrial{Method: http.MethodGet, Path: path})
 	if err != nil {
 		return err

@@ -22,8 +22,8 @@ type Source interface {
 	// Get runs a read operation, and decodes its JSON response into out. The ID is that of a resource in the
 	// organization, if the operation needs one. The query is a struct with some or all of the operation's parameters.
 	Get(ctx context.Context, o api.Spec, id string, query, out any) error
-	// GetSCIM is like Get for a path below the organization's SCIM base URL.
-	GetSCIM(ctx context.Context, path string, out any) error
+	// GetSCIM is like Get for a path below the organization's SCIM base URL. It passes only valid JSON to out.
+	GetSCIM(ctx context.Context, path string, out json.Unmarshaler) error
 	// OpenSnapshot returns the response of api.Do.GetSnapshot.
 	OpenSnapshot(ctx context.Context) (io.ReadCloser, error)
 	IsNotFound(err error) bool
@@ -151,7 +151,7 @@ func (e *exporter) writeList(ctx context.Context, file File, o api.Spec, all ite
 	if err != nil {
 		return err
 	}
-	w := bufio.NewWriter(out)
+	w := bufio.NewWriterSize(out, 256<<10)
 	rows := 0
 	separator := "["
 	end := "[]\n"
@@ -193,12 +193,14 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 	case api.Do.ListGroups.ID:
 		needsDetails = true
 	case api.Do.ListUsers.ID:
-		var err error
-		if row, err = row.mergedWith(e.users[id]); err != nil {
+		memberships, err := toObject(e.users[id])
+		if err != nil {
 			return nil, err
 		}
+		row = row.mergedWith(memberships)
 		if access := row.getString("access"); access != "" {
-			return row.without("access").mergedWith(json.RawMessage(access))
+			details, err := toObject(json.RawMessage(access))
+			return row.without("access").mergedWith(details), err
 		}
 		role := row.getString("role")
 		// A user who has only the default role needs no details.
@@ -208,17 +210,14 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 		return row, nil
 	}
 	details, err := e.fetchDetails(ctx, list, id, "")
-	if err != nil {
-		return nil, err
-	}
-	return row.mergedWith(details)
+	return row.mergedWith(details), err
 }
 
 // fetchDetails returns the details of a row, or an empty object if the resource was deleted after it was listed. The
 // last field of the details is a list, which may be paginated.
 func (e *exporter) fetchDetails(ctx context.Context, list api.Spec, id, page string) (rest orderedObject, err error) {
 	if list.ID == api.Do.ListGroups.ID {
-		return rest.mergedWith(e.membersPage(id, page))
+		return toObject(e.membersPage(id, page))
 	}
 	err = e.source.Get(ctx, detailOperations[list.ID], id, api.Paging{PageSize: pageSize, PageToken: page}, &rest)
 	if e.source.IsNotFound(err) {
@@ -232,9 +231,9 @@ func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec,
 	const token, end = "next_page_token", "\n    ]\n  }"
 	next := row.getString(token)
 	row = row.without(token)
-	data, err := printable.MarshalJSON(row, "  ")
-	if err != nil || next == "" {
-		_, _ = w.Write(data)
+	data := row.appendTo(w.AvailableBuffer())
+	if next == "" {
+		_, err := w.Write(data)
 		return err
 	}
 	_, _ = w.Write(bytes.TrimSuffix(data, []byte(end)))
@@ -248,16 +247,12 @@ func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec,
 			return err
 		}
 		for _, item := range page {
-			data, err := printable.MarshalJSON(item, "      ")
-			if err != nil {
-				return err
-			}
 			_, _ = w.WriteString(",\n      ")
-			_, _ = w.Write(data)
+			_, _ = w.Write(printable.AppendJSON(w.AvailableBuffer(), string(item), "      "))
 		}
 		next = details.getString(token)
 	}
-	_, err = w.WriteString(end)
+	_, err := w.WriteString(end)
 	return err
 }
 
@@ -269,7 +264,7 @@ func (e *exporter) listPages(ctx context.Context, o api.Spec) iter.Seq2[[]ordere
 			var rows []orderedObject
 			page, detailed, err := e.fetchPage(ctx, o, paging)
 			if err == nil {
-				err = json.Unmarshal([]byte(page.getString(api.ListFieldName(o.Out))), &rows)
+				rows, err = parseRows(page.getValue(api.ListFieldName(o.Out)))
 			}
 			if err == nil && (!detailed || o.ID == api.Do.ListUsers.ID) { // users also need their memberships
 				err = e.addDetailsToPage(ctx, o, rows)
@@ -300,15 +295,16 @@ func (e *exporter) scimPages(ctx context.Context, kind string) iter.Seq2[[]order
 		// Exclude memberships, because they are exported to other files.
 		query := url.Values{"count": {"200"}, "cursor": {""}, "excludedAttributes": {"groups,members"}}
 		for more := true; more; more = query.Get("cursor") != "" {
-			var page struct {
-				Resources  []orderedObject
-				NextCursor string
-			}
+			var page orderedObject
+			var rows []orderedObject
 			err := e.source.GetSCIM(ctx, "/"+kind+"?"+query.Encode(), &page)
-			if !yield(page.Resources, err) || err != nil {
+			if err == nil {
+				rows, err = parseRows(cmp.Or(page.getValue("Resources"), "[]"))
+			}
+			if !yield(rows, err) || err != nil {
 				return
 			}
-			query.Set("cursor", page.NextCursor)
+			query.Set("cursor", page.getString("nextCursor"))
 		}
 	}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -69,7 +70,7 @@ func (s exportSource) Get(ctx context.Context, o api.Spec, id string, query, out
 	return s.client.call(ctx, http.MethodGet, path, nil, out)
 }
 
-func (s exportSource) GetSCIM(ctx context.Context, path string, out any) error {
+func (s exportSource) GetSCIM(ctx context.Context, path string, out json.Unmarshaler) error {
 	return s.client.getSCIM(ctx, s.path, path, out)
 }
 
@@ -113,7 +114,7 @@ func operationPath(organization string, o api.Spec, id string) string {
 
 // getSCIM sends a SCIM GET request through the dry-run endpoint, so that no SCIM token is needed. The response is the
 // same one that the identity provider would receive.
-func (c *client) getSCIM(ctx context.Context, organization, path string, out any) error {
+func (c *client) getSCIM(ctx context.Context, organization, path string, out json.Unmarshaler) error {
 	var resp api.ScimRehearsal
 	req := api.ScimTrial{Method: http.MethodGet, Path: path}
 	if err := c.call(ctx, http.MethodPost, operationPath(organization, api.Do.DryRunScim.Spec, ""), req, &resp); err != nil {
@@ -126,5 +127,8 @@ func (c *client) getSCIM(ctx context.Context, organization, path string, out any
 		apiErr.Status = resp.Status
 		return apiErr
 	}
-	return json.Unmarshal(resp.Body, out)
+	if len(resp.Body) == 0 {
+		return errors.New("the SCIM response is empty")
+	}
+	return out.UnmarshalJSON(resp.Body) // The body was validated as a part of the response.
 }
