@@ -32,7 +32,7 @@ func (s *Service) importBatch(ctx context.Context, call api.Call, in api.ImportP
 			return directory.Unavailable(5*time.Second, nil,
 				"cannot import until all nodes in the region are upgraded to this release")
 		}
-		draft := importer.NewDraft(view, s.deps.Try)
+		draft := importer.NewDraft(view, s.deps.TryStep)
 		if out, err = s.withDraft(draft).importIntoDraft(ctx, call, draft, &in); err != nil || in.DryRun {
 			return err
 		}

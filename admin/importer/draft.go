@@ -12,37 +12,71 @@ import (
 	"domicile/internal/api"
 )
 
-// Draft stands in for the ledger during one request. It applies commands to a copy of a view and records them as steps
+// StepFunc applies one step of an import to a fork of a view. See fsm.DryRunImportStep.
+type StepFunc = func(*state.State, directory.OrganizationID, command.Payload) command.Result
+
+// Draft stands in for the ledger during one request. It applies commands to a fork of a view and records them as steps
 // for Commit to propose later. All steps must belong to the same organization.
+//
+// The steps modify the fork in place, because a view for each step would copy a path of every tree that the step writes.
 type Draft struct {
-	try          ledger.DryRunFunc
-	view         *state.View
+	try          StepFunc
+	fork         *state.State
 	organization directory.OrganizationID
 	steps        []command.Payload
 	rowEnds      []int       // for each row, the index after its last step
 	base         *state.View // the initial view
+	checkpoint   checkpoint  // never later than the start of the current row
+}
+
+// checkpoint is the state of a draft after a number of steps.
+type checkpoint struct {
+	view  *state.View
+	steps int
 }
 
 // NewDraft returns an empty draft based on view.
-func NewDraft(view *state.View, try ledger.DryRunFunc) *Draft {
-	return &Draft{try: try, base: view, view: view}
+func NewDraft(view *state.View, try StepFunc) *Draft {
+	return &Draft{try: try, base: view, fork: view.Fork(), checkpoint: checkpoint{view: view}}
 }
 
 // View implements state.Viewer.
-func (d *Draft) View(context.Context, state.Freshness) (*state.View, error) { return d.view, nil }
+func (d *Draft) View(context.Context, state.Freshness) (*state.View, error) {
+	return d.fork.Publish(), nil
+}
 
 // Propose implements command.Proposer.
 func (d *Draft) Propose(_ context.Context, c command.Command) (command.Result, error) {
 	return d.apply(c.Organization, c.Payload)
 }
 
+// apply applies a step, and records it if it has changed something.
 func (d *Draft) apply(org directory.OrganizationID, step command.Payload) (command.Result, error) {
-	result, next := d.try(d.view, command.Command{Organization: org, Payload: &command.Import{Steps: []command.Payload{step}}})
-	if result.Changed {
-		d.clearDraftVersion(step)
-		d.view, d.organization, d.steps = next, org, append(d.steps, step)
+	result := d.try(d.fork, org, step)
+	switch {
+	case result.Error != nil: // A refusal writes nothing.
+		return result, result.Error
+	case !result.Changed: // The step will not be proposed, so later steps must not see anything that it has cleaned up.
+		return result, d.rollBack(len(d.steps))
 	}
-	return result, result.Err()
+	d.clearDraftVersion(step)
+	d.organization, d.steps = org, append(d.steps, step)
+	return result, nil
+}
+
+// rollBack returns to the state after the first n steps, by repeating the steps since the checkpoint. It moves the checkpoint
+// to the end of the last complete row, so that the steps of such rows are repeated only once.
+func (d *Draft) rollBack(n int) error {
+	d.fork, d.steps = d.checkpoint.view.Fork(), d.steps[:n]
+	for i := d.checkpoint.steps; i < n; i++ {
+		if result := d.try(d.fork, d.organization, d.steps[i]); result.Error != nil {
+			return directory.Errorf(directory.KindInternal, "", "cannot repeat a step of the import: %v", result.Error)
+		}
+		if len(d.rowEnds) > 0 && d.rowEnds[len(d.rowEnds)-1] == i+1 {
+			d.checkpoint = checkpoint{d.fork.Publish(), i + 1}
+		}
+	}
+	return nil
 }
 
 // clearDraftVersion clears a step's expected version if that version came from an earlier step in the draft. Such a
@@ -63,16 +97,18 @@ func (d *Draft) clearDraftVersion(step command.Payload) {
 // ApplyRow calls apply to import one row, and returns the row's outcome. If the row is rejected, its steps are rolled
 // back and the outcome contains the reason. Other errors are returned to the caller.
 func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcome, error) {
-	before := *d
+	before := len(d.steps)
 	var row api.ImportOutcome
 	err := apply(&row)
 	refusal, refused := errors.AsType[*directory.Error](err)
 	switch {
 	case refused && refusal.Kind != directory.KindUnavailable && refusal.Kind != directory.KindInternal:
-		*d = before
-		return api.ImportOutcome{Outcome: api.ImportRefused, Notes: []string{refusal.Detail}}, nil
+		if err = nil; len(d.steps) > before {
+			err = d.rollBack(before)
+		}
+		return api.ImportOutcome{Outcome: api.ImportRefused, Notes: []string{refusal.Detail}}, err
 	case row.Outcome != "":
-	case len(d.steps) > len(before.steps):
+	case len(d.steps) > before:
 		row.Outcome = api.ImportCompleted
 	default:
 		row.Outcome = api.ImportUnchanged

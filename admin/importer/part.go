@@ -63,9 +63,9 @@ func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOu
 	return nil
 }
 
-// currentOrg returns the organization in the draft's current state.
+// currentOrg returns the organization in the draft's current state. Do not use the result after applying a step.
 func (p *Part) currentOrg() *state.Organization {
-	o, _ := p.Draft.view.Organization(p.Organization)
+	o, _ := p.Draft.fork.Organization(p.Organization)
 	return o
 }
 

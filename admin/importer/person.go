@@ -91,16 +91,16 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 		if user, ok := o.User(id); ok {
 			return user, p.checkSameUser(user, r)
 		}
-		if o.IsIDInUse(id) || p.Draft.view.IsErased(p.Organization, id) {
+		if o.IsIDInUse(id) || p.Draft.fork.IsErased(p.Organization, id) {
 			return nil, conflictErrorf("the user was deleted from this organization")
 		}
 	}
 	// Check for an erased person before matching by email address. Otherwise, a new user with the same email address
 	// would get the erased person's roles.
 	names := append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)
-	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID, names...) ||
+	if p.Draft.fork.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID, names...) ||
 		slices.ContainsFunc(names, func(name string) bool {
-			return p.Draft.view.WasNameErased(p.Organization, name) && !o.IsPrimaryName(name)
+			return p.Draft.fork.WasNameErased(p.Organization, name) && !o.IsPrimaryName(name)
 		}) {
 		return nil, conflictErrorf("a user with this ID or email address was erased. If this is a different person, invite them and set their reference ID to the row's ID")
 	}
@@ -172,7 +172,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	switch {
 	case r.UserName == "":
 		return nil, conflictErrorf("the row has no email address, and no existing user has this ID")
-	case r.isUnverified() && p.Draft.view.Level() < command.Level10:
+	case r.isUnverified() && p.Draft.fork.Level() < command.Level10:
 		return nil, conflictErrorf("cannot import an unverified email address until all nodes run this release; retry after the upgrade")
 	case r.SCIMID != "":
 		cmd.Source = directory.SourceSCIM

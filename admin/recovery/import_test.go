@@ -28,7 +28,7 @@ func TestImport_rejectsDeprovisionedUserAfterRecovery(t *testing.T) {
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.restore(api.Recovery{Backup: name})
 
-	part := importer.Part{Draft: importer.NewDraft(w.view(), fsm.DryRun), Organization: acme, Resources: stubUserParser{}}
+	part := importer.Part{Draft: importer.NewDraft(w.view(), fsm.DryRunImportStep), Organization: acme, Resources: stubUserParser{}}
 	in := api.ImportPart{People: []api.ImportPerson{{SCIMID: "scim-ann", Resource: []byte("{}")}}}
 	var out api.ImportOutcomes
 	if err := part.Import(t.Context(), &in, &out); err != nil || out.People[0].Outcome != api.ImportRefused {

@@ -80,7 +80,7 @@ func (stubStaffParser) ParseImportedGroup(*state.Organization, []byte) (command.
 func TestImport_skipsMembershipInTeamFromSignIns(t *testing.T) {
 	w := newWorldWithSignInGroup(t)
 	w.MustApply(acme, &command.PutAccess{ExpectVersion: w.mappingsVersion()}) // In auto mode, the group has a team.
-	part := importer.Part{Draft: importer.NewDraft(w.view(), fsm.DryRun), Organization: acme, Resources: stubStaffParser{}}
+	part := importer.Part{Draft: importer.NewDraft(w.view(), fsm.DryRunImportStep), Organization: acme, Resources: stubStaffParser{}}
 	in := api.ImportPart{
 		Teams:  []api.ImportTeam{{Resource: []byte("{}")}},
 		People: []api.ImportPerson{{ID: "ann", Resource: []byte("{}"), In: []api.ImportPlace{{Team: 0}}}},

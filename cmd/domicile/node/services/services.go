@@ -160,6 +160,7 @@ func New(p Parts) (*Services, error) {
 		NewID:          seal.NewID,
 		Now:            p.Now,
 		Try:            p.Try,
+		TryStep:        fsm.DryRunImportStep,
 		RejectsSecrets: s.SignIn.ProbeClientCredentials,
 		OnKeyUse:       s.Recorder.RecordTokenUse,
 		Webhooks:       p.Applications,
