@@ -12,41 +12,67 @@ import (
 // would spend replaying the entries since the last one. Both times are measured, so they reflect the machine, its disk
 // and the workload.
 type backlog struct {
-	applyTime   atomic.Int64 // nanoseconds spent applying entries since startup
-	coveredTime atomic.Int64 // value of applyTime when the latest snapshot was taken
-	cost        atomic.Int64 // nanoseconds it took to write or restore the latest snapshot
+	minCost time.Duration   // minimum cost to assume for a snapshot
+	stopped <-chan struct{} // closed when the node stops
+
+	applyTime   atomic.Int64              // nanoseconds spent applying entries since startup
+	coveredTime atomic.Int64              // value of applyTime when the latest snapshot was taken
+	cost        atomic.Int64              // nanoseconds it took to write or restore the latest snapshot
+	restUntil   atomic.Pointer[time.Time] // a busy node starts no snapshot before this time; nil if it has written none
 
 	lastApplyTime time.Duration // applyTime at the previous call of isSnapshotDue
-	idleChecks    int           // number of consecutive calls that found the node idle
-
-	stopped <-chan struct{} // closed when the node stops
+	idleChecks    int           // number of consecutive intervals in which the node was idle
+	busy          bool          // whether the previous call found the node busy
 }
 
 const (
-	// snapshotCostRatio determines when a snapshot is due, relative to its cost (the time needed to write it). A busy
-	// node takes a snapshot when the replay time reaches cost*snapshotCostRatio, which limits the time spent on
-	// snapshots. An idle node takes one earlier, at cost/snapshotCostRatio.
-	snapshotCostRatio = 4
+	// A busy node takes a snapshot when the replay time reaches busyCostRatio times the snapshot's cost (the time needed to
+	// write it). An idle node takes one earlier, at cost/idleCostRatio.
+	busyCostRatio = 2
+	idleCostRatio = 4
+	// A busy node spends at most 1/snapshotTimeRatio of its time on snapshots.
+	snapshotTimeRatio = 4
 	// A node counts as idle once applying entries has taken less than 1/idleRatio of its time in each of the last
 	// idleIntervals intervals.
 	idleRatio     = 500
 	idleIntervals = 2
+	// busyChecks is the number of checks per interval on a busy node, whose replay time can double within one interval.
+	busyChecks = 8
 	// maxSnapshotCost caps the measured cost, so that a single disk stall does not distort the estimate for the next
 	// snapshot.
 	maxSnapshotCost = 15 * time.Second
 )
 
-// isSnapshotDue reports whether to take a snapshot. It must be called once per interval. minCost is the minimum cost to
-// assume for a snapshot.
-func (b *backlog) isSnapshotDue(interval, minCost time.Duration) bool {
+// nextCheck returns how long to wait before calling isSnapshotDue.
+func (b *backlog) nextCheck(interval time.Duration) time.Duration {
+	if b.busy {
+		return interval / busyChecks
+	}
+	return interval
+}
+
+// isSnapshotDue reports whether to take a snapshot. It must be called at the times that nextCheck returns.
+func (b *backlog) isSnapshotDue(interval time.Duration) bool {
 	applyTime := time.Duration(b.applyTime.Load())
-	if b.idleChecks++; applyTime-b.lastApplyTime >= interval/idleRatio {
+	if !b.busy {
+		b.idleChecks++
+	}
+	if b.busy = applyTime-b.lastApplyTime >= interval/idleRatio; b.busy {
 		b.idleChecks = 0
 	}
 	b.lastApplyTime = applyTime
-	replayTime := applyTime - time.Duration(b.coveredTime.Load())
-	cost := min(max(time.Duration(b.cost.Load()), minCost), maxSnapshotCost)
-	return replayTime >= cost*snapshotCostRatio || b.idleChecks >= idleIntervals && replayTime >= cost/snapshotCostRatio
+	covered, restUntil := b.coveredTime.Load(), b.restUntil.Load()
+	return b.isReplayLong(covered) && (restUntil == nil || !time.Now().Before(*restUntil)) ||
+		b.idleChecks >= idleIntervals && applyTime-time.Duration(covered) >= b.assumedCost()/idleCostRatio
+}
+
+// isReplayLong reports whether the entries since the given value of applyTime are worth a snapshot even on a busy node.
+func (b *backlog) isReplayLong(since int64) bool {
+	return time.Duration(b.applyTime.Load()-since) >= b.assumedCost()*busyCostRatio
+}
+
+func (b *backlog) assumedCost() time.Duration {
+	return min(max(time.Duration(b.cost.Load()), b.minCost), maxSnapshotCost)
 }
 
 // timedFSM measures how long it takes to apply entries and to write and restore snapshots. It records the times in a
@@ -90,8 +116,13 @@ type timedSnapshot struct {
 
 // Persist implements raft.FSMSnapshot.
 func (s timedSnapshot) Persist(sink raft.SnapshotSink) error {
-	throttled := &throttledWriter{writer: sink, stopped: s.backlog.stopped, workStart: time.Now()}
+	start := time.Now()
+	throttled := &throttledWriter{
+		writer: sink, stopped: s.backlog.stopped, workStart: start,
+		isLate: func() bool { return s.backlog.isReplayLong(s.applyTime) },
+	}
 	err := s.FSMSnapshot.Persist(throttledSink{sink, throttled})
+	s.backlog.restUntil.Store(new(start.Add(throttled.workTime * snapshotTimeRatio)))
 	if err == nil {
 		s.backlog.recordSnapshot(s.applyTime, throttled.workTime)
 	}
@@ -112,11 +143,12 @@ type throttledSink struct {
 func (s throttledSink) Write(p []byte) (int, error) { return s.throttled.Write(p) }
 
 // throttledWriter sleeps after each write to minimize the impact on requests. It sleeps for twice the time spent
-// producing and writing the data. It no longer sleeps once the node is stopping.
+// producing and writing the data. It no longer sleeps once the node is stopping, or the result is late.
 type throttledWriter struct {
 	writer    io.Writer
 	stopped   <-chan struct{}
-	workStart time.Time // when the last sleep ended
+	isLate    func() bool // may be nil
+	workStart time.Time   // when the last sleep ended
 	workTime  time.Duration
 }
 
@@ -125,9 +157,11 @@ func (w *throttledWriter) Write(p []byte) (int, error) {
 	n, err := w.writer.Write(p)
 	took := time.Since(w.workStart)
 	w.workTime += took
-	select {
-	case <-w.stopped:
-	case <-time.After(2 * took):
+	if w.isLate == nil || !w.isLate() {
+		select {
+		case <-w.stopped:
+		case <-time.After(2 * took):
+		}
 	}
 	w.workStart = time.Now()
 	return n, err

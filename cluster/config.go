@@ -49,7 +49,7 @@ type Config struct {
 	// SnapshotCost is the minimum time that a snapshot is assumed to take. The node weighs this cost against the
 	// startup time that the snapshot would save. The default is 200 ms.
 	SnapshotCost time.Duration
-	// SnapshotInterval is how often the node checks whether a snapshot is due. The default is 2 s.
+	// SnapshotInterval is how often an idle node checks whether a snapshot is due. The default is 2 s.
 	SnapshotInterval time.Duration
 	// SnapshotMaxAge is the maximum time between snapshots. It applies only if something was written since the last
 	// snapshot. The default is 6 h.

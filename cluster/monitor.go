@@ -108,14 +108,15 @@ func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
 func (m *monitor) snapshotLoop(ctx context.Context) {
 	config := m.node.config
 	lastSnapshot, seq := time.Now(), m.node.fsm.View().Seq()
-	for pause.For(ctx, config.SnapshotInterval) == nil && !m.node.divergence.isExcluded() {
+	for pause.For(ctx, m.node.backlog.nextCheck(config.SnapshotInterval)) == nil && !m.node.divergence.isExcluded() {
 		currentSeq := m.node.fsm.View().Seq()
-		due := m.node.backlog.isSnapshotDue(config.SnapshotInterval, config.SnapshotCost)
+		due := m.node.backlog.isSnapshotDue(config.SnapshotInterval)
 		if !due && (time.Since(lastSnapshot) <= config.SnapshotMaxAge || currentSeq == seq) {
 			continue
 		}
 		if err := await(ctx, m.node.raft.Snapshot()); err != nil {
 			m.node.logger.Warn("failed to take a snapshot", "error", err)
+			_ = pause.For(ctx, config.SnapshotInterval) // A busy node would otherwise retry several times a second.
 			continue
 		}
 		lastSnapshot, seq = time.Now(), currentSeq

@@ -102,7 +102,7 @@ func New(config Config) (*Node, error) {
 		identity: config.Credentials.Identity(),
 		logger:   config.Logger,
 		stopped:  stopped,
-		backlog:  backlog{stopped: stopped},
+		backlog:  backlog{minCost: config.SnapshotCost, stopped: stopped},
 		notify:   make(chan bool, 16),
 
 		divergence:  divergenceTracker{pollRequests: make(chan struct{}, 1)},
