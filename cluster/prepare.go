@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	// preparationTTL is how long a node keeps a preparation whose command has not been applied.
-	preparationTTL = time.Minute
+	// preparationTTL is how long a node keeps a preparation whose command has not been applied. It must cover the wait
+	// for the slowest node, which can take minutes for an archive of several gigabytes.
+	preparationTTL = 5 * time.Minute
 	// preparationGrace is the minimum time that the other nodes get after this node has finished preparing.
 	preparationGrace = 500 * time.Millisecond
 )
@@ -21,7 +22,10 @@ const (
 // prepareOnAllNodes lets every node do the slow part of a command before the command is proposed; see fsm.Prepare. Failures
 // are ignored, because a node that has not prepared only takes longer to apply the command.
 func (n *Node) prepareOnAllNodes(ctx context.Context, c *command.Command) {
-	if deadline, ok := ctx.Deadline(); ok { // Leave enough time for the write itself.
+	deadline, ok := ctx.Deadline()
+	// Canceling ctx does not stop the write, which would then block the ledger for as long as the preparation takes.
+	ctx = context.WithoutCancel(ctx)
+	if ok { // Leave enough time for the write itself.
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-n.config.Timing.WriteWait))
 		defer cancel()

@@ -18,13 +18,14 @@ func stageArchivePart(tx *txn, p *command.StagePart) (command.Result, *directory
 		// will report the outcome.
 		return command.Result{}, nil
 	}
+	maxParts, maxBytes := directory.MaxPendingArchiveParts, directory.MaxPendingArchiveBytes
+	if tx.state.Level() < command.Level17 {
+		maxParts, maxBytes = directory.MaxPendingArchivePartsBeforeLevel17, directory.MaxPendingArchiveBytesBeforeLevel17
+	}
 	_, exists := tx.state.ArchivePart(tx.organizationID, p.ID)
-	if !exists &&
-		(state.ArchiveParts.Count(tx.state) >= directory.MaxPendingArchiveParts ||
-			tx.state.PendingArchiveBytes()+len(p.Content) > directory.MaxPendingArchiveBytes) {
+	if !exists && (state.ArchiveParts.Count(tx.state) >= maxParts || tx.state.PendingArchiveBytes()+len(p.Content) > maxBytes) {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
-			"pending archive uploads would exceed the %d MiB limit; finish or discard an import first",
-			directory.MaxPendingArchiveBytes>>20)
+			"pending archive uploads would exceed the %d MiB limit; finish or discard an import first", maxBytes>>20)
 	}
 	state.ArchiveParts.Put(tx.state, &directory.ArchivePart{
 		Organization: tx.organizationID, ID: p.ID, Content: p.Content, Expires: tx.now + directory.ArchiveTTL,
@@ -133,28 +134,28 @@ func (tx *txn) stagedParts(ids []directory.PartID) (parts []string, _ *directory
 			parts, size = append(parts, part.Content), size+len(part.Content)
 		}
 	}
-	switch {
-	case len(parts) < len(ids):
+	if len(parts) < len(ids) {
 		return nil, directory.Errorf(directory.KindConflict, "",
 			"%d of %d archive parts are missing; import the earlier archive first", len(ids)-len(parts), len(ids))
-	case size > directory.MaxArchiveBytes:
-		return nil, directory.Errorf(directory.KindTooLarge, "", "an archive must be at most %d MiB",
-			directory.MaxArchiveBytes>>20)
 	}
-	return parts, nil
+	maxHistory := 0
+	if tx.state.Level() >= command.Level17 {
+		maxHistory = directory.MaxArchiveHistoryBytes // The actual amount is known only after parsing.
+	}
+	return parts, directory.CheckArchiveSize(size, maxHistory)
 }
 
 func (tx *txn) parseArchive(parts []string) (*state.ArrivingOrganization, *directory.Error) {
-	readers := make([]io.Reader, len(parts))
+	readers, size := make([]io.Reader, len(parts)), 0
 	for i, part := range parts {
-		readers[i] = strings.NewReader(part)
+		readers[i], size = strings.NewReader(part), size+len(part)
 	}
 	a, err := state.ReadArchive(io.MultiReader(readers...), tx.organizationID, tx.state.Level())
 	if err != nil { // The error is left out of the result, because its text may differ between releases.
 		return nil, directory.Errorf(directory.KindInvalid, "",
 			"the uploaded parts do not form a valid archive for this organization")
 	}
-	return a, nil
+	return a, directory.CheckArchiveSize(size, a.HistoryBytes())
 }
 
 // preparedArrival is an archive that was parsed in advance, together with the inputs of parseArchive.

@@ -119,3 +119,34 @@ func BenchmarkIsolation_sessions(b *testing.B) {
 		benchApply(b, l, fmt.Sprint("logout-", size), &command.EndSessions{All: true})
 	}
 }
+
+// BenchmarkIsolation_transfers measures the last steps of an import, a deletion, and a restore or a move.
+func BenchmarkIsolation_transfers(b *testing.B) {
+	l := newBenchLedger(b, 0)
+	l.applyBenchCommand(&command.RaiseLevel{Level: command.MaxLevel})
+	l.applyBenchCommand(&command.PutTeam{ID: "team", TeamFields: directory.TeamFields{Name: "Team"}, NameKey: "team"})
+	const usersPerBatch = 80
+	batch := func(n int) command.Payload {
+		c := new(command.Import)
+		for i := n * usersPerBatch; i < (n+1)*usersPerBatch; i++ {
+			user := benchUserCommand(i)
+			c.Steps = append(c.Steps, user,
+				&command.PutReferences{References: []directory.Reference{{Kind: directory.ReferenceUser, ID: string(user.ID), Value: fmt.Sprint(i)}}},
+				&command.ChangeGrants{Put: []command.Grant{{User: user.ID, Team: "team", Role: directory.RoleMember}}})
+		}
+		return c
+	}
+	l.applyEntries(l.encodeBenchEntries(benchUsers/usersPerBatch, 1, batch))
+	benchApply(b, l, "import-batch", batch(benchUsers/usersPerBatch))
+	benchApply(b, l, "delete", &command.DeleteOrganization{})
+
+	o, _ := l.fsm.View().Organization(benchOrganization)
+	arrive := &command.Arrive{Reason: directory.ArrivalRestored}
+	archive := encodeArchive(b, l.fsm.View(), o)
+	l.applyBenchCommand(&command.DeleteOrganization{})
+	for part := range slices.Chunk(archive, 64<<10) {
+		arrive.Parts = append(arrive.Parts, directory.PartIDOf(part))
+		l.applyBenchCommand(&command.StagePart{ID: directory.PartIDOf(part), Content: string(part)})
+	}
+	benchApply(b, l, "arrive", arrive)
+}

@@ -12,8 +12,9 @@ import (
 // freezeOrganization blocks writes to an organization before it is deleted. If the organization is already frozen, the
 // freeze is extended but keeps its original seq. A concurrent deletion may have saved a copy of the organization at
 // that seq, and the copy must stay valid.
-func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganization) (command.Result, *directory.Error) {
-	next := &directory.Freeze{Organization: tx.organizationID, Seq: tx.seq, Expires: tx.now + directory.FreezeTTL}
+func freezeOrganization(tx *txn, o *state.Organization, _ *command.FreezeOrganization) (command.Result, *directory.Error) {
+	ttl := directory.FreezeTTL + directory.Time(directory.TimeForHistory(o.HistoryBytes()).Microseconds())
+	next := &directory.Freeze{Organization: tx.organizationID, Seq: tx.seq, Expires: tx.now + ttl}
 	if active, ok := tx.state.ActiveFreeze(tx.organizationID); ok {
 		next.Seq = active.Seq
 	}

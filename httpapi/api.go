@@ -52,6 +52,10 @@ func routeClassForOperation(r *openapi.Route) *routeClass {
 		return classArchive
 	case r.Out == reflect.TypeFor[api.Download]():
 		return classBackup
+	case r.Slow && r.Large:
+		return classAdminSlowLarge
+	case r.Slow:
+		return classAdminSlow
 	case r.Large:
 		return classAdminLarge
 	}
@@ -61,6 +65,9 @@ func routeClassForOperation(r *openapi.Route) *routeClass {
 // operationHandler returns a handler that runs the operation r in the admin service.
 func (srv *server) operationHandler(r *openapi.Route) openapi.Handler {
 	handle := func(c *gin.Context) error {
+		if r.Slow {
+			extendDeadlines(c, api.SlowTimeout)
+		}
 		out, err := r.Invoke(c, func(ctx context.Context, call api.Call, read func(any) error) (any, error) {
 			operation, err := srv.Console.Authorize(r.Spec, call)
 			if err != nil {

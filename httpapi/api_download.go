@@ -71,6 +71,13 @@ func clearReadDeadline(c *gin.Context) error {
 	return nil
 }
 
+// extendDeadlines gives a request more time than the server's read and write timeouts. If the connection does not support
+// that, the usual timeouts apply.
+func extendDeadlines(c *gin.Context, timeout time.Duration) {
+	control, deadline := http.NewResponseController(c.Writer), time.Now().Add(timeout+streamWriteTimeout)
+	_, _ = control.SetReadDeadline(deadline), control.SetWriteDeadline(deadline)
+}
+
 // streamWriter extends the write deadline before each write.
 type streamWriter struct {
 	io.Writer

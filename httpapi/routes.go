@@ -40,11 +40,15 @@ var (
 	classAdmin    = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 64 << 10, timeout: 20 * time.Second}
 	// classAdminLarge is for requests that contain thousands of IDs or a whole document.
 	classAdminLarge = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 1 << 20, timeout: 20 * time.Second}
-	classBackup     = &routeClass{name: "backup", protocol: protocolProblem, maxBody: 0}
-	classArchive    = &routeClass{name: "backup", protocol: protocolProblem, maxBody: 1 << 20}
-	classEvents     = &routeClass{name: "events", protocol: protocolProblem, maxBody: 0}
-	classAPI        = &routeClass{name: "api", protocol: protocolProblem, maxBody: 64 << 10, timeout: 10 * time.Second}
-	classSignIn     = &routeClass{name: "signin", protocol: protocolPage, maxBody: 64 << 10, timeout: 30 * time.Second}
+	// These two classes are for the operations that are marked as slow.
+	classAdminSlow      = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 64 << 10, timeout: api.SlowTimeout}
+	classAdminSlowLarge = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 1 << 20, timeout: api.SlowTimeout}
+
+	classBackup  = &routeClass{name: "backup", protocol: protocolProblem, maxBody: 0}
+	classArchive = &routeClass{name: "backup", protocol: protocolProblem, maxBody: 1 << 20}
+	classEvents  = &routeClass{name: "events", protocol: protocolProblem, maxBody: 0}
+	classAPI     = &routeClass{name: "api", protocol: protocolProblem, maxBody: 64 << 10, timeout: 10 * time.Second}
+	classSignIn  = &routeClass{name: "signin", protocol: protocolPage, maxBody: 64 << 10, timeout: 30 * time.Second}
 	// The body limit is large because a console form may contain all of an organization's group mappings.
 	classConsole = &routeClass{name: "console", protocol: protocolPage, maxBody: 1 << 20, timeout: 30 * time.Second}
 	// no timeout, because a download may be slow

@@ -1,8 +1,8 @@
 package move
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"io"
 	"slices"
 
@@ -42,8 +42,8 @@ func (s *Service) createArchive(ctx context.Context, call api.Call, in api.Archi
 		return api.Download{}, err
 	}
 	send, err := s.newEnvelopeSealer(call.Organization, a.index.From.Key, &note.Destination)
-	return api.Download{Name: a.o.Record().Slug + ".archive", Write: func(_ context.Context, to io.WriteCloser) error {
-		return a.write(json.NewEncoder(to), send, in.Have)
+	return api.Download{Name: a.o.Record().Slug + ".archive", Flush: true, Write: func(ctx context.Context, to io.WriteCloser) error {
+		return a.write(ctx, to, send, in.Have)
 	}}, err
 }
 
@@ -89,7 +89,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	if a.index.Frozen == 0 {
 		// Check the size now, while it is still possible to respond with an error. Skip the check for a frozen
 		// organization to keep the downtime short.
-		_, err = SplitArchive(a.view, o, a.purpose, func(directory.PartID, []byte) error { return ctx.Err() })
+		err = CheckArchiveSize(a.view, o, a.purpose)
 	}
 	return a, err
 }
@@ -137,16 +137,29 @@ func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all [
 	return all, nil
 }
 
+// keepAliveParts is the number of omitted parts after which a download sends a space. Hashing gigabytes that the destination
+// already has would otherwise leave the connection silent until a client or proxy gives up.
+const keepAliveParts = 1024
+
 // write writes the parts that the destination does not have yet, followed by the index.
-func (a *outgoingArchive) write(lines *json.Encoder, send envelopeSealer, have []string) error {
+func (a *outgoingArchive) write(ctx context.Context, to io.Writer, send envelopeSealer, have []string) error {
 	slices.Sort(have)
-	_, err := SplitArchive(a.view, a.o, a.purpose, func(id directory.PartID, content []byte) error {
+	var line []byte
+	writeLine := func(e *api.Envelope) error {
+		line = append(e.AppendJSON(line[:0]), '\n')
+		_, err := to.Write(line)
+		return err
+	}
+	omitted := 0
+	_, err := SplitArchive(a.view, a.o, a.purpose, func(id directory.PartID, content []byte) (err error) {
 		a.index.Parts = append(a.index.Parts, id[:]...)
 		name := encoding.EncodeToString(id[:])
-		if _, has := slices.BinarySearch(have, name); has {
-			return nil
+		if _, has := slices.BinarySearch(have, name); !has {
+			err = writeLine(send.seal(api.EnvelopePart, name, content))
+		} else if omitted++; omitted%keepAliveParts == 0 {
+			_, err = io.WriteString(to, " ")
 		}
-		return lines.Encode(send.seal(api.EnvelopePart, name, content))
+		return cmp.Or(err, ctx.Err())
 	})
 	if err != nil {
 		return err
@@ -155,5 +168,5 @@ func (a *outgoingArchive) write(lines *json.Encoder, send envelopeSealer, have [
 	if err != nil {
 		return err
 	}
-	return lines.Encode(last)
+	return writeLine(last)
 }

@@ -7,12 +7,14 @@ import (
 
 	"domicile/admin/ledger"
 	"domicile/fsm/command"
+	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/telemetry"
 )
 
-// The sum of these timeouts must stay well below directory.FreezeTTL, and below the CLI's request timeout.
+// The sum of these timeouts must stay well below directory.FreezeTTL. Both the freeze and the copy get additional time for the
+// organization's history.
 const (
 	copyTimeout   = 15 * time.Second
 	deleteTimeout = 10 * time.Second
@@ -35,8 +37,7 @@ func (s *Service) Delete(ctx context.Context, call api.Call) error {
 			return err
 		}
 		// The organization is frozen now, so finish the deletion even if the caller disconnects.
-		detached, cancel := context.WithTimeout(context.WithoutCancel(ctx), copyTimeout+deleteTimeout)
-		defer cancel()
+		detached := context.WithoutCancel(ctx)
 		deletion := new(command.DeleteOrganization)
 		if name, err := s.saveCopy(detached, call, freeze.Seq); err == nil {
 			deletion.Copy, deletion.Frozen = name, freeze.Version
@@ -45,6 +46,8 @@ func (s *Service) Delete(ctx context.Context, call api.Call) error {
 			s.Logger.Warn("failed to save a copy of the organization before deleting it; undoing the deletion will require a backup",
 				"organization", call.Organization, "error", err)
 		}
+		detached, cancel := context.WithTimeout(detached, deleteTimeout)
+		defer cancel()
 		_, err = s.Propose(detached, call, deletion)
 		return err
 	})
@@ -52,9 +55,9 @@ func (s *Service) Delete(ctx context.Context, call api.Call) error {
 
 // saveCopy saves a copy of an organization and returns the file name. The copy includes all writes up to seq.
 func (s *Service) saveCopy(ctx context.Context, call api.Call, seq uint64) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
+	readCtx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
-	view, err := s.Viewer.View(ctx, state.AtLeast(seq))
+	view, err := s.Viewer.View(readCtx, state.AtLeast(seq))
 	if err != nil {
 		return "", err
 	}
@@ -62,6 +65,9 @@ func (s *Service) saveCopy(ctx context.Context, call api.Call, seq uint64) (stri
 	if err != nil {
 		return "", err
 	}
+	deadline, _ := readCtx.Deadline()
+	ctx, cancel = context.WithDeadline(ctx, deadline.Add(directory.TimeForHistory(o.HistoryBytes())))
+	defer cancel()
 	saved, err := s.Backups.AddCopy(ctx, s.Now(), seq, func(w io.Writer) error {
 		return s.Write(w, view.ExtractOrganization(o))
 	})

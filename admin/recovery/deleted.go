@@ -121,21 +121,13 @@ func (r *recovery) recreateOrganization(
 		state.Webhooks.Put(fork, &next)
 	}
 	draftView := fork.Publish()
-	if err := draftView.CheckOrganization(o); err != nil {
-		return nil, err
-	}
-	parts, err := move.SplitArchive(draftView, o, state.ForRestore, func(part directory.PartID, content []byte) (err error) {
-		switch _, staged := now.ArchivePart(id, part); {
-		case staged:
-		case !r.preview && r.isPastDeadline():
-			r.result.Remaining++
-		default:
-			now, err = r.commit(ctx, now, &command.StagePart{ID: part, Content: string(content)})
-		}
-		return err
-	})
+	parts, now, err := r.stageArchive(ctx, orgView{o, draftView}, now)
 	if err != nil || r.result.Remaining > 0 {
 		return now, err
+	}
+	// Check the draft only now, because a large one takes several requests to stage.
+	if err := draftView.CheckOrganization(o); err != nil {
+		return nil, err
 	}
 	here := directory.Cluster{Region: directory.Region{ID: now.Identity().Region}, ID: now.Identity().Cluster}
 	arrive := &command.Arrive{

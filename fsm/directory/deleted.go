@@ -48,7 +48,7 @@ type Freeze struct {
 	Expires      Time
 }
 
-// FreezeTTL is how long a freeze lasts.
+// FreezeTTL is how long a freeze lasts, in addition to TimeForHistory.
 const FreezeTTL Time = 60_000_000
 
 // Tombstone records when an organization was deleted or moved, and who had access at deletion. This prevents a restore

@@ -98,11 +98,37 @@ type ArchivePart struct {
 
 // Limits on archives. Size is limited because every node holds the parts in memory until it has imported the archive.
 const (
-	MaxArchiveBytes        = 512 << 20
-	MaxPendingArchiveBytes = 2 * MaxArchiveBytes // total size of all pending parts in a cluster
-	MaxPendingArchiveParts = 32_768
+	MaxArchiveBytes = 512 << 20 // not counting packed history
+	// MaxArchiveHistoryBytes is the additional room for packed history, which exists from level 17 on. An organization's
+	// logs cannot outgrow it.
+	MaxArchiveHistoryBytes = 4 << 30
 	ArchiveTTL             = 7 * day
 )
+
+// Limits on all pending parts in a cluster. They leave room for two archives of the maximum size.
+const (
+	MaxPendingArchiveBytes = 2 * (MaxArchiveBytes + MaxArchiveHistoryBytes)
+	MaxPendingArchiveParts = 65_536
+
+	MaxPendingArchiveBytesBeforeLevel17 = 2 * MaxArchiveBytes
+	MaxPendingArchivePartsBeforeLevel17 = 32_768
+)
+
+// CheckArchiveSize returns an error if an archive is too large. The size includes the given bytes of packed history.
+func CheckArchiveSize(size, history int) *Error {
+	switch {
+	case size <= MaxArchiveBytes+min(history, MaxArchiveHistoryBytes):
+		return nil
+	case history == 0:
+		return Errorf(KindTooLarge, "", "an archive must be at most %d MiB", MaxArchiveBytes>>20)
+	}
+	return Errorf(KindTooLarge, "", "an archive must be at most %d MiB, plus %d MiB of history",
+		MaxArchiveBytes>>20, MaxArchiveHistoryBytes>>20)
+}
+
+// TimeForHistory returns the additional time that an operation gets to save or restore the given bytes of packed history:
+// one second for every 4 MiB. The ledger extends the freeze before a deletion by it, so changing it requires a new level.
+func TimeForHistory(bytes int) time.Duration { return time.Duration(bytes>>22) * time.Second }
 
 // ArrivalKind is the reason why an organization is loaded from an archive. The values are stored and must not be
 // renumbered.

@@ -131,13 +131,11 @@ func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) 
 // addArrivingRecords adds an organization's records to the region's tables and region-wide indexes. It ignores any
 // other records in the archive.
 func (t *table[P]) addArrivingRecords(s *State, from store, id directory.OrganizationID) {
-	to := writableStore(s)
 	if o, isOrganization := from.(*Organization); isOrganization {
-		if to = o; !t.hasRegionWideIndex() {
-			return
-		}
+		t.addToRegionWideIndexes(o)
+		return
 	}
 	for _, record := range slices.Collect(t.organizationRecords(from, id)) {
-		t.Put(to, record)
+		t.Put(s, record)
 	}
 }

@@ -46,6 +46,7 @@ var (
 			return a.Organization < b.Organization || a.Organization == b.Organization && bytes.Compare(a.ID[:], b.ID[:]) < 0
 		},
 		expiry:     func(p *directory.ArchivePart) directory.Time { return p.Expires },
+		size:       func(p *directory.ArchivePart) int { return len(p.Content) },
 		maxRecords: directory.MaxPendingArchiveParts,
 
 		nothingToErase: "The table contains only data about organizations outside this cluster. The data is kept for at most a week.",
@@ -149,12 +150,7 @@ func (t *tables) ArchivePartsOf(id directory.OrganizationID) iter.Seq[*directory
 }
 
 // PendingArchiveBytes returns the total size of all uploaded archive parts.
-func (t *tables) PendingArchiveBytes() (size int) {
-	for part := range ArchiveParts.all(t) {
-		size += len(part.Content)
-	}
-	return size
-}
+func (t *tables) PendingArchiveBytes() int { return ArchiveParts.totalSize(t) }
 
 // DropArchiveParts discards the uploaded parts of an organization's archive.
 func (s *State) DropArchiveParts(id directory.OrganizationID) {

@@ -34,6 +34,7 @@ type table[P any] struct {
 	// organization first.
 	organization func(P) directory.OrganizationID
 	version      func(P) uint64 // returns the seq of the command that wrote a record; may be nil
+	size         func(P) int    // returns a record's contribution to totalSize; may be nil
 	maxRecords   int            // maximum number of records per store; 0 means no limit
 
 	// Every table must declare its life cycle. A region table whose records are deleted with their organization needs
@@ -100,6 +101,7 @@ type recordSet[P any] struct {
 	indexes []tree.Of[P] // one tree for each entry in table.indexes, in the same order
 	hashes  tree.Of[hashRow]
 	names   tree.Of[nameEntry]
+	size    int    // sum of table.size over the rows
 	written uint64 // value of tree.PublishCount when this copy was created
 }
 
@@ -164,7 +166,7 @@ func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 		s = t.newSet()
 		s.written = now
 	case s.written != now:
-		s = &recordSet[P]{rows: s.rows, indexes: slices.Clone(s.indexes), hashes: s.hashes, names: s.names, written: now}
+		s = &recordSet[P]{rows: s.rows, indexes: slices.Clone(s.indexes), hashes: s.hashes, names: s.names, size: s.size, written: now}
 	default:
 		return s
 	}
@@ -175,7 +177,9 @@ func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 // Put adds a record, replacing any record with the same primary key.
 func (t *table[P]) Put(st writableStore, record P) {
 	old, had := tree.Set(&t.writableSet(st.ownRecordSets()).rows, record)
+	t.addSize(st, record, 1)
 	if had {
+		t.addSize(st, old, -1)
 		t.removeFromIndexes(st, old, func(idx *index[P]) bool {
 			return idx.includes(record) && !idx.less(old, record) && !idx.less(record, old)
 		})
@@ -205,16 +209,26 @@ func (t *table[P]) addToIndexes(st writableStore, record P, onlyRegionWide bool)
 func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	if old, had = t.get(st, key); had {
 		tree.Delete(&t.writableSet(st.ownRecordSets()).rows, key)
+		t.addSize(st, old, -1)
 		t.removeFromIndexes(st, old, nil)
 	}
 	return old, had
 }
 
-// removeFromIndexes removes the old record from the table's indexes. It skips any index for which willOverwrite returns
-// true, because a new record will replace that entry. willOverwrite may be nil.
-func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func(*index[P]) bool) {
+func (t *table[P]) addSize(st writableStore, record P, sign int) {
+	if t.size != nil {
+		t.writableSet(st.ownRecordSets()).size += sign * t.size(record)
+	}
+}
+
+// totalSize returns the sum of the sizes of the records in st.
+func (t *table[P]) totalSize(st store) int { return t.readOnlySet(st.ownRecordSets()).size }
+
+// removeFromIndexes removes the old record from the table's indexes. It skips any index for which skip returns true, for
+// example because a new record will replace that entry. skip may be nil.
+func (t *table[P]) removeFromIndexes(st writableStore, old P, skip func(*index[P]) bool) {
 	for i, idx := range t.indexes {
-		if idx.includes(old) && (willOverwrite == nil || !willOverwrite(idx)) {
+		if idx.includes(old) && (skip == nil || !skip(idx)) {
 			tree.Delete(&t.writableSetForIndex(st, idx).indexes[i], old)
 		}
 	}
@@ -245,6 +259,15 @@ func (t *table[P]) hasRegionWideIndex() bool {
 	return t.hashes != nil || slices.ContainsFunc(t.indexes, func(idx *index[P]) bool { return idx.regionWide })
 }
 
+// addToRegionWideIndexes indexes the records of an organization that was loaded outside the region.
+func (t *table[P]) addToRegionWideIndexes(o *Organization) {
+	if t.hasRegionWideIndex() {
+		for record := range t.all(o) {
+			t.addToIndexes(o, record, true)
+		}
+	}
+}
+
 // clearOrganization removes all records of an organization. It discards the organization's trees, which is much cheaper than
 // emptying them.
 func (t *table[P]) clearOrganization(o *Organization) {
@@ -254,7 +277,7 @@ func (t *table[P]) clearOrganization(o *Organization) {
 		return
 	}
 	for record := range rows.All() {
-		t.removeFromIndexes(o, record, nil)
+		t.removeFromIndexes(o, record, func(idx *index[P]) bool { return !idx.regionWide })
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"domicile/fsm/directory"
+	"domicile/internal/api"
 )
 
 // ReadBody validates the JSON request body against s and decodes it into v. Its errors map to these status codes:
@@ -29,6 +30,9 @@ func ReadBody(c *gin.Context, s *Schema, v any) error {
 	}
 	if len(text) == 0 {
 		return directory.Errorf(directory.KindInvalid, "", "a JSON request body is required")
+	}
+	if envelope, ok := v.(*api.Envelope); ok {
+		return envelope.ParseJSON(text, s.Decode)
 	}
 	return s.Decode(text, v)
 }

@@ -21,7 +21,7 @@ type MoveOperations struct {
 	AddArchivePart     Operation[Envelope, None]     `call:"POST /archive-parts" may:"operator region:write" doc:"Upload an archive part" is:"large refuses=409"`
 	ListArchiveParts   Operation[None, ArchiveParts] `call:"GET /archive-parts/:organization" may:"operator region:read" doc:"List the archive parts uploaded for an organization"`
 	DeleteArchiveParts Operation[None, None]         `call:"DELETE /archive-parts/:organization" may:"operator region:write" doc:"Discard the archive parts uploaded for an organization"`
-	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"If the archive was created before the organization was frozen, it is validated but not imported. If you repeat a successful import, the response includes a receipt again."`
+	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large slow refuses=409" more:"If the archive was created before the organization was frozen, it is validated but not imported. If you repeat a successful import, the response includes a receipt again."`
 }
 
 // Destination describes a cluster that organizations can move to. It contains no secrets.
@@ -59,6 +59,9 @@ func (t MoveTask) IsAddress() bool { return strings.Contains(t.Value, "://") }
 type MoveConsent struct {
 	Region string `json:"region" is:"required length=63 text=slug" flag:"to" usage:"ID of the destination region" doc:"The ID of the destination region."`
 }
+
+// MaxOmittedParts is the maximum length of ArchiveOrder.Have. It exceeds the number of parts in the largest archive.
+const MaxOmittedParts = 32_768
 
 // ArchiveOrder holds the options for creating an archive.
 type ArchiveOrder struct {

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -111,6 +112,7 @@ type Spec struct {
 	MediaType         string
 	FromQuery         bool
 	Large             bool
+	Slow              bool // a request may take up to SlowTimeout, because it copies an organization with all of its history
 	LongRunning       bool
 	CallsExternalHost bool
 	AfterMove         bool
@@ -163,6 +165,9 @@ func buildOperations() (*Operations, []Spec) {
 	return all, specs
 }
 
+// SlowTimeout is the timeout of the operations that are marked as slow.
+const SlowTimeout = 20 * time.Minute
+
 func parseSpec(field *reflect.StructField, chapter string, region bool) Spec {
 	method, path, _ := strings.Cut(field.Tag.Get("call"), " ")
 	authorityName, scope, _ := strings.Cut(field.Tag.Get("may"), " ")
@@ -207,6 +212,8 @@ func (s *Spec) setOption(name, value string, _ bool) {
 		s.FromQuery = true
 	case "large":
 		s.Large = true
+	case "slow":
+		s.Slow = true
 	case "waits":
 		s.LongRunning = true
 	case "asks-others":

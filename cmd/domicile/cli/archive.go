@@ -34,7 +34,7 @@ func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelop
 		switch {
 		case len(line) == 0:
 			continue
-		case json.Unmarshal(line, &e) != nil || e.Format == 0:
+		case e.ParseJSON(line, json.Unmarshal) != nil || e.Format == 0:
 			return index, errors.Join(fmt.Errorf("line %d is corrupt or truncated, or the file is not an organization archive", n), lines.Err())
 		case e.Kind != api.EnvelopePart:
 			return e, nil
@@ -55,13 +55,15 @@ func callForOrganization[In, Out any](
 	ctx context.Context, c *client, o api.Operation[In, Out], id string, in any,
 ) (out Out, err error) {
 	method, path, _ := strings.Cut(o.Endpoint(url.PathEscape(id), url.PathEscape(id)), " ")
-	err = c.call(ctx, method, path, in, &out)
+	err = c.forOperation(o.Spec).call(ctx, method, path, in, &out)
 	return out, err
 }
 
 // openArchive starts downloading the archive of an organization.
 func (c *client) openArchive(ctx context.Context, id string, order api.ArchiveOrder) (io.ReadCloser, error) {
 	_, path, _ := strings.Cut(api.Do.CreateArchive.Endpoint(id, ""), " ")
+	// A destination may also hold outdated parts. A part that is left out of the list is merely downloaded again.
+	order.Have = order.Have[:min(len(order.Have), api.MaxOmittedParts)]
 	return c.openStreamWithRequest(ctx, http.MethodPost, path, order)
 }
 
@@ -75,8 +77,9 @@ func (c *client) uploadArchive(cmd *cobra.Command, archive io.Reader) (api.Envel
 			if existing, err = callForOrganization(ctx, c, api.Do.ListArchiveParts, part.Organization, nil); err != nil {
 				return err
 			}
+			slices.Sort(existing.Parts)
 		}
-		if !slices.Contains(existing.Parts, part.Part) {
+		if _, has := slices.BinarySearch(existing.Parts, part.Part); !has {
 			uploads.Go(func() error { return c.call(ctx, http.MethodPost, api.Do.AddArchivePart.Path, part, nil) })
 		}
 		return ctx.Err()
@@ -85,6 +88,12 @@ func (c *client) uploadArchive(cmd *cobra.Command, archive io.Reader) (api.Envel
 		return index, uploadErr
 	}
 	return index, err
+}
+
+// importArchive checks an uploaded archive, and creates its organization if the archive is final or a test copy.
+func (c *client) importArchive(ctx context.Context, index api.Envelope, slug string) (api.Arrival, error) {
+	defer showWaitingMessage(c.progress, "the destination cluster to read the archive")()
+	return callForOrganization(ctx, c, api.Do.ImportArchive, "", api.Import{Index: index, Slug: slug})
 }
 
 // maxConcurrentUploads limits how many archive parts are uploaded in parallel. It is kept low because uploads delay the

@@ -211,6 +211,17 @@ func (c *client) enableBulkMode() {
 	c.http.Transport, c.retryTimeout = transport, 10*time.Minute
 }
 
+// forOperation returns a client whose timeout is long enough for an operation.
+func (c *client) forOperation(o api.Spec) *client {
+	if !o.Slow {
+		return c
+	}
+	patient := *c
+	patient.http = new(*c.http)
+	patient.http.Timeout = api.SlowTimeout + clientTimeout
+	return &patient
+}
+
 // bulkConcurrency is the number of concurrent requests in a bulk job.
 const bulkConcurrency = export.Concurrency
 
@@ -242,7 +253,9 @@ func (c *client) call(ctx context.Context, method, path string, in, out any) err
 
 func (c *client) newRequest(ctx context.Context, method, path string, in any) (*http.Request, error) {
 	var body io.Reader
-	if in != nil {
+	if envelope, ok := in.(*api.Envelope); ok {
+		body = bytes.NewReader(envelope.AppendJSON(nil))
+	} else if in != nil {
 		data, err := json.Marshal(in)
 		if err != nil {
 			return nil, fmt.Errorf("cannot build the request: %w", err)

@@ -199,7 +199,7 @@ func newMoveImportCommand(t *target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		arrival, err := callForOrganization(cmd.Context(), c, api.Do.ImportArchive, "", api.Import{Index: index, Slug: *slug})
+		arrival, err := c.importArchive(cmd.Context(), index, *slug)
 		if err != nil {
 			return err
 		}

@@ -80,7 +80,10 @@ func (t *target) runOperation(cmd *cobra.Command, o api.Spec, args []string, in,
 	if query, isQuery := in.(url.Values); isQuery {
 		path, in = path+"?"+query.Encode(), nil
 	}
-	return c.call(cmd.Context(), o.Method, path, in, out)
+	if o.Slow {
+		defer showWaitingMessage(t.progress, "the region to finish")()
+	}
+	return c.forOperation(o).call(cmd.Context(), o.Method, path, in, out)
 }
 
 // callOperation runs an operation and returns its decoded response.

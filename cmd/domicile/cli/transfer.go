@@ -55,6 +55,7 @@ func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error
 		if dst.dev == "" && (dst.url == "" || dst.tokenFile == "") {
 			return UsageErrorf("specify the destination with --to-url and --to-token-file, or with --to-region if you use --dev")
 		}
+		dst.progress = t.progress
 		if o.to, err = dst.client(); err != nil {
 			return fmt.Errorf("destination cluster: %w", err)
 		}
@@ -136,7 +137,7 @@ func (o *orgTransfer) copyAndImport(ctx context.Context, order api.ArchiveOrder)
 	if err != nil {
 		return api.Arrival{}, err
 	}
-	arrival, err := callForOrganization(ctx, o.to, api.Do.ImportArchive, "", api.Import{Index: index, Slug: o.slug})
+	arrival, err := o.to.importArchive(ctx, index, o.slug)
 	if err != nil {
 		return arrival, fmt.Errorf("destination cluster: %w", err)
 	}
