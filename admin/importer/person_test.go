@@ -42,7 +42,7 @@ func TestImport_keepsOnlyUUIDsThatNoOtherOrganizationUses(t *testing.T) {
 		in.People = append(in.People, api.ImportPerson{ID: id, Resource: fmt.Appendf(nil, "user%d@acme.example", i)})
 	}
 	part := importer.Part{
-		Draft: importer.NewDraft(l.FSM.View(), fsm.DryRun), Organization: "acme", Resources: emailParser{}, NewID: seal.NewID,
+		Draft: importer.NewDraft(l.FSM.View(), fsm.DryRunImportStep), Organization: "acme", Resources: emailParser{}, NewID: seal.NewID,
 	}
 	var out api.ImportOutcomes
 	if err := part.Import(t.Context(), &in, &out); err != nil {
