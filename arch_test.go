@@ -52,7 +52,8 @@ var importTable = map[string][]string{
 	"fsm/dedup":     {"fsm/directory"},
 	"fsm/record":    {"fsm/directory", "fsm/wire"},
 	"fsm/command":   {"fsm/directory", "fsm/record", "fsm/wire", "internal/seal"},
-	"fsm/state":     {"fsm/directory", "fsm/record", "fsm/dedup", "fsm/tree", "fsm/wire"},
+	"fsm/packed":    {"fsm/directory", "fsm/tree", "fsm/wire"},
+	"fsm/state":     {"fsm/directory", "fsm/record", "fsm/dedup", "fsm/packed", "fsm/tree", "fsm/wire"},
 	"fsm/feed":      {"fsm/directory", "fsm/state"},
 
 	"authserver": {"fsm/directory", "internal/..."},
@@ -156,6 +157,7 @@ var deterministic = map[string][]string{
 	"fsm/wire":         {},
 	"fsm/record":       {},
 	"fsm/command":      {},
+	"fsm/packed":       {},
 	"fsm/state":        {},
 	"fsm/feed":         {},
 	"fsm/tree":         {"github.com/tidwall/btree"},

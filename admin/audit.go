@@ -3,7 +3,6 @@ package admin
 import (
 	"cmp"
 	"context"
-	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,33 +25,32 @@ func (s *Service) listAuditLog(ctx context.Context, call api.Call, in api.AuditQ
 	if err != nil {
 		return api.Audit{}, err
 	}
-	log, all, err := s.queryAuditLog(ctx, call, &in)
+	log, search, err := s.queryAuditLog(ctx, call, &in, last)
 	if err != nil {
 		return api.Audit{}, err
 	}
-	rest := collections.Filter(all, func(row *directory.AuditRow) bool { return last.IsNewerThan(row.Seq, row.Ordinal) })
-	rows, next := paging.TakePage(rest, size, func(row *directory.AuditRow) string {
+	rows, next := paging.TakePage(search.run(ctx), size, func(row *directory.AuditRow) string {
 		return directory.FormatPair(row.Seq, row.Ordinal)
 	})
-	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: collections.Map(rows, log.toAPIRow)}, nil
+	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: collections.Map(rows, log.toAPIRow)}, ctx.Err()
 }
 
 // downloadAuditCSV returns a CSV file of all audit rows that match a query.
 func (s *Service) downloadAuditCSV(ctx context.Context, call api.Call, in api.AuditQuery) (api.Download, error) {
-	log, rows, err := s.queryAuditLog(ctx, call, &in)
+	log, search, err := s.queryAuditLog(ctx, call, &in, paging.Newest)
 	if err != nil {
 		return api.Download{}, err
 	}
-	return newCSVDownload("audit.csv", collections.MapSeq(rows, log.toAPIRow)), nil
+	return newCSVDownload("audit.csv", collections.MapSeq(search.all, log.toAPIRow)), nil
 }
 
 // exportAuditLog returns an entire audit log as a signed, verifiable file.
 func (s *Service) exportAuditLog(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
-	_, newestFirst, err := s.queryAuditLog(ctx, call, new(api.AuditQuery))
+	_, search, err := s.queryAuditLog(ctx, call, new(api.AuditQuery), paging.Newest)
 	if err != nil {
 		return api.Download{}, err
 	}
-	rows := slices.Collect(newestFirst)
+	rows := slices.Collect(search.all)
 	slices.Reverse(rows)
 	file, err := auditfile.Encode(call.Organization, slices.Values(rows))
 	if err == nil {
@@ -69,45 +67,48 @@ type auditLog struct {
 	oldest       *time.Time          // time of the oldest row; nil if the log is empty
 }
 
-// queryAuditLog returns the audit rows that match a query, newest first.
+// queryAuditLog returns the search for the audit rows that match a query and are older than a position.
 func (s *Service) queryAuditLog(
-	ctx context.Context, call api.Call, q *api.AuditQuery,
-) (*auditLog, iter.Seq[*directory.AuditRow], error) {
-	inPeriod, err := newPeriodFilter(q.Period)
+	ctx context.Context, call api.Call, in *api.AuditQuery, last paging.Position,
+) (log *auditLog, search logSearch[*directory.AuditRow], err error) {
+	q, err := parseLogQuery(in.Period, last)
 	if err != nil {
-		return nil, nil, err
+		return nil, search, err
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
-		return nil, nil, err
+		return nil, search, err
 	}
-	log, rows, first := &auditLog{view: view}, view.RegionAuditRows(), view.RegionAuditRowsFrom(0)
+	log = &auditLog{view: view}
+	find, first := view.FindRegionAuditRows, view.RegionAuditRowsFrom(0)
 	if call.Organization != "" {
 		if log.o, err = ledger.FindOrganization(view, call); err != nil {
-			return nil, nil, err
+			return nil, search, err
 		}
-		rows, first, log.deletedTeams = log.o.AuditRows(), log.o.AuditRowsFrom(0), findDeletedTeamNames(log.o)
+		find, first, log.deletedTeams = log.o.FindAuditRows, log.o.AuditRowsFrom(0), findDeletedTeamNames(log.o)
 	}
 	log.oldest = firstRowTime(first, func(row *directory.AuditRow) directory.Time { return row.At })
-	matchesUser := func(*directory.AuditRow) bool { return true }
-	if q.User != "" {
-		matchesUser = log.newUserFilter(q.User, rows)
+	if in.User != "" {
+		search.require(&q, log.newUserFilter(in.User))
 	}
-	event := strings.TrimRight(directory.Fold(strings.TrimSpace(q.Event)), ".*")
-	search := directory.Fold(strings.TrimSpace(q.Search))
-	return log, collections.Filter(rows, func(row *directory.AuditRow) bool {
-		return inPeriod(row.At) && (event == "" || row.Event == event || strings.HasPrefix(row.Event, event+".")) &&
-			matchesUser(row) &&
-			(search == "" || log.rowContains(row, search))
-	}), nil
+	if event := strings.TrimRight(directory.Fold(strings.TrimSpace(in.Event)), ".*"); event != "" {
+		search.require(&q, rowFilter[*directory.AuditRow]{state.TextKeys(event), func(row *directory.AuditRow) bool {
+			return row.Event == event || strings.HasPrefix(row.Event, event+".")
+		}})
+	}
+	if words := directory.Fold(strings.TrimSpace(in.Search)); words != "" {
+		search.require(&q, rowFilter[*directory.AuditRow]{matches: func(row *directory.AuditRow) bool { return log.rowContains(row, words) }})
+	}
+	search.rows = find(q)
+	return log, search, nil
 }
 
-// newUserFilter returns a predicate that matches the rows whose actor or subject is the user identified by query.
-func (l *auditLog) newUserFilter(query string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
+// newUserFilter returns a filter for the rows whose actor or subject is the user identified by query.
+func (l *auditLog) newUserFilter(query string) rowFilter[*directory.AuditRow] {
 	if l.o == nil { // the region's log has no users to look up, so match the names stored in the rows
-		return func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }
+		return rowFilter[*directory.AuditRow]{matches: func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }}
 	}
-	matchesActorOrSubject := func(row *directory.AuditRow, match func(directory.ResourceID, ...string) bool) bool {
+	return newUserRowFilter(l.o, query, l.o.FindAuditRows, func(row *directory.AuditRow, matches userTest) bool {
 		_, actor, _ := strings.Cut(row.Actor, ":")
 		names := []string{row.Subject}
 		for _, c := range row.Changes {
@@ -115,14 +116,8 @@ func (l *auditLog) newUserFilter(query string, rows iter.Seq[*directory.AuditRow
 				names = append(names, c.Old, c.New)
 			}
 		}
-		return match(directory.ResourceID(actor), actor) || match(directory.ResourceID(row.Subject), names...)
-	}
-	exact := newUserMatcher(l.o, query)
-	partial := newUserMatcher(l.o, query)
-	return collections.ChooseMatcher(rows, func(row *directory.AuditRow) bool {
-		return matchesActorOrSubject(row, exact.matchesExactly)
-	},
-		func(row *directory.AuditRow) bool { return matchesActorOrSubject(row, partial.matchesPartially) })
+		return matches(directory.ResourceID(actor), actor) || matches(directory.ResourceID(row.Subject), names...)
+	})
 }
 
 // rowContains reports whether each word of the search key appears in a row's fields, in its changes, or in the names of the
@@ -189,8 +184,9 @@ func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 // still in the audit log.
 func findDeletedTeamNames(o *state.Organization) map[string]string {
 	names := make(map[string]string)
-	for row := range o.AuditRows() {
-		if row.Event == "team.deleted" {
+	const event = "team.deleted"
+	for row := range o.FindAuditRows(state.LogQuery{Keys: state.TextKeys(event)}) {
+		if row.Event == event {
 			names[row.Subject] = row.Detail
 		}
 	}

@@ -55,7 +55,7 @@ func toAPILinkedAccount(o *state.Organization, l *directory.Link) api.Link {
 		AccountEmail: l.Account.Email,
 		AccountName:  l.Account.Name,
 	}
-	if user := findUserIncludingDeleted(o, l.User); user != nil {
+	if user := o.UserIncludingDeleted(l.User); user != nil {
 		out.UserName = user.UserName
 	}
 	return out
@@ -186,7 +186,7 @@ func (s *Service) listRetiredLinks(ctx context.Context, call api.Call, _ api.Non
 		return api.RetiredLinks{}, err
 	}
 	user := directory.ResourceID(call.ID)
-	if findUserIncludingDeleted(o, user) == nil {
+	if o.UserIncludingDeleted(user) == nil {
 		return api.RetiredLinks{}, userNotFoundError(user)
 	}
 	return api.RetiredLinks{Links: collections.Map(o.RetiredLinksOf(user), func(r *directory.RetiredLink) api.RetiredLink {

@@ -1,11 +1,13 @@
 package admin
 
 import (
+	"context"
 	"iter"
 	"slices"
 	"strings"
 	"time"
 
+	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -32,18 +34,6 @@ func newUserMatcher(o *state.Organization, query string) *userMatcher {
 	return &userMatcher{o, query, directory.Fold(query), make(map[directory.ResourceID]bool)}
 }
 
-// findUserIncludingDeleted returns the user with the given ID, even if the user is deleted but can still be restored. It
-// returns nil if there is no such user.
-func findUserIncludingDeleted(o *state.Organization, id directory.ResourceID) *directory.User {
-	if user, ok := o.User(id); ok {
-		return user
-	}
-	if deleted, ok := o.DeletedUser(id); ok {
-		return deleted.User
-	}
-	return nil
-}
-
 // matchesExactly reports whether the query equals the user's ID, name or email address, or any of the given names,
 // which come from the log row.
 func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
@@ -55,9 +45,29 @@ func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) b
 			return true
 		}
 	}
-	return m.matchesWithCache(id, func(user *directory.User) bool {
-		return user.UserNameKey == m.key || directory.Fold(user.DisplayName) == m.key || slices.Contains(user.Emails, m.key)
-	})
+	return m.matchesWithCache(id, m.hasName)
+}
+
+func (m *userMatcher) hasName(user *directory.User) bool {
+	return user.UserNameKey == m.key || directory.Fold(user.DisplayName) == m.key || slices.Contains(user.Emails, m.key)
+}
+
+func (m *userMatcher) hasPartOfName(user *directory.User) bool { return user.MatchesSearch(m.key) }
+
+// maxUserKeys is the number of keys above which testing the filters of segments saves no time.
+const maxUserKeys = 512
+
+// addUserKeys adds the keys of the existing and deleted users that match. It returns nil if there are too many.
+func (m *userMatcher) addUserKeys(keys []state.LogKey, matches func(*directory.User) bool) []state.LogKey {
+	deleted := collections.MapSeq(m.o.DeletedUsers(), func(d *directory.DeletedUser) *directory.User { return d.User })
+	for _, users := range []iter.Seq[*directory.User]{m.o.AllUsers(), deleted} {
+		for user := range collections.Filter(users, matches) {
+			if keys = append(keys, state.UserKeys(user)...); len(keys) > maxUserKeys {
+				return nil
+			}
+		}
+	}
+	return keys
 }
 
 // matchesPartially reports whether the user's name or email address contains the words of the query.
@@ -67,7 +77,7 @@ func (m *userMatcher) matchesPartially(id directory.ResourceID, names ...string)
 			return true
 		}
 	}
-	return m.matchesWithCache(id, func(user *directory.User) bool { return user.MatchesSearch(m.key) })
+	return m.matchesWithCache(id, m.hasPartOfName)
 }
 
 // matchesWithCache applies a predicate to the user with the given ID and caches the result.
@@ -77,44 +87,86 @@ func (m *userMatcher) matchesWithCache(id directory.ResourceID, matches func(*di
 	}
 	found, cached := m.cache[id]
 	if !cached {
-		user := findUserIncludingDeleted(m.o, id)
+		user := m.o.UserIncludingDeleted(id)
 		found = user != nil && matches(user)
 		m.cache[id] = found
 	}
 	return found
 }
 
-// newUserRowFilter returns a predicate that matches the rows that refer to one user. If the query exactly matches an ID,
-// name or email address in any row, only exact matches count. Otherwise, partial matches on names count too.
-func newUserRowFilter[T any](
-	o *state.Organization, query string, rows iter.Seq[T], identify func(T) (directory.ResourceID, []string),
-) func(T) bool {
-	exact, partial := newUserMatcher(o, query), newUserMatcher(o, query)
-	return collections.ChooseMatcher(rows, func(row T) bool {
-		id, names := identify(row)
-		return exact.matchesExactly(id, names...)
-	},
-		func(row T) bool {
-			id, names := identify(row)
-			return partial.matchesPartially(id, names...)
-		})
+// rowFilter selects rows of a log.
+type rowFilter[T any] struct {
+	keys    []state.LogKey // every matching row has one of them; nil if that is unknown
+	matches func(T) bool
 }
 
-// newPeriodFilter returns a predicate that reports whether a time lies within a period.
-func newPeriodFilter(p api.Period) (func(directory.Time) bool, error) {
-	since, err := parsePeriodTime("since", p.Since, false)
-	if err != nil {
-		return nil, err
+// A userTest reports whether a user ID, or one of the names that a row has for that user, matches a query.
+type userTest func(id directory.ResourceID, names ...string) bool
+
+// newUserRowFilter returns a filter for the rows that refer to one user. If the query exactly matches an ID, name or email
+// address in any row of the log, only exact matches count. Otherwise, partial matches on names count too.
+func newUserRowFilter[T any](
+	o *state.Organization, query string, find func(state.LogQuery) iter.Seq[T], refersTo func(T, userTest) bool,
+) rowFilter[T] {
+	m := newUserMatcher(o, query)
+	keys := m.addUserKeys(append(state.NameKeys(m.key), state.TextKeys(m.query)...), m.hasName)
+	if user := o.UserIncludingDeleted(directory.ResourceID(m.query)); user != nil && keys != nil {
+		keys = append(keys, state.UserKeys(user)...)
 	}
-	until, err := parsePeriodTime("until", p.Until, true)
-	if err != nil {
-		return nil, err
+	exact := func(row T) bool { return refersTo(row, m.matchesExactly) }
+	for range collections.Filter(find(state.LogQuery{Keys: keys}), exact) {
+		return rowFilter[T]{keys, exact}
 	}
-	if until != 0 && until <= since {
-		return nil, directory.Errorf(directory.KindInvalid, "until", "%s must be later than %s", "until",
-			message.Field("since"))
+	m = newUserMatcher(o, query)
+	if directory.ContainsWords(m.key, "") { // A query without words also matches the rows that have no name.
+		keys = nil
+	} else {
+		keys = m.addUserKeys([]state.LogKey{state.AnyNameKey}, m.hasPartOfName)
 	}
-	return func(at directory.Time) bool { return at >= since && (until == 0 || at < until) }, nil
+	return rowFilter[T]{keys, func(row T) bool { return refersTo(row, m.matchesPartially) }}
+}
+
+// logSearch holds the rows of a log that may match a query, and the tests that they must pass.
+type logSearch[T any] struct {
+	rows  iter.Seq[T]
+	tests []func(T) bool
+}
+
+// require adds a filter. The first one with keys also narrows the query that finds the rows.
+func (s *logSearch[T]) require(q *state.LogQuery, filter rowFilter[T]) {
+	if s.tests = append(s.tests, filter.matches); q.Keys == nil {
+		q.Keys = filter.keys
+	}
+}
+
+// run iterates over the matching rows. A search can read millions of rows, so it ends early if ctx is done. The caller must then
+// report the error of ctx.
+func (s logSearch[T]) run(ctx context.Context) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for row := range s.rows {
+			if ctx.Err() != nil || !slices.ContainsFunc(s.tests, func(test func(T) bool) bool { return !test(row) }) && !yield(row) {
+				return
+			}
+		}
+	}
+}
+
+// all yields every matching row.
+func (s logSearch[T]) all(yield func(T) bool) { s.run(context.Background())(yield) }
+
+// parseLogQuery returns the query for the rows of a period that are older than a position.
+func parseLogQuery(p api.Period, last paging.Position) (q state.LogQuery, err error) {
+	if q.Since, err = parsePeriodTime("since", p.Since, false); err != nil {
+		return q, err
+	}
+	if q.Until, err = parsePeriodTime("until", p.Until, true); err != nil {
+		return q, err
+	}
+	if q.Until != 0 && q.Until <= q.Since {
+		return q, directory.Errorf(directory.KindInvalid, "until", "%s must be later than %s", "until", message.Field("since"))
+	}
+	q.Before = directory.EventPosition{Seq: max(last.Seq, 1), Ordinal: last.Ordinal} // no row has seq 0
+	return q, nil
 }
 
 // parsePeriodTime parses a timestamp or a date. A date is interpreted as the start of that day in UTC, or as the end of

@@ -23,6 +23,8 @@ func toAPISettings(s *directory.Settings) api.Settings {
 		ProviderPorts:     s.ProviderPorts,
 		EventDays:         s.EventDays,
 		EventMegabytes:    s.EventMegabytes,
+		AuditDays:         s.AuditDays,
+		SignInDays:        s.SignInDays,
 		AutoActivate:      s.AutoActivate,
 		Version:           s.Version,
 	}
@@ -105,6 +107,8 @@ func patchSettings(old *directory.Settings, in api.Patch[api.Settings]) (*direct
 		ProviderPorts:     patched.ProviderPorts,
 		EventDays:         patched.EventDays,
 		EventMegabytes:    patched.EventMegabytes,
+		AuditDays:         patched.AuditDays,
+		SignInDays:        patched.SignInDays,
 		AutoActivate:      patched.AutoActivate,
 	}}, nil
 }

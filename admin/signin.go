@@ -26,44 +26,59 @@ func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQ
 	if err != nil {
 		return api.SignInLog{}, err
 	}
-	o, all, err := s.querySignIns(ctx, call, &in)
+	o, search, err := s.querySignIns(ctx, call, &in, last)
 	if err != nil {
 		return api.SignInLog{}, err
 	}
-	rest := collections.Filter(all, func(row *directory.SignIn) bool { return last.IsNewerThan(row.Seq, row.Ordinal) })
-	rows, next := paging.TakePage(rest, size, func(row *directory.SignIn) string {
+	rows, next := paging.TakePage(search.run(ctx), size, func(row *directory.SignIn) string {
 		return directory.FormatPair(row.Seq, row.Ordinal)
 	})
 	return api.SignInLog{
-		NextPage: next, Oldest: firstRowTime(o.SignInsFrom(0), func(row *directory.SignIn) directory.Time { return row.At }),
-		Rows: collections.Map(rows, func(row *directory.SignIn) api.SignInRow { return toAPISignIn(o, row) }),
-	}, nil
+		NextPage: next,
+		Oldest:   firstRowTime(o.FindOldestSignIns(state.Succeeded, state.LogQuery{}), func(row *directory.SignIn) directory.Time { return row.At }),
+		Rows:     collections.Map(rows, func(row *directory.SignIn) api.SignInRow { return toAPISignIn(o, row) }),
+	}, ctx.Err()
 }
 
 // downloadSignInsCSV returns a CSV file of all sign-ins that match a query.
 func (s *Service) downloadSignInsCSV(ctx context.Context, call api.Call, in api.SignInQuery) (api.Download, error) {
-	o, rows, err := s.querySignIns(ctx, call, &in)
-	return newCSVDownload("sign-ins.csv", collections.MapSeq(rows, func(row *directory.SignIn) api.SignInRow {
+	o, search, err := s.querySignIns(ctx, call, &in, paging.Newest)
+	return newCSVDownload("sign-ins.csv", collections.MapSeq(search.all, func(row *directory.SignIn) api.SignInRow {
 		return toAPISignIn(o, row)
 	})), err
 }
 
-// querySignIns returns the sign-ins that match a query, newest first.
+// signInOutcomes maps the outcome in a query to the logs to read.
+var signInOutcomes = map[string]state.SignInOutcome{outcomeSignedIn: state.Succeeded, outcomeRefused: state.Refused}
+
+// querySignIns returns the search for the sign-ins that match a query and are older than a position.
 func (s *Service) querySignIns(
-	ctx context.Context, call api.Call, q *api.SignInQuery,
-) (*state.Organization, iter.Seq[*directory.SignIn], error) {
-	inPeriod, err := newPeriodFilter(q.Period)
+	ctx context.Context, call api.Call, in *api.SignInQuery, last paging.Position,
+) (o *state.Organization, search logSearch[*directory.SignIn], err error) {
+	q, err := parseLogQuery(in.Period, last)
 	if err != nil {
-		return nil, nil, err
+		return nil, search, err
 	}
-	o, err := s.Organization(ctx, call)
-	if err != nil {
-		return nil, nil, err
+	if o, err = s.Organization(ctx, call); err != nil {
+		return nil, search, err
 	}
-	matches := newSignInFilter(q, o)
-	return o, collections.Filter(filterSignInsByOutcome(o, q.Outcome), func(row *directory.SignIn) bool {
-		return inPeriod(row.At) && matches(row)
-	}), nil
+	if reference := strings.ToUpper(strings.TrimSpace(in.Reference)); reference != "" {
+		search.require(&q, rowFilter[*directory.SignIn]{
+			state.TextKeys(reference), func(row *directory.SignIn) bool { return row.Reference == reference },
+		})
+	}
+	if in.User != "" {
+		find := func(q state.LogQuery) iter.Seq[*directory.SignIn] { return o.FindSignIns(state.AnyOutcome, q) }
+		search.require(&q, newUserRowFilter(o, in.User, find, func(row *directory.SignIn, matches userTest) bool {
+			return matches(row.User, row.Email)
+		}))
+	}
+	outcome, ok := signInOutcomes[in.Outcome]
+	if !ok {
+		outcome = state.AnyOutcome
+	}
+	search.rows = o.FindSignIns(outcome, q)
+	return o, search, nil
 }
 
 // firstRowTime returns the time of the first row, or nil if there are no rows.
@@ -98,35 +113,8 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 	if row.IsRefusal() {
 		out.Outcome = outcomeRefused
 	}
-	if user := findUserIncludingDeleted(o, row.User); user != nil {
+	if user := o.UserIncludingDeleted(row.User); user != nil {
 		out.UserName, out.DisplayName = user.UserName, user.DisplayName
 	}
 	return out
-}
-
-func filterSignInsByOutcome(o *state.Organization, outcome string) iter.Seq[*directory.SignIn] {
-	switch outcome {
-	case outcomeSignedIn:
-		return o.SignIns()
-	case outcomeRefused:
-		return o.Refusals()
-	default:
-		return o.SignInsAndRefusals()
-	}
-}
-
-// newSignInFilter returns a predicate that filters sign-ins by user and by the reference code that is shown when a
-// sign-in is refused.
-func newSignInFilter(q *api.SignInQuery, o *state.Organization) func(*directory.SignIn) bool {
-	matchesUser := func(*directory.SignIn) bool { return true }
-	if q.User != "" {
-		matchesUser = newUserRowFilter(o, q.User, o.SignInsAndRefusals(),
-			func(row *directory.SignIn) (directory.ResourceID, []string) {
-				return row.User, []string{row.Email}
-			})
-	}
-	reference := strings.ToUpper(strings.TrimSpace(q.Reference))
-	return func(row *directory.SignIn) bool {
-		return matchesUser(row) && (reference == "" || row.Reference == reference)
-	}
 }

@@ -15,22 +15,8 @@ import (
 	"domicile/internal/idp"
 )
 
-// The outcomes of a SCIM request.
-const (
-	outcomeOK     = "ok"     // the request changed something
-	outcomeNoop   = "noop"   // the request changed nothing
-	outcomeFailed = "failed" // the request was rejected or failed
-)
-
-func syncOutcome(row *directory.SyncRow) string {
-	switch {
-	case row.Failed():
-		return outcomeFailed
-	case row.Changed:
-		return outcomeOK
-	}
-	return outcomeNoop
-}
+// syncOutcomeNames holds the API name of each outcome.
+var syncOutcomeNames = [...]string{directory.SyncChanged: "ok", directory.SyncIdle: "noop", directory.SyncFailed: "failed"}
 
 // listSyncLog returns a page of an organization's sync log, newest first. Rows that expire between two page requests
 // are skipped.
@@ -43,12 +29,11 @@ func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQue
 	if err != nil {
 		return api.SyncLog{}, err
 	}
-	all, err := querySyncLog(o, o.SyncLogFrom(last.Seq, last.Ordinal), &in)
+	search, err := querySyncLog(o, &in, last)
 	if err != nil {
 		return api.SyncLog{}, err
 	}
-	rest := collections.Filter(all, func(row *directory.SyncRow) bool { return last.IsNewerThan(row.Seq, row.Ordinal) })
-	rows, next := paging.TakePage(rest, size, func(row *directory.SyncRow) string {
+	rows, next := paging.TakePage(search.run(ctx), size, func(row *directory.SyncRow) string {
 		return directory.FormatPair(row.Seq, row.Ordinal)
 	})
 	counts := o.SyncCounts()
@@ -67,7 +52,7 @@ func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQue
 			NotifiedAt:   counts.NotifiedAt.UTCOrNil(),
 			MissingUntil: counts.Dropped.UTCOrNil(),
 		},
-	}, nil
+	}, ctx.Err()
 }
 
 // downloadSyncLogCSV returns a CSV file of all sync log rows that match a query.
@@ -76,22 +61,30 @@ func (s *Service) downloadSyncLogCSV(ctx context.Context, call api.Call, in api.
 	if err != nil {
 		return api.Download{}, err
 	}
-	rows, err := querySyncLog(o, o.SyncLog(), &in)
-	return newCSVDownload("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow {
+	search, err := querySyncLog(o, &in, paging.Newest)
+	return newCSVDownload("sync-log.csv", collections.MapSeq(search.all, func(row *directory.SyncRow) api.SyncRow {
 		return toAPISyncRow(row, o)
 	})), err
 }
 
-// querySyncLog returns those of the given sync log rows that match a query.
-func querySyncLog(o *state.Organization, rows iter.Seq[*directory.SyncRow], q *api.SyncQuery) (iter.Seq[*directory.SyncRow], error) {
-	inPeriod, err := newPeriodFilter(q.Period)
+// querySyncLog returns the search for the sync log rows that match a query and are older than a position.
+func querySyncLog(o *state.Organization, in *api.SyncQuery, last paging.Position) (search logSearch[*directory.SyncRow], err error) {
+	q, err := parseLogQuery(in.Period, last)
 	if err != nil {
-		return nil, err
+		return search, err
 	}
-	matches := newSyncRowFilter(q, o)
-	return collections.Filter(rows, func(row *directory.SyncRow) bool {
-		return inPeriod(row.At) && matches(row)
-	}), nil
+	if in.User != "" || in.Group != "" {
+		search.require(&q, newResourceFilter(o, in))
+	}
+	if in.Change != "" {
+		search.require(&q, rowFilter[*directory.SyncRow]{matches: func(row *directory.SyncRow) bool { return classifyChange(row) == in.Change }})
+	}
+	var outcomes []directory.SyncOutcome
+	if i := slices.Index(syncOutcomeNames[:], in.Outcome); i >= 0 {
+		outcomes = append(outcomes, directory.SyncOutcome(i))
+	}
+	search.rows = o.FindSyncRows(q, outcomes...)
+	return search, nil
 }
 
 // toAPISyncRow converts a sync log row to its API form, without the Document field. If the actor was a SCIM token or
@@ -111,7 +104,7 @@ func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 		Resource:   row.Resource,
 		ResourceID: string(row.ID),
 		Name:       row.Name,
-		Outcome:    syncOutcome(row),
+		Outcome:    syncOutcomeNames[row.Outcome()],
 		Status:     row.Status,
 		ScimType:   row.ScimType,
 		Detail:     row.Detail,
@@ -143,7 +136,7 @@ var transitionNames = map[directory.SyncTransition]string{
 // toNamedSyncRow is like toAPISyncRow, but adds the display names of the user and the actor.
 func toNamedSyncRow(view *state.View, o *state.Organization, row *directory.SyncRow) api.SyncRow {
 	out := toAPISyncRow(row, o)
-	if user := findUserIncludingDeleted(o, row.ID); user != nil {
+	if user := o.UserIncludingDeleted(row.ID); user != nil {
 		out.DisplayName = user.DisplayName
 	}
 	if directory.IsProviderActor(row.Actor) {
@@ -180,24 +173,24 @@ func findProviderName(o *state.Organization) (name string) {
 	return name
 }
 
-// newSyncRowFilter returns a predicate that filters sync log rows by the query's outcome, change, user and group.
-func newSyncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
-	var filters []func(*directory.SyncRow) bool
-	if q.User != "" {
-		users := collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return row.Resource == "User" })
-		matchesUser := newUserRowFilter(o, q.User, users, func(row *directory.SyncRow) (directory.ResourceID, []string) {
-			return row.ID, []string{row.Name}
-		})
-		filters = append(filters, func(row *directory.SyncRow) bool { return row.Resource == "User" && matchesUser(row) })
+// newResourceFilter returns a filter for the rows about the query's user or group.
+func newResourceFilter(o *state.Organization, in *api.SyncQuery) rowFilter[*directory.SyncRow] {
+	if in.User == "" {
+		return newGroupRowFilter(o, in.Group)
 	}
-	if q.Group != "" {
-		filters = append(filters, newGroupRowFilter(o, q.Group))
+	find := func(q state.LogQuery) iter.Seq[*directory.SyncRow] { return o.FindSyncRows(q) }
+	user := newUserRowFilter(o, in.User, find, func(row *directory.SyncRow, matches userTest) bool {
+		return row.Resource == "User" && matches(row.ID, row.Name)
+	})
+	if in.Group == "" {
+		return user
 	}
-	return func(row *directory.SyncRow) bool {
-		return (q.Outcome == "" || syncOutcome(row) == q.Outcome) && (q.Change == "" || classifyChange(row) == q.Change) &&
-			(len(filters) == 0 ||
-				slices.ContainsFunc(filters, func(matches func(*directory.SyncRow) bool) bool { return matches(row) }))
+	group := newGroupRowFilter(o, in.Group)
+	either := rowFilter[*directory.SyncRow]{matches: func(row *directory.SyncRow) bool { return user.matches(row) || group.matches(row) }}
+	if user.keys != nil && group.keys != nil {
+		either.keys = slices.Concat(user.keys, group.keys)
 	}
+	return either
 }
 
 // classifyChange returns the kind of a change by the identity provider, or "" for any other row. It follows the daily counts,
@@ -214,18 +207,25 @@ func classifyChange(row *directory.SyncRow) string {
 	return "updated"
 }
 
-// newGroupRowFilter returns a predicate that matches the rows that refer to the group with the given ID or name. If no row
-// matches exactly, it falls back to partial matches on the name.
-func newGroupRowFilter(o *state.Organization, query string) func(*directory.SyncRow) bool {
+// newGroupRowFilter returns a filter for the rows that refer to the group with the given ID or name. If no row matches exactly, it
+// falls back to partial matches on the name.
+func newGroupRowFilter(o *state.Organization, query string) rowFilter[*directory.SyncRow] {
 	key := directory.Fold(strings.TrimSpace(query))
-	return collections.ChooseMatcher(o.SyncLog(), func(row *directory.SyncRow) bool {
+	exact := rowFilter[*directory.SyncRow]{append(state.NameKeys(key), state.TextKeys(query)...), func(row *directory.SyncRow) bool {
 		return row.Resource == "Group" && (string(row.ID) == query || directory.Fold(row.Name) == key)
-	}, func(row *directory.SyncRow) bool {
+	}}
+	if key == "" { // Rows without a name have no key.
+		exact.keys = nil
+	}
+	for range collections.Filter(o.FindSyncRows(state.LogQuery{Keys: exact.keys}), exact.matches) {
+		return exact
+	}
+	return rowFilter[*directory.SyncRow]{matches: func(row *directory.SyncRow) bool {
 		group, isGroup := o.Group(row.ID)
 		return row.Resource == "Group" &&
 			(directory.ContainsWords(key, directory.Fold(row.Name)) ||
 				isGroup && directory.ContainsWords(key, group.DisplayNameKey))
-	})
+	}}
 }
 
 // getSyncRow returns a sync log row, including its Document field: the stored resource or, for a failed request, the

@@ -118,6 +118,10 @@ func checkUserQueryPermissions(call api.Call, in *api.UserQuery) (err error) {
 func (s *Service) toAPIUsersWithRoles(
 	call api.Call, o *state.Organization, q *userQuery, users []*directory.User, now directory.Time,
 ) []api.User {
+	var lastSignIns map[directory.Number]directory.Time
+	if q.withLastSignIn {
+		lastSignIns = o.LastSignInTimes(users...)
+	}
 	return collections.Map(users, func(u *directory.User) api.User {
 		out, userAccess := s.toAPIUser(call, o, u), o.DeriveAccess(u, now)
 		out.Role, out.Roles = string(userAccess.Role), collections.Map(userAccess.Roles,
@@ -125,9 +129,7 @@ func (s *Service) toAPIUsersWithRoles(
 		if q.explainRoles && (userAccess.Role.Rank() > directory.RoleMember.Rank() || len(userAccess.Roles) > 0) {
 			out.Access = new(access.ToAPIUserAccess(o, u, &userAccess))
 		}
-		if q.withLastSignIn {
-			out.LastSignIn = findLastSignIn(o, u.ID).UTCOrNil()
-		}
+		out.LastSignIn = lastSignIns[u.Number].UTCOrNil()
 		return out
 	})
 }

@@ -21,7 +21,7 @@ func (s *Service) getUserActivity(ctx context.Context, call api.Call, _ api.None
 	if err != nil {
 		return api.UserActivity{}, err
 	}
-	user := findUserIncludingDeleted(o, directory.ResourceID(call.ID))
+	user := o.UserIncludingDeleted(directory.ResourceID(call.ID))
 	if user == nil {
 		return api.UserActivity{}, userNotFoundError(directory.ResourceID(call.ID))
 	}
@@ -32,7 +32,9 @@ func (s *Service) getUserActivity(ctx context.Context, call api.Call, _ api.None
 	changes := o.SyncChangesOf(user, lastChange)
 	syncRows := slices.AppendSeq(takeRecentRows(changes), o.SyncFailuresOf(user))
 	syncRows = keepNewestRows(syncRows, func(row *directory.SyncRow) (uint64, uint32) { return row.Seq, row.Ordinal })
-	audited := collections.Filter(o.AuditRows(), func(row *directory.AuditRow) bool { return row.Subject == string(user.ID) })
+	audited := collections.Filter(o.FindAuditRows(state.LogQuery{Keys: state.TextKeys(string(user.ID))}), func(row *directory.AuditRow) bool {
+		return row.Subject == string(user.ID)
+	})
 	log, auditRows := &auditLog{view: view, o: o}, takeRecentRows(audited)
 	if len(auditRows) > 0 {
 		log.deletedTeams = findDeletedTeamNames(o)
@@ -43,7 +45,7 @@ func (s *Service) getUserActivity(ctx context.Context, call api.Call, _ api.None
 		}),
 		SyncLog:    collections.Map(syncRows, func(row *directory.SyncRow) api.SyncRow { return toNamedSyncRow(view, o, row) }),
 		Audit:      collections.Map(auditRows, log.toAPIRow),
-		LastSignIn: findLastSignIn(o, user.ID).UTCOrNil(),
+		LastSignIn: o.LastSignInTimes(user)[user.Number].UTCOrNil(),
 	}
 	if !user.Active {
 		// The audit log keeps manual changes for longer than the sync log. It does not have the identity provider's changes,
@@ -96,9 +98,9 @@ func (l *auditLog) findManualDeactivation(audited iter.Seq[*directory.AuditRow])
 // findRecentSignIns returns a user's newest sign-ins. A sign-in can be refused before the user is identified, so refusals
 // without a user are matched by email address.
 func findRecentSignIns(o *state.Organization, user *directory.User) []*directory.SignIn {
-	rows := takeRecentRows(collections.Filter(o.SignInsOf(user.ID), isOwnSignIn))
+	rows := takeRecentRows(collections.Filter(o.SignInsOf(user), isOwnSignIn))
 	for _, address := range slices.Compact(slices.Sorted(slices.Values(append([]string{user.UserNameKey}, user.Emails...)))) {
-		rows = append(rows, takeRecentRows(collections.Filter(o.SignInsWithEmail(address), func(row *directory.SignIn) bool {
+		rows = append(rows, takeRecentRows(collections.Filter(o.RefusalsWithEmail(address), func(row *directory.SignIn) bool {
 			return row.User == ""
 		}))...)
 	}
@@ -107,16 +109,6 @@ func findRecentSignIns(o *state.Organization, user *directory.User) []*directory
 
 // isOwnSignIn reports whether a row is about the user that it names. A break-glass sign-in names the root user instead.
 func isOwnSignIn(row *directory.SignIn) bool { return row.Method != directory.SignInBreakGlass }
-
-// findLastSignIn returns the time of a user's last successful sign-in, or 0 if the sign-in log has none.
-func findLastSignIn(o *state.Organization, id directory.ResourceID) directory.Time {
-	for row := range o.SignInsOf(id) {
-		if !row.IsRefusal() && isOwnSignIn(row) {
-			return row.At
-		}
-	}
-	return 0
-}
 
 // takeRecentRows returns the first maxActivityRows rows.
 func takeRecentRows[T any](newestFirst iter.Seq[T]) (rows []T) {

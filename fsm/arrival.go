@@ -71,7 +71,7 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 		if webhook.Cursor == (directory.EventPosition{}) {
 			// A zero cursor means that the webhook was up to date, so it resumes at the end of the feed. With any other
 			// cursor, the receiver needs a new snapshot.
-			webhook.Cursor = o.PositionBeforeLastEvents(0)
+			webhook.Cursor = o.Feed().PositionBeforeLast(0)
 		}
 	}
 	for _, address := range append([]string{o.Record().RootEmail}, o.Record().BreakGlass...) {

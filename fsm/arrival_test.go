@@ -105,7 +105,7 @@ func TestImportArchive_reproducesOrganization(t *testing.T) {
 					len(gotFrames))
 			}
 			restored, _ := twin.View().Organization(id)
-			for row := range restored.EventsAfter(directory.EventPosition{}) {
+			for row := range restored.Feed().After(directory.EventPosition{}) {
 				if row.Kind == directory.OrganizationDeleted {
 					t.Errorf("seed %d: after a snapshot, the feed of %s still has the deletion event", seed, id)
 				}

@@ -36,8 +36,6 @@ func (tx *txn) shouldAuditManual() bool {
 //   - The command has no organization.
 //   - The command created or deleted an organization. The region's log then keeps only the organization's ID and slug.
 //   - auditInRegion is set.
-//
-// Strings are copied so that the row does not keep the command's buffer alive.
 func (tx *txn) writeAuditRow() {
 	row := tx.auditRow
 	if row == nil {
@@ -49,7 +47,7 @@ func (tx *txn) writeAuditRow() {
 	row.Actor = tx.actor
 	o, refusal := tx.writableOrganization()
 	if refusal == nil {
-		o.AppendAudit(tx.chainAuditRow(row.Truncate(), o.LastAuditRow))
+		tx.state.AppendAudit(o, tx.chainAuditRow(row.Truncate(), o.LastAuditRow))
 	}
 	if tx.state.Level() >= command.Level6 && (refusal != nil || row.Event == eventCreated || tx.auditInRegion) {
 		if row.Organization = tx.organizationID; row.Organization != "" && !tx.auditInRegion {
@@ -67,7 +65,11 @@ func (tx *txn) chainAuditRow(row *directory.AuditRow, last func(directory.AuditC
 		if row.Ordinal > 0 { // rows must not share salts, or one row would reveal the salts that were erased from another
 			secret = binary.BigEndian.AppendUint32(slices.Clone(secret), row.Ordinal)
 		}
-		row.LinkTo(last(row.Chain()), secret)
+		if tx.state.Level() >= command.Level17 {
+			row.LinkWithSeed(last(row.Chain()), secret)
+		} else {
+			row.LinkTo(last(row.Chain()), secret)
+		}
 	}
 	return row
 }

@@ -275,6 +275,8 @@ func settingsAuditValues(s *directory.Settings) []auditValue {
 		listValue("provider_ports", ports),
 		intValue("event_days", s.EventDays),
 		intValue("event_megabytes", s.EventMegabytes),
+		intValue("audit_days", s.AuditDays),
+		intValue("sign_in_days", s.SignInDays),
 		boolValue("auto_activate", s.AutoActivate),
 	}
 }

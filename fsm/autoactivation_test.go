@@ -105,7 +105,7 @@ func (l onboarding) reloadFromArchive(reason directory.ArrivalKind) {
 }
 
 func (l onboarding) eventTypes() (types []string) {
-	for row := range l.organization("acme").EventsAfter(directory.EventPosition{}) {
+	for row := range l.organization("acme").Feed().After(directory.EventPosition{}) {
 		if strings.HasPrefix(row.Kind.String(), "connection") {
 			types = append(types, row.Kind.String()+" "+string(row.ID)+" "+row.Name)
 		}

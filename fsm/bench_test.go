@@ -365,7 +365,7 @@ func BenchmarkPutAccess(b *testing.B) {
 			return &command.PutAccess{ExpectVersion: o.Rules().Settings().Version, Settings: settings}
 		}))
 		events, size := 0, 0
-		for row := range l.fsm.View().EventsAfter(directory.EventPosition{Seq: before, Ordinal: 1 << 31}) {
+		for row := range l.fsm.View().Feed().After(directory.EventPosition{Seq: before, Ordinal: 1 << 31}) {
 			events, size = events+row.EventCount(), size+row.Size()
 		}
 		b.ReportMetric(float64(events), "events/op")

@@ -10,7 +10,7 @@ import (
 )
 
 func TestErasure_leavesNoPersonalDataBeyondDeletedUserLimit(t *testing.T) {
-	checkErasure(t, func(l *ledger) {
+	checkErasure(t, command.Level10, func(l *ledger) {
 		l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
 		for from := 2; from < directory.MaxDeletedUsers+2; from += 100 {
 			var batch []command.Command

@@ -14,6 +14,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/fsm/state/statetest"
 )
 
 // marker matches any personal data of the person who is erased in these tests.
@@ -66,20 +67,17 @@ func (l *ledger) logRefusal(address string, at directory.Time) {
 // findPersonalDataMarkers returns all matches of marker in a snapshot of the ledger.
 func (l *ledger) findPersonalDataMarkers() []string {
 	l.Helper()
-	var snapshot bytes.Buffer
-	if err := l.fsm.View().WriteSnapshot(&snapshot); err != nil {
-		l.Fatal(err)
-	}
+	snapshot := statetest.Decoded(l, l.fsm.View())
 	if err := l.fsm.View().Check(); err != nil {
 		l.Fatal(err)
 	}
 	// The pattern, which adds the context of a match, takes seconds on a large snapshot.
-	if lower := bytes.ToLower(snapshot.Bytes()); !slices.ContainsFunc(markerTexts, func(text string) bool {
+	if lower := bytes.ToLower(snapshot); !slices.ContainsFunc(markerTexts, func(text string) bool {
 		return bytes.Contains(lower, []byte(text))
 	}) {
 		return nil
 	}
-	return marker.FindAllString(snapshot.String(), -1)
+	return marker.FindAllString(string(snapshot), -1)
 }
 
 // seedPersonalData creates the user ann and writes her personal data to every part of the ledger that can hold it.
@@ -150,13 +148,15 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 		},
 	} {
-		t.Run(name, func(t *testing.T) { checkErasure(t, erase) })
+		for _, level := range []uint64{command.Level10, command.MaxLevel} {
+			t.Run(fmt.Sprint(name, " at level ", level), func(t *testing.T) { checkErasure(t, level, erase) })
+		}
 	}
 }
 
 // checkErasure checks that the function erases ann, and nobody else.
-func checkErasure(t *testing.T, erase func(*ledger)) {
-	l := newLedgerAt(t, command.Level10)
+func checkErasure(t *testing.T, level uint64, erase func(*ledger)) {
+	l := newLedgerAt(t, level)
 	// This erasure builds the sync log index, which the next erasure must update.
 	l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
 	l.seedPersonalData()

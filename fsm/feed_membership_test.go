@@ -12,7 +12,7 @@ import (
 // eventsAfter returns the events after a position. It omits events that report the creation or update of a user or
 // group.
 func (l *ledger) eventsAfter(after directory.EventPosition) (list []string) {
-	for row := range l.fsm.View().EventsAfter(after) {
+	for row := range l.fsm.View().Feed().After(after) {
 		switch row.Kind {
 		case directory.UserCreated, directory.UserUpdated, directory.GroupCreated, directory.GroupUpdated:
 		default:

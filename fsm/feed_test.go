@@ -37,7 +37,7 @@ func newMirror() *mirror {
 // catchUp applies the view's events that the mirror has not seen yet.
 func (m *mirror) catchUp(t *testing.T, v *state.View) {
 	t.Helper()
-	for row := range v.EventsAfter(m.at) {
+	for row := range v.Feed().After(m.at) {
 		for i := range uint32(row.EventCount()) {
 			at := directory.EventPosition{Seq: row.Seq, Ordinal: row.Ordinal + i}
 			if !m.at.Before(at) {
@@ -278,7 +278,7 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 		t.Error("setting a phone number produced no event")
 	}
 	updated := 0
-	for row := range l.fsm.View().EventsAfter(m.at) {
+	for row := range l.fsm.View().Feed().After(m.at) {
 		if row.Kind == directory.UserUpdated && row.ID == userID(0) {
 			updated++
 		}
@@ -286,7 +286,7 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	if updated != 1 {
 		t.Errorf("got %d events for a phone number that no longer applies, want 1", updated)
 	}
-	for row := range l.fsm.View().EventsAfter(directory.EventPosition{}) {
+	for row := range l.fsm.View().Feed().After(directory.EventPosition{}) {
 		if row.ID == userID(2) && row.User != nil {
 			t.Errorf("%s still contains the record of an erased user", row.Kind)
 		}

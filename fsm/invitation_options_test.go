@@ -21,7 +21,7 @@ func TestInvitation_setsReferenceIDOrCreatesNoUser(t *testing.T) {
 	l.mustReject("acme", inviteWithOptions(2, command.Invitation{ReferenceID: "47 11"}), directory.KindInvalid)
 	l.mustReject("acme", inviteWithOptions(2, command.Invitation{ReturnURL: strings.Repeat("x", 701)}), directory.KindInvalid)
 	var references []string
-	for row := range l.organization("acme").EventsAfter(directory.EventPosition{}) {
+	for row := range l.organization("acme").Feed().After(directory.EventPosition{}) {
 		if row.User != nil {
 			references = append(references, row.Kind.String()+" "+row.Reference)
 		}

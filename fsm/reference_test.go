@@ -35,9 +35,9 @@ func newReferenceLedger(t *testing.T) *ledger {
 // collectUserEvents applies a command and returns the resulting user events, including their reference IDs.
 func (l *ledger) collectUserEvents(p command.Payload) (events []string) {
 	l.now++
-	before := l.fsm.View().PositionBeforeLastEvents(0)
+	before := l.fsm.View().Feed().PositionBeforeLast(0)
 	l.mustApply("acme", p)
-	for row := range l.fsm.View().EventsAfter(before) {
+	for row := range l.fsm.View().Feed().After(before) {
 		if strings.HasPrefix(row.Kind.String(), "user.") {
 			events = append(events, fmt.Sprint(row.Kind, " ", row.ID, " ", row.Reference))
 		}

@@ -43,12 +43,12 @@ func validateSettingsFields(f *command.SettingsFields) *directory.Error {
 	if !f.NewSCIM.Valid() {
 		return directory.Errorf(directory.KindInvalid, "new_scim", "unknown SCIM state %d", f.NewSCIM)
 	}
-	return nil
+	return asRefusal((*directory.SettingsFields)(f).ValidateRetention())
 }
 
 func equalSettings(a, b *directory.Settings) bool {
 	return slices.Equal(a.Plans, b.Plans) && a.DefaultPlan == b.DefaultPlan && a.NewSCIM == b.NewSCIM &&
 		a.SCIMWithoutSignIn == b.SCIMWithoutSignIn && a.RequestRate == b.RequestRate &&
 		slices.Equal(a.ProviderPorts, b.ProviderPorts) && a.EventDays == b.EventDays && a.EventMegabytes == b.EventMegabytes &&
-		a.AutoActivate == b.AutoActivate
+		a.AutoActivate == b.AutoActivate && a.AuditDays == b.AuditDays && a.SignInDays == b.SignInDays
 }

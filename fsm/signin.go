@@ -14,7 +14,7 @@ func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, row 
 	row.Seq, row.At, row.Method = tx.seq, tx.now, directory.SignInMethodOf(session.Kind)
 	row.Connection, row.User, row.Session = session.Connection, session.User, session.ID
 	row.Agent, row.Address = session.Agent, session.Address
-	o.AppendSignIn(row.Truncate(), tx.now, tx.state.Level())
+	tx.state.AppendSignIn(o, row.Truncate())
 	tx.state.CountActivity(o, directory.ActivitySignIn, tx.now, 1)
 }
 
@@ -47,7 +47,7 @@ func recordSignInRefusals(tx *txn, o *state.Organization, r *command.RecordRefus
 		}
 		row.Seq, row.Ordinal = tx.seq, uint32(i)
 		row.At = min(max(row.At, tx.now-directory.MaxRefusalAge), tx.now)
-		o.AppendSignIn(row.Truncate(), tx.now, tx.state.Level())
+		tx.state.AppendSignIn(o, row.Truncate())
 		tx.state.CountActivity(o, directory.ActivityRefusal, row.At, 1+uint64(max(row.More, 0)))
 		written = true
 	}

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"strings"
+
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -28,8 +30,7 @@ func (s syncSubject) withoutDocument() syncSubject {
 	return s
 }
 
-// logSyncNote writes the sync log row for an applied command. The row's document points into the command's buffer. The
-// row's other strings outlive the document, so they are copied to avoid keeping the buffer alive.
+// logSyncNote writes the sync log row for an applied command. The row's document points into the command's buffer.
 func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 	row := directory.SyncRow{
 		Actor:    tx.actor,
@@ -55,7 +56,7 @@ func (tx *txn) appendSyncRow(row directory.SyncRow) {
 	}
 	tx.syncRowCount++
 	tx.state.RedactErasedUsers(o, &row)
-	o.AppendSyncRow(&row, tx.now, tx.state.Level())
+	tx.state.AppendSyncRow(o, &row)
 	tx.countSyncRow(o, &row)
 }
 
@@ -68,7 +69,9 @@ func appendSyncLog(tx *txn, _ *state.Organization, a *command.AppendSyncLog) (co
 		if row.Actor == "" {
 			row.Actor = tx.actor
 		}
-		tx.appendSyncRow(row.Truncate().Clone())
+		row = row.Truncate()
+		row.Document, row.Operations = strings.Clone(row.Document), strings.Clone(row.Operations) // Release the other rows.
+		tx.appendSyncRow(row)
 	}
 	if len(a.Rows) == 0 {
 		return command.Result{}, nil

@@ -51,9 +51,9 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
 			"at most %d webhooks are allowed; delete one first", directory.MaxWebhooks)
 	case ok:
-		next.Cursor = o.PositionBeforeLastEvents(0)
+		next.Cursor = o.Feed().PositionBeforeLast(0)
 	default:
-		next.Cursor = tx.state.PositionBeforeLastEvents(0)
+		next.Cursor = tx.state.EndOfFeed()
 	}
 	if p.SetCursor {
 		next.WebhookProgress = next.WithAttempts(p.From, 0, nil)

@@ -112,7 +112,7 @@ func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, no
 func findNameCollisions(o *state.Organization, converted []directory.ResourceID) []api.Collision {
 	var found []api.Collision
 	seen := make(map[directory.Number]bool)
-	for row := range o.SyncLog() {
+	for row := range o.SyncFailures() {
 		if row.Resource != "User" || row.ScimType != "uniqueness" || row.Name == "" {
 			continue
 		}

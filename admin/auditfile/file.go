@@ -69,7 +69,7 @@ func toJSONRow(row *directory.AuditRow) jsonRow {
 	if row.IsLinked() {
 		l.Number, l.Previous, l.Hash = row.Number, encodeHash(row.Previous), encodeHash(row.Hash())
 	}
-	for _, value := range row.Values {
+	for _, value := range row.Salts() {
 		salt := hex.EncodeToString(value.Bytes[:])
 		if value.Erased {
 			salt = erasedPrefix + salt

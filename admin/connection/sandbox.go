@@ -159,7 +159,13 @@ func hasSession(o *state.Organization, session *directory.Session) bool {
 // LastSignInTime returns the time of the most recent sign-in through an enabled connection, or 0 if the sign-in log has
 // none.
 func LastSignInTime(o *state.Organization) directory.Time {
-	for row := range o.SignIns() {
+	since := directory.Never
+	for connection := range o.Connections() {
+		if connection.Enabled {
+			since = min(since, connection.Created)
+		}
+	}
+	for row := range o.FindSignIns(state.Succeeded, state.LogQuery{Since: since}) {
 		if connection, ok := o.Connection(row.Connection); ok && connection.Enabled && row.At >= connection.Created {
 			return row.At
 		}

@@ -48,13 +48,17 @@ func (m *eventMerger) add(log iter.Seq[PositionedEvent]) {
 	}
 }
 
-// addLogs adds an organization's audit, sign-in and refusal logs, starting at the given seq.
-func (m *eventMerger) addLogs(o *state.Organization, seq uint64) {
-	m.add(collections.MapSeq(o.AuditRowsFrom(seq), func(row *directory.AuditRow) PositionedEvent {
+// isFullBefore reports whether the page is complete without the events of a seq and all later ones.
+func (m *eventMerger) isFullBefore(seq uint64) bool {
+	return len(m.events) == m.size && m.events[m.size-1].Position.Seq < seq
+}
+
+// addLogs adds the rows that a query selects from an organization's audit, sign-in and refusal logs.
+func (m *eventMerger) addLogs(o *state.Organization, q state.LogQuery) {
+	m.add(collections.MapSeq(o.FindOldestAuditRows(q), func(row *directory.AuditRow) PositionedEvent {
 		return newAuditEvent(o.Record(), offsetAudit, row)
 	}))
-	m.add(collections.MapSeq(o.SignInsFrom(seq), func(row *directory.SignIn) PositionedEvent { return newSignInEvent(o, row) }))
-	m.add(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) PositionedEvent {
+	m.add(collections.MapSeq(o.FindOldestSignIns(state.AnyOutcome, q), func(row *directory.SignIn) PositionedEvent {
 		return newSignInEvent(o, row)
 	}))
 }
@@ -64,23 +68,34 @@ func (m *eventMerger) addAllLogs(view *state.View) {
 	m.add(collections.MapSeq(view.RegionAuditRowsFrom(m.after.Seq), func(row *directory.AuditRow) PositionedEvent {
 		return newAuditEvent(new(directory.Organization), offsetRegion, row)
 	}))
-	for o := range view.Organizations() {
-		m.addLogs(o, clampToLastMoveSeq(view, o, m.after.Seq))
+	commands, isIndexed := view.OrganizationsWithLogRows(m.after.Seq)
+	if !isIndexed {
+		for o := range view.Organizations() {
+			m.addLogs(o, state.RowsFrom(max(m.after.Seq, lastArrivalSeq(view, o, m.after.Seq))))
+		}
+		return
+	}
+	for seq, o := range commands {
+		if m.isFullBefore(seq) {
+			return
+		}
+		m.addLogs(o, state.RowsOfSeq(seq))
 	}
 }
 
-// clampToLastMoveSeq returns the larger of seq and the seq at which the organization last moved to this cluster. Rows
+// lastArrivalSeq returns the seq at which the organization last moved to this cluster, or 0 if that was before the given seq. Rows
 // from before the move must be skipped, because their positions belong to another cluster.
-func clampToLastMoveSeq(view *state.View, o *state.Organization, seq uint64) uint64 {
+func lastArrivalSeq(view *state.View, o *state.Organization, from uint64) uint64 {
+	const event = "organization.arrived"
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
-		return seq
+		return 0
 	}
-	for row := range o.AuditRowsFrom(seq) {
-		if row.Event == "organization.arrived" {
-			seq = row.Seq
+	for row := range o.FindAuditRows(state.LogQuery{From: directory.EventPosition{Seq: from}, Keys: state.TextKeys(event)}) {
+		if row.Event == event {
+			return row.Seq
 		}
 	}
-	return seq
+	return 0
 }
 
 func newAuditEvent(org *directory.Organization, offset uint32, row *directory.AuditRow) PositionedEvent {
@@ -120,6 +135,6 @@ func isLogPosition(view *state.View, o *state.Organization, pos directory.EventP
 		return false // A restore recovers the log rows, but not the events that followed them.
 	}
 	next := eventMerger{after: directory.EventPosition{Seq: pos.Seq, Ordinal: pos.Ordinal - 1}, size: 1}
-	next.addLogs(o, pos.Seq)
+	next.addLogs(o, state.RowsOfSeq(pos.Seq))
 	return len(next.events) > 0 && next.events[0].Position == pos
 }

@@ -67,8 +67,8 @@ func (w *Watch) Close() {
 }
 
 // IsUpToDate reports whether a view has nothing new for a reader at the given position: no event, and no error.
-func IsUpToDate(view *state.View, call api.Call, after directory.EventPosition, logs bool) bool {
-	page, err := readPage(view, call, after, ReadOptions{Size: 1, Logs: logs})
+func IsUpToDate(view *state.View, call api.Call, after directory.EventPosition, opts ReadOptions) bool {
+	page, err := readPage(view, call, after, opts)
 	return err == nil && len(page.Events) == 0
 }
 

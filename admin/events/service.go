@@ -5,10 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"iter"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -79,7 +76,7 @@ type Page struct {
 func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (api.Events, error) {
 	after, err := s.ResolveCursor(ctx, call, in.After)
 	if in.Last > 0 {
-		after, err = s.findPositionBeforeLastEvents(ctx, call, in.Last)
+		after, err = s.findCursorBeforeLastEvents(ctx, call, in.Last)
 	}
 	if err != nil {
 		return api.Events{}, err
@@ -88,12 +85,12 @@ func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (a
 		return api.Events{}, directory.Errorf(directory.KindForbidden, "logs",
 			"reading logs requires the %s permission", logsPermission)
 	}
-	page, err := s.ReadAfter(ctx, call, after, ReadOptions{
-		cmp.Or(in.Size, defaultSize), in.Logs, time.Duration(in.Wait) * time.Second,
+	page, err := s.ReadAfter(ctx, call, after.Position, ReadOptions{
+		Size: cmp.Or(in.Size, defaultSize), Logs: in.Logs, Wait: time.Duration(in.Wait) * time.Second, SessionGap: after.SessionGap,
 	})
 	return api.Events{
 		Events: collections.Map(page.Events, func(e PositionedEvent) api.Event { return e.Event }),
-		Next:   FormatCursor(page.Next),
+		Next:   Cursor{page.Next, after.SessionGap}.String(),
 		More:   page.More,
 	}, err
 }
@@ -106,28 +103,27 @@ const (
 	cursorOldest = "oldest" // the position before the oldest retained event
 )
 
-// ResolveCursor converts an event ID, or the keyword "latest" or "oldest", to a position.
-func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string) (directory.EventPosition, error) {
+// ResolveCursor converts an event ID, a "next" value, or the keyword "latest" or "oldest" to a cursor.
+func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string) (Cursor, error) {
 	switch id {
 	case cursorLatest:
-		return s.findPositionBeforeLastEvents(ctx, call, 0)
+		return s.findCursorBeforeLastEvents(ctx, call, 0)
 	case cursorOldest:
-		return s.FindLastExpiredPosition(ctx, call)
+		feed, err := s.readFeed(ctx, call)
+		if err != nil {
+			return Cursor{}, err
+		}
+		return oldestCursor(feed), nil
 	}
-	return ParseCursor(id)
+	return parseCursorWithGap(id)
 }
 
-// findPositionBeforeLastEvents returns the position before the last n events.
-func (s *Service) findPositionBeforeLastEvents(ctx context.Context, call api.Call, n int) (directory.EventPosition, error) {
-	view, err := s.viewer.View(ctx, state.Confirmed())
+func (s *Service) findCursorBeforeLastEvents(ctx context.Context, call api.Call, n int) (Cursor, error) {
+	feed, err := s.readFeed(ctx, call)
 	if err != nil {
-		return directory.EventPosition{}, err
+		return Cursor{}, err
 	}
-	feed, err := findFeed(view, call)
-	if err != nil {
-		return directory.EventPosition{}, err
-	}
-	return feed.PositionBeforeLastEvents(n), nil
+	return Cursor{Position: feed.PositionBeforeLast(n)}, nil
 }
 
 // ReadOptions controls which events are read and how long to wait for them.
@@ -135,6 +131,8 @@ type ReadOptions struct {
 	Size int           // maximum number of events
 	Logs bool          // include log rows
 	Wait time.Duration // how long to wait if there are no events yet
+
+	SessionGap directory.EventPosition // see Cursor
 }
 
 // ReadAfter returns a page of the events after a position. It returns the same errors as List.
@@ -187,59 +185,31 @@ func (s *Service) EmitSnapshot(ctx context.Context, call api.Call, emit func(api
 	}
 	return emit(api.Event{
 		Type:         "snapshot.end",
-		ID:           FormatCursor(rows.PositionBeforeLastEvents(0)),
+		ID:           FormatCursor(rows.PositionBeforeLast(0)),
 		Time:         view.Timestamp().UTC(),
 		Organization: call.Organization,
 	})
 }
 
-// ParseCursor parses an event ID, including one created by FormatOutOfOrderEventID. The empty string is the start of the feed.
-func ParseCursor(text string) (directory.EventPosition, error) {
-	if text == "" {
-		return directory.EventPosition{}, nil
-	}
-	text, _, _ = strings.Cut(text, earlySeparator)
-	dot := max(0, strings.LastIndexByte(text, '.'))
-	seq, ordinal, ok := directory.ParsePair(text[:dot])
-	at, err := strconv.ParseInt(strings.TrimPrefix(text[dot:], "."), 36, 64)
-	if p := (directory.EventPosition{Seq: seq, Ordinal: ordinal, At: directory.Time(at)}); ok && err == nil &&
-		FormatCursor(p) == text {
-		return p, nil
-	}
-	return directory.EventPosition{}, directory.Errorf(directory.KindInvalid, "after",
-		"the \"after\" parameter must be an event ID or the \"next\" value from an earlier response")
-}
-
-// FormatCursor formats a position as an event ID.
-func FormatCursor(p directory.EventPosition) string {
-	return directory.FormatPair(p.Seq, p.Ordinal) + "." + strconv.FormatInt(int64(p.At), 36)
-}
-
-// FormatOutOfOrderEventID returns the ID for a copy of an event that is sent ahead of earlier events. The receiver has
-// seen the feed only as far as the position upTo.
-//
-// The copy needs its own ID, or the receiver would later drop the original event as a duplicate. ParseCursor maps the
-// ID to upTo, so a reader that resumes from this ID misses no events.
-func FormatOutOfOrderEventID(upTo, event directory.EventPosition) string {
-	return FormatCursor(upTo) + earlySeparator + FormatCursor(event)
-}
-
-const earlySeparator = "~"
-
-// eventFeed is the feed of an organization or of the region.
-type eventFeed interface {
-	EventsAfter(after directory.EventPosition) iter.Seq[*directory.EventRow]
-	HasEvent(at directory.EventPosition) bool
-	PositionBeforeLastEvents(n int) directory.EventPosition
-	EventsDroppedUpTo() directory.EventPosition
-}
-
 // findFeed returns the feed of the call's organization, or the region's feed if the call has no organization.
-func findFeed(view *state.View, call api.Call) (eventFeed, error) {
+func findFeed(view *state.View, call api.Call) (state.Feed, error) {
 	if call.Organization == "" {
-		return view, nil
+		return view.Feed(), nil
 	}
-	return ledger.FindOrganization(view, call)
+	o, err := ledger.FindOrganization(view, call)
+	if err != nil {
+		return state.Feed{}, err
+	}
+	return o.Feed(), nil
+}
+
+// readFeed is like findFeed, for a confirmed view.
+func (s *Service) readFeed(ctx context.Context, call api.Call) (state.Feed, error) {
+	view, err := s.viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return state.Feed{}, err
+	}
+	return findFeed(view, call)
 }
 
 func readPage(view *state.View, call api.Call, after directory.EventPosition, opts ReadOptions) (page Page, err error) {
@@ -255,17 +225,16 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 	if err != nil {
 		return page, err
 	}
-	lost := feed.EventsDroppedUpTo()
-	o, isOrganization := feed.(*state.Organization)
-	if !feed.HasEvent(after) && after != lost && !isLogPosition(view, o, after) || after.Before(lost) {
+	o, isOrganization := view.Organization(directory.OrganizationID(call.Organization))
+	if !(Cursor{after, opts.SessionGap}).isResumable(feed, func() bool { return isLogPosition(view, o, after) }) {
 		return page, directory.Errorf(directory.KindGone, "after",
 			"the cursor is no longer valid because the events that follow it have expired or the region was restored from a backup. Fetch a snapshot and resume from the snapshot's last event ID")
 	}
 	page.Next, page.View = after, view
 	merged := eventMerger{after: after, size: opts.Size + 1}
-	merged.add(rowsToEvents(view, call.Attributes, feed.EventsAfter(after), after))
+	merged.add(rowsToEvents(view, call.Attributes, feed.After(after), after))
 	if opts.Logs && isOrganization {
-		merged.addLogs(o, after.Seq)
+		merged.addLogs(o, state.RowsFrom(after.Seq))
 	} else if opts.Logs {
 		merged.addAllLogs(view)
 	}
@@ -278,13 +247,6 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 
 // FindLastExpiredPosition returns the position up to which events have expired.
 func (s *Service) FindLastExpiredPosition(ctx context.Context, call api.Call) (directory.EventPosition, error) {
-	view, err := s.viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return directory.EventPosition{}, err
-	}
-	feed, err := findFeed(view, call)
-	if err != nil {
-		return directory.EventPosition{}, err
-	}
-	return feed.EventsDroppedUpTo(), nil
+	feed, err := s.readFeed(ctx, call)
+	return feed.CompleteAfter(), err
 }

@@ -115,7 +115,7 @@ func TestList_requiresSnapshotAfterDeletionEventExpires(t *testing.T) {
 		t.Fatal(err)
 	}
 	restored, err := state.Restore(&snapshot, l.FSM.View().Identity(), command.MaxLevel)
-	if err != nil || restored.EventsDroppedUpTo() != l.FSM.View().EventsDroppedUpTo() {
+	if err != nil || restored.Publish().Feed().DroppedUpTo != l.FSM.View().Feed().DroppedUpTo {
 		t.Errorf("a snapshot of the ledger lacks the position: %v", err)
 	}
 }

@@ -20,7 +20,7 @@ func TestExpirySweeper_writesEntryOnlyAfterExpiry(t *testing.T) {
 		Put: []command.Grant{{User: "ada", Role: directory.RoleAdministrator, Expires: toLedgerTime(env.Now().Add(time.Hour))}},
 	})
 	roles := func() (roles []directory.RoleID) {
-		for row := range env.FSM.View().EventsAfter(directory.EventPosition{}) {
+		for row := range env.FSM.View().Feed().After(directory.EventPosition{}) {
 			if row.Kind == directory.RoleChanged {
 				roles = append(roles, row.Role)
 			}

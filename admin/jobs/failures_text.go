@@ -75,12 +75,9 @@ func (c emailComposer) formatFailedDeactivations(rows []*directory.SyncRow) []st
 // unreported failures to deactivate users who are still active, one per user, even if those failures are not among the
 // most recent. The search stops once it has found more than maxListedFailures such users.
 func findNewestUnreportedFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
-	for row := range o.SyncLog() {
+	for row := range o.SyncFailures() {
 		if unreported == 0 || len(active) > maxListedFailures {
 			break
-		}
-		if !row.Failed() {
-			continue
 		}
 		unreported--
 		if len(rows) < maxListedFailures {

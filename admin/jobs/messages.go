@@ -204,13 +204,9 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 		// This message was triggered by a user's sign-in, not by a change that the user made.
 		return false
 	}
-	for row := range o.AuditRows() {
-		if row.Seq > m.Seq {
-			continue
-		}
+	for row := range o.FindAuditRows(state.RowsOfSeq(m.Seq)) {
 		actor, known := o.UserByActor(row.Actor)
-		return row.Seq == m.Seq &&
-			(known && slices.Contains(actor.Emails, address) || row.Actor == directory.ActorSetupLink && address == m.Subject)
+		return known && slices.Contains(actor.Emails, address) || row.Actor == directory.ActorSetupLink && address == m.Subject
 	}
 	return false
 }

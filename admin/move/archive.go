@@ -118,7 +118,7 @@ func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 		next := *webhook
 		next.Paused = next.Paused || pause
 		if next.Cursor = (directory.EventPosition{}); webhook.SubscribesToLogs() ||
-			webhook.Cursor.Before(o.PositionBeforeLastEvents(0)) {
+			webhook.Cursor.Before(o.Feed().PositionBeforeLast(0)) {
 			next.Cursor = StaleCursor
 		}
 		state.Webhooks.Put(fork, &next)

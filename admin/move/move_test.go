@@ -213,7 +213,7 @@ func TestMove_supportsRoundTripWithinRegion(t *testing.T) {
 		t.Errorf("left: %s; arrived: %s", one.describe(), two.describe())
 	}
 	o, _ := two.view().Organization(acme)
-	if hook, _ := two.view().Webhook(acme, "hook"); hook.Paused || hook.Cursor != o.PositionBeforeLastEvents(0) {
+	if hook, _ := two.view().Webhook(acme, "hook"); hook.Paused || hook.Cursor != o.Feed().PositionBeforeLast(0) {
 		t.Errorf("a webhook that was up to date did not resume after the move: %+v", hook)
 	}
 	for c, want := range map[*cluster]string{one: "organization.moved us/two", two: "organization.arrived us/one"} {
@@ -262,8 +262,7 @@ func TestMove_transfersOrganizationToAnotherRegion(t *testing.T) {
 			}
 		}
 	}
-	var left bytes.Buffer
-	if must(0, us.view().WriteSnapshot(&left)); strings.Contains(left.String(), "@acme.example") {
+	if bytes.Contains(statetest.Decoded(t, us.view()), []byte("@acme.example")) {
 		t.Error("the old region still contains an email address")
 	}
 	us.log.Advance(401 * 24 * time.Hour)

@@ -52,6 +52,9 @@ type Position struct {
 	Ordinal uint32
 }
 
+// Newest is newer than all rows.
+var Newest = Position{Seq: math.MaxUint64}
+
 // IsNewerThan reports whether p is newer than the given row.
 func (p Position) IsNewerThan(seq uint64, ordinal uint32) bool {
 	return seq < p.Seq || seq == p.Seq && ordinal < p.Ordinal
@@ -62,7 +65,7 @@ func (p Position) IsNewerThan(seq uint64, ordinal uint32) bool {
 func ParseNewestFirst(p api.Paging) (size int, last Position, err error) {
 	size, after, err := Parse(p)
 	if err != nil || after == "" {
-		return size, Position{Seq: math.MaxUint64}, err
+		return size, Newest, err
 	}
 	seq, ordinal, ok := directory.ParsePair(after)
 	if !ok {

@@ -20,24 +20,25 @@ func (p *planner) isAfterBackup(seq uint64, at directory.Time) bool {
 }
 
 func (p *planner) auditRowsSinceBackup() iter.Seq[*directory.AuditRow] {
-	return collections.Filter(p.now.AuditRowsFrom(0), func(row *directory.AuditRow) bool { return p.isAfterBackup(row.Seq, row.At) })
+	from := p.then.region.Seq() + 1
+	for row := range p.now.FindOldestAuditRows(state.LogQuery{Since: p.then.region.Timestamp() + 1}) {
+		from = min(from, row.Seq)
+		break
+	}
+	return collections.Filter(p.now.AuditRowsFrom(from), func(row *directory.AuditRow) bool { return p.isAfterBackup(row.Seq, row.At) })
 }
 
 // mayHaveEvicted reports whether the audit log may have evicted rows of one chain that are newer than the backup.
 func (p *planner) mayHaveEvicted(chain directory.AuditChain) bool {
-	rows := collections.Filter(p.auditRowsSinceBackup(), func(row *directory.AuditRow) bool { return row.Chain() == chain })
-	return collections.Count(rows) >= directory.MaxAuditRows
+	first, rows := p.now.AuditChainStart(chain)
+	return rows >= directory.MaxAuditRows && p.isAfterBackup(first.Seq, first.At)
 }
 
 // isAuditCompleteSinceBackup reports whether the audit log goes back as far as the backup. If so, the log contains every later
 // change to settings and resources.
 func (p *planner) isAuditCompleteSinceBackup() bool {
-	for row := range p.now.AuditRowsFrom(0) {
-		if row.Chain() == directory.ChainOther {
-			return row.Seq <= p.then.region.Seq() && !p.mayHaveEvicted(directory.ChainOther) && !p.hasAuditGap()
-		}
-	}
-	return false
+	first, rows := p.now.AuditChainStart(directory.ChainOther)
+	return rows > 0 && first.Seq <= p.then.region.Seq() && !p.mayHaveEvicted(directory.ChainOther) && !p.hasAuditGap()
 }
 
 // hasAuditGap reports whether the organization may have been restored without a copy since the backup, which loses a part of its
@@ -92,7 +93,7 @@ func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {
 			last[directory.ResourceID(row.Subject)] = row.Seq
 		}
 	}
-	for event := range p.now.EventsAfter(directory.EventPosition{}) {
+	for event := range p.now.Feed().ChangesAfter(directory.EventPosition{}) {
 		if event.Kind == directory.UserActivated && directory.IsProviderActor(event.Actor) && event.Seq > last[event.ID] {
 			delete(last, event.ID)
 		}

@@ -157,12 +157,8 @@ func TestRecover_keepsPersonErasedIfCopyIsMissing(t *testing.T) {
 	w.MustApply(acme, &command.DeleteUser{ID: "late", Erase: true})
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.restore(api.Recovery{Backup: name})
-	var snapshot strings.Builder
-	if err := w.view().WriteSnapshot(&snapshot); err != nil {
-		t.Fatal(err)
-	}
-	if erased, other := strings.Contains(snapshot.String(), address), strings.Contains(snapshot.String(),
-		"other@"); erased || !other {
+	stored := string(statetest.Decoded(t, w.view()))
+	if erased, other := strings.Contains(stored, address), strings.Contains(stored, "other@"); erased || !other {
 		t.Errorf("the ledger has the erased address: %t, and the other one: %t", erased, other)
 	}
 }

@@ -71,7 +71,7 @@ func (s *Service) waitForEvents(ctx context.Context, watch *events.Watch, w *dir
 			return
 		}
 		if current, _ := view.Webhook(w.Organization, w.ID); current != w ||
-			!events.IsUpToDate(view, newFeedCall(w), w.Cursor, w.SubscribesToLogs()) {
+			!events.IsUpToDate(view, newFeedCall(w), w.Cursor, newReadOptions(w, 1)) {
 			return
 		}
 	}
@@ -157,7 +157,7 @@ func (s *Service) sendBatch(
 // snapshot.needed event instead.
 func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
 	call := newFeedCall(w)
-	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, events.ReadOptions{Size: batchSize, Logs: w.SubscribesToLogs()})
+	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, newReadOptions(w, batchSize))
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
 	}
@@ -263,8 +263,10 @@ func (s *Service) sendExpeditedEvents(
 			}
 		}
 	}
+	options := newReadOptions(w, batchSize)
+	options.Logs = false
 	for more := true; more && len(expedited.rejected) < maxExpeditedRetries; {
-		page, err := s.Events.ReadAfter(ctx, newFeedCall(w), expedited.upTo, events.ReadOptions{Size: batchSize})
+		page, err := s.Events.ReadAfter(ctx, newFeedCall(w), expedited.upTo, options)
 		if err != nil {
 			return false
 		}
@@ -340,4 +342,13 @@ func (s *Service) decryptSigningKeys(w *directory.Webhook) (keys []Key, err erro
 // newFeedCall returns the api.Call that is used to read the feed on behalf of a webhook.
 func newFeedCall(w *directory.Webhook) api.Call {
 	return api.Call{Caller: api.Caller{Attributes: w.Attributes}, Organization: string(w.Organization)}
+}
+
+// newReadOptions returns how a webhook reads the feed. It does not need a snapshot for ends of sessions that it would not have been sent.
+func newReadOptions(w *directory.Webhook, size int) events.ReadOptions {
+	options := events.ReadOptions{Size: size, Logs: w.SubscribesToLogs()}
+	if !w.SubscribesTo(directory.SessionEnded.String()) {
+		options.SessionGap = events.IgnoreSessions
+	}
+	return options
 }

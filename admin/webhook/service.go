@@ -274,11 +274,18 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 			return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")
 		}
 		scope := api.Call{Organization: call.Organization}
-		from, err := s.Events.ResolveCursor(ctx, scope, cmp.Or(in.After, events.FormatCursor(w.Cursor)))
+		cursor, err := s.Events.ResolveCursor(ctx, scope, cmp.Or(in.After, events.FormatCursor(w.Cursor)))
 		if err != nil {
 			return nil, err
 		}
-		page, err := s.Events.ReadAfter(ctx, scope, from, events.ReadOptions{Size: 1, Logs: w.SubscribesToLogs()})
+		from, options := cursor.Position, newReadOptions(w, 1)
+		if options.SessionGap != events.IgnoreSessions && from.Before(cursor.SessionGap) {
+			// A webhook stores no gap, so it must start where the feed is complete.
+			if from, err = s.Events.FindLastExpiredPosition(ctx, scope); err != nil {
+				return nil, err
+			}
+		}
+		page, err := s.Events.ReadAfter(ctx, scope, from, options)
 		if err == nil && in.Skip && len(page.Events) > 0 {
 			from = page.Events[0].Position
 		}

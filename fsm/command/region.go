@@ -51,6 +51,8 @@ type SettingsFields struct {
 	EventDays         int
 	EventMegabytes    int
 	AutoActivate      bool
+	AuditDays         int
+	SignInDays        int
 }
 
 // PutSettings replaces the region's settings. The command has no organization.
@@ -76,7 +78,13 @@ func (p *PutSettings) fields(f wire.Fields) {
 		f.Later(wire.Level5, func(f wire.Fields) {
 			wire.Uint(f, &p.EventDays)
 			wire.Uint(f, &p.EventMegabytes)
-			f.Later(wire.Level11, func(f wire.Fields) { f.Bool(&p.AutoActivate) })
+			f.Later(wire.Level11, func(f wire.Fields) {
+				f.Bool(&p.AutoActivate)
+				f.Later(wire.Level17, func(f wire.Fields) {
+					wire.Int(f, &p.AuditDays)
+					wire.Int(f, &p.SignInDays)
+				})
+			})
 		})
 	})
 }

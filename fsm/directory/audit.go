@@ -121,17 +121,15 @@ const (
 	maxAuditValue   = 400 // bytes
 )
 
-// Truncate returns a copy of the row with its values shortened to their maximum lengths. The strings are cloned, so
-// that they do not keep larger buffers alive.
+// Truncate returns a copy of the row with its values shortened to their maximum lengths.
 func (r AuditRow) Truncate() *AuditRow {
-	r.Actor = strings.Clone(Truncate(r.Actor, maxSyncName))
-	r.Subject = strings.Clone(Truncate(r.Subject, maxAuditSubject))
-	r.Detail = strings.Clone(Truncate(r.Detail, MaxAuditDetail))
-	r.Organization = OrganizationID(strings.Clone(string(r.Organization)))
+	r.Actor = Truncate(r.Actor, maxSyncName)
+	r.Subject = Truncate(r.Subject, maxAuditSubject)
+	r.Detail = Truncate(r.Detail, MaxAuditDetail)
 	r.Changes = slices.Clone(r.Changes[:min(len(r.Changes), maxAuditChanges)])
 	for i := range r.Changes {
 		c := &r.Changes[i]
-		c.Old, c.New = strings.Clone(Truncate(c.Old, maxAuditValue)), strings.Clone(Truncate(c.New, maxAuditValue))
+		c.Old, c.New = Truncate(c.Old, maxAuditValue), Truncate(c.New, maxAuditValue)
 	}
 	return &r
 }

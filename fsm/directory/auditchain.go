@@ -38,6 +38,8 @@ type AuditLink struct {
 	Number   uint64 // position in the chain, starting at 1; 0 if the row was written before hash chains were introduced
 	Previous Hash
 	Values   []AuditValue // one entry per erasable string: Subject, Detail, and the old and new values of each change
+	// From level 17 on, a row has only the Seed of its salts instead of Values, until one of its strings is erased. See Salts.
+	Seed [16]byte
 }
 
 // AuditValue holds what is needed to hash one string of an audit row, even after the string is erased. Initially, Bytes
@@ -68,18 +70,45 @@ func toValidUTF8(text string) string {
 // LinkTo appends r to its chain, after the given row. Pass a nil row if the chain is empty. The salts for r are derived
 // from the given secret, which the caller must not retain.
 func (r *AuditRow) LinkTo(last *AuditRow, secret []byte) {
-	r.AuditLink = AuditLink{Number: 1, Values: make([]AuditValue, len(r.erasableFields()))}
+	r.linkTo(last)
+	r.Values = r.deriveSalts(secret)
+}
+
+// LinkWithSeed is like LinkTo, but stores a seed instead of the salts. The seed does not reveal the secret.
+func (r *AuditRow) LinkWithSeed(last *AuditRow, secret []byte) {
+	r.linkTo(last)
+	sum := sha256.Sum256(append([]byte("audit seed "), secret...))
+	r.Seed = [16]byte(sum[:])
+}
+
+func (r *AuditRow) linkTo(last *AuditRow) {
+	r.AuditLink = AuditLink{Number: 1}
 	if last != nil {
 		r.Number, r.Previous = last.Number+1, last.Hash()
 	}
-	for i := range r.Values {
-		sum := sha256.Sum256(fmt.Appendf(nil, "audit salt %d %x", i, secret))
-		r.Values[i].Bytes = [20]byte(sum[:])
+}
+
+func (r *AuditRow) deriveSalts(secret []byte) []AuditValue {
+	values := make([]AuditValue, len(r.erasableFields()))
+	for i := range values {
+		sum := sha256.Sum256(fmt.Appendf(make([]byte, 0, 64), "audit salt %d %x", i, secret))
+		values[i].Bytes = [20]byte(sum[:])
 	}
+	return values
+}
+
+// Salts returns the row's Values, which it derives from the Seed if necessary.
+func (r *AuditRow) Salts() []AuditValue {
+	if r.Seed == [16]byte{} {
+		return r.Values
+	}
+	return r.deriveSalts(r.Seed[:])
 }
 
 // IsLinked reports whether the row belongs to a chain and has all the values needed to compute its hash.
-func (r *AuditRow) IsLinked() bool { return r.Number != 0 && len(r.Values) == len(r.erasableFields()) }
+func (r *AuditRow) IsLinked() bool {
+	return r.Number != 0 && (r.Seed != [16]byte{} || len(r.Values) == len(r.erasableFields()))
+}
 
 // Hash returns a hash that covers the row and all earlier rows in its chain. The row must be linked. See docs/audit.md
 // for the format.
@@ -96,8 +125,9 @@ func (r *AuditRow) Hash() Hash {
 	for _, change := range r.Changes {
 		add(change.Field)
 	}
+	salts := r.Salts()
 	for i, text := range r.erasableFields() {
-		digest := r.Values[i].digest(*text)
+		digest := salts[i].digest(*text)
 		add(hex.EncodeToString(digest[:]))
 	}
 	return sha256.Sum256(encoded)
@@ -109,7 +139,7 @@ func (r *AuditRow) preserveHash(before *AuditRow) {
 	if !before.IsLinked() {
 		return
 	}
-	r.Values = append([]AuditValue(nil), r.Values...)
+	r.Values, r.Seed = slices.Clone(before.Salts()), [16]byte{} // The seed would reveal the erased salts.
 	fields := r.erasableFields()
 	for i, old := range before.erasableFields() {
 		if *old != *fields[i] {

@@ -154,13 +154,3 @@ func (r *EventRow) Size() int {
 	}
 	return size
 }
-
-// Default limits on an organization's feed: the retention period, and the size in MiB.
-const (
-	defaultEventDays      = 30
-	defaultEventMegabytes = 8
-)
-
-// MaxFullFeeds limits the total size of a cluster's events, as a multiple of the size limit for one organization's
-// feed.
-const MaxFullFeeds = 128

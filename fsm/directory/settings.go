@@ -1,9 +1,6 @@
 package directory
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // Settings holds the operator's settings for all organizations in a region. The zero value is valid and has no plans.
 // By default, SCIM is off until an organization requests it, and can be enabled only after the organization has
@@ -29,6 +26,9 @@ type SettingsFields struct {
 	EventMegabytes int      // maximum size of an organization's events in MiB; 0 for the default
 	// AutoActivate activates the request for an organization's first connection without a review. See ReviewReason.
 	AutoActivate bool
+	// AuditDays and SignInDays are how long the logs keep rows beyond their fixed minimum. Zero selects the longest time, and -1 keeps
+	// only the minimum.
+	AuditDays, SignInDays int
 }
 
 // Plan defines the features that an organization can use.
@@ -89,12 +89,18 @@ func (s *Settings) Validate() error {
 	if s.EventMegabytes < 0 || s.EventMegabytes > MaxEventMegabytes {
 		return Errorf(KindInvalid, "event_megabytes", "%s must be at most %d", "event_megabytes", MaxEventMegabytes)
 	}
-	return nil
+	return s.ValidateRetention()
 }
 
-// EventLimits returns the retention period of events and the maximum size of an organization's events in bytes.
-func (s *Settings) EventLimits() (retention Time, size int) {
-	return Time(cmp.Or(s.EventDays, defaultEventDays)) * day, cmp.Or(s.EventMegabytes, defaultEventMegabytes) << 20
+// ValidateRetention returns an error if the retention of a log is out of range.
+func (s *SettingsFields) ValidateRetention() error {
+	if s.AuditDays < -1 || s.AuditDays > MaxAuditDays {
+		return Errorf(KindInvalid, "audit_days", "%s must be at most %d", "audit_days", MaxAuditDays)
+	}
+	if s.SignInDays < -1 || s.SignInDays > MaxSignInDays {
+		return Errorf(KindInvalid, "sign_in_days", "%s must be at most %d", "sign_in_days", MaxSignInDays)
+	}
+	return nil
 }
 
 // EffectivePlan returns the features of the named plan, or of the default plan if the name is empty. If that plan does

@@ -112,14 +112,13 @@ var generalReasons = map[string]string{
 // general form.
 func (s *SignIn) GeneralReason() string { return cmp.Or(generalReasons[s.Reason], s.Reason) }
 
-// Truncate returns a copy of the row with its strings shortened to their maximum length. The strings are cloned, so
-// that they do not keep larger buffers alive.
+// Truncate returns a copy of the row with its strings shortened to their maximum length.
 func (s SignIn) Truncate() *SignIn {
 	for _, text := range []*string{
 		&s.Reason, &s.Reference, (*string)(&s.Connection), (*string)(&s.User), (*string)(&s.Session), &s.Email,
 		&s.Agent, &s.Address, &s.Measures,
 	} {
-		*text = strings.Clone(Truncate(*text, MaxSessionText))
+		*text = Truncate(*text, MaxSessionText)
 	}
 	s.More = max(s.More, 0)
 	return &s

@@ -15,6 +15,7 @@ const (
 	BaseSyncChangeLimit = 10_000
 	HardSyncChangeLimit = 1_000_000 // upper bound on rows for successful changes, regardless of the number of users
 	MaxSyncRows         = 1000      // limit on all rows combined; used only before level 6
+	MaxSyncLogBytes     = 768 << 20 // packed size of the rows with one outcome
 	MaxSyncText         = 256 << 10 // total bytes of Document and Operations in all rows
 	MaxSyncDocument     = 8 << 10   // maximum size in bytes of a Document submitted by a service
 	MaxSyncBatch        = 200       // rows per command
@@ -202,54 +203,15 @@ const (
 	NumSyncOutcomes
 )
 
-// SyncCommonFields holds the fields that are usually identical in all rows of one sync run.
-type SyncCommonFields struct {
-	Actor    string
-	Resource string
-	Status   int
-	Changed  bool
-	ScimType string
-	Method   SyncMethod
-	Client   string
-	Changes  []string
-	Quirks   []string
-	Ignored  []string
-}
-
-// CommonFields returns the fields that the row can share with other rows.
-func (r *SyncRow) CommonFields() SyncCommonFields {
-	return SyncCommonFields{
-		r.Actor, r.Resource, r.Status, r.Changed, r.ScimType, r.Method, r.Client, r.Changes, r.Quirks, r.Ignored,
-	}
-}
-
 // Outcome returns the result of the request.
-func (c *SyncCommonFields) Outcome() SyncOutcome {
+func (r *SyncRow) Outcome() SyncOutcome {
 	switch {
-	case c.Status >= 400:
+	case r.Failed():
 		return SyncFailed
-	case c.Changed:
+	case r.Changed:
 		return SyncChanged
 	}
 	return SyncIdle
-}
-
-// Equal reports whether all fields of c and d are equal.
-func (c *SyncCommonFields) Equal(d *SyncCommonFields) bool {
-	return c.Actor == d.Actor && c.Resource == d.Resource && c.Status == d.Status && c.Changed == d.Changed &&
-		c.ScimType == d.ScimType &&
-		c.Method == d.Method && c.Client == d.Client && slices.Equal(c.Changes, d.Changes) &&
-		slices.Equal(c.Quirks, d.Quirks) &&
-		slices.Equal(c.Ignored, d.Ignored)
-}
-
-// Clone returns a deep copy of c. The strings are copied too, so that the original buffers can be garbage collected.
-func (c SyncCommonFields) Clone() *SyncCommonFields {
-	for _, text := range []*string{&c.Actor, &c.Resource, &c.ScimType, &c.Client} {
-		*text = strings.Clone(*text)
-	}
-	c.Changes, c.Quirks, c.Ignored = cloneStrings(c.Changes), cloneStrings(c.Quirks), cloneStrings(c.Ignored)
-	return &c
 }
 
 // SyncCounts holds statistics about an organization's sync log.

@@ -22,7 +22,13 @@ func Settings(f wire.Fields, s *directory.Settings) {
 		f.Later(wire.Level5, func(f wire.Fields) {
 			wire.Uint(f, &s.EventDays)
 			wire.Uint(f, &s.EventMegabytes)
-			f.Later(wire.Level11, func(f wire.Fields) { f.Bool(&s.AutoActivate) })
+			f.Later(wire.Level11, func(f wire.Fields) {
+				f.Bool(&s.AutoActivate)
+				f.Later(wire.Level17, func(f wire.Fields) {
+					wire.Int(f, &s.AuditDays)
+					wire.Int(f, &s.SignInDays)
+				})
+			})
 		})
 	})
 }

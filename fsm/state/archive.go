@@ -84,7 +84,7 @@ func (s *State) AddArrivingOrganization(a *ArrivingOrganization) (seq uint64) {
 	s.seq = max(s.seq, a.archiveState.seq+1)
 	s.deleteFromRegionTables(id)
 	s.DropArchiveParts(id)
-	o.parentSets, o.feed = &s.sets, newFeed()
+	o.parentSets, o.feed, o.stats = &s.sets, newFeed(), historyStats{}
 	o.neverConnected = false
 	for t, st := range a.yieldTables {
 		t.addArrivingRecords(s, st, id)

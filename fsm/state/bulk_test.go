@@ -2,14 +2,13 @@ package state
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
 
@@ -57,7 +56,7 @@ func TestAddEvents_skipsOnlyRowsThatTrimmingWouldDrop(t *testing.T) {
 	s, random := New(testIdentity), rand.New(rand.NewPCG(1, 1))
 	s.level = wire.Level13
 	s.PutOrganization(&directory.Organization{ID: "acme"})
-	_, maxSize := s.settings.EventLimits()
+	maxSize := s.settings.FeedLimits(0).Size
 	text := strings.Repeat("x", 2*maxSize)
 	for seq := range uint64(500) {
 		var rows []*directory.EventRow
@@ -72,19 +71,15 @@ func TestAddEvents_skipsOnlyRowsThatTrimmingWouldDrop(t *testing.T) {
 		for _, row := range rows {
 			plain.addEvent(want, row)
 		}
-		plain.trimEvents(want)
+		plain.trimEvents(want, math.MaxInt)
 		got, _ := s.WritableOrganization("acme")
 		s.AddEvents(got, rows)
 		if got.feed.size != want.feed.size || got.feed.droppedUpTo != want.feed.droppedUpTo ||
 			!haveSameItems(s.events.rows, plain.events.rows) || !haveSameItems(got.events.rows, want.events.rows) ||
-			!haveSameItems(got.feed.deletions, want.feed.deletions) {
+			!haveSameItems(got.feed.byNumber, want.feed.byNumber) {
 			t.Fatalf("the feeds differ after command %d", seq)
 		}
 	}
-}
-
-func haveSameItems[T comparable](a, b tree.Of[T]) bool {
-	return slices.Equal(slices.Collect(a.All()), slices.Collect(b.All()))
 }
 
 func TestTryAddFirstMembers_matchesAddMember(t *testing.T) {

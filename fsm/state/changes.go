@@ -339,7 +339,7 @@ func (s *State) recycleChanges() {
 			s.spare = append(s.spare, c)
 		}
 	}
-	clear(s.pendingChanges)
+	s.pendingChanges = emptied(s.pendingChanges)
 }
 
 // ChangedOrganizations returns the organizations that were modified since the last call to AddEvents, sorted by ID.

@@ -37,7 +37,9 @@ func (v *View) Check() error {
 	c.checkAttemptCounters(v)
 	c.checkMessages(v)
 	c.checkSigningKeys(v)
-	c.checkAuditLog(v, &v.audit)
+	c.checkRegionAudit(v)
+	c.checkRegionIndexes(v)
+	c.checkHistoryIndex(v)
 	c.assert(v.level >= 1, "invalid level %d", v.level)
 	c.assert(v.settings != nil && v.settings.Version <= v.seq,
 		"the region settings are missing, or their version is ahead of the ledger's seq")
@@ -52,6 +54,10 @@ func countIf[T any](seq iter.Seq[T], match func(T) bool) int {
 		}
 	}
 	return n
+}
+
+func haveSameItems[T comparable](a, b tree.Of[T]) bool {
+	return slices.Equal(slices.Collect(a.All()), slices.Collect(b.All()))
 }
 
 type checker struct {
@@ -104,7 +110,8 @@ func (c *checker) checkOrganization(v *View, o *Organization) {
 	c.checkImports(o)
 	c.checkConnectionRequests(o)
 	c.checkDomains(o)
-	c.checkSyncLog(v, o)
+	c.checkLogs(v, o)
+	c.checkSyncLog(o)
 	c.checkAudit(v, o)
 	c.checkSignIns(v, o)
 	c.checkAccess(v, o)

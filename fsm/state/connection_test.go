@@ -46,10 +46,10 @@ func addConnectionData(s *State, o *Organization) {
 		Checked: 950, Missing: 900, Misses: 2, Version: 1,
 	})
 	Domains.Put(o, &directory.Domain{Organization: "acme", Name: "new.example", Challenge: "challenge"})
-	o.AppendAudit(&directory.AuditRow{
+	s.AppendAudit(o, &directory.AuditRow{
 		Seq: 1, At: 900, Actor: "user:1", Event: "domain.claimed", Subject: "new.example", Detail: "detail",
 	})
-	o.AppendAudit(&directory.AuditRow{Seq: 1, Ordinal: 1, At: 900, Event: "domain.verified"})
+	s.AppendAudit(o, &directory.AuditRow{Seq: 1, Ordinal: 1, At: 900, Event: "domain.verified"})
 	Providers.Put(s, &directory.Provider{
 		Issuer: "https://idp", Metadata: directory.ProviderCopy{Text: "{}", Fetched: 800, TTL: 3600},
 		Keys:  directory.ProviderCopy{Text: "[]", Fetched: 850, TTL: 1800},
@@ -244,7 +244,7 @@ func TestCheck_detectsInconsistentConnections(t *testing.T) {
 				Domains.Put(o, &directory.Domain{Organization: "acme", Name: fmt.Sprint(n)})
 			}
 		},
-		"audit row with a future seq":    func(_ *State, o *Organization) { o.AppendAudit(&directory.AuditRow{Seq: 9}) },
+		"audit row with a future seq":    func(s *State, o *Organization) { s.AppendAudit(o, &directory.AuditRow{Seq: 9}) },
 		"provider with a future version": func(s *State, _ *Organization) { Providers.Put(s, &directory.Provider{Version: 9}) },
 		"large provider": func(s *State, _ *Organization) {
 			Providers.Put(s, &directory.Provider{Keys: directory.ProviderCopy{Text: string(make([]byte, 65<<10))}})
@@ -330,7 +330,7 @@ func TestLimits_evictOldestSigningKeysAndAuditRows(t *testing.T) {
 		t.Errorf("got %d keys, starting at %s", len(keys), keys[0].ID)
 	}
 	for i := range directory.MaxAuditRows + 5 {
-		o.AppendAudit(&directory.AuditRow{Seq: uint64(2 + i)})
+		s.AppendAudit(o, &directory.AuditRow{Seq: uint64(2 + i)})
 	}
 	rows := slices.Collect(o.AuditRows())
 	if len(rows) != directory.MaxAuditRows || rows[len(rows)-1].Seq != 7 {

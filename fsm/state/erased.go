@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/packed"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
 	"domicile/fsm/wire"
@@ -203,23 +204,20 @@ func (o *Organization) ScrubErasedUsersFromLogs(now *View) {
 	if !now.hasErasures(o.record.ID) {
 		return
 	}
-	for _, row := range slices.Collect(signIns.all(o)) {
+	o.compactHistory()
+	o.editSignIns([]LogKey{AnyNameKey}, func(row *signInRow) packed.Action {
 		switch {
 		case !now.ShouldRedactName(o, row.Email, row.At):
-		case row.User == "":
-			signIns.Delete(o, row)
-		default: // The row is about another user, so only the address goes.
-			next := *row
-			next.Email = ""
-			signIns.Put(o, &next)
+			return packed.Keep
+		case o.userOf(row) == "":
+			return packed.Remove
 		}
-	}
-	for _, stored := range slices.Collect(o.sync.rows.All()) {
-		row := o.sync.expandRow(stored)
+		row.Email = "" // The row is about another user, so only the address goes.
+		return packed.Replace
+	})
+	o.sync.redact(LogQuery{}, func(row *directory.SyncRow) bool {
 		mentions := len(row.SearchKeys())
-		if now.RedactErasedUsers(o, row); len(row.SearchKeys()) != mentions {
-			o.sync.drop(stored)
-			o.sync.put(row)
-		}
-	}
+		now.RedactErasedUsers(o, row)
+		return len(row.SearchKeys()) != mentions
+	})
 }

@@ -138,10 +138,8 @@ func (e *erasure) findOtherUser(id directory.ResourceID) (*directory.User, bool)
 	if id == "" || id == e.user.ID || !e.isFullErasure() {
 		return nil, false
 	}
-	if deleted, ok := e.organization.DeletedUser(id); ok {
-		return deleted.User, true
-	}
-	return e.organization.User(id)
+	user := e.organization.UserIncludingDeleted(id)
+	return user, user != nil
 }
 
 // userHasName reports whether text is one of the user's current or former names.

@@ -2,22 +2,27 @@ package state
 
 import (
 	"iter"
+	"math"
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/packed"
 	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
 
 // feed is an organization's part of the change feed.
 type feed struct {
-	deletions   tree.Of[*directory.EventRow] // events about deleted users and groups, ordered by (number, position)
-	size        int                          // sum of EventRow.Size over all events
+	byNumber    tree.Of[*directory.EventRow] // events with a user's record or about a deletion, ordered by (number, position)
+	size        int                          // sum of EventRow.Size over all events except those in sessions
 	droppedUpTo directory.EventPosition      // events up to this position have been discarded
+
+	sessions            packed.Log // see sessionEventLog
+	sessionsDroppedUpTo directory.EventPosition
 }
 
 func newFeed() feed {
-	return feed{deletions: tree.New(func(a, b *directory.EventRow) bool {
+	return feed{byNumber: tree.New(func(a, b *directory.EventRow) bool {
 		return a.Number < b.Number || a.Number == b.Number && lessEvent(a, b)
 	})}
 }
@@ -27,62 +32,12 @@ func lessEvent(a, b *directory.EventRow) bool { return a.EventPosition.Before(b.
 // events holds the feed rows of an organization or of the whole region, in position order.
 type events struct{ rows tree.Of[*directory.EventRow] }
 
-// EventsAfter iterates over the rows that contain events after the given position. A row can contain events for many users,
-// so the first row may also contain events at or before that position.
-func (e *events) EventsAfter(after directory.EventPosition) iter.Seq[*directory.EventRow] {
-	return func(yield func(*directory.EventRow) bool) {
-		pivot := &directory.EventRow{EventPosition: after}
-		if row, ok := e.rows.LastAtOrBefore(pivot); ok && after.Before(row.LastPosition()) && !yield(row) {
-			return
-		}
-		for row := range tree.From(e.rows, pivot) {
-			if after.Before(row.EventPosition) && !yield(row) {
-				return
-			}
-		}
+// feedLimits returns the limits on an organization's events. They grow with the organization from level 17 on.
+func (t *tables) feedLimits(o *Organization) directory.FeedLimits {
+	if t.level < wire.Level17 {
+		return t.settings.FeedLimits(0)
 	}
-}
-
-// HasEvent reports whether the feed still contains any event from the command that produced the given position.
-func (e *events) HasEvent(at directory.EventPosition) bool {
-	row, ok := e.rows.LastAtOrBefore(&directory.EventRow{EventPosition: at})
-	return ok && row.Seq == at.Seq && row.At == at.At
-}
-
-// PositionBeforeLastEvents returns the position just before the organization's last n events.
-func (o *Organization) PositionBeforeLastEvents(n int) directory.EventPosition {
-	return o.positionBeforeLast(n, o.feed.droppedUpTo)
-}
-
-// PositionBeforeLastEvents returns the position just before the region's last n events.
-func (t *tables) PositionBeforeLastEvents(n int) directory.EventPosition {
-	return t.positionBeforeLast(n, t.EventsDroppedUpTo())
-}
-
-func (e *events) positionBeforeLast(n int, droppedUpTo directory.EventPosition) directory.EventPosition {
-	for row := range e.rows.Backwards() {
-		if n <= 0 {
-			return row.LastPosition()
-		}
-		if n -= row.EventCount(); n < 0 {
-			return row.PositionOf(-n - 1)
-		}
-	}
-	return droppedUpTo
-}
-
-// EventsDroppedUpTo returns the position up to which the organization's events have been discarded.
-func (o *Organization) EventsDroppedUpTo() directory.EventPosition { return o.feed.droppedUpTo }
-
-// EventsDroppedUpTo returns the position of the newest discarded event across all organizations.
-func (t *tables) EventsDroppedUpTo() directory.EventPosition {
-	latest := t.eventsSwept
-	for o := range t.Organizations() {
-		if latest.Before(o.feed.droppedUpTo) {
-			latest = o.feed.droppedUpTo
-		}
-	}
-	return latest
+	return t.settings.FeedLimits(o.everCreated())
 }
 
 // MarkEventsDropped records that the feed is missing the events up to the given position.
@@ -106,15 +61,27 @@ func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID,
 	if group, ok := o.GroupByNumber(n); ok {
 		return group.ID, "", true
 	}
-	for row := range tree.From(o.feed.deletions, &directory.EventRow{Number: n}) {
-		return row.ID, row.Reference, row.Number == n
+	for row := range o.eventsAbout(n) {
+		if isDeletionEvent(row) {
+			return row.ID, row.Reference, true
+		}
 	}
 	return "", "", false
 }
 
+func (o *Organization) eventsAbout(n directory.Number) iter.Seq[*directory.EventRow] {
+	return tree.TakeWhile(tree.From(o.feed.byNumber, &directory.EventRow{Number: n}),
+		func(row *directory.EventRow) bool { return row.Number == n })
+}
+
+func isIndexedByNumber(row *directory.EventRow) bool { return row.User != nil || isDeletionEvent(row) }
+
 // AddEvents appends an organization's new events to the feed, and then resets the organization's recorded changes. If
 // the organization was deleted, o must be nil.
 func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
+	if o != nil && s.level >= wire.Level17 {
+		rows = s.addSessionEvents(o, rows)
+	}
 	for _, row := range s.skipOverflowingEvents(o, rows) {
 		s.addEvent(o, row)
 	}
@@ -122,7 +89,7 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 		return
 	}
 	s.redactEvents(o, o.changes.Erased)
-	s.trimEvents(o)
+	s.trimEvents(o, math.MaxInt)
 	o.changes.reset()
 }
 
@@ -132,7 +99,7 @@ func (s *State) skipOverflowingEvents(o *Organization, rows []*directory.EventRo
 	if o == nil || len(o.changes.Erased) > 0 { // An erasure changes the sizes of rows.
 		return rows
 	}
-	_, room := s.settings.EventLimits()
+	room := s.feedLimits(o).Size
 	last := len(rows) - 1 // the last row that does not fit
 	for ; last >= 0 && rows[last].Size() <= room; last-- {
 		room -= rows[last].Size()
@@ -146,7 +113,7 @@ func (s *State) skipOverflowingEvents(o *Organization, rows []*directory.EventRo
 	for row := range o.events.rows.All() {
 		tree.Delete(&s.events.rows, row)
 	}
-	o.events.rows, o.feed = tree.New(lessEvent), newFeed()
+	o.events.rows, o.feed.byNumber, o.feed.size = tree.New(lessEvent), newFeed().byNumber, 0
 	o.feed.droppedUpTo = rows[last].LastPosition()
 	return rows[last+1:]
 }
@@ -160,8 +127,8 @@ func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	}
 	tree.Append(&o.events.rows, row)
 	o.feed.size += row.Size()
-	if isDeletionEvent(row) {
-		tree.Set(&o.feed.deletions, row)
+	if isIndexedByNumber(row) {
+		tree.Set(&o.feed.byNumber, row)
 	}
 }
 
@@ -169,8 +136,8 @@ func (s *State) dropEvent(o *Organization, row *directory.EventRow) {
 	tree.Delete(&s.events.rows, row)
 	tree.Delete(&o.events.rows, row)
 	o.feed.size -= row.Size()
-	if isDeletionEvent(row) {
-		tree.Delete(&o.feed.deletions, row)
+	if isIndexedByNumber(row) {
+		tree.Delete(&o.feed.byNumber, row)
 	}
 }
 
@@ -189,10 +156,9 @@ func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 
 // sweepDeletedOrganizationEvents removes the rows left behind by deleted organizations, once their retention period has passed.
 func (s *State) sweepDeletedOrganizationEvents() {
-	retention, _ := s.settings.EventLimits()
 	for {
-		oldest, ok := s.events.rows.Min()
-		if !ok || !oldest.Kind.OutlivesOrganization() || s.at < oldest.At+retention {
+		oldest, ok := s.firstExpiredOutlivingEvent(s.at)
+		if !ok {
 			return
 		}
 		tree.Delete(&s.events.rows, oldest)
@@ -203,17 +169,23 @@ func (s *State) sweepDeletedOrganizationEvents() {
 	}
 }
 
-// trimEvents drops an organization's oldest events until its feed is within the age and size limits.
-func (s *State) trimEvents(o *Organization) {
-	retention, maxSize := s.settings.EventLimits()
-	for {
+func (t *tables) firstExpiredOutlivingEvent(now directory.Time) (*directory.EventRow, bool) {
+	oldest, ok := t.events.rows.Min()
+	return oldest, ok && oldest.Kind.OutlivesOrganization() && now >= oldest.At+t.settings.FeedLimits(0).Age
+}
+
+// trimEvents drops an organization's oldest events until its feed is within the age and size limits, and returns their number.
+func (s *State) trimEvents(o *Organization, maxRows int) (rows int) {
+	limits := s.feedLimits(o)
+	for ; rows < maxRows; rows++ {
 		oldest, ok := o.events.rows.Min()
-		if !ok || o.feed.size <= maxSize && s.at < oldest.At+retention {
-			return
+		if !ok || o.feed.size <= limits.Size && s.at < oldest.At+limits.Age {
+			break
 		}
 		s.dropEvent(o, oldest)
 		o.feed.droppedUpTo = oldest.LastPosition()
 	}
+	return rows
 }
 
 // trimInterval is the number of commands between checks of the combined size of all feeds.
@@ -224,11 +196,12 @@ func (s *State) trimRegionEvents() {
 	if s.seq%trimInterval != 0 || s.level < wire.Level7 {
 		return
 	}
-	_, maxSize := s.settings.EventLimits()
-	excess := -maxSize * directory.MaxFullFeeds
-	for o := range s.Organizations() {
-		excess += o.feed.size
+	s.updateHistoryIndex()
+	users := s.history.everCreated
+	if s.level < wire.Level17 {
+		users = 0
 	}
+	excess := s.history.feedSize - s.settings.RegionFeedLimits(users).Size
 	var oldest []*directory.EventRow
 	for row := range s.events.rows.All() {
 		if excess <= 0 || len(oldest) == 64*trimInterval { // Cap the work per call, in case the size limit was lowered.
@@ -255,34 +228,25 @@ func isDeletionEvent(row *directory.EventRow) bool {
 // redactEvents removes erased users' records and phone numbers from existing events. The events keep their positions
 // and IDs.
 func (s *State) redactEvents(o *Organization, erased []*directory.User) {
-	if len(erased) == 0 {
-		return
-	}
-	numbers := make(map[directory.Number]bool, len(erased))
 	for _, user := range erased {
-		numbers[user.Number] = true
-	}
-	var matching []*directory.EventRow
-	for row := range o.events.rows.All() {
-		if row.User != nil && numbers[row.Number] {
-			matching = append(matching, row)
+		for _, row := range slices.Collect(o.eventsAbout(user.Number)) {
+			if row.User != nil {
+				s.dropEvent(o, row)
+				redacted := *row
+				redacted.User, redacted.Phone = nil, nil
+				s.addEvent(o, &redacted)
+			}
 		}
-	}
-	for _, row := range matching {
-		s.dropEvent(o, row)
-		redacted := *row
-		redacted.User, redacted.Phone = nil, nil
-		s.addEvent(o, &redacted)
 	}
 }
 
 func (c *checker) checkFeed(v *View, o *Organization) {
-	size, deletions := 0, 0
+	size, indexed := 0, 0
 	for row := range o.events.rows.All() {
 		size += row.Size()
-		if isDeletionEvent(row) {
-			deletions++
-			assertIndexed(c, "deletion events", o.feed.deletions, row)
+		if isIndexedByNumber(row) {
+			indexed++
+			assertIndexed(c, "events by number", o.feed.byNumber, row)
 		}
 		assertIndexed(c, "events of the region", v.events.rows, row)
 		c.assert(row.Seq <= v.seq && row.Organization == o.record.ID,
@@ -290,5 +254,7 @@ func (c *checker) checkFeed(v *View, o *Organization) {
 		c.assert(o.feed.droppedUpTo.Before(row.EventPosition), "an event at seq %d should have been dropped", row.Seq)
 	}
 	c.assertCount("feed size", o.feed.size, size)
-	c.assertCount("deletion events", o.feed.deletions.Len(), deletions)
+	c.assertCount("events by number", o.feed.byNumber.Len(), indexed)
+	first, ok := o.feed.sessions.First()
+	c.assert(!ok || o.feed.sessionsDroppedUpTo.Before(first), "the end of a session at seq %d should have been dropped", first.Seq)
 }

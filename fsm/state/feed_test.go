@@ -12,7 +12,7 @@ import (
 func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 	s := New(testIdentity)
 	s.level = wire.Level6
-	_, maxSize := s.settings.EventLimits()
+	maxSize := s.settings.FeedLimits(0).Size
 	nearlyFull := strings.Repeat("x", maxSize-1000)
 	for i := range trimInterval {
 		id := directory.OrganizationID(fmt.Sprint(i))
@@ -31,8 +31,8 @@ func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 	}
 	s.level = wire.Level7
 	s.BeginEntry(2)
-	if count, dropped := s.events.rows.Len(), s.EventsDroppedUpTo(); count != directory.MaxFullFeeds ||
-		dropped.Seq != trimInterval-directory.MaxFullFeeds || before.EventsDroppedUpTo().Seq != 0 {
+	if count, dropped := s.events.rows.Len(), s.Publish().Feed().DroppedUpTo; count != directory.MaxFullFeeds ||
+		dropped.Seq != trimInterval-directory.MaxFullFeeds || before.Feed().DroppedUpTo.Seq != 0 {
 		t.Errorf("got %d events, dropped up to %+v", count, dropped)
 	}
 }

@@ -38,6 +38,7 @@ func (v *View) ExtractOrganization(o *Organization) *View {
 	s.level = v.level
 	s.founded = v.founded
 	tree.Set(&s.organizations, organizationRow{o.record.ID, o})
+	s.rebuildHistoryIndex()
 	for t := range tablesIn(regionParts) {
 		if t.rules().isArchived(ForRestore) {
 			t.addArrivingRecords(s, v, o.record.ID)

@@ -18,16 +18,16 @@ func addLifecycleData(s *State, o *Organization) {
 			{Add: []directory.Number{1, 2}, Remove: []directory.Number{3}}, {Remove: []directory.Number{4}},
 		},
 	})
-	o.AppendSyncRow(&directory.SyncRow{
+	s.AppendSyncRow(o, &directory.SyncRow{
 		Seq: 1, At: 800, Actor: "token:1", Resource: "User", ID: "user-1", Name: "user-1", Changed: true, Document: "{}",
 		SyncNote: directory.SyncNote{
 			Method: directory.SyncPatch, Request: "request", Client: "Okta", Operations: "add",
 			Changes: []string{"active"}, Quirks: []string{"case"},
 		},
-	}, 1000, 1)
-	o.AppendSyncRow(&directory.SyncRow{
+	})
+	s.AppendSyncRow(o, &directory.SyncRow{
 		Seq: 1, Ordinal: 1, At: 900, Status: 409, Detail: "taken", ScimType: "uniqueness",
-	}, 1000, 1)
+	})
 	o.RecordSyncNotification(1, 950)
 	for i, expires := range []directory.Time{8000, 0} {
 		id := directory.ResourceID(fmt.Sprintf("gone-%d", i))
@@ -106,13 +106,13 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 				StagedChanges.Put(o, &directory.StagedChange{ID: directory.ChangeID{9, byte(n)}, Organization: "acme"})
 			}
 		},
-		"sync log payload bytes": func(_ *State, o *Organization) { o.sync.payloadBytes++ },
-		"row with a future seq":  func(_ *State, o *Organization) { o.AppendSyncRow(&directory.SyncRow{Seq: 2}, 1000, 1) },
+		"sync log payload bytes": func(_ *State, o *Organization) { o.sync.payloads.size++ },
+		"row with a future seq":  func(s *State, o *Organization) { s.AppendSyncRow(o, &directory.SyncRow{Seq: 2}) },
 		"payload without a row": func(_ *State, o *Organization) {
-			tree.Set(&o.sync.payloads, &syncPayload{seq: 1, ordinal: 9})
+			tree.Set(&o.sync.payloads.all, &syncPayload{seq: 1, ordinal: 9})
 		},
 		"payloads too large": func(_ *State, o *Organization) {
-			o.sync.put(&directory.SyncRow{Seq: 1, Ordinal: 2, Document: string(make([]byte, directory.MaxSyncText))})
+			o.sync.payloads.add(syncPayload{seq: 1, ordinal: 1, document: string(make([]byte, directory.MaxSyncText))})
 		},
 		"uncounted failures":        func(_ *State, o *Organization) { o.sync.counts.Failures = 0 },
 		"deleted user still exists": func(_ *State, o *Organization) { o.PutUser(nil, deletedUser(o).User) },
@@ -178,7 +178,7 @@ func TestSyncLog_staysWithinLimits(t *testing.T) {
 		if row.Operations = "add"; i%3 == 0 {
 			row.Operations, row.Document = "", ""
 		}
-		o.AppendSyncRow(row, row.At, 1)
+		s.AppendSyncRow(o, row)
 		if i%100 > 0 {
 			continue
 		}
@@ -217,8 +217,8 @@ func TestSyncLog_staysWithinLimits(t *testing.T) {
 		t.Errorf("got %d rows with %d payload bytes", len(rows), payloadBytes)
 	}
 	o, _ = s.WritableOrganization("acme")
-	o.AppendSyncRow(&directory.SyncRow{Seq: s.NextSeq(), At: 2900 + directory.SyncLogRetention},
-		2900+directory.SyncLogRetention, 1)
+	s.at = 2900 + directory.SyncLogRetention
+	s.AppendSyncRow(o, &directory.SyncRow{Seq: s.NextSeq(), At: s.at})
 	if got := o.SyncCounts().Rows; got != 100 {
 		t.Errorf("got %d unexpired rows, want 100", got)
 	}

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"strings"
 	"unsafe"
 
 	"domicile/fsm/dedup"
@@ -66,9 +65,11 @@ func (l *loader) load(in io.Reader) error {
 		}
 		l.frames++
 		if done {
-			l.state.updateSummaries()
+			for o := range l.state.Organizations() {
+				o.sync.days = o.sync.countDays()
+			}
 			l.state.indexLoadedInvitedUsers()
-			clear(l.state.touched)
+			l.state.releaseOrganizations()
 			return nil
 		}
 	}
@@ -81,7 +82,6 @@ type loader struct {
 	// Users and memberships are collected, and added to the current organization together.
 	users       []*directory.User
 	memberships []memberGroup
-	syncRow     directory.SyncRow // reused for each row
 	frames      uint64
 	match       func(*directory.Organization) bool // selects the organizations to load; if nil, all are loaded
 	skipping    bool                               // whether the current organization is being skipped
@@ -108,12 +108,15 @@ var frameTable = func() (table [numFrameTags]struct {
 	return table
 }()
 
+// isCopiedByReader marks the most numerous frames. Their readers copy what they keep, so the loader need not.
+var isCopiedByReader = [256]bool{frameUser: true, frameSyncRow: true, frameSignIn: true, frameAuditRow: true}
+
 func (l *loader) readFrame(tag byte, body []byte) (done bool, err error) {
 	if l.shouldSkip(tag) {
 		return false, nil
 	}
 	text := unsafe.String(unsafe.SliceData(body), len(body))
-	if tag != frameUser && tag != frameSyncRow { // These frames are the most numerous, and their readers copy what they keep.
+	if !isCopiedByReader[tag] {
 		text = string(body)
 	}
 	if tag != frameUser && len(l.users) > 0 {
@@ -207,21 +210,6 @@ func (l *loader) readGroup(r *wire.Reader) error {
 	for i, member := range frame.members {
 		l.memberships = append(l.memberships, memberGroup{member, group.Number, frame.memberJoinTime(i)})
 	}
-	return nil
-}
-
-func (l *loader) readSyncRow(r *wire.Reader) error {
-	row := &l.syncRow
-	*row = directory.SyncRow{}
-	record.SyncRow(wire.ForReader(r), row)
-	row.Document, row.Operations = strings.Clone(row.Document), strings.Clone(row.Operations)
-	l.current.sync.put(row)
-	return nil
-}
-
-func (l *loader) readEvent(r *wire.Reader) error {
-	row := wire.Read(r, record.EventRow)
-	l.state.addEvent(l.state.touched[row.Organization], row)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/packed"
 	"domicile/fsm/tree"
 )
 
@@ -32,15 +33,17 @@ type Organization struct {
 	// unknown: the organization was created below level 11, was loaded from an archive, or its region was restored.
 	neverConnected bool
 
-	audit  auditLog
-	sync   syncLog
-	access accessState
-	names  tree.SearchIndex    // search index of user names, keyed by user number
-	sorted tree.Of[sortedName] // users in name order
-	losses lossHistory
-	feed   feed
+	signIns [AnyOutcome]packed.Log
+	audit   auditLog
+	sync    syncLog
+	access  accessState
+	names   tree.SearchIndex    // search index of user names, keyed by user number
+	sorted  tree.Of[sortedName] // users in name order
+	losses  lossHistory
+	feed    feed
 	events
-	changes *Changes // changes made by the current command; nil if they are not tracked
+	stats   historyStats // what the region's historyIndex has for the organization; valid only while it is writable
+	changes *Changes     // changes made by the current command; nil if they are not tracked
 }
 
 type emailRow struct {
@@ -72,8 +75,7 @@ func (s *State) newOrganization(org *directory.Organization) *Organization {
 		}),
 		members:      tree.New(lessGroupMember),
 		memberGroups: tree.New(lessMemberGroup),
-		audit:        newAuditLog(),
-		sync:         newSyncLog(),
+		sync:         syncLog{payloads: newSyncPayloads()},
 		access:       newAccessState(s.level),
 		names:        tree.NewSearchIndex(),
 		sorted:       tree.New(lessSortedName),

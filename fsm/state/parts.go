@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/packed"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -88,15 +89,14 @@ var (
 			lifeCycle: regionData,
 		},
 		customPart[*View]{
-			frame: frameRegionAudit,
-			write: func(f frameWriter, v *View) { v.audit.writeSnapshot(f, frameRegionAudit) },
-			read: func(l *loader, r *wire.Reader) error {
-				l.state.audit.put(wire.Read(r, record.AuditRow))
-				return nil
-			},
+			frame:     frameRegionAudit,
+			write:     func(f frameWriter, v *View) { v.audit.writeLocalRows(f, frameRegionAudit) },
+			read:      func(l *loader, r *wire.Reader) error { return l.state.audit.readRow(r) },
 			onErase:   noopErasure("This part refers to organizations only by ID and slug."),
 			lifeCycle: regionData,
 		},
+		newRegionSegmentPart(frameRegionAuditSegment, auditFormat, func(t *tables) []packed.Log { return t.audit[:] },
+			noopErasure("This part refers to organizations only by ID and slug.")),
 		customPart[*View]{
 			frame: frameQuiet,
 			write: func(f frameWriter, v *View) {
@@ -139,20 +139,8 @@ var (
 			onErase:   noopErasure("This part contains only a hash."),
 			lifeCycle: regionData,
 		},
-		customPart[*View]{
-			frame: frameEventsSwept,
-			write: func(f frameWriter, v *View) {
-				if v.eventsSwept != (directory.EventPosition{}) {
-					writeRecord(f, frameEventsSwept, record.EventPosition, &v.eventsSwept)
-				}
-			},
-			read: func(l *loader, r *wire.Reader) error {
-				record.EventPosition(wire.ForReader(r), &l.state.eventsSwept)
-				return nil
-			},
-			onErase:   noopErasure("This part contains only a feed position."),
-			lifeCycle: regionData,
-		},
+		newRegionPositionPart(frameEventsSwept, func(t *tables) *directory.EventPosition { return &t.eventsSwept }),
+		newRegionPositionPart(frameRegionSessionsDropped, func(t *tables) *directory.EventPosition { return &t.sessionsDroppedUpTo }),
 		knownNodes, Providers, signingKeys, Applications, Roles, Keys, Webhooks, erasedUsers, tombstones, Moves, Freezes, APIs,
 	}
 
@@ -188,28 +176,51 @@ var (
 		},
 		SCIMClients, Tokens, schemas, connections, Links, credentials, StagedChanges, DeletedUsers,
 		customPart[*Organization]{
-			frame: frameSyncRow,
-			write: func(f frameWriter, o *Organization) {
-				for row := range o.sync.rows.All() {
-					writeRecord(f, frameSyncRow, record.SyncRow, o.sync.expandRow(row))
-				}
-			},
+			frame:     frameSyncRow,
+			write:     writeSyncRows,
 			read:      (*loader).readSyncRow,
 			onErase:   eraseFromSyncLog,
 			lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 		},
 		ConnectionRequests, connectionFacts, Domains,
 		customPart[*Organization]{
-			frame: frameAuditRow,
-			write: func(f frameWriter, o *Organization) { o.audit.writeSnapshot(f, frameAuditRow) },
-			read: func(l *loader, r *wire.Reader) error {
-				l.current.audit.put(wire.Read(r, record.AuditRow))
-				return nil
-			},
+			frame:     frameAuditRow,
+			write:     func(f frameWriter, o *Organization) { o.audit.writeLocalRows(f, frameAuditRow) },
+			read:      func(l *loader, r *wire.Reader) error { return l.current.audit.readRow(r) },
 			onErase:   eraseFromAuditLog,
 			lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 		},
-		signIns,
+		customPart[*Organization]{
+			frame: frameSignIn, write: writeSignIns, read: (*loader).readSignIn, onErase: eraseSignIns,
+			lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
+		},
+		// The parts above erase a person from the rows of their logs, including those in segments.
+		newSegmentPart(frameLogSegment, historyLogs, func(e *erasure) { e.organization.compactHistory() },
+			lifeCycle{moved, notCopied, restored, deleted}),
+		customPart[*Organization]{
+			frame: frameSyncPayload,
+			write: writeSyncPayloads,
+			read: func(l *loader, r *wire.Reader) error {
+				l.current.sync.payloads.add(*wire.Read(r, syncPayloadFields))
+				return nil
+			},
+			onErase:   noopErasure("The sync log drops a payload when it redacts the row."),
+			lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
+		},
+		newSegmentPart(frameSessionSegment, []logKind{sessionEventLog}, noopErasure("Events keep the IDs of an erased user."),
+			lifeCycle{notMoved, notCopied, notRestored, deleted}),
+		customPart[*Organization]{
+			frame: frameSessionsDropped,
+			write: func(f frameWriter, o *Organization) {
+				writePosition(f, frameSessionsDropped, &o.feed.sessionsDroppedUpTo)
+			},
+			read: func(l *loader, r *wire.Reader) error {
+				record.EventPosition(wire.ForReader(r), &l.current.feed.sessionsDroppedUpTo)
+				return nil
+			},
+			onErase:   noopErasure("This part contains only a feed position."),
+			lifeCycle: lifeCycle{notMoved, notCopied, notRestored, deleted},
+		},
 		customTable{
 			formerGroups,
 			func(l *loader, r *wire.Reader) { l.current.putFormerGroup(wire.Read(r, record.FormerGroup)) },
@@ -263,17 +274,22 @@ var (
 
 	lastParts = []snapshotPart{
 		customPart[*View]{
-			frame: frameEvent,
-			write: func(f frameWriter, v *View) {
-				for row := range v.events.rows.All() {
-					writeRecord(f, frameEvent, record.EventRow, row)
-				}
-			},
+			frame:     frameEvent,
+			write:     writeEvents,
 			read:      (*loader).readEvent,
 			onErase:   func(e *erasure) { e.organization.recordErasureForFeed(e.user) },
 			lifeCycle: lifeCycle{notMoved, notCopied, notRestored, deleted},
 			onDelete:  (*State).replaceEventsWithPlaceholders,
 		},
+		customPart[*View]{
+			frame:     frameCurrentUserEvent,
+			write:     func(frameWriter, *View) {}, // writeEvents writes both kinds of frames, in order
+			read:      (*loader).readCurrentUserEvent,
+			onErase:   noopErasure("These are rows of the part above."),
+			lifeCycle: regionData,
+		},
+		newRegionSegmentPart(frameIndexSegment, indexFormat, func(t *tables) []packed.Log { return t.indexes[:] },
+			noopErasure("This part contains only positions, and hashes of organization IDs.")),
 		customPart[*View]{
 			frame: frameSession,
 			write: func(f frameWriter, v *View) {
@@ -304,6 +320,26 @@ var (
 		},
 	}
 )
+
+// newRegionPositionPart returns the part for a position in the region's feed.
+func newRegionPositionPart(frame byte, of func(*tables) *directory.EventPosition) snapshotPart {
+	return customPart[*View]{
+		frame: frame,
+		write: func(f frameWriter, v *View) { writePosition(f, frame, of(&v.tables)) },
+		read: func(l *loader, r *wire.Reader) error {
+			record.EventPosition(wire.ForReader(r), of(&l.state.tables))
+			return nil
+		},
+		onErase:   noopErasure("This part contains only a feed position."),
+		lifeCycle: regionData,
+	}
+}
+
+func writePosition(f frameWriter, frame byte, p *directory.EventPosition) {
+	if *p != (directory.EventPosition{}) {
+		writeRecord(f, frame, record.EventPosition, p)
+	}
+}
 
 // tablesIn yields the parts that are tables.
 func tablesIn(parts []snapshotPart) iter.Seq[anyTable] {

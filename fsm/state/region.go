@@ -11,7 +11,13 @@ import (
 func (t *tables) Settings() *directory.Settings { return t.settings }
 
 // PutSettings replaces the region's settings.
-func (s *State) PutSettings(settings *directory.Settings) { s.settings = settings }
+func (s *State) PutSettings(settings *directory.Settings) {
+	old := s.settings
+	if s.settings = settings; old.FeedLimits(1) != settings.FeedLimits(1) || old.AuditDays != settings.AuditDays ||
+		old.SignInDays != settings.SignInDays {
+		s.rebuildHistoryIndex()
+	}
+}
 
 // LatestBackup returns the record of the region's latest backup. The result is never nil.
 func (t *tables) LatestBackup() *directory.Backup { return t.backup }

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/tree"
+	"domicile/fsm/packed"
 )
 
 // newSignIn returns a sign-in row with the given seq. If reason is not empty, the row is a refusal.
@@ -32,7 +32,7 @@ func formatSignInLogs(o *Organization) string {
 // newStateWithoutSignIns is like newSampleState but has an empty sign-in log.
 func newStateWithoutSignIns(t *testing.T) (*State, *Organization) {
 	s, o := newSampleState(t)
-	signIns.erase(s.newErasure(o, &directory.User{ID: "user-4"}, nil))
+	o.signIns = [AnyOutcome]packed.Log{}
 	return s, o
 }
 
@@ -40,7 +40,7 @@ func TestSignInQueries_returnStoredRecords(t *testing.T) {
 	s, o := newStateWithoutSignIns(t)
 	s.at, s.seq = 1000, 9
 	for i, reason := range []string{"", "a", "b", "", "c", ""} {
-		o.AppendSignIn(newSignIn(uint64(i+1), "user-1", reason), 1000, 1)
+		s.AppendSignIn(o, newSignIn(uint64(i+1), "user-1", reason))
 	}
 	if got, want := formatSignInLogs(o), "[6 4 1] [5 3 2] [6 5 4 3 2 1]"; got != want {
 		t.Errorf("%s, want %s", got, want)
@@ -59,8 +59,8 @@ func TestSignInQueries_returnStoredRecords(t *testing.T) {
 	}
 	view := s.Publish()
 	o, _ = s.WritableOrganization("acme")
-	signIns.erase(s.newErasure(o, &directory.User{ID: "user-1"}, nil))
-	signIns.erase(s.newErasure(o, &directory.User{ID: "nobody"}, nil))
+	eraseSignIns(s.newErasure(o, o.UserIncludingDeleted("user-1"), nil))
+	eraseSignIns(s.newErasure(o, &directory.User{ID: "nobody"}, nil))
 	if got, want := formatSignInLogs(o), "[] [] []"; got != want {
 		t.Errorf("logs after the erasure = %s, want empty logs", got)
 	}
@@ -78,27 +78,26 @@ func TestSignIns_stayWithinSeparateLimits(t *testing.T) {
 	s.at, s.seq = 1000, 100_000
 	const total = directory.BaseSignInLimit + 7
 	for i := range total {
-		o.AppendSignIn(newSignIn(uint64(2*i+1), "", "reason"), 1000, 1)
+		s.AppendSignIn(o, newSignIn(uint64(2*i+1), "", "reason"))
 	}
 	for i := range total {
-		o.AppendSignIn(newSignIn(uint64(2*i+2), "user-1", ""), 1000, 1)
+		s.AppendSignIn(o, newSignIn(uint64(2*i+2), "user-1", ""))
 	}
 	succeeded, refused := o.SignInCounts()
-	oldest, _ := signIns.first(o)
-	first, _ := signIns.indexTree(o, refusals).Min()
+	oldest, _ := o.signIns[Succeeded].First()
+	first, _ := o.signIns[Refused].First()
 	if succeeded != directory.BaseSignInLimit || oldest.Seq != 2*(total-directory.BaseSignInLimit)+2 {
 		t.Errorf("got %d sign-ins, starting at seq %d", succeeded, oldest.Seq)
 	}
-	if refused != directory.LegacyMaxRefusals || first.Seq != 2*(total-directory.LegacyMaxRefusals)+1 ||
-		signIns.indexTree(o, signInsByUser).Len() != succeeded {
-		t.Errorf("got %d refusals, starting at seq %d, and %d rows in the index by user", refused, first.Seq,
-			signIns.indexTree(o, signInsByUser).Len())
+	if refused != directory.LegacyMaxRefusals || first.Seq != 2*(total-directory.LegacyMaxRefusals)+1 {
+		t.Errorf("got %d refusals, starting at seq %d", refused, first.Seq)
 	}
 	if err := s.Publish().Check(); err != nil {
 		t.Error(err)
 	}
 	o, _ = s.WritableOrganization("acme")
-	o.AppendSignIn(newSignIn(90_000, "user-1", ""), directory.SignInRetention+90_000-1, 1)
+	s.at = directory.SignInRetention + 90_000 - 1
+	s.AppendSignIn(o, newSignIn(90_000, "user-1", ""))
 	if got, want := formatSignInLogs(o), "[90000] [] [90000]"; got != want {
 		t.Errorf("logs after a year = %s, want %s", got, want)
 	}
@@ -109,7 +108,7 @@ func TestSignIns_areRemovedWhenUserIsErased(t *testing.T) {
 	s, o := newStateWithoutSignIns(t)
 	user, _ := o.User("user-1")
 	deleted := &directory.DeletedUser{Organization: "acme", User: user, Seq: s.NextSeq(), Expires: 2000}
-	o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
+	s.AppendSignIn(o, newSignIn(1, "user-1", ""))
 	s.DeleteUser(o, user)
 	s.PutDeletedUser(o, deleted)
 	if err := s.Publish().Check(); err != nil || formatSignInLogs(o) != "[1] [] [1]" {
@@ -132,7 +131,7 @@ func TestRestore_preservesSignIns(t *testing.T) {
 		Agent: "Firefox", Address: "192.0.2.7",
 	}
 	for _, row := range []*directory.SignIn{newSignIn(1, "user-1", ""), full, newSignIn(3, "", "reason")} {
-		o.AppendSignIn(row, 1000, 1)
+		s.AppendSignIn(o, row)
 	}
 	restored, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 1)
 	if err != nil {
@@ -155,27 +154,25 @@ func TestRestore_preservesSignIns(t *testing.T) {
 }
 
 func TestCheck_detectsInconsistentSignIns(t *testing.T) {
-	for name, corrupt := range map[string]func(*Organization){
-		"future seq":     func(o *Organization) { o.AppendSignIn(newSignIn(9, "", ""), 1000, 1) },
-		"invalid method": func(o *Organization) { o.AppendSignIn(&directory.SignIn{Seq: 1}, 1000, 1) },
-		"missing user":   func(o *Organization) { o.AppendSignIn(newSignIn(1, "gone", ""), 1000, 1) },
-		"empty index by user": func(o *Organization) {
-			o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
-			clearTree(&signIns.writableSetForIndex(o, signInsByUser).indexes[signInsByUser.position])
+	for name, corrupt := range map[string]func(*State, *Organization){
+		"future seq":     func(s *State, o *Organization) { s.AppendSignIn(o, newSignIn(9, "", "")) },
+		"invalid method": func(s *State, o *Organization) { s.AppendSignIn(o, &directory.SignIn{Seq: 1}) },
+		"missing user":   func(s *State, o *Organization) { s.AppendSignIn(o, newSignIn(1, "gone", "")) },
+		"user who was removed without an erasure": func(s *State, o *Organization) {
+			user := &directory.User{ID: "new", Number: o.NextNumber(), Source: directory.SourceSCIM}
+			o.PutUser(nil, user)
+			s.AppendSignIn(o, newSignIn(1, user.ID, ""))
+			s.DeleteUser(o, user)
 		},
-		"stale record in the index by user": func(o *Organization) {
-			o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
-			tree.Set(&signIns.writableSetForIndex(o, signInsByUser).indexes[signInsByUser.position], newSignIn(1, "user-1", ""))
-		},
-		"too many refusals": func(o *Organization) { addSignIns(o, directory.LegacyMaxRefusals+1, "reason") },
-		"too many sign-ins": func(o *Organization) { addSignIns(o, directory.BaseSignInLimit+1, "") },
+		"too many refusals": func(_ *State, o *Organization) { addSignIns(o, directory.LegacyMaxRefusals+1, "reason") },
+		"too many sign-ins": func(_ *State, o *Organization) { addSignIns(o, directory.BaseSignInLimit+1, "") },
 	} {
-		s, o := newSampleState(t)
+		s, o := newStateWithoutSignIns(t)
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
 		o, _ = s.WritableOrganization(o.record.ID)
-		corrupt(o)
+		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: Check did not detect the inconsistency", name)
 		}
@@ -184,6 +181,7 @@ func TestCheck_detectsInconsistentSignIns(t *testing.T) {
 
 func addSignIns(o *Organization, n int, reason string) {
 	for i := range n {
-		signIns.Put(o, &directory.SignIn{Seq: 1, Ordinal: uint32(i), Method: directory.SignInProvider, Reason: reason})
+		log, row := o.packSignIn(&directory.SignIn{Seq: 1, Ordinal: uint32(i), Method: directory.SignInProvider, Reason: reason})
+		signInFormat.Append(log, row, true)
 	}
 }

@@ -27,13 +27,30 @@ func New(identity Identity) *State {
 // Publish returns a view of everything written so far. It is cheap, because it copies only a few pointers for each tree
 // and each modified organization.
 func (s *State) Publish() *View {
-	s.updateSummaries()
-	clear(s.touched)
+	s.releaseOrganizations()
 	s.recycleChanges()
 	view := &View{s.tables}
 	view.results = s.results.Freeze()
 	tree.IncrementPublishCount()
 	return view
+}
+
+// releaseOrganizations updates what the region derives from the writable organizations, which then become read-only.
+func (s *State) releaseOrganizations() {
+	s.updateSummaries()
+	s.updateHistoryIndex()
+	s.touched = emptied(s.touched)
+}
+
+// emptied returns an empty map, which is m unless that is large. Clearing or iterating over a map takes time in proportion to the
+// largest size that it has ever had.
+func emptied[K comparable, V any](m map[K]V) map[K]V {
+	const maxReused = 64
+	if len(m) > maxReused {
+		return make(map[K]V)
+	}
+	clear(m)
+	return m
 }
 
 // BeginEntry advances the ledger's clock to the leader's timestamp, and deletes a limited number of expired records
@@ -49,20 +66,21 @@ func (s *State) BeginEntry(at directory.Time) {
 	sweepExpired(s, dailyActivity, nil)
 	s.sweepMessages()
 	sweepExpired(s, StagedChanges, nil)
-	sweepExpired(s, DeletedUsers, s.EraseDeletedUser)
+	sweepByErasing(s, DeletedUsers, s.EraseDeletedUser)
 	sweepExpired(s, erasedUsers, nil)
 	sweepExpired(s, tombstones, nil)
 	sweepExpired(s, Freezes, nil)
 	sweepExpired(s, ArchiveParts, nil)
 	sweepExpired(s, Moves, func(_ *Organization, move *directory.Move) { s.deleteFromRegionTables(move.Organization) })
 	sweepExpired(s, grants, s.expireGrant)
-	sweepExpired(s, Invitations, s.expireInvitation)
+	sweepByErasing(s, Invitations, s.expireInvitation)
 	sweepExpired(s, groupConfirmations, s.expireGroups)
+	s.sweepHistory()
 	s.sweepDeletedOrganizationEvents()
 	s.trimRegionEvents()
 }
 
-// HasExpiredRecords reports whether a grant, invitation, deleted user, session or membership has expired but has not
+// HasExpiredRecords reports whether a grant, invitation, deleted user, session, membership or log row has expired but has not
 // been swept yet. Applications are not notified of the expiry until the next log entry sweeps the record.
 func (t *tables) HasExpiredRecords(now directory.Time) bool {
 	_, grant := grants.firstExpiredRecord(t, now)
@@ -70,7 +88,7 @@ func (t *tables) HasExpiredRecords(now directory.Time) bool {
 	_, user := DeletedUsers.firstExpiredRecord(t, now)
 	_, session := Sessions.firstExpiredRecord(t, now)
 	_, groups := groupConfirmations.firstExpiredRecord(t, now)
-	return grant || invitation || user || session || groups
+	return grant || invitation || user || session || groups || t.hasExpiredHistory(now)
 }
 
 // NextSeq allocates and returns the seq for the next command.
@@ -98,7 +116,7 @@ func (s *State) WritableOrganization(id directory.OrganizationID) (*Organization
 		return nil, false
 	}
 	next := *o
-	next.changes, next.parentSets = s.changesOf(id), &s.sets
+	next.changes, next.parentSets, next.stats = s.changesOf(id), &s.sets, s.historyStatsOf(o)
 	o = &next
 	tree.Set(&s.organizations, organizationRow{id, o})
 	s.touched[id] = o
@@ -151,6 +169,7 @@ func (s *State) DeleteOrganization(o *Organization) {
 	s.deleteFromRegionTables(o.record.ID)
 	tree.Delete(&s.organizations, organizationRow{id: o.record.ID})
 	tree.Delete(&s.summaries, Summary{ID: o.record.ID})
+	s.history.replace(o.record.ID, o.stats, historyStats{})
 	delete(s.touched, o.record.ID)
 	if o.changes != nil {
 		delete(s.pendingChanges, o.record.ID)

@@ -78,9 +78,9 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 		Connection: "connection", Expires: 9999,
 	})
 	addSessionData(s, o)
-	o.AppendSignIn(&directory.SignIn{
+	s.AppendSignIn(o, &directory.SignIn{
 		Seq: 1, At: 1000, Method: directory.SignInLocal, Reason: "code_wrong", User: "user-4", Email: "user-4@acme.example",
-	}, 1000, 1)
+	})
 	addAccessData(s, o)
 	o.PutReference(directory.Reference{Kind: directory.ReferenceUser, ID: "user-3", Value: "42"})
 	Imports.Put(o, &directory.ImportRecord{Organization: o.record.ID, ID: "user-3", SCIMID: "4711"})

@@ -86,14 +86,6 @@ func searchTextOf(org *directory.Organization) string {
 	return strings.Join(append(texts, directory.Fold(org.ReferenceID)), "\t")
 }
 
-// LastRefusalTime returns the time of the most recently recorded refusal, or 0 if there is none.
-func (o *Organization) LastRefusalTime() directory.Time {
-	if row, ok := signIns.indexTree(o, refusals).Max(); ok {
-		return row.At
-	}
-	return 0
-}
-
 func (c *checker) checkSummaries(v *View) {
 	for o := range v.Organizations() {
 		summary, _ := v.summaries.Get(Summary{ID: o.record.ID})

@@ -4,92 +4,31 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/tree"
+	"domicile/fsm/packed"
 	"domicile/fsm/wire"
 )
 
-// syncIndex maps values to the sync log rows that mention them. Only erasures use the index, so it is updated lazily
-// when an erasure runs. It therefore does not slow down writes, and uses no memory until an organization's first
-// erasure. The index is not stored in snapshots. The result of an erasure does not depend on how many rows were already
-// indexed.
-type syncIndex struct {
-	mentions tree.Of[syncMention]
-	seq      uint64 // Rows before (seq, ordinal) have been indexed.
-	ordinal  uint32
-}
-
-type syncMention struct {
-	key string
-	row *syncRow
-}
-
-func newSyncIndex() syncIndex {
-	return syncIndex{mentions: tree.New(func(a, b syncMention) bool {
-		return a.key < b.key || a.key == b.key && lessSyncRow(a.row, b.row)
-	})}
-}
-
-func (s *syncIndex) covers(seq uint64, ordinal uint32) bool {
-	return seq < s.seq || seq == s.seq && ordinal < s.ordinal
-}
-
-// addToIndex adds a row to the index, unless the row is beyond the indexed range.
-func (l *syncLog) addToIndex(row *syncRow) {
-	if l.index.covers(row.seq, row.ordinal) {
-		for _, key := range l.expandRow(row).SearchKeys() {
-			tree.Set(&l.index.mentions, syncMention{key, row})
-		}
-	}
-}
-
-// removeFromIndex reverses addToIndex. The row must still have the same contents as when it was added.
-func (l *syncLog) removeFromIndex(row *syncRow) {
-	if l.index.covers(row.seq, row.ordinal) {
-		for _, key := range l.expandRow(row).SearchKeys() {
-			tree.Delete(&l.index.mentions, syncMention{key, row})
-		}
-	}
-}
-
-// findRowsMentioning brings the index up to date and returns the rows that mention a value, oldest first.
-func (l *syncLog) findRowsMentioning(value string) (rows []*syncRow) {
-	s := &l.index
-	var added []syncMention
-	for row := range tree.From(l.rows, &syncRow{seq: s.seq, ordinal: s.ordinal}) {
-		for _, key := range l.expandRow(row).SearchKeys() {
-			added = append(added, syncMention{key, row})
-		}
-		s.seq, s.ordinal = row.seq, row.ordinal+1
-	}
-	if len(added) > 0 {
-		tree.FillByText(&s.mentions, added, func(m syncMention) string { return m.key })
-	}
-	key := directory.SearchKey(value)
-	for m := range tree.From(s.mentions, syncMention{key, new(syncRow)}) {
-		if m.key != key {
-			break
-		}
-		rows = append(rows, m.row)
-	}
-	return rows
-}
-
-// changedUserID returns the ID of the changed user, or "" if the row does not record a change to a user.
-func (r *syncRow) changedUserID() directory.ResourceID {
-	if r.common.Outcome() != directory.SyncChanged || r.common.Resource != "User" {
-		return ""
-	}
-	return directory.ResourceID(r.packed[:r.id])
-}
-
 // findUserNames returns the user names that appear in the logged changes to the given user.
 func (l *syncLog) findUserNames(user directory.ResourceID) (names []string) {
-	for _, row := range l.findRowsMentioning(string(user)) {
-		if row.changedUserID() == user {
-			names = append(names, row.packed[row.id:][:row.name])
+	for row := range syncFormat.OldestFirst(LogQuery{Keys: TextKeys(string(user))}, l.logs[directory.SyncChanged]) {
+		if row.Resource == "User" && row.ID == user {
+			names = append(names, row.Name)
 		}
 	}
 	return slices.Compact(names)
+}
+
+// redact calls a function for the rows that a query selects. If it returns true, the changed row is stored, without its payload.
+func (l *syncLog) redact(q LogQuery, redact func(*directory.SyncRow) bool) {
+	for outcome := range l.logs {
+		syncFormat.Edit(&l.logs[outcome], q, func(row *directory.SyncRow) packed.Action {
+			if !redact(l.payloads.fill(row)) {
+				return packed.Keep
+			}
+			l.payloads.drop(row.Seq, row.Ordinal)
+			return packed.Replace
+		})
+	}
 }
 
 // eraseFromSyncLog anonymizes the rows about an erased person, and removes the stored request from rows that only
@@ -99,34 +38,63 @@ func eraseFromSyncLog(e *erasure) {
 	if !e.isFullErasure() {
 		return
 	}
-	l, id := &e.organization.sync, string(e.user.ID)
-	ids := []personName{{value: id, sharedSince: notShared}, {value: e.organization.SCIMID(e.user.ID), sharedSince: notShared}}
-	for _, name := range slices.Concat(slices.Compact(ids), e.names) {
-		key := directory.SearchKey(name.value)
-		for _, stored := range l.findRowsMentioning(name.value) {
-			row := l.expandRow(stored)
-			switch subject := e.syncRowUserID(row); {
-			case subject == e.user.ID:
-				row.ID = subject
-				row.Anonymize()
-			case !e.refersToPerson(name, row.At, subject) && !(subject == "" && e.isUserNameOf(row)):
-				continue
-			case subject != "" || row.Resource == "Group":
-				row.RedactMention(key)
-			case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
-				// The request is about another user, for example one who shares the erased person's display name or
-				// reports to that person.
-				row.RedactMention(key)
-			default: // The request is not tied to a user, as with a failed POST or a search.
-				row.Anonymize()
-				if directory.SearchKey(string(row.ID)) == key && name.value != id {
-					row.ID = directory.Erased
-				}
+	l := &e.organization.sync
+	ids := []personName{
+		{value: string(e.user.ID), sharedSince: notShared}, {value: e.organization.SCIMID(e.user.ID), sharedSince: notShared},
+	}
+	names := slices.Concat(slices.Compact(ids), e.names)
+	var keys []LogKey
+	var payloads []packed.Position
+	for _, name := range names {
+		keys = append(keys, nameKey(name.value))
+		payloads = append(payloads, l.payloads.findMentions(directory.SearchKey(name.value))...)
+	}
+	// Each row must be visited once, because the result for one name can depend on what was removed for another.
+	visited := make(map[packed.Position]bool)
+	redact := func(row *directory.SyncRow) (changed bool) {
+		position := packed.Position{Seq: row.Seq, Ordinal: row.Ordinal}
+		if visited[position] {
+			return false
+		}
+		mentions := row.SearchKeys()
+		for _, name := range names {
+			if _, ok := slices.BinarySearch(mentions, directory.SearchKey(name.value)); ok && e.redactSyncRow(row, name) {
+				changed, visited[position], mentions = true, true, row.SearchKeys()
 			}
-			l.drop(stored)
-			l.put(row)
+		}
+		return changed
+	}
+	for _, position := range payloads {
+		l.redact(packed.At(position), redact)
+	}
+	l.redact(LogQuery{Keys: keys}, func(row *directory.SyncRow) bool {
+		row.Document, row.Operations = "", "" // A row that mentions the person in its payload was visited above.
+		return redact(row)
+	})
+}
+
+// redactSyncRow removes a name from a row that mentions it, and reports whether the name was the erased person's.
+func (e *erasure) redactSyncRow(row *directory.SyncRow, name personName) bool {
+	id, key := string(e.user.ID), directory.SearchKey(name.value)
+	switch subject := e.syncRowUserID(row); {
+	case subject == e.user.ID:
+		row.ID = subject
+		row.Anonymize()
+	case !e.refersToPerson(name, row.At, subject) && !(subject == "" && e.isUserNameOf(row)):
+		return false
+	case subject != "" || row.Resource == "Group":
+		row.RedactMention(key)
+	case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
+		// The request is about another user, for example one who shares the erased person's display name or
+		// reports to that person.
+		row.RedactMention(key)
+	default: // The request is not tied to a user, as with a failed POST or a search.
+		row.Anonymize()
+		if directory.SearchKey(string(row.ID)) == key && name.value != id {
+			row.ID = directory.Erased
 		}
 	}
+	return true
 }
 
 // isUserNameOf reports whether a row's request had the erased user's user name, and came after that user's creation. A user name is
@@ -193,19 +161,4 @@ func (t *tables) RedactErasedUsers(o *Organization, row *directory.SyncRow) {
 			}
 		}
 	}
-}
-
-func (c *checker) checkSyncIndex(l *syncLog) {
-	mentions := 0
-	for row := range l.rows.All() {
-		if !l.index.covers(row.seq, row.ordinal) {
-			break
-		}
-		for _, key := range l.expandRow(row).SearchKeys() {
-			found, ok := l.index.mentions.Get(syncMention{key, row})
-			c.assert(ok && found.row == row, "sync log row %d is missing from the search index", row.seq)
-			mentions++
-		}
-	}
-	c.assertCount("sync log by mention", l.index.mentions.Len(), mentions)
 }

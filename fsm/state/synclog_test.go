@@ -36,7 +36,8 @@ func (p *syncLogFixture) appendRows(n int, name string, row directory.SyncRow) {
 		if row.Changed && row.Method == directory.SyncPost {
 			o.NextNumber()
 		}
-		o.AppendSyncRow(&row, p.now, p.Level())
+		p.at = p.now
+		p.AppendSyncRow(o, &row)
 	}
 }
 

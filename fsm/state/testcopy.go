@@ -15,8 +15,13 @@ var testCopyMarks = declareTable(table[*bool]{
 // IsTestCopy reports whether the organization is a test copy. Data from below level 16 has no mark. There, a test copy is
 // recognized by the first row of its audit log, until that row is evicted.
 func (o *Organization) IsTestCopy() bool {
-	first, ok := o.audit.rows.Min()
-	return testCopyMarks.Count(o) > 0 || ok && first.Event == "organization.copied"
+	if testCopyMarks.Count(o) > 0 {
+		return true
+	}
+	for first := range o.AuditRowsFrom(0) {
+		return first.Event == "organization.copied"
+	}
+	return false
 }
 
 // MarkTestCopy stores that the organization is a test copy. It requires level 16.

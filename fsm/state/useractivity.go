@@ -3,58 +3,71 @@ package state
 import (
 	"iter"
 	"math"
+	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/packed"
 	"domicile/fsm/tree"
 )
 
-// SignInsOf iterates over a user's successful and refused sign-ins, newest first.
-func (o *Organization) SignInsOf(id directory.ResourceID) iter.Seq[*directory.SignIn] {
-	rows := signIns.indexTree(o, signInsByUser).BackwardsFrom(&directory.SignIn{User: id, Seq: math.MaxUint64})
-	return tree.TakeWhile(rows, func(row *directory.SignIn) bool { return row.User == id })
+// signInsOfNumbers returns the query for the sign-ins of some users.
+func signInsOfNumbers(numbers ...uint64) LogQuery {
+	q := LogQuery{Numbers: numbers}
+	for _, n := range numbers {
+		q.Keys = append(q.Keys, packed.NumberKey(n))
+	}
+	return q
 }
 
-// SignInsWithEmail iterates over the successful and refused sign-ins that record an email address, newest first.
-func (o *Organization) SignInsWithEmail(address string) iter.Seq[*directory.SignIn] {
-	rows := signIns.indexTree(o, signInsByEmail).BackwardsFrom(&directory.SignIn{Email: address, Seq: math.MaxUint64})
-	return tree.TakeWhile(rows, func(row *directory.SignIn) bool { return row.Email == address })
+// SignInsOf iterates over a user's successful and refused sign-ins, newest first.
+func (o *Organization) SignInsOf(user *directory.User) iter.Seq[*directory.SignIn] {
+	return o.FindSignIns(AnyOutcome, signInsOfNumbers(uint64(user.Number)))
+}
+
+// LastSignInTimes returns the time of each user's last successful sign-in that the log has. A break-glass sign-in does not count for
+// the root user, whom it names. The log is searched once for all users.
+func (o *Organization) LastSignInTimes(users ...*directory.User) map[directory.Number]directory.Time {
+	times, before := make(map[directory.Number]directory.Time), packed.Position{}
+	var left []uint64
+	for _, user := range users {
+		left = append(left, uint64(user.Number))
+	}
+	for isFound := true; isFound && len(left) > 0; {
+		q := signInsOfNumbers(left...)
+		q.Before, isFound = before, false
+		for row := range signInFormat.NewestFirst(q, o.signIns[Succeeded]) {
+			if isFound = row.Method != directory.SignInBreakGlass; isFound {
+				times[row.number], before = row.At, signInFormat.PositionOf(row)
+				left = slices.DeleteFunc(left, func(n uint64) bool { return n == uint64(row.number) })
+				break
+			}
+		}
+	}
+	return times
+}
+
+// RefusalsWithEmail iterates over the refused sign-ins that record an email address, newest first.
+func (o *Organization) RefusalsWithEmail(address string) iter.Seq[*directory.SignIn] {
+	return tree.Filter(o.FindSignIns(Refused, LogQuery{Keys: TextKeys(address)}), func(row *directory.SignIn) bool {
+		return row.Email == address
+	})
 }
 
 // SyncChangesOf iterates over the sync log rows that record a change to a user, newest first. It searches only the time
 // between the user's creation and the last change, which has the given seq.
 func (o *Organization) SyncChangesOf(user *directory.User, lastChange uint64) iter.Seq[*directory.SyncRow] {
-	return func(yield func(*directory.SyncRow) bool) {
-		bits := newUserBits(user.ID)
-		for block := range o.sync.blocksUpTo(lastChange) {
-			if block.lastAt < user.Created {
-				return
-			}
-			if !block.mayContain(bits) {
-				continue
-			}
-			for row := range o.sync.userChangesIn(block) {
-				if row.changedUserID() == user.ID && !yield(o.sync.expandRow(row)) {
-					return
-				}
-			}
-		}
-	}
+	q := LogQuery{Before: packed.Position{Seq: lastChange, Ordinal: math.MaxUint32}, Since: user.Created, Keys: TextKeys(string(user.ID))}
+	return o.sync.withPayloads(tree.Filter(syncFormat.NewestFirst(q, o.sync.logs[directory.SyncChanged]), func(row *directory.SyncRow) bool {
+		return row.Resource == "User" && row.ID == user.ID
+	}))
 }
 
 // SyncFailuresOf iterates over the failed requests about a user, oldest first. A request that has no ID, such as one to
 // create the user, is matched by user name.
 func (o *Organization) SyncFailuresOf(user *directory.User) iter.Seq[*directory.SyncRow] {
-	return func(yield func(*directory.SyncRow) bool) {
-		scimID := o.SCIMID(user.ID)
-		for row := range o.sync.byOutcome.FromIndex(o.sync.count(directory.SyncIdle)) {
-			if row.common.Outcome() != directory.SyncFailed {
-				return
-			}
-			id, name := row.packed[:row.id], row.packed[row.id:][:row.name]
-			matches := id == string(user.ID) || id != "" && id == scimID || id == "" && name == user.UserName
-			if matches && row.common.Resource == "User" && !yield(o.sync.expandRow(row)) {
-				return
-			}
-		}
-	}
+	scimID := directory.ResourceID(o.SCIMID(user.ID))
+	q := LogQuery{Keys: []LogKey{nameKey(string(user.ID)), nameKey(string(scimID)), nameKey(user.UserName)}}
+	return o.sync.withPayloads(tree.Filter(syncFormat.OldestFirst(q, o.sync.logs[directory.SyncFailed]), func(row *directory.SyncRow) bool {
+		return row.Resource == "User" && (row.ID == user.ID || row.ID != "" && row.ID == scimID || row.ID == "" && row.Name == user.UserName)
+	}))
 }

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
+	"domicile/fsm/packed"
 	"domicile/fsm/tree"
 )
 
@@ -33,7 +34,10 @@ type tables struct {
 
 	// eventsSwept is the position of the last event that sweepDeletedOrganizationEvents removed. Such events belong to
 	// deleted or moved organizations.
-	eventsSwept directory.EventPosition
+	eventsSwept         directory.EventPosition
+	sessionsDroppedUpTo directory.EventPosition // see Feed
+	indexes             [numRegionIndexes]packed.Log
+	history             historyIndex
 
 	organizations tree.Of[organizationRow] // ordered by organization ID
 	slugs         tree.Of[nameRow]         // maps slugs to organizations
@@ -66,7 +70,7 @@ func newTables(identity Identity) tables {
 		level:         1,
 		settings:      new(directory.Settings),
 		backup:        new(directory.Backup),
-		audit:         newAuditLog(),
+		history:       newHistoryIndex(),
 		organizations: tree.New(func(a, b organizationRow) bool { return a.id < b.id }),
 		slugs:         tree.New(lessName),
 		domains:       tree.New(lessName),

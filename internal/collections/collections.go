@@ -40,14 +40,3 @@ func Count[T any](rows iter.Seq[T]) (n int) {
 	}
 	return n
 }
-
-// ChooseMatcher returns the predicate that a search should use: the exact-match predicate if any row satisfies it, and
-// the similarity predicate otherwise.
-func ChooseMatcher[T any](rows iter.Seq[T], exact, similar func(T) bool) func(T) bool {
-	for row := range rows {
-		if exact(row) {
-			return exact
-		}
-	}
-	return similar
-}

@@ -200,7 +200,7 @@ func (t *transition) checkOwnerChanges() {
 // checkLedgerAndLog checks a region's ledger and log. The ledger must not contain data about erased people or about another
 // region's organizations. The log must not contain personal data.
 func (w *world) checkLedgerAndLog(r *region) {
-	state := r.snapshot()
+	state := statetest.Decoded(w.t, r.ledger.FSM.View())
 	for _, o := range w.organizations {
 		for _, marker := range o.erasedMarkers {
 			if i := bytes.Index(state, []byte(marker)); i >= 0 {

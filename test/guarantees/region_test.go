@@ -36,7 +36,6 @@ type region struct {
 	handler  http.Handler
 	location *memoryLocation
 	log      bytes.Buffer
-	state    bytes.Buffer // the last snapshot
 	mirror   mirror
 	checked  uint64 // the ledger's seq at the last check
 	// application is the client ID of a public application that receives listedAttributes.
@@ -98,13 +97,6 @@ type noDeadlineRecorder struct{ *httptest.ResponseRecorder }
 func (noDeadlineRecorder) SetReadDeadline(time.Time) error { return nil }
 
 func (noDeadlineRecorder) SetWriteDeadline(time.Time) error { return nil }
-
-// snapshot returns the entire state of the ledger as bytes, which are valid until the next call.
-func (r *region) snapshot() []byte {
-	r.state.Reset()
-	must(0, r.ledger.FSM.View().WriteSnapshot(&r.state))
-	return r.state.Bytes()
-}
 
 type roundTripper func(*http.Request) (*http.Response, error)
 

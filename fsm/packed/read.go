@@ -1,0 +1,196 @@
+package packed
+
+import (
+	"iter"
+	"math"
+	"slices"
+
+	"domicile/fsm/directory"
+)
+
+// Query selects rows of a log. The zero value selects all of them.
+type Query struct {
+	From, Before Position       // From is inclusive. A zero Before sets no limit.
+	Since, Until directory.Time // Since is inclusive. Zero sets no limit.
+	// Keys, unless it is nil, skips most segments in which no row has one of the keys. It does not select the rows themselves.
+	Keys []Key
+	// Numbers, unless it is nil, selects the rows whose first field is a Uint with one of these values. The others are not decoded.
+	Numbers []uint64
+}
+
+// At returns the query for one position.
+func At(p Position) Query { return Query{From: p, Before: Successor(p)} }
+
+// Successor returns the first position after p.
+func Successor(p Position) Position {
+	switch {
+	case p.Ordinal < math.MaxUint32:
+		p.Ordinal++
+	case p.Seq < math.MaxUint64:
+		p.Seq, p.Ordinal = p.Seq+1, 0
+	}
+	return p
+}
+
+// reader finds the rows that a query selects, one segment at a time. It remembers only positions, so the log may be changed between
+// two segments.
+type reader struct {
+	log           *Log
+	query         *Query
+	isNewestFirst bool
+	from, before  Position // the range that is left
+
+	segment *segment
+	slots   []slot // the selected rows of the segment that are left, oldest first
+}
+
+func newReader(l *Log, q *Query, isNewestFirst bool) reader {
+	r := reader{log: l, query: q, isNewestFirst: isNewestFirst, from: q.From, before: q.Before}
+	if q.Before == (Position{}) {
+		r.before = Position{Seq: math.MaxUint64, Ordinal: math.MaxUint32}
+	}
+	if q.Since != 0 {
+		if s := l.search(func(s *segment) bool { return s.latest >= q.Since }); s == nil {
+			r.from = r.before
+		} else if r.from.Before(s.first) {
+			r.from = s.first
+		}
+	}
+	if q.Until != 0 {
+		s := l.search(func(s *segment) bool { return l.earliestAfter(s.latest) >= q.Until })
+		if s != nil && s.last.Before(r.before) {
+			r.before = Successor(s.last)
+		}
+	}
+	return r
+}
+
+// nextSegment advances to the next segment with selected rows, and reports whether there is one.
+func (r *reader) nextSegment() bool {
+	if !r.from.Before(r.before) {
+		return false
+	}
+	segments := r.log.segmentsFrom(r.from)
+	if r.isNewestFirst {
+		segments = r.log.segmentsBefore(r.before)
+	}
+	for s := range segments {
+		if s.last.Before(r.from) || !s.first.Before(r.before) {
+			break
+		}
+		if r.query.Keys != nil && s != r.log.open && !slices.ContainsFunc(r.query.Keys, s.filter.mayContain) || !r.selectRows(s) {
+			continue
+		}
+		if r.isNewestFirst {
+			r.before = s.first
+		} else {
+			r.from = Successor(s.last)
+		}
+		return true
+	}
+	r.from = r.before
+	return false
+}
+
+func (r *reader) selectRows(s *segment) bool {
+	q := r.query
+	r.segment, r.slots = s, r.slots[:0]
+	if q.Numbers == nil && !s.first.Before(r.from) && s.last.Before(r.before) {
+		r.slots = slices.Grow(r.slots, int(s.rows))
+	}
+	for row := range s.visibleSlots {
+		if !row.Before(r.before) {
+			break
+		}
+		if !row.Before(r.from) && (q.Since == 0 || row.At >= q.Since) && (q.Until == 0 || row.At < q.Until) {
+			if q.Numbers != nil {
+				if first, _ := uvarint(s.text()[row.fields:row.end]); !slices.Contains(q.Numbers, first) {
+					continue
+				}
+			}
+			r.slots = append(r.slots, row)
+		}
+	}
+	return len(r.slots) > 0
+}
+
+// peek returns the next row without advancing.
+func (r *reader) peek() (slot, bool) {
+	switch {
+	case len(r.slots) == 0 && !r.nextSegment():
+		return slot{}, false
+	case r.isNewestFirst:
+		return r.slots[len(r.slots)-1], true
+	}
+	return r.slots[0], true
+}
+
+func (r *reader) advance() {
+	if r.isNewestFirst {
+		r.slots = r.slots[:len(r.slots)-1]
+	} else {
+		r.slots = r.slots[1:]
+	}
+}
+
+// mergeSlots yields the selected rows of several logs in order.
+func mergeSlots(logs []Log, q Query, isNewestFirst bool, yield func(*segment, slot) bool) {
+	var readers []reader
+	for i := range logs {
+		if last, ok := logs[i].Last(); ok && !last.Before(q.From) {
+			readers = append(readers, newReader(&logs[i], &q, isNewestFirst))
+		}
+	}
+	for {
+		var next *reader
+		var row slot
+		for i := range readers {
+			if other, ok := readers[i].peek(); ok && (next == nil || other.Before(row.Position) != isNewestFirst) {
+				next, row = &readers[i], other
+			}
+		}
+		if next == nil || !yield(next.segment, row) {
+			return
+		}
+		next.advance()
+	}
+}
+
+// OldestFirst iterates over the rows that a query selects from several logs. It decodes a new value for each row.
+func (f *Format[T]) OldestFirst(q Query, logs ...Log) iter.Seq[*T] { return f.Read(q, false, logs...) }
+
+// NewestFirst is like OldestFirst, in the opposite order.
+func (f *Format[T]) NewestFirst(q Query, logs ...Log) iter.Seq[*T] { return f.Read(q, true, logs...) }
+
+// Read is OldestFirst or NewestFirst.
+func (f *Format[T]) Read(q Query, isNewestFirst bool, logs ...Log) iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		fields := new(Fields)
+		mergeSlots(logs, q, isNewestFirst, func(s *segment, at slot) bool { return yield(f.decode(fields, s, at, new(T))) })
+	}
+}
+
+// LocalRows iterates over the local rows of several logs, oldest first. They must precede all other rows of these logs.
+func (f *Format[T]) LocalRows(logs ...Log) iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		if !slices.ContainsFunc(logs, func(l Log) bool { return l.rows > 0 && l.firstSegment().isLocal }) {
+			return
+		}
+		fields := new(Fields)
+		mergeSlots(logs, Query{}, false, func(s *segment, at slot) bool {
+			return s.isLocal && yield(f.decode(fields, s, at, new(T)))
+		})
+	}
+}
+
+// LastRow returns the newest row, or nil if the log is empty.
+func (f *Format[T]) LastRow(l *Log) *T {
+	s := l.lastSegment()
+	if s == nil {
+		return nil
+	}
+	var last slot
+	for last = range s.visibleSlots {
+	}
+	return f.decode(new(Fields), s, last, new(T))
+}

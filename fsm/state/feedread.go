@@ -1,0 +1,104 @@
+package state
+
+import (
+	"iter"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/packed"
+	"domicile/fsm/tree"
+	"domicile/fsm/wire"
+)
+
+// Feed reads the events of an organization or of the whole region.
+type Feed struct {
+	// DroppedUpTo is the position of the newest discarded event. The ends of sessions have their own limit and position.
+	DroppedUpTo, SessionsDroppedUpTo directory.EventPosition
+
+	rows          tree.Of[*directory.EventRow]
+	sessionLog    packed.Log // has a row for each command that ended sessions
+	sessionEvents func(q LogQuery, isNewestFirst bool) iter.Seq[*directory.EventRow]
+}
+
+// Feed returns the organization's feed.
+func (o *Organization) Feed() Feed {
+	return Feed{o.feed.droppedUpTo, o.feed.sessionsDroppedUpTo, o.events.rows, o.feed.sessions, o.sessionEvents}
+}
+
+// Feed returns the region's feed.
+func (v *View) Feed() Feed { return v.regionFeed() }
+
+func (t *tables) regionFeed() Feed {
+	return Feed{t.eventsDroppedUpTo(), t.sessionsDroppedUpTo, t.events.rows, t.indexes[sessionIndex], t.sessionEvents}
+}
+
+func (t *tables) eventsDroppedUpTo() directory.EventPosition {
+	latest, _ := t.history.byDropped.Max()
+	return laterOf(t.eventsSwept, latest.key)
+}
+
+// EndOfFeed returns the position after the last event in the region's feed.
+func (s *State) EndOfFeed() directory.EventPosition {
+	if last, ok := s.events.rows.Max(); ok && s.level < wire.Level17 {
+		return last.LastPosition() // even if a later event was dropped
+	}
+	s.updateHistoryIndex()
+	return s.regionFeed().PositionBeforeLast(0)
+}
+
+// CompleteAfter returns the position after which the feed has every event.
+func (f Feed) CompleteAfter() directory.EventPosition {
+	return laterOf(f.DroppedUpTo, f.SessionsDroppedUpTo)
+}
+
+// After iterates over the rows that contain events after the given position. A row can contain events for many users, so the first
+// row may also contain events at or before that position.
+func (f Feed) After(after directory.EventPosition) iter.Seq[*directory.EventRow] {
+	if last, ok := f.sessionLog.Last(); !ok || !after.Before(last) {
+		return f.ChangesAfter(after)
+	}
+	return tree.Merge(f.sessionEvents(LogQuery{From: packed.Successor(after)}, false), f.ChangesAfter(after), lessEvent)
+}
+
+// ChangesAfter is like After, but may leave out the ends of sessions.
+func (f Feed) ChangesAfter(after directory.EventPosition) iter.Seq[*directory.EventRow] {
+	return func(yield func(*directory.EventRow) bool) {
+		pivot := &directory.EventRow{EventPosition: after}
+		if row, ok := f.rows.LastAtOrBefore(pivot); ok && after.Before(row.LastPosition()) && !yield(row) {
+			return
+		}
+		for row := range tree.From(f.rows, pivot) {
+			if after.Before(row.EventPosition) && !yield(row) {
+				return
+			}
+		}
+	}
+}
+
+// Has reports whether the feed still contains any event from the command that produced the given position.
+func (f Feed) Has(at directory.EventPosition) bool {
+	row, ok := f.rows.LastAtOrBefore(&directory.EventRow{EventPosition: at})
+	return ok && row.Seq == at.Seq && row.At == at.At || hasRowOfCommand(&f.sessionLog, at)
+}
+
+// PositionBeforeLast returns the position just before the last n events. It never goes back past an event that was dropped, because
+// a reader could not resume there.
+func (f Feed) PositionBeforeLast(n int) directory.EventPosition {
+	rows := f.rows.Backwards()
+	if last, ok := f.sessionLog.Last(); ok && n == 0 {
+		if row, ok := f.rows.Max(); ok {
+			last = laterOf(last, row.LastPosition())
+		}
+		return laterOf(last, f.CompleteAfter())
+	} else if ok {
+		rows = tree.Merge(f.sessionEvents(LogQuery{}, true), rows, func(a, b *directory.EventRow) bool { return lessEvent(b, a) })
+	}
+	for row := range rows {
+		if n <= 0 {
+			return laterOf(row.LastPosition(), f.CompleteAfter())
+		}
+		if n -= row.EventCount(); n < 0 {
+			return laterOf(row.PositionOf(-n-1), f.CompleteAfter())
+		}
+	}
+	return f.CompleteAfter()
+}
