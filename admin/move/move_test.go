@@ -23,6 +23,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
+	"domicile/fsm/state/statetest"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"

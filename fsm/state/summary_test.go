@@ -28,7 +28,7 @@ func TestSelectOrganizations_followsWritesAndSnapshots(t *testing.T) {
 		putNamedOrganization(s, id, "Müller")
 	}
 	before := s.Publish()
-	putNamedOrganization(s, "b", "Berg").AppendSyncRow(&directory.SyncRow{Seq: 1, At: 900, Status: 409})
+	s.AppendSyncRow(putNamedOrganization(s, "b", "Berg"), &directory.SyncRow{Seq: 1, At: 900, Status: 409})
 	c, _ := s.WritableOrganization("c")
 	ConnectionRequests.Put(c, &directory.ConnectionRequest{ID: "r", Organization: "c", State: directory.ConnectionRequestSubmitted})
 	d, _ := s.WritableOrganization("d")
