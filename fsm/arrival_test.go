@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -94,11 +95,13 @@ func TestImportArchive_reproducesOrganization(t *testing.T) {
 			do(id, &command.DeleteOrganization{})
 			do(id, buildArchiveImportCommands(archive)...)
 			after, _ := f.View().Organization(id)
-			wantFrames := splitArchiveFrames(archive)
-			gotFrames := splitArchiveFrames(encodeArchive(t, f.View(), after))
-			gotFrames = slices.DeleteFunc(gotFrames, func(frame string) bool {
-				return strings.Contains(frame, "organization.arrived")
-			})
+			// The arrival adds a row to the newest segment of one audit chain.
+			isArrivalChain := func(frame string) bool { return strings.HasPrefix(frame, "65 \x02\x01") }
+			wantFrames := slices.DeleteFunc(splitArchiveFrames(archive), isArrivalChain)
+			gotFrames := slices.DeleteFunc(splitArchiveFrames(encodeArchive(t, f.View(), after)), isArrivalChain)
+			if rows := slices.Collect(after.AuditRows()); !reflect.DeepEqual(rows[1:], slices.Collect(before.AuditRows())) {
+				t.Errorf("seed %d: the audit log of %s changed in the round trip", seed, id)
+			}
 			if !slices.Equal(wantFrames[2:len(wantFrames)-1], gotFrames[2:len(gotFrames)-1]) ||
 				fmt.Sprint(before.Record()) != fmt.Sprint(after.Record()) {
 				t.Errorf("seed %d: %s changed in the round trip: %d frames before, %d after", seed, id, len(wantFrames),

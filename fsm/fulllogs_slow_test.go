@@ -129,3 +129,27 @@ func TestFullLogs_keepDigestsOfReleasedLevel(t *testing.T) {
 		t.Errorf("the digests differ from %s (%v):\n%s", path, err, &got)
 	}
 }
+
+// Before level 17, each node cuts its segments in other places. That must never show in a digest.
+func TestFullLogs_areEqualOnUpgradedAndLoadedNodes(t *testing.T) {
+	t.Parallel()
+	l := newBusyLedger(t, command.Level14)
+	var loaded *FSM
+	for i := range 320 {
+		if i == 190 {
+			loaded = cloneViaSnapshot(t, l.fsm)
+			raise := l.encodeEntry(l.newCommand("", &command.RaiseLevel{Level: command.MaxLevel}))
+			apply(t, l.fsm, l.index, raise)
+			apply(t, loaded, l.index, raise)
+		}
+		if l.step(); loaded == nil {
+			continue
+		}
+		if apply(t, loaded, l.index, l.entries[i]); i%10 == 0 && loaded.View().Digest() != l.fsm.View().Digest() {
+			t.Fatalf("the digests differ after entry %d", i)
+		}
+		if i%60 == 0 {
+			loaded = cloneViaSnapshot(t, loaded)
+		}
+	}
+}

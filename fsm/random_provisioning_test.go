@@ -62,6 +62,9 @@ func (gen *generator) randomPutSettingsCommand() *command.PutSettings {
 	}
 	p.NewSCIM = directory.ProvisioningState(gen.IntN(9) / 2)
 	p.RequestRate = gen.IntN(3) - 1
+	if gen.view.Level() >= command.Level17 {
+		p.AuditDays, p.SignInDays = gen.IntN(3)-1, gen.IntN(3)-1
+	}
 	return p
 }
 

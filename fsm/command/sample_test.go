@@ -143,6 +143,7 @@ var level16Samples = []command.Payload{
 
 var level17Samples = []command.Payload{
 	&command.RaiseLevel{Level: command.Level17},
+	&command.PutSettings{SettingsFields: command.SettingsFields{AuditDays: 30, SignInDays: -1}},
 	&command.TouchProviders{Documents: []command.UnchangedDocument{
 		{Issuer: "https://idp.example", Document: directory.ProviderMetadata, Seen: start - 1, Fetched: start, TTL: 300_000_000},
 		{Issuer: "https://unknown.example", Document: directory.ProviderKeys, Seen: start - 1, Fetched: start},

@@ -41,8 +41,7 @@ func (v *View) Check() error {
 	c.checkRegionIndexes(v)
 	c.checkHistoryIndex(v)
 	c.assert(v.level >= 1, "invalid level %d", v.level)
-	c.assert(v.settings != nil && v.settings.Version <= v.seq,
-		"the region settings are missing, or their version is ahead of the ledger's seq")
+	c.assert(v.settings.Version <= v.seq, "the version of the region settings is ahead of the ledger's seq")
 	return c.err
 }
 

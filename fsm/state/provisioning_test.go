@@ -95,7 +95,6 @@ func TestCheck_detectsInconsistentProvisioningData(t *testing.T) {
 			}
 		},
 		"settings with a future version": func(s *State, _ *Organization) { s.PutSettings(&directory.Settings{Version: 99}) },
-		"no settings":                    func(s *State, _ *Organization) { s.settings = nil },
 	} {
 		s, _ := newSampleState(t)
 		o, _ := s.WritableOrganization("acme")

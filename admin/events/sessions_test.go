@@ -1,0 +1,221 @@
+package events_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"domicile/admin/admintest"
+	"domicile/admin/events"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
+	"domicile/internal/api"
+)
+
+// sessionLedger has organizations with one user each, whose sessions end.
+type sessionLedger struct {
+	*fsmtest.Ledger
+	*events.Service
+	t        *testing.T
+	sessions uint64
+}
+
+func newSessionLedger(t *testing.T, organizations ...directory.OrganizationID) *sessionLedger {
+	l := &sessionLedger{Ledger: admintest.NewLedger(t), t: t}
+	l.Service = events.New(l.Ledger)
+	for _, id := range organizations {
+		l.MustApply(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
+		l.MustApply(id, &command.PutConnection{
+			ID: directory.ConnectionID(id), Issuer: "https://idp.example/" + string(id), ClientID: "client", Enabled: true,
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		})
+		l.MustApply(id, &command.CreateUser{
+			ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{Active: true, UserName: "ada", UserNameKey: "ada", Attributes: "{}"},
+		})
+	}
+	return l
+}
+
+// signIn opens n sessions, which expire after a minute. Above the limit of a user, each also ends an earlier one.
+func (l *sessionLedger) signIn(id directory.OrganizationID, n int) {
+	o, _ := l.FSM.View().Organization(id)
+	connection, _ := o.Connection(directory.ConnectionID(id))
+	l.MustApplyMany(id, n, func(int) command.Payload {
+		l.sessions++
+		var hash directory.Hash
+		binary.BigEndian.PutUint64(hash[:], l.sessions)
+		return &command.OpenSession{
+			ID: directory.SessionID(fmt.Sprint("session-", l.sessions)), Hash: hash, User: "ada", Connection: connection.ID,
+			ConnectionVersion: connection.Version, Transaction: hash, TransactionExpiry: l.FSM.View().Timestamp() + 600_000_000,
+			Lifetime: 60_000_000, Issuer: connection.Issuer, Subject: "ada",
+		}
+	})
+}
+
+func (l *sessionLedger) advanceAndSweep(d time.Duration) {
+	l.Advance(d)
+	for l.MustApply("", &command.AckMessages{}); l.FSM.View().HasExpiredRecords(l.FSM.View().Timestamp()); {
+		l.MustApply("", &command.AckMessages{})
+	}
+}
+
+// readAll reads a feed to its end, and returns the events and the last cursor.
+func (l *sessionLedger) readAll(organization string, q api.EventQuery) (all []api.Event, next string) {
+	l.t.Helper()
+	for {
+		page, err := l.List(l.t.Context(), api.Call{Organization: organization}, q)
+		if err != nil {
+			l.t.Fatalf("feed %q after %q: %v", organization, q.After, err)
+		}
+		if all, q.After, q.Last = append(all, page.Events...), page.Next, 0; !page.More {
+			return all, page.Next
+		}
+	}
+}
+
+func (l *sessionLedger) assertGone(organization, after string) {
+	l.t.Helper()
+	if _, err := l.List(l.t.Context(), api.Call{Organization: organization}, api.EventQuery{After: after}); directory.KindOf(err) != directory.KindGone {
+		l.t.Errorf("feed %q after %q: %v, want 410", organization, after, err)
+	}
+}
+
+func countType(all []api.Event, eventType string) (n int) {
+	for _, event := range all {
+		if event.Type == eventType {
+			n++
+		}
+	}
+	return n
+}
+
+func eventIDs(all []api.Event) (ids []string) {
+	for _, event := range all {
+		ids = append(ids, event.ID)
+	}
+	return ids
+}
+
+func TestList_mergesEndsOfSessionsInOrder(t *testing.T) {
+	l := newSessionLedger(t, acme, "other")
+	for round := range 3 {
+		l.signIn(acme, 55)
+		l.signIn("other", 3)
+		createUser(l.Ledger, fmt.Sprint("user", round))
+		l.advanceAndSweep(2 * time.Minute) // One command ends the sessions of both organizations.
+	}
+	for organization, want := range map[string]int{"": 3 * 58, acme: 3 * 55} {
+		all, _ := l.readAll(organization, api.EventQuery{Size: 1000})
+		isOrdered := slices.IsSortedFunc(all, func(a, b api.Event) int {
+			x, _ := events.ParseCursor(a.ID)
+			y, _ := events.ParseCursor(b.ID)
+			return map[bool]int{true: -1, false: 1}[x.Before(y)]
+		})
+		if got := countType(all, "session.ended"); got != want || !isOrdered {
+			t.Errorf("feed %q has %d ends of sessions, want %d; in order: %t", organization, got, want, isOrdered)
+		}
+		if paged, _ := l.readAll(organization, api.EventQuery{Size: 1}); !slices.Equal(eventIDs(paged), eventIDs(all)) {
+			t.Errorf("feed %q has other events in pages of one", organization)
+		}
+		for _, n := range []int{1, 4, 60} {
+			if last, _ := l.readAll(organization, api.EventQuery{Last: n}); !slices.Equal(eventIDs(last), eventIDs(all[len(all)-n:])) {
+				t.Errorf("feed %q has other last %d events", organization, n)
+			}
+		}
+	}
+}
+
+func TestList_endsOfSessionsEvictNoOtherEvents(t *testing.T) {
+	l := newSessionLedger(t, acme)
+	l.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{EventMegabytes: 1}})
+	_, before := l.readAll(acme, api.EventQuery{})
+	createUser(l.Ledger, "bob")
+	l.signIn(acme, 4000)
+	for _, organization := range []string{acme, ""} {
+		l.assertGone(organization, before)
+		all, next := l.readAll(organization, api.EventQuery{After: "oldest", Size: 2})
+		if countType(all, "user.created") != 2 || countType(all, "session.ended") != (1<<20)/292 || next != all[len(all)-1].ID {
+			t.Errorf("feed %q has %d new users and %d ends of sessions", organization, countType(all, "user.created"), countType(all, "session.ended"))
+		}
+	}
+	position, _ := events.ParseCursor(before)
+	page, err := l.ReadAfter(t.Context(), api.Call{Organization: acme}, position, events.ReadOptions{Size: 1, SessionGap: events.IgnoreSessions})
+	if err != nil || page.Events[0].Type != "user.created" {
+		t.Errorf("a reader that ignores sessions got %+v, %v", page.Events, err)
+	}
+	// A reader that began with the oldest event must still be told of later losses.
+	first, err := l.List(t.Context(), api.Call{Organization: acme}, api.EventQuery{After: "oldest", Size: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.signIn(acme, 1)
+	l.assertGone(acme, first.Next)
+}
+
+func TestList_idleReaderKeepsItsCursorWhenEventsExpire(t *testing.T) {
+	l := newSessionLedger(t, acme, "other")
+	_, behind := l.readAll("", api.EventQuery{})
+	l.signIn(acme, 1)
+	l.advanceAndSweep(2 * time.Minute)
+	cursors := make(map[string]string)
+	for _, organization := range []string{"", acme, "other"} {
+		_, cursors[organization] = l.readAll(organization, api.EventQuery{})
+	}
+	l.advanceAndSweep(40 * 24 * time.Hour)
+	for organization, cursor := range cursors {
+		for _, after := range []string{cursor, "latest", "oldest"} {
+			if all, _ := l.readAll(organization, api.EventQuery{After: after}); len(all) > 0 {
+				t.Errorf("feed %q has %d events after %s", organization, len(all), after)
+			}
+		}
+	}
+	l.assertGone("", behind)
+}
+
+func TestList_resumesAfterEndOfSessionOfDeletedOrganization(t *testing.T) {
+	l := newSessionLedger(t, acme)
+	l.signIn(acme, 52)
+	all, _ := l.readAll("", api.EventQuery{})
+	l.MustApply(acme, &command.DeleteOrganization{})
+	if rest, _ := l.readAll("", api.EventQuery{After: all[len(all)-2].ID}); len(rest) != 1 || rest[0].Type != "organization.deleted" {
+		t.Errorf("the reader got %+v", rest)
+	}
+}
+
+func TestList_defaultSizeGrowsWithUsers(t *testing.T) {
+	const users = 8000
+	for megabytes, isKept := range map[int]bool{0: true, 8: false} {
+		l := newSessionLedger(t, acme)
+		l.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{EventMegabytes: megabytes}})
+		l.MustApplyMany(acme, users, func(i int) command.Payload {
+			name := fmt.Sprintf("%01000d", i)
+			return &command.CreateUser{
+				ID: directory.ResourceID(fmt.Sprint(i)), Source: directory.SourceSCIM,
+				UserFields: command.UserFields{Active: true, UserName: name[990:], UserNameKey: name[990:], Attributes: `{"title":"` + name + `"}`},
+			}
+		})
+		if _, err := l.List(t.Context(), api.Call{}, api.EventQuery{}); (err == nil) != isKept {
+			t.Errorf("with event_megabytes %d, reading from the start returns %v", megabytes, err)
+		}
+	}
+}
+
+func TestLogs_regionFeedHasSameRowsAsOrganizations(t *testing.T) {
+	l := newSessionLedger(t, acme, "other", "third")
+	_, start := l.readAll("", api.EventQuery{Logs: true})
+	for round := range 200 {
+		l.signIn([]directory.OrganizationID{acme, "other", acme, "third"}[round%4], 1+round%2)
+	}
+	region, _ := l.readAll("", api.EventQuery{After: start, Logs: true, Size: 7})
+	for _, organization := range []string{acme, "other", "third"} {
+		own, _ := l.readAll(organization, api.EventQuery{Logs: true})
+		want := slices.DeleteFunc(own, func(e api.Event) bool { return e.Type != "sign-in.succeeded" })
+		got := slices.DeleteFunc(slices.Clone(region), func(e api.Event) bool { return e.Type != "sign-in.succeeded" || e.Organization != organization })
+		if len(want) != 100 || !slices.Equal(eventIDs(got), eventIDs(want)) {
+			t.Errorf("the region's feed has %d of the %d sign-ins of %s", len(got), len(want), organization)
+		}
+	}
+}
