@@ -11,8 +11,8 @@ import (
 // earlier view. That includes created and deleted organizations. An ID may be visited more than once, and is empty for a
 // webhook of the region.
 //
-// The cost depends on the number of changes, unless a snapshot was loaded between the two views. In that case, every
-// organization is visited.
+// The cost is one pointer comparison for every few dozen organizations, unless a snapshot was loaded between the two views. In
+// that case, every organization is visited.
 func (v *View) DiffOrganizations(old *View, visit func(directory.OrganizationID)) {
 	tree.Diff(old.organizations, v.organizations, func(a, b *organizationRow) { visit(cmp.Or(a, b).id) })
 	tree.Diff(Moves.readOnlySet(&old.sets).rows, Moves.readOnlySet(&v.sets).rows, func(a, b **directory.Move) {

@@ -87,6 +87,17 @@ func (t *bTree[T]) BackwardsFrom(pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) { t.items.Descend(pivot, yield) }
 }
 
+func (t *bTree[T]) runs() [][]T {
+	runs := make([][]T, 0, 2*t.Len()/degree+1) // each leaf, and the item that separates it from the next
+	t.items.Walk(func(items []T) bool {
+		if len(items) > 0 {
+			runs = append(runs, items)
+		}
+		return true
+	})
+	return runs
+}
+
 func (t *bTree[T]) readBatchFrom(pivot T) (items [batchSize]T, n int) {
 	t.items.Ascend(pivot, func(item T) bool {
 		items[n] = item

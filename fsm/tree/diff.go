@@ -1,38 +1,34 @@
 package tree
 
 // Diff calls visit for each item that is in only one of two trees, or that differs between them. The pointer for a missing item
-// is nil. Diff skips the subtrees that the trees share. If one tree is a modified copy of the other, each difference
-// therefore takes logarithmic time.
+// is nil. Diff skips the nodes that the trees share, so it is fast if one tree is a modified copy of the other.
 func Diff[T comparable](old, next Of[T], visit func(old, next *T)) {
 	if old == next {
 		return
 	}
-	a, b := newWalker[T](old.root()), newWalker[T](next.root())
-	for {
-		x, oldSubtree := a.peek()
-		y, nextSubtree := b.peek()
+	a, b := old.runs(), next.runs()
+	for len(a) > 0 || len(b) > 0 {
 		switch {
-		case oldSubtree != nil && oldSubtree == nextSubtree, x != nil && y != nil && *x == *y:
-			a.skip()
-			b.skip()
-		case oldSubtree != nil && (nextSubtree == nil || oldSubtree.count >= nextSubtree.count):
-			a.enter(oldSubtree) // Only the larger subtree can contain the other.
-		case nextSubtree != nil:
-			b.enter(nextSubtree)
-		case x == nil && y == nil:
-			return
-		case y == nil || x != nil && old.less(*x, *y):
-			visit(x, nil)
-			a.skip()
-		case x == nil || old.less(*y, *x):
-			visit(nil, y)
-			b.skip()
+		case len(a) > 0 && len(b) > 0 && &a[0][0] == &b[0][0] && len(a[0]) == len(b[0]):
+			a, b = a[1:], b[1:]
+		case len(b) == 0 || len(a) > 0 && old.less(a[0][0], b[0][0]):
+			visit(takeFirst(&a), nil)
+		case len(a) == 0 || old.less(b[0][0], a[0][0]):
+			visit(nil, takeFirst(&b))
 		default:
-			visit(x, y)
-			a.skip()
-			b.skip()
+			if x, y := takeFirst(&a), takeFirst(&b); *x != *y {
+				visit(x, y)
+			}
 		}
 	}
+}
+
+func takeFirst[T any](runs *[][]T) *T {
+	run := (*runs)[0]
+	if (*runs)[0] = run[1:]; len(run) == 1 {
+		*runs = (*runs)[1:]
+	}
+	return &run[0]
 }
 
 // DiffRecords is like Diff for users or groups. A record whose source has changed is visited twice, as removed and as added.

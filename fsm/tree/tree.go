@@ -4,7 +4,6 @@ import (
 	"iter"
 	"sort"
 	"sync/atomic"
-	"unsafe"
 )
 
 // Of is an ordered set with copy-on-write semantics. Copying a set by assignment is cheap, because both copies share
@@ -33,7 +32,7 @@ type Of[T any] interface {
 	delete(key T) (T, bool)
 	load(item T) (T, bool) // like set, but faster for items that arrive in order
 	less(a, b T) bool
-	root() unsafe.Pointer                              // the root as a *node[T], or nil if the tree is empty
+	runs() [][]T                                       // all items in order, as non-empty slices of the tree's nodes
 	readBatchFrom(pivot T) (items [batchSize]T, n int) // the first few items at or after pivot
 	cursorAfter(item T) func() (T, bool)               // a cursor that starts after the given item, which must be in the tree
 }
