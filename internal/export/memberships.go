@@ -1,6 +1,8 @@
 package export
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -54,34 +56,48 @@ func fetchMemberships(ctx context.Context, source Source) (memberships, error) {
 	}
 	defer body.Close()
 	teams := make(map[string]*api.UserInTeam) // members with the same team and role share one value
-	for events := json.NewDecoder(body); ; {
-		var event api.Event
-		if err := events.Decode(&event); err != nil {
+	for lines := bufio.NewReaderSize(body, 64<<10); ; {
+		event, err := readEvent(lines)
+		if err != nil {
 			return m, fmt.Errorf("the snapshot download was interrupted: %w", err)
 		}
-		switch event.Type {
+		user, group := event.getObject("user"), event.getObject("group")
+		userID, groupID := user.copyString("id"), group.copyString("id")
+		switch event.getString("type") {
 		case "user.created":
-			u := event.User
-			m.users[u.ID] = &userMemberships{
-				u.Phone, u.Confirmed, []*memberRef{}, []*api.UserInTeam{}, memberRef{ID: u.ID, UserName: u.UserName},
+			m.users[userID] = &userMemberships{
+				user.copyString("phone"), user.getValue("phone_confirmed") == "true", []*memberRef{}, []*api.UserInTeam{},
+				memberRef{ID: userID, UserName: user.copyString("user_name")},
 			}
 		case "group.created":
-			m.groups[event.Group.ID] = &groupWithMembers{
-				memberRef{ID: event.Group.ID, DisplayName: event.Group.DisplayName}, []*memberRef{},
+			m.groups[groupID] = &groupWithMembers{
+				memberRef{ID: groupID, DisplayName: group.copyString("display_name")}, []*memberRef{},
 			}
 		case "group.member.added":
-			m.addMember(m.groups[event.Group.ID], event.User.ID)
+			m.addMember(m.groups[groupID], userID)
 		case "team.member.added":
-			key := event.Team.ID + " " + event.Role
+			team, role := event.getObject("team"), event.getString("role")
+			key := team.getString("id") + " " + role
 			if teams[key] == nil {
-				teams[key] = &api.UserInTeam{ID: event.Team.ID, Name: event.Team.Name, Role: event.Role}
+				teams[key] = &api.UserInTeam{ID: team.getString("id"), Name: team.getString("name"), Role: role}
 			}
-			user := m.users[event.User.ID]
-			user.Teams = append(user.Teams, teams[key])
+			m.users[userID].Teams = append(m.users[userID].Teams, teams[key])
 		case "snapshot.end":
 			return m, nil
 		}
 	}
+}
+
+// readEvent reads one line of a snapshot, which holds an api.Event. Decoding all of its fields would be much slower.
+func readEvent(lines *bufio.Reader) (orderedObject, error) {
+	line, err := lines.ReadBytes('\n')
+	if err != nil {
+		return nil, err
+	}
+	if !json.Valid(line) {
+		return nil, errUnexpectedJSON
+	}
+	return parseObject(string(bytes.TrimSpace(line)))
 }
 
 // addMember adds a user or a nested group, given by ID, to a group.

@@ -36,7 +36,7 @@ func parseObject(text string) (orderedObject, error) {
 	if text != "null" && text[0] != '{' {
 		return nil, errUnexpectedJSON
 	}
-	o, name := make(orderedObject, 0, 16), ""
+	o, name := make(orderedObject, 0, 8), ""
 	for value := range splitValues(text) {
 		if name == "" {
 			name = value
@@ -141,6 +141,17 @@ func (o orderedObject) getString(name string) (text string) {
 		}
 	}
 	return text
+}
+
+// copyString is like getString, but the result does not keep the whole response in memory.
+func (o orderedObject) copyString(name string) string { return strings.Clone(o.getString(name)) }
+
+// getObject returns the value of a member, or nil if it is missing or not an object.
+func (o orderedObject) getObject(name string) (member orderedObject) {
+	if value := o.getValue(name); value != "" {
+		member, _ = parseObject(value)
+	}
+	return member
 }
 
 // without removes the named member, and returns the remaining object. It modifies o.

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -258,9 +259,14 @@ func listAll[T any](fetch func(api.Paging) ([]T, api.NextPage, error)) ([]T, err
 // runConcurrently calls a function for each index from 0 to n-1, and returns the first error.
 func runConcurrently(ctx context.Context, n int, run func(ctx context.Context, i int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(Concurrency)
-	for i := range n {
-		group.Go(func() error { return run(ctx, i) })
+	var next atomic.Int64
+	for range min(n, Concurrency) { // Most calls need no request, and would take less time than starting a goroutine.
+		group.Go(func() (err error) {
+			for i := int(next.Add(1)); i <= n && err == nil; i = int(next.Add(1)) {
+				err = run(ctx, i-1)
+			}
+			return err
+		})
 	}
 	return group.Wait()
 }
