@@ -63,15 +63,21 @@ func TestImportArchive_limitsDataThatIsNotHistory(t *testing.T) {
 		}
 		o, _ := source.Organization("acme")
 		archive := encodeArchive(t, source.Publish(), o)
-		for fillers, accepted := range map[int]bool{511: true, 513: false, 4608: false} {
-			s := newForkAtLevel(level)
-			_ = applyToFork(s, &command.StagePart{Content: string(archive)})
-			_ = applyToFork(s, &command.StagePart{ID: directory.PartID{1}, Content: fillerPart})
+		if (o.HistoryBytes() > 0) != (level >= command.Level17) {
+			t.Fatalf("at level %d, the organization has %d bytes of history", level, o.HistoryBytes())
+		}
+		limit := directory.MaxArchiveBytes + o.HistoryBytes()
+		for _, size := range []int{limit, limit + 1, directory.MaxArchiveBytes + directory.MaxArchiveHistoryBytes + 1} {
+			s, padding := newForkAtLevel(level), size-len(archive)
+			for i, content := range []string{string(archive), fillerPart[:padding%len(fillerPart)], fillerPart} {
+				_ = applyToFork(s, &command.StagePart{ID: directory.PartID{byte(i)}, Content: content})
+			}
 			refusal := applyToFork(s, &command.Arrive{
-				Reason: directory.ArrivalMoved, Parts: append([]directory.PartID{{}}, slices.Repeat([]directory.PartID{{1}}, fillers)...),
+				Reason: directory.ArrivalMoved,
+				Parts:  append([]directory.PartID{{0}, {1}}, slices.Repeat([]directory.PartID{{2}}, padding/len(fillerPart))...),
 			})
-			if (refusal == nil) != accepted || refusal != nil && refusal.Kind != directory.KindTooLarge {
-				t.Errorf("at level %d, an archive of %d MiB: %v", level, fillers, refusal)
+			if (refusal == nil) != (size == limit) || refusal != nil && refusal.Kind != directory.KindTooLarge {
+				t.Errorf("at level %d, an archive of %d bytes with a limit of %d: %v", level, size, limit, refusal)
 			}
 		}
 	}
