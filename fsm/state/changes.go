@@ -342,10 +342,10 @@ func (s *State) recycleChanges() {
 	s.pendingChanges = emptied(s.pendingChanges)
 }
 
-// ChangedOrganizations returns the organizations that were modified since the last call to AddEvents, sorted by ID.
+// ChangedOrganizations returns the organizations that this entry has modified since the last call to AddEvents, sorted by ID.
 func (s *State) ChangedOrganizations() (changed []*Organization) {
-	for id, changes := range s.pendingChanges { // any order: sorted below
-		if o, ok := s.touched[id]; ok && !changes.isEmpty() {
+	for _, o := range s.recent {
+		if o.changes != nil && !o.changes.isEmpty() && s.touched[o.record.ID] == o {
 			changed = append(changed, o)
 		}
 	}

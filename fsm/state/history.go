@@ -82,6 +82,17 @@ func (o *Organization) HistoryBytes() (size int) {
 	return size
 }
 
+// PackedBytes returns the size of all segments in the view, except local ones. It visits every organization.
+func (v *View) PackedBytes() (size int) {
+	for o := range v.Organizations() {
+		size += o.HistoryBytes() + o.feed.sessions.StoredSize()
+	}
+	for i := range v.indexes {
+		size += v.indexes[i].StoredSize()
+	}
+	return size
+}
+
 func (o *Organization) historyRows() (rows int) {
 	for _, kind := range historyLogs {
 		rows += kind.of(o).Len()

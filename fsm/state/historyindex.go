@@ -85,8 +85,10 @@ func (s *State) updateHistoryStats(o *Organization) {
 
 // updateHistoryIndex must be called before the ledger reads the index. A published view is always up to date.
 func (s *State) updateHistoryIndex() {
-	for _, o := range s.touched { // any order: each organization has its own rows
-		s.updateHistoryStats(o)
+	for _, o := range s.recent {
+		if s.touched[o.record.ID] == o { // It may have been deleted.
+			s.updateHistoryStats(o)
+		}
 	}
 }
 

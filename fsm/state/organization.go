@@ -42,8 +42,9 @@ type Organization struct {
 	losses  lossHistory
 	feed    feed
 	events
-	stats   historyStats // what the region's historyIndex has for the organization; valid only while it is writable
-	changes *Changes     // changes made by the current command; nil if they are not tracked
+	stats    historyStats // what the region's historyIndex has for the organization; valid only while it is writable
+	isRecent bool         // whether the organization is in State.recent
+	changes  *Changes     // changes made by the current command; nil if they are not tracked
 }
 
 type emailRow struct {

@@ -14,6 +14,7 @@ type State struct {
 	tables
 	// touched holds the organizations that have been copied for writing since the last Publish.
 	touched        map[directory.OrganizationID]*Organization
+	recent         []*Organization                       // those of them that the current entry may have changed
 	pendingChanges map[directory.OrganizationID]*Changes // changes since the last AddEvents
 	deleted        []*directory.Organization             // organizations deleted since the last TakeDeletedOrganizations
 	spare          []*Changes                            // empty Changes, kept for reuse
@@ -38,8 +39,29 @@ func (s *State) Publish() *View {
 // releaseOrganizations updates what the region derives from the writable organizations, which then become read-only.
 func (s *State) releaseOrganizations() {
 	s.updateSummaries()
+	for _, o := range s.touched { // any order: each organization has its own rows
+		s.updateHistoryStats(o)
+		o.isRecent = false
+	}
+	s.touched, s.recent = emptied(s.touched), nil
+}
+
+// markRecent records that the current entry may change an organization. A node that replays its log publishes rarely, so visiting
+// all touched organizations for each command would take quadratic time.
+func (s *State) markRecent(o *Organization) *Organization {
+	if !o.isRecent {
+		o.isRecent, s.recent = true, append(s.recent, o)
+	}
+	return o
+}
+
+// forgetRecentOrganizations ends the previous entry.
+func (s *State) forgetRecentOrganizations() {
 	s.updateHistoryIndex()
-	s.touched = emptied(s.touched)
+	for _, o := range s.recent {
+		o.isRecent = false
+	}
+	s.recent = s.recent[:0]
 }
 
 // emptied returns an empty map, which is m unless that is large. Clearing or iterating over a map takes time in proportion to the
@@ -57,6 +79,7 @@ func emptied[K comparable, V any](m map[K]V) map[K]V {
 // from each table. The clock never moves backward.
 func (s *State) BeginEntry(at directory.Time) {
 	const maxExpiredResults = 32768
+	s.forgetRecentOrganizations()
 	s.at = max(s.at, at)
 	s.results.DropExpired(s.at, maxExpiredResults)
 	sweepExpired(s, transactions, nil)
@@ -109,7 +132,7 @@ func (s *State) StoreResult(row dedup.Result) { s.results.Add(row) }
 // WritableOrganization returns a writable copy of an organization. Changes to the copy do not affect published views.
 func (s *State) WritableOrganization(id directory.OrganizationID) (*Organization, bool) {
 	if o, ok := s.touched[id]; ok {
-		return o, true
+		return s.markRecent(o), true
 	}
 	o, ok := s.Organization(id)
 	if !ok {
@@ -120,7 +143,7 @@ func (s *State) WritableOrganization(id directory.OrganizationID) (*Organization
 	o = &next
 	tree.Set(&s.organizations, organizationRow{id, o})
 	s.touched[id] = o
-	return o, true
+	return s.markRecent(o), true
 }
 
 // PutOrganization adds or replaces the record that describes an organization.
@@ -130,7 +153,7 @@ func (s *State) PutOrganization(org *directory.Organization) {
 		o = s.newOrganization(org)
 		o.changes = s.changesOf(org.ID)
 		o.saveOrganizationForFeed(nil)
-		s.touched[org.ID] = o
+		s.touched[org.ID] = s.markRecent(o)
 	} else {
 		s.unindexNames(o.record)
 		o.saveOrganizationForFeed(o.record)

@@ -1,11 +1,15 @@
 package node
 
 import (
+	"context"
 	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"domicile/fsm/state"
+	"domicile/internal/pause"
 )
 
 // servingGCPercent is the node's GOGC value. The heap consists of many long-lived records and requests allocate little, so the
@@ -42,6 +46,24 @@ func delayFirstGC(snapshotBytes int64) {
 		}
 		debug.SetGCPercent(servingGCPercent)
 	}()
+}
+
+// minGCPercent keeps collections rare on a node whose heap is almost all history.
+const minGCPercent = 25
+
+// gcPercentFor returns the GOGC value that gives packed history no headroom. Segments have no pointers and are rarely replaced, so
+// they add almost nothing to the cost of a collection.
+func gcPercentFor(liveBytes, packedBytes int64) int {
+	return int(max(minGCPercent, servingGCPercent-servingGCPercent*packedBytes/max(liveBytes, 1)))
+}
+
+// adjustGC keeps GOGC in line with the amount of packed history until ctx is done. It does nothing if GOGC is set in the environment.
+func adjustGC(ctx context.Context, viewer state.Viewer) {
+	for os.Getenv("GOGC") == "" && pause.For(ctx, time.Minute) == nil {
+		if view, err := viewer.View(ctx, state.Local()); err == nil {
+			debug.SetGCPercent(gcPercentFor(readRuntimeMetric("/gc/heap/live:bytes"), int64(view.PackedBytes())))
+		}
+	}
 }
 
 func readRuntimeMetric(name string) int64 {

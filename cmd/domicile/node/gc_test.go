@@ -25,3 +25,11 @@ func TestDelayFirstGC_limitsGarbageAndRestoresSettings(t *testing.T) {
 	}
 	wait.Until(t, "GOGC has its value for serving", func() bool { return read("/gc/gogc:percent") == servingGCPercent })
 }
+
+func TestGCPercent_givesPackedHistoryNoHeadroom(t *testing.T) {
+	for packed, want := range map[int64]int{0: 200, 500: 100, 990: minGCPercent, 5000: minGCPercent} {
+		if got := gcPercentFor(1000, packed); got != want {
+			t.Errorf("with %d of 1,000 bytes packed, GOGC is %d, want %d", packed, got, want)
+		}
+	}
+}

@@ -125,6 +125,7 @@ func Serve(ctx context.Context, file string) (err error) {
 	reloadCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	go n.reloadOnSignal(reloadCtx, hangUps, file)
+	go adjustGC(reloadCtx, n.cluster)
 	return n.run(ctx)
 }
 

@@ -16,9 +16,8 @@ const (
 	commandsPerEntry = 8
 	// entryWindow is the longest time between the commands of one entry.
 	entryWindow = second
-	// commandsPerBatch balances two costs. After each batch, the ledger copies the tree nodes that it writes to. Within a batch, each
-	// command looks at every organization that the batch has changed.
-	commandsPerBatch = 64
+	// commandsPerBatch is large, because after each batch, the ledger copies everything that it writes to.
+	commandsPerBatch = 50_000
 )
 
 // ledger turns commands into log entries, and applies them to a state machine. After an error, it applies nothing more.
