@@ -22,10 +22,7 @@ const (
 // prepareOnAllNodes lets every node do the slow part of a command before the command is proposed; see fsm.Prepare. Failures
 // are ignored, because a node that has not prepared only takes longer to apply the command.
 func (n *Node) prepareOnAllNodes(ctx context.Context, c *command.Command) {
-	deadline, ok := ctx.Deadline()
-	// Canceling ctx does not stop the write, which would then block the ledger for as long as the preparation takes.
-	ctx = context.WithoutCancel(ctx)
-	if ok { // Leave enough time for the write itself.
+	if deadline, ok := ctx.Deadline(); ok { // Leave enough time for the write itself.
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-n.config.Timing.WriteWait))
 		defer cancel()

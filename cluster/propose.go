@@ -33,7 +33,7 @@ var (
 
 // Propose implements command.Proposer. It sets RequestID and Deadline if they are zero, and replicates the command
 // through the current leader. If there is no leader or a response is lost, it retries the same request until
-// Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx does not stop a write. If the command revokes
+// Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx stops a write only while it is being prepared. If the command revokes
 // access, Propose waits until no node can still grant that access; see awaitRevocation.
 //
 // If the ledger rejects the command, Propose returns the refusal as its error and also includes it in the result. Other
@@ -44,7 +44,10 @@ func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, 
 		c.RequestID = command.RequestID(seal.NewRequestID())
 	}
 	if n.fsm.ShouldPrepare(&c) {
-		n.prepareOnAllNodes(ctx, &c)
+		// A preparation can take minutes. A caller that has given up in the meantime must be able to rely on what it sees next.
+		if n.prepareOnAllNodes(ctx, &c); ctx.Err() != nil {
+			return command.Result{}, newUnavailableError(ctx.Err(), "the request ended before the change was written")
+		}
 	}
 	start := time.Now()
 	until := start.Add(n.config.Timing.WriteWait)

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -151,6 +152,9 @@ func (tx *txn) parseArchive(parts []string) (*state.ArrivingOrganization, *direc
 		readers[i], size = strings.NewReader(part), size+len(part)
 	}
 	a, err := state.ReadArchive(io.MultiReader(readers...), tx.organizationID, tx.state.Level())
+	if errors.Is(err, state.ErrArchiveTooLarge) {
+		return nil, directory.CheckArchiveSize(size, 0)
+	}
 	if err != nil { // The error is left out of the result, because its text may differ between releases.
 		return nil, directory.Errorf(directory.KindInvalid, "",
 			"the uploaded parts do not form a valid archive for this organization")

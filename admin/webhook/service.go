@@ -279,11 +279,8 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 			return nil, err
 		}
 		from, options := cursor.Position, newReadOptions(w, 1)
-		if options.SessionGap != events.IgnoreSessions && from.Before(cursor.SessionGap) {
-			// A webhook stores no gap, so it must start where the feed is complete.
-			if from, err = s.Events.FindLastExpiredPosition(ctx, scope); err != nil {
-				return nil, err
-			}
+		if options.SessionGap.Before(cursor.SessionGap) {
+			options.SessionGap = cursor.SessionGap // A webhook stores no gap, so its sender then reports it with snapshot.needed.
 		}
 		page, err := s.Events.ReadAfter(ctx, scope, from, options)
 		if err == nil && in.Skip && len(page.Events) > 0 {

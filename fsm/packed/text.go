@@ -2,7 +2,6 @@ package packed
 
 import (
 	"encoding/binary"
-	"encoding/hex"
 	"strconv"
 	"strings"
 )
@@ -51,21 +50,22 @@ func compress(buf []byte, text string) (textKind, []byte) {
 
 // expand reverses compress. The short form must have at least the minimum size of its kind.
 func expand(kind textKind, short string) string {
+	if kind == kindPlain {
+		return short
+	}
 	text := make([]byte, 0, 64)
 	switch kind {
 	case kindHex:
-		text = hex.AppendEncode(text, []byte(short))
+		text = expandHex(text, short)
 	case kindUUID:
 		prefix := len(short) - minSizes[kindUUID]
 		text, short = append(text, short[:prefix]...), short[prefix:]
 		for _, size := range uuidGroups {
-			text, short = append(hex.AppendEncode(text, []byte(short[:size])), '-'), short[size:]
+			text, short = append(expandHex(text, short[:size]), '-'), short[size:]
 		}
 		text = text[:len(text)-1]
 	case kindAddress:
 		text = expandAddress(text, short)
-	default:
-		return short
 	}
 	return string(text)
 }
@@ -87,10 +87,12 @@ func appendUUID(buf []byte, text string) (_ []byte, ok bool) {
 	return buf, true
 }
 
+const digits = "0123456789abcdef"
+
 // digitValues maps each lowercase hexadecimal digit to its value, and every other byte to 0xff.
 var digitValues = func() (values [256]byte) {
 	for c := range values {
-		values[c] = byte(strings.IndexByte("0123456789abcdef", byte(c)))
+		values[c] = byte(strings.IndexByte(digits, byte(c)))
 	}
 	return values
 }()
@@ -104,6 +106,13 @@ func appendHex(buf []byte, text string) ([]byte, bool) {
 		buf = append(buf, high<<4|low)
 	}
 	return buf, true
+}
+
+func expandHex(text []byte, short string) []byte {
+	for i := range len(short) {
+		text = append(text, digits[short[i]>>4], digits[short[i]&0xf])
+	}
+	return text
 }
 
 // appendAddress does not use package netip, because the bytes must not depend on the toolchain.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -36,6 +37,9 @@ type ArrivingOrganization struct {
 // maxArchiveSeq is the highest seq that an archive may have. The limit prevents an archive from exhausting the ledger's
 // sequence numbers, which must stay small enough to be represented exactly in JSON.
 const maxArchiveSeq = 1 << 52
+
+// ErrArchiveTooLarge is returned for an archive whose data, without packed history, exceeds directory.MaxArchiveBytes.
+var ErrArchiveTooLarge = errors.New("archive is too large")
 
 // ReadArchive reads an archive that was written by WriteArchive, possibly in another cluster. It returns an error if the
 // archive is invalid.

@@ -56,8 +56,8 @@ func (s *State) sweepHistory() {
 		rows -= s.trimEvents(o, rows)
 		for i := range allLogs {
 			rows -= allLogs[i].trim(s, o, s.at, rows)
-			allLogs[i].format.Compact(allLogs[i].of(o))
 		}
+		o.compactHistory() // This is most of the work. The ends of sessions contain only IDs, and go with their whole segment.
 		s.updateHistoryStats(o)
 	}
 	s.trimRegionIndexes()

@@ -59,6 +59,11 @@ func (l *loader) load(in io.Reader) error {
 		if err != nil {
 			return fmt.Errorf("read snapshot: frame %d: %w", l.frames, err)
 		}
+		if l.archive && tag != frameLogSegment {
+			if l.dataBytes += len(body); l.dataBytes > directory.MaxArchiveBytes {
+				return ErrArchiveTooLarge // Stop before the records and their indexes exhaust the memory.
+			}
+		}
 		done, err := l.readFrame(tag, body)
 		if err != nil {
 			return fmt.Errorf("read snapshot: frame %d: %w", l.frames, err)
@@ -83,6 +88,7 @@ type loader struct {
 	users       []*directory.User
 	memberships []memberGroup
 	frames      uint64
+	dataBytes int // size of an archive's frames so far, without history
 	match       func(*directory.Organization) bool // selects the organizations to load; if nil, all are loaded
 	skipping    bool                               // whether the current organization is being skipped
 	archive     bool                               // whether the input is an archive, which may come from any cluster

@@ -36,6 +36,7 @@ const (
 	// v0.22: marks of test copies; the limit on deleted users spares recent ones; connection requests whose audit rows were
 	// evicted are outdated; aliases evict no former name of the same change
 	Level16 = 16
-	// v0.23: packed logs, with longer retention; expiry in idle organizations; larger default limits for events
+	// v0.23: packed logs, with longer retention; expiry in idle organizations; separate and larger limits for events; room for history
+	// in archives; batched fetch times of identity providers, and no limit on the issuers in use
 	Level17 = 17
 )

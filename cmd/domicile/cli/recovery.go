@@ -24,20 +24,19 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 			if fields, ok := in.(map[string]any); ok {
 				maps.Copy(body, fields)
 			}
-			// The preview also resolves a time to a backup. Repeating a request with that time might select a different one.
-			if dryRun || !yes || body["backup"] != nil {
-				plan, err := sendRestoreRequest(t, cmd, api.Do.PreviewRecovery, args, body)
-				if err != nil {
-					return err
-				}
-				if dryRun {
-					return t.printRestoreSteps(cmd, &plan, "possible")
-				}
-				if err := confirmRestorePlan(cmd, t, &plan, yes); err != nil {
-					return err
-				}
-				body["backup"] = plan.Backup.Name
+			plan, err := sendRestoreRequest(t, cmd, api.Do.PreviewRecovery, args, body)
+			if err != nil {
+				return err
 			}
+			if dryRun {
+				return t.printRestoreSteps(cmd, &plan, "possible")
+			}
+			if err := confirmRestorePlan(cmd, t, &plan, yes); err != nil {
+				return err
+			}
+			// Select the backup by name, so that a repeated request does the same. A timestamp might then match another backup, and a
+			// slug another deleted organization. This is why --yes does not skip the preview.
+			body["backup"] = plan.Backup.Name
 			for total := (api.Recovered{}); ; {
 				result, err := sendRestoreRequest(t, cmd, o, args, body)
 				if err != nil {
@@ -54,7 +53,7 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 				cmd.PrintErrf("%d steps done, %d left\n", total.Applied, total.Remaining)
 			}
 		})
-	cmd.Long = "Restores items that were manually deleted or changed since the backup, including invited users, teams, group mappings,\nroles and connections. Changes made by the identity provider are kept. An item that was revoked, replaced, disabled or\nwithheld is restored only if you pass its ID with --also. The command shows a preview first, unless you pass --yes.\nTo restore a deleted organization, specify its slug or ID. The deletion is undone before anything else is restored.\nIf the command is interrupted, run it again to apply the remaining steps."
+	cmd.Long = "Restores items that were manually deleted or changed since the backup, including invited users, teams, group mappings,\nroles and connections. Changes made by the identity provider are kept. An item that was revoked, replaced, disabled or\nwithheld is restored only if you pass its ID with --also. The command shows a preview first.\nTo restore a deleted organization, specify its slug or ID. The deletion is undone before anything else is restored.\nIf the command is interrupted, run it again to apply the remaining steps."
 	cmd.Example = "domicile org restore acme --from 2026-12-22T20:00:00Z --dry-run\n" +
 		"domicile org restore acme --from us-20261222T200000Z.backup --only teams --only rules\n" +
 		"domicile org restore acme"
