@@ -116,10 +116,7 @@ func findFailingConnections(o *state.Organization, since directory.Time) (failin
 
 // findLastSignInThrough returns the time of the last sign-in through a connection, or 0 if there was none since the given time.
 func findLastSignInThrough(o *state.Organization, connection directory.ConnectionID, since directory.Time) directory.Time {
-	for row := range o.SignIns() {
-		if row.At < since {
-			break
-		}
+	for row := range o.FindSignIns(state.Succeeded, state.LogQuery{Since: since, Keys: state.TextKeys(string(connection))}) {
 		if row.Connection == connection {
 			return row.At
 		}

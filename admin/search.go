@@ -55,7 +55,7 @@ func (m *userMatcher) hasName(user *directory.User) bool {
 func (m *userMatcher) hasPartOfName(user *directory.User) bool { return user.MatchesSearch(m.key) }
 
 // maxUserKeys is the number of keys above which testing the filters of segments saves no time.
-const maxUserKeys = 512
+const maxUserKeys = 768
 
 // addUserKeys adds the keys of the existing and deleted users that match. It returns nil if there are too many.
 func (m *userMatcher) addUserKeys(keys []state.LogKey, matches func(*directory.User) bool) []state.LogKey {
@@ -109,7 +109,7 @@ func newUserRowFilter[T any](
 	o *state.Organization, query string, find func(state.LogQuery) iter.Seq[T], refersTo func(T, userTest) bool,
 ) rowFilter[T] {
 	m := newUserMatcher(o, query)
-	keys := m.addUserKeys(append(state.NameKeys(m.key), state.TextKeys(m.query)...), m.hasName)
+	keys := m.addUserKeys(append(state.NameKeys(m.key), state.NameKeys(m.query)...), m.hasName)
 	if user := o.UserIncludingDeleted(directory.ResourceID(m.query)); user != nil && keys != nil {
 		keys = append(keys, state.UserKeys(user)...)
 	}

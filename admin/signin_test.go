@@ -102,3 +102,49 @@ func TestSignIns_findsBreakGlassSignInByEmail(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// Filters skip whole segments by their keys, so each row that they look for is followed by several full segments here.
+func TestLogFilters_findRowsInOlderSegments(t *testing.T) {
+	h := newHarness(t)
+	connection, users := h.createOrganizationWithConnection(t, "acme")
+	id, ann, bob := connection.Organization, directory.ResourceID(users[0]), directory.ResourceID(users[1])
+	call := apitest.AsOperator(string(id))
+	refuse := func(row directory.SignIn) command.Payload {
+		row.At, row.Method, row.Reason = directory.Time(h.Ledger.Now().UnixMicro()), directory.SignInProvider, "inactive"
+		return &command.RecordRefusals{Rows: []directory.SignIn{row}}
+	}
+	fail := func(resource string, id directory.ResourceID, name string) command.Payload {
+		return &command.AppendSyncLog{Rows: []directory.SyncRow{{Resource: resource, ID: id, Name: name, Status: 400}}}
+	}
+	putTeam := func(id string) command.Payload {
+		return &command.PutTeam{ID: directory.TeamID(id), TeamFields: directory.TeamFields{Name: id}, NameKey: id}
+	}
+	for _, p := range []command.Payload{
+		refuse(directory.SignIn{User: ann, Reference: "4F2A9C01"}), refuse(directory.SignIn{Email: "Jürgen@acme.example"}),
+		fail("User", ann, ""), fail("User", "", "Strauß"), fail("Group", "sales", "Sales"), putTeam("first"), &command.DeleteTeam{ID: "first"},
+	} {
+		if _, err := h.Ledger.Propose(t.Context(), command.Command{Organization: id, Actor: "user:" + users[0], Payload: p}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h.Ledger.MustApplyMany(id, 900, func(i int) command.Payload {
+		return []command.Payload{refuse(directory.SignIn{User: bob}), fail("User", bob, "bob"), putTeam(fmt.Sprint("team-", i))}[i%3]
+	})
+	for _, q := range []api.SignInQuery{
+		{User: users[0]}, {User: "ANN@acme.example"}, {User: "ann@"}, {User: "JÜRGEN@acme.example"}, {User: "rgen@"}, {Reference: "4f2a9c01"},
+	} {
+		if rows := apitest.Run(t, h, api.Do.ListSignIns, call, q).Rows; len(rows) != 1 {
+			t.Errorf("%+v finds %d sign-ins", q, len(rows))
+		}
+	}
+	for _, q := range []api.SyncQuery{{User: users[0]}, {User: "ann@acme.example"}, {User: "STRAUSS"}, {Group: "SALES"}, {Group: "sal"}} {
+		if rows := apitest.Run(t, h, api.Do.ListSyncLog, call, q).Rows; len(rows) != 1 {
+			t.Errorf("%+v finds %d sync log rows", q, len(rows))
+		}
+	}
+	for _, q := range []api.AuditQuery{{Event: "team.deleted"}, {Event: "team.deleted", User: "ann@acme.example"}, {User: users[0], Event: "team.deleted."}} {
+		if rows := apitest.Run(t, h, api.Do.ListAudit, call, q).Rows; len(rows) != 1 {
+			t.Errorf("%+v finds %d audit rows", q, len(rows))
+		}
+	}
+}

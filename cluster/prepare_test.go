@@ -35,10 +35,16 @@ func TestPropose_preparesLargeCommandOnReachableNodes(t *testing.T) {
 		}
 		w.kill(down)
 		time.Sleep(10 * time.Second) // From now on, revocations do not wait for that node.
-		began := time.Now()
-		propose(w.t, follower.node(), command.Command{Organization: organization.Organization, Payload: &command.PutAccess{
+		mappings := command.Command{Organization: organization.Organization, Payload: &command.PutAccess{
 			Settings: directory.AccessSettings{Mode: directory.AccessManual},
-		}})
+		}}
+		canceled, cancel := context.WithCancel(context.Background())
+		cancel()
+		if _, err := follower.node().Propose(canceled, mappings); directory.KindOf(err) != directory.KindUnavailable {
+			w.t.Errorf("a request that ended during the preparation returned %v", err)
+		}
+		began := time.Now()
+		propose(w.t, follower.node(), mappings)
 		if took := time.Since(began); took > 2*time.Second {
 			w.t.Errorf("the write took %s of simulated time", took)
 		}

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/fsm/state/statetest"
+	"domicile/fsm/wire"
 	"domicile/internal/collections"
 )
 
@@ -220,5 +222,19 @@ func TestSnapshot_storesUserOfNewestEventOnlyOnce(t *testing.T) {
 	}
 	if !slices.Equal(names, []string{"First", "Second"}) {
 		t.Errorf("the loaded events have the names %q", names)
+	}
+}
+
+func TestImportArchive_rejectsHistoryThatCannotBeContinued(t *testing.T) {
+	l := newLedgerAt(t, command.Level17)
+	archive := encodeArchive(t, l.fsm.View(), l.organization("acme"))
+	// The header ends with the level, the seq and the time.
+	level := bytes.Index(archive, []byte(testIdentity.Cluster)) + len(testIdentity.Cluster)
+	for name, damage := range map[string][]byte{"rows ahead of the seq": {command.Level17, 1}, "segments below level 17": {command.Level16}} {
+		damaged := bytes.Clone(archive)
+		copy(damaged[level:], damage)
+		if _, err := state.ReadArchive(bytes.NewReader(damaged), "acme", command.Level17); !errors.Is(err, wire.ErrMalformed) {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

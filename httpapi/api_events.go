@@ -75,7 +75,7 @@ func (srv *server) eventStreamHandler(r *openapi.Route, page openapi.Handler) op
 				}
 			}
 			if events, err = api.Run(ctx, srv.Console, list, call, api.EventQuery{
-				After: events.Next, Wait: streamWait, Logs: query.Logs,
+				After: events.Next, Wait: streamWait, Logs: query.Logs, SkipSessions: query.SkipSessions,
 			}); err != nil {
 				return nil // the client will see the error when it reconnects
 			}

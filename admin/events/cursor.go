@@ -1,7 +1,6 @@
 package events
 
 import (
-	"math"
 	"strconv"
 	"strings"
 
@@ -9,59 +8,16 @@ import (
 	"domicile/fsm/state"
 )
 
-// Cursor is the place of a reader in a feed.
-type Cursor struct {
-	Position directory.EventPosition
-	// SessionGap is the position up to which the reader accepts that ends of sessions are missing. They have their own limit, so the
-	// feed may have older events of other types.
-	SessionGap directory.EventPosition
-}
-
-// IgnoreSessions is the SessionGap of a reader that has no interest in the ends of sessions.
-var IgnoreSessions = directory.EventPosition{Seq: math.MaxUint64}
-
-// oldestCursor returns the cursor from which a reader gets every event that the feed still has.
-func oldestCursor(feed state.Feed) Cursor {
-	for row := range feed.ChangesAfter(feed.DroppedUpTo) {
-		if row.Before(feed.SessionsDroppedUpTo) {
-			return Cursor{feed.DroppedUpTo, feed.SessionsDroppedUpTo}
-		}
-		break
-	}
-	return Cursor{Position: feed.CompleteAfter()}
-}
-
-// isResumable reports whether the feed has every event after the cursor that the reader expects. A position that the feed does not
-// know may be from before a restore.
-func (c Cursor) isResumable(feed state.Feed, isLogPosition func() bool) bool {
-	after, gap := c.Position, feed.SessionsDroppedUpTo
-	if after.Before(feed.DroppedUpTo) || after.Before(gap) && c.SessionGap.Before(gap) {
+// canResume reports whether a feed has every event after a position that the reader expects. A position that the feed does not know
+// may be from before a restore.
+func canResume(feed state.Feed, after directory.EventPosition, sessions SessionInterest, isLogPosition func() bool) bool {
+	gap := feed.SessionsDroppedUpTo
+	if after.Before(feed.DroppedUpTo) || after.Before(gap) && sessions == SessionsRequired {
 		return false
 	}
-	mayBeDroppedSession := after.Before(gap) && after.At != 0 && after.At <= gap.At
-	return feed.Has(after) || after == feed.DroppedUpTo || after == gap || mayBeDroppedSession || isLogPosition()
-}
-
-// gapSeparator precedes the SessionGap in a formatted cursor.
-const gapSeparator = "_"
-
-// String returns the value of the "after" parameter that resumes at the cursor. Usually, that is an event ID.
-func (c Cursor) String() string {
-	if !c.Position.Before(c.SessionGap) {
-		return FormatCursor(c.Position)
-	}
-	return FormatCursor(c.Position) + gapSeparator + directory.FormatPair(c.SessionGap.Seq, c.SessionGap.Ordinal)
-}
-
-// parseCursorWithGap is the inverse of Cursor.String.
-func parseCursorWithGap(text string) (c Cursor, err error) {
-	if id, gap, ok := strings.Cut(text, gapSeparator); ok {
-		if c.SessionGap.Seq, c.SessionGap.Ordinal, ok = directory.ParsePair(gap); ok && id != "" {
-			text = id
-		}
-	}
-	c.Position, err = ParseCursor(text)
-	return c, err
+	// The cursor may be the end of a session that has been dropped. A position without a time is one that no feed has.
+	mayBeInGap := after.Before(gap) && after.At != 0 && after.At <= gap.At
+	return feed.Has(after) || after == feed.DroppedUpTo || after == gap || mayBeInGap || isLogPosition()
 }
 
 // ParseCursor parses an event ID, including one created by FormatOutOfOrderEventID. The empty string is the start of the feed.

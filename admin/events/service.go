@@ -74,9 +74,13 @@ type Page struct {
 // List returns the events after a cursor, for one organization or the whole region. It returns KindGone if some of
 // those events have expired, in which case the caller must read a snapshot.
 func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (api.Events, error) {
-	after, err := s.ResolveCursor(ctx, call, in.After)
+	sessions := SessionsRequired
+	if in.SkipSessions {
+		sessions = SessionsOmitted
+	}
+	after, err := s.ResolveCursor(ctx, call, in.After, sessions)
 	if in.Last > 0 {
-		after, err = s.findCursorBeforeLastEvents(ctx, call, in.Last)
+		after, err = s.findPositionBeforeLastEvents(ctx, call, in.Last)
 	}
 	if err != nil {
 		return api.Events{}, err
@@ -85,12 +89,15 @@ func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (a
 		return api.Events{}, directory.Errorf(directory.KindForbidden, "logs",
 			"reading logs requires the %s permission", logsPermission)
 	}
-	page, err := s.ReadAfter(ctx, call, after.Position, ReadOptions{
-		Size: cmp.Or(in.Size, defaultSize), Logs: in.Logs, Wait: time.Duration(in.Wait) * time.Second, SessionGap: after.SessionGap,
+	page, err := s.ReadAfter(ctx, call, after, ReadOptions{
+		Size: cmp.Or(in.Size, defaultSize), Logs: in.Logs, Wait: time.Duration(in.Wait) * time.Second, Sessions: sessions,
 	})
+	if in.SkipSessions {
+		page.Events = slices.DeleteFunc(page.Events, func(e PositionedEvent) bool { return e.Kind == directory.SessionEnded })
+	}
 	return api.Events{
 		Events: collections.Map(page.Events, func(e PositionedEvent) api.Event { return e.Event }),
-		Next:   Cursor{page.Next, after.SessionGap}.String(),
+		Next:   FormatCursor(page.Next),
 		More:   page.More,
 	}, err
 }
@@ -99,31 +106,31 @@ const logsPermission = "logs:read"
 
 // Keywords that can be used instead of an event ID.
 const (
-	cursorLatest = "latest" // the newest event
-	cursorOldest = "oldest" // the position before the oldest retained event
+	CursorLatest = "latest" // the newest event
+	CursorOldest = "oldest" // the position before the oldest retained event
 )
 
-// ResolveCursor converts an event ID, a "next" value, or the keyword "latest" or "oldest" to a cursor.
-func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string) (Cursor, error) {
-	switch id {
-	case cursorLatest:
-		return s.findCursorBeforeLastEvents(ctx, call, 0)
-	case cursorOldest:
+// ResolveCursor converts an event ID, or the keyword "latest" or "oldest", to a position.
+func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string, sessions SessionInterest) (directory.EventPosition, error) {
+	switch {
+	case id == CursorLatest:
+		return s.findPositionBeforeLastEvents(ctx, call, 0)
+	case id == CursorOldest && sessions != SessionsRequired:
 		feed, err := s.readFeed(ctx, call)
-		if err != nil {
-			return Cursor{}, err
-		}
-		return oldestCursor(feed), nil
+		return feed.DroppedUpTo, err
+	case id == CursorOldest:
+		return s.FindLastExpiredPosition(ctx, call)
 	}
-	return parseCursorWithGap(id)
+	return ParseCursor(id)
 }
 
-func (s *Service) findCursorBeforeLastEvents(ctx context.Context, call api.Call, n int) (Cursor, error) {
+// findPositionBeforeLastEvents returns the position before the last n events.
+func (s *Service) findPositionBeforeLastEvents(ctx context.Context, call api.Call, n int) (directory.EventPosition, error) {
 	feed, err := s.readFeed(ctx, call)
 	if err != nil {
-		return Cursor{}, err
+		return directory.EventPosition{}, err
 	}
-	return Cursor{Position: feed.PositionBeforeLast(n)}, nil
+	return feed.PositionBeforeLast(n), nil
 }
 
 // ReadOptions controls which events are read and how long to wait for them.
@@ -132,8 +139,18 @@ type ReadOptions struct {
 	Logs bool          // include log rows
 	Wait time.Duration // how long to wait if there are no events yet
 
-	SessionGap directory.EventPosition // see Cursor
+	Sessions SessionInterest
 }
+
+// SessionInterest says what a reader needs of the ends of sessions, which have their own limit.
+type SessionInterest uint8
+
+// The kinds of interest.
+const (
+	SessionsRequired SessionInterest = iota // the reader gets KindGone if one was dropped
+	SessionsOptional                        // the reader gets those that are left, so that its cursor keeps up with the feed
+	SessionsOmitted                         // the reader gets only those from below level 17, which are among the other events
+)
 
 // ReadAfter returns a page of the events after a position. It returns the same errors as List.
 func (s *Service) ReadAfter(ctx context.Context, call api.Call, after directory.EventPosition, opts ReadOptions) (Page, error) {
@@ -226,13 +243,17 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 		return page, err
 	}
 	o, isOrganization := view.Organization(directory.OrganizationID(call.Organization))
-	if !(Cursor{after, opts.SessionGap}).isResumable(feed, func() bool { return isLogPosition(view, o, after) }) {
+	if !canResume(feed, after, opts.Sessions, func() bool { return isLogPosition(view, o, after) }) {
 		return page, directory.Errorf(directory.KindGone, "after",
 			"the cursor is no longer valid because the events that follow it have expired or the region was restored from a backup. Fetch a snapshot and resume from the snapshot's last event ID")
 	}
 	page.Next, page.View = after, view
 	merged := eventMerger{after: after, size: opts.Size + 1}
-	merged.add(rowsToEvents(view, call.Attributes, feed.After(after), after))
+	rows := feed.After
+	if opts.Sessions == SessionsOmitted {
+		rows = feed.ChangesAfter
+	}
+	merged.add(rowsToEvents(view, call.Attributes, rows(after), after))
 	if opts.Logs && isOrganization {
 		merged.addLogs(o, state.RowsFrom(after.Seq))
 	} else if opts.Logs {

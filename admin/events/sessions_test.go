@@ -9,9 +9,11 @@ import (
 
 	"domicile/admin/admintest"
 	"domicile/admin/events"
+	"domicile/admin/move"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/packed"
 	"domicile/internal/api"
 )
 
@@ -131,28 +133,45 @@ func TestList_mergesEndsOfSessionsInOrder(t *testing.T) {
 func TestList_endsOfSessionsEvictNoOtherEvents(t *testing.T) {
 	l := newSessionLedger(t, acme)
 	l.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{EventMegabytes: 1}})
-	_, before := l.readAll(acme, api.EventQuery{})
+	l.signIn(acme, 51)
+	_, before := l.readAll(acme, api.EventQuery{}) // the end of a session
 	createUser(l.Ledger, "bob")
 	l.signIn(acme, 4000)
 	for _, organization := range []string{acme, ""} {
 		l.assertGone(organization, before)
-		all, next := l.readAll(organization, api.EventQuery{After: "oldest", Size: 2})
-		if countType(all, "user.created") != 2 || countType(all, "session.ended") != (1<<20)/292 || next != all[len(all)-1].ID {
-			t.Errorf("feed %q has %d new users and %d ends of sessions", organization, countType(all, "user.created"), countType(all, "session.ended"))
+		if all, _ := l.readAll(organization, api.EventQuery{After: "oldest"}); len(all) != (1<<20)/292 {
+			t.Errorf("feed %q has %d events after the gap", organization, len(all))
+		}
+		for after, want := range map[string]int{"oldest": 2, "": 2, before: 1} {
+			all, _ := l.readAll(organization, api.EventQuery{After: after, Size: 2, SkipSessions: true})
+			if countType(all, "user.created") != want || countType(all, "session.ended") > 0 {
+				t.Errorf("without sessions, feed %q after %q has %+v", organization, after, all)
+			}
 		}
 	}
-	position, _ := events.ParseCursor(before)
-	page, err := l.ReadAfter(t.Context(), api.Call{Organization: acme}, position, events.ReadOptions{Size: 1, SessionGap: events.IgnoreSessions})
-	if err != nil || page.Events[0].Type != "user.created" {
-		t.Errorf("a reader that ignores sessions got %+v, %v", page.Events, err)
+	_, err := l.ReadAfter(t.Context(), api.Call{Organization: acme}, move.StaleCursor, events.ReadOptions{Size: 1, Sessions: events.SessionsOptional})
+	if directory.KindOf(err) != directory.KindGone {
+		t.Errorf("the cursor of a restored webhook returns %v", err)
 	}
-	// A reader that began with the oldest event must still be told of later losses.
-	first, err := l.List(t.Context(), api.Call{Organization: acme}, api.EventQuery{After: "oldest", Size: 1})
-	if err != nil {
-		t.Fatal(err)
+}
+
+func TestList_tellsOrganizationsWithSameHashApart(t *testing.T) {
+	seen := make(map[uint32]directory.OrganizationID)
+	var first, second directory.OrganizationID
+	for i := 0; first == ""; i++ {
+		second = directory.OrganizationID(fmt.Sprint("org-", i))
+		hash := uint32(packed.TextKey(string(second)))
+		first, seen[hash] = seen[hash], second
 	}
-	l.signIn(acme, 1)
-	l.assertGone(acme, first.Next)
+	l := newSessionLedger(t, first, second)
+	l.signIn(first, 2)
+	l.signIn(second, 3)
+	l.advanceAndSweep(2 * time.Minute)
+	all, _ := l.readAll("", api.EventQuery{Logs: true})
+	if ids := eventIDs(all); countType(all, "session.ended") != 5 || countType(all, "sign-in.succeeded") != 5 ||
+		len(slices.Compact(ids)) != len(all) {
+		t.Errorf("the feed has %+v", all)
+	}
 }
 
 func TestList_idleReaderKeepsItsCursorWhenEventsExpire(t *testing.T) {
@@ -173,6 +192,13 @@ func TestList_idleReaderKeepsItsCursorWhenEventsExpire(t *testing.T) {
 		}
 	}
 	l.assertGone("", behind)
+	createUser(l.Ledger, "bob")
+	_, last := l.readAll("", api.EventQuery{After: cursors[""]})
+	l.advanceAndSweep(40 * 24 * time.Hour)
+	l.MustApply(acme, &command.DeleteOrganization{})
+	if all, _ := l.readAll("", api.EventQuery{After: last}); len(all) != 1 {
+		t.Errorf("after the deletion, the reader got %+v", all)
+	}
 }
 
 func TestList_resumesAfterEndOfSessionOfDeletedOrganization(t *testing.T) {

@@ -344,11 +344,10 @@ func newFeedCall(w *directory.Webhook) api.Call {
 	return api.Call{Caller: api.Caller{Attributes: w.Attributes}, Organization: string(w.Organization)}
 }
 
-// newReadOptions returns how a webhook reads the feed. It does not need a snapshot for ends of sessions that it would not have been sent.
 func newReadOptions(w *directory.Webhook, size int) events.ReadOptions {
 	options := events.ReadOptions{Size: size, Logs: w.SubscribesToLogs()}
 	if !w.SubscribesTo(directory.SessionEnded.String()) {
-		options.SessionGap = events.IgnoreSessions
+		options.Sessions = events.SessionsOptional
 	}
 	return options
 }

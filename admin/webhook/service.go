@@ -274,13 +274,15 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 			return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")
 		}
 		scope := api.Call{Organization: call.Organization}
-		cursor, err := s.Events.ResolveCursor(ctx, scope, cmp.Or(in.After, events.FormatCursor(w.Cursor)))
+		options := newReadOptions(w, 1)
+		from, err := s.Events.ResolveCursor(ctx, scope, cmp.Or(in.After, events.FormatCursor(w.Cursor)), options.Sessions)
 		if err != nil {
 			return nil, err
 		}
-		from, options := cursor.Position, newReadOptions(w, 1)
-		if options.SessionGap.Before(cursor.SessionGap) {
-			options.SessionGap = cursor.SessionGap // A webhook stores no gap, so its sender then reports it with snapshot.needed.
+		if in.After == events.CursorOldest && options.Sessions == events.SessionsRequired {
+			if earlier, ok, err := s.findChangesBefore(ctx, scope, from); ok || err != nil {
+				return &earlier, err
+			}
 		}
 		page, err := s.Events.ReadAfter(ctx, scope, from, options)
 		if err == nil && in.Skip && len(page.Events) > 0 {
@@ -288,6 +290,18 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 		}
 		return &from, err
 	})
+}
+
+// findChangesBefore returns the start of the feed if it has events before a position, from a time whose ends of sessions were
+// dropped. A webhook that is replayed from there gets snapshot.needed, instead of silently skipping those events.
+func (s *Service) findChangesBefore(
+	ctx context.Context, scope api.Call, position directory.EventPosition,
+) (start directory.EventPosition, ok bool, err error) {
+	if start, err = s.Events.ResolveCursor(ctx, scope, events.CursorOldest, events.SessionsOmitted); err != nil {
+		return start, false, err
+	}
+	page, err := s.Events.ReadAfter(ctx, scope, start, events.ReadOptions{Size: 1, Sessions: events.SessionsOmitted})
+	return start, len(page.Events) > 0 && page.Next.Before(position), err
 }
 
 // Delete removes a webhook. It fails with KindNotFound if the webhook does not exist.

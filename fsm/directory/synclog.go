@@ -2,7 +2,6 @@ package directory
 
 import (
 	"slices"
-	"strings"
 	"unicode/utf8"
 )
 
@@ -166,27 +165,6 @@ func truncateList(list []string, n int) []string {
 	list = slices.Clone(list)
 	for i := range list {
 		list[i] = Truncate(list[i], maxSyncName)
-	}
-	return list
-}
-
-// Clone returns a deep copy of the row. The strings are copied too, so that the original buffers can be garbage
-// collected.
-func (r SyncRow) Clone() SyncRow {
-	for _, text := range []*string{
-		&r.Actor, &r.Resource, (*string)(&r.ID), &r.Name, &r.Detail, &r.ScimType, &r.Request, &r.Client, &r.Operations,
-		&r.Document,
-	} {
-		*text = strings.Clone(*text)
-	}
-	r.Changes, r.Quirks, r.Ignored = cloneStrings(r.Changes), cloneStrings(r.Quirks), cloneStrings(r.Ignored)
-	return r
-}
-
-func cloneStrings(list []string) []string {
-	list = slices.Clone(list)
-	for i := range list {
-		list[i] = strings.Clone(list[i])
 	}
 	return list
 }

@@ -205,7 +205,7 @@ func (f *Fields) readValue() (textKind, string) {
 	}
 	kind := textKind(header >> kindShift & 3)
 	size := header>>sizeShift + uint64(minSizes[kind])
-	if size > uint64(len(*from)) {
+	if size > min(uint64(len(*from)), maxSizes[kind]) {
 		f.fail()
 		return kindPlain, ""
 	}

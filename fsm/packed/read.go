@@ -133,23 +133,17 @@ func (r *reader) advance() {
 	}
 }
 
-// mergeSlots yields the selected rows of several logs in order.
-func mergeSlots(logs []Log, q Query, isNewestFirst bool, yield func(*segment, slot) bool) {
-	var readers []reader
-	for i := range logs {
-		if last, ok := logs[i].Last(); ok && !last.Before(q.From) {
-			readers = append(readers, newReader(&logs[i], &q, isNewestFirst))
-		}
-	}
-	for {
+// merge yields the rows of several readers in order.
+func (f *Format[T]) merge(readers []reader, yield func(*T) bool) {
+	for fields := new(Fields); ; {
 		var next *reader
 		var row slot
 		for i := range readers {
-			if other, ok := readers[i].peek(); ok && (next == nil || other.Before(row.Position) != isNewestFirst) {
+			if other, ok := readers[i].peek(); ok && (next == nil || other.Before(row.Position) != next.isNewestFirst) {
 				next, row = &readers[i], other
 			}
 		}
-		if next == nil || !yield(next.segment, row) {
+		if next == nil || !yield(f.decode(fields, next.segment, row, new(T))) {
 			return
 		}
 		next.advance()
@@ -165,21 +159,34 @@ func (f *Format[T]) NewestFirst(q Query, logs ...Log) iter.Seq[*T] { return f.Re
 // Read is OldestFirst or NewestFirst.
 func (f *Format[T]) Read(q Query, isNewestFirst bool, logs ...Log) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		fields := new(Fields)
-		mergeSlots(logs, q, isNewestFirst, func(s *segment, at slot) bool { return yield(f.decode(fields, s, at, new(T))) })
+		var readers []reader
+		for i := range logs {
+			if last, ok := logs[i].Last(); ok && !last.Before(q.From) {
+				readers = append(readers, newReader(&logs[i], &q, isNewestFirst))
+			}
+		}
+		if readers != nil {
+			f.merge(readers, yield)
+		}
 	}
 }
 
-// LocalRows iterates over the local rows of several logs, oldest first. They must precede all other rows of these logs.
+// LocalRows iterates over the local rows of several logs, oldest first.
 func (f *Format[T]) LocalRows(logs ...Log) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		if !slices.ContainsFunc(logs, func(l Log) bool { return l.rows > 0 && l.firstSegment().isLocal }) {
-			return
+		var readers []reader
+		for i := range logs {
+			if l := &logs[i]; l.rows > 0 && l.firstSegment().isLocal {
+				q := new(Query)
+				if end := l.search(func(s *segment) bool { return !s.isLocal }); end != nil {
+					q.Before = end.first
+				}
+				readers = append(readers, newReader(l, q, false))
+			}
 		}
-		fields := new(Fields)
-		mergeSlots(logs, Query{}, false, func(s *segment, at slot) bool {
-			return s.isLocal && yield(f.decode(fields, s, at, new(T)))
-		})
+		if readers != nil {
+			f.merge(readers, yield)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package packed
 
 import (
 	"encoding/binary"
+	"math"
 	"strconv"
 	"strings"
 )
@@ -18,6 +19,9 @@ const (
 
 // minSizes holds the smallest size of each kind. A header has only the excess, so it usually fits in one byte.
 var minSizes = [...]int{kindPlain: 0, kindHex: 4, kindUUID: 16, kindAddress: 4}
+
+// maxSizes keeps a malformed segment from expanding one large value for each of many references.
+var maxSizes = [...]uint64{kindPlain: math.MaxUint64, kindHex: maxHexLength / 2, kindUUID: 16 + maxUUIDPrefix, kindAddress: maxIPv6Length + 2}
 
 const (
 	uuidLength    = 36

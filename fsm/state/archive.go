@@ -52,6 +52,11 @@ func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*A
 	if !ok || id == "" || l.state.OrganizationCount() != 1 || l.state.seq > maxArchiveSeq || l.state.level < wire.Level7 {
 		return nil, fmt.Errorf("%w: not an archive of organization %s", wire.ErrMalformed, id)
 	}
+	for _, kind := range historyLogs {
+		if last, _ := kind.of(o).Last(); last.Seq > l.state.seq { // The next row could not be appended.
+			return nil, fmt.Errorf("%w: the %s is ahead of the archive's seq", wire.ErrMalformed, kind.name)
+		}
+	}
 	return &ArrivingOrganization{o, l.state}, nil
 }
 

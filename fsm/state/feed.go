@@ -144,6 +144,9 @@ func (s *State) dropEvent(o *Organization, row *directory.EventRow) {
 // replaceEventsWithPlaceholders replaces the events of a deleted organization with one empty row per command. A
 // consumer can then resume even if its cursor points to one of those events.
 func (s *State) replaceEventsWithPlaceholders(o *Organization) {
+	if dropped := o.feed.droppedUpTo; s.level >= wire.Level17 && s.at >= dropped.At+s.feedLimits(o).Age {
+		s.eventsSwept = laterOf(s.eventsSwept, dropped) // A reader of an idle region may still be at the last expired event.
+	}
 	last := uint64(0)
 	for row := range o.events.rows.All() {
 		tree.Delete(&s.events.rows, row)
@@ -164,7 +167,7 @@ func (s *State) sweepDeletedOrganizationEvents() {
 		tree.Delete(&s.events.rows, oldest)
 		if s.level >= wire.Level10 && oldest.Organization != "" {
 			// Only real events count as swept. Placeholders have no organization and are skipped.
-			s.eventsSwept = oldest.EventPosition
+			s.eventsSwept = laterOf(s.eventsSwept, oldest.EventPosition)
 		}
 	}
 }

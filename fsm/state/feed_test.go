@@ -36,3 +36,29 @@ func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 		t.Errorf("got %d events, dropped up to %+v", count, dropped)
 	}
 }
+
+func TestRegionSessionEvents_stayWithinLimit(t *testing.T) {
+	s := New(testIdentity)
+	s.level = wire.Level17
+	s.PutSettings(&directory.Settings{SettingsFields: directory.SettingsFields{EventMegabytes: 1}})
+	var ends []directory.EventPosition
+	for i := range directory.MaxFullFeeds + 2 {
+		id := directory.OrganizationID(fmt.Sprint(i))
+		s.PutOrganization(&directory.Organization{ID: id})
+		o, _ := s.WritableOrganization(id)
+		rows, seq := make([]*directory.EventRow, s.feedLimits(o).Sessions), s.NextSeq()
+		for n := range rows {
+			rows[n] = &directory.EventRow{EventPosition: directory.EventPosition{Seq: seq, Ordinal: uint32(n)}, Kind: directory.SessionEnded}
+		}
+		ends = append(ends, rows[len(rows)-1].EventPosition)
+		s.AddEvents(o, rows)
+	}
+	s.BeginEntry(1)
+	view := s.Publish()
+	second, _ := view.Organization("1")
+	third, _ := view.Organization("2")
+	if view.Feed().SessionsDroppedUpTo != ends[1] || second.Feed().SessionsDroppedUpTo != ends[1] || second.feed.sessions.Len() > 0 ||
+		third.Feed().SessionsDroppedUpTo.Seq != 0 {
+		t.Errorf("the region dropped the events up to %+v, want %+v", view.Feed().SessionsDroppedUpTo, ends[1])
+	}
+}

@@ -117,7 +117,7 @@ func newSegmentPart(frame byte, logs []logKind, onErase func(*erasure), rules li
 			}
 		},
 		read: func(l *loader, r *wire.Reader) error {
-			i, err := l.readLogNumber(r, len(logs))
+			i, err := readLogNumber(r, len(logs))
 			if err != nil {
 				return err
 			}
@@ -138,7 +138,7 @@ func newRegionSegmentPart(frame byte, format anyFormat, of func(*tables) []packe
 		},
 		read: func(l *loader, r *wire.Reader) error {
 			logs := of(&l.state.tables)
-			i, err := l.readLogNumber(r, len(logs))
+			i, err := readLogNumber(r, len(logs))
 			if err != nil {
 				return err
 			}
@@ -149,10 +149,10 @@ func newRegionSegmentPart(frame byte, format anyFormat, of func(*tables) []packe
 }
 
 // readLogNumber reads which of several logs a segment belongs to.
-func (l *loader) readLogNumber(r *wire.Reader, logs int) (int, error) {
+func readLogNumber(r *wire.Reader, logs int) (int, error) {
 	number := r.Uint()
-	if number >= uint64(logs) || l.state.isLogLocal() {
-		return 0, fmt.Errorf("%w: unexpected segment of log %d", wire.ErrMalformed, number)
+	if number >= uint64(logs) {
+		return 0, fmt.Errorf("%w: segment of unknown log %d", wire.ErrMalformed, number)
 	}
 	return int(number), nil
 }

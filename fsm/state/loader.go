@@ -88,7 +88,7 @@ type loader struct {
 	users       []*directory.User
 	memberships []memberGroup
 	frames      uint64
-	dataBytes int // size of an archive's frames so far, without history
+	dataBytes   int                                // size of an archive's frames so far, without history
 	match       func(*directory.Organization) bool // selects the organizations to load; if nil, all are loaded
 	skipping    bool                               // whether the current organization is being skipped
 	archive     bool                               // whether the input is an archive, which may come from any cluster
@@ -118,6 +118,9 @@ var frameTable = func() (table [numFrameTags]struct {
 var isCopiedByReader = [256]bool{frameUser: true, frameSyncRow: true, frameSignIn: true, frameAuditRow: true}
 
 func (l *loader) readFrame(tag byte, body []byte) (done bool, err error) {
+	if frameLogSegment <= tag && tag <= frameCurrentUserEvent && l.state.level < wire.Level17 { // An older node would reject it.
+		return false, fmt.Errorf("%w: frame %d requires level 17", wire.ErrMalformed, tag)
+	}
 	if l.shouldSkip(tag) {
 		return false, nil
 	}

@@ -18,25 +18,32 @@ var (
 // nameKey returns the key of a name or an ID.
 func nameKey(name string) LogKey { return packed.TextKey(directory.SearchKey(name)) }
 
+// actorKey is the key of whoever made a change. It differs from nameKey, because an erasure need not read an administrator's changes.
+func actorKey(name string) LogKey { return nameKey(name) + 1 }
+
 // appendNameKeys appends the keys that let NameKeys find a row by a name in it.
-func appendNameKeys(keys []LogKey, name string) []LogKey {
+func appendNameKeys(keys []LogKey, name string) []LogKey { return appendKeys(keys, name, nameKey) }
+
+func appendKeys(keys []LogKey, name string, keyOf func(string) LogKey) []LogKey {
 	if name == "" {
 		return keys
 	}
 	if !directory.IsASCII(name) || strings.Contains(name, `\`) {
 		keys = append(keys, unusualNameKey)
 	}
-	return append(keys, nameKey(name), AnyNameKey)
+	return append(keys, keyOf(name), AnyNameKey)
 }
 
 // NameKeys returns the keys of the rows with a name or an ID that has the given case-folded form.
-func NameKeys(folded string) []LogKey { return []LogKey{nameKey(folded), unusualNameKey} }
+func NameKeys(folded string) []LogKey {
+	return []LogKey{nameKey(folded), actorKey(folded), unusualNameKey}
+}
 
 // UserKeys returns the keys of the rows that refer to a user by ID.
 func UserKeys(user *directory.User) []LogKey {
-	return []LogKey{packed.NumberKey(uint64(user.Number)), nameKey(string(user.ID))}
+	return []LogKey{packed.NumberKey(uint64(user.Number)), nameKey(string(user.ID)), actorKey(string(user.ID))}
 }
 
-// TextKeys returns the keys of the rows with exactly this name, ID, reference code or audit event. A group of events, such as
+// TextKeys returns the keys of the rows with exactly this name, ID, connection, reference code or audit event. A group of events, such as
 // "connection", has a key too.
 func TextKeys(text string) []LogKey { return []LogKey{nameKey(text)} }

@@ -32,8 +32,7 @@ type tables struct {
 	founded  directory.Time      // see BootstrappedAt
 	checksum Checksum
 
-	// eventsSwept is the position of the last event that sweepDeletedOrganizationEvents removed. Such events belong to
-	// deleted or moved organizations.
+	// eventsSwept is the position of the last event that expired and belongs to a deleted or moved organization.
 	eventsSwept         directory.EventPosition
 	sessionsDroppedUpTo directory.EventPosition // see Feed
 	indexes             [numRegionIndexes]packed.Log
