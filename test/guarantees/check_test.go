@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"time"
+
+	"domicile/fsm/state/statetest"
 )
 
 // Names of the guarantees, as used in ARCHITECTURE.md.
