@@ -19,13 +19,19 @@ func (p *planner) isAfterBackup(seq uint64, at directory.Time) bool {
 	return seq > p.then.region.Seq() || at > p.then.region.Timestamp()
 }
 
-func (p *planner) auditRowsSinceBackup() iter.Seq[*directory.AuditRow] {
+// auditRowsSinceBackup iterates over the audit rows that are newer than the backup. If subjects or events are given, it skips most
+// other rows.
+func (p *planner) auditRowsSinceBackup(subjectsAndEvents ...string) iter.Seq[*directory.AuditRow] {
 	from := p.then.region.Seq() + 1
 	for row := range p.now.FindOldestAuditRows(state.LogQuery{Since: p.then.region.Timestamp() + 1}) {
 		from = min(from, row.Seq)
 		break
 	}
-	return collections.Filter(p.now.AuditRowsFrom(from), func(row *directory.AuditRow) bool { return p.isAfterBackup(row.Seq, row.At) })
+	q := state.RowsFrom(from)
+	for _, text := range subjectsAndEvents {
+		q.Keys = append(q.Keys, state.TextKeys(text)...)
+	}
+	return collections.Filter(p.now.FindOldestAuditRows(q), func(row *directory.AuditRow) bool { return p.isAfterBackup(row.Seq, row.At) })
 }
 
 // mayHaveEvicted reports whether the audit log may have evicted rows of one chain that are newer than the backup.
@@ -44,7 +50,7 @@ func (p *planner) isAuditCompleteSinceBackup() bool {
 // hasAuditGap reports whether the organization may have been restored without a copy since the backup, which loses a part of its
 // history. If the row that says so may have been evicted, any deletion or move counts.
 func (p *planner) hasAuditGap() bool {
-	for row := range p.auditRowsSinceBackup() {
+	for row := range p.auditRowsSinceBackup("organization") {
 		if slices.Contains(row.Changes, directory.AuditGap) {
 			return true
 		}
@@ -63,7 +69,7 @@ func isOlderThanErasures(then orgView, now *state.View) bool {
 // unless the log proves that the resource did not change between the backup and the deletion, because any change might
 // have replaced its secret.
 func (p *planner) findDeletionIfUnchanged(kind, id string) (deletion *directory.AuditRow, ok bool) {
-	for row := range p.auditRowsSinceBackup() {
+	for row := range p.auditRowsSinceBackup(id, "request") {
 		switch {
 		case row.Subject == id && row.Event == kind+".changed":
 			return nil, false

@@ -91,7 +91,7 @@ func wasIDTaken(id directory.ConnectionID, facts []*directory.ConnectionFact) bo
 // possible if the audit log is incomplete, or shows more deletions than the backup and the facts explain.
 func (p *planner) mayHaveHadUnrecordedSuccessor(old *directory.Connection, facts []*directory.ConnectionFact) bool {
 	deletions := 0
-	for row := range p.auditRowsSinceBackup() {
+	for row := range p.auditRowsSinceBackup("connection.deleted") {
 		if row.Event != "connection.deleted" {
 			continue
 		}
