@@ -4,7 +4,7 @@ import "time"
 
 // AuditOperations are the operations on audit logs.
 type AuditOperations struct {
-	ListAudit       Operation[AuditQuery, Audit]    `call:"GET /organizations/:id/audit" may:"owner logs:read" doc:"List an organization's audit log entries, newest first" is:"refuses=404" more:"The log keeps the last 10,000 changes to users and the last 10,000 other changes. A user's personal data is removed when the user is erased."`
+	ListAudit       Operation[AuditQuery, Audit]    `call:"GET /organizations/:id/audit" may:"owner logs:read" doc:"List an organization's audit log entries, newest first" is:"refuses=404" more:"The log always keeps the last 10,000 changes to users and the last 10,000 other changes. It keeps older entries for up to a year, as the region's audit_days setting allows: up to 100 of each kind for each user and group. A user's personal data is removed when the user is erased."`
 	SaveAudit       Operation[AuditQuery, Download] `call:"GET /organizations/:id/audit.csv" may:"owner logs:read" doc:"Download an organization's audit log as CSV" is:"media=text/csv"`
 	ListRegionAudit Operation[AuditQuery, Audit]    `call:"GET /audit" may:"operator logs:read" doc:"List the region's audit log entries, newest first" more:"The log covers settings, nodes, keys, applications, roles, webhooks, backups, and the creation and deletion of organizations. Entries are kept for one year."`
 	SaveRegionAudit Operation[AuditQuery, Download] `call:"GET /audit.csv" may:"operator logs:read" doc:"Download the region's audit log as CSV" is:"media=text/csv"`
