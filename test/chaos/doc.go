@@ -35,6 +35,8 @@
 //   - Until the last node has been upgraded, any node can be rolled back and new features are unavailable.
 //   - Users stay signed in. After every step, every node reports the same roles and teams to applications as the old
 //     release would, even though the groups keep changing.
+//   - From v0.19 on, old and new nodes have the same digest while full logs evict rows and users are erased. So does a node that
+//     joins from a snapshot after the upgrade. The old release's audit exports still verify (fulllogs.go).
 //   - After the upgrade, an older release of the same level still runs, and a release of a lower level rejects the
 //     data.
 //

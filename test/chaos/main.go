@@ -29,6 +29,7 @@ type settings struct {
 	dir     string
 	upgrade bool
 	from    string
+	old     string
 }
 
 func main() {
@@ -63,7 +64,11 @@ func parseFlags() (settings, error) {
 		"directory for the nodes' files, which is not deleted; defaults to a temporary directory that is deleted unless the run fails")
 	flag.BoolVar(&s.upgrade, "upgrade", false, "instead of injecting faults, upgrade a region from every release to the binary")
 	flag.StringVar(&s.from, "from", "", "with -upgrade, upgrade only from this release")
+	flag.StringVar(&s.old, "from-binary", "", "with -from, use this binary of the release instead of building it")
 	flag.Parse()
+	if s.old != "" && s.from == "" {
+		return s, errors.New("-from-binary requires -from")
+	}
 	var err error
 	if s.only, err = regexp.Compile(only); err != nil {
 		return s, fmt.Errorf("-run: %w", err)

@@ -5,19 +5,27 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"domicile/cmd/domicile/node/config"
 	"domicile/fsm/command"
 	build "domicile/internal/release"
 	"domicile/test/region"
 )
 
 // release is an entry in the RELEASES file.
-type release struct{ version, commit string }
+type release struct {
+	version, commit string
+	hasFullLogs     bool // whether the upgrade is tested with full logs
+}
+
+// firstWithFullLogs is the oldest release that is upgraded with full logs, which take long to write.
+const firstWithFullLogs = "v0.19"
 
 func readReleases() ([]release, error) {
 	text, err := os.ReadFile("RELEASES")
@@ -25,9 +33,11 @@ func readReleases() ([]release, error) {
 		return nil, err
 	}
 	var list []release
+	hasFullLogs := false
 	for line := range strings.Lines(string(text)) {
 		if fields := strings.Fields(line); len(fields) > 1 && fields[0] != "#" {
-			list = append(list, release{fields[0], fields[1]})
+			hasFullLogs = hasFullLogs || fields[0] == firstWithFullLogs
+			list = append(list, release{fields[0], fields[1], hasFullLogs})
 		}
 	}
 	if len(list) == 0 {
@@ -84,6 +94,7 @@ const (
 	always       stepCondition = iota
 	ifLowerLevel               // the old release has a lower level than the current one
 	ifSameLevel                // the old release has the same level as the current one
+	ifFullLogs                 // the old release is firstWithFullLogs or later
 )
 
 // These constants set the number of clients during an upgrade, and the pause between writes.
@@ -96,7 +107,10 @@ const (
 // check only that the responses are correct, because the regular chaos test already covers latency.
 func runUpgradeTest(ctx context.Context, s settings, from release, dir string) error {
 	fmt.Printf("%s → current\n", from.version)
-	old, err := buildRelease(ctx, from, dir)
+	old, err := filepath.Abs(s.old)
+	if s.old == "" {
+		old, err = buildRelease(ctx, from, dir)
+	}
 	if err != nil {
 		return err
 	}
@@ -105,8 +119,14 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 		return err
 	}
 	defer users.close()
+	configure := func(node int, c *config.Config) {
+		users.applyNodeConfig(node, c)
+		if from.hasFullLogs {
+			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")} // see forwardingProxy
+		}
+	}
 	r, err := region.Start(ctx, region.Options{
-		Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.applyNodeConfig, Launcher: gomaxprocsCommandPrefix,
+		Binary: old, Dir: filepath.Join(dir, "region"), Configure: configure, Launcher: gomaxprocsCommandPrefix,
 	})
 	if err != nil {
 		return err
@@ -119,6 +139,11 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	if err := users.setUp(ctx, r, organization); err != nil {
 		return err
 	}
+	logs, err := newFullLogs(r, users.login, dir)
+	if err != nil {
+		return err
+	}
+	defer logs.idp.Close()
 	clients, err := newTestCluster(r, dir)
 	if err != nil {
 		return err
@@ -147,9 +172,9 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	if from.version == build.Version() {
 		witnesses = 1 // A node that restarts with the same release forgets the last comparison, and may wait a day for the next.
 	}
-	for _, step := range upgradeSteps(clients, users, leader, old, s.binary, before.Level, witnesses) {
+	for _, step := range upgradeSteps(clients, users, logs, leader, old, s.binary, before.Level, witnesses) {
 		if older := before.Level < command.MaxLevel; step.condition == ifLowerLevel && !older ||
-			step.condition == ifSameLevel && older {
+			step.condition == ifSameLevel && older || step.condition == ifFullLogs && !from.hasFullLogs {
 			continue
 		}
 		began := time.Now()
@@ -175,7 +200,7 @@ func gomaxprocsCommandPrefix(node int) []string {
 
 // upgradeSteps returns the steps of the upgrade test in order. The leader is upgraded last.
 func upgradeSteps(
-	clients *testCluster, users *signInFixture, leader *testNode, old, current string, level uint64, witnesses int,
+	clients *testCluster, users *signInFixture, logs *fullLogs, leader *testNode, old, current string, level uint64, witnesses int,
 ) []upgradeStep {
 	r, followers := clients.region, clients.nodesExcept(leader)
 	restartWith := func(tn *testNode, binary string) func(context.Context) error {
@@ -191,6 +216,11 @@ func upgradeSteps(
 		clients.audit(ctx)
 		return ctx.Err()
 	}
+	eraseAndAudit := func(worker int) func(context.Context) error {
+		return func(ctx context.Context) error {
+			return errors.Join(logs.write(ctx), logs.eraseUsers(ctx, worker), logs.write(ctx), audit(ctx))
+		}
+	}
 	// expected status of endQuietMode during the upgrade; it requires level 6, and level 7 added no requests to test
 	earlyStatus := http.StatusNoContent
 	if level < command.Level6 {
@@ -198,7 +228,13 @@ func upgradeSteps(
 	}
 	return []upgradeStep{
 		{"clients are running", func(ctx context.Context) error { return sleep(ctx, 2*time.Second) }, always},
+		{"the logs of an organization are full", func(ctx context.Context) error {
+			clients.gate.Lock() // The clients would slow this down, and would grow the data that each audit reads.
+			defer clients.gate.Unlock()
+			return errors.Join(logs.fill(ctx), logs.exportAuditLogs(ctx, "old-"))
+		}, ifFullLogs},
 		{"the first follower is upgraded", restartWith(followers[0], current), always},
+		{"old and new nodes agree after evictions and an erasure", eraseAndAudit(0), ifFullLogs},
 		{"features of a newer level wait for that level", func(ctx context.Context) error {
 			return endQuietMode(ctx, r, followers[0].node, earlyStatus)
 		}, ifLowerLevel},
@@ -222,6 +258,13 @@ func upgradeSteps(
 			"the nodes compare their full state and find no difference",
 			func(ctx context.Context) error { return r.AwaitMatchingState(ctx, witnesses) }, always,
 		},
+		{"a node with an empty disk joins from a snapshot", func(ctx context.Context) error {
+			return errors.Join(logs.write(ctx), logs.rejoinFromSnapshot(ctx, clients, followers[1]), audit(ctx))
+		}, ifFullLogs},
+		{"upgraded and joined nodes agree after more rows and an erasure", eraseAndAudit(1), ifFullLogs},
+		{"the old release's audit exports verify, and new ones continue them", func(ctx context.Context) error {
+			return logs.verifyAuditLogs(ctx, old, current)
+		}, ifFullLogs},
 		{"the nodes agree and have every acknowledged write exactly once", audit, always},
 		{"the data survives a restart of all nodes", func(ctx context.Context) error {
 			err := killAllNodes(ctx, &trial{cluster: clients})

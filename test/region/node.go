@@ -55,6 +55,7 @@ type Status struct {
 	Term   uint64 `json:"term"`
 	Seq    uint64 `json:"seq"`
 	Level  uint64 `json:"level"`
+	Last   uint64 `json:"last"` // index of the last log entry
 
 	Divergence string    `json:"divergence"`
 	Compared   time.Time `json:"compared"`
