@@ -196,6 +196,7 @@ func TestGuarantees(t *testing.T) {
 	}
 	workers.Wait()
 	t.Logf("%d seeds from %d, %d checked requests", total.runs, first, total.requests)
+	t.Logf("%d times, unread events expired and the mirror got 410", total.succeeded["410 after idle expiry"])
 	t.Logf("%d sign-ins ended as the person's own user, and %d as a new user. Exceptions:\n%s",
 		total.succeeded["sign-in as the person's own user"], total.succeeded["sign-in as a new user"],
 		formatExceptions(total.exceptions))

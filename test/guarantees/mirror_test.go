@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 )
 
 // A mirror is an application that keeps a copy of a region's data by reading the event feed. It reads only
@@ -59,6 +60,49 @@ func (w *world) compareMirrors() {
 			w.fail(feed, "the mirror has an organization that the region lacks", "%v", copies)
 		}
 	}
+}
+
+// checkNoSilentGap checks that after some time has passed, each mirror can either read all events that were waiting for it, or is
+// told that it has missed some. Comparing the mirror's copy would not notice a lost event that a later one supersedes.
+func (w *world) checkNoSilentGap(passTime func()) {
+	waiting := map[*region][]string{}
+	for _, r := range w.regions {
+		waiting[r], _ = r.mirror.listUnreadEvents(w, r)
+	}
+	passTime()
+	for _, r := range w.regions {
+		left, isGone := r.mirror.listUnreadEvents(w, r)
+		if isGone {
+			if len(waiting[r]) > 0 {
+				w.succeeded["410 after idle expiry"]++
+			}
+			continue
+		}
+		for _, id := range waiting[r] {
+			if !slices.Contains(left, id) {
+				w.fail(feed, "an unread event expired without 410", "%s in %s", id, r.ID)
+			}
+		}
+	}
+}
+
+// listUnreadEvents returns the IDs of the events after the mirror's cursor. It reads as the operator, whose token never expires.
+func (m *mirror) listUnreadEvents(w *world, r *region) (ids []string, isGone bool) {
+	for cursor := m.cursor; cursor != ""; { // Without a cursor, a reader starts wherever the feed does.
+		page := w.send(r, operator, http.MethodGet, do.Region.ListEvents.Path+"?after="+url.QueryEscape(cursor), nil)
+		if page.status == http.StatusGone {
+			return nil, true
+		}
+		body := w.requireSuccess(page).decodeJSON()
+		for _, event := range body.getObjects("events") {
+			ids = append(ids, event.id())
+		}
+		if body.getString("next") == cursor {
+			break
+		}
+		cursor = body.getString("next")
+	}
+	return ids, false
 }
 
 // readPage reads and applies one page of events. If the cursor has expired, it applies a snapshot instead. It reports

@@ -110,8 +110,10 @@ var providerSteps = []stepKind{
 		days := pick(sc, 2, 2, 31)
 		sc.next.global = true
 		sc.withActor(operator).sendAndCheck("time", fmt.Sprint(days, " days pass"), nil, func() response {
-			sc.advanceClock(time.Duration(days) * 24 * time.Hour)
-			sc.removeExpiredRecords()
+			sc.checkNoSilentGap(func() {
+				sc.advanceClock(time.Duration(days) * 24 * time.Hour)
+				sc.removeExpiredRecords()
+			})
 			return response{status: http.StatusOK}
 		})
 	}},

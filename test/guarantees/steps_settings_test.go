@@ -150,7 +150,9 @@ func (sc *stepContext) changeRegionWideResources() {
 	admin(do.CreateRole.Spec, object{"id": "auditor", "name": "Auditor"})
 	admin(do.UpdateRole.Spec, object{"name": "Reviewer"}, "auditor")
 	admin(do.DeleteRole.Spec, nil, "auditor")
-	admin(do.PutSettings.Spec, object{"event_days": pick(sc, 1, 30)})
+	admin(do.PutSettings.Spec, object{
+		"event_days": pick(sc, 1, 30), "audit_days": pick(sc, -1, 0, 1), "sign_in_days": pick(sc, -1, 0, 1),
+	})
 	admin(do.CreateConsoleLink.Spec, nil)
 	sc.checkGuarantees(&action{operation: sc.operation, actor: operator})
 }
