@@ -3,7 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
-	"slices"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -46,17 +46,21 @@ func (s *Service) downloadAuditCSV(ctx context.Context, call api.Call, in api.Au
 
 // exportAuditLog returns an entire audit log as a signed, verifiable file.
 func (s *Service) exportAuditLog(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
-	_, search, err := s.queryAuditLog(ctx, call, new(api.AuditQuery), paging.Newest)
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Download{}, err
 	}
-	rows := slices.Collect(search.all)
-	slices.Reverse(rows)
-	file, err := auditfile.Encode(call.Organization, slices.Values(rows))
-	if err == nil {
-		file, err = s.deps.Operator.Sign(file)
+	rows := view.RegionAuditRowsFrom(0)
+	if call.Organization != "" {
+		o, err := ledger.FindOrganization(view, call)
+		if err != nil {
+			return api.Download{}, err
+		}
+		rows = o.AuditRowsFrom(0)
 	}
-	return api.NewFileDownload("audit.jsonl", file), err
+	return api.Download{Name: "audit.jsonl", Write: func(ctx context.Context, w io.WriteCloser) error {
+		return s.deps.Operator.WriteSigned(w, func(text io.Writer) error { return auditfile.Write(ctx, text, call.Organization, rows) })
+	}}, nil
 }
 
 // auditLog is the audit log of an organization, or of the region.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"io"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/wire"
@@ -40,9 +41,9 @@ func (n *Node) localReportPage(from int) ([]byte, error) {
 	return n.config.Describe(from)
 }
 
-// Sign signs the text with this node's certificate and returns the signed statement.
-func (n *Node) Sign(text []byte) ([]byte, error) {
-	return n.config.Credentials.SignStatement(text, n.config.Now())
+// WriteSigned writes a text to w, followed by a signature with this node's certificate.
+func (n *Node) WriteSigned(w io.Writer, writeText func(io.Writer) error) error {
+	return n.config.Credentials.WriteStatement(w, n.config.Now(), writeText)
 }
 
 // IsResealed reports whether this node's log and snapshots are encrypted only with the active key.

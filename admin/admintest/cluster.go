@@ -139,5 +139,7 @@ func (c *FakeCluster) Describe(context.Context, directory.Member, int) ([]byte, 
 	return []byte("{}"), nil
 }
 
-// Sign implements admin.Operator. The fake cluster has no certificate, so Sign returns its input unchanged.
-func (c *FakeCluster) Sign(text []byte) ([]byte, error) { return text, nil }
+// WriteSigned implements admin.Operator. The fake cluster has no certificate, so it writes only the text.
+func (c *FakeCluster) WriteSigned(w io.Writer, writeText func(io.Writer) error) error {
+	return writeText(w)
+}

@@ -1,11 +1,12 @@
 package auditfile
 
 import (
-	"bytes"
+	"bufio"
+	"cmp"
+	"context"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
-	"fmt"
+	"io"
 	"iter"
 	"strings"
 	"time"
@@ -42,15 +43,19 @@ type jsonRow struct {
 // salt.
 const erasedPrefix = "erased:"
 
-// Encode encodes an audit log as JSON lines. The rows must be ordered oldest first.
-func Encode(organization string, rows iter.Seq[*directory.AuditRow]) ([]byte, error) {
-	var file bytes.Buffer
-	lines := json.NewEncoder(&file)
-	err := lines.Encode(header{format, organization})
-	for row := range rows {
-		err = errors.Join(err, lines.Encode(toJSONRow(row)))
+// Write writes an audit log as JSON lines. The rows must be ordered oldest first. Write stops if ctx is done.
+func Write(ctx context.Context, to io.Writer, organization string, rows iter.Seq[*directory.AuditRow]) error {
+	w := bufio.NewWriterSize(to, 32<<10)
+	lines := json.NewEncoder(w)
+	if err := lines.Encode(header{format, organization}); err != nil {
+		return err
 	}
-	return file.Bytes(), err
+	for row := range rows {
+		if err := cmp.Or(ctx.Err(), lines.Encode(toJSONRow(row))); err != nil {
+			return err
+		}
+	}
+	return w.Flush()
 }
 
 func toJSONRow(row *directory.AuditRow) jsonRow {
@@ -107,64 +112,4 @@ func (l *jsonRow) toRow() *directory.AuditRow {
 		decodeHex(row.Values[i].Bytes[:], salt)
 	}
 	return row
-}
-
-// Log is an exported audit log whose hash chains have been verified.
-type Log struct {
-	Organization string `json:"organization"`
-	Rows         int    `json:"rows"`
-	Unchained    int    `json:"unchained"` // number of rows written before hash chains were introduced
-	Erased       int    `json:"erased"`    // number of erased values
-	Pruned       uint64 `json:"pruned"`    // number of rows that were pruned from the start of the chains
-
-	chains [directory.NumAuditChains][]*directory.AuditRow
-	rows   []*directory.AuditRow
-}
-
-// ErrNotAnExport is returned for a file that does not start with a supported export header.
-var ErrNotAnExport = errors.New("the file is not an audit log export, or was written by a newer release")
-
-// Verify parses an export and checks its hash chains. The error names the first line at which a row was changed,
-// removed, added or moved.
-func Verify(file []byte) (*Log, error) {
-	first, rest, _ := bytes.Cut(file, []byte("\n"))
-	var h header
-	if json.Unmarshal(first, &h) != nil || h.Format != format {
-		return nil, ErrNotAnExport
-	}
-	log := &Log{Organization: h.Organization}
-	for text := range bytes.Lines(rest) {
-		if err := log.verifyAndAddLine(text); err != nil {
-			return nil, fmt.Errorf("line %d %w", log.Rows+2, err)
-		}
-		log.Rows++
-	}
-	return log, nil
-}
-
-func (log *Log) verifyAndAddLine(text []byte) error {
-	var l jsonRow
-	if json.Unmarshal(text, &l) != nil {
-		return errors.New("is damaged")
-	}
-	row := l.toRow()
-	log.rows = append(log.rows, row)
-	switch chain := log.chains[row.Chain()]; {
-	case l.Number == 0 && log.Unchained == log.Rows:
-		log.Unchained++
-		return nil
-	case !row.IsLinked() || encodeHash(row.Hash()) != l.Hash:
-		return fmt.Errorf("was changed: row %s does not match its hash", rowID(row))
-	case len(chain) == 0:
-		log.Pruned += row.Number - 1
-	case row.Previous != chain[len(chain)-1].Hash():
-		return fmt.Errorf("breaks the hash chain: the row before %s is missing or was changed", rowID(row))
-	}
-	log.chains[row.Chain()] = append(log.chains[row.Chain()], row)
-	for _, value := range row.Values {
-		if value.Erased {
-			log.Erased++
-		}
-	}
-	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +21,12 @@ func (s *Service) downloadReport(ctx context.Context, call api.Call, none api.No
 	if err != nil {
 		return api.Download{}, err
 	}
-	signed, err := s.Nodes.Sign(formatReport(&report))
-	return api.NewFileDownload("residency-"+report.Region+".txt", signed), err
+	var signed bytes.Buffer
+	err = s.Nodes.WriteSigned(&signed, func(text io.Writer) error {
+		_, err := text.Write(formatReport(&report))
+		return err
+	})
+	return api.NewFileDownload("residency-"+report.Region+".txt", signed.Bytes()), err
 }
 
 // reportWriter builds a plain-text report from tables.

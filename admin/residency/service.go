@@ -3,6 +3,7 @@ package residency
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"slices"
 	"sync"
 	"time"
@@ -23,8 +24,8 @@ type Nodes interface {
 	// Describe returns a node's api.NodeReport as JSON. The report contains one page of the node's outbound
 	// destinations, starting at the given index. An empty page means that there are no more destinations.
 	Describe(ctx context.Context, member directory.Member, from int) ([]byte, error)
-	// Sign signs the text with this node's certificate. See seal.Statement.
-	Sign(text []byte) ([]byte, error)
+	// WriteSigned writes a text to w, followed by this node's signature. See seal.Statement.
+	WriteSigned(w io.Writer, writeText func(io.Writer) error) error
 }
 
 // Service creates residency reports and re-encrypts secrets. It is safe for concurrent use. Its errors are of type

@@ -1,7 +1,9 @@
 package seal
 
 import (
+	"bufio"
 	"bytes"
+	"cmp"
 	"crypto"
 	"crypto/rand"
 	"crypto/sha256"
@@ -9,11 +11,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash"
+	"io"
 	"time"
 )
 
 // ErrChanged is returned if a Statement's signature does not match its text.
 var ErrChanged = errors.New("the file was changed after it was signed")
+
+var errNoSignature = errors.New("no signature found at the end of the file; the file may have been truncated or edited")
 
 // signature is the last line of a signed Statement, encoded as JSON. Appending this line keeps the text and its
 // signature in one human-readable file.
@@ -26,8 +32,8 @@ type signature struct {
 // bytesToSign returns the input to the signature algorithm. The node's key is also used for TLS, so the input starts
 // with a prefix that never occurs in a TLS message. This prevents a signature made for one purpose from being accepted
 // for the other.
-func (s *signature) bytesToSign(text []byte) []byte {
-	return fmt.Appendf(nil, "domicile statement 1\n%s\n%x\n", s.At.Format(time.RFC3339Nano), sha256.Sum256(text))
+func (s *signature) bytesToSign(text hash.Hash) []byte {
+	return fmt.Appendf(nil, "domicile statement 1\n%s\n%x\n", s.At.Format(time.RFC3339Nano), text.Sum(nil))
 }
 
 var statementAlgorithms = map[x509.PublicKeyAlgorithm]struct {
@@ -38,58 +44,99 @@ var statementAlgorithms = map[x509.PublicKeyAlgorithm]struct {
 	x509.Ed25519: {x509.PureEd25519, 0},
 }
 
-// SignStatement signs text with the node's key and returns the text followed by a signature line. The text must end with a
-// newline.
-func (p *PeerCredentials) SignStatement(text []byte, now time.Time) ([]byte, error) {
-	pair := p.loadLatestFiles().pair
+// WriteStatement writes a text to w, followed by a line with its signature by the node's key. The text must end with a newline. If
+// writeText fails, no signature is written. The key is the one that is current at the start, so it was valid at the given time.
+func (p *PeerCredentials) WriteStatement(w io.Writer, now time.Time, writeText func(io.Writer) error) error {
+	pair, text := p.loadLatestFiles().pair, sha256.New()
+	if err := writeText(io.MultiWriter(w, text)); err != nil {
+		return err
+	}
 	s := signature{At: now.UTC().Truncate(time.Second), Certificate: pair.Leaf.Raw}
 	var err error
 	s.Signature, err = crypto.SignMessage(pair.PrivateKey.(crypto.Signer), rand.Reader, s.bytesToSign(text),
 		statementAlgorithms[pair.Leaf.PublicKeyAlgorithm].hash)
 	if err != nil {
-		return nil, fmt.Errorf("sign: %w", err)
+		return fmt.Errorf("sign: %w", err)
 	}
-	line, err := json.Marshal(s)
-	return append(append(text, line...), '\n'), err
+	return json.NewEncoder(w).Encode(s)
 }
 
-// Statement is text that a node has signed with its private key.
+// Statement says which node signed a text, and when.
 type Statement struct {
-	Text []byte
-	By   Identity
-	At   time.Time
+	By Identity
+	At time.Time
 }
 
-// VerifyStatement checks that a statement was signed by a node of the cluster. The node's certificate must have been valid at
-// the time of signing, and must not be revoked.
-func (a *Authorities) VerifyStatement(signed []byte) (Statement, error) {
-	text, last := splitStatement(signed)
+// maxStatementLine limits the memory of a StatementReader. It is far above the longest line that a node writes.
+const maxStatementLine = 16 << 20
+
+// StatementReader reads the text of a signed file, with line feeds as line endings and without the signature. The text cannot be
+// trusted until VerifyStatement has succeeded.
+type StatementReader struct {
+	lines *bufio.Scanner
+	hash  hash.Hash
+	held  []byte       // the last line that is not blank, which may be the signature, and the blank lines after it
+	text  bytes.Buffer // hashed, but not yet returned
+	err   error
+}
+
+// NewStatementReader returns a reader for a signed file.
+func NewStatementReader(signed io.Reader) *StatementReader {
+	r := &StatementReader{lines: bufio.NewScanner(signed), hash: sha256.New()}
+	r.lines.Buffer(make([]byte, 64<<10), maxStatementLine)
+	return r
+}
+
+// Read implements io.Reader.
+func (r *StatementReader) Read(p []byte) (int, error) {
+	for r.text.Len() == 0 {
+		if r.err != nil {
+			return 0, r.err
+		}
+		r.err = r.readLine()
+	}
+	return r.text.Read(p)
+}
+
+func (r *StatementReader) readLine() error {
+	if !r.lines.Scan() {
+		if errors.Is(r.lines.Err(), bufio.ErrTooLong) {
+			return errNoSignature
+		}
+		return cmp.Or(r.lines.Err(), io.EOF)
+	}
+	line := r.lines.Bytes()
+	if len(bytes.TrimRight(line, " \t")) > 0 {
+		r.hash.Write(r.held)
+		r.text.Write(r.held)
+		r.held = r.held[:0]
+	}
+	if r.held = append(append(r.held, line...), '\n'); len(r.held) > maxStatementLine {
+		return errNoSignature
+	}
+	return nil
+}
+
+// VerifyStatement reads the rest of a statement, and checks that it was signed by a node of the cluster. The node's certificate must
+// have been valid at the time of signing, and must not be revoked.
+func (a *Authorities) VerifyStatement(r *StatementReader) (Statement, error) {
+	if _, err := io.Copy(io.Discard, r); err != nil {
+		return Statement{}, err
+	}
 	var s signature
-	jsonErr := json.Unmarshal(last, &s)
+	jsonErr := json.Unmarshal(r.held, &s)
 	leaf, err := x509.ParseCertificate(s.Certificate)
 	if jsonErr != nil || err != nil {
-		return Statement{}, errors.New("no signature found at the end of the file; the file may have been truncated or edited")
+		return Statement{}, errNoSignature
 	}
 	// Check the signature before the certificate chain. That way, a modified file is reported as modified, no matter
 	// which CA file is used.
-	if leaf.CheckSignature(statementAlgorithms[leaf.PublicKeyAlgorithm].signature, s.bytesToSign(text), s.Signature) != nil {
+	if leaf.CheckSignature(statementAlgorithms[leaf.PublicKeyAlgorithm].signature, s.bytesToSign(r.hash), s.Signature) != nil {
 		return Statement{}, ErrChanged
 	}
 	node, err := a.verify(leaf, x509.ExtKeyUsageAny, s.At)
 	if err != nil {
 		return Statement{}, fmt.Errorf("the signer is not trusted: %w", err)
 	}
-	return Statement{text, node, s.At}, nil
-}
-
-// UnverifiedText returns the text of a statement without verifying it. Use it only to explain why Verify failed.
-func UnverifiedText(signed []byte) []byte {
-	text, _ := splitStatement(signed)
-	return text
-}
-
-func splitStatement(signed []byte) (text, signature []byte) {
-	signed = bytes.TrimRight(bytes.ReplaceAll(signed, []byte("\r\n"), []byte("\n")), " \t\n")
-	end := bytes.LastIndexByte(signed, '\n') + 1
-	return signed[:end], signed[end:]
+	return Statement{node, s.At}, nil
 }

@@ -74,20 +74,42 @@ func ReadFileOrStdin(path string, stdin io.Reader) ([]byte, error) {
 	return Read(path)
 }
 
-var errUTF16 = errors.New("contains invalid UTF-16; save the file as UTF-8")
+var (
+	errUTF16   = errors.New("contains invalid UTF-16; save the file as UTF-8")
+	errNotText = errors.New("is not a text file or uses an unsupported encoding; save the file as UTF-8")
+)
 
 // Decode removes the byte-order mark, and converts the text to UTF-8 if the mark indicates UTF-16. If the text has no
 // line feeds, its carriage returns are converted to line feeds. Other bytes are unchanged. Decode rejects NUL bytes,
 // because they indicate binary data, UTF-32, or UTF-16 without a byte-order mark.
 func Decode(raw []byte) ([]byte, error) {
-	if text, marked := bytes.CutPrefix(raw, []byte("\xEF\xBB\xBF")); marked {
-		raw = text
-	} else if text, marked := bytes.CutPrefix(raw, []byte("\xFF\xFE")); marked {
-		return decodeUTF16(text, binary.LittleEndian)
-	} else if text, marked := bytes.CutPrefix(raw, []byte("\xFE\xFF")); marked {
-		return decodeUTF16(text, binary.BigEndian)
+	text, err := toUTF8(cutByteOrderMark(raw))
+	if err == nil && bytes.IndexByte(text, '\n') < 0 { // some editors end lines with a carriage return alone
+		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
-	return normalizeText(raw)
+	return text, err
+}
+
+// cutByteOrderMark removes the byte-order mark, and returns the byte order if the mark indicates UTF-16.
+func cutByteOrderMark(raw []byte) ([]byte, binary.ByteOrder) {
+	if text, marked := bytes.CutPrefix(raw, []byte("\xFF\xFE")); marked {
+		return text, binary.LittleEndian
+	}
+	if text, marked := bytes.CutPrefix(raw, []byte("\xFE\xFF")); marked {
+		return text, binary.BigEndian
+	}
+	return bytes.TrimPrefix(raw, []byte("\xEF\xBB\xBF")), nil
+}
+
+// toUTF8 converts text from UTF-16, unless order is nil, and rejects NUL bytes.
+func toUTF8(text []byte, order binary.ByteOrder) (_ []byte, err error) {
+	if order != nil {
+		text, err = decodeUTF16(text, order)
+	}
+	if bytes.IndexByte(text, 0) >= 0 {
+		return nil, errNotText
+	}
+	return text, err
 }
 
 func decodeUTF16(raw []byte, order binary.ByteOrder) ([]byte, error) {
@@ -106,16 +128,6 @@ func decodeUTF16(raw []byte, order binary.ByteOrder) ([]byte, error) {
 			}
 		}
 		decoded = utf8.AppendRune(decoded, r)
-	}
-	return normalizeText(decoded)
-}
-
-func normalizeText(decoded []byte) ([]byte, error) {
-	if bytes.IndexByte(decoded, 0) >= 0 {
-		return nil, errors.New("is not a text file or uses an unsupported encoding; save the file as UTF-8")
-	}
-	if bytes.IndexByte(decoded, '\n') < 0 { // some editors end lines with a carriage return alone
-		decoded = bytes.ReplaceAll(decoded, []byte("\r"), []byte("\n"))
 	}
 	return decoded, nil
 }

@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/spf13/cobra"
 )
 
 // progressInterval is the time between progress messages.
@@ -36,6 +39,20 @@ func showProgress(w io.Writer, status func() string) (stop func()) {
 // showWaitingMessage is like showProgress, but for work whose progress cannot be measured.
 func showWaitingMessage(w io.Writer, subject any) (stop func()) {
 	return showProgress(w, func() string { return fmt.Sprint("waiting for ", subject) })
+}
+
+// byteCounter counts the bytes that are written to it. It is safe for concurrent use.
+type byteCounter struct{ size atomic.Int64 }
+
+// Write implements io.Writer.
+func (c *byteCounter) Write(p []byte) (int, error) {
+	c.size.Add(int64(len(p)))
+	return len(p), nil
+}
+
+// show is like showProgress, with the number of bytes as the status.
+func (c *byteCounter) show(cmd *cobra.Command, activity string) (stop func()) {
+	return showProgress(cmd.ErrOrStderr(), func() string { return activity + ": " + formatBytes(c.size.Load()) })
 }
 
 // progressWriter writes progress messages to a command's standard error. It is safe for concurrent use.

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"bytes"
+	"bufio"
 	"cmp"
 	"errors"
 	"fmt"
@@ -21,11 +21,19 @@ func newResidencyCommand() *cobra.Command {
 		"Write a signed report of the region's nodes, volumes, backups, keys, outbound destinations and administrators")
 	verify := newVerifyCommand("Verify the signature of a residency report (no running region required)",
 		func(cmd *cobra.Command, ca, file string) error {
-			s, err := readSignedFile(cmd, "--ca", ca, file)
+			var progress byteCounter
+			f, err := openSignedFile(cmd, "--ca", ca, file, &progress)
 			if err != nil {
 				return err
 			}
-			if !bytes.HasPrefix(s.Text, []byte(api.ResidencyTitle+"\n")) {
+			defer f.Close()
+			title, _ := f.text.Peek(len(api.ResidencyTitle) + 1) // verifySignature reports errors
+			isReport := string(title) == api.ResidencyTitle+"\n"
+			s, err := f.verifySignature()
+			if err != nil {
+				return err
+			}
+			if !isReport {
 				return fmt.Errorf("%s is not a residency report", file)
 			}
 			return t.PrintResult(cmd.OutOrStdout(), "%s", describeSignature(&s))
@@ -45,36 +53,79 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 	var after, afterCA string
 	cmd := newVerifyCommand("Verify that an audit log export is complete and unmodified (no running region required)",
 		func(cmd *cobra.Command, ca, file string) error {
-			s, log, err := readAuditLog(cmd, "--ca", ca, file)
+			s, result, err := verifyAuditExport(cmd, ca, file, cmp.Or(afterCA, ca), after)
 			if err != nil {
 				return err
 			}
-			if after != "" {
-				earlierStatement, earlier, err := readAuditLog(cmd, "--after-ca", cmp.Or(afterCA, ca), after)
-				if err != nil {
-					return err
-				}
-				if earlierStatement.At.After(s.At) {
-					return UsageErrorf("the file passed to --after must be the older of the two exports")
-				}
-				if err := log.VerifyContinuity(earlier, s.At); err != nil {
-					return fmt.Errorf("%s: %w", file, err)
+			cmd.PrintErrln(describeSignature(&s))
+			rows := [][]string{
+				{"log of", cmp.Or(result.Organization, "the region")},
+				{"rows", fmt.Sprint(result.Rows)},
+				{"of these older than the chain", fmt.Sprint(result.Unchained)},
+				{"rows pruned before them", fmt.Sprint(result.Pruned)},
+				{"values erased", fmt.Sprint(result.Erased)},
+			}
+			if pruned := result.PrunedSince; pruned != nil {
+				rows = append(rows, []string{"pruned since the earlier export", fmt.Sprint(pruned.Rows)},
+					[]string{"of these younger than a year", fmt.Sprint(pruned.Recent)})
+				if pruned.Recent > 0 && result.Organization != "" {
+					cmd.PrintErrln("Rows younger than a year were pruned. This is expected only if the log reached its size limit,\n" +
+						"the operator lowered audit_days, or the region ran v0.22 or earlier.")
 				}
 			}
-			cmd.PrintErrln(describeSignature(&s))
-			return t.print(cmd.OutOrStdout(), log, table{rows: [][]string{
-				{"log of", cmp.Or(log.Organization, "the region")},
-				{"rows", fmt.Sprint(log.Rows)},
-				{"of these older than the chain", fmt.Sprint(log.Unchained)},
-				{"rows pruned before them", fmt.Sprint(log.Pruned)},
-				{"values erased", fmt.Sprint(log.Erased)},
-			}})
+			return t.print(cmd.OutOrStdout(), result, table{rows: rows})
 		})
 	cmd.Flags().StringVar(&after, "after", "",
 		"also verify that the log has not been rewritten since the earlier export in `file`")
 	cmd.Flags().StringVar(&afterCA, "after-ca", "",
 		"CA `file` for the earlier export; needed if the CA has since been replaced or the organization has moved")
 	return cmd
+}
+
+// auditVerification is the output of "audit verify".
+type auditVerification struct {
+	auditfile.Log
+	PrunedSince *auditfile.Pruning `json:"pruned_since_earlier,omitempty"` // nil without --after
+}
+
+// verifyAuditExport verifies an export. Unless after is empty, it also compares the export with that earlier one.
+func verifyAuditExport(cmd *cobra.Command, ca, file, afterCA, after string) (s seal.Statement, result auditVerification, err error) {
+	if file == "-" && after == "-" {
+		return s, result, UsageErrorf("only one of the two exports can be read from standard input")
+	}
+	var progress byteCounter
+	defer progress.show(cmd, "verifying")()
+	later, err := openSignedFile(cmd, "--ca", ca, file, &progress)
+	if err != nil {
+		return s, result, err
+	}
+	defer later.Close()
+	if after == "" {
+		s, result.Log, err = later.verifyAuditLog()
+		return s, result, err
+	}
+	earlier, err := openSignedFile(cmd, "--after-ca", afterCA, after, &progress)
+	if err != nil {
+		return s, result, err
+	}
+	defer earlier.Close()
+	comparison := auditfile.Compare(later.log, earlier.log)
+	if s, result.Log, err = later.verifyAuditLog(); err != nil {
+		return s, result, err
+	}
+	earlierStatement, _, err := earlier.verifyAuditLog()
+	if err != nil {
+		return s, result, err
+	}
+	if earlierStatement.At.After(s.At) {
+		return s, result, UsageErrorf("the file passed to --after must be the older of the two exports")
+	}
+	pruned, err := comparison.VerifyContinuity(s.At)
+	if err != nil {
+		return s, result, fmt.Errorf("%s: %w", file, err)
+	}
+	result.PrunedSince = &pruned
+	return s, result, nil
 }
 
 // newDownloadCommand returns a command that writes the response of an operation to a file.
@@ -90,8 +141,12 @@ func newDownloadCommand(t *target, verb string, o api.Spec, short string) *cobra
 			return err
 		}
 		defer body.Close()
+		var progress byteCounter
+		if out != "-" { // Progress must not be mixed into the output.
+			defer progress.show(cmd, "downloading")()
+		}
 		_, err = writeOutput(cmd, out, func(w io.Writer) error {
-			_, err := io.Copy(w, body)
+			_, err := io.Copy(w, io.TeeReader(body, &progress))
 			return err
 		})
 		return err
@@ -99,9 +154,6 @@ func newDownloadCommand(t *target, verb string, o api.Spec, short string) *cobra
 	cmd.Flags().StringVar(&out, "out", "-", "output `file`, or - for standard output")
 	return cmd
 }
-
-// maxStatementSize is the maximum size of a signed file in bytes. It is larger than any audit log export.
-const maxStatementSize = 1 << 30
 
 // newVerifyCommand returns a command that verifies a signed file against a region's CA.
 func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string) error) *cobra.Command {
@@ -111,43 +163,52 @@ func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string
 	return cmd
 }
 
-// readSignedFile reads a file that a node has signed, and verifies it against the given CA file. Error messages refer
-// to the CA file by the flag name caFlag.
-func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statement, err error) {
+// signedFile is a file that a node has signed. It is read only once, so it may be a pipe.
+type signedFile struct {
+	io.Closer
+	name, ca, caFlag string
+	authorities      *seal.Authorities
+	statement        *seal.StatementReader
+	text             *bufio.Reader     // reads from statement
+	log              *auditfile.Reader // reads from text
+}
+
+// openSignedFile opens a file for verification against the given CA file. Error messages refer to the CA file by the flag name caFlag.
+func openSignedFile(cmd *cobra.Command, caFlag, ca, name string, progress *byteCounter) (*signedFile, error) {
 	authorities, err := seal.LoadAuthorities(ca)
 	if err != nil {
-		return s, fmt.Errorf("read the CA certificate: %w", err)
+		return nil, fmt.Errorf("read the CA certificate: %w", err)
 	}
-	f, err := openFileOrStdin(file, cmd.InOrStdin())
+	in, err := openFileOrStdin(name, cmd.InOrStdin())
 	if err != nil {
-		return s, err
+		return nil, err
 	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxStatementSize))
-	if err == nil {
-		data, err = textfile.Decode(data)
-	}
-	if err == nil {
-		s, err = authorities.VerifyStatement(data)
-	}
+	statement := seal.NewStatementReader(textfile.NewDecoder(io.TeeReader(in, progress)))
+	text := bufio.NewReader(statement)
+	return &signedFile{in, name, ca, caFlag, authorities, statement, text, auditfile.NewReader(text)}, nil
+}
+
+// verifySignature reads the rest of the file, and checks its signature.
+func (f *signedFile) verifySignature() (seal.Statement, error) {
+	_, chainErr := f.log.Verify()
+	s, err := f.authorities.VerifyStatement(f.statement)
 	switch {
 	case err == nil:
 		return s, nil
 	case errors.Is(err, seal.ErrChanged):
-		return s, fmt.Errorf("%s: %w%s. Use the original file, or create a new one", file, err,
-			describeFirstChange(seal.UnverifiedText(data)))
+		return s, fmt.Errorf("%s: %w%s. Use the original file, or create a new one", f.name, err, describeFirstChange(chainErr))
 	case errors.Is(err, seal.ErrUnknownAuthority):
-		return s, fmt.Errorf("%s was signed with a certificate from a CA that is not in %s. If the CA has since been replaced, pass the old ca.pem with %s", file, ca, caFlag)
+		return s, fmt.Errorf("%s was signed with a certificate from a CA that is not in %s. If the CA has since been replaced, pass the old ca.pem with %s", f.name, f.ca, f.caFlag)
 	case errors.Is(err, seal.ErrRevoked):
-		return s, fmt.Errorf("%s: %w. If you received the file before the certificate was revoked, use %s to specify the ca.pem that was current at the time", file, err, caFlag)
+		return s, fmt.Errorf("%s: %w. If you received the file before the certificate was revoked, use %s to specify the ca.pem that was current at the time", f.name, err, f.caFlag)
 	}
-	return s, fmt.Errorf("%s: %w", file, err)
+	return s, fmt.Errorf("%s: %w", f.name, err)
 }
 
-// describeFirstChange uses the hash chains of an audit log export to find the first modified row, and returns a
-// description to append to an error message. It returns "" if the data is not an audit log export.
-func describeFirstChange(data []byte) string {
-	switch _, err := auditfile.Verify(data); {
+// describeFirstChange turns the result of checking the hash chains of a modified file into a description to append to an error
+// message. It returns "" if the file is not an audit log export.
+func describeFirstChange(err error) string {
+	switch {
 	case errors.Is(err, auditfile.ErrNotAnExport):
 		return ""
 	case err != nil:
@@ -156,14 +217,13 @@ func describeFirstChange(data []byte) string {
 	return ". The changed row cannot be identified. Someone may have removed rows from the start or end, edited rows that have no hash, or recomputed the hashes"
 }
 
-func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, *auditfile.Log, error) {
-	s, err := readSignedFile(cmd, caFlag, ca, file)
-	if err != nil {
-		return s, nil, err
+// verifyAuditLog is like verifySignature, and also checks the hash chains.
+func (f *signedFile) verifyAuditLog() (s seal.Statement, log auditfile.Log, err error) {
+	if s, err = f.verifySignature(); err != nil {
+		return s, log, err
 	}
-	log, err := auditfile.Verify(s.Text)
-	if err != nil {
-		return s, nil, fmt.Errorf("%s: %w", file, err)
+	if log, err = f.log.Verify(); err != nil {
+		return s, log, fmt.Errorf("%s: %w", f.name, err)
 	}
 	return s, log, nil
 }
