@@ -12,7 +12,7 @@ import (
 
 func TestMakeCheck_failsIfNoTestMatches(t *testing.T) {
 	for pattern, wantPass := range map[string]bool{"Test": true, "TestThatDoesNotExist": false} {
-		out, err := exec.CommandContext(t.Context(), "make", "check", "PKG=./internal/collections", "RUN="+pattern).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), "make", "check", "PKG=./internal/message", "RUN="+pattern).CombinedOutput()
 		if (err == nil) != wantPass || strings.Contains(string(out), "no test matches") == wantPass {
 			t.Errorf("RUN=%s: %v\n%s", pattern, err, out)
 		}

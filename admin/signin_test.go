@@ -138,6 +138,7 @@ func TestLogFilters_findRowsInOlderSegments(t *testing.T) {
 		}
 	}
 	for _, q := range []api.SyncQuery{{User: users[0]}, {User: "ann@acme.example"}, {User: "STRAUSS"}, {Group: "SALES"}, {Group: "sal"}} {
+		q.Outcome = "failed"
 		if rows := apitest.Run(t, h, api.Do.ListSyncLog, call, q).Rows; len(rows) != 1 {
 			t.Errorf("%+v finds %d sync log rows", q, len(rows))
 		}

@@ -14,8 +14,18 @@ import (
 	"domicile/internal/api"
 )
 
+// keepMinimumOfAuditRows makes every level keep the same number of audit rows.
+func (w *world) keepMinimumOfAuditRows() {
+	if settings := w.view().Settings(); w.view().Level() >= command.Level17 {
+		fields := command.SettingsFields(settings.SettingsFields)
+		fields.AuditDays = -1
+		w.MustApply("", &command.PutSettings{ExpectVersion: settings.Version, SettingsFields: fields})
+	}
+}
+
 // evictSettingsRows makes enough changes to evict every earlier audit row that is not about a user. They cause no events.
 func (w *world) evictSettingsRows() {
+	w.keepMinimumOfAuditRows()
 	w.Advance(time.Second)
 	for i := range directory.MaxAuditRows {
 		w.MustApply(acme, &command.PutBrand{
@@ -26,6 +36,7 @@ func (w *world) evictSettingsRows() {
 
 // evictUserRows makes enough changes to evict every earlier audit row about a user. The changes cancel out.
 func (w *world) evictUserRows() {
+	w.keepMinimumOfAuditRows()
 	fields := command.UserFieldsOf(w.user("cat"))
 	for i := range directory.MaxAuditRows {
 		fields.DisplayName = []string{"Cat", ""}[i%2]

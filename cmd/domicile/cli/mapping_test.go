@@ -164,7 +164,7 @@ func TestMapping_convertsExistingUsers(t *testing.T) {
 		},
 	})
 	s.ledger.MustApply(acme, &command.AppendSyncLog{
-		Rows: []directory.SyncRow{{Resource: "User", ScimType: "uniqueness", Name: "Dan"}},
+		Rows: []directory.SyncRow{{Resource: "User", Status: 409, ScimType: "uniqueness", Name: "Dan"}},
 	})
 	rules := writeFile(t, "rules.json", `{"mode":"auto"}`)
 	for _, tc := range []struct {

@@ -22,7 +22,7 @@ func TestSettings_canBeReadAndUpdated(t *testing.T) {
 	first := env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: settingsPath})
 	if !regiontest.EqualJSON(first, map[string]any{
 		"plans": []any{}, "default_plan": "", "new_scim": "off", "scim_without_sign_in": false, "request_rate": 0, "version": 0,
-		"provider_ports": []any{}, "event_days": 0, "event_megabytes": 0, "auto_activate": false,
+		"provider_ports": []any{}, "event_days": 0, "event_megabytes": 0, "audit_days": 0, "sign_in_days": 0, "auto_activate": false,
 	}) {
 		t.Fatalf("initial settings = %v", first)
 	}
