@@ -3,7 +3,6 @@ package feed
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -148,9 +147,6 @@ type emitter struct {
 func (e *emitter) add(row *directory.EventRow) {
 	row.Organization = e.organization.Record().ID
 	row.EventPosition = directory.EventPosition{Seq: e.cause.Seq, Ordinal: e.ordinal, At: e.cause.At}
-	if len(e.rows) == 0 { // The feed must not keep the command's buffer alive.
-		e.cause.Actor, e.cause.Request = strings.Clone(e.cause.Actor), strings.Clone(e.cause.Request)
-	}
 	row.Actor, row.Request = e.cause.Actor, e.cause.Request
 	e.ordinal += uint32(row.EventCount())
 	e.rows = append(e.rows, row)

@@ -5,10 +5,12 @@ import (
 	"math"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
 
@@ -69,17 +71,21 @@ func TestAddEvents_skipsOnlyRowsThatTrimmingWouldDrop(t *testing.T) {
 		before := s.Publish()
 		plain, want := forkAcme(before)
 		for _, row := range rows {
-			plain.addEvent(want, row)
+			plain.addEventRow(want, row)
 		}
 		plain.trimEvents(want, math.MaxInt)
 		got, _ := s.WritableOrganization("acme")
 		s.AddEvents(got, rows)
 		if got.feed.size != want.feed.size || got.feed.droppedUpTo != want.feed.droppedUpTo ||
-			!haveSameItems(s.events.rows, plain.events.rows) || !haveSameItems(got.events.rows, want.events.rows) ||
-			!haveSameItems(got.feed.byNumber, want.feed.byNumber) {
+			!haveSameEvents(s.events.rows, plain.events.rows) || !haveSameEvents(got.events.rows, want.events.rows) ||
+			!haveSameEvents(got.feed.deletions, want.feed.deletions) {
 			t.Fatalf("the feeds differ after command %d", seq)
 		}
 	}
+}
+
+func haveSameEvents(a, b tree.Of[*event]) bool {
+	return slices.EqualFunc(slices.Collect(a.All()), slices.Collect(b.All()), func(a, b *event) bool { return a.position() == b.position() })
 }
 
 func TestTryAddFirstMembers_matchesAddMember(t *testing.T) {

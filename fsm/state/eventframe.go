@@ -13,7 +13,9 @@ import (
 // a full sync would double the snapshot, and the memory of a node that loads it.
 func writeEvents(f frameWriter, v *View) {
 	var o *Organization
-	for row := range v.events.rows.All() {
+	row, person := new(directory.EventRow), new([1]directory.Number)
+	for e := range v.events.rows.All() {
+		e.expand(row, person)
 		if row.User != nil && (o == nil || o.record.ID != row.Organization) {
 			o, _ = v.Organization(row.Organization)
 		}
@@ -21,9 +23,8 @@ func writeEvents(f frameWriter, v *View) {
 			writeRecord(f, frameEvent, record.EventRow, row)
 			continue
 		}
-		short := *row
-		short.User = nil
-		writeRecord(f, frameCurrentUserEvent, record.EventRow, &short)
+		row.User = nil
+		writeRecord(f, frameCurrentUserEvent, record.EventRow, row)
 	}
 }
 
@@ -39,14 +40,21 @@ func (o *Organization) hasCurrentUser(row *directory.EventRow) bool {
 	return bytes.Equal(stored.Bytes(), current.Bytes())
 }
 
+// readEventRow returns a row that is valid until the next frame is read.
+func (l *loader) readEventRow(r *wire.Reader) *directory.EventRow {
+	l.event = directory.EventRow{}
+	record.EventRow(wire.ForReader(r), &l.event)
+	return &l.event
+}
+
 func (l *loader) readEvent(r *wire.Reader) error {
-	row := wire.Read(r, record.EventRow)
-	l.state.addEvent(l.state.touched[row.Organization], row)
+	row := l.readEventRow(r)
+	l.state.addEventRow(l.state.touched[row.Organization], row)
 	return nil
 }
 
 func (l *loader) readCurrentUserEvent(r *wire.Reader) error {
-	row := wire.Read(r, record.EventRow)
+	row := l.readEventRow(r)
 	o, ok := l.state.touched[row.Organization]
 	if ok {
 		row.User, ok = o.UserByNumber(row.Number)
@@ -54,6 +62,6 @@ func (l *loader) readCurrentUserEvent(r *wire.Reader) error {
 	if !ok {
 		return fmt.Errorf("%w: event refers to a user who does not exist", wire.ErrMalformed)
 	}
-	l.state.addEvent(o, row)
+	l.state.addEventRow(o, row)
 	return nil
 }

@@ -15,7 +15,7 @@ const (
 func (t *tables) historyExpiry(o *Organization) directory.Time {
 	expiry := directory.Never
 	if oldest, ok := o.events.rows.Min(); ok {
-		expiry = oldest.At + t.settings.FeedLimits(0).Age
+		expiry = oldest.at + t.settings.FeedLimits(0).Age
 	}
 	for i := range allLogs {
 		expiry = min(expiry, allLogs[i].expiry(o, t.settings))

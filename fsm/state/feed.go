@@ -13,24 +13,29 @@ import (
 
 // feed is an organization's part of the change feed.
 type feed struct {
-	byNumber    tree.Of[*directory.EventRow] // events with a user's record or about a deletion, ordered by (number, position)
-	size        int                          // sum of EventRow.Size over all events except those in sessions
-	droppedUpTo directory.EventPosition      // events up to this position have been discarded
+	size        int                     // sum of EventRow.Size over all events except those in sessions
+	droppedUpTo directory.EventPosition // events up to this position have been discarded
+	recent      recentEvents
+	deletions   tree.Of[*event] // events about deleted users and groups, ordered by (number, position)
+
+	// byUser has the events with a user's record, in the order of deletions. Only erasures use it, so they bring it up to date.
+	byUser      tree.Of[*event]
+	indexedUpTo directory.EventPosition
 
 	sessions            packed.Log // see sessionEventLog
 	sessionsDroppedUpTo directory.EventPosition
 }
 
 func newFeed() feed {
-	return feed{byNumber: tree.New(func(a, b *directory.EventRow) bool {
-		return a.Number < b.Number || a.Number == b.Number && lessEvent(a, b)
-	})}
+	return feed{deletions: tree.New(lessEventByNumber), byUser: tree.New(lessEventByNumber)}
 }
 
-func lessEvent(a, b *directory.EventRow) bool { return a.EventPosition.Before(b.EventPosition) }
+func lessEventByNumber(a, b *event) bool {
+	return a.number < b.number || a.number == b.number && lessEvent(a, b)
+}
 
 // events holds the feed rows of an organization or of the whole region, in position order.
-type events struct{ rows tree.Of[*directory.EventRow] }
+type events struct{ rows tree.Of[*event] }
 
 // feedLimits returns the limits on an organization's events. They grow with the organization from level 17 on.
 func (t *tables) feedLimits(o *Organization) directory.FeedLimits {
@@ -61,20 +66,21 @@ func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID,
 	if group, ok := o.GroupByNumber(n); ok {
 		return group.ID, "", true
 	}
-	for row := range o.eventsAbout(n) {
-		if isDeletionEvent(row) {
-			return row.ID, row.Reference, true
-		}
+	for e := range eventsAbout(o.feed.deletions, n) {
+		row := e.row()
+		return row.ID, row.Reference, true
 	}
 	return "", "", false
 }
 
-func (o *Organization) eventsAbout(n directory.Number) iter.Seq[*directory.EventRow] {
-	return tree.TakeWhile(tree.From(o.feed.byNumber, &directory.EventRow{Number: n}),
-		func(row *directory.EventRow) bool { return row.Number == n })
+func eventsAbout(index tree.Of[*event], n directory.Number) iter.Seq[*event] {
+	return tree.TakeWhile(tree.From(index, &event{number: n}), func(e *event) bool { return e.number == n })
 }
 
-func isIndexedByNumber(row *directory.EventRow) bool { return row.User != nil || isDeletionEvent(row) }
+// isInUserIndex reports whether feed.byUser must have an event.
+func (f *feed) isInUserIndex(e *event) bool {
+	return e.user != nil && !f.indexedUpTo.Before(e.position())
+}
 
 // AddEvents appends an organization's new events to the feed, and then resets the organization's recorded changes. If
 // the organization was deleted, o must be nil.
@@ -83,7 +89,7 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 		rows = s.addSessionEvents(o, rows)
 	}
 	for _, row := range s.skipOverflowingEvents(o, rows) {
-		s.addEvent(o, row)
+		s.addEventRow(o, row)
 	}
 	if o == nil {
 		return
@@ -107,37 +113,52 @@ func (s *State) skipOverflowingEvents(o *Organization, rows []*directory.EventRo
 	if last < 0 || slices.ContainsFunc(rows, func(row *directory.EventRow) bool { return row.Kind.OutlivesOrganization() }) {
 		return rows
 	}
-	if newest, ok := s.events.rows.Max(); ok && !lessEvent(newest, rows[0]) {
+	if newest, ok := s.events.rows.Max(); ok && !newest.position().Before(rows[0].EventPosition) {
 		return rows
 	}
 	for row := range o.events.rows.All() {
 		tree.Delete(&s.events.rows, row)
 	}
-	o.events.rows, o.feed.byNumber, o.feed.size = tree.New(lessEvent), newFeed().byNumber, 0
+	empty := newFeed()
+	o.events.rows, o.feed.deletions, o.feed.byUser, o.feed.size = tree.New(lessEvent), empty.deletions, empty.byUser, 0
 	o.feed.droppedUpTo = rows[last].LastPosition()
 	return rows[last+1:]
 }
 
-// addEvent adds a row to the region's feed and the organization's feed. If the organization was deleted, o must be nil.
-func (s *State) addEvent(o *Organization, row *directory.EventRow) {
-	tree.Append(&s.events.rows, row)
-	if o == nil || row.Kind.OutlivesOrganization() {
+// addEventRow adds a row to the region's feed and the organization's feed. If the organization was deleted, o must be nil.
+func (s *State) addEventRow(o *Organization, row *directory.EventRow) {
+	recent := &s.recentEvents
+	if o != nil {
+		recent = &o.feed.recent
+	}
+	s.addEvent(o, recent.newEvent(row))
+}
+
+func (s *State) addEvent(o *Organization, e *event) {
+	tree.Append(&s.events.rows, e)
+	if o == nil || e.common.Kind.OutlivesOrganization() {
 		// Rows that outlive their organization belong only in the region's feed, even if the organization is recreated.
 		return
 	}
-	tree.Append(&o.events.rows, row)
-	o.feed.size += row.Size()
-	if isIndexedByNumber(row) {
-		tree.Set(&o.feed.byNumber, row)
+	tree.Append(&o.events.rows, e)
+	o.feed.size += e.size()
+	if e.isDeletion() {
+		tree.Set(&o.feed.deletions, e)
+	}
+	if o.feed.isInUserIndex(e) {
+		tree.Set(&o.feed.byUser, e)
 	}
 }
 
-func (s *State) dropEvent(o *Organization, row *directory.EventRow) {
-	tree.Delete(&s.events.rows, row)
-	tree.Delete(&o.events.rows, row)
-	o.feed.size -= row.Size()
-	if isIndexedByNumber(row) {
-		tree.Delete(&o.feed.byNumber, row)
+func (s *State) dropEvent(o *Organization, e *event) {
+	tree.Delete(&s.events.rows, e)
+	tree.Delete(&o.events.rows, e)
+	o.feed.size -= e.size()
+	if e.isDeletion() {
+		tree.Delete(&o.feed.deletions, e)
+	}
+	if o.feed.isInUserIndex(e) {
+		tree.Delete(&o.feed.byUser, e)
 	}
 }
 
@@ -150,9 +171,9 @@ func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 	last := uint64(0)
 	for row := range o.events.rows.All() {
 		tree.Delete(&s.events.rows, row)
-		if row.Seq != last {
-			tree.Set(&s.events.rows, &directory.EventRow{EventPosition: row.EventPosition})
-			last = row.Seq
+		if row.seq != last {
+			tree.Set(&s.events.rows, eventAt(row.position()))
+			last = row.seq
 		}
 	}
 }
@@ -165,16 +186,16 @@ func (s *State) sweepDeletedOrganizationEvents() {
 			return
 		}
 		tree.Delete(&s.events.rows, oldest)
-		if s.level >= wire.Level10 && oldest.Organization != "" {
+		if s.level >= wire.Level10 && oldest.common.Organization != "" {
 			// Only real events count as swept. Placeholders have no organization and are skipped.
-			s.eventsSwept = laterOf(s.eventsSwept, oldest.EventPosition)
+			s.eventsSwept = laterOf(s.eventsSwept, oldest.position())
 		}
 	}
 }
 
-func (t *tables) firstExpiredOutlivingEvent(now directory.Time) (*directory.EventRow, bool) {
+func (t *tables) firstExpiredOutlivingEvent(now directory.Time) (*event, bool) {
 	oldest, ok := t.events.rows.Min()
-	return oldest, ok && oldest.Kind.OutlivesOrganization() && now >= oldest.At+t.settings.FeedLimits(0).Age
+	return oldest, ok && oldest.common.Kind.OutlivesOrganization() && now >= oldest.at+t.settings.FeedLimits(0).Age
 }
 
 // trimEvents drops an organization's oldest events until its feed is within the age and size limits, and returns their number.
@@ -182,11 +203,11 @@ func (s *State) trimEvents(o *Organization, maxRows int) (rows int) {
 	limits := s.feedLimits(o)
 	for ; rows < maxRows; rows++ {
 		oldest, ok := o.events.rows.Min()
-		if !ok || o.feed.size <= limits.Size && s.at < oldest.At+limits.Age {
+		if !ok || o.feed.size <= limits.Size && s.at < oldest.at+limits.Age {
 			break
 		}
 		s.dropEvent(o, oldest)
-		o.feed.droppedUpTo = oldest.LastPosition()
+		o.feed.droppedUpTo = oldest.lastPosition()
 	}
 	return rows
 }
@@ -205,59 +226,70 @@ func (s *State) trimRegionEvents() {
 		users = 0
 	}
 	excess := s.history.feedSize - s.settings.RegionFeedLimits(users).Size
-	var oldest []*directory.EventRow
+	var oldest []*event
 	for row := range s.events.rows.All() {
 		if excess <= 0 || len(oldest) == 64*trimInterval { // Cap the work per call, in case the size limit was lowered.
 			break
 		}
-		if row.Organization != "" && !row.Kind.OutlivesOrganization() {
-			oldest, excess = append(oldest, row), excess-row.Size()
+		if row.common.Organization != "" && !row.common.Kind.OutlivesOrganization() {
+			oldest, excess = append(oldest, row), excess-row.size()
 		}
 	}
 	for _, row := range oldest {
-		if o, ok := s.WritableOrganization(row.Organization); ok {
+		if o, ok := s.WritableOrganization(row.common.Organization); ok {
 			s.dropEvent(o, row)
-			o.feed.droppedUpTo = row.LastPosition()
+			o.feed.droppedUpTo = row.lastPosition()
 		}
 	}
 }
 
-// isDeletionEvent reports whether a row records the deletion of a user or group. Other rows may still refer to that
-// user or group by number.
-func isDeletionEvent(row *directory.EventRow) bool {
-	return row.Kind == directory.UserDeleted || row.Kind == directory.GroupDeleted
+// isDeletion reports whether an event records the deletion of a user or group. Other events may still refer to that user or group
+// by number.
+func (e *event) isDeletion() bool {
+	return e.common.Kind == directory.UserDeleted || e.common.Kind == directory.GroupDeleted
 }
 
 // redactEvents removes erased users' records and phone numbers from existing events. The events keep their positions
 // and IDs.
 func (s *State) redactEvents(o *Organization, erased []*directory.User) {
+	if len(erased) == 0 {
+		return
+	}
+	var added []*event
+	for e := range tree.From(o.events.rows, eventAt(packed.Successor(o.feed.indexedUpTo))) {
+		if o.feed.indexedUpTo = e.position(); e.user != nil {
+			added = append(added, e)
+		}
+	}
+	tree.Fill(&o.feed.byUser, added, func(e *event) uint64 { return uint64(e.number) })
 	for _, user := range erased {
-		for _, row := range slices.Collect(o.eventsAbout(user.Number)) {
-			if row.User != nil {
-				s.dropEvent(o, row)
-				redacted := *row
-				redacted.User, redacted.Phone = nil, nil
-				s.addEvent(o, &redacted)
-			}
+		for _, e := range slices.Collect(eventsAbout(o.feed.byUser, user.Number)) {
+			s.dropEvent(o, e)
+			s.addEvent(o, e.withoutUser())
 		}
 	}
 }
 
 func (c *checker) checkFeed(v *View, o *Organization) {
-	size, indexed := 0, 0
-	for row := range o.events.rows.All() {
-		size += row.Size()
-		if isIndexedByNumber(row) {
-			indexed++
-			assertIndexed(c, "events by number", o.feed.byNumber, row)
+	size, deletions, indexed := 0, 0, 0
+	for e := range o.events.rows.All() {
+		size += e.size()
+		if e.isDeletion() {
+			deletions++
+			assertIndexed(c, "deletion events", o.feed.deletions, e)
 		}
-		assertIndexed(c, "events of the region", v.events.rows, row)
-		c.assert(row.Seq <= v.seq && row.Organization == o.record.ID,
-			"the event at seq %d is ahead of the ledger's seq or belongs to another organization", row.Seq)
-		c.assert(o.feed.droppedUpTo.Before(row.EventPosition), "an event at seq %d should have been dropped", row.Seq)
+		if o.feed.isInUserIndex(e) {
+			indexed++
+			assertIndexed(c, "events by user", o.feed.byUser, e)
+		}
+		assertIndexed(c, "events of the region", v.events.rows, e)
+		c.assert(e.seq <= v.seq && e.common.Organization == o.record.ID,
+			"the event at seq %d is ahead of the ledger's seq or belongs to another organization", e.seq)
+		c.assert(o.feed.droppedUpTo.Before(e.position()), "an event at seq %d should have been dropped", e.seq)
 	}
 	c.assertCount("feed size", o.feed.size, size)
-	c.assertCount("events by number", o.feed.byNumber.Len(), indexed)
+	c.assertCount("deletion events", o.feed.deletions.Len(), deletions)
+	c.assertCount("events by user", o.feed.byUser.Len(), indexed)
 	first, ok := o.feed.sessions.First()
 	c.assert(!ok || o.feed.sessionsDroppedUpTo.Before(first), "the end of a session at seq %d should have been dropped", first.Seq)
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -60,5 +61,30 @@ func TestRegionSessionEvents_stayWithinLimit(t *testing.T) {
 	if view.Feed().SessionsDroppedUpTo != ends[1] || second.Feed().SessionsDroppedUpTo != ends[1] || second.feed.sessions.Len() > 0 ||
 		third.Feed().SessionsDroppedUpTo.Seq != 0 {
 		t.Errorf("the region dropped the events up to %+v, want %+v", view.Feed().SessionsDroppedUpTo, ends[1])
+	}
+}
+
+func TestEvent_keepsEveryFieldOfItsRow(t *testing.T) {
+	full := directory.EventRow{
+		EventPosition: directory.EventPosition{Seq: 1, Ordinal: 2, At: 3}, Organization: "acme", Kind: directory.RoleChanged, Actor: "actor",
+		Request: "request", Number: 4, ID: "id", Name: "name", User: &directory.User{ID: "id"}, Role: "role", Roles: []directory.RoleID{"other"},
+		Phone: &directory.Phone{Own: "+1", Confirmed: []string{"+2"}}, People: []directory.Number{5, 6}, Suspended: true, Reference: "reference",
+	}
+	var recent recentEvents
+	base := directory.EventRow{Kind: directory.RoleChanged, People: []directory.Number{7}}
+	for i, value := 0, reflect.ValueOf(full); i < value.NumField(); i++ {
+		if value.Field(i).IsZero() {
+			t.Fatalf("the test needs a value for %s", value.Type().Field(i).Name)
+		}
+		// Each row differs from a recent one in a single field.
+		changed := base
+		if reflect.ValueOf(&changed).Elem().Field(i).Set(value.Field(i)); changed.User != nil {
+			changed.ID = "other"
+		}
+		for _, row := range []*directory.EventRow{&base, &changed, &full} {
+			if e := recent.newEvent(row); !reflect.DeepEqual(e.row(), row) || e.size() != row.Size() || e.lastPosition() != row.LastPosition() {
+				t.Errorf("got %+v, want %+v", e.row(), row)
+			}
+		}
 	}
 }

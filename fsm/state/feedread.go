@@ -14,7 +14,7 @@ type Feed struct {
 	// DroppedUpTo is the position of the newest discarded event. The ends of sessions have their own limit and position.
 	DroppedUpTo, SessionsDroppedUpTo directory.EventPosition
 
-	rows          tree.Of[*directory.EventRow]
+	rows          tree.Of[*event]
 	sessionLog    packed.Log // has a row for each command that ended sessions
 	sessionEvents func(q LogQuery, isNewestFirst bool) iter.Seq[*directory.EventRow]
 }
@@ -39,7 +39,7 @@ func (t *tables) eventsDroppedUpTo() directory.EventPosition {
 // EndOfFeed returns the position after the last event in the region's feed.
 func (s *State) EndOfFeed() directory.EventPosition {
 	if last, ok := s.events.rows.Max(); ok && s.level < wire.Level17 {
-		return last.LastPosition() // even if a later event was dropped
+		return last.lastPosition() // even if a later event was dropped
 	}
 	s.updateHistoryIndex()
 	return s.regionFeed().PositionBeforeLast(0)
@@ -56,18 +56,20 @@ func (f Feed) After(after directory.EventPosition) iter.Seq[*directory.EventRow]
 	if last, ok := f.sessionLog.Last(); !ok || !after.Before(last) {
 		return f.ChangesAfter(after)
 	}
-	return tree.Merge(f.sessionEvents(LogQuery{From: packed.Successor(after)}, false), f.ChangesAfter(after), lessEvent)
+	return tree.Merge(f.sessionEvents(LogQuery{From: packed.Successor(after)}, false), f.ChangesAfter(after), func(a, b *directory.EventRow) bool {
+		return a.Before(b.EventPosition)
+	})
 }
 
 // ChangesAfter is like After, but may leave out the ends of sessions.
 func (f Feed) ChangesAfter(after directory.EventPosition) iter.Seq[*directory.EventRow] {
 	return func(yield func(*directory.EventRow) bool) {
-		pivot := &directory.EventRow{EventPosition: after}
-		if row, ok := f.rows.LastAtOrBefore(pivot); ok && after.Before(row.LastPosition()) && !yield(row) {
+		pivot := eventAt(after)
+		if e, ok := f.rows.LastAtOrBefore(pivot); ok && after.Before(e.lastPosition()) && !yield(e.row()) {
 			return
 		}
-		for row := range tree.From(f.rows, pivot) {
-			if after.Before(row.EventPosition) && !yield(row) {
+		for e := range tree.From(f.rows, pivot) {
+			if after.Before(e.position()) && !yield(e.row()) {
 				return
 			}
 		}
@@ -76,21 +78,21 @@ func (f Feed) ChangesAfter(after directory.EventPosition) iter.Seq[*directory.Ev
 
 // Has reports whether the feed still contains any event from the command that produced the given position.
 func (f Feed) Has(at directory.EventPosition) bool {
-	row, ok := f.rows.LastAtOrBefore(&directory.EventRow{EventPosition: at})
-	return ok && row.Seq == at.Seq && row.At == at.At || hasRowOfCommand(&f.sessionLog, at)
+	e, ok := f.rows.LastAtOrBefore(eventAt(at))
+	return ok && e.seq == at.Seq && e.at == at.At || hasRowOfCommand(&f.sessionLog, at)
 }
 
 // PositionBeforeLast returns the position just before the last n events. It never goes back past an event that was dropped, because
 // a reader could not resume there.
 func (f Feed) PositionBeforeLast(n int) directory.EventPosition {
-	rows := f.rows.Backwards()
+	rows := tree.MapWhile(f.rows.Backwards(), func(e *event) (*directory.EventRow, bool) { return e.row(), true })
 	if last, ok := f.sessionLog.Last(); ok && n == 0 {
-		if row, ok := f.rows.Max(); ok {
-			last = laterOf(last, row.LastPosition())
+		if e, ok := f.rows.Max(); ok {
+			last = laterOf(last, e.lastPosition())
 		}
 		return laterOf(last, f.CompleteAfter())
 	} else if ok {
-		rows = tree.Merge(f.sessionEvents(LogQuery{}, true), rows, func(a, b *directory.EventRow) bool { return lessEvent(b, a) })
+		rows = tree.Merge(f.sessionEvents(LogQuery{}, true), rows, func(a, b *directory.EventRow) bool { return b.Before(a.EventPosition) })
 	}
 	for row := range rows {
 		if n <= 0 {

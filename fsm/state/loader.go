@@ -87,6 +87,7 @@ type loader struct {
 	// Users and memberships are collected, and added to the current organization together.
 	users       []*directory.User
 	memberships []memberGroup
+	event       directory.EventRow // reused for each row
 	frames      uint64
 	dataBytes   int                                // size of an archive's frames so far, without history
 	match       func(*directory.Organization) bool // selects the organizations to load; if nil, all are loaded
@@ -115,7 +116,9 @@ var frameTable = func() (table [numFrameTags]struct {
 }()
 
 // isCopiedByReader marks the most numerous frames. Their readers copy what they keep, so the loader need not.
-var isCopiedByReader = [256]bool{frameUser: true, frameSyncRow: true, frameSignIn: true, frameAuditRow: true}
+var isCopiedByReader = [256]bool{
+	frameUser: true, frameSyncRow: true, frameSignIn: true, frameAuditRow: true, frameEvent: true, frameCurrentUserEvent: true,
+}
 
 func (l *loader) readFrame(tag byte, body []byte) (done bool, err error) {
 	if frameLogSegment <= tag && tag <= frameCurrentUserEvent && l.state.level < wire.Level17 { // An older node would reject it.

@@ -17,6 +17,7 @@ type State struct {
 	recent         []*Organization                       // those of them that the current entry may have changed
 	pendingChanges map[directory.OrganizationID]*Changes // changes since the last AddEvents
 	deleted        []*directory.Organization             // organizations deleted since the last TakeDeletedOrganizations
+	recentEvents   recentEvents                          // of deleted organizations
 	spare          []*Changes                            // empty Changes, kept for reuse
 }
 
