@@ -44,9 +44,14 @@ func (e *event) lastPosition() directory.EventPosition {
 }
 
 func (e *event) size() int {
-	var person [1]directory.Number
-	return e.expand(new(directory.EventRow), &person).Size()
+	row := *e.common
+	if row.User, row.Reference = e.user, e.text[e.requestLength:]; e.person != 0 {
+		row.People = onePerson
+	}
+	return row.Size()
 }
+
+var onePerson = make([]directory.Number, 1)
 
 // row returns a new value with all fields of the event.
 func (e *event) row() *directory.EventRow {
