@@ -125,16 +125,29 @@ func newPositionedEvent(org *directory.Organization, pos directory.EventPosition
 	return PositionedEvent{Event: event, Position: pos}
 }
 
+// restoredRowTime is the time in a cursor that points to a log row from before the organization was deleted and restored.
+//
+// A restore recovers the log rows, but not the events that followed them. The ID of such a row therefore cannot be a cursor: its reader
+// may have missed those events. A reader who pages through the restored rows has missed nothing, so it gets a different cursor.
+func restoredRowTime(t *directory.Tombstone) directory.Time { return t.Deleted + 1 }
+
+// markRestoredRows changes the positions, but not the IDs, of the restored log rows in a page.
+func markRestoredRows(page []PositionedEvent, t *directory.Tombstone) {
+	for i := range page {
+		if p := &page[i].Position; page[i].Log != nil && p.At <= t.Deleted {
+			p.At = restoredRowTime(t)
+		}
+	}
+}
+
 // isLogPosition reports whether pos belongs to a row that is still in one of the organization's logs. If o is nil, any
 // past log position is accepted, because logs are deleted along with their organization.
 func isLogPosition(view *state.View, o *state.Organization, pos directory.EventPosition) bool {
 	if pos.Ordinal < offsetRegion || o == nil {
 		return pos.Ordinal >= offsetRegion && pos.Seq <= view.Seq()
 	}
-	if pos.At <= view.Tombstone(o.Record().ID).Deleted {
-		return false // A restore recovers the log rows, but not the events that followed them.
-	}
 	next := eventMerger{after: directory.EventPosition{Seq: pos.Seq, Ordinal: pos.Ordinal - 1}, size: 1}
 	next.addLogs(o, state.RowsOfSeq(pos.Seq))
+	markRestoredRows(next.events, view.Tombstone(o.Record().ID))
 	return len(next.events) > 0 && next.events[0].Position == pos
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"domicile/admin/admintest"
 	"domicile/admin/events"
@@ -119,4 +120,26 @@ func TestLogs_omitsRowsFromPreviousCluster(t *testing.T) {
 	if want := []string{"audit.organization.arrived", "audit.move.requested"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("the feed has %q, %v; want %q", got, err, want)
 	}
+}
+
+// A webhook for logs used to get snapshot.needed and the first page again and again, and never a new event.
+func TestLogs_canBePagedAfterOrganizationIsRestored(t *testing.T) {
+	l := newSessionLedger(t, acme)
+	l.signIn(acme, 10)
+	before, cursor := l.readAll(acme, api.EventQuery{Logs: true})
+	o, _ := l.FSM.View().Organization(acme)
+	var archive strings.Builder
+	if err := l.FSM.View().WriteArchive(&archive, o, state.ForRestore); err != nil {
+		t.Fatal(err)
+	}
+	l.MustApply(acme, &command.DeleteOrganization{})
+	l.Advance(time.Minute)
+	l.MustApply(acme, &command.StagePart{Content: archive.String()})
+	l.MustApply(acme, &command.Arrive{Reason: directory.ArrivalRestored, Parts: []directory.PartID{{}}})
+	createUser(l.Ledger, "bob")
+	after, _ := l.readAll(acme, api.EventQuery{After: "oldest", Logs: true, Size: 2})
+	if countType(after, "user.created") != 2 || !slices.Contains(eventIDs(after), before[len(before)-1].ID) {
+		t.Errorf("the feed has %+v", after)
+	}
+	l.assertGone(acme, cursor) // This reader has not seen the deletion.
 }

@@ -80,7 +80,7 @@ func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (a
 	}
 	after, err := s.ResolveCursor(ctx, call, in.After, sessions)
 	if in.Last > 0 {
-		after, err = s.findPositionBeforeLastEvents(ctx, call, in.Last)
+		after, err = s.findPositionBeforeLastEvents(ctx, call, in.Last, sessions)
 	}
 	if err != nil {
 		return api.Events{}, err
@@ -114,7 +114,7 @@ const (
 func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string, sessions SessionInterest) (directory.EventPosition, error) {
 	switch {
 	case id == CursorLatest:
-		return s.findPositionBeforeLastEvents(ctx, call, 0)
+		return s.findPositionBeforeLastEvents(ctx, call, 0, sessions)
 	case id == CursorOldest && sessions != SessionsRequired:
 		feed, err := s.readFeed(ctx, call)
 		return feed.DroppedUpTo, err
@@ -125,10 +125,15 @@ func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string, s
 }
 
 // findPositionBeforeLastEvents returns the position before the last n events.
-func (s *Service) findPositionBeforeLastEvents(ctx context.Context, call api.Call, n int) (directory.EventPosition, error) {
+func (s *Service) findPositionBeforeLastEvents(
+	ctx context.Context, call api.Call, n int, sessions SessionInterest,
+) (directory.EventPosition, error) {
 	feed, err := s.readFeed(ctx, call)
 	if err != nil {
 		return directory.EventPosition{}, err
+	}
+	if sessions == SessionsOmitted && n > 0 {
+		feed = feed.WithoutSessions()
 	}
 	return feed.PositionBeforeLast(n), nil
 }
@@ -249,13 +254,13 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 	}
 	page.Next, page.View = after, view
 	merged := eventMerger{after: after, size: opts.Size + 1}
-	rows := feed.After
 	if opts.Sessions == SessionsOmitted {
-		rows = feed.ChangesAfter
+		feed = feed.WithoutSessions()
 	}
-	merged.add(rowsToEvents(view, call.Attributes, rows(after), after))
+	merged.add(rowsToEvents(view, call.Attributes, feed.After(after), after))
 	if opts.Logs && isOrganization {
 		merged.addLogs(o, state.RowsFrom(after.Seq))
+		markRestoredRows(merged.events, view.Tombstone(o.Record().ID))
 	} else if opts.Logs {
 		merged.addAllLogs(view)
 	}

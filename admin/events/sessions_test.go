@@ -142,6 +142,9 @@ func TestList_endsOfSessionsEvictNoOtherEvents(t *testing.T) {
 		if all, _ := l.readAll(organization, api.EventQuery{After: "oldest"}); len(all) != (1<<20)/292 {
 			t.Errorf("feed %q has %d events after the gap", organization, len(all))
 		}
+		if last, _ := l.readAll(organization, api.EventQuery{Last: 3, SkipSessions: true}); len(last) != 3 {
+			t.Errorf("feed %q has %d of the last 3 events without sessions", organization, len(last))
+		}
 		for after, want := range map[string]int{"oldest": 2, "": 2, before: 1} {
 			all, _ := l.readAll(organization, api.EventQuery{After: after, Size: 2, SkipSessions: true})
 			if countType(all, "user.created") != want || countType(all, "session.ended") > 0 {

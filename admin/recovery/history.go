@@ -99,7 +99,7 @@ func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {
 			last[directory.ResourceID(row.Subject)] = row.Seq
 		}
 	}
-	for event := range p.now.Feed().ChangesAfter(directory.EventPosition{}) {
+	for event := range p.now.Feed().WithoutSessions().After(directory.EventPosition{}) {
 		if event.Kind == directory.UserActivated && directory.IsProviderActor(event.Actor) && event.Seq > last[event.ID] {
 			delete(last, event.ID)
 		}

@@ -50,19 +50,21 @@ func (f Feed) CompleteAfter() directory.EventPosition {
 	return laterOf(f.DroppedUpTo, f.SessionsDroppedUpTo)
 }
 
+// WithoutSessions returns the feed without the ends of sessions. It keeps those from below level 17, which are among the other events.
+func (f Feed) WithoutSessions() Feed { return Feed{DroppedUpTo: f.DroppedUpTo, rows: f.rows} }
+
 // After iterates over the rows that contain events after the given position. A row can contain events for many users, so the first
 // row may also contain events at or before that position.
 func (f Feed) After(after directory.EventPosition) iter.Seq[*directory.EventRow] {
 	if last, ok := f.sessionLog.Last(); !ok || !after.Before(last) {
-		return f.ChangesAfter(after)
+		return f.rowsAfter(after)
 	}
-	return tree.Merge(f.sessionEvents(LogQuery{From: packed.Successor(after)}, false), f.ChangesAfter(after), func(a, b *directory.EventRow) bool {
+	return tree.Merge(f.sessionEvents(LogQuery{From: packed.Successor(after)}, false), f.rowsAfter(after), func(a, b *directory.EventRow) bool {
 		return a.Before(b.EventPosition)
 	})
 }
 
-// ChangesAfter is like After, but may leave out the ends of sessions.
-func (f Feed) ChangesAfter(after directory.EventPosition) iter.Seq[*directory.EventRow] {
+func (f Feed) rowsAfter(after directory.EventPosition) iter.Seq[*directory.EventRow] {
 	return func(yield func(*directory.EventRow) bool) {
 		pivot := eventAt(after)
 		if e, ok := f.rows.LastAtOrBefore(pivot); ok && after.Before(e.lastPosition()) && !yield(e.row()) {
