@@ -69,7 +69,7 @@ func (srv *server) eventStreamHandler(r *openapi.Route, page openapi.Handler) op
 					return nil // the client disconnected
 				}
 			}
-			if len(events.Events) == 0 { // no events, so send only the position to resume from
+			if n := len(events.Events); n == 0 || events.Events[n-1].ID != events.Next { // Send the position to resume from.
 				if _, err := fmt.Fprintf(w, "id: %s\n\n", events.Next); err != nil {
 					return nil // the client disconnected
 				}

@@ -15,8 +15,9 @@ func canResume(feed state.Feed, after directory.EventPosition, sessions SessionI
 	if after.Before(feed.DroppedUpTo) || after.Before(gap) && sessions == SessionsRequired {
 		return false
 	}
-	// The cursor may be the end of a session that has been dropped. A position without a time is one that no feed has.
-	mayBeInGap := after.Before(gap) && after.At != 0 && after.At <= gap.At
+	// A webhook's cursor may be the end of a session that has been dropped. It is in the ledger, so it cannot be from before a restore.
+	// A position without a time is one that no feed has.
+	mayBeInGap := sessions == SessionsOptional && after.Before(gap) && after.At != 0 && after.At <= gap.At
 	return feed.Has(after) || after == feed.DroppedUpTo || after == gap || mayBeInGap || isLogPosition()
 }
 

@@ -106,20 +106,21 @@ const logsPermission = "logs:read"
 
 // Keywords that can be used instead of an event ID.
 const (
-	CursorLatest = "latest" // the newest event
+	cursorLatest = "latest" // the newest event
 	CursorOldest = "oldest" // the position before the oldest retained event
 )
 
 // ResolveCursor converts an event ID, or the keyword "latest" or "oldest", to a position.
 func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string, sessions SessionInterest) (directory.EventPosition, error) {
-	switch {
-	case id == CursorLatest:
+	switch id {
+	case cursorLatest:
 		return s.findPositionBeforeLastEvents(ctx, call, 0, sessions)
-	case id == CursorOldest && sessions != SessionsRequired:
+	case CursorOldest:
 		feed, err := s.readFeed(ctx, call)
-		return feed.DroppedUpTo, err
-	case id == CursorOldest:
-		return s.FindLastExpiredPosition(ctx, call)
+		if sessions != SessionsRequired {
+			feed = feed.WithoutSessions()
+		}
+		return feed.CompleteAfter(), err
 	}
 	return ParseCursor(id)
 }
@@ -153,7 +154,7 @@ type SessionInterest uint8
 // The kinds of interest.
 const (
 	SessionsRequired SessionInterest = iota // the reader gets KindGone if one was dropped
-	SessionsOptional                        // the reader gets those that are left, so that its cursor keeps up with the feed
+	SessionsOptional                        // a webhook gets those that are left, so that its cursor keeps up with the feed
 	SessionsOmitted                         // the reader gets only those from below level 17, which are among the other events
 )
 
@@ -267,12 +268,8 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 	page.More, page.Events = len(merged.events) > opts.Size, merged.events[:min(len(merged.events), opts.Size)]
 	if last := len(page.Events) - 1; last >= 0 {
 		page.Next = page.Events[last].Position
+	} else if opts.Sessions == SessionsOmitted && !opts.Logs {
+		page.Next = feed.PositionBeforeLast(0) // The cursor may be the end of a session, which is not valid for as long.
 	}
 	return page, nil
-}
-
-// FindLastExpiredPosition returns the position up to which events have expired.
-func (s *Service) FindLastExpiredPosition(ctx context.Context, call api.Call) (directory.EventPosition, error) {
-	feed, err := s.readFeed(ctx, call)
-	return feed.CompleteAfter(), err
 }

@@ -135,6 +135,7 @@ func TestList_endsOfSessionsEvictNoOtherEvents(t *testing.T) {
 	l.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{EventMegabytes: 1}})
 	l.signIn(acme, 51)
 	_, before := l.readAll(acme, api.EventQuery{}) // the end of a session
+	_, idle := l.readAll(acme, api.EventQuery{After: before, SkipSessions: true})
 	createUser(l.Ledger, "bob")
 	l.signIn(acme, 4000)
 	for _, organization := range []string{acme, ""} {
@@ -145,12 +146,16 @@ func TestList_endsOfSessionsEvictNoOtherEvents(t *testing.T) {
 		if last, _ := l.readAll(organization, api.EventQuery{Last: 3, SkipSessions: true}); len(last) != 3 {
 			t.Errorf("feed %q has %d of the last 3 events without sessions", organization, len(last))
 		}
-		for after, want := range map[string]int{"oldest": 2, "": 2, before: 1} {
+		for after, want := range map[string]int{"oldest": 2, "": 2, idle: 1} {
 			all, _ := l.readAll(organization, api.EventQuery{After: after, Size: 2, SkipSessions: true})
 			if countType(all, "user.created") != want || countType(all, "session.ended") > 0 {
 				t.Errorf("without sessions, feed %q after %q has %+v", organization, after, all)
 			}
 		}
+	}
+	// The feed no longer knows this position, so it could as well be from before a restore.
+	if _, err := l.List(t.Context(), api.Call{Organization: acme}, api.EventQuery{After: before, SkipSessions: true}); directory.KindOf(err) != directory.KindGone {
+		t.Errorf("an unknown cursor returns %v", err)
 	}
 	_, err := l.ReadAfter(t.Context(), api.Call{Organization: acme}, move.StaleCursor, events.ReadOptions{Size: 1, Sessions: events.SessionsOptional})
 	if directory.KindOf(err) != directory.KindGone {

@@ -156,12 +156,12 @@ func (s *Service) sendBatch(
 // readNextEvents returns the webhook's next events. If the webhook's position has expired from the feed, it returns a
 // snapshot.needed event instead.
 func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
-	call := newFeedCall(w)
-	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, newReadOptions(w, batchSize))
+	call, options := newFeedCall(w), newReadOptions(w, batchSize)
+	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, options)
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
 	}
-	lost, err := s.Events.FindLastExpiredPosition(ctx, call)
+	lost, err := s.Events.ResolveCursor(ctx, call, events.CursorOldest, options.Sessions)
 	needed := events.PositionedEvent{
 		Position: lost,
 		Event: api.Event{

@@ -146,7 +146,7 @@ func (r *EventRow) LastPosition() EventPosition {
 	return r.PositionOf(max(1, r.EventCount()) - 1)
 }
 
-// Size returns the approximate memory usage of the row, in bytes.
+// Size returns the bytes that the row counts as in the feed's limits. It is part of the ledger's rules, and exceeds the real memory.
 func (r *EventRow) Size() int {
 	size := 256 + len(r.Name) + len(r.Reference) + 4*len(r.People)
 	if r.User != nil {

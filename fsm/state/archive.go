@@ -38,7 +38,10 @@ type ArrivingOrganization struct {
 // sequence numbers, which must stay small enough to be represented exactly in JSON.
 const maxArchiveSeq = 1 << 52
 
-// ErrArchiveTooLarge is returned for an archive whose data, without packed history, exceeds directory.MaxArchiveBytes.
+// maxParsedArchiveBytes has some slack, because the exact limit subtracts an upper bound of the history.
+const maxParsedArchiveBytes = directory.MaxArchiveBytes * 9 / 8
+
+// ErrArchiveTooLarge is returned for an archive whose data, without packed history, far exceeds directory.MaxArchiveBytes.
 var ErrArchiveTooLarge = errors.New("archive is too large")
 
 // ReadArchive reads an archive that was written by WriteArchive, possibly in another cluster. It returns an error if the

@@ -18,7 +18,7 @@ type feed struct {
 	recent      recentEvents
 	deletions   tree.Of[*event] // events about deleted users and groups, ordered by (number, position)
 
-	// byUser has the events with a user's record, in the order of deletions. Only erasures use it, so they bring it up to date.
+	// byUser has the events with a user's record, ordered like deletions. Only erasures use it, so they bring it up to date.
 	byUser      tree.Of[*event]
 	indexedUpTo directory.EventPosition
 

@@ -60,7 +60,7 @@ func (l *loader) load(in io.Reader) error {
 			return fmt.Errorf("read snapshot: frame %d: %w", l.frames, err)
 		}
 		if l.archive && tag != frameLogSegment {
-			if l.dataBytes += len(body); l.dataBytes > directory.MaxArchiveBytes {
+			if l.dataBytes += len(body); l.dataBytes > maxParsedArchiveBytes {
 				return ErrArchiveTooLarge // Stop before the records and their indexes exhaust the memory.
 			}
 		}

@@ -67,7 +67,7 @@ func (s *State) trimRegionIndexes() {
 		s.sessionsDroppedUpTo = laterOf(s.sessionsDroppedUpTo, first)
 	}
 	// No reader can resume before the dropped events. The last row stays, to show that no later one is missing.
-	dropped := laterOf(s.eventsDroppedUpTo(), s.sessionsDroppedUpTo)
+	dropped := s.eventsDroppedUpTo()
 	for range maxSweep * 4 {
 		if first, _ := logs.First(); logs.Len() <= 1 || logs.Len() <= limits.Sessions && first.Seq >= dropped.Seq {
 			break

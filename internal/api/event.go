@@ -96,11 +96,11 @@ type EventSession struct {
 
 // EventQuery selects the events that follow a position in the feed.
 type EventQuery struct {
-	After        string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to get only new events, or \"oldest\" to get all retained events. If omitted, reading starts at the beginning of the feed, which fails if any events have expired."`
+	After        string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to get only new events, or \"oldest\" to get all events since the last one that was removed. If omitted, reading starts at the beginning of the feed, which fails if any events have expired."`
 	Last         int    `json:"last" is:"min=0 max=1000" doc:"The number of recent events to start with, counted back from the end of the feed. Use this instead of the 'after' parameter."`
 	Size         int    `json:"page_size" is:"min=1 max=1000 default=200" doc:"The maximum number of events to return."`
 	Logs         bool   `json:"logs" doc:"Whether to include audit log and sign-in log entries as audit.… and sign-in.… events. Requires the logs:read permission."`
-	SkipSessions bool   `json:"skip_sessions" doc:"Whether to leave out session.ended events. They have their own size limit, so the feed may then go back further, and the response is never 410 because of them."`
+	SkipSessions bool   `json:"skip_sessions" doc:"Whether to leave out session.ended events. They have their own size limit, so the feed may then go back further, and losing them causes no 410."`
 	Wait         int    `json:"wait" is:"min=0 max=30" doc:"The number of seconds to wait for an event if none is available."`
 }
 
