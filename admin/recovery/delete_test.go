@@ -124,7 +124,7 @@ func TestRecover_invalidatesFeedCursorAtLogEntry(t *testing.T) {
 		t.Errorf("continuing the feed returned %v", err)
 	}
 	all, err := feed.ReadAfter(t.Context(), asOperator, directory.EventPosition{}, want)
-	if err != nil || !slices.ContainsFunc(all.Events, func(e events.PositionedEvent) bool { return e.Position == page.Next }) {
+	if err != nil || !slices.ContainsFunc(all.Events, func(e events.PositionedEvent) bool { return e.ID == events.FormatCursor(page.Next) }) {
 		t.Errorf("the feed has lost a log entry from before the deletion: %v", err)
 	}
 }

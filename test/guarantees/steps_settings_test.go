@@ -150,9 +150,11 @@ func (sc *stepContext) changeRegionWideResources() {
 	admin(do.CreateRole.Spec, object{"id": "auditor", "name": "Auditor"})
 	admin(do.UpdateRole.Spec, object{"name": "Reviewer"}, "auditor")
 	admin(do.DeleteRole.Spec, nil, "auditor")
-	admin(do.PutSettings.Spec, object{
-		"event_days": pick(sc, 1, 30), "audit_days": pick(sc, -1, 0, 1), "sign_in_days": pick(sc, -1, 0, 1),
-	})
+	settings := object{"event_days": pick(sc, 1, 30)}
+	if sc.level >= command.Level17 {
+		settings["audit_days"], settings["sign_in_days"] = pick(sc, -1, 0, 1), pick(sc, -1, 0, 1)
+	}
+	admin(do.PutSettings.Spec, settings)
 	admin(do.CreateConsoleLink.Spec, nil)
 	sc.checkGuarantees(&action{operation: sc.operation, actor: operator})
 }
