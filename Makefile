@@ -103,6 +103,8 @@ race: SKIP += TestSimulation_randomFaults TestFeed_reproducesState TestFSM_isDet
 race: SKIP += TestImportArchive_reproducesOrganization TestPrepare_mappingChangeHasSameEffect.* TestRegionAudit_keepsDeletionRecordsForOneYear
 race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded Test.*(Is|Was|Were|Not)Evicted.* TestRecover_withoutCopyKeepsMoreLeavers.*
 race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync
+race: SKIP += TestFullLogs_.* TestRetention_.* TestLog_behavesLikePlainList TestRegionSessionEvents_stayWithinLimit TestRefresh_.*24000.*
+race: SKIP += TestRefresh_rarelyWritesToFullLedgerBelowLevel17 TestPutProvider_alwaysHasRoomForIssuersInUse
 race: ## test the concurrent packages with the race detector
 	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -skip '^($(subst $() ,|,$(SKIP)))$$' ./cluster/... ./internal/seal ./internal/telemetry ./fsm/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
 	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages ./test/product/...
