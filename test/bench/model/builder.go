@@ -19,6 +19,8 @@ type Builder struct {
 	keyring     *seal.Keyring
 	present     directory.Time         // the real time at the start of the current day of history
 	connections []directory.Connection // by the number of the organization
+
+	backfilledUpTo directory.Time // see Shape.Backfilled
 }
 
 // NewBuilder returns a builder with an empty ledger, which will have the given level. If keyring is nil, secrets are not sealed. No
@@ -49,13 +51,17 @@ func (b *Builder) Advance(ctx context.Context, clock func() time.Time, progress 
 	if b.present = present(); b.now == 0 {
 		b.now = b.present - directory.Time(b.Shape.Age.Microseconds())
 		b.createRegion()
+		if b.Shape.Backfilled {
+			b.backfilledUpTo = endOfDayAfter(b.present - recent - day)
+		}
 	}
+	start := b.now
 	var actions []action
 	for ; b.now < b.present-second; b.present = present() {
 		if err := cmp.Or(b.err, ctx.Err()); err != nil {
 			return nil, err
 		}
-		end := min(directory.StartOfDay((b.now+1).DaysSinceEpoch()+1)-1, b.present)
+		end := min(endOfDayAfter(b.now), b.present)
 		if actions = actions[:0]; !b.Shape.LogsOnly || end < b.present-logsOnlyPause {
 			actions = b.planDay(actions, end)
 		}
@@ -65,6 +71,9 @@ func (b *Builder) Advance(ctx context.Context, clock func() time.Time, progress 
 		}
 		b.moveClock(end)
 		b.sweep()
+		if end == b.backfilledUpTo && b.err == nil {
+			b.err = b.backfillSignIns(ctx, start)
+		}
 		progress(time.Duration(b.present-end) * time.Microsecond)
 	}
 	if b.Shape.Disconnected {

@@ -58,7 +58,7 @@ type action struct {
 // planDay returns the actions after b.now and up to end, in order. Both times must belong to the same day, apart from a b.now
 // that is the last moment of the day before.
 func (b *Builder) planDay(actions []action, end directory.Time) []action {
-	today, age := end.DaysSinceEpoch(), b.present-end
+	age := b.present - end
 	plan := func(at directory.Time, u User, do func(*Builder, User)) {
 		if b.now < at && at <= end {
 			actions = append(actions, action{at, u, do})
@@ -66,12 +66,11 @@ func (b *Builder) planDay(actions []action, end directory.Time) []action {
 	}
 	for i := range b.Organizations {
 		o := &b.Organizations[i]
-		signsIn := b.Shape.SignIns && o.isWorkingDay(today) && age < o.signInHistory()
+		signsIn := end > b.backfilledUpTo && b.hasSignIns(o, end)
 		for n := range o.Users {
 			u := o.User(n)
 			if signsIn || b.Shape.LogsOnly && n == 0 && age < recent {
-				r := newRandom(streamSignInTime, u.number, today)
-				plan(directory.StartOfDay(today)+directory.Time(r.Uint64()%uint64(day)), u, (*Builder).signIn)
+				plan(u.signInTime(end), u, (*Builder).signIn)
 			}
 			if b.Shape.Changes && age < recent {
 				plan(changeCycle.next(u, b.now), u, (*Builder).changeByProvider)
@@ -85,6 +84,22 @@ func (b *Builder) planDay(actions []action, end directory.Time) []action {
 	return actions
 }
 
+// endOfDayAfter returns the first time after the given one that is the last moment of a day.
+func endOfDayAfter(at directory.Time) directory.Time {
+	return directory.StartOfDay((at+1).DaysSinceEpoch()+1) - 1
+}
+
+// hasSignIns reports whether the history has sign-ins of the organization on the day of the given time.
+func (b *Builder) hasSignIns(o *Organization, at directory.Time) bool {
+	return b.Shape.SignIns && o.isWorkingDay(at.DaysSinceEpoch()) && b.present-at < o.signInHistory()
+}
+
+// signInTime returns when the user signs in on the day of the given time.
+func (u User) signInTime(at directory.Time) directory.Time {
+	r := newRandom(streamSignInTime, u.number, at.DaysSinceEpoch())
+	return directory.StartOfDay(at.DaysSinceEpoch()) + directory.Time(r.Uint64()%uint64(day))
+}
+
 // isWorkingDay gives each organization its own weekend, so that results do not depend on the day on which they are measured.
 func (o *Organization) isWorkingDay(day int64) bool { return (day+int64(o.number))%7 < 5 }
 
@@ -95,7 +110,7 @@ func (o *Organization) signInHistory() directory.Time {
 	return min(max(directory.Time(weeks)*7*day, signInRetention), directory.SignInRetention) + margin
 }
 
-func (b *Builder) signIn(u User) { b.addSignIn(u, b.newSignIn(u)) }
+func (b *Builder) signIn(u User) { b.addSignIn(u, b.newSignIn(u, b.now)) }
 
 func (b *Builder) addSignIn(u User, signIn *command.OpenSession) {
 	b.add(command.Command{Organization: u.Organization.ID, Actor: directory.ActorUserPrefix + string(signIn.User), Payload: signIn})
@@ -110,22 +125,22 @@ var (
 	methods = []string{"pwd", "mfa"}
 )
 
-func (b *Builder) newSignIn(u User) *command.OpenSession {
+func (b *Builder) newSignIn(u User, at directory.Time) *command.OpenSession {
 	o := u.Organization
-	r, device := newRandom(streamAction, u.number, int64(b.now)), newRandom(streamDevice, u.number, 0)
+	r, device := newRandom(streamAction, u.number, int64(at)), newRandom(streamDevice, u.number, 0)
 	signIn := &command.OpenSession{
 		ID: directory.SessionID(r.uuid()), User: u.ID(), Connection: o.Connection, ConnectionVersion: b.connections[o.number].Version,
-		TransactionExpiry: b.now + 600*second, Lifetime: int64(directory.DefaultSessionLifetime),
-		Issuer: o.Issuer, Subject: Subject(u.Email()), ProviderSID: r.uuid(), AuthTime: b.now, Algorithm: "ES256",
+		TransactionExpiry: at + 600*second, Lifetime: int64(directory.DefaultSessionLifetime),
+		Issuer: o.Issuer, Subject: Subject(u.Email()), ProviderSID: r.uuid(), AuthTime: at, Algorithm: "ES256",
 		SessionDetails: command.SessionDetails{Methods: methods, Agent: computers[device.below(len(computers))]},
 	}
-	if b.present-b.now > recent {
+	if b.present-at > recent {
 		// Only the entry in the log will be left of this sign-in. The ledger is much faster while it has few sessions.
-		signIn.Lifetime, signIn.TransactionExpiry = 1, b.now+entryWindow
+		signIn.Lifetime, signIn.TransactionExpiry = 1, at+entryWindow
 	}
 	r.fill(signIn.Hash[:])
 	r.fill(signIn.Transaction[:])
-	home := newRandom(streamHome, u.number, int64(b.now/(30*day)))
+	home := newRandom(streamHome, u.number, int64(at/(30*day)))
 	switch place := r.below(10); {
 	case place < 4: // one of the organization's offices
 		office := newRandom(streamOffice, o.number, int64(device.below(1+o.Users/200)))

@@ -10,6 +10,7 @@ import (
 
 	"domicile/cluster/storage"
 	"domicile/fsm/command"
+	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -41,7 +42,7 @@ func build(t *testing.T, shape Shape, level uint64) *state.View {
 
 // smallShape has so few users that no log reaches a limit.
 func smallShape() Shape {
-	shape := SaaS(1)
+	shape := SaaS(0.01)
 	shape.Organizations, shape.Users = 5, 10
 	return shape
 }
@@ -83,6 +84,32 @@ func TestAdvance_buildsAYearOfHistory(t *testing.T) {
 		for message := range view.Messages() {
 			t.Errorf("level %d: %+v is still in the outbox", level, message)
 		}
+	}
+}
+
+func TestBackfill_leavesTheLogsThatCommandsLeave(t *testing.T) {
+	shape := smallShape()
+	shape.Users = 100 // The largest organization reaches the limit on a year's sign-ins.
+	read := func(view *state.View) (rows []directory.SignIn, size float64) {
+		for o := range view.Organizations() {
+			size += float64(o.HistoryBytes())
+			for row := range o.SignIns() {
+				row.Seq, row.At = 0, 0 // A command gets the time of its entry, which may be a second later.
+				rows = append(rows, *row)
+			}
+		}
+		return rows, size
+	}
+	want := build(t, shape, command.MaxLevel)
+	shape.Backfilled = true
+	got := build(t, shape, command.MaxLevel)
+	gotRows, gotSize := read(got)
+	wantRows, wantSize := read(want)
+	if err := got.Check(); err != nil || Count(got) != Count(want) || !slices.Equal(gotRows, wantRows) {
+		t.Errorf("the ledger has %+v instead of %+v, or other sign-ins: %v", Count(got), Count(want), err)
+	}
+	if ratio := gotSize / wantSize; ratio < 0.995 || ratio > 1.005 {
+		t.Errorf("the logs take %.0f bytes instead of %.0f", gotSize, wantSize)
 	}
 }
 

@@ -113,7 +113,7 @@ func (b *Builder) seal(o *Organization, row directory.SecretRow, secret string) 
 
 // linkAccount signs a user in for the first time.
 func (b *Builder) linkAccount(u User) {
-	signIn := b.newSignIn(u)
+	signIn := b.newSignIn(u, b.now)
 	if b.level >= command.Level15 {
 		given, family := u.names()
 		signIn.Link = command.LinkUpdate{

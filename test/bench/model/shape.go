@@ -15,6 +15,9 @@ type Shape struct {
 	Changes bool // the identity provider changes every user once a month
 	Audits  bool // an administrator changes every user four times a year
 
+	// Backfilled appends old sign-ins straight to the logs, because their commands would take hours for the full model. The ledger
+	// then lacks only the expired ends of sessions that wait for the rest of their segment, about 2.5 KB per organization.
+	Backfilled bool
 	// Disconnected disables all connections at the end, so that a node fetches nothing from identity providers.
 	Disconnected bool
 	// LogsOnly makes two shapes that differ in one kind of history differ only in the entries of its log. The history ends so early
@@ -27,6 +30,8 @@ type Shape struct {
 const (
 	fullOrganizations = 24_000
 	fullUsers         = 1_000_000
+	// minBackfilledFraction is the size from which a model would take more than five minutes to build with commands alone.
+	minBackfilledFraction = 0.05
 	// sizeDeviation is the deviation of the log-normal distribution of sizes. It gives the full model a median of 13 users.
 	sizeDeviation = 1.37
 )
@@ -39,6 +44,7 @@ func SaaS(fraction float64) Shape {
 	return Shape{
 		Organizations: int(math.Round(fraction * fullOrganizations)), Users: int(math.Round(fraction * fullUsers)),
 		WebhookInterval: 5, Age: 366 * 24 * time.Hour, SignIns: true, Changes: true, Audits: true,
+		Backfilled: fraction >= minBackfilledFraction,
 	}
 }
 
