@@ -140,6 +140,23 @@ func markRestoredRows(page []PositionedEvent, t *directory.Tombstone) {
 	}
 }
 
+// lastLogPositionBefore returns the position of the organization's last log row before a seq, or zero if there is none.
+func lastLogPositionBefore(view *state.View, o *state.Organization, seq uint64) directory.EventPosition {
+	last, q := make([]PositionedEvent, 1), state.LogQuery{Before: directory.EventPosition{Seq: seq}}
+	for row := range o.FindAuditRows(q) {
+		last[0] = newAuditEvent(o.Record(), offsetAudit, row)
+		break
+	}
+	for row := range o.FindSignIns(state.AnyOutcome, q) {
+		if row.Seq >= last[0].Position.Seq {
+			last[0] = newSignInEvent(o, row)
+		}
+		break
+	}
+	markRestoredRows(last, view.Tombstone(o.Record().ID))
+	return last[0].Position
+}
+
 // isLogPosition reports whether pos belongs to a row that is still in one of the organization's logs. If o is nil, any
 // past log position is accepted, because logs are deleted along with their organization.
 func isLogPosition(view *state.View, o *state.Organization, pos directory.EventPosition) bool {

@@ -8,6 +8,7 @@ import (
 
 	"domicile/admin/admintest"
 	"domicile/admin/events"
+	"domicile/admin/move"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -122,7 +123,7 @@ func TestLogs_omitsRowsFromPreviousCluster(t *testing.T) {
 	}
 }
 
-// A webhook for logs used to get snapshot.needed and the first page again and again, and never a new event.
+// If the cursor of a restored row were rejected, a webhook for logs would get the first page without end.
 func TestLogs_canBePagedAfterOrganizationIsRestored(t *testing.T) {
 	l := newSessionLedger(t, acme)
 	l.signIn(acme, 10)
@@ -142,4 +143,16 @@ func TestLogs_canBePagedAfterOrganizationIsRestored(t *testing.T) {
 		t.Errorf("the feed has %+v", after)
 	}
 	l.assertGone(acme, cursor) // This reader has not seen the deletion.
+
+	// A webhook that had read the logs gets only the rows of its last command again.
+	call, options := api.Call{Organization: acme}, events.ReadOptions{Size: 100, Logs: true}
+	read, _ := events.ParseCursor(cursor)
+	next, err := l.SkipGap(t.Context(), call, move.StaleCursor(read.Seq), options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	page, err := l.ReadAfter(t.Context(), call, next, options)
+	if err != nil || len(page.Events) == 0 || page.Events[0].Position.Seq != read.Seq {
+		t.Errorf("after seq %d, the webhook continues with %+v, %v", read.Seq, page.Events, err)
+	}
 }

@@ -107,7 +107,7 @@ const logsPermission = "logs:read"
 // Keywords that can be used instead of an event ID.
 const (
 	cursorLatest = "latest" // the newest event
-	CursorOldest = "oldest" // the position before the oldest retained event
+	CursorOldest = "oldest" // the position after which the feed is complete
 )
 
 // ResolveCursor converts an event ID, or the keyword "latest" or "oldest", to a position.
@@ -123,6 +123,28 @@ func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string, s
 		return feed.CompleteAfter(), err
 	}
 	return ParseCursor(id)
+}
+
+// SkipGap returns the position at which a reader continues after KindGone, once it has read a snapshot.
+func (s *Service) SkipGap(
+	ctx context.Context, call api.Call, gone directory.EventPosition, opts ReadOptions,
+) (directory.EventPosition, error) {
+	view, err := s.viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return directory.EventPosition{}, err
+	}
+	feed, err := findFeed(view, call)
+	if opts.Sessions != SessionsRequired {
+		feed = feed.WithoutSessions()
+	}
+	next := feed.CompleteAfter()
+	// An organization's logs outlast a move or a restore. Months of rows that the reader already has would delay every new event.
+	if o, ok := view.Organization(directory.OrganizationID(call.Organization)); ok && opts.Logs && next.Seq < gone.Seq {
+		if row := lastLogPositionBefore(view, o, gone.Seq); next.Before(row) {
+			next = row
+		}
+	}
+	return next, err
 }
 
 // findPositionBeforeLastEvents returns the position before the last n events.

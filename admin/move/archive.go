@@ -105,12 +105,14 @@ func movePurpose(from, to *directory.Region) state.ArchivePurpose {
 	return state.ForSameHost
 }
 
-// StaleCursor is a position that does not exist in any feed. A webhook with this cursor tells its receiver to read a
-// snapshot.
-var StaleCursor = directory.EventPosition{Ordinal: 1}
+// StaleCursor returns a position that no feed has, because it has no time. A webhook with this cursor tells its receiver to read a
+// snapshot, and then continues with the log rows from the given seq on.
+func StaleCursor(seq uint64) directory.EventPosition {
+	return directory.EventPosition{Seq: seq, Ordinal: 1}
+}
 
 // prepareWebhooks prepares an organization's webhooks for the new cluster's feed. A webhook that is up to date starts
-// at the beginning of that feed. Any other webhook, or one that subscribes to logs, gets StaleCursor. If the
+// at the beginning of that feed. Any other webhook, or one that subscribes to logs, gets a StaleCursor. If the
 // organization is moving to another region, the webhooks are also paused, because their receivers may be in the old
 // region.
 func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
@@ -119,7 +121,7 @@ func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 		next.Paused = next.Paused || pause
 		if next.Cursor = (directory.EventPosition{}); webhook.SubscribesToLogs() ||
 			webhook.Cursor.Before(o.Feed().PositionBeforeLast(0)) {
-			next.Cursor = StaleCursor
+			next.Cursor = StaleCursor(webhook.Cursor.Seq)
 		}
 		state.Webhooks.Put(fork, &next)
 	}

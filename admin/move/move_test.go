@@ -230,6 +230,18 @@ func TestMove_supportsRoundTripWithinRegion(t *testing.T) {
 	}
 }
 
+func TestMove_keepsPositionOfWebhookInLogs(t *testing.T) {
+	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
+	hook, _ := one.view().Webhook(acme, "hook")
+	put := &command.PutWebhook{ID: hook.ID, ExpectVersion: hook.Version, WebhookFields: hook.WebhookFields, Secret: hook.Secret}
+	put.Types = []string{"audit."}
+	one.log.MustApply(acme, put)
+	one.moveTo(two)
+	if moved, _ := two.view().Webhook(acme, "hook"); hook.Cursor.Seq == 0 || moved.Cursor != StaleCursor(hook.Cursor.Seq) {
+		t.Errorf("the cursor %+v became %+v", hook.Cursor, moved.Cursor)
+	}
+}
+
 func TestMove_transfersOrganizationToAnotherRegion(t *testing.T) {
 	us, eu := newSourceCluster(t, 0), newCluster(t, "eu", "two")
 	us.log.MustApply("", &command.PutApplication{ID: "limited", ApplicationFields: directory.ApplicationFields{

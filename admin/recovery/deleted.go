@@ -117,7 +117,7 @@ func (r *recovery) recreateOrganization(
 	}
 	for _, webhook := range slices.Collect(fork.WebhooksOf(id)) {
 		next := *webhook
-		next.Cursor = move.StaleCursor
+		next.Cursor = move.StaleCursor(webhook.Cursor.Seq)
 		state.Webhooks.Put(fork, &next)
 	}
 	draftView := fork.Publish()

@@ -18,7 +18,7 @@ func (p *planner) restoreWebhooks() {
 			continue
 		}
 		put := toPutWebhook(old)
-		put.SetCursor, put.From = true, move.StaleCursor
+		put.SetCursor, put.From = true, p.staleCursor(old)
 		s := newWebhookStep(changeRestore, old, &put)
 		s.WidensAccess = !old.Paused
 		if row, ok := p.findDeletionIfUnchanged("webhook", string(old.ID)); !ok ||
@@ -27,6 +27,11 @@ func (p *planner) restoreWebhooks() {
 		}
 		p.applyStep(s)
 	}
+}
+
+// staleCursor returns the cursor for a restored webhook. The backup can be ahead of the ledger if the region was restored too.
+func (p *planner) staleCursor(old *directory.Webhook) directory.EventPosition {
+	return move.StaleCursor(min(old.Cursor.Seq, p.now.region.Seq()))
 }
 
 func (p *planner) restoreWebhook(old, current *directory.Webhook) {
@@ -62,7 +67,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		return toPutWebhook(latest())
 	}, func(next fields) command.Payload {
 		if next.ExpectVersion = latest().Version; next.URL != latest().URL {
-			next.SetCursor, next.From = true, move.StaleCursor
+			next.SetCursor, next.From = true, p.staleCursor(old)
 		}
 		return &next
 	})

@@ -161,12 +161,14 @@ func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (eve
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
 	}
-	lost, err := s.Events.ResolveCursor(ctx, call, events.CursorOldest, options.Sessions)
+	next, err := s.Events.SkipGap(ctx, call, w.Cursor, options)
+	id := events.FormatCursor(next)
+	if w.Cursor.At == 0 || !w.Cursor.Before(next) {
+		// The receiver may have seen that ID, as after a move or a restore, and would drop the event as a duplicate.
+		id = events.FormatOutOfOrderEventID(next, directory.EventPosition{Seq: max(w.Cursor.Seq, w.Version)})
+	}
 	needed := events.PositionedEvent{
-		Position: lost,
-		Event: api.Event{
-			ID: events.FormatCursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization,
-		},
+		Position: next, Event: api.Event{ID: id, Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization},
 	}
 	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
