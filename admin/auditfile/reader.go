@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"domicile/fsm/directory"
+	"domicile/internal/seal"
 )
 
 // Log summarizes an exported audit log whose hash chains have been verified.
@@ -21,9 +22,6 @@ type Log struct {
 
 // ErrNotAnExport is returned for a file that does not start with a supported export header.
 var ErrNotAnExport = errors.New("the file is not an audit log export, or was written by a newer release")
-
-// maxLineSize is far above the size of the longest row.
-const maxLineSize = 16 << 20
 
 // Reader reads an export row by row, and checks its hash chains. Its memory does not grow with the export.
 type Reader struct {
@@ -44,7 +42,7 @@ type chain struct {
 // NewReader returns a reader for the text of an export, without its signature.
 func NewReader(text io.Reader) *Reader {
 	r := &Reader{lines: bufio.NewScanner(text)}
-	r.lines.Buffer(make([]byte, 64<<10), maxLineSize)
+	r.lines.Buffer(make([]byte, 64<<10), seal.MaxStatementLine)
 	return r
 }
 

@@ -17,7 +17,7 @@ type Summary struct {
 	// It depends on the node's Unicode tables, so no command may use it.
 	SearchText         string
 	LastFailure        directory.Time // time of the last refused sign-in or failed sync request; 0 if there was none
-	UnreportedFailures bool           // the owners have not been told of some failed sync requests
+	UnreportedFailures bool           // some failed sync requests have not been reported to the owners
 	SyncRequested      bool           // a request for directory sync awaits review
 
 	requestStates uint32                  // one bit for each state that a connection request is in

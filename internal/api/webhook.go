@@ -61,6 +61,6 @@ type Webhooks struct {
 
 // WebhookReplay is a request to resume a webhook's deliveries from a different position in the event feed.
 type WebhookReplay struct {
-	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event; use \"oldest\" to resend all retained events" doc:"Resume delivery after the event with this ID. The event can be before or after the webhook's current cursor. Use \"oldest\" to resend all retained events."`
+	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event; use \"oldest\" to resend as many as possible" doc:"Resume delivery after the event with this ID. The event can be before or after the webhook's current cursor. Use \"oldest\" to resend every event from the point at which the feed is complete."`
 	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that is blocking delivery" doc:"Whether to skip the event that is blocking delivery. Cannot be combined with the \"after\" parameter."`
 }

@@ -67,8 +67,10 @@ type Statement struct {
 	At time.Time
 }
 
-// maxStatementLine limits the memory of a StatementReader. It is far above the longest line that a node writes.
-const maxStatementLine = 16 << 20
+// MaxStatementLine limits the memory of a StatementReader. It is far above the longest line that a node writes.
+const MaxStatementLine = 16 << 20
+
+var errLineTooLong = fmt.Errorf("a line is longer than %d MiB, so no node wrote this file", MaxStatementLine>>20)
 
 // StatementReader reads the text of a signed file, with line feeds as line endings and without the signature. The text cannot be
 // trusted until VerifyStatement has succeeded.
@@ -83,7 +85,7 @@ type StatementReader struct {
 // NewStatementReader returns a reader for a signed file.
 func NewStatementReader(signed io.Reader) *StatementReader {
 	r := &StatementReader{lines: bufio.NewScanner(signed), hash: sha256.New()}
-	r.lines.Buffer(make([]byte, 64<<10), maxStatementLine)
+	r.lines.Buffer(make([]byte, 64<<10), MaxStatementLine)
 	return r
 }
 
@@ -101,7 +103,7 @@ func (r *StatementReader) Read(p []byte) (int, error) {
 func (r *StatementReader) readLine() error {
 	if !r.lines.Scan() {
 		if errors.Is(r.lines.Err(), bufio.ErrTooLong) {
-			return errNoSignature
+			return errLineTooLong
 		}
 		return cmp.Or(r.lines.Err(), io.EOF)
 	}
@@ -111,8 +113,8 @@ func (r *StatementReader) readLine() error {
 		r.text.Write(r.held)
 		r.held = r.held[:0]
 	}
-	if r.held = append(append(r.held, line...), '\n'); len(r.held) > maxStatementLine {
-		return errNoSignature
+	if r.held = append(append(r.held, line...), '\n'); len(r.held) > MaxStatementLine {
+		return errLineTooLong
 	}
 	return nil
 }

@@ -53,7 +53,8 @@ func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
 	for wantErr, forged := range map[string][]byte{
 		"changed after": bytes.Replace(signed, []byte("Ireland"), []byte("Iceland"), 1),
 		"truncated":     signed[:len(signed)-9],
-		"no signature":  bytes.Repeat([]byte("x"), maxStatementLine+1),
+		"no signature":  []byte(statementText),
+		"than 16 MiB":   bytes.Repeat([]byte("x"), MaxStatementLine+1),
 		"or edited":     append(bytes.Clone(signed), "And in Ohio.\n"...),
 		"not trusted":   mustSign(t, newPeer(t, t.TempDir(), newTestRegion(t, "eu"), "eu-1"), time.Now()),
 		"expired":       mustSign(t, node, time.Now().AddDate(5, 0, 0)),

@@ -62,8 +62,8 @@ func (w *world) compareMirrors() {
 	}
 }
 
-// checkNoSilentGap checks that after some time has passed, each mirror can either read all events that were waiting for it, or is
-// told that it has missed some. Comparing the mirror's copy would not notice a lost event that a later one supersedes.
+// checkNoSilentGap checks that after some time has passed, each mirror can either read all events that were waiting for it, or gets
+// an error because it has missed some. Comparing the mirror's copy would not notice a lost event that a later one supersedes.
 func (w *world) checkNoSilentGap(passTime func()) {
 	waiting := map[*region][]string{}
 	for _, r := range w.regions {

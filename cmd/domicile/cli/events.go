@@ -30,7 +30,7 @@ func newEventsTailCommand(t *target) *cobra.Command {
 	var last int
 	cmd := &cobra.Command{
 		Use: "tail", Short: "Show events as they happen", Args: ValidateArgs(cobra.NoArgs),
-		Long:    "Prints the most recent events of the region or of one organization, then prints new events as they happen, one per\nline. With -o json, each line is the complete event. Use --after to resume after an event ID, or --after oldest to\nstart with the oldest retained event.",
+		Long:    "Prints the most recent events of the region or of one organization, then prints new events as they happen, one per\nline. With -o json, each line is the complete event. Use --after to resume after an event ID, or --after oldest to\nstart at the point from which the feed is complete.",
 		Example: "domicile events tail --of acme",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, path, err := t.resolvePath(cmd, api.Do.Region.ListEvents.Spec, nil)
