@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"domicile/test/bench/model"
+	"domicile/test/region"
 )
 
 // crowdPrefix is the name prefix of the rows that show whether a request costs more because other organizations exist.
@@ -86,7 +87,7 @@ func (c crowd) measure(ctx context.Context, w io.Writer, s settings, host *model
 	var all benchmarkTargets
 	for i, shape := range c.shapes {
 		r.label = c.labels[i] + ": "
-		p, err := host.start(ctx, r, shape, 1)
+		p, err := host.start(ctx, r, shape, region.Options{Size: 1})
 		if p != nil {
 			defer p.Close()
 		}

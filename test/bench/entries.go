@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/test/bench/model"
+	"domicile/test/region"
 )
 
 // entryPrefix is the name prefix of the rows that measure the heap that one entry of a log takes.
@@ -82,7 +83,7 @@ func (kind entryKind) measure(ctx context.Context, w io.Writer, host *modelHost,
 
 // measureIdleHeap returns the live heap of a node that was restored from a model, and the model's numbers of records.
 func measureIdleHeap(ctx context.Context, host *modelHost, r release, shape model.Shape) (_ float64, _ model.Counts, err error) {
-	p, err := host.start(ctx, r, shape, 1)
+	p, err := host.start(ctx, r, shape, region.Options{Size: 1})
 	if p != nil {
 		defer func() { err = errors.Join(err, p.Close(), os.RemoveAll(p.Dir)) }()
 	}

@@ -84,21 +84,28 @@ func isolationRowNames() (names []string) {
 	return names
 }
 
-// startIsolationBench starts a region with a backup location and a large organization. The caller must close the result even if there
-// is an error.
-func startIsolationBench(ctx context.Context, options region.Options, users int) (*isolationBench, error) {
+// A targetStarter starts a region with a large organization. If the target is not nil, the caller must close it.
+type targetStarter func(region.Options) (*benchmarkTarget, error)
+
+// withNewUsers returns a targetStarter whose organization has no history.
+func withNewUsers(ctx context.Context, users int) targetStarter {
+	return func(options region.Options) (*benchmarkTarget, error) { return startBenchmarkTarget(ctx, options, users) }
+}
+
+// startIsolationBench starts a region with a backup location. The caller must close the result even if there is an error.
+func startIsolationBench(options region.Options, start targetStarter) (*isolationBench, error) {
 	backups := filepath.Join(options.Dir, "backups")
 	if err := os.MkdirAll(backups, 0o700); err != nil {
 		return &isolationBench{}, err
 	}
 	options.Configure = func(_ int, c *config.Config) { c.Backup.To = backups }
-	p, err := startBenchmarkTarget(ctx, options, users)
+	p, err := start(options)
 	return &isolationBench{benchmarkTarget: p}, err
 }
 
 // measureIsolation runs the selected steps in a new region, and prints the longest wait of a small organization during each.
 func measureIsolation(ctx context.Context, w io.Writer, s settings, dir string) error {
-	b, err := startIsolationBench(ctx, region.Options{Binary: s.binary, Dir: filepath.Join(dir, "isolation")}, s.large)
+	b, err := startIsolationBench(region.Options{Binary: s.binary, Dir: filepath.Join(dir, "isolation")}, withNewUsers(ctx, s.large))
 	defer b.close()
 	if err != nil {
 		return err

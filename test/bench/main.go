@@ -28,6 +28,7 @@ type settings struct {
 	skipBaselines bool
 	only          string
 	million       bool
+	fullLogs      bool
 	signIn        bool
 	feed          bool
 	model         float64
@@ -66,6 +67,7 @@ func runCommand() error {
 	flag.IntVar(&s.users, "people", 20_000, "number of users in the directory")
 	flag.IntVar(&s.large, "large", defaultLargeUsers, "number of users in the large directory; 0 skips those benchmarks")
 	flag.BoolVar(&s.million, "million", false, "instead, measure memory use and restart time with a million users")
+	flag.BoolVar(&s.fullLogs, "full-logs", false, "instead, delete, restore and move the large directory with a year of history")
 	flag.BoolVar(&s.skipBaselines, "only-product", false, "skip the baselines and the ratio goals (for profiling)")
 	flag.StringVar(&s.only, "only", "",
 		"measure only the row with this name, or the rows whose names start with this word; separate several with |")
@@ -117,6 +119,9 @@ To compare a release with this tree, build its commit, which RELEASES names:
 // isSelected reports whether the flags select the named row.
 func (s settings) isSelected(name string) bool {
 	if s.model != 0 && !slices.Contains(modelRowNames(), name) {
+		return false
+	}
+	if s.fullLogs && !slices.Contains(fullLogsRows, name) {
 		return false
 	}
 	if s.million && s.only == "" {

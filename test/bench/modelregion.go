@@ -75,7 +75,7 @@ func modelDocument() []byte {
 
 // start builds or continues a model, and restores a region from it as an operator would. The target's organization is the largest.
 // If the target is not nil, the caller must close it even if there is an error.
-func (h *modelHost) start(ctx context.Context, r release, shape model.Shape, nodes int) (*benchmarkTarget, error) {
+func (h *modelHost) start(ctx context.Context, r release, shape model.Shape, options region.Options) (*benchmarkTarget, error) {
 	m, err := model.New(shape, h.server.url, modelDocument())
 	if err != nil {
 		return nil, err
@@ -96,7 +96,8 @@ func (h *modelHost) start(ctx context.Context, r release, shape model.Shape, nod
 	if err := copyFiles(h.keys, filepath.Join(dir, "pki")); err != nil {
 		return nil, err
 	}
-	restored, err := region.Prepare(ctx, region.Options{Binary: r.binary, Dir: dir, ID: model.Region, Size: nodes})
+	options.Binary, options.Dir, options.ID = r.binary, dir, model.Region
+	restored, err := region.Prepare(ctx, options)
 	if err != nil {
 		return nil, err
 	}

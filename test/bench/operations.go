@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"domicile/test/bench/model"
 	"domicile/test/region"
 )
 
@@ -21,12 +22,16 @@ var operations = []struct {
 	goal
 }{
 	{isolationStep{"export", nil, (*isolationBench).export}, goal{max: 0.4}},
+	{isolationStep{"deletion", nil, (*isolationBench).deleteOrganization}, goal{}},
 	{isolationStep{"restore", (*isolationBench).deleteOrganization, (*isolationBench).restoreOrganization}, goal{max: 0.6}},
 	{isolationStep{"move", (*isolationBench).prepareMove, func(b *isolationBench, ctx context.Context) error {
 		return b.MoveOrganization(ctx, b.org, b.destination.Region, 0)
 	}}, goal{max: 0.6}},
 	{isolationStep{"import", (*isolationBench).writeImportFile, (*isolationBench).importUsers}, goal{max: 0.5}},
 }
+
+// fullLogsRows lists the operations that carry an organization's history.
+var fullLogsRows = []string{operationPrefix + "deletion", operationPrefix + "restore", operationPrefix + "move"}
 
 func operationRowNames() (names []string) {
 	for _, operation := range operations {
@@ -41,11 +46,24 @@ func measureOperations(ctx context.Context, w io.Writer, s settings, dir string)
 	if err != nil {
 		return err
 	}
+	var host *modelHost
+	if s.fullLogs {
+		if host, err = startModelHost(ctx, s, dir); err != nil {
+			return err
+		}
+		defer host.close()
+	}
 	var benches []*isolationBench
 	var all benchmarkTargets
 	for i, r := range releases {
 		options := region.Options{Binary: r.binary, Dir: filepath.Join(dir, "operations", strconv.Itoa(i)), Size: 1}
-		b, err := startIsolationBench(ctx, options, s.large)
+		start := withNewUsers(ctx, s.large)
+		if s.fullLogs {
+			start = func(options region.Options) (*benchmarkTarget, error) {
+				return host.start(ctx, r, model.OneOrganization(s.large), options)
+			}
+		}
+		b, err := startIsolationBench(options, start)
 		defer b.close()
 		if err != nil {
 			return err
@@ -60,7 +78,7 @@ func measureOperations(ctx context.Context, w io.Writer, s settings, dir string)
 		if !s.isSelected(row) {
 			continue
 		}
-		if isRelease(ctx, s.beside, scaleBaseline) {
+		if isRelease(ctx, s.beside, scaleBaseline) && !s.fullLogs { // That release keeps less history.
 			goals[row] = operation.goal
 		}
 		for _, b := range benches {
@@ -100,7 +118,7 @@ func (b *isolationBench) measureCPUTime(ctx context.Context, w io.Writer, step i
 	}
 	nodes, commands = nodeTime()-nodes, finishedChildrenCPUTime()-commands
 	b.recordCost(operationPrefix+step.name, (nodes + commands).Seconds())
-	_, err := fmt.Fprintf(w, "%s%s: %.1f s of CPU time (nodes %.1f, command line %.1f) in %.1f s\n", b.label, step.name,
-		(nodes + commands).Seconds(), nodes.Seconds(), commands.Seconds(), took.Seconds())
+	_, err := fmt.Fprintf(w, "%s%s: %.1f s of CPU time (nodes %.1f, command line %.1f) in %.1f s; peak memory so far: %d MiB\n",
+		b.label, step.name, (nodes + commands).Seconds(), nodes.Seconds(), commands.Seconds(), took.Seconds(), largestOf(pids, peakResidentBytes)>>20)
 	return err
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"domicile/test/bench/model"
+	"domicile/test/region"
 )
 
 // modelPrefix is the name prefix of the rows that measure the model of a SaaS with many organizations and a year of history.
@@ -82,7 +83,7 @@ func measureModel(ctx context.Context, w io.Writer, s settings, dir string) erro
 	var all benchmarkTargets
 	defer func() { all.close() }()
 	for _, r := range releases {
-		p, err := host.start(ctx, r, shape, nodes)
+		p, err := host.start(ctx, r, shape, region.Options{Size: nodes})
 		if p != nil {
 			all = append(all, p)
 		}
@@ -151,7 +152,7 @@ func measureModelMemory(ctx context.Context, w io.Writer, p *benchmarkTarget) er
 	p.recordCost(modelMemory, heap)
 	fmt.Fprintf(w, "%s%d sign-ins, %d audit entries, %d sync entries, %d sessions\n", p.label, m.SignIns, m.AuditEntries, m.SyncEntries,
 		m.Sessions)
-	fmt.Fprintf(w, "%smemory: %.0f MiB of live heap, %d MiB resident", p.label, heap/(1<<20), p.maxOverNodes(residentBytes)>>20)
+	fmt.Fprintf(w, "%smemory: %.0f MiB of live heap, %d MiB resident", p.label, heap/(1<<20), largestOf(p.pids(), residentBytes)>>20)
 	if m.Shape == model.SaaS(1) {
 		fmt.Fprintf(w, "; the heap is %.2f GiB, wanted %s", heap/(1<<30), fullModelHeapGoal.evaluate(heap/(1<<30)))
 	}
@@ -160,12 +161,13 @@ func measureModelMemory(ctx context.Context, w io.Writer, p *benchmarkTarget) er
 }
 
 func printPeakMemory(_ context.Context, w io.Writer, p *benchmarkTarget) error {
-	_, err := fmt.Fprintf(w, "%speak memory since the start: %d MiB resident\n", p.label, p.maxOverNodes(peakResidentBytes)>>20)
+	_, err := fmt.Fprintf(w, "%speak memory since the start: %d MiB resident\n", p.label, largestOf(p.pids(), peakResidentBytes)>>20)
 	return err
 }
 
-func (p *benchmarkTarget) maxOverNodes(size func(pid int) int64) (largest int64) {
-	for _, pid := range p.pids() {
+// largestOf returns the largest size among some processes.
+func largestOf(pids []int, size func(pid int) int64) (largest int64) {
+	for _, pid := range pids {
 		largest = max(largest, size(pid))
 	}
 	return largest

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// backfillSignIns appends the sign-ins after from and up to b.now straight to the logs. See Shape.Backfilled.
+// backfillSignIns appends the sign-ins after from and up to b.now straight to the logs. See Shape.BackfillAge.
 func (b *Builder) backfillSignIns(ctx context.Context, from directory.Time) error {
 	var s *state.State
 	err := pipeSnapshot(b.flush(), func(r io.Reader) (err error) {

@@ -20,7 +20,7 @@ type Builder struct {
 	present     directory.Time         // the real time at the start of the current day of history
 	connections []directory.Connection // by the number of the organization
 
-	backfilledUpTo directory.Time // see Shape.Backfilled
+	backfilledUpTo directory.Time // see Shape.BackfillAge
 }
 
 // NewBuilder returns a builder with an empty ledger, which will have the given level. If keyring is nil, secrets are not sealed. No
@@ -51,8 +51,8 @@ func (b *Builder) Advance(ctx context.Context, clock func() time.Time, progress 
 	if b.present = present(); b.now == 0 {
 		b.now = b.present - directory.Time(b.Shape.Age.Microseconds())
 		b.createRegion()
-		if b.Shape.Backfilled {
-			b.backfilledUpTo = endOfDayAfter(b.present - recent - day)
+		if b.Shape.BackfillAge > 0 {
+			b.backfilledUpTo = endOfDayAfter(b.present - directory.Time(b.Shape.BackfillAge.Microseconds()) - day)
 		}
 	}
 	start := b.now

@@ -101,7 +101,7 @@ func TestBackfill_leavesTheLogsThatCommandsLeave(t *testing.T) {
 		return rows, size
 	}
 	want := build(t, shape, command.MaxLevel)
-	shape.Backfilled = true
+	shape.BackfillAge = SaaS(1).BackfillAge
 	got := build(t, shape, command.MaxLevel)
 	gotRows, gotSize := read(got)
 	wantRows, wantSize := read(want)

@@ -15,9 +15,9 @@ type Shape struct {
 	Changes bool // the identity provider changes every user once a month
 	Audits  bool // an administrator changes every user four times a year
 
-	// Backfilled appends old sign-ins straight to the logs, because their commands would take hours for the full model. The ledger
-	// then lacks only the expired ends of sessions that wait for the rest of their segment, about 2.5 KB per organization.
-	Backfilled bool
+	// BackfillAge, if set, is the age from which sign-ins are appended straight to the logs, because their commands would take hours.
+	// The ledger then lacks the ends of their sessions. Of those that have expired, it would keep about 2.5 KB per organization.
+	BackfillAge time.Duration
 	// Disconnected disables all connections at the end, so that a node fetches nothing from identity providers.
 	Disconnected bool
 	// LogsOnly makes two shapes that differ in one kind of history differ only in the entries of its log. The history ends so early
@@ -41,11 +41,21 @@ var largeShares = []float64{0.10, 0.05, 0.03, 0.02}
 
 // SaaS returns the given fraction of a SaaS with 24,000 organizations and a million users.
 func SaaS(fraction float64) Shape {
-	return Shape{
+	s := Shape{
 		Organizations: int(math.Round(fraction * fullOrganizations)), Users: int(math.Round(fraction * fullUsers)),
 		WebhookInterval: 5, Age: 366 * 24 * time.Hour, SignIns: true, Changes: true, Audits: true,
-		Backfilled: fraction >= minBackfilledFraction,
 	}
+	if fraction >= minBackfilledFraction {
+		s.BackfillAge = time.Duration(recent) * time.Microsecond
+	}
+	return s
+}
+
+// OneOrganization returns an organization with the history of the SaaS in its logs, but few ends of sessions in its feed.
+func OneOrganization(users int) Shape {
+	s := SaaS(1)
+	s.Organizations, s.Users, s.BackfillAge = 1, users, time.Hour
+	return s
 }
 
 // sizes returns the number of users of each organization, with the large ones first. Every organization has at least one.
