@@ -12,7 +12,6 @@ import (
 
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
-	"domicile/fsm"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
@@ -33,7 +32,7 @@ import (
 //
 // The restored region is in quiet mode (see state.View.QuietSince), because the restore may be a drill, with the real
 // region still running.
-func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.BackupSummary, error) {
+func Restore(ctx context.Context, config Config, backup io.Reader) (storage.BackupSummary, error) {
 	config, err := config.withDefaults()
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
@@ -41,19 +40,7 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	if err := errors.Join(config.checkDataDirEmpty(), config.checkNoSplitBrainRisk(ctx)); err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
-	identity := config.Credentials.Identity()
-	summary, err := storage.VerifyBackupForCluster(backup, config.Keyring, identity)
-	if err != nil {
-		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
-	}
-	if _, err := backup.Seek(0, io.SeekStart); err != nil {
-		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
-	}
-	ledger, err := storage.ReadBackup(backup, config.Keyring, identity)
-	if err != nil {
-		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
-	}
-	view, err := fsm.VerifySnapshot(ledger, state.Identity{Region: identity.Region, Cluster: identity.Cluster})
+	view, summary, err := storage.LoadBackup(backup, config.Keyring, config.Credentials.Identity(), state.WithoutLogRows)
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}

@@ -162,7 +162,7 @@ func FuzzImportArchive(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, id string, archive []byte) {
 		_, view := dryRunArchiveImport(t, directory.OrganizationID(id), archive)
-		if o, arrived := view.Organization(directory.OrganizationID(id)); arrived && view.CheckOrganization(o) == nil {
+		if o, arrived := view.Organization(directory.OrganizationID(id)); arrived && view.CheckOrganization(o, state.WithLogRows) == nil {
 			var snapshot bytes.Buffer
 			if err := view.WriteSnapshot(&snapshot); err != nil {
 				t.Fatal(err)

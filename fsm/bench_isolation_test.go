@@ -120,6 +120,28 @@ func BenchmarkIsolation_sessions(b *testing.B) {
 	}
 }
 
+// BenchmarkIsolation_erasure erases users with a million sign-ins around theirs. No two of a user's entries share a segment.
+func BenchmarkIsolation_erasure(b *testing.B) {
+	const users, rows, frequentInterval = 10_000, 1_000_000, 200
+	l := newBenchLedger(b, users)
+	l.applyBenchCommand(&command.RaiseLevel{Level: command.MaxLevel})
+	o, _ := l.fsm.state.WritableOrganization(benchOrganization)
+	for i := range rows {
+		user := i % users
+		if i%frequentInterval == 0 {
+			user = 0
+		}
+		l.fsm.state.AppendSignIn(o, &directory.SignIn{
+			Seq: l.fsm.state.NextSeq(), At: l.fsm.View().Timestamp(), Method: directory.SignInProvider, Connection: "connection",
+			User: benchUserCommand(user).ID, Session: directory.SessionID(fmt.Sprintf("%08x-0000-4000-8000-000000000000", i)),
+			Agent: "Firefox on Linux", Address: fmt.Sprintf("10.0.%d.%d", user>>8, user&255),
+		})
+	}
+	l.applyBenchCommand(&command.DeleteUser{ID: benchUserCommand(2).ID, Erase: true}) // The first erasure builds an index of the events.
+	benchApply(b, l, fmt.Sprint(rows/users, "-entries"), &command.DeleteUser{ID: benchUserCommand(1).ID, Erase: true})
+	benchApply(b, l, fmt.Sprint(rows/frequentInterval, "-entries"), &command.DeleteUser{ID: benchUserCommand(0).ID, Erase: true})
+}
+
 // BenchmarkIsolation_transfers measures the last steps of an import, a deletion, and a restore or a move.
 func BenchmarkIsolation_transfers(b *testing.B) {
 	l := newBenchLedger(b, 0)

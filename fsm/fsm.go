@@ -199,13 +199,13 @@ func (f *FSM) Restore(in io.ReadCloser) error {
 
 // VerifySnapshot reads a snapshot into a separate state and checks that its records are consistent. It is used to verify
 // backups.
-func VerifySnapshot(in io.Reader, identity state.Identity) (*state.View, error) {
+func VerifySnapshot(in io.Reader, identity state.Identity, depth state.CheckDepth) (*state.View, error) {
 	restored, err := state.Restore(in, identity, command.MaxLevel)
 	if err != nil {
 		return nil, err
 	}
 	view := restored.Publish()
-	if err := view.Check(); err != nil {
+	if err := view.CheckToDepth(depth); err != nil {
 		return nil, err
 	}
 	return view, nil

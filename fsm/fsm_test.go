@@ -224,11 +224,11 @@ func TestRestore_rejectsForeignOrTruncatedSnapshot(t *testing.T) {
 	if f.View().Digest() != digest || f.RestoreCount() != 0 {
 		t.Error("a rejected snapshot changed the state")
 	}
-	got, err := VerifySnapshot(bytes.NewReader(data), testIdentity)
+	got, err := VerifySnapshot(bytes.NewReader(data), testIdentity, state.WithLogRows)
 	if err != nil || got.Digest() != l.fsm.View().Digest() {
 		t.Errorf("verify: %v", err)
 	}
-	if _, err := VerifySnapshot(bytes.NewReader(data[:len(data)-1]), testIdentity); err == nil {
+	if _, err := VerifySnapshot(bytes.NewReader(data[:len(data)-1]), testIdentity, state.WithLogRows); err == nil {
 		t.Error("Verify accepted a truncated backup")
 	}
 }

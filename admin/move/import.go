@@ -59,7 +59,8 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 			return api.Arrival{}, err
 		}
 		c := command.Command{Organization: id, Actor: call.Actor, Payload: cmd}
-		if o, err = s.previewImport(view, c); err == nil && (x.Copy || x.Frozen != 0) {
+		isFinal := x.Copy || x.Frozen != 0
+		if o, err = s.previewImport(view, c, isFinal); err == nil && isFinal {
 			_, err = s.ProposeCommand(ctx, c)
 		}
 		if err != nil {
@@ -135,14 +136,19 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 }
 
 // previewImport applies the command to a copy of the view and validates the resulting organization. Anyone can encrypt
-// an archive for this cluster, so an archive is untrusted and must pass this check before it is written to the log.
-func (s *Service) previewImport(view *state.View, c command.Command) (*state.Organization, error) {
+// an archive for this cluster, so an archive is untrusted and must pass this check before it is written to the log. The rows of
+// its logs are checked only in the final archive, because that takes long.
+func (s *Service) previewImport(view *state.View, c command.Command, isFinal bool) (*state.Organization, error) {
 	result, after := s.Try(view, c)
 	if err := result.Err(); err != nil {
 		return nil, explainIDConflict(view, c, err)
 	}
 	o, _ := after.Organization(c.Organization)
-	if err := after.CheckOrganization(o); err != nil {
+	depth := state.WithoutLogRows
+	if isFinal {
+		depth = state.WithLogRows
+	}
+	if err := after.CheckOrganization(o, depth); err != nil {
 		return nil, directory.Errorf(directory.KindInvalid, "", "the archive cannot be used: %v", err)
 	}
 	return o, directory.ValidateSlug(o.Record().Slug)

@@ -242,6 +242,25 @@ func TestMove_keepsPositionOfWebhookInLogs(t *testing.T) {
 	}
 }
 
+func TestImport_rejectsFinalArchiveWithInvalidLogRow(t *testing.T) {
+	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
+	var snapshot bytes.Buffer
+	must(0, one.view().WriteSnapshot(&snapshot))
+	forged := must(state.Restore(&snapshot, one.view().Identity(), command.MaxLevel))
+	o, _ := forged.WritableOrganization(acme)
+	forged.AppendSignIn(o, &directory.SignIn{Seq: forged.NextSeq(), At: one.view().Timestamp(), Method: directory.SignInProvider, User: "nobody"})
+	snapshot.Reset()
+	must(0, forged.Publish().WriteSnapshot(&snapshot))
+	must(0, one.log.FSM.Restore(io.NopCloser(&snapshot)))
+	if err := one.view().CheckToDepth(state.WithoutLogRows); err != nil {
+		t.Fatalf("the row would prevent a restore: %v", err)
+	}
+	wantError(t, "refers to a user who does not exist")(two.importArchive(one.createFinalArchive(two)))
+	if two.describe() != "nothing" {
+		t.Errorf("arrived: %s", two.describe())
+	}
+}
+
 func TestMove_transfersOrganizationToAnotherRegion(t *testing.T) {
 	us, eu := newSourceCluster(t, 0), newCluster(t, "eu", "two")
 	us.log.MustApply("", &command.PutApplication{ID: "limited", ApplicationFields: directory.ApplicationFields{

@@ -126,7 +126,7 @@ func (r *recovery) recreateOrganization(
 		return now, err
 	}
 	// Check the draft only now, because a large one takes several requests to stage.
-	if err := draftView.CheckOrganization(o); err != nil {
+	if err := draftView.CheckOrganization(o, state.WithoutLogRows); err != nil {
 		return nil, err
 	}
 	here := directory.Cluster{Region: directory.Region{ID: now.Identity().Region}, ID: now.Identity().Cluster}

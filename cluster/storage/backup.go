@@ -117,8 +117,7 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 // the key ID.
 //
 // The reader returns only authenticated bytes, but the backup is not known to be complete until the reader returns
-// io.EOF. Before restoring into a running cluster, call VerifyBackupForCluster, because Raft panics if a snapshot fails to
-// restore. VerifyBackupForCluster also returns the snapshot size, which Raft needs.
+// io.EOF.
 func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader, error) {
 	reader, _, err := openBackup(r, keyring, id)
 	if err != nil {
@@ -148,24 +147,30 @@ func VerifyBackup(r io.Reader, keyring *seal.Keyring) (BackupSummary, error) {
 // VerifyBackupForCluster is like VerifyBackup, but requires the backup to belong to the given region and cluster. It checks
 // this before decrypting anything.
 func VerifyBackupForCluster(r io.Reader, keyring *seal.Keyring, id seal.Identity) (BackupSummary, error) {
+	_, summary, err := LoadBackup(r, keyring, id, state.WithLogRows)
+	return summary, err
+}
+
+// LoadBackup is like VerifyBackupForCluster, but also returns the ledger.
+func LoadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity, depth state.CheckDepth) (*state.View, BackupSummary, error) {
 	reader, found, err := openBackup(r, keyring, id)
 	if err != nil {
-		return BackupSummary{}, err
+		return nil, BackupSummary{}, err
 	}
-	view, err := fsm.VerifySnapshot(reader, state.Identity{Region: id.Region, Cluster: id.Cluster})
+	view, err := fsm.VerifySnapshot(reader, state.Identity{Region: id.Region, Cluster: id.Cluster}, depth)
 	if err != nil {
-		return BackupSummary{}, fmt.Errorf("verify backup: %w", err)
+		return nil, BackupSummary{}, fmt.Errorf("verify backup: %w", err)
 	}
 	if _, err := io.Copy(io.Discard, reader); err != nil { // truncation is detected only at EOF
-		return BackupSummary{}, fmt.Errorf("verify backup: %w", err)
+		return nil, BackupSummary{}, fmt.Errorf("verify backup: %w", err)
 	}
 	summary := Summarize(view)
 	if summary.Digest != [sha256.Size]byte(reader.digest.Sum(nil)) {
-		return BackupSummary{}, fmt.Errorf("%w: the restored state does not match the original",
+		return nil, BackupSummary{}, fmt.Errorf("%w: the restored state does not match the original",
 			errDamagedBackup)
 	}
 	summary.Key, summary.Size = found.Key, reader.size
-	return summary, nil
+	return view, summary, nil
 }
 
 // Summarize returns a summary of the ledger. It does not set Key or Size.

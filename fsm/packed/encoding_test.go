@@ -109,7 +109,7 @@ func FuzzReadSegment(f *testing.F) {
 		if err != nil {
 			return
 		}
-		rows, isValid := slices.Collect(format.OldestFirst(Query{}, l)), format.Check(&l) == nil
+		rows, isValid := slices.Collect(format.OldestFirst(Query{}, l)), format.Check(&l, nil) == nil
 		if len(rows) > l.Len() {
 			t.Fatalf("read %d of %d rows", len(rows), l.Len())
 		}
@@ -131,7 +131,7 @@ func TestCheck_detectsDamagedSegments(t *testing.T) {
 		"wrong count": func(s *segment) { s.rows++ },
 	} {
 		l, _ := newSampleLog(2 * maxSegmentRows)
-		if damage(l.firstSegment()); format.Check(&l) == nil {
+		if damage(l.firstSegment()); format.Check(&l, nil) == nil {
 			t.Errorf("%s: Check found nothing", name)
 		}
 	}

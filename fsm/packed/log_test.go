@@ -175,7 +175,7 @@ func selectFromList(list []*row, q Query) []*row {
 // assertReads compares every way to read a log with the same search in a plain list.
 func (g *generator) assertReads(t *testing.T, l *Log, list []*row) {
 	t.Helper()
-	if err := format.Check(l); err != nil || l.Len() != len(list) {
+	if err := format.Check(l, nil); err != nil || l.Len() != len(list) {
 		t.Fatalf("the log has %d rows, want %d: %v", l.Len(), len(list), err)
 	}
 	if len(list) == 0 {

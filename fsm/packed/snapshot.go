@@ -65,21 +65,26 @@ func (l *Log) scanSegment(s *segment, hidden uint64) bool {
 // maxRowSize limits the strings of a row in a stored segment. Without it, references could make a small archive very large.
 const maxRowSize = 64 << 10
 
-// Check returns an error unless every segment is what Append would have made of its rows.
-func (f *Format[T]) Check(l *Log) error {
+// Check returns an error unless every segment is what Append would have made of its rows. It calls visit, unless that is nil, with
+// each row, oldest first. The row is valid only during the call.
+func (f *Format[T]) Check(l *Log, visit func(*T)) error {
 	var totals Log
-	fields := new(Fields)
+	var again segment
+	var keys []Key
+	fields, row := new(Fields), new(T)
 	for s := range l.segmentsFrom(Position{}) {
 		totals.count(s, 1)
-		var again segment
-		var keys []Key
+		again, keys = segment{data: again.data[:0]}, keys[:0]
 		for at := range s.allSlots {
-			row := f.decode(fields, s, at, new(T))
-			if fields.isMalformed || fields.size > maxRowSize && !s.isLocal {
+			*row = *new(T)
+			if f.decode(fields, s, at, row); fields.isMalformed || fields.size > maxRowSize && !s.isLocal {
 				return fmt.Errorf("row %d.%d is malformed", at.Seq, at.Ordinal)
 			}
 			if f.encode(&again, row, true); f.Keys != nil && s != l.open {
 				keys = f.Keys(keys, row)
+			}
+			if visit != nil && int(at.start) >= s.start {
+				visit(row)
 			}
 		}
 		if !bytes.Equal(again.data, s.data) || newFilter(keys) != s.filter {

@@ -108,9 +108,9 @@ func (s *State) AddArrivingOrganization(a *ArrivingOrganization) (seq uint64) {
 	return s.seq
 }
 
-// CheckOrganization is like Check but checks only one organization.
-func (v *View) CheckOrganization(o *Organization) error {
-	c := checker{regionWideCounts: make(map[any]int)}
+// CheckOrganization is like CheckToDepth but checks only one organization.
+func (v *View) CheckOrganization(o *Organization, depth CheckDepth) error {
+	c := checker{depth: depth, regionWideCounts: make(map[any]int)}
 	c.checkOrganization(v, o)
 	return c.err
 }

@@ -11,8 +11,20 @@ import (
 
 // Check verifies the consistency of the view. Every index must match a scan of its records, and every referenced record
 // must exist. The error describes the first inconsistency. Check is used in tests and to verify backups.
-func (v *View) Check() error {
-	c := checker{regionWideCounts: make(map[any]int)}
+func (v *View) Check() error { return v.CheckToDepth(WithLogRows) }
+
+// CheckDepth says whether a check decodes the rows of the logs. With a year of history, that takes most of its time.
+type CheckDepth uint8
+
+// The depths of a check.
+const (
+	WithLogRows    CheckDepth = iota
+	WithoutLogRows            // for data that this cluster wrote itself, when someone is waiting for its restore
+)
+
+// CheckToDepth is like Check, but may leave out the rows of the logs.
+func (v *View) CheckToDepth(depth CheckDepth) error {
+	c := checker{depth: depth, regionWideCounts: make(map[any]int)}
 	domains := 0
 	for o := range v.Organizations() {
 		c.checkOrganization(v, o)
@@ -60,7 +72,8 @@ func haveSameItems[T comparable](a, b tree.Of[T]) bool {
 }
 
 type checker struct {
-	err error
+	depth CheckDepth
+	err   error
 	// regionWideCounts holds the expected size of each region-wide index. It is keyed by index, except that hash
 	// indexes are keyed by table.
 	regionWideCounts map[any]int

@@ -20,7 +20,6 @@ type (
 type anyFormat interface {
 	ReadSegment(l *packed.Log, r *wire.Reader) error
 	Compact(l *packed.Log)
-	Check(l *packed.Log) error
 }
 
 // logKind declares one of the packed logs that every organization has.
@@ -29,6 +28,7 @@ type logKind struct {
 	of        func(*Organization) *packed.Log
 	format    anyFormat
 	retention func(s *directory.Settings, users int) directory.Retention // from level 17 on
+	checkRows func(*checker, *Organization) error                        // calls packed.Format.Check
 	dropFirst func(*State, *Organization)                                // nil if nothing else depends on the rows
 }
 
@@ -176,13 +176,15 @@ func RowsOfSeq(seq uint64) LogQuery {
 
 func (c *checker) checkLogs(v *View, o *Organization) {
 	for _, kind := range allLogs {
-		c.checkLog(v, kind.name, kind.format, kind.of(o))
+		c.checkLog(v, kind.name, kind.of(o), func() error { return kind.checkRows(c, o) })
 	}
 }
 
-func (c *checker) checkLog(v *View, name string, format anyFormat, l *packed.Log) {
-	err := format.Check(l)
-	c.assert(err == nil, "%s: %v", name, err)
+func (c *checker) checkLog(v *View, name string, l *packed.Log, checkRows func() error) {
+	if c.depth == WithLogRows {
+		err := checkRows()
+		c.assert(err == nil, "%s: %v", name, err)
+	}
 	last, _ := l.Last()
 	c.assert(last.Seq <= v.seq, "%s: row %d is ahead of the ledger's seq", name, last.Seq)
 }

@@ -78,6 +78,6 @@ func (s *State) trimRegionIndexes() {
 
 func (c *checker) checkRegionIndexes(v *View) {
 	for i := range v.indexes {
-		c.checkLog(v, "index of the region's feed", indexFormat, &v.indexes[i])
+		c.checkLog(v, "index of the region's feed", &v.indexes[i], func() error { return indexFormat.Check(&v.indexes[i], nil) })
 	}
 }

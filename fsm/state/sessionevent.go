@@ -33,6 +33,7 @@ var sessionEventLog = logKind{
 		limits := s.FeedLimits(users)
 		return directory.Retention{Rows: limits.Sessions, Age: limits.Age}
 	},
+	checkRows: func(_ *checker, o *Organization) error { return sessionEventFormat.Check(&o.feed.sessions, nil) },
 	dropFirst: (*State).dropFirstSessionEvent,
 }
 

@@ -3,7 +3,6 @@ package cli
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -66,13 +65,11 @@ func (l backupLocation) read(cmd *cobra.Command, name string, f func(*backupRead
 	return f(r)
 }
 
-// backupReader reads a backup from the backup location. It supports seeking only to the start, which restarts the
-// download.
+// backupReader reads a backup from the backup location. The download begins with the first read.
 type backupReader struct {
 	open   func() (io.ReadCloser, error)
 	body   io.ReadCloser
 	offset atomic.Int64
-	size   int64 // highest offset reached so far
 }
 
 // Read implements io.Reader.
@@ -85,24 +82,13 @@ func (r *backupReader) Read(p []byte) (int, error) {
 		r.body = body
 	}
 	n, err := r.body.Read(p)
-	r.size = max(r.size, r.offset.Add(int64(n)))
+	r.offset.Add(int64(n))
 	return n, err
-}
-
-// Seek implements io.Seeker.
-func (r *backupReader) Seek(offset int64, whence int) (int64, error) {
-	if offset != 0 || whence != io.SeekStart {
-		return 0, errors.ErrUnsupported
-	}
-	r.close()
-	r.offset.Store(0)
-	return 0, nil
 }
 
 func (r *backupReader) close() {
 	if r.body != nil {
 		_ = r.body.Close()
-		r.body = nil
 	}
 }
 
@@ -113,7 +99,7 @@ func (l backupLocation) verify(cmd *cobra.Command, name string, w io.Writer) (re
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		report = newBackupReport(name, r.size, summary)
+		report = newBackupReport(name, r.offset.Load(), summary)
 		return nil
 	})
 	report.Name = name

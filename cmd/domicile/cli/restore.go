@@ -111,7 +111,7 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 	}
 	err = l.read(cmd, found.Name, func(r *backupReader) error {
 		summary, err := node.Restore(cmd.Context(), cfg, found.Name, r, newWarningLogger(cmd.ErrOrStderr()))
-		report = newBackupReport(found.Name, r.size, summary)
+		report = newBackupReport(found.Name, r.offset.Load(), summary)
 		return err
 	})
 	report.Name = found.Name

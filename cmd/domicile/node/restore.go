@@ -14,7 +14,7 @@ import (
 // Restore creates the configured node's data directory from a backup. The name argument identifies the backup in error
 // messages.
 func Restore(
-	ctx context.Context, cfg config.Config, name string, backup io.ReadSeeker, logger *slog.Logger,
+	ctx context.Context, cfg config.Config, name string, backup io.Reader, logger *slog.Logger,
 ) (storage.BackupSummary, error) {
 	clusterCfg, err := loadClusterConfig(ctx, cfg, logger)
 	if err != nil {
