@@ -21,6 +21,14 @@ func canResume(feed state.Feed, after directory.EventPosition, sessions SessionI
 	return feed.Has(after) || after == feed.DroppedUpTo || after == gap || mayBeInGap || isLogPosition()
 }
 
+// completeAfter returns the position after which a feed has every event that the reader expects.
+func completeAfter(feed state.Feed, sessions SessionInterest) directory.EventPosition {
+	if sessions != SessionsRequired {
+		feed = feed.WithoutSessions()
+	}
+	return feed.CompleteAfter()
+}
+
 // ParseCursor parses an event ID, including one created by FormatOutOfOrderEventID. The empty string is the start of the feed.
 func ParseCursor(text string) (directory.EventPosition, error) {
 	if text == "" {
@@ -47,7 +55,7 @@ func FormatCursor(p directory.EventPosition) string {
 // seen the feed only as far as the position upTo.
 //
 // The copy needs its own ID, or the receiver would later drop the original event as a duplicate. ParseCursor maps the
-// ID to upTo, so a reader that resumes from this ID misses no events.
+// ID to upTo, so a reader that resumes from this ID misses no events. FormatGapID needs the same.
 func FormatOutOfOrderEventID(upTo, event directory.EventPosition) string {
 	return FormatCursor(upTo) + earlySeparator + FormatCursor(event)
 }

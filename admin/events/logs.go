@@ -63,6 +63,18 @@ func (m *eventMerger) addLogs(o *state.Organization, q state.LogQuery) {
 	}))
 }
 
+// addLogsOf adds the logs of an organization, or all logs if o is nil.
+func (m *eventMerger) addLogsOf(view *state.View, o *state.Organization) {
+	if o == nil {
+		m.addAllLogs(view)
+		return
+	}
+	m.addLogs(o, state.RowsFrom(m.after.Seq))
+	for i := range m.events {
+		markIfRestored(&m.events[i], view.Tombstone(o.Record().ID))
+	}
+}
+
 // addAllLogs adds the region's audit log and the logs of all organizations.
 func (m *eventMerger) addAllLogs(view *state.View) {
 	m.add(collections.MapSeq(view.RegionAuditRowsFrom(m.after.Seq), func(row *directory.AuditRow) PositionedEvent {
@@ -131,30 +143,11 @@ func newPositionedEvent(org *directory.Organization, pos directory.EventPosition
 // may have missed those events. A reader who pages through the restored rows has missed nothing, so it gets a different cursor.
 func restoredRowTime(t *directory.Tombstone) directory.Time { return t.Deleted + 1 }
 
-// markRestoredRows changes the positions, but not the IDs, of the restored log rows in a page.
-func markRestoredRows(page []PositionedEvent, t *directory.Tombstone) {
-	for i := range page {
-		if p := &page[i].Position; page[i].Log != nil && p.At <= t.Deleted {
-			p.At = restoredRowTime(t)
-		}
+// markIfRestored changes the position, but not the ID, of a restored log row.
+func markIfRestored(e *PositionedEvent, t *directory.Tombstone) {
+	if e.Log != nil && e.Position.At <= t.Deleted {
+		e.Position.At = restoredRowTime(t)
 	}
-}
-
-// lastLogPositionBefore returns the position of the organization's last log row before a seq, or zero if there is none.
-func lastLogPositionBefore(view *state.View, o *state.Organization, seq uint64) directory.EventPosition {
-	last, q := make([]PositionedEvent, 1), state.LogQuery{Before: directory.EventPosition{Seq: seq}}
-	for row := range o.FindAuditRows(q) {
-		last[0] = newAuditEvent(o.Record(), offsetAudit, row)
-		break
-	}
-	for row := range o.FindSignIns(state.AnyOutcome, q) {
-		if row.Seq >= last[0].Position.Seq {
-			last[0] = newSignInEvent(o, row)
-		}
-		break
-	}
-	markRestoredRows(last, view.Tombstone(o.Record().ID))
-	return last[0].Position
 }
 
 // isLogPosition reports whether pos belongs to a row that is still in one of the organization's logs. If o is nil, any
@@ -165,6 +158,9 @@ func isLogPosition(view *state.View, o *state.Organization, pos directory.EventP
 	}
 	next := eventMerger{after: directory.EventPosition{Seq: pos.Seq, Ordinal: pos.Ordinal - 1}, size: 1}
 	next.addLogs(o, state.RowsOfSeq(pos.Seq))
-	markRestoredRows(next.events, view.Tombstone(o.Record().ID))
-	return len(next.events) > 0 && next.events[0].Position == pos
+	if len(next.events) == 0 {
+		return false
+	}
+	markIfRestored(&next.events[0], view.Tombstone(o.Record().ID))
+	return next.events[0].Position == pos
 }

@@ -8,7 +8,6 @@ import (
 
 	"domicile/admin/admintest"
 	"domicile/admin/events"
-	"domicile/admin/move"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -147,11 +146,11 @@ func TestLogs_canBePagedAfterOrganizationIsRestored(t *testing.T) {
 	// A webhook that had read the logs gets only the rows of its last command again.
 	call, options := api.Call{Organization: acme}, events.ReadOptions{Size: 100, Logs: true}
 	read, _ := events.ParseCursor(cursor)
-	next, err := l.SkipGap(t.Context(), call, move.StaleCursor(read.Seq), options)
+	gap, err := l.ReadGap(t.Context(), call, events.StaleCursor(read.Seq), options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := l.ReadAfter(t.Context(), call, next, options)
+	page, err := l.ReadAfter(t.Context(), call, gap.Next, options)
 	if err != nil || len(page.Events) == 0 || page.Events[0].Position.Seq != read.Seq {
 		t.Errorf("after seq %d, the webhook continues with %+v, %v", read.Seq, page.Events, err)
 	}

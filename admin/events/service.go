@@ -117,34 +117,9 @@ func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string, s
 		return s.findPositionBeforeLastEvents(ctx, call, 0, sessions)
 	case CursorOldest:
 		feed, err := s.readFeed(ctx, call)
-		if sessions != SessionsRequired {
-			feed = feed.WithoutSessions()
-		}
-		return feed.CompleteAfter(), err
+		return completeAfter(feed, sessions), err
 	}
 	return ParseCursor(id)
-}
-
-// SkipGap returns the position at which a reader continues after KindGone, once it has read a snapshot.
-func (s *Service) SkipGap(
-	ctx context.Context, call api.Call, gone directory.EventPosition, opts ReadOptions,
-) (directory.EventPosition, error) {
-	view, err := s.viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return directory.EventPosition{}, err
-	}
-	feed, err := findFeed(view, call)
-	if opts.Sessions != SessionsRequired {
-		feed = feed.WithoutSessions()
-	}
-	next := feed.CompleteAfter()
-	// An organization's logs outlast a move or a restore. Months of rows that the reader already has would delay every new event.
-	if o, ok := view.Organization(directory.OrganizationID(call.Organization)); ok && opts.Logs && next.Seq < gone.Seq {
-		if row := lastLogPositionBefore(view, o, gone.Seq); next.Before(row) {
-			next = row
-		}
-	}
-	return next, err
 }
 
 // findPositionBeforeLastEvents returns the position before the last n events.
@@ -270,7 +245,7 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 	if err != nil {
 		return page, err
 	}
-	o, isOrganization := view.Organization(directory.OrganizationID(call.Organization))
+	o, _ := view.Organization(directory.OrganizationID(call.Organization))
 	if !canResume(feed, after, opts.Sessions, func() bool { return isLogPosition(view, o, after) }) {
 		return page, directory.Errorf(directory.KindGone, "after",
 			"the cursor is no longer valid because the events that follow it have expired or the region was restored from a backup. Fetch a snapshot and resume from the snapshot's last event ID")
@@ -281,11 +256,8 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 		feed = feed.WithoutSessions()
 	}
 	merged.add(rowsToEvents(view, call.Attributes, feed.After(after), after))
-	if opts.Logs && isOrganization {
-		merged.addLogs(o, state.RowsFrom(after.Seq))
-		markRestoredRows(merged.events, view.Tombstone(o.Record().ID))
-	} else if opts.Logs {
-		merged.addAllLogs(view)
+	if opts.Logs {
+		merged.addLogsOf(view, o)
 	}
 	page.More, page.Events = len(merged.events) > opts.Size, merged.events[:min(len(merged.events), opts.Size)]
 	if last := len(page.Events) - 1; last >= 0 {

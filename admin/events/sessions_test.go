@@ -9,7 +9,6 @@ import (
 
 	"domicile/admin/admintest"
 	"domicile/admin/events"
-	"domicile/admin/move"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
@@ -157,7 +156,7 @@ func TestList_endsOfSessionsEvictNoOtherEvents(t *testing.T) {
 	if _, err := l.List(t.Context(), api.Call{Organization: acme}, api.EventQuery{After: before, SkipSessions: true}); directory.KindOf(err) != directory.KindGone {
 		t.Errorf("an unknown cursor returns %v", err)
 	}
-	_, err := l.ReadAfter(t.Context(), api.Call{Organization: acme}, move.StaleCursor(1), events.ReadOptions{Size: 1, Sessions: events.SessionsOptional})
+	_, err := l.ReadAfter(t.Context(), api.Call{Organization: acme}, events.StaleCursor(1), events.ReadOptions{Size: 1, Sessions: events.SessionsOptional})
 	if directory.KindOf(err) != directory.KindGone {
 		t.Errorf("the cursor of a restored webhook returns %v", err)
 	}

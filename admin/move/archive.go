@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"domicile/admin/events"
 	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -105,23 +106,17 @@ func movePurpose(from, to *directory.Region) state.ArchivePurpose {
 	return state.ForSameHost
 }
 
-// StaleCursor returns a position that no feed has, because it has no time. A webhook with this cursor tells its receiver to read a
-// snapshot, and then continues with the log rows from the given seq on.
-func StaleCursor(seq uint64) directory.EventPosition {
-	return directory.EventPosition{Seq: seq, Ordinal: 1}
-}
-
 // prepareWebhooks prepares an organization's webhooks for the new cluster's feed. A webhook that is up to date starts
-// at the beginning of that feed. Any other webhook, or one that subscribes to logs, gets a StaleCursor. If the
+// at the beginning of that feed. Any other webhook, or one that subscribes to logs, gets a stale cursor. If the
 // organization is moving to another region, the webhooks are also paused, because their receivers may be in the old
 // region.
 func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook
 		next.Paused = next.Paused || pause
-		if next.Cursor = (directory.EventPosition{}); webhook.SubscribesToLogs() ||
+		if next.Cursor = (directory.EventPosition{}); webhook.SubscribesToLogs() || events.IsStale(webhook.Cursor) ||
 			webhook.Cursor.Before(o.Feed().PositionBeforeLast(0)) {
-			next.Cursor = StaleCursor(webhook.Cursor.Seq)
+			next.Cursor = events.StaleCursor(webhook.Cursor.Seq)
 		}
 		state.Webhooks.Put(fork, &next)
 	}

@@ -237,7 +237,7 @@ func TestMove_keepsPositionOfWebhookInLogs(t *testing.T) {
 	put.Types = []string{"audit."}
 	one.log.MustApply(acme, put)
 	one.moveTo(two)
-	if moved, _ := two.view().Webhook(acme, "hook"); hook.Cursor.Seq == 0 || moved.Cursor != StaleCursor(hook.Cursor.Seq) {
+	if moved, _ := two.view().Webhook(acme, "hook"); hook.Cursor.Seq == 0 || moved.Cursor != events.StaleCursor(hook.Cursor.Seq) {
 		t.Errorf("the cursor %+v became %+v", hook.Cursor, moved.Cursor)
 	}
 }

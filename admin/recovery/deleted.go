@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"domicile/admin/events"
 	"domicile/admin/ledger"
-	"domicile/admin/move"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -117,7 +117,7 @@ func (r *recovery) recreateOrganization(
 	}
 	for _, webhook := range slices.Collect(fork.WebhooksOf(id)) {
 		next := *webhook
-		next.Cursor = move.StaleCursor(webhook.Cursor.Seq)
+		next.Cursor = events.StaleCursor(webhook.Cursor.Seq)
 		state.Webhooks.Put(fork, &next)
 	}
 	draftView := fork.Publish()

@@ -1,7 +1,9 @@
 package recovery
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -117,6 +119,30 @@ func TestRecover_invalidatesCursorOfRestoredWebhook(t *testing.T) {
 	if w.webhook().Version == 0 || directory.KindOf(err) != directory.KindGone {
 		// KindGone is expected here. It makes the webhook sender send a snapshot.needed event.
 		t.Errorf("the webhook is %+v, and reading from its cursor returned %v", w.webhook(), err)
+	}
+}
+
+func TestRecover_restoredWebhookExpectsRowsOfRestoredRegion(t *testing.T) {
+	w := newWorld(t)
+	var earlier bytes.Buffer
+	if err := w.view().WriteSnapshot(&earlier); err != nil {
+		t.Fatal(err)
+	}
+	for range 5 {
+		w.changeWebhook(func(p *command.PutWebhook) {
+			p.SetCursor, p.From = true, directory.EventPosition{Seq: w.view().Seq(), At: 1}
+		})
+	}
+	later := w.takeBackup()
+	if err := w.FSM.Restore(io.NopCloser(&earlier)); err != nil {
+		t.Fatal(err)
+	}
+	w.Advance(time.Hour)
+	first := w.MustApply(acme, &command.DeleteWebhook{ID: "hook"}).Seq
+	w.MustApply(acme, &command.RevokeToken{ID: "token"})
+	w.restore(api.Recovery{Backup: later, ExtraIDs: []string{"hook"}})
+	if got := w.webhook().Cursor; got != events.StaleCursor(first) {
+		t.Errorf("the cursor is %+v, but the region's new rows begin at seq %d", got, first)
 	}
 }
 

@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"slices"
 
-	"domicile/admin/move"
+	"domicile/admin/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 )
 
 // restoreWebhooks restores deleted and changed webhooks. A receiver may have missed events while its webhook was
@@ -29,9 +30,19 @@ func (p *planner) restoreWebhooks() {
 	}
 }
 
-// staleCursor returns the cursor for a restored webhook. The backup can be ahead of the ledger if the region was restored too.
+// staleCursor returns the cursor for a restored webhook. If the region was restored too, rows that are newer than the backup can have
+// lower seqs than the webhook's cursor, although the webhook has not had them.
 func (p *planner) staleCursor(old *directory.Webhook) directory.EventPosition {
-	return move.StaleCursor(min(old.Cursor.Seq, p.now.region.Seq()))
+	seq, newer := min(old.Cursor.Seq, p.now.region.Seq()), state.LogQuery{Since: p.then.region.Timestamp() + 1}
+	for row := range p.now.FindOldestAuditRows(newer) {
+		seq = min(seq, row.Seq)
+		break
+	}
+	for row := range p.now.FindOldestSignIns(state.AnyOutcome, newer) {
+		seq = min(seq, row.Seq)
+		break
+	}
+	return events.StaleCursor(seq)
 }
 
 func (p *planner) restoreWebhook(old, current *directory.Webhook) {

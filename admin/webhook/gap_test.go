@@ -3,42 +3,126 @@ package webhook_test
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
+	"time"
 
-	"domicile/admin/move"
+	"domicile/admin/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 )
+
+// dropDuplicates makes the receiver accept an ID that it has seen, without recording the event.
+func (r *receiver) dropDuplicates() {
+	seen := make(map[string]bool)
+	r.reject = func(e api.Event) int {
+		if seen[e.ID] {
+			return http.StatusNoContent
+		}
+		seen[e.ID] = true
+		return 0
+	}
+}
+
+func (w *world) createToken(n byte) {
+	w.ledger.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{
+		{ID: directory.TokenID(fmt.Sprint(n)), Hash: directory.Hash{n}, Name: "token"},
+	}})
+}
+
+// saveCopy returns a function that deletes the organization, and restores it as it is now.
+func (w *world) saveCopy(t *testing.T) (restore func()) {
+	view := w.ledger.FSM.View()
+	o, _ := view.Organization(acme)
+	fork, o := view.ForkOrganization(o)
+	for hook := range view.WebhooksOf(acme) {
+		next := *hook
+		next.Cursor = events.StaleCursor(hook.Cursor.Seq)
+		state.Webhooks.Put(fork, &next)
+	}
+	var archive strings.Builder
+	if err := fork.Publish().WriteArchive(&archive, o, state.ForRestore); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		time.Sleep(time.Minute)
+		w.ledger.MustApply(acme, &command.DeleteOrganization{})
+		time.Sleep(time.Minute)
+		arrive := &command.Arrive{Reason: directory.ArrivalRestored}
+		for rest := archive.String(); rest != ""; rest = rest[min(len(rest), 64<<10):] {
+			part := rest[:min(len(rest), 64<<10)]
+			arrive.Parts = append(arrive.Parts, directory.PartIDOf([]byte(part)))
+			w.ledger.MustApply(acme, &command.StagePart{ID: directory.PartIDOf([]byte(part)), Content: part})
+		}
+		w.ledger.MustApply(acme, arrive)
+	}
+}
 
 func TestWebhook_continuesLogsAndNeedsSnapshotAfterEachRestore(t *testing.T) {
 	runWithFakeClock(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.newReceiver()
-		seen := make(map[string]bool)
-		r.reject = func(e api.Event) int {
-			if seen[e.ID] {
-				return http.StatusNoContent // A receiver accepts a duplicate, and drops it.
-			}
-			seen[e.ID] = true
-			return 0
-		}
-		w.ledger.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{{ID: "early", Hash: directory.Hash{9}, Name: "early"}}})
-		id := directory.WebhookID(w.createWebhook(t, r, "audit.token.").ID)
+		r.dropDuplicates()
+		w.createToken(1) // before the webhook's position
+		w.createUser("ada")
+		w.createWebhook(t, r, "audit.token.")
+		restore := w.saveCopy(t)
 		var want []string
-		for i := range 2 {
-			hook, _ := w.ledger.FSM.View().Webhook(acme, id)
-			w.ledger.MustApply(acme, &command.PutWebhook{
-				ID: id, ExpectVersion: hook.Version, WebhookFields: hook.WebhookFields, Secret: hook.Secret,
-				SetCursor: true, From: move.StaleCursor(hook.Version),
-			})
-			w.ledger.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{
-				{ID: directory.TokenID(fmt.Sprint(i)), Hash: directory.Hash{byte(i + 1)}, Name: "new"},
-			}})
+		for i := range byte(2) {
+			restore()
+			w.createToken(2 + i)
 			stop := w.startStoppableSenders(t)
 			want = append(want, "snapshot.needed", "audit.token.created")
 			r.waitForEvents(t, want...)
 			stop()
 		}
+	})
+}
+
+// The feed of a large organization begins after its arrival, but its logs do not.
+func TestWebhook_getsWaitingLogEntriesAfterLargeOrganizationIsRestored(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		w.createToken(1)
+		w.ledger.MustApplyMany(acme, 10_001, func(i int) command.Payload {
+			name := fmt.Sprint(i)
+			return &command.CreateUser{
+				ID: directory.ResourceID(name), Source: directory.SourceSCIM,
+				UserFields: command.UserFields{UserName: name, UserNameKey: name, Attributes: "{}"},
+			}
+		})
+		w.createWebhook(t, r, "audit.token.")
+		w.createToken(2)
+		w.saveCopy(t)()
+		w.createToken(3)
+		w.startSenders(t)
+		r.waitForEvents(t, "audit.token.created", "snapshot.needed", "audit.token.created")
+	})
+}
+
+func TestWebhook_expeditesAfterStaleCursor(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		r.reject = func(e api.Event) int {
+			if e.Type == "user.created" {
+				return http.StatusInternalServerError
+			}
+			return 0
+		}
+		w.createUser("ada")
+		w.createUser("alan")
+		id := directory.WebhookID(w.createWebhook(t, r, "user.").ID)
+		hook, _ := w.ledger.FSM.View().Webhook(acme, id)
+		w.ledger.MustApply(acme, &command.PutWebhook{
+			ID: hook.ID, ExpectVersion: hook.Version, WebhookFields: hook.WebhookFields, Secret: hook.Secret,
+			SetCursor: true, From: events.StaleCursor(hook.Version),
+		})
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
+		w.startSenders(t)
+		r.waitForEvents(t, "snapshot.needed", "user.deleted ada")
 	})
 }

@@ -125,6 +125,9 @@ func (s *Service) sendBatch(
 	began := s.Now()
 	for i := range page.Events {
 		event := &page.Events[i]
+		if event.Type == typeSnapshot && expedited.upTo == w.Cursor {
+			expedited.upTo = event.Position // No scan can start at the old position, and it may be the later one.
+		}
 		if w.SubscribesTo(event.Type) || event.Type == typeSnapshot ||
 			event.Kind == directory.OrganizationMoved && w.Organization != "" {
 			attempt := s.deliver(ctx, w, event, expedited)
@@ -153,24 +156,21 @@ func (s *Service) sendBatch(
 	return ack.Failing, false
 }
 
-// readNextEvents returns the webhook's next events. If the webhook's position has expired from the feed, it returns a
-// snapshot.needed event instead.
+// readNextEvents returns the webhook's next events. If the feed cannot continue at the webhook's position, it returns the log rows in
+// the gap, and then a snapshot.needed event.
 func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
 	call, options := newFeedCall(w), newReadOptions(w, batchSize)
 	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, options)
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
 	}
-	next, err := s.Events.SkipGap(ctx, call, w.Cursor, options)
-	id := events.FormatCursor(next)
-	if w.Cursor.At == 0 || !w.Cursor.Before(next) {
-		// The receiver may have seen that ID, as after a move or a restore, and would drop the event as a duplicate.
-		id = events.FormatOutOfOrderEventID(next, directory.EventPosition{Seq: max(w.Cursor.Seq, w.Version)})
+	if page, err = s.Events.ReadGap(ctx, call, w.Cursor, options); err != nil || len(page.Events) > 0 {
+		return page, err
 	}
-	needed := events.PositionedEvent{
-		Position: next, Event: api.Event{ID: id, Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization},
-	}
-	return events.Page{Events: []events.PositionedEvent{needed}}, err
+	page.Events = []events.PositionedEvent{{Position: page.Next, Event: api.Event{
+		ID: events.FormatGapID(page.View, w, page.Next), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization,
+	}}}
+	return page, nil
 }
 
 // expediteState tracks expedited events and the receiver's Retry-After deadline. An event is expedited (sent out of

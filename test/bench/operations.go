@@ -118,7 +118,7 @@ func (b *isolationBench) measureCPUTime(ctx context.Context, w io.Writer, step i
 	}
 	nodes, commands = nodeTime()-nodes, finishedChildrenCPUTime()-commands
 	b.recordCost(operationPrefix+step.name, (nodes + commands).Seconds())
-	_, err := fmt.Fprintf(w, "%s%s: %.1f s of CPU time (nodes %.1f, command line %.1f) in %.1f s; peak memory so far: %d MiB\n",
+	_, err := fmt.Fprintf(w, "%s%s: %.1f s of CPU time (nodes %.1f, command line %.1f) in %.1f s; highest memory of a node so far: %d MiB\n",
 		b.label, step.name, (nodes + commands).Seconds(), nodes.Seconds(), commands.Seconds(), took.Seconds(), largestOf(pids, peakResidentBytes)>>20)
 	return err
 }

@@ -16,7 +16,8 @@ type Shape struct {
 	Audits  bool // an administrator changes every user four times a year
 
 	// BackfillAge, if set, is the age from which sign-ins are appended straight to the logs, because their commands would take hours.
-	// The ledger then lacks the ends of their sessions. Of those that have expired, it would keep about 2.5 KB per organization.
+	// The ledger then lacks the ends of their sessions, and their rows in the region's indexes. Once those have expired, the ledger
+	// is smaller by about 2.5 KB per organization and 2 bytes per audit entry.
 	BackfillAge time.Duration
 	// Disconnected disables all connections at the end, so that a node fetches nothing from identity providers.
 	Disconnected bool
@@ -51,7 +52,7 @@ func SaaS(fraction float64) Shape {
 	return s
 }
 
-// OneOrganization returns an organization with the history of the SaaS in its logs, but few ends of sessions in its feed.
+// OneOrganization returns an organization with the history of the SaaS in its logs. Only its latest sign-ins, of up to a day, have sessions.
 func OneOrganization(users int) Shape {
 	s := SaaS(1)
 	s.Organizations, s.Users, s.BackfillAge = 1, users, time.Hour
