@@ -21,6 +21,7 @@ func (b *Builder) backfillSignIns(ctx context.Context, from directory.Time) erro
 	if err != nil {
 		return err
 	}
+	b.FSM = newFSM(b.identity) // A third ledger would not fit in memory when the result is loaded.
 	// The rows get the seqs that their commands would have had, roughly, because a row stores the distance to its predecessor.
 	days, firstSeq := b.countSeqsByDay(from), s.NextSeq()
 	lastSeq := firstSeq

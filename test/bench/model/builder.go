@@ -27,9 +27,11 @@ type Builder struct {
 // node can use such a ledger, but it is the same each time.
 func NewBuilder(m *Model, cluster string, level uint64, keyring *seal.Keyring) *Builder {
 	identity := state.Identity{Region: Region, Cluster: cluster}
-	// The reason of a halt is also in the result of each entry.
-	return &Builder{Model: m, ledger: ledger{FSM: fsm.New(identity, func(error) {}), identity: identity, level: level}, keyring: keyring}
+	return &Builder{Model: m, ledger: ledger{FSM: newFSM(identity), identity: identity, level: level}, keyring: keyring}
 }
+
+// newFSM returns a state machine that ignores a halt, whose reason is also in the result of each entry.
+func newFSM(identity state.Identity) *fsm.FSM { return fsm.New(identity, func(error) {}) }
 
 // Load continues with the snapshot of an earlier builder of the same model.
 func (b *Builder) Load(snapshot io.Reader) error {
