@@ -89,7 +89,9 @@ type targetStarter func(region.Options) (*benchmarkTarget, error)
 
 // withNewUsers returns a targetStarter whose organization has no history.
 func withNewUsers(ctx context.Context, users int) targetStarter {
-	return func(options region.Options) (*benchmarkTarget, error) { return startBenchmarkTarget(ctx, options, users) }
+	return func(options region.Options) (*benchmarkTarget, error) {
+		return startBenchmarkTarget(ctx, options, users)
+	}
 }
 
 // startIsolationBench starts a region with a backup location. The caller must close the result even if there is an error.
