@@ -26,6 +26,15 @@ func (r *receiver) dropDuplicates() {
 	}
 }
 
+func rejectType(eventType string) func(api.Event) int {
+	return func(e api.Event) int {
+		if e.Type == eventType {
+			return http.StatusInternalServerError
+		}
+		return 0
+	}
+}
+
 func (w *world) createToken(n byte) {
 	w.ledger.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{
 		{ID: directory.TokenID(fmt.Sprint(n)), Hash: directory.Hash{n}, Name: "token"},
@@ -81,19 +90,23 @@ func TestWebhook_continuesLogsAndNeedsSnapshotAfterEachRestore(t *testing.T) {
 	})
 }
 
-// The feed of a large organization begins after its arrival, but its logs do not.
+// makeOrganizationLarge adds so many users that the feed begins after the organization's next arrival. Its logs do not.
+func (w *world) makeOrganizationLarge() {
+	w.ledger.MustApplyMany(acme, 10_001, func(i int) command.Payload {
+		name := fmt.Sprint(i)
+		return &command.CreateUser{
+			ID: directory.ResourceID(name), Source: directory.SourceSCIM,
+			UserFields: command.UserFields{UserName: name, UserNameKey: name, Attributes: "{}"},
+		}
+	})
+}
+
 func TestWebhook_getsWaitingLogEntriesAfterLargeOrganizationIsRestored(t *testing.T) {
 	runWithFakeClock(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.newReceiver()
 		w.createToken(1)
-		w.ledger.MustApplyMany(acme, 10_001, func(i int) command.Payload {
-			name := fmt.Sprint(i)
-			return &command.CreateUser{
-				ID: directory.ResourceID(name), Source: directory.SourceSCIM,
-				UserFields: command.UserFields{UserName: name, UserNameKey: name, Attributes: "{}"},
-			}
-		})
+		w.makeOrganizationLarge()
 		w.createWebhook(t, r, "audit.token.")
 		w.createToken(2)
 		w.saveCopy(t)()
@@ -103,16 +116,50 @@ func TestWebhook_getsWaitingLogEntriesAfterLargeOrganizationIsRestored(t *testin
 	})
 }
 
+func TestWebhook_rejectedLogEntryInGapDoesNotDelayEndOfAccess(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		r.reject = rejectType("audit.token.created")
+		w.makeOrganizationLarge()
+		hook := w.createWebhook(t, r, "audit.token.", "user.deleted")
+		w.createToken(1)
+		w.saveCopy(t)()
+		w.startSenders(t)
+		r.waitForEvents(t, "snapshot.needed")
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "7"})
+		time.Sleep(time.Hour) // The retries must not repeat the early copies.
+		r.waitForEvents(t, "snapshot.needed", "user.deleted 7")
+
+		if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: hook.ID}, api.WebhookReplay{Skip: true}); err != nil {
+			t.Fatal(err)
+		}
+		r.waitForEvents(t, "snapshot.needed", "user.deleted 7", "snapshot.needed", "user.deleted 7")
+	})
+}
+
+func TestWebhook_skipsRejectedSnapshotEvent(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		r.reject = rejectType("snapshot.needed")
+		w.createUser("ada")
+		hook := w.createWebhook(t, r, "user.")
+		w.saveCopy(t)()
+		w.startSenders(t)
+		time.Sleep(time.Minute)
+		if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: hook.ID}, api.WebhookReplay{Skip: true}); err != nil {
+			t.Fatal(err)
+		}
+		r.waitForEvents(t, "user.created ada")
+	})
+}
+
 func TestWebhook_expeditesAfterStaleCursor(t *testing.T) {
 	runWithFakeClock(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.newReceiver()
-		r.reject = func(e api.Event) int {
-			if e.Type == "user.created" {
-				return http.StatusInternalServerError
-			}
-			return 0
-		}
+		r.reject = rejectType("user.created")
 		w.createUser("ada")
 		w.createUser("alan")
 		id := directory.WebhookID(w.createWebhook(t, r, "user.").ID)

@@ -114,7 +114,7 @@ func (s *Service) waitForRetry(
 func (s *Service) sendBatch(
 	ctx context.Context, w *directory.Webhook, expedited *expediteState,
 ) (failing directory.Time, idle bool) {
-	page, err := s.readNextEvents(ctx, w)
+	page, err := s.readNextEvents(ctx, w, w.Cursor, newReadOptions(w, batchSize))
 	if err != nil {
 		return s.timestamp(), false
 	}
@@ -128,8 +128,7 @@ func (s *Service) sendBatch(
 		if event.Type == typeSnapshot && expedited.upTo == w.Cursor {
 			expedited.upTo = event.Position // No scan can start at the old position, and it may be the later one.
 		}
-		if w.SubscribesTo(event.Type) || event.Type == typeSnapshot ||
-			event.Kind == directory.OrganizationMoved && w.Organization != "" {
+		if isSentTo(w, event) {
 			attempt := s.deliver(ctx, w, event, expedited)
 			if ctx.Err() != nil {
 				return s.timestamp(), false // this node is stopping; the next leader will retry
@@ -156,17 +155,25 @@ func (s *Service) sendBatch(
 	return ack.Failing, false
 }
 
-// readNextEvents returns the webhook's next events. If the feed cannot continue at the webhook's position, it returns the log rows in
-// the gap, and then a snapshot.needed event.
-func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
-	call, options := newFeedCall(w), newReadOptions(w, batchSize)
-	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, options)
+// isSentTo reports whether the webhook receives the event.
+func isSentTo(w *directory.Webhook, event *events.PositionedEvent) bool {
+	return w.SubscribesTo(event.Type) || event.Type == typeSnapshot || event.Kind == directory.OrganizationMoved && w.Organization != ""
+}
+
+// readNextEvents returns the webhook's events after a position. If the feed cannot continue there, it returns the log rows in the gap
+// if the options include them, and then a snapshot.needed event.
+func (s *Service) readNextEvents(
+	ctx context.Context, w *directory.Webhook, after directory.EventPosition, options events.ReadOptions,
+) (events.Page, error) {
+	call := newFeedCall(w)
+	page, err := s.Events.ReadAfter(ctx, call, after, options)
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
 	}
-	if page, err = s.Events.ReadGap(ctx, call, w.Cursor, options); err != nil || len(page.Events) > 0 {
+	if page, err = s.Events.ReadGap(ctx, call, after, options); err != nil || len(page.Events) > 0 {
 		return page, err
 	}
+	page.More = true
 	page.Events = []events.PositionedEvent{{Position: page.Next, Event: api.Event{
 		ID: events.FormatGapID(page.View, w, page.Next), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization,
 	}}}
@@ -206,12 +213,13 @@ func (s *expediteState) advanceScan(event *events.PositionedEvent) bool {
 	return event.User != nil && s.outdated[event.User.ID]
 }
 
-// endsAccess reports whether an event ends a user's access. The view must be at least as new as the event.
+// endsAccess reports whether an event ends a user's access, or stands for missed events that may. The view must be at least as new
+// as the event.
 //
 // It returns false if the user has since regained access. If the receiver has already seen the reactivation, expediting
 // the older event would lock the user out.
 func endsAccess(view *state.View, event *events.PositionedEvent) bool {
-	if event.Kind == directory.SessionEnded {
+	if event.Kind == directory.SessionEnded || event.Type == typeSnapshot {
 		return true
 	}
 	if event.User == nil || event.Kind != directory.UserDeactivated && event.Kind != directory.UserDeleted {
@@ -268,12 +276,12 @@ func (s *Service) sendExpeditedEvents(
 	options := newReadOptions(w, batchSize)
 	options.Logs = false
 	for more := true; more && len(expedited.rejected) < maxExpeditedRetries; {
-		page, err := s.Events.ReadAfter(ctx, newFeedCall(w), expedited.upTo, options)
+		page, err := s.readNextEvents(ctx, w, expedited.upTo, options)
 		if err != nil {
 			return false
 		}
 		for i := range page.Events {
-			if event := &page.Events[i]; expedited.advanceScan(event) && w.SubscribesTo(event.Type) &&
+			if event := &page.Events[i]; expedited.advanceScan(event) && isSentTo(w, event) &&
 				endsAccess(page.View, event) && !send(*event) {
 				return false
 			}

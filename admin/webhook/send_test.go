@@ -206,12 +206,7 @@ func TestWebhook_deliversInOrder(t *testing.T) {
 		r.waitForEvents(t, "user.created ada", "user.created alan")
 
 		r.withLock(func() {
-			r.reject = func(e api.Event) int {
-				if e.Type == "user.created" {
-					return http.StatusInternalServerError
-				}
-				return 0
-			}
+			r.reject = rejectType("user.created")
 		})
 		w.createUser("grace")
 		w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
@@ -283,12 +278,7 @@ func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 	runWithFakeClock(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.newReceiver()
-		r.reject = func(e api.Event) int {
-			if e.Type == "user.created" {
-				return http.StatusInternalServerError
-			}
-			return 0
-		}
+		r.reject = rejectType("user.created")
 		w.createWebhook(t, r, "user.")
 		w.createUser("ada")
 		var reads atomic.Int32

@@ -275,7 +275,14 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 		}
 		scope := api.Call{Organization: call.Organization}
 		options := newReadOptions(w, 1)
-		from, err := s.Events.ResolveCursor(ctx, scope, cmp.Or(in.After, events.FormatCursor(w.Cursor)), options.Sessions)
+		if in.Skip {
+			page, err := s.readNextEvents(ctx, w, w.Cursor, options)
+			if err != nil || len(page.Events) == 0 {
+				return nil, err
+			}
+			return &page.Events[0].Position, nil
+		}
+		from, err := s.Events.ResolveCursor(ctx, scope, in.After, options.Sessions)
 		if err != nil {
 			return nil, err
 		}
@@ -284,10 +291,7 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 				return &earlier, err
 			}
 		}
-		page, err := s.Events.ReadAfter(ctx, scope, from, options)
-		if err == nil && in.Skip && len(page.Events) > 0 {
-			from = page.Events[0].Position
-		}
+		_, err = s.Events.ReadAfter(ctx, scope, from, options)
 		return &from, err
 	})
 }
