@@ -70,8 +70,9 @@ func (m *eventMerger) addLogsOf(view *state.View, o *state.Organization) {
 		return
 	}
 	m.addLogs(o, state.RowsFrom(m.after.Seq))
+	tombstone := view.Tombstone(o.Record().ID)
 	for i := range m.events {
-		markIfRestored(&m.events[i], view.Tombstone(o.Record().ID))
+		markIfRestored(&m.events[i], tombstone)
 	}
 }
 

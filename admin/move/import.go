@@ -59,8 +59,11 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 			return api.Arrival{}, err
 		}
 		c := command.Command{Organization: id, Actor: call.Actor, Payload: cmd}
-		isFinal := x.Copy || x.Frozen != 0
-		if o, err = s.previewImport(view, c, isFinal); err == nil && isFinal {
+		isFinal, depth := x.Copy || x.Frozen != 0, state.WithLogRows
+		if !isFinal {
+			depth = state.WithoutLogRows // Decoding the rows takes long, and this archive is not stored.
+		}
+		if o, err = s.previewImport(view, c, depth); err == nil && isFinal {
 			_, err = s.ProposeCommand(ctx, c)
 		}
 		if err != nil {
@@ -136,18 +139,13 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 }
 
 // previewImport applies the command to a copy of the view and validates the resulting organization. Anyone can encrypt
-// an archive for this cluster, so an archive is untrusted and must pass this check before it is written to the log. The rows of
-// its logs are checked only in the final archive, because that takes long.
-func (s *Service) previewImport(view *state.View, c command.Command, isFinal bool) (*state.Organization, error) {
+// an archive for this cluster, so an archive is untrusted and must pass this check before it is written to the log.
+func (s *Service) previewImport(view *state.View, c command.Command, depth state.CheckDepth) (*state.Organization, error) {
 	result, after := s.Try(view, c)
 	if err := result.Err(); err != nil {
 		return nil, explainIDConflict(view, c, err)
 	}
 	o, _ := after.Organization(c.Organization)
-	depth := state.WithoutLogRows
-	if isFinal {
-		depth = state.WithLogRows
-	}
 	if err := after.CheckOrganization(o, depth); err != nil {
 		return nil, directory.Errorf(directory.KindInvalid, "", "the archive cannot be used: %v", err)
 	}
