@@ -66,6 +66,9 @@ func endQuietMode(tx *txn, q *command.EndQuiet) (command.Result, *directory.Erro
 	if tx.state.QuietSince() == 0 {
 		return command.Result{}, nil
 	}
+	if tx.state.Level() >= command.Level17 {
+		rewindWebhooks(tx, tx.state.QuietSince())
+	}
 	tx.state.EndQuietMode()
 	if q.Drop {
 		tx.state.DropMessages()

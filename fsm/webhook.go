@@ -106,3 +106,14 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	state.Webhooks.Put(tx.state, &next)
 	return command.Result{Version: next.Version, Changed: true, Created: next.Created, Modified: next.Modified}, nil
 }
+
+// rewindWebhooks makes every webhook from before the region's restore tell its receiver to read a snapshot.
+func rewindWebhooks(tx *txn, restored directory.Time) {
+	for _, old := range slices.Collect(tx.state.Webhooks()) {
+		if old.Created <= restored {
+			next := *old
+			next.WebhookProgress, next.Modified = old.WithAttempts(old.Cursor.Rewound(), 0, nil), tx.now
+			state.Webhooks.Put(tx.state, &next)
+		}
+	}
+}

@@ -15,8 +15,15 @@ func StaleCursor(seq uint64) directory.EventPosition {
 	return directory.EventPosition{Seq: seq, Ordinal: 1}
 }
 
-// IsStale reports whether a position is a StaleCursor.
-func IsStale(p directory.EventPosition) bool { return p == StaleCursor(p.Seq) }
+// MakeStale returns the progress of a webhook that continues in another feed. Its earlier failures do not count against the next event.
+func MakeStale(p directory.WebhookProgress) directory.WebhookProgress {
+	return p.WithAttempts(StaleCursor(p.Cursor.Seq), 0, nil)
+}
+
+// NeedsSnapshot reports whether a webhook's cursor is stale or rewound.
+func NeedsSnapshot(cursor directory.EventPosition) bool {
+	return cursor == StaleCursor(cursor.Seq) || cursor.IsRewound()
+}
 
 // ReadGap is for a webhook whose position gave KindGone. Logs outlast the feed's events, and a snapshot does not contain them, so
 // ReadGap returns the next log rows in the gap. If there are none, the page's Next is where the webhook continues after a snapshot.
@@ -28,6 +35,9 @@ func (s *Service) ReadGap(ctx context.Context, call api.Call, gone directory.Eve
 	feed, err := findFeed(view, call)
 	if err != nil {
 		return Page{}, err
+	}
+	if gone.IsRewound() {
+		return Page{Next: gone.Unmarked(), View: view}, nil
 	}
 	page := Page{Next: completeAfter(feed, opts.Sessions), View: view}
 	if !opts.Logs || gone.Seq == 0 { // Older releases do not say which rows a webhook has had.
@@ -69,6 +79,7 @@ func lastLogRowBefore(view *state.View, o *state.Organization, seq uint64) direc
 // whose ID it has seen, so the ID is that of no other event, also after another move or restore. It stays the same between attempts.
 func FormatGapID(view *state.View, w *directory.Webhook, next directory.EventPosition) string {
 	return FormatOutOfOrderEventID(next, directory.EventPosition{
-		Seq: max(w.Cursor.Seq, w.Version, view.LatestMove(w.Organization).Version), At: view.Tombstone(w.Organization).Deleted,
+		Seq: max(w.Cursor.Seq, w.Version, view.LatestMove(w.Organization).Version),
+		At:  max(w.Modified, view.Tombstone(w.Organization).Deleted),
 	})
 }

@@ -114,9 +114,9 @@ func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook
 		next.Paused = next.Paused || pause
-		if next.Cursor = (directory.EventPosition{}); webhook.SubscribesToLogs() || events.IsStale(webhook.Cursor) ||
+		if next.Cursor = (directory.EventPosition{}); webhook.SubscribesToLogs() || events.NeedsSnapshot(webhook.Cursor) ||
 			webhook.Cursor.Before(o.Feed().PositionBeforeLast(0)) {
-			next.Cursor = events.StaleCursor(webhook.Cursor.Seq)
+			next.WebhookProgress = events.MakeStale(webhook.WebhookProgress)
 		}
 		state.Webhooks.Put(fork, &next)
 	}

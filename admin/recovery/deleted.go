@@ -117,7 +117,7 @@ func (r *recovery) recreateOrganization(
 	}
 	for _, webhook := range slices.Collect(fork.WebhooksOf(id)) {
 		next := *webhook
-		next.Cursor = events.StaleCursor(webhook.Cursor.Seq)
+		next.WebhookProgress = events.MakeStale(webhook.WebhookProgress)
 		state.Webhooks.Put(fork, &next)
 	}
 	draftView := fork.Publish()

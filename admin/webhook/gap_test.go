@@ -1,7 +1,9 @@
 package webhook_test
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -48,7 +50,7 @@ func (w *world) saveCopy(t *testing.T) (restore func()) {
 	fork, o := view.ForkOrganization(o)
 	for hook := range view.WebhooksOf(acme) {
 		next := *hook
-		next.Cursor = events.StaleCursor(hook.Cursor.Seq)
+		next.WebhookProgress = events.MakeStale(hook.WebhookProgress)
 		state.Webhooks.Put(fork, &next)
 	}
 	var archive strings.Builder
@@ -171,5 +173,75 @@ func TestWebhook_expeditesAfterStaleCursor(t *testing.T) {
 		w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
 		w.startSenders(t)
 		r.waitForEvents(t, "snapshot.needed", "user.deleted ada")
+	})
+}
+
+// failFor runs the senders while the receiver rejects everything.
+func (w *world) failFor(t *testing.T, r *receiver, d time.Duration) {
+	r.withLock(func() { r.reject = func(api.Event) int { return http.StatusInternalServerError } })
+	stop := w.startStoppableSenders(t)
+	time.Sleep(d)
+	stop()
+	r.withLock(func() { r.reject = nil })
+}
+
+func TestWebhook_failuresOfEarlierEventDoNotDropSnapshotEvent(t *testing.T) {
+	for name, loseEvents := range map[string]func(*testing.T, *world){
+		"restore": func(t *testing.T, w *world) { w.saveCopy(t)() },
+		"expiry": func(_ *testing.T, w *world) {
+			time.Sleep(31 * 24 * time.Hour)
+			w.createUser("alan")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runWithFakeClock(t, func(t *testing.T) {
+				w := newWorld(t)
+				r := w.newReceiver()
+				hook := w.createWebhook(t, r, "user.deleted")
+				w.createUser("ada")
+				w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
+				w.failFor(t, r, time.Minute)
+				time.Sleep(3 * 24 * time.Hour)
+				loseEvents(t, w)
+
+				_, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: hook.ID}, api.WebhookReplay{Skip: true})
+				if directory.KindOf(err) != directory.KindConflict {
+					t.Errorf("skipping an event that was never sent returned %v, want a conflict", err)
+				}
+				w.failFor(t, r, time.Minute)
+				w.startSenders(t)
+				r.waitForEvents(t, "snapshot.needed")
+			})
+		})
+	}
+}
+
+func TestWebhook_needsSnapshotAfterEachRestoreOfRegion(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		r.dropDuplicates()
+		w.createUser("before")
+		w.createWebhook(t, r, "user.")
+		w.createUser("ada")
+		backup := w.ledger.FSM.View()
+		for _, want := range [][]string{
+			{"snapshot.needed", "user.created ada"},
+			{"snapshot.needed", "user.created ada", "snapshot.needed"},
+		} {
+			time.Sleep(time.Minute)
+			var snapshot bytes.Buffer
+			if err := backup.WithQuietSince(directory.Time(time.Now().UnixMicro())).WriteSnapshot(&snapshot); err != nil {
+				t.Fatal(err)
+			}
+			if err := w.ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
+				t.Fatal(err)
+			}
+			w.ledger.MustApply("", &command.EndQuiet{})
+			stop := w.startStoppableSenders(t)
+			time.Sleep(time.Minute)
+			r.waitForEvents(t, want...)
+			stop()
+		}
 	})
 }

@@ -328,6 +328,57 @@ func TestWebhook_expeditesOtherEventsAfterOneIsRejected(t *testing.T) {
 	})
 }
 
+func TestWebhook_retriesEarlyCopyWithoutErasedData(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		var names []string
+		r.reject = func(e api.Event) int {
+			if e.Type == "user.deleted" {
+				names = append(names, e.User.UserName)
+			}
+			return http.StatusInternalServerError
+		}
+		w.createWebhook(t, r, "user.")
+		w.createUser("ada")
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
+		w.startSenders(t)
+		time.Sleep(time.Minute)
+		w.ledger.MustApply(acme, &command.EraseUser{ID: "ada"})
+		r.withLock(func() {
+			if !slices.Contains(names, "ada") {
+				t.Errorf("names before the erasure = %q, want ada", names)
+			}
+			names = nil
+		})
+		time.Sleep(time.Hour)
+		r.withLock(func() {
+			if len(names) == 0 || slices.Contains(names, "ada") {
+				t.Errorf("names after the erasure = %q, want only empty ones", names)
+			}
+		})
+	})
+}
+
+func TestWebhook_forgetsEarlyCopyOnceItsEventIsDelivered(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		r.reject = func(api.Event) int { return http.StatusInternalServerError }
+		w.createWebhook(t, r, "user.")
+		w.createUser("ada")
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
+		w.startSenders(t)
+		time.Sleep(time.Minute)
+		r.withLock(func() { r.reject = nil })
+		time.Sleep(time.Hour)
+		r.withLock(func() { r.reject = rejectType("user.created") })
+		w.createUser("alan")
+		time.Sleep(time.Hour)
+		r.waitForEvents(t, "user.created ada", "user.deleted ada")
+	})
+}
+
 // A new leader retries immediately, and then continues with the previous leader's backoff.
 func TestWebhook_newLeaderKeepsBackoff(t *testing.T) {
 	runWithFakeClock(t, func(t *testing.T) {

@@ -270,18 +270,11 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 			return nil, directory.Errorf(directory.KindInvalid, "after",
 				"specify exactly one of \"after\" and \"skip\"")
 		}
-		if in.Skip && w.Failing == 0 {
-			return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")
+		if in.Skip {
+			return s.findRejectedEvent(ctx, w)
 		}
 		scope := api.Call{Organization: call.Organization}
 		options := newReadOptions(w, 1)
-		if in.Skip {
-			page, err := s.readNextEvents(ctx, w, w.Cursor, options)
-			if err != nil || len(page.Events) == 0 {
-				return nil, err
-			}
-			return &page.Events[0].Position, nil
-		}
 		from, err := s.Events.ResolveCursor(ctx, scope, in.After, options.Sessions)
 		if err != nil {
 			return nil, err
@@ -294,6 +287,20 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 		_, err = s.Events.ReadAfter(ctx, scope, from, options)
 		return &from, err
 	})
+}
+
+// findRejectedEvent returns the position of the event that blocks a webhook, or its cursor if that event was removed.
+func (s *Service) findRejectedEvent(ctx context.Context, w *directory.Webhook) (*directory.EventPosition, error) {
+	page, err := s.readNextEvents(ctx, w, w.Cursor, newReadOptions(w, 1))
+	switch {
+	case err != nil:
+		return nil, err
+	case w.Failing == 0 || len(page.Events) > 0 && isUntriedSnapshot(w, &page.Events[0]):
+		return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")
+	case len(page.Events) == 0:
+		return &w.Cursor, nil
+	}
+	return &page.Events[0].Position, nil
 }
 
 // findChangesBefore returns the start of the feed if it has events before a position, from a time whose ends of sessions were

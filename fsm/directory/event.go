@@ -102,6 +102,24 @@ func (p EventPosition) Before(other EventPosition) bool {
 	return p.Seq < other.Seq || p.Seq == other.Seq && p.Ordinal < other.Ordinal
 }
 
+// rewoundFlag is a bit that no real time has.
+const rewoundFlag Time = 1 << 62
+
+// Rewound marks p as the cursor of a webhook in a restored region. The receiver may have had later events, which the region has lost.
+func (p EventPosition) Rewound() EventPosition {
+	p.At |= rewoundFlag
+	return p
+}
+
+// IsRewound reports whether p has the mark of Rewound.
+func (p EventPosition) IsRewound() bool { return p.At&rewoundFlag != 0 }
+
+// Unmarked returns p without the mark of Rewound.
+func (p EventPosition) Unmarked() EventPosition {
+	p.At &^= rewoundFlag
+	return p
+}
+
 // EventRow is a row in the feed. It represents either a single event or a batch of identical events for many users.
 // Rows are immutable, so erasing a person replaces the affected rows.
 type EventRow struct {

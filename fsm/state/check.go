@@ -10,7 +10,7 @@ import (
 )
 
 // Check verifies the consistency of the view. Every index must match a scan of its records, and every referenced record
-// must exist. The error describes the first inconsistency. Check is used in tests and to verify backups.
+// must exist. The error describes the first inconsistency.
 func (v *View) Check() error { return v.CheckToDepth(WithLogRows) }
 
 // CheckDepth says whether a check decodes the rows of the logs. With a year of history, that takes most of its time.
@@ -19,7 +19,7 @@ type CheckDepth uint8
 // The depths of a check.
 const (
 	WithLogRows    CheckDepth = iota
-	WithoutLogRows            // for data that this cluster wrote itself, when someone is waiting for its restore
+	WithoutLogRows            // for data that this cluster wrote itself, or that is not stored
 )
 
 // CheckToDepth is like Check, but may leave out the rows of the logs.
