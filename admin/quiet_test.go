@@ -3,10 +3,14 @@ package admin_test
 import (
 	"bytes"
 	"io"
+	"sync"
 	"testing"
+	"time"
 
 	"domicile/admin/apitest"
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
 	"domicile/internal/api"
 )
 
@@ -54,5 +58,28 @@ func TestAllowNodeToRejoin_rejectsUnknownNode(t *testing.T) {
 		"us-9", "", "a name that is far too long for any node, or for a certificate of one, and that nobody has",
 	} {
 		apitest.WantRejected(t, h, api.Do.AllowMember, apitest.AsOperator("", name), directory.KindNotFound, "")
+	}
+}
+
+// Below level 17, the end of quiet mode would not tell webhooks to read a snapshot.
+func TestEndQuiet_waitsForLevelOfRestoredRegion(t *testing.T) {
+	h := newHarness(t)
+	old := fsmtest.New(t, h.Ledger.FSM.View().Identity(), command.Level16).FSM.View()
+	var snapshot bytes.Buffer
+	if err := old.WithQuietSince(1).WriteSnapshot(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	if err := h.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
+		t.Fatal(err)
+	}
+	var raising sync.WaitGroup
+	defer raising.Wait()
+	raising.Go(func() {
+		time.Sleep(100 * time.Millisecond)
+		h.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level17})
+	})
+	apitest.Run(t, h, api.Do.EndQuiet, apitest.AsOperator(), api.EndQuiet{})
+	if view := h.Ledger.FSM.View(); view.QuietSince() != 0 || view.Level() != command.Level17 {
+		t.Errorf("quiet since %d at level %d, want 0 at level 17", view.QuietSince(), view.Level())
 	}
 }

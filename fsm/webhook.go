@@ -107,12 +107,13 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	return command.Result{Version: next.Version, Changed: true, Created: next.Created, Modified: next.Modified}, nil
 }
 
-// rewindWebhooks makes every webhook from before the region's restore tell its receiver to read a snapshot.
-func rewindWebhooks(tx *txn, restored directory.Time) {
+// requireSnapshots makes every webhook from before the region's restore tell its receiver to read a snapshot. The receiver may have
+// had events that the region has lost.
+func requireSnapshots(tx *txn, restored directory.Time) {
 	for _, old := range slices.Collect(tx.state.Webhooks()) {
 		if old.Created <= restored {
 			next := *old
-			next.WebhookProgress, next.Modified = old.WithAttempts(old.Cursor.Rewound(), 0, nil), tx.now
+			next.WebhookProgress, next.Modified = old.WithAttempts(old.Cursor.WithSnapshotDue(), 0, nil), tx.now
 			state.Webhooks.Put(tx.state, &next)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // may be from before a restore.
 func canResume(feed state.Feed, after directory.EventPosition, sessions SessionInterest, isLogPosition func() bool) bool {
 	gap := feed.SessionsDroppedUpTo
-	if after.IsRewound() || after.Before(feed.DroppedUpTo) || after.Before(gap) && sessions == SessionsRequired {
+	if after.IsSnapshotDue() || after.Before(feed.DroppedUpTo) || after.Before(gap) && sessions == SessionsRequired {
 		return false
 	}
 	// A webhook's cursor may be the end of a session that has been dropped. It is in the ledger, so it cannot be from before a restore.

@@ -20,9 +20,9 @@ func MakeStale(p directory.WebhookProgress) directory.WebhookProgress {
 	return p.WithAttempts(StaleCursor(p.Cursor.Seq), 0, nil)
 }
 
-// NeedsSnapshot reports whether a webhook's cursor is stale or rewound.
+// NeedsSnapshot reports whether a webhook's cursor is stale, or marked because a snapshot is due.
 func NeedsSnapshot(cursor directory.EventPosition) bool {
-	return cursor == StaleCursor(cursor.Seq) || cursor.IsRewound()
+	return cursor == StaleCursor(cursor.Seq) || cursor.IsSnapshotDue()
 }
 
 // ReadGap is for a webhook whose position gave KindGone. Logs outlast the feed's events, and a snapshot does not contain them, so
@@ -36,7 +36,7 @@ func (s *Service) ReadGap(ctx context.Context, call api.Call, gone directory.Eve
 	if err != nil {
 		return Page{}, err
 	}
-	if gone.IsRewound() {
+	if gone.IsSnapshotDue() {
 		return Page{Next: gone.Unmarked(), View: view}, nil
 	}
 	page := Page{Next: completeAfter(feed, opts.Sessions), View: view}
@@ -79,7 +79,7 @@ func lastLogRowBefore(view *state.View, o *state.Organization, seq uint64) direc
 // whose ID it has seen, so the ID is that of no other event, also after another move or restore. It stays the same between attempts.
 func FormatGapID(view *state.View, w *directory.Webhook, next directory.EventPosition) string {
 	return FormatOutOfOrderEventID(next, directory.EventPosition{
-		Seq: max(w.Cursor.Seq, w.Version, view.LatestMove(w.Organization).Version),
+		Seq: max(w.Version, view.LatestMove(w.Organization).Version),
 		At:  max(w.Modified, view.Tombstone(w.Organization).Deleted),
 	})
 }

@@ -171,6 +171,20 @@ func (s *Service) ReadAfter(ctx context.Context, call api.Call, after directory.
 	}
 }
 
+// Find returns the event at a position, if the feed still has it.
+func Find(view *state.View, call api.Call, at directory.EventPosition) (PositionedEvent, bool) {
+	before := directory.EventPosition{Seq: at.Seq, Ordinal: at.Ordinal - 1}
+	if at.Ordinal == 0 {
+		before.Seq--
+	}
+	if feed, err := findFeed(view, call); err == nil {
+		for event := range rowsToEvents(view, call.Attributes, feed.After(before), before) {
+			return event, event.Position == at
+		}
+	}
+	return PositionedEvent{}, false
+}
+
 func (s *Service) getSnapshot(_ context.Context, call api.Call, _ api.None) (api.Download, error) {
 	return api.Download{Write: func(ctx context.Context, to io.WriteCloser) error {
 		lines := json.NewEncoder(to)

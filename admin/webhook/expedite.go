@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"domicile/admin/events"
@@ -14,16 +13,13 @@ import (
 // expediteState tracks expedited events and the receiver's Retry-After deadline. An event is expedited (sent out of
 // order) if it ends a user's access and is queued behind an event that the receiver rejected.
 type expediteState struct {
-	upTo     directory.EventPosition // position of the last scanned event
-	rejected []eventRef              // expedited events that were also rejected; retried during the next wait
-	retryAt  directory.Time          // nothing is sent before this time
+	upTo     directory.EventPosition  // position of the last scanned event
+	rejected []events.PositionedEvent // expedited events that were also rejected; retried during the next wait
+	retryAt  directory.Time           // nothing is sent before this time
 	// outdated holds the users whose expedited events must be resent because an older event was delivered after them.
 	outdated  map[string]bool
 	rescanEnd directory.EventPosition // up to this position, events are resent only for the users in outdated
 }
-
-// An eventRef locates an event in the feed. The event is read again for each attempt, because its user may have been erased.
-type eventRef struct{ after, position directory.EventPosition }
 
 func (s *expediteState) isThrottled(now time.Time) bool { return now.Before(s.retryAt.UTC()) }
 
@@ -77,16 +73,16 @@ const maxExpeditedRetries = 100
 // Every expedited event is sent again later, in its original order, so that older events cannot override it. The early
 // copy has its own ID, so that the receiver does not drop the later copy as a duplicate.
 func (s *Service) sendExpeditedEvents(
-	ctx context.Context, w *directory.Webhook, expedited *expediteState, retry bool,
+	ctx context.Context, w *directory.Webhook, view *state.View, expedited *expediteState, retry bool,
 ) (responsive bool) {
 	var attempts []directory.Delivery
-	send := func(event events.PositionedEvent, after directory.EventPosition) bool {
+	send := func(event events.PositionedEvent) bool {
 		early := event
 		early.ID = events.FormatOutOfOrderEventID(w.Cursor, event.Position)
 		attempt := s.deliver(ctx, w, &early, expedited)
 		attempts = append(attempts, attempt)
 		if !isAccepted(attempt) {
-			expedited.rejected = append(expedited.rejected, eventRef{after, event.Position})
+			expedited.rejected = append(expedited.rejected, event)
 		}
 		return attempt.Status != 0 && !attempt.IsGone() && !expedited.isThrottled(s.Now())
 	}
@@ -97,32 +93,29 @@ func (s *Service) sendExpeditedEvents(
 			}, expedited)
 		}
 	}()
-	options := newReadOptions(w, 1)
-	options.Logs = false
 	if retry {
-		rejected := slices.DeleteFunc(expedited.rejected, func(ref eventRef) bool { return !w.Cursor.Before(ref.position) })
+		rejected := expedited.rejected
 		expedited.rejected = nil
-		for i, ref := range rejected {
-			page, err := s.readNextEvents(ctx, w, ref.after, options)
-			if err != nil {
-				expedited.rejected = append(expedited.rejected, rejected[i:]...)
-				return false
+		for i, event := range rejected {
+			isWaiting := w.Cursor.Before(event.Position)
+			if isWaiting && event.Type != typeSnapshot {
+				event, isWaiting = events.Find(view, newFeedCall(w), event.Position) // The user may have been erased since.
 			}
-			if len(page.Events) > 0 && page.Next == ref.position && endsAccess(page.View, &page.Events[0]) && !send(page.Events[0], ref.after) {
+			if isWaiting && endsAccess(view, &event) && !send(event) {
 				expedited.rejected = append(expedited.rejected, rejected[i+1:]...)
 				return false
 			}
 		}
 	}
-	options.Size = batchSize
+	options := newReadOptions(w, batchSize)
+	options.Logs = false
 	for more := true; more && len(expedited.rejected) < maxExpeditedRetries; {
 		page, err := s.readNextEvents(ctx, w, expedited.upTo, options)
 		if err != nil {
 			return false
 		}
 		for i := range page.Events {
-			event, after := &page.Events[i], expedited.upTo
-			if expedited.advanceScan(event) && isSentTo(w, event) && endsAccess(page.View, event) && !send(*event, after) {
+			if event := &page.Events[i]; expedited.advanceScan(event) && isSentTo(w, event) && endsAccess(page.View, event) && !send(*event) {
 				return false
 			}
 		}

@@ -144,16 +144,24 @@ func TestWebhook_skipsRejectedSnapshotEvent(t *testing.T) {
 	runWithFakeClock(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.newReceiver()
-		r.reject = rejectType("snapshot.needed")
 		w.createUser("ada")
 		hook := w.createWebhook(t, r, "user.")
 		w.saveCopy(t)()
-		w.startSenders(t)
-		time.Sleep(time.Minute)
+		for i := range directory.MaxDeliveries { // Their early copies fill the list of deliveries.
+			w.createUser(fmt.Sprint(i))
+			w.ledger.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(fmt.Sprint(i))})
+		}
+		w.failFor(t, r, time.Minute)
 		if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: hook.ID}, api.WebhookReplay{Skip: true}); err != nil {
 			t.Fatal(err)
 		}
-		r.waitForEvents(t, "user.created ada")
+		w.startSenders(t)
+		time.Sleep(time.Minute)
+		r.withLock(func() {
+			if len(r.got) == 0 || r.got[0] != "user.created ada" {
+				t.Errorf("accepted %q, want user.created ada first", r.got)
+			}
+		})
 	})
 }
 
@@ -243,5 +251,32 @@ func TestWebhook_needsSnapshotAfterEachRestoreOfRegion(t *testing.T) {
 			r.waitForEvents(t, want...)
 			stop()
 		}
+	})
+}
+
+func TestWebhook_keepsSnapshotEventAndItsIDUntilItIsAccepted(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		ids := make(map[string]bool)
+		r.reject = func(e api.Event) int {
+			ids[e.ID] = true
+			return http.StatusInternalServerError
+		}
+		w.createUser("ada")
+		hook := w.createWebhook(t, r, "user.")
+		w.saveCopy(t)()
+		stop := w.startStoppableSenders(t)
+		time.Sleep(time.Hour)
+		stop()
+		if len(ids) != 1 {
+			t.Errorf("the attempts had the IDs %v, want one", ids)
+		}
+		if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: hook.ID}, api.WebhookReplay{After: "oldest"}); err != nil {
+			t.Fatal(err)
+		}
+		r.reject = nil
+		w.startSenders(t)
+		r.waitForEvents(t, "snapshot.needed", "user.created ada")
 	})
 }

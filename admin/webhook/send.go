@@ -3,7 +3,6 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"slices"
 	"time"
 
 	"domicile/admin/events"
@@ -103,7 +102,7 @@ func (s *Service) waitForRetry(
 			return
 		}
 		if responsive && !expedited.isThrottled(s.Now()) {
-			responsive = s.sendExpeditedEvents(ctx, current, expedited, retry)
+			responsive = s.sendExpeditedEvents(ctx, current, view, expedited, retry)
 			retry = false
 		}
 		watch.Wait(ctx, left)
@@ -136,9 +135,11 @@ func (s *Service) sendBatch(
 			}
 			ack.Attempts = append(ack.Attempts, attempt)
 			if !isAccepted(attempt) {
-				ack.Failing = w.Failing
-				if ack.Failing == 0 || ack.Cursor != w.Cursor ||
-					attempt.At >= ack.Failing+directory.WebhookRetryPeriod && isUntriedSnapshot(w, event) {
+				if event.Type == typeSnapshot {
+					// The new cursor records that this event is the failing one, and not an earlier event that has expired.
+					ack.Cursor = event.Position.WithSnapshotDue()
+				}
+				if ack.Failing = w.Failing; ack.Failing == 0 || ack.Cursor != w.Cursor {
 					ack.Failing = attempt.At
 				}
 				if attempt.At < ack.Failing+directory.WebhookRetryPeriod {
@@ -161,14 +162,6 @@ func (s *Service) sendBatch(
 // isSentTo reports whether the webhook receives the event.
 func isSentTo(w *directory.Webhook, event *events.PositionedEvent) bool {
 	return w.SubscribesTo(event.Type) || event.Type == typeSnapshot || event.Kind == directory.OrganizationMoved && w.Organization != ""
-}
-
-// isUntriedSnapshot reports whether the event is a snapshot.needed without a recent attempt. If the webhook is failing, the event that
-// failed has expired, and its failures are no reason to skip this one.
-func isUntriedSnapshot(w *directory.Webhook, event *events.PositionedEvent) bool {
-	return event.Type == typeSnapshot && !slices.ContainsFunc(w.Deliveries, func(d directory.Delivery) bool {
-		return d.Type == typeSnapshot && d.At >= w.Failing && !isAccepted(d)
-	})
 }
 
 // readNextEvents returns the webhook's events after a position. If the feed cannot continue there, it returns the log rows in the gap

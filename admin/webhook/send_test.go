@@ -360,6 +360,36 @@ func TestWebhook_retriesEarlyCopyWithoutErasedData(t *testing.T) {
 	})
 }
 
+// The scan for early copies starts at the rejected log entry, which an erasure removes.
+func TestWebhook_retriesEarlyCopyAfterAnotherUserIsErased(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		r.reject = func(api.Event) int { return http.StatusInternalServerError }
+		w.createUser("ada")
+		w.createUser("alan")
+		w.createWebhook(t, r, "user.deleted", "sign-in.")
+		for _, id := range []directory.ResourceID{"ada", ""} {
+			w.ledger.MustApply(acme, &command.RecordRefusals{Rows: []directory.SignIn{
+				{Method: directory.SignInProvider, Reason: "not_provisioned", User: id},
+			}})
+		}
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "alan"})
+		w.startSenders(t)
+		time.Sleep(time.Minute)
+		w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
+		w.ledger.MustApply(acme, &command.EraseUser{ID: "ada"})
+		time.Sleep(time.Minute)
+		r.withLock(func() { r.reject = rejectType("sign-in.refused") })
+		time.Sleep(time.Hour)
+		r.withLock(func() {
+			if !slices.Contains(r.got, "user.deleted alan") {
+				t.Errorf("accepted %q, want user.deleted alan among them", r.got)
+			}
+		})
+	})
+}
+
 func TestWebhook_forgetsEarlyCopyOnceItsEventIsDelivered(t *testing.T) {
 	runWithFakeClock(t, func(t *testing.T) {
 		w := newWorld(t)

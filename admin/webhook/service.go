@@ -285,6 +285,9 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 			}
 		}
 		_, err = s.Events.ReadAfter(ctx, scope, from, options)
+		if in.After == events.CursorOldest && events.NeedsSnapshot(w.Cursor) {
+			from = from.WithSnapshotDue() // The feed's events do not replace those that were lost.
+		}
 		return &from, err
 	})
 }
@@ -295,7 +298,8 @@ func (s *Service) findRejectedEvent(ctx context.Context, w *directory.Webhook) (
 	switch {
 	case err != nil:
 		return nil, err
-	case w.Failing == 0 || len(page.Events) > 0 && isUntriedSnapshot(w, &page.Events[0]):
+	case w.Failing == 0 || len(page.Events) > 0 && page.Events[0].Type == typeSnapshot && !w.Cursor.IsSnapshotDue():
+		// Without the mark, snapshot.needed has not been tried, and the rejected event has expired.
 		return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")
 	case len(page.Events) == 0:
 		return &w.Cursor, nil

@@ -102,21 +102,21 @@ func (p EventPosition) Before(other EventPosition) bool {
 	return p.Seq < other.Seq || p.Seq == other.Seq && p.Ordinal < other.Ordinal
 }
 
-// rewoundFlag is a bit that no real time has.
-const rewoundFlag Time = 1 << 62
+// snapshotDueFlag is a bit that no real time has.
+const snapshotDueFlag Time = 1 << 62
 
-// Rewound marks p as the cursor of a webhook in a restored region. The receiver may have had later events, which the region has lost.
-func (p EventPosition) Rewound() EventPosition {
-	p.At |= rewoundFlag
+// WithSnapshotDue marks p as the cursor of a webhook that must tell its receiver to read a snapshot, and then continues at p.
+func (p EventPosition) WithSnapshotDue() EventPosition {
+	p.At |= snapshotDueFlag
 	return p
 }
 
-// IsRewound reports whether p has the mark of Rewound.
-func (p EventPosition) IsRewound() bool { return p.At&rewoundFlag != 0 }
+// IsSnapshotDue reports whether p has the mark of WithSnapshotDue.
+func (p EventPosition) IsSnapshotDue() bool { return p.At&snapshotDueFlag != 0 }
 
-// Unmarked returns p without the mark of Rewound.
+// Unmarked returns p without the mark of WithSnapshotDue.
 func (p EventPosition) Unmarked() EventPosition {
-	p.At &^= rewoundFlag
+	p.At &^= snapshotDueFlag
 	return p
 }
 

@@ -37,6 +37,7 @@ const (
 	// evicted are outdated; aliases evict no former name of the same change
 	Level16 = 16
 	// v0.23: packed logs, with longer retention; expiry in idle organizations; separate and larger limits for events; room for history
-	// in archives; batched fetch times of identity providers, and no limit on the issuers in use
+	// in archives; batched fetch times of identity providers, and no limit on the issuers in use; the end of quiet mode makes a snapshot
+	// due for webhooks
 	Level17 = 17
 )
