@@ -32,9 +32,7 @@ func (s *Service) getUserActivity(ctx context.Context, call api.Call, _ api.None
 	changes := o.SyncChangesOf(user, lastChange)
 	syncRows := slices.AppendSeq(takeRecentRows(changes), o.SyncFailuresOf(user))
 	syncRows = keepNewestRows(syncRows, func(row *directory.SyncRow) (uint64, uint32) { return row.Seq, row.Ordinal })
-	audited := collections.Filter(o.FindAuditRows(state.LogQuery{Keys: state.TextKeys(string(user.ID))}), func(row *directory.AuditRow) bool {
-		return row.Subject == string(user.ID)
-	})
+	audited := o.AuditRowsAbout(user)
 	log, auditRows := &auditLog{view: view, o: o}, takeRecentRows(audited)
 	if len(auditRows) > 0 {
 		log.deletedTeams = findDeletedTeamNames(o)

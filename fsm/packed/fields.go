@@ -134,6 +134,18 @@ func List[T any](f *Fields, v *[]T, item func(*Fields, *T)) {
 	f.used = len(f.out) // Empty items stay, so that the remaining input limits a list's length.
 }
 
+// Skip passes over a Text or a Group in Query.Match.
+func (f *Fields) Skip() { f.readValue() }
+
+// IsText reads a Text in Query.Match, and reports whether it equals text. It does not allocate.
+func (f *Fields) IsText(text string) bool {
+	kind, short := f.readValue()
+	if kind == kindPlain {
+		return short == text
+	}
+	return string(appendExpanded(make([]byte, 0, 64), kind, short)) == text
+}
+
 func (f *Fields) writeUint(n uint64) {
 	if f.out = binary.AppendUvarint(f.out, n); n != 0 {
 		f.used = len(f.out)

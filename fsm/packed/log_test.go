@@ -145,7 +145,8 @@ func assertRows(t *testing.T, what string, got, want []*row) {
 	}
 }
 
-func (g *generator) query(list []*row) (q Query) {
+// query returns a random query, and the rows of the list that it selects.
+func (g *generator) query(list []*row) (q Query, want []*row) {
 	pick := func() *row { return list[g.IntN(len(list))] }
 	if g.IntN(2) == 0 {
 		q.From = pick().Position
@@ -159,16 +160,19 @@ func (g *generator) query(list []*row) (q Query) {
 	if g.IntN(2) == 0 {
 		q.Until = pick().At
 	}
-	if n := uint64(pick().Number); g.IntN(3) == 0 {
-		q.Keys, q.Numbers = []Key{NumberKey(n)}, []uint64{n}
+	wanted := pick()
+	if g.IntN(3) == 0 {
+		q.Keys = []Key{NumberKey(uint64(wanted.Number))}
+		q.Match = func(f *Fields) bool {
+			var n uint32
+			Uint(f, &n)
+			f.Skip()
+			return n == wanted.Number && f.IsText(wanted.ID)
+		}
 	}
-	return q
-}
-
-func selectFromList(list []*row, q Query) []*row {
-	return slices.DeleteFunc(slices.Clone(list), func(r *row) bool {
+	return q, slices.DeleteFunc(slices.Clone(list), func(r *row) bool {
 		return r.Before(q.From) || q.Before != (Position{}) && !r.Before(q.Before) || r.At < q.Since || q.Until != 0 && r.At >= q.Until ||
-			q.Numbers != nil && uint64(r.Number) != q.Numbers[0]
+			q.Match != nil && (r.Number != wanted.Number || r.ID != wanted.ID)
 	})
 }
 
@@ -187,8 +191,11 @@ func (g *generator) assertReads(t *testing.T, l *Log, list []*row) {
 		t.Fatalf("the log goes from %v to %v", first, last)
 	}
 	assertRows(t, "last row", []*row{format.LastRow(l)}, list[len(list)-1:])
-	for _, q := range []Query{{}, g.query(list), g.query(list), g.query(list)} {
-		want := selectFromList(list, q)
+	for i := range 4 {
+		q, want := Query{}, slices.Clone(list)
+		if i > 0 {
+			q, want = g.query(list)
+		}
 		assertRows(t, fmt.Sprintf("%+v", q), slices.Collect(format.OldestFirst(q, *l)), want)
 		slices.Reverse(want)
 		assertRows(t, fmt.Sprintf("%+v backward", q), slices.Collect(format.NewestFirst(q, *l)), want)

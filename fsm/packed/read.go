@@ -14,8 +14,8 @@ type Query struct {
 	Since, Until directory.Time // Since is inclusive. Zero sets no limit.
 	// Keys, unless it is nil, skips most segments in which no row has one of the keys. It does not select the rows themselves.
 	Keys []Key
-	// Numbers, unless it is nil, selects the rows whose first field is a Uint with one of these values. The others are not decoded.
-	Numbers []uint64
+	// Match, unless it is nil, selects rows by reading their first fields. The other rows are not decoded.
+	Match func(*Fields) bool
 }
 
 // At returns the query for one position.
@@ -95,7 +95,10 @@ func (r *reader) nextSegment() bool {
 func (r *reader) selectRows(s *segment) bool {
 	q := r.query
 	r.segment, r.slots = s, r.slots[:0]
-	if q.Numbers == nil && !s.first.Before(r.from) && s.last.Before(r.before) {
+	var fields *Fields
+	if q.Match != nil {
+		fields = &Fields{segment: s.text()}
+	} else if !s.first.Before(r.from) && s.last.Before(r.before) {
 		r.slots = slices.Grow(r.slots, int(s.rows))
 	}
 	for row := range s.visibleSlots {
@@ -103,8 +106,8 @@ func (r *reader) selectRows(s *segment) bool {
 			break
 		}
 		if !row.Before(r.from) && (q.Since == 0 || row.At >= q.Since) && (q.Until == 0 || row.At < q.Until) {
-			if q.Numbers != nil {
-				if first, _ := uvarint(s.text()[row.fields:row.end]); !slices.Contains(q.Numbers, first) {
+			if q.Match != nil {
+				if fields.in = s.text()[row.fields:row.end]; !q.Match(fields) {
 					continue
 				}
 			}

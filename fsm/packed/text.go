@@ -57,7 +57,11 @@ func expand(kind textKind, short string) string {
 	if kind == kindPlain {
 		return short
 	}
-	text := make([]byte, 0, 64)
+	return string(appendExpanded(make([]byte, 0, 64), kind, short))
+}
+
+// appendExpanded is like expand for a kind other than kindPlain.
+func appendExpanded(text []byte, kind textKind, short string) []byte {
 	switch kind {
 	case kindHex:
 		text = expandHex(text, short)
@@ -71,7 +75,7 @@ func expand(kind textKind, short string) string {
 	case kindAddress:
 		text = expandAddress(text, short)
 	}
-	return string(text)
+	return text
 }
 
 // uuidGroups holds the number of bytes in each group of a UUID.

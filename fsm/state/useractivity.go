@@ -12,7 +12,11 @@ import (
 
 // signInsOfNumbers returns the query for the sign-ins of some users.
 func signInsOfNumbers(numbers ...uint64) LogQuery {
-	q := LogQuery{Numbers: numbers}
+	q := LogQuery{Match: func(f *packed.Fields) bool {
+		var n uint64
+		packed.Uint(f, &n)
+		return slices.Contains(numbers, n)
+	}}
 	for _, n := range numbers {
 		q.Keys = append(q.Keys, packed.NumberKey(n))
 	}
@@ -57,9 +61,22 @@ func (o *Organization) RefusalsWithEmail(address string) iter.Seq[*directory.Sig
 // between the user's creation and the last change, which has the given seq.
 func (o *Organization) SyncChangesOf(user *directory.User, lastChange uint64) iter.Seq[*directory.SyncRow] {
 	q := LogQuery{Before: packed.Position{Seq: lastChange, Ordinal: math.MaxUint32}, Since: user.Created, Keys: TextKeys(string(user.ID))}
+	q.Match = func(f *packed.Fields) bool {
+		f.Skip() // the group before the ID
+		return f.IsText(string(user.ID))
+	}
 	return o.sync.withPayloads(tree.Filter(syncFormat.NewestFirst(q, o.sync.logs[directory.SyncChanged]), func(row *directory.SyncRow) bool {
-		return row.Resource == "User" && row.ID == user.ID
+		return row.Resource == "User"
 	}))
+}
+
+// AuditRowsAbout iterates over the audit rows whose subject is a user, newest first.
+func (o *Organization) AuditRowsAbout(user *directory.User) iter.Seq[*directory.AuditRow] {
+	return o.FindAuditRows(LogQuery{Keys: TextKeys(string(user.ID)), Match: func(f *packed.Fields) bool {
+		f.Skip() // the actor
+		f.Skip() // the event
+		return f.IsText(string(user.ID))
+	}})
 }
 
 // SyncFailuresOf iterates over the failed requests about a user, oldest first. A request that has no ID, such as one to
