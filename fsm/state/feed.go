@@ -170,9 +170,10 @@ func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 	}
 	last := uint64(0)
 	for row := range o.events.rows.All() {
-		tree.Delete(&s.events.rows, row)
-		if row.seq != last {
-			tree.Set(&s.events.rows, eventAt(row.position()))
+		if row.seq == last {
+			tree.Delete(&s.events.rows, row)
+		} else {
+			tree.Set(&s.events.rows, eventAt(row.position())) // The placeholder has the row's key, and replaces it.
 			last = row.seq
 		}
 	}
