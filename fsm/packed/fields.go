@@ -134,8 +134,8 @@ func List[T any](f *Fields, v *[]T, item func(*Fields, *T)) {
 	f.used = len(f.out) // Empty items stay, so that the remaining input limits a list's length.
 }
 
-// Skip passes over a Text or a Group in Query.Match.
-func (f *Fields) Skip() { f.readValue() }
+// SkipValue passes over a Text or a Group in Query.Match.
+func (f *Fields) SkipValue() { f.readValue() }
 
 // IsText reads a Text in Query.Match, and reports whether it equals text. It does not allocate.
 func (f *Fields) IsText(text string) bool {

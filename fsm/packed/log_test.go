@@ -166,7 +166,7 @@ func (g *generator) query(list []*row) (q Query, want []*row) {
 		q.Match = func(f *Fields) bool {
 			var n uint32
 			Uint(f, &n)
-			f.Skip()
+			f.SkipValue()
 			return n == wanted.Number && f.IsText(wanted.ID)
 		}
 	}

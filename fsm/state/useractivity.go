@@ -62,7 +62,7 @@ func (o *Organization) RefusalsWithEmail(address string) iter.Seq[*directory.Sig
 func (o *Organization) SyncChangesOf(user *directory.User, lastChange uint64) iter.Seq[*directory.SyncRow] {
 	q := LogQuery{Before: packed.Position{Seq: lastChange, Ordinal: math.MaxUint32}, Since: user.Created, Keys: TextKeys(string(user.ID))}
 	q.Match = func(f *packed.Fields) bool {
-		f.Skip() // the group before the ID
+		f.SkipValue() // the group before the ID
 		return f.IsText(string(user.ID))
 	}
 	return o.sync.withPayloads(tree.Filter(syncFormat.NewestFirst(q, o.sync.logs[directory.SyncChanged]), func(row *directory.SyncRow) bool {
@@ -73,8 +73,8 @@ func (o *Organization) SyncChangesOf(user *directory.User, lastChange uint64) it
 // AuditRowsAbout iterates over the audit rows whose subject is a user, newest first.
 func (o *Organization) AuditRowsAbout(user *directory.User) iter.Seq[*directory.AuditRow] {
 	return o.FindAuditRows(LogQuery{Keys: TextKeys(string(user.ID)), Match: func(f *packed.Fields) bool {
-		f.Skip() // the actor
-		f.Skip() // the event
+		f.SkipValue() // the actor
+		f.SkipValue() // the event
 		return f.IsText(string(user.ID))
 	}})
 }
