@@ -3,14 +3,13 @@ package admin_test
 import (
 	"bytes"
 	"io"
-	"sync"
 	"testing"
-	"time"
 
 	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 )
 
@@ -61,25 +60,35 @@ func TestAllowNodeToRejoin_rejectsUnknownNode(t *testing.T) {
 	}
 }
 
-// Below level 17, the end of quiet mode would not tell webhooks to read a snapshot.
-func TestEndQuiet_waitsForLevelOfRestoredRegion(t *testing.T) {
-	h := newHarness(t)
-	old := fsmtest.New(t, h.Ledger.FSM.View().Identity(), command.Level16).FSM.View()
-	var snapshot bytes.Buffer
-	if err := old.WithQuietSince(1).WriteSnapshot(&snapshot); err != nil {
-		t.Fatal(err)
-	}
-	if err := h.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
-		t.Fatal(err)
-	}
-	var raising sync.WaitGroup
-	defer raising.Wait()
-	raising.Go(func() {
-		time.Sleep(100 * time.Millisecond)
-		h.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level17})
-	})
-	apitest.Run(t, h, api.Do.EndQuiet, apitest.AsOperator(), api.EndQuiet{})
-	if view := h.Ledger.FSM.View(); view.QuietSince() != 0 || view.Level() != command.Level17 {
-		t.Errorf("quiet since %d at level %d, want 0 at level 17", view.QuietSince(), view.Level())
+// The level of a region that was restored from an older backup does not rise while a node is down.
+func TestEndQuiet_makesSnapshotDueForWebhooksAtEveryLevel(t *testing.T) {
+	for _, level := range []uint64{command.Level14, command.Level16, command.Level17} {
+		h := newHarness(t)
+		old := fsmtest.New(t, h.Ledger.FSM.View().Identity(), level)
+		restore := func(view *state.View) {
+			var snapshot bytes.Buffer
+			if err := view.WriteSnapshot(&snapshot); err != nil {
+				t.Fatal(err)
+			}
+			if err := h.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, id := range []directory.WebhookID{"first", "second"} {
+			old.MustApply("", &command.PutWebhook{ID: id, Secret: []byte("sealed"), WebhookFields: directory.WebhookFields{
+				Name: string(id), URL: "https://127.0.0.1:1/events",
+			}})
+		}
+		restore(old.FSM.View().WithQuietSince(1)) // The restoring node's clock is far behind the ledger's.
+		apitest.Run(t, h, api.Do.EndQuiet, apitest.AsOperator(), api.EndQuiet{})
+		view, due := h.Ledger.FSM.View(), 0
+		for w := range view.Webhooks() {
+			if w.Cursor.IsSnapshotDue() {
+				due++
+			}
+		}
+		if view.QuietSince() != 0 || due != 2 {
+			t.Errorf("level %d: quiet since %d with a snapshot due for %d webhooks, want 0 and 2", level, view.QuietSince(), due)
+		}
 	}
 }

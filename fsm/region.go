@@ -67,7 +67,7 @@ func endQuietMode(tx *txn, q *command.EndQuiet) (command.Result, *directory.Erro
 		return command.Result{}, nil
 	}
 	if tx.state.Level() >= command.Level17 {
-		requireSnapshots(tx, tx.state.QuietSince())
+		requireSnapshots(tx)
 	}
 	tx.state.EndQuietMode()
 	if q.Drop {

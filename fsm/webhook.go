@@ -107,14 +107,12 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	return command.Result{Version: next.Version, Changed: true, Created: next.Created, Modified: next.Modified}, nil
 }
 
-// requireSnapshots makes every webhook from before the region's restore tell its receiver to read a snapshot. The receiver may have
-// had events that the region has lost.
-func requireSnapshots(tx *txn, restored directory.Time) {
+// requireSnapshots makes every webhook of a restored region tell its receiver to read a snapshot. The receiver may have had events
+// that the region has lost. Webhooks from after the restore are included, because the clock that dated the restore may be behind.
+func requireSnapshots(tx *txn) {
 	for _, old := range slices.Collect(tx.state.Webhooks()) {
-		if old.Created <= restored {
-			next := *old
-			next.WebhookProgress, next.Modified = old.WithAttempts(old.Cursor.WithSnapshotDue(), 0, nil), tx.now
-			state.Webhooks.Put(tx.state, &next)
-		}
+		next := *old
+		next.WebhookProgress, next.Modified = old.WithAttempts(old.Cursor.WithSnapshotDue(), 0, nil), tx.now
+		state.Webhooks.Put(tx.state, &next)
 	}
 }

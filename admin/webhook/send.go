@@ -191,7 +191,12 @@ func (s *Service) acknowledge(ctx context.Context, w *directory.Webhook, ack *co
 		expedited.isThrottled(s.Now()) {
 		ack.Resume = expedited.retryAt
 	}
-	_, _ = s.Propose(ctx, api.Call{Caller: api.Caller{Actor: "region"}, Organization: string(w.Organization)}, ack)
+	_, _ = s.Propose(ctx, newSenderCall(w), ack)
+}
+
+// newSenderCall returns the call with which the region records a webhook's progress.
+func newSenderCall(w *directory.Webhook) api.Call {
+	return api.Call{Caller: api.Caller{Actor: directory.ActorRegion}, Organization: string(w.Organization)}
 }
 
 func (s *Service) timestamp() directory.Time { return directory.Time(s.Now().UnixMicro()) }

@@ -137,7 +137,7 @@ func List[T any](f *Fields, v *[]T, item func(*Fields, *T)) {
 // SkipValue passes over a Text or a Group in Query.Match.
 func (f *Fields) SkipValue() { f.readValue() }
 
-// IsText reads a Text in Query.Match, and reports whether it equals text. It does not allocate.
+// IsText reads a Text in Query.Match, and reports whether it equals text.
 func (f *Fields) IsText(text string) bool {
 	kind, short := f.readValue()
 	if kind == kindPlain {

@@ -1,0 +1,27 @@
+package webhook
+
+import (
+	"context"
+
+	"domicile/fsm/command"
+	"domicile/fsm/state"
+)
+
+// PrepareEndOfQuietMode makes a snapshot due for every webhook of a restored region below level 17. From that level on, the ledger
+// does so itself. A region that was restored from an older backup stays below it for as long as one of its nodes is down.
+func (s *Service) PrepareEndOfQuietMode(ctx context.Context) error {
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil || view.QuietSince() == 0 || view.Level() >= command.Level17 {
+		return err
+	}
+	for w := range view.Webhooks() {
+		if w.Cursor.IsSnapshotDue() {
+			continue // A request that is repeated after a timeout continues with the remaining webhooks.
+		}
+		ack := &command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: w.Cursor.WithSnapshotDue()}
+		if _, err := s.Propose(ctx, newSenderCall(w), ack); err != nil {
+			return err
+		}
+	}
+	return nil
+}
