@@ -195,11 +195,11 @@ var replays = []replay{
 	{"replay_16", true, []string{ // a test copy arrives
 		"raise_level_16", "stage_part", "arrive_3",
 	}},
-	{"replay_17", false, []string{ // rows of level 16 keep their frames, and later ones go into segments
+	{"replay_17", true, []string{ // rows of level 16 keep their frames, and later ones go into segments
 		"raise_level_16", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "raise_level_17",
 		"open_session_9", "put_connection_7", "put_settings_4",
 	}},
-	{"replay_17_providers", false, []string{"raise_level_17", "put_provider", "touch_providers", "drop_providers"}},
+	{"replay_17_providers", true, []string{"raise_level_17", "put_provider", "touch_providers", "drop_providers"}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }
