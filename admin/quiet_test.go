@@ -60,7 +60,7 @@ func TestAllowNodeToRejoin_rejectsUnknownNode(t *testing.T) {
 	}
 }
 
-// The level of a region that was restored from an older backup does not rise while a node is down.
+// A region that an older release restored can still be in quiet mode during its upgrade.
 func TestEndQuiet_makesSnapshotDueForWebhooksAtEveryLevel(t *testing.T) {
 	for _, level := range []uint64{command.Level14, command.Level16, command.Level17} {
 		h := newHarness(t)

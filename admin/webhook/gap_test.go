@@ -118,6 +118,41 @@ func TestWebhook_getsWaitingLogEntriesAfterLargeOrganizationIsRestored(t *testin
 	})
 }
 
+func TestReplay_fromOldestKeepsWaitingLogEntries(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		w.makeOrganizationLarge()
+		hook := w.createWebhook(t, r, "audit.token.")
+		w.createToken(1)
+		w.saveCopy(t)()
+		w.replayFromOldest(t, hook)
+		w.startSenders(t)
+		r.waitForEvents(t, "audit.token.created", "snapshot.needed")
+	})
+}
+
+func TestReplay_fromOldestStillReportsExpiredEvents(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		hook := w.createWebhook(t, r, "user.")
+		w.createUser("expired")
+		time.Sleep(31 * 24 * time.Hour)
+		w.createUser("ada")
+		w.replayFromOldest(t, hook)
+		w.startSenders(t)
+		r.waitForEvents(t, "snapshot.needed", "user.created ada")
+	})
+}
+
+func (w *world) replayFromOldest(t *testing.T, hook api.CreatedWebhook) {
+	t.Helper()
+	if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: hook.ID}, api.WebhookReplay{After: "oldest"}); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestWebhook_rejectedLogEntryInGapDoesNotDelayEndOfAccess(t *testing.T) {
 	runWithFakeClock(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -272,9 +307,7 @@ func TestWebhook_keepsSnapshotEventAndItsIDUntilItIsAccepted(t *testing.T) {
 		if len(ids) != 1 {
 			t.Errorf("the attempts had the IDs %v, want one", ids)
 		}
-		if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: hook.ID}, api.WebhookReplay{After: "oldest"}); err != nil {
-			t.Fatal(err)
-		}
+		w.replayFromOldest(t, hook)
 		r.reject = nil
 		w.startSenders(t)
 		r.waitForEvents(t, "snapshot.needed", "user.created ada")

@@ -8,7 +8,8 @@ import (
 )
 
 // PrepareEndOfQuietMode makes a snapshot due for every webhook of a restored region below level 17. From that level on, the ledger
-// does so itself. A region that was restored from an older backup stays below it for as long as one of its nodes is down.
+// does so itself. A region is below it if an older release restored it, and not all of its nodes have been upgraded since.
+// An acknowledgment does not modify the webhook, so a second restore of this kind from the same backup repeats the event's ID.
 func (s *Service) PrepareEndOfQuietMode(ctx context.Context) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil || view.QuietSince() == 0 || view.Level() >= command.Level17 {

@@ -25,7 +25,7 @@ const (
 )
 
 // typeSnapshot is the event type that tells a receiver to read a snapshot. It is sent if events expired before they
-// could be delivered.
+// could be delivered, and after a move or a restore.
 const typeSnapshot = "snapshot.needed"
 
 // runSender delivers a webhook's events until the webhook is paused or deleted, or this node is no longer the leader.

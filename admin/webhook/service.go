@@ -261,64 +261,6 @@ func (s *Service) FinishRotation(ctx context.Context, call api.Call, _ api.None)
 	})
 }
 
-// Replay moves a webhook to another position in the feed. It fails with KindInvalid for an invalid request,
-// KindNotFound if the webhook does not exist, KindGone if the events have expired, and KindConflict if there is no
-// rejected event to skip.
-func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookReplay) (api.Webhook, error) {
-	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
-		if in.Skip == (in.After != "") {
-			return nil, directory.Errorf(directory.KindInvalid, "after",
-				"specify exactly one of \"after\" and \"skip\"")
-		}
-		if in.Skip {
-			return s.findRejectedEvent(ctx, w)
-		}
-		scope := api.Call{Organization: call.Organization}
-		options := newReadOptions(w, 1)
-		from, err := s.Events.ResolveCursor(ctx, scope, in.After, options.Sessions)
-		if err != nil {
-			return nil, err
-		}
-		if in.After == events.CursorOldest && options.Sessions == events.SessionsRequired {
-			if earlier, ok, err := s.findChangesBefore(ctx, scope, from); ok || err != nil {
-				return &earlier, err
-			}
-		}
-		_, err = s.Events.ReadAfter(ctx, scope, from, options)
-		if in.After == events.CursorOldest && events.NeedsSnapshot(w.Cursor) {
-			from = from.WithSnapshotDue() // The feed's events do not replace those that were lost.
-		}
-		return &from, err
-	})
-}
-
-// findRejectedEvent returns the position of the event that blocks a webhook, or its cursor if that event was removed.
-func (s *Service) findRejectedEvent(ctx context.Context, w *directory.Webhook) (*directory.EventPosition, error) {
-	page, err := s.readNextEvents(ctx, w, w.Cursor, newReadOptions(w, 1))
-	switch {
-	case err != nil:
-		return nil, err
-	case w.Failing == 0 || len(page.Events) > 0 && page.Events[0].Type == typeSnapshot && !w.Cursor.IsSnapshotDue():
-		// Without the mark, snapshot.needed has not been tried, and the rejected event has expired.
-		return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")
-	case len(page.Events) == 0:
-		return &w.Cursor, nil
-	}
-	return &page.Events[0].Position, nil
-}
-
-// findChangesBefore returns the start of the feed if it has events before a position, from a time whose ends of sessions were
-// dropped. A webhook that is replayed from there gets snapshot.needed, instead of silently skipping those events.
-func (s *Service) findChangesBefore(
-	ctx context.Context, scope api.Call, position directory.EventPosition,
-) (start directory.EventPosition, ok bool, err error) {
-	if start, err = s.Events.ResolveCursor(ctx, scope, events.CursorOldest, events.SessionsOmitted); err != nil {
-		return start, false, err
-	}
-	page, err := s.Events.ReadAfter(ctx, scope, start, events.ReadOptions{Size: 1, Sessions: events.SessionsOmitted})
-	return start, len(page.Events) > 0 && page.Next.Before(position), err
-}
-
 // Delete removes a webhook. It fails with KindNotFound if the webhook does not exist.
 func (s *Service) Delete(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteWebhook{ID: directory.WebhookID(call.ID)})

@@ -38,9 +38,7 @@ func TestWebhook_needsSnapshotOnlyForSessionsThatItSubscribesTo(t *testing.T) {
 		w.createUser("ada")
 		w.overflowSessions()
 		// A replay must not move the webhook past the gap without a word.
-		if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: hook.ID}, api.WebhookReplay{After: "oldest"}); err != nil {
-			t.Fatal(err)
-		}
+		w.replayFromOldest(t, hook)
 		sessions.reject = func(e api.Event) int {
 			if e.Type == "session.ended" {
 				return http.StatusGone // pauses the webhook, so that the test need not wait for thousands of events
