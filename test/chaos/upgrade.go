@@ -72,8 +72,8 @@ func buildRelease(ctx context.Context, from release, dir string) (string, error)
 	}
 	defer os.RemoveAll(source)
 	// The test does not measure speed, and the release's own packages build several times faster without optimization.
-	script := fmt.Sprintf("git archive %s | tar -x -C %s && cd %s && go build -gcflags='domicile/...=-N -l -dwarf=false' -o %s ./cmd/domicile",
-		from.commit, source, source, binary)
+	const goBuild = "GOGC=500 go build -gcflags='domicile/...=-N -l -dwarf=false'"
+	script := fmt.Sprintf("git archive %s | tar -x -C %s && cd %s && %s -o %s ./cmd/domicile", from.commit, source, source, goBuild, binary)
 	if out, err := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", script).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w: %s", from.version, err, out)
 	}
