@@ -134,7 +134,7 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 		return c.user.Active && c.user.Source == directory.SourceSCIM && (!isProvisioned || c.user.Created > link.Created)
 	}
 	return m.gaveUp(user, name) && hadAddress ||
-		link.Account.Recorded && (hadAddress || isProvisioned && !hasName(user, name)) &&
+		(hadAddress || isProvisioned && link.Account.Recorded && !hasName(user, name)) &&
 			slices.ContainsFunc(m.findByPrimaryAddress(), isNextHolder)
 }
 

@@ -97,6 +97,29 @@ func TestIdentity_provisionedUserWithFormerAddressAndNameIDIsNotTheUnmanagedUser
 	w.want(dan, old) // The owner's change may be ahead of the identity provider.
 }
 
+// A link from v0.19 records nothing about its account until the next sign-in.
+func TestIdentity_unusedOldLinkDoesNotPassToNextHolderOfAddress(t *testing.T) {
+	t.Parallel()
+	for name, provisioned := range map[string]bool{"unmanaged user": false, "provisioned user": true} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkforce(t, true)
+			var ann string
+			if provisioned {
+				ann = w.PutSCIMUser("", true, "e1", "ann@acme.example")
+				w.linkAsOldRelease(ann, directory.SubjectName+"ann")
+				w.PutSCIMUser(ann, true, "e1", "ann.roe@acme.example")
+			} else {
+				ann, _ = w.addRenamedUser("ann", true)
+				w.Call("PATCH", "/users/"+ann, `{"email":"ann.roe@acme.example"}`, nil)
+			}
+			w.PutSCIMUser("", true, "e2", "ann@acme.example")
+			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "ann", email: "ann@acme.example"})
+			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "ann", email: "ann@acme.example", name: "Ann Smith"})
+			w.want(ann, idpAccount{nameID: "ann", email: "ann.roe@acme.example"})
+		})
+	}
+}
+
 func TestIdentity_linkByAddressFollowsAnOwnersChange(t *testing.T) {
 	t.Parallel()
 	for name, newcomerFirst := range map[string]bool{"Ann first": false, "next holder first": true} {
