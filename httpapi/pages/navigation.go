@@ -7,7 +7,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// A section is an entry in the menu. Its pages are its tabs.
+// A section is an entry in the menu. Its pages are listed below it while one of them is open.
 type section struct{ title, icon string }
 
 var (
@@ -28,14 +28,14 @@ var (
 	}
 )
 
-// listTabs returns the pages of a section that the caller may open.
-func listTabs(all []Page, s *section, caller api.Caller) (tabs []*Page) {
+// listSectionPages returns the pages of a section that the caller may open.
+func listSectionPages(all []Page, s *section, caller api.Caller) (pages []*Page) {
 	for i := range all {
 		if all[i].Section == s && all[i].Requires.Allows(caller) {
-			tabs = append(tabs, &all[i])
+			pages = append(pages, &all[i])
 		}
 	}
-	return tabs
+	return pages
 }
 
 // HomeURL returns the URL of the first page in the menu that the caller may open, or "/" if there is none. The holder of a
@@ -45,36 +45,49 @@ func HomeURL(all []Page, caller api.Caller, slug string) string {
 		return RootURL(slug) + setupPath
 	}
 	for _, s := range sections {
-		if tabs := listTabs(all, s, caller); len(tabs) > 0 {
-			return RootURL(slug) + tabs[0].Path
+		if pages := listSectionPages(all, s, caller); len(pages) > 0 {
+			return RootURL(slug) + pages[0].Path
 		}
 	}
 	return "/"
 }
 
-// Navigation returns the menu, and the current page's tabs or breadcrumbs. It has only pages that the caller may open.
+// Navigation returns the menu, and the breadcrumbs of a detail page. It has only pages that the caller may open.
 func (req *Request) Navigation(all []Page, current *Page) (nav ui.Navigation) {
-	tab := current
+	listed, mark := current, "page"
 	if current.Section == nil {
-		tab = &all[slices.IndexFunc(all, func(page Page) bool { return page.Path == current.Parent })]
+		listed, mark = &all[slices.IndexFunc(all, func(page Page) bool { return page.Path == current.Parent })], "true"
 	}
 	for _, s := range sections {
-		tabs := listTabs(all, s, req.Caller)
-		if len(tabs) == 0 {
+		pages := listSectionPages(all, s, req.Caller)
+		if len(pages) == 0 {
 			continue
 		}
-		entry := ui.Link{Title: s.title, URL: req.URL(tabs[0].Path)}
-		nav.Menu = append(nav.Menu, ui.Link{Title: entry.Title, URL: entry.URL, Icon: s.icon, Current: s == tab.Section})
-		switch {
-		case !slices.Contains(tabs, tab):
-		case tab != current && tab == tabs[0]:
-			nav.Breadcrumbs = []ui.Link{entry}
-		case tab != current:
-			nav.Breadcrumbs = []ui.Link{entry, {Title: tab.Title, URL: req.URL(tab.Path)}}
-		case len(tabs) > 1:
-			for _, page := range tabs {
-				nav.Tabs = append(nav.Tabs, ui.Link{Title: page.Title, URL: req.URL(page.Path), Current: page == tab})
+		entry := ui.Link{Title: s.title, URL: req.URL(pages[0].Path)}
+		if listed != current && slices.Contains(pages, listed) {
+			if nav.Breadcrumbs = []ui.Link{entry}; listed != pages[0] {
+				nav.Breadcrumbs = append(nav.Breadcrumbs, ui.Link{Title: listed.Title, URL: req.URL(listed.Path)})
 			}
+		}
+		entry.Icon = s.icon
+		if s != listed.Section {
+			nav.Menu = append(nav.Menu, entry)
+			continue
+		}
+		entry.Current = "true"
+		if len(pages) == 1 || pages[0].Title == s.title { // the section's own entry stands for its first page
+			if pages[0] == listed {
+				entry.Current = mark
+			}
+			pages = pages[1:]
+		}
+		nav.Menu = append(nav.Menu, entry)
+		for _, page := range pages {
+			link := ui.Link{Title: page.Title, URL: req.URL(page.Path)}
+			if page == listed {
+				link.Current = mark
+			}
+			nav.Menu = append(nav.Menu, link)
 		}
 	}
 	return nav

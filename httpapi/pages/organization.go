@@ -2,7 +2,7 @@ package pages
 
 import "slices"
 
-// OrganizationPages lists the pages of an organization, in the order of their tabs.
+// OrganizationPages lists the pages of an organization, in menu order.
 var OrganizationPages = slices.Concat(
 	overviewPages,
 	setupPages,

@@ -23,8 +23,8 @@ type Page struct {
 	Path     string    // relative to the root URL of the organization or region
 	Title    string    // English title, which is also the translation key
 	File     string    // template name; see ui.Console
-	Section  *section  // the menu entry that has this page as a tab; nil for a detail page
-	Parent   string    // for a detail page, the path of the tab that leads to it
+	Section  *section  // the menu entry that lists this page; nil for a detail page
+	Parent   string    // for a detail page, the path of the page that leads to it
 	Requires Operation // only callers who may run this operation can see the page
 	APICall  Operation // the API operation that returns the same data, if it differs from Requires
 	Show     func(*Request) (any, error)

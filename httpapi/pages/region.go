@@ -8,7 +8,7 @@ import (
 	"domicile/internal/api"
 )
 
-// RegionPages lists the operator's pages for the whole region, in the order of their tabs.
+// RegionPages lists the operator's pages for the whole region, in menu order.
 var RegionPages = slices.Concat(
 	regionPages,
 	backupPages,

@@ -13,6 +13,7 @@ var icons = map[string]string{
 	"clock":    "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 1.5",
 	"close":    "m4 4 8 8M12 4l-8 8",
 	"download": "M8 2.5v8M4.5 7 8 10.5 11.5 7M3 13.5h10",
+	"filter":   "M2.5 4h11M4.5 8h7M6.5 12h3",
 	"grid":     "M2.5 2.5h4v4h-4zM9.5 2.5h4v4h-4zM2.5 9.5h4v4h-4zM9.5 9.5h4v4h-4z",
 	"home":     "M2.5 7 8 2.5 13.5 7v6.5h-4v-4h-3v4h-4z",
 	"key":      "M5 8a3 3 0 1 0 0 6 3 3 0 0 0 0-6M7.2 8.8l6.3-6.3M11 5l2 2",

@@ -20,15 +20,7 @@ const plot = (figure) => {
 	figure.hidden = false;
 };
 
-// Destructive actions ask for confirmation, unless the page is or leads to a confirmation page, or asks for a number.
-document.addEventListener("submit", (event) => {
-	const { submitter: button, target: form } = event;
-	if (form.matches(".bulk") || form.elements.sure || form.elements.losing || !button?.matches('.danger, [value^="revoke"], [value^="delete"], [value="take"]')) return;
-	if (button.matches("[data-impact]")) return; // Only the server's confirmation page can say how many lose access.
-	const question = `${button.getAttribute("aria-label") || button.textContent.trim()}?`;
-	if (!confirm(`${question}\n\n${button.dataset.consequence ?? ""}`.trim())) return event.preventDefault();
-	form.addEventListener("formdata", ({ formData }) => formData.set("sure", "true"), { once: true });
-});
+const parsePage = async (response) => new DOMParser().parseFromString(await response.text(), "text/html");
 
 const enhance = (root) => {
 	for (const figure of root.querySelectorAll("[data-plot]")) plot(figure);
@@ -52,20 +44,27 @@ const enhance = (root) => {
 			setTimeout(() => button.classList.remove("copied"), 2000);
 		});
 	}
+	for (const all of root.querySelectorAll("[data-select-all]")) enableSelectAll(all);
+	for (const element of root.querySelectorAll("[data-live]")) {
+		if (!refreshed.has(element.id)) autoRefresh(element.id, Number(element.dataset.live));
+		refreshed.add(element.id);
+	}
 };
 
 // An element with an ID and data-live="5" is refreshed every 5 seconds, while the page is visible and the element has no focus.
 // If the element has data-post, those form values are posted to the page, for checks that change something.
 // Its optional data-live-url names a cheaper version of the page.
+const refreshed = new Set();
 const autoRefresh = (id, seconds) =>
 	setTimeout(async () => {
 		const element = document.getElementById(id);
-		if (!document.hidden && !element.contains(document.activeElement)) {
+		if (!element?.dataset.live) return refreshed.delete(id);
+		if (!document.hidden && !element.contains(document.activeElement) && !document.querySelector("dialog[open]")) {
 			let fresh;
 			try {
 				const post = element.dataset.post && { method: "POST", body: new URLSearchParams(element.dataset.post) };
 				const response = await fetch(element.dataset.liveUrl ?? location.href, { headers: { Accept: "text/html" }, ...post });
-				fresh = response.ok && new DOMParser().parseFromString(await response.text(), "text/html").getElementById(id);
+				fresh = response.ok && (await parsePage(response)).getElementById(id);
 			} catch {
 				// The node may be briefly unavailable. The next refresh retries.
 			}
@@ -73,25 +72,27 @@ const autoRefresh = (id, seconds) =>
 			if (fresh) {
 				enhance(fresh);
 				element.replaceWith(fresh);
-				if (!fresh.dataset.live) return;
 			}
 		}
 		autoRefresh(id, seconds);
 	}, seconds * 1000);
 
-enhance(document);
-for (const element of document.querySelectorAll("[data-live]")) autoRefresh(element.id, Number(element.dataset.live));
+// A form dialog moves the focus to its first field when it is opened. A row menu closes after a click elsewhere.
+document.addEventListener("click", ({ target }) => {
+	const dialog = target.closest("details.dialog > summary")?.parentElement;
+	if (dialog) setTimeout(() => dialog.open && dialog.querySelector(":is(input, select, textarea):not([type=hidden])")?.focus());
+	for (const menu of document.querySelectorAll(".row-menu[open]")) menu.open = menu.contains(target);
+});
 
-// A dialog moves the focus to its first field when it is opened, and closes with Escape.
-for (const dialog of document.querySelectorAll("details.dialog")) {
-	const button = dialog.querySelector("summary");
-	button.addEventListener("click", () => setTimeout(() => dialog.open && dialog.querySelector(":is(input, select, textarea):not([type=hidden])")?.focus()));
-	dialog.addEventListener("keydown", (event) => {
-		if (event.key !== "Escape") return;
-		dialog.open = false;
-		button.focus();
-	});
-}
+const closeDetails = (details) => {
+	details.open = false;
+	details.querySelector("summary").focus();
+};
+
+document.addEventListener("keydown", ({ key, target }) => {
+	const details = target.closest("details.dialog[open], .row-menu[open]");
+	if (key === "Escape" && details) closeDetails(details);
+});
 
 // The browser's validation errors are all shown next to their fields, like those from the server.
 const errorId = (field) => `wrong-${[...document.forms].indexOf(field.form)}-${field.name}`;
@@ -118,7 +119,7 @@ document.addEventListener("input", ({ target: field }) => {
 });
 
 // Submitting a form preserves the input in the page's other forms. Secrets are never stored, and a script cannot choose a file.
-const storageKey = `typed ${location.pathname}`;
+const storageKey = () => `typed ${location.pathname}`;
 const forms = () => [...document.querySelectorAll('main form[method="post"]')];
 const fields = (form) => [...form.elements].filter((field) => field.name && !/^(hidden|password|file|submit|button)$/.test(field.type));
 const isUnchanged = (field) => {
@@ -130,31 +131,141 @@ const isUnchanged = (field) => {
 const formKey = (form) =>
 	[...form.elements].map((field) => (field.type !== "hidden" ? field.name : field.name.startsWith("_") ? "" : `${field.name}=${field.value}`)).join();
 
-document.addEventListener("submit", (event) => {
-	if (event.defaultPrevented || event.target.method !== "post") return;
+const saveInput = (submitted) => {
 	const typed = forms().flatMap((form) => {
 		const rows = fields(form).map((field, i) => [i, field.value, field.checked, isUnchanged(field)]).filter((row) => !row[3]);
 		// A list's rows may shift, so a restored selection could name other users.
-		return form === event.target || form.matches(".bulk") || !rows.length ? [] : [[formKey(form), rows]];
+		return form === submitted || form.matches(".bulk") || !rows.length ? [] : [[formKey(form), rows]];
 	});
-	if (typed.length) sessionStorage.setItem(storageKey, JSON.stringify(typed));
+	if (typed.length) sessionStorage.setItem(storageKey(), JSON.stringify(typed));
+};
+
+const restoreInput = () => {
+	for (const [name, rows] of JSON.parse(sessionStorage.getItem(storageKey()) ?? "[]")) {
+		const form = forms().find((candidate) => formKey(candidate) === name);
+		for (const [i, value, checked] of form ? rows : []) {
+			const field = fields(form)[i];
+			if ("checkbox radio".includes(field.type)) field.checked = checked;
+			else field.value = value;
+		}
+	}
+	sessionStorage.removeItem(storageKey());
+};
+
+// The server decides whether an action needs a confirmation, and what that says. A dangerous button, or one that has data-confirm
+// or is within it, is submitted in the background, so that the confirmation page can be shown in a dialog.
+const showConfirmation = (confirmation, form) => {
+	const dialog = Object.assign(document.createElement("dialog"), { className: "confirm", ariaLabel: confirmation.querySelector("h1").textContent });
+	dialog.append(confirmation);
+	enhance(dialog);
+	dialog.addEventListener("close", () => dialog.remove());
+	dialog.addEventListener("submit", (event) => {
+		event.stopPropagation();
+		saveInput(form);
+	});
+	const cancel = dialog.querySelector("[data-cancel]");
+	cancel.addEventListener("click", (event) => {
+		event.preventDefault();
+		dialog.close();
+	});
+	document.body.append(dialog);
+	dialog.showModal();
+	// Pressing Enter twice must not confirm an action.
+	(dialog.querySelector("input:not([type=hidden])") ?? cancel).focus();
+};
+
+// The action may have run, so any other response is shown as it is. Submitting the form again could repeat the action.
+const showResult = (page, url, form) => {
+	saveInput(form);
+	history[url === location.href ? "replaceState" : "pushState"](null, "", url);
+	const { pathname } = location;
+	addEventListener("popstate", () => location.pathname === pathname || location.reload());
+	document.title = page.title;
+	if (page.body.matches(".console")) for (const part of ["main", ".foot"]) document.querySelector(part).replaceWith(page.querySelector(part));
+	else document.body.replaceWith(page.body);
+	start();
+	scrollTo(0, 0);
+	const first = document.querySelector("main [autofocus]") ?? Object.assign(document.querySelector("main"), { tabIndex: -1 });
+	first.focus({ preventScroll: first.matches("main") });
+};
+
+document.addEventListener("submit", async (event) => {
+	const { submitter: button, target: form } = event;
+	if (event.defaultPrevented || form.method !== "post") return;
+	if (!button?.closest(".danger, [data-confirm]") || form.closest("[data-confirmation]")) return saveInput(form);
+	event.preventDefault();
+	if (form.ariaBusy) return;
+	form.ariaBusy = "true";
+	try {
+		const response = await fetch(location.href, { method: "POST", headers: { Accept: "text/html" }, body: new URLSearchParams(new FormData(form, button)) });
+		const page = await parsePage(response);
+		const [confirmation, menu] = [page.querySelector(".confirmation"), button.closest(".row-menu")];
+		if (menu) closeDetails(menu);
+		if (confirmation) showConfirmation(confirmation, form);
+		else showResult(page, response.url, form);
+	} catch {
+		showStaleWarning();
+	} finally {
+		form.ariaBusy = null;
+	}
 });
 
-for (const [name, rows] of JSON.parse(sessionStorage.getItem(storageKey) ?? "[]")) {
-	const form = forms().find((candidate) => formKey(candidate) === name);
-	for (const [i, value, checked] of form ? rows : []) {
-		const field = fields(form)[i];
-		if ("checkbox radio".includes(field.type)) field.checked = checked;
-		else field.value = value;
-	}
-}
-sessionStorage.removeItem(storageKey);
+const showStaleWarning = () => {
+	const warning = document.getElementById("stale");
+	warning.hidden = false;
+	warning.scrollIntoView({ block: "nearest" });
+};
+
+// A list's filters apply as they change. Everything around their form is replaced, so the focus and the typed text stay.
+const enableFilters = (form) => {
+	const announcement = Object.assign(document.createElement("span"), { className: "announcement", role: "status" });
+	let timer, latest;
+	const apply = async () => {
+		clearTimeout(timer);
+		if (form.querySelector(":invalid")) return;
+		const url = `${location.pathname}?${new URLSearchParams([...new FormData(form)].filter(([, value]) => value))}`.replace(/\?$/, "");
+		latest?.abort();
+		const { signal } = (latest = new AbortController());
+		try {
+			const page = await parsePage(await fetch(url, { headers: { Accept: "text/html" }, signal }));
+			const fresh = page.querySelector('main > form[role="search"]');
+			if (!fresh) return location.assign(url); // The session may have ended.
+			const main = fresh.parentElement;
+			const position = [...main.children].indexOf(fresh);
+			fresh.remove();
+			enhance(main);
+			announcement.textContent = main.querySelector(".empty, .counted p")?.textContent ?? "";
+			for (const old of [...form.parentElement.children]) if (old !== form) old.remove();
+			form.before(...[...main.children].slice(0, position));
+			form.after(...main.children);
+			document.querySelector(".foot").replaceWith(page.querySelector(".foot"));
+			history.replaceState(null, "", url);
+		} catch {
+			if (!signal.aborted) showStaleWarning();
+		}
+	};
+	form.append(announcement);
+	form.querySelector('button[type="submit"]').hidden = true;
+	form.addEventListener("input", ({ target }) => {
+		clearTimeout(timer);
+		timer = setTimeout(apply, target.matches("select, [type=checkbox]") ? 0 : 250);
+	});
+	form.addEventListener("submit", (event) => {
+		event.preventDefault();
+		apply();
+	});
+};
+
+// A truncated name or address is shown in full as a tooltip.
+document.addEventListener("mouseover", ({ target }) => {
+	if (target.matches("td, td *, .address") && target.scrollWidth > target.clientWidth) target.title = target.textContent;
+});
 
 // A datalist with data-find="teams" holds only the first options. More are fetched from that page as the user types.
 const loadOptions = async (list, typed) => {
 	try {
 		const response = await fetch(`${list.dataset.find}?search=${encodeURIComponent(typed)}`);
-		const page = new DOMParser().parseFromString(await response.text(), "text/html");
+		const page = await parsePage(response);
 		const known = new Set([...list.options].map((option) => option.value));
 		for (const row of page.querySelectorAll("[data-choice]")) {
 			const wanted = !list.dataset.source || row.dataset.source === list.dataset.source;
@@ -176,8 +287,7 @@ document.addEventListener("input", ({ target: field }) => {
 
 // The period of a log is shown and entered in the browser's time zone, and submitted as exact times. A bound at midnight
 // is shown as a date. The end is exclusive, so its date is that of the day before.
-for (const zone of document.querySelectorAll("[data-zone]")) zone.textContent = dateTime.resolvedOptions().timeZone;
-for (const field of document.querySelectorAll("[data-bound]")) {
+const enableBound = (field) => {
 	const [exact, day, days] = [field.dataset.bound, 86400000, field.name === "until" ? 1 : 0];
 	if (exact) {
 		const wallClock = Date.parse(exact) - new Date(exact).getTimezoneOffset() * 60000;
@@ -185,15 +295,17 @@ for (const field of document.querySelectorAll("[data-bound]")) {
 		field.type = isMidnight ? "date" : "datetime-local";
 		field.value = field.defaultValue = new Date(wallClock - (isMidnight ? days * day : 0)).toISOString().slice(0, isMidnight ? 10 : 16);
 	}
+	// A year passes through 0002 and 0020 while it is typed.
+	field.min = field.type === "date" ? "1970-01-01" : "1970-01-01T00:00";
 	field.form.addEventListener("formdata", ({ formData }) => {
 		const at = new Date(field.type === "date" ? `${field.value}T00:00` : field.value);
 		if (field.type === "date") at.setHours(24 * days); // a day may start at 1:00 when summer time begins
 		if (!isNaN(at)) formData.set(field.name, field.value === field.defaultValue ? exact : at.toISOString());
 	});
-}
+};
 
 // "Select all" checks the rows, so that single rows can be unchecked again. Without this script, it submits their IDs itself.
-for (const all of document.querySelectorAll("[data-select-all]")) {
+const enableSelectAll = (all) => {
 	const rows = [...all.form.querySelectorAll('[name="ids"]:enabled')];
 	const update = ({ target }) => {
 		if (target === all) for (const row of rows) row.checked = all.checked;
@@ -203,4 +315,14 @@ for (const all of document.querySelectorAll("[data-select-all]")) {
 	all.removeAttribute("name");
 	all.form.addEventListener("change", update);
 	update({ target: all.checked ? all : null });
-}
+};
+
+const start = () => {
+	enhance(document.querySelector("main"));
+	restoreInput();
+	for (const zone of document.querySelectorAll("[data-zone]")) zone.textContent = dateTime.resolvedOptions().timeZone;
+	for (const field of document.querySelectorAll("[data-bound]")) enableBound(field);
+	for (const form of document.querySelectorAll('main > form[role="search"]')) enableFilters(form);
+};
+
+start();
