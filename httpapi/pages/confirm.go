@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -20,8 +21,8 @@ type confirmPrompt struct {
 	Button      string
 }
 
-// withConfirmation wraps an action so that it runs only after the user confirms. The prompt appears either on a
-// separate page or in a dialog from console.js.
+// withConfirmation wraps an action so that it runs only after the user confirms. The prompt is a page, which console.js shows
+// in a dialog.
 func withConfirmation(prompt confirmPrompt, action Action) Action {
 	return func(req *Request) (Result, error) {
 		if req.Form.Has("sure") {
@@ -30,7 +31,7 @@ func withConfirmation(prompt confirmPrompt, action Action) Action {
 		prompt := prompt
 		prompt.Action = req.Form.Get("do")
 		if prompt.TitleArg == "" && strings.Contains(prompt.Title, "%s") {
-			prompt.TitleArg = req.Form.Get("name")
+			prompt.TitleArg = cmp.Or(req.Form.Get("name"), req.Form.Get("user"))
 		}
 		for _, name := range slices.Sorted(maps.Keys(req.Form)) {
 			for _, value := range req.Form[name] {
@@ -40,6 +41,16 @@ func withConfirmation(prompt confirmPrompt, action Action) Action {
 			}
 		}
 		return Result{File: "question", Data: prompt}, nil
+	}
+}
+
+// withUserConfirmation is like withConfirmation for an action on the page's user, or on the one in the form field "user". The
+// prompt's title takes that user's name.
+func withUserConfirmation(prompt confirmPrompt, action Action) Action {
+	return func(req *Request) (Result, error) {
+		prompt := prompt
+		prompt.TitleArg = req.lookupActor("user:"+cmp.Or(req.ID, req.Form.Get("user")), make(map[string]actorView)).Name
+		return withConfirmation(prompt, action)(req)
 	}
 }
 

@@ -141,3 +141,7 @@ func lacksUsers(req *Request) bool {
 	found, err := runOp(req, api.Do.ListUsers, api.UserQuery{Paging: api.Paging{PageSize: 2}})
 	return err == nil && !slices.ContainsFunc(found.Users, func(u api.User) bool { return u.Source != "root" })
 }
+
+var deleteConnectionRequest = withConfirmation(confirmPrompt{
+	Title: "Delete the request?", Text: "The values that you entered are lost. Existing connections do not change.", Button: "Delete request",
+}, newButtonAction(api.Do.DeleteConnectionRequest, Result{Text: "The request was deleted.", Redirect: "/sign-in"}))

@@ -13,12 +13,11 @@ var directorySyncPages = []Page{
 		Path: "/directory-sync", Title: "Directory sync", Section: sectionSync, File: "directory-sync",
 		Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
 			"request": requestDirectorySync, "activate": activateDirectorySync,
-			"withdraw":      newButtonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
-			"create-token":  createSCIMToken,
-			"revoke-token":  revokeSCIMToken,
-			"create-client": createSCIMClient,
-			"delete-client": newButtonAction(api.Do.DeleteScimClient,
-				Result{Text: "The client and its tokens were deleted."}, "id"),
+			"withdraw":       newButtonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
+			"create-token":   createSCIMToken,
+			"revoke-token":   revokeSCIMToken,
+			"create-client":  createSCIMClient,
+			"delete-client":  deleteSCIMClient,
 			"approve-client": approveSCIMClient,
 			"approve": newFormAction(api.Do.ApproveDirectorySync, Result{
 				Text: "Directory sync was approved. An owner can now enable it.",
@@ -186,6 +185,10 @@ func createSCIMClient(req *Request) (Result, error) {
 		Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new client", Values: values},
 	}, nil
 }
+
+var deleteSCIMClient = withConfirmation(confirmPrompt{
+	Title: "Delete the OAuth client?", Text: "Identity providers that use it will lose access immediately.", Button: "Delete",
+}, newButtonAction(api.Do.DeleteScimClient, Result{Text: "The client and its tokens were deleted."}, "id"))
 
 // approvalCode is a code for approving an OAuth client. The user enters it on our authorization page, which the
 // identity provider opens.

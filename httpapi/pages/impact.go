@@ -38,8 +38,7 @@ func previewImpact(req *Request, action Action, count impactCounter) (*impact, e
 	return count(req, preview), nil
 }
 
-// withImpact adds numbers to the confirmation of an action, which is a bulk action or comes from withConfirmation. A button for
-// such an action needs the attribute data-impact, or console.js would ask instead, without the numbers.
+// withImpact adds numbers to the confirmation of an action, which is a bulk action or comes from withConfirmation.
 func withImpact(count impactCounter, action Action) Action {
 	return func(req *Request) (Result, error) {
 		result, err := action(req)

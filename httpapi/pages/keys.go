@@ -16,7 +16,7 @@ var keyPages = []Page{
 			"revoke-only": newRevokeKeyAction(api.Do.RevokeOrganizationKey, false),
 			"revoke-all":  newRevokeKeyAction(api.Do.RevokeOrganizationKey, true),
 			"link":        createSetupLink,
-			"revoke-link": newButtonAction(api.Do.RevokeSetupLink, Result{Text: "The link was revoked."}, "id"),
+			"revoke-link": revokeSetupLink,
 
 			"create-token":   createSCIMToken,
 			"revoke-token":   revokeSCIMToken,
@@ -165,3 +165,7 @@ func createSetupLink(req *Request) (Result, error) {
 	data := keySecretData{Name: link.Name, Secret: string(link.URL), IsSetupLink: true}
 	return Result{Data: data, File: "key", Created: true}, err
 }
+
+var revokeSetupLink = withConfirmation(confirmPrompt{
+	Title: "Revoke the setup link?", Text: "Whoever has the link loses access immediately.", Button: "Revoke",
+}, newButtonAction(api.Do.RevokeSetupLink, Result{Text: "The link was revoked."}, "id"))

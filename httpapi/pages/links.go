@@ -43,14 +43,10 @@ func loadUserLinks(req *Request) (*userLinks, error) {
 	}, err
 }
 
-func unlinkUser(req *Request) (Result, error) {
-	prompt := confirmPrompt{
-		Title: "Unlink the accounts of %s?", TitleArg: req.lookupActor("user:"+req.ID, make(map[string]actorView)).Name,
-		Text:   "Their sessions through the identity provider end. The next account that signs in with their name or email address can be linked to this user.",
-		Button: "Unlink accounts",
-	}
-	return withConfirmation(prompt, newButtonAction(api.Do.DeleteLinks, Result{Text: "The accounts were unlinked."}))(req)
-}
+var unlinkUser = withUserConfirmation(confirmPrompt{
+	Title: "Unlink the accounts of %s?", Button: "Unlink accounts",
+	Text: "Their sessions through the identity provider end. The next account that signs in with their name or email address can be linked to this user.",
+}, newButtonAction(api.Do.DeleteLinks, Result{Text: "The accounts were unlinked."}))
 
 // canResetLinks reports whether the caller may unlink all accounts of a connection.
 func canResetLinks(caller api.Caller) bool {

@@ -50,6 +50,8 @@ type mappingForm struct {
 	PreviousVersions []previousMappings
 	DeletedGroups    map[string]bool // IDs of deleted groups
 	RecreatedGroups  []string        // names of groups that were deleted and then created again
+
+	rowGroups []selectOption // the groups that get a row even without a mapping, by ID; empty if there are too many
 }
 
 // mappingTable is a table of mappings from groups to teams or to roles.
@@ -64,19 +66,20 @@ type mappingTable struct {
 	IsOwner     bool   // the caller may change the default role
 }
 
-// mappingRow is a row in a mappingTable. It either holds a mapping or is left blank for the user to fill in. If
-// GroupName is empty, Group holds the text that the user typed. The same applies to TeamName and Team.
+// mappingRow is a row in a mappingTable. It holds a mapping, a group without one, or nothing. If GroupName is empty, Group holds
+// the text that the user typed. The same applies to TeamName and Team.
 type mappingRow struct {
 	Group, GroupName, Team, TeamName, Role string
 	GroupDeleted                           bool // the group was deleted
+	Unmapped                               bool // the row is ignored unless the user chooses a team or role in it
 }
 
 // OffersRole reports whether the given role can be selected.
 func (t mappingTable) OffersRole(role string) bool { return slices.Contains(t.Roles, role) }
 
 const (
-	emptyRows = 3    // number of empty rows at the end of each table
-	maxRows   = 3000 // maximum number of rows across all tables; browsers and servers limit the number of form fields
+	maxRowGroups = 50   // with more groups, rows for those without a mapping would hide the mappings
+	maxRows      = 3000 // maximum number of rows across all tables; browsers and servers limit the number of form fields
 )
 
 // HasTooManyRows reports whether there are too many mappings to edit in a form.
@@ -168,7 +171,7 @@ func showMappings(req *Request) (any, error) {
 		form.AccessFields, form.ModeSwitch = submitted.AccessFields, submitted.ModeSwitch
 		form.recordNames(&form.AccessFields, func(string) string { return "" })
 	}
-	form.buildTables(roles)
+	form.buildTables(roles, len(req.Form) > 0)
 	form.applyFilter()
 	form.Groups.truncate()
 	form.Teams.truncate()
@@ -216,6 +219,9 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		// Not all teams were loaded, so use the total reported by the API. This total may be too high, because it
 		// includes teams created from groups.
 		f.Teams.Total = teams
+	}
+	if f.Groups.Total <= maxRowGroups {
+		f.rowGroups = slices.Clone(f.Groups.Shown)
 	}
 	setValuesToNamesIfUnique(f.Groups.Shown)
 	setValuesToNamesIfUnique(f.Teams.Shown)
@@ -279,7 +285,7 @@ func replaceDeletedGroups(req *Request) (Result, error) {
 }
 
 // buildTables converts the mappings into the editable tables of the form.
-func (f *mappingForm) buildTables(roles []string) {
+func (f *mappingForm) buildTables(roles []string, isDraft bool) {
 	if !f.IsOwner {
 		roles = slices.DeleteFunc(roles, func(role string) bool { return role == "owner" })
 	}
@@ -288,10 +294,11 @@ func (f *mappingForm) buildTables(roles []string) {
 	}
 	for _, m := range f.Manual.Teams {
 		f.TeamMappings.Rows = append(f.TeamMappings.Rows, mappingRow{
-			m.Group, f.Names[m.Group], m.Team, f.Names[m.Team], m.Role, f.DeletedGroups[m.Group],
+			Group: m.Group, GroupName: f.Names[m.Group], Team: m.Team, TeamName: f.Names[m.Team], Role: m.Role,
+			GroupDeleted: f.DeletedGroups[m.Group],
 		})
 	}
-	f.TeamMappings.Rows = append(f.TeamMappings.Rows, make([]mappingRow, emptyRows)...)
+	f.TeamMappings.Rows = f.addOpenRows(f.TeamMappings.Rows, isDraft)
 	for _, section := range []struct {
 		mode, defaultRole string
 		mappings          []api.GroupRole
@@ -308,9 +315,24 @@ func (f *mappingForm) buildTables(roles []string) {
 				Group: m.Group, GroupName: f.Names[m.Group], Role: m.Role, GroupDeleted: f.DeletedGroups[m.Group],
 			})
 		}
-		table.Rows = append(table.Rows, make([]mappingRow, emptyRows)...)
+		table.Rows = f.addOpenRows(table.Rows, isDraft)
 		f.RoleMappings = append(f.RoleMappings, table)
 	}
+}
+
+// addOpenRows adds a row for each group without a mapping. A blank row follows if the groups are not listed, or in a draft,
+// where the user may have asked for it to map a group twice.
+func (f *mappingForm) addOpenRows(mapped []mappingRow, isDraft bool) []mappingRow {
+	rows := mapped
+	for _, group := range f.rowGroups {
+		if !slices.ContainsFunc(mapped, func(row mappingRow) bool { return row.Group == group.Value || row.Group == group.Name }) {
+			rows = append(rows, mappingRow{Group: group.Value, GroupName: group.Name, Unmapped: true})
+		}
+	}
+	if isDraft || len(f.rowGroups) == 0 {
+		rows = append(rows, mappingRow{})
+	}
+	return rows
 }
 
 // applyFilter splits the loaded groups into those that match the filter and those that do not.
@@ -405,13 +427,28 @@ func findMappingVersion(req *Request, number string) (*api.Access, error) {
 }
 
 // withoutRemovedRows returns a copy of the form without the table rows that are marked for removal. For example, setting
-// the "drop" field to "manual.teams 3" marks the fourth row of the manual.teams table.
+// the "drop" field to "manual.teams 3" marks the fourth row of the manual.teams table. The field "unmapped" marks a row in the
+// same way, but only while the row has no team or role.
 func withoutRemovedRows(form url.Values) url.Values {
+	removed := make(map[string]bool)
+	for _, row := range form["drop"] {
+		removed[row] = true
+	}
+	for _, row := range form["unmapped"] {
+		table, number, _ := strings.Cut(row, " ")
+		targets := form[table+".role"]
+		if table == "manual.teams" {
+			targets = form[table+".team"]
+		}
+		if i, err := strconv.Atoi(number); err == nil && i >= 0 && i < len(targets) && strings.TrimSpace(targets[i]) == "" {
+			removed[row] = true
+		}
+	}
 	result := make(url.Values, len(form))
 	for name, column := range form {
 		table := name[:max(0, strings.LastIndexByte(name, '.'))]
 		for i, value := range column {
-			if table == "" || !slices.Contains(form["drop"], table+" "+strconv.Itoa(i)) {
+			if table == "" || !removed[table+" "+strconv.Itoa(i)] {
 				result[name] = append(result[name], value)
 			}
 		}
@@ -419,7 +456,7 @@ func withoutRemovedRows(form url.Values) url.Values {
 	return result
 }
 
-// editMappings shows the mappings form again. This lets the user add empty rows, test the filter, or continue editing a
+// editMappings shows the mappings form again. This lets the user add a row, test the filter, or continue editing a
 // draft after a review.
 func editMappings(req *Request) (Result, error) {
 	if _, conflict, err := readMappingDraft(req); conflict != nil || err != nil {

@@ -13,7 +13,7 @@ var restorePages = []Page{
 		Path: "/restore", Title: "Restore", Section: sectionUsers, File: "restore", Requires: api.Do.ListDeletedUsers,
 		Show: showRestorePage, Actions: map[string]Action{
 			"restore": restoreUser, "restore-selected": restoreUsers.run,
-			"erase": newButtonAction(api.Do.EraseUser, Result{Text: "The user was erased permanently."}, "user"),
+			"erase": eraseUser,
 		},
 	},
 	{
@@ -181,3 +181,7 @@ func removeRestoredAccess(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.EndLossRestoration, api.RestorationEnd{}, req.ID)
 	return Result{Text: "The restored access was removed."}, err
 }
+
+var eraseUser = withUserConfirmation(confirmPrompt{
+	Title: "Erase %s permanently?", Text: "The user’s personal data is erased, and the user can no longer be restored.", Button: "Erase permanently",
+}, newButtonAction(api.Do.EraseUser, Result{Text: "The user was erased permanently."}, "user"))

@@ -8,7 +8,7 @@ var rolePages = []Page{
 	{Path: "/roles", Title: "Roles", Section: sectionApplications, File: "roles", Requires: api.Do.ListRoles, Show: showRoles, Actions: map[string]Action{
 		"create": createRole,
 		"save":   newFormAction(api.Do.UpdateRole, Result{Text: "The role was updated."}, "id"),
-		"delete": newButtonAction(api.Do.DeleteRole, Result{Text: "The role was deleted."}, "id"),
+		"delete": deleteRole,
 	}},
 }
 
@@ -18,3 +18,7 @@ func createRole(req *Request) (Result, error) {
 	role, err := runOpWithForm(req, api.Do.CreateRole, req.Form)
 	return Result{Text: "The role %s was created.", Args: []any{role.Name}}, err
 }
+
+var deleteRole = withConfirmation(confirmPrompt{
+	Title: "Delete the role “%s”?", Text: "A role can be deleted only if no organization uses it.", Button: "Delete",
+}, newButtonAction(api.Do.DeleteRole, Result{Text: "The role was deleted."}, "id"))

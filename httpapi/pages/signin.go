@@ -16,8 +16,7 @@ var signInPages = []Page{
 		Path: "/sign-in", Title: "Single sign-on", Section: sectionSignIn, File: "sign-in", Requires: api.Do.ListConnections,
 		CallsExternalHost: true, Show: showSingleSignOn, Actions: map[string]Action{
 			"replace-secret": replaceClientSecret,
-			"drop-secret": newButtonAction(api.Do.DropPreviousSecret, Result{Text: "The old secret was removed."},
-				"connection"),
+			"drop-secret":    dropPreviousSecret,
 			"algorithm": newFormAction(api.Do.PinAlgorithm, Result{Text: "The signing algorithm was accepted."},
 				"connection"),
 			"mail-setup": sendEnrollmentLink,
@@ -41,9 +40,7 @@ var signInPages = []Page{
 		Path: "/requests/:id", Title: "Connection request", Parent: "/sign-in", File: "request",
 		Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showConnectionRequest, Actions: map[string]Action{
 			"edit": editConnectionRequest, "check": refetchDiscoveryDocument, "test": testConnectionRequest,
-			"delete": newButtonAction(api.Do.DeleteConnectionRequest, Result{
-				Text: "The request was deleted.", Redirect: "/sign-in",
-			}),
+			"delete": deleteConnectionRequest,
 			"submit": afterSwitchIsTested(submitConnectionRequest),
 			"withdraw": newFormAction(api.Do.WithdrawConnectionRequest, Result{
 				Text: "The request was withdrawn. You can edit it.",
@@ -343,3 +340,7 @@ func replaceClientSecret(req *Request) (Result, error) {
 	}
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err
 }
+
+var dropPreviousSecret = withConfirmation(confirmPrompt{
+	Title: "Remove the old secret?", Text: "If your identity provider does not accept the new secret, no one can sign in.", Button: "Remove old secret",
+}, newButtonAction(api.Do.DropPreviousSecret, Result{Text: "The old secret was removed."}, "connection"))

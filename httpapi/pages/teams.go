@@ -21,7 +21,7 @@ var teamPages = []Page{
 		APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Action{
 			"add":    newFormAction(api.Do.PutTeamMember, Result{Text: "The user was added to the team."}, "user"),
 			"put":    newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"),
-			"remove": newButtonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user"),
+			"remove": removeTeamMember,
 			"rename": newFormAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
 			"delete": deleteTeam,
 
@@ -70,6 +70,15 @@ var deleteTeams = bulkAction{
 var deleteTeam = withImpact(countUsersLosingAccess, withConfirmation(confirmPrompt{
 	Title: "Delete the team “%s”?", Text: "Your applications will no longer see this team.", Button: "Delete team",
 }, newButtonAction(api.Do.DeleteTeam, Result{Text: "The team was deleted.", Redirect: "/teams"})))
+
+var removeMemberPrompt = confirmPrompt{
+	Title: "Remove %s from the team?", Button: "Remove",
+	Text: "The manual assignment is removed. A user who is also in the team through a group remains a member.",
+}
+
+// removeTeamMember takes the user's name from the form, because a team's administrator may not read users.
+var removeTeamMember = withImpact(countUsersLosingAccess, withConfirmation(removeMemberPrompt,
+	newButtonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user")))
 
 func createTeam(req *Request) (Result, error) {
 	team, err := runOpWithForm(req, api.Do.CreateTeam, req.Form)

@@ -20,9 +20,9 @@ var userPage = Page{
 		"reinvite":   newFormAction(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
 		"leave-team": removeUserFromTeam,
 		"give":       withOwnerConfirmation(assignRole),
-		"take":       newButtonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
+		"take":       removeRole,
 		"delete":     deleteUser,
-		"sign-out":   newButtonAction(api.Do.EndUserSessions, Result{Text: "The user was signed out of all sessions."}),
+		"sign-out":   signOutUser,
 		"export":     exportUser,
 		"unlink":     unlinkUser,
 	},
@@ -161,25 +161,32 @@ func assignRole(req *Request) (Result, error) {
 	return Result{Text: "The role was assigned."}, err
 }
 
-func removeUserFromTeam(req *Request) (Result, error) {
+var removeRole = withImpact(countUsersLosingAccess, withUserConfirmation(confirmPrompt{
+	Title: "Remove this role from %s?", Button: "Remove",
+	Text: "The manual assignment is removed. A user who also has the role through a group keeps it.",
+}, newButtonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role")))
+
+var removeUserFromTeam = withImpact(countUsersLosingAccess, withUserConfirmation(removeMemberPrompt, func(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.RemoveTeamMember, api.None{}, req.Form.Get("team"), req.ID)
 	return Result{Text: "The manual assignment was removed."}, err
-}
+}))
 
-func deleteUser(req *Request) (Result, error) {
+var signOutUser = withUserConfirmation(confirmPrompt{
+	Title: "End all sessions of %s?", Text: "The user is signed out everywhere, and can sign in again.", Button: "End all sessions",
+}, newButtonAction(api.Do.EndUserSessions, Result{Text: "The user was signed out of all sessions."}))
+
+var deleteUser = withUserConfirmation(confirmPrompt{
+	Title: "Remove %s?", Text: "The user immediately loses all access. You can restore them later.", Button: "Remove from the organization",
+}, func(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.DeleteUser, api.UserDeletion{}, req.ID)
 	return Result{Text: "The user was removed. You can undo this action.", Redirect: "/people", UndoPath: "/restore"}, err
-}
+})
 
-func deactivateUser(req *Request) (Result, error) {
-	prompt := confirmPrompt{
-		Title: "Deactivate %s?", TitleArg: req.lookupActor("user:"+req.ID, make(map[string]actorView)).Name,
-		Text: deactivateUsers.Text, Button: "Deactivate",
-	}
-	return withConfirmation(prompt, func(req *Request) (Result, error) {
-		return Result{Text: "The user was deactivated."}, req.setUserActive(req.ID, false)
-	})(req)
-}
+var deactivateUser = withUserConfirmation(confirmPrompt{
+	Title: "Deactivate %s?", Text: deactivateUsers.Text, Button: "Deactivate",
+}, func(req *Request) (Result, error) {
+	return Result{Text: "The user was deactivated."}, req.setUserActive(req.ID, false)
+})
 
 func (req *Request) setUserActive(id string, active bool) error {
 	patch, err := api.NewPatch[api.UserChange](map[string]bool{"active": active})

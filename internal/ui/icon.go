@@ -20,6 +20,7 @@ var icons = map[string]string{
 	"list":     "M6 4h7.5M6 8h7.5M6 12h7.5M2.7 4h.1M2.7 8h.1M2.7 12h.1",
 	"lock":     "M3.5 7.5h9v6h-9zM5.5 7.5v-2a2.5 2.5 0 0 1 5 0v2",
 	"menu":     "M2.5 4h11M2.5 8h11M2.5 12h11",
+	"more":     "M3.2 8h.1M8 8h.1M12.8 8h.1",
 	"plus":     "M8 3v10M3 8h10",
 	"search":   "M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9M10.3 10.3l3.2 3.2",
 	"sliders":  "M2 4.5h12M2 11.5h12M5.5 2.5v4M10.5 9.5v4",

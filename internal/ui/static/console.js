@@ -192,7 +192,7 @@ const showResult = (page, url, form) => {
 document.addEventListener("submit", async (event) => {
 	const { submitter: button, target: form } = event;
 	if (event.defaultPrevented || form.method !== "post") return;
-	if (!button?.closest(".danger, [data-confirm]") || form.closest("[data-confirmation]")) return saveInput(form);
+	if (!button?.closest(".danger, [data-confirm]") || button.closest("[data-confirmation]")) return saveInput(form);
 	event.preventDefault();
 	if (form.ariaBusy) return;
 	form.ariaBusy = "true";
