@@ -38,6 +38,7 @@ var (
 // directorySyncData is the data for the directory sync page.
 type directorySyncData struct {
 	api.Organization
+	Status        status
 	NeedsMappings bool // the setup's step for groups is still open
 
 	Tokens           []api.ScimToken
@@ -60,11 +61,12 @@ func showDirectorySync(req *Request) (any, error) {
 	if err == nil {
 		data.NotInPlan, err = loadPlanGaps(req)
 	}
-	if err != nil || !api.Do.GetHealth.Allows(req.Caller) {
-		return data, err
+	var health api.Health
+	if err == nil && api.Do.GetHealth.Allows(req.Caller) {
+		health, err = runOp(req, api.Do.GetHealth, api.None{})
 	}
-	health, err := runOp(req, api.Do.GetHealth, api.None{})
 	data.Failures, data.Stops = len(health.SyncFailures), findSyncStops(req, &health)
+	data.Status = findSyncStatus(&data.Organization, data.NotInPlan, &health, data.LastUsed != nil)
 	if err != nil || !api.Do.GetAccess.Allows(req.Caller) {
 		return data, err
 	}

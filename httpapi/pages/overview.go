@@ -20,6 +20,7 @@ var overviewPages = []Page{
 
 // overviewData is the data for the overview page. It contains only what the caller may see.
 type overviewData struct {
+	Cards        []statusCard
 	Attention    []attentionItem
 	ChecksHealth bool           // whether the caller may see all problems, so that an empty list means that there are none
 	Setup        *setupProgress // nil if the setup is done, was dismissed, or would repeat an item
@@ -53,7 +54,7 @@ func showOverview(req *Request) (any, error) {
 		return nil, err
 	}
 	if api.Do.GetHealth.Allows(req.Caller) {
-		if data.Attention, data.ChecksHealth, err = findOrganizationProblems(req); err != nil {
+		if err := data.loadHealth(req); err != nil {
 			return nil, err
 		}
 	}
@@ -66,6 +67,18 @@ func showOverview(req *Request) (any, error) {
 		}
 	}
 	return data, nil
+}
+
+func (data *overviewData) loadHealth(req *Request) error {
+	facts, err := loadOrganizationFacts(req)
+	if err != nil {
+		return err
+	}
+	if data.Cards, err = loadStatusCards(req, &facts); err != nil {
+		return err
+	}
+	data.Attention, data.ChecksHealth, err = findOrganizationProblems(req, &facts)
+	return err
 }
 
 // loadCharts leaves out the days before counting began, which is when a new organization was created.

@@ -18,34 +18,46 @@ const (
 	maxSyncItems    = 3                   // number of failed SCIM requests that get an item of their own
 )
 
-// findOrganizationProblems returns what needs the attention of an organization's owners. It skips the checks whose
-// operations the caller may not run, and reports whether it has made all checks.
-func findOrganizationProblems(req *Request) (items []attentionItem, isComplete bool, err error) {
-	health, err := runOp(req, api.Do.GetHealth, api.None{})
-	if err != nil {
-		return nil, false, err
+// organizationFacts is what both the status cards and the problems of the overview are derived from, so that it is read once.
+// Whatever the caller may not read has its zero value.
+type organizationFacts struct {
+	health       api.Health
+	organization *api.Organization
+	connections  []connectionDetails
+	gaps         planGaps
+}
+
+func loadOrganizationFacts(req *Request) (facts organizationFacts, err error) {
+	if facts.health, err = runOp(req, api.Do.GetHealth, api.None{}); err != nil {
+		return facts, err
 	}
-	var organization *api.Organization
-	if isComplete = api.Do.GetOrganization.Allows(req.Caller); isComplete {
+	if api.Do.GetOrganization.Allows(req.Caller) {
 		found, err := runOp(req, api.Do.GetOrganization, api.None{})
 		if err != nil {
-			return nil, false, err
+			return facts, err
 		}
-		organization = &found
+		facts.organization = &found
 	}
-	l := &attentionList{req: req}
-	var connections []connectionDetails
 	if api.Do.ListConnections.Allows(req.Caller) {
-		if connections, err = loadConnections(req); err != nil {
-			return nil, false, err
+		if facts.connections, err = loadConnections(req); err != nil {
+			return facts, err
 		}
-	} else if len(health.FailingConnections) > 0 {
+	}
+	checkClients(req, facts.connections, func(c *connectionDetails) bool { return c.Rotating })
+	facts.gaps, err = loadPlanGaps(req)
+	return facts, err
+}
+
+// findOrganizationProblems returns what needs the attention of an organization's owners. It skips the checks whose
+// operations the caller may not run, and reports whether it has made all checks.
+func findOrganizationProblems(req *Request, facts *organizationFacts) (items []attentionItem, isComplete bool, err error) {
+	health, organization, connections := facts.health, facts.organization, facts.connections
+	isComplete = organization != nil
+	l := &attentionList{req: req}
+	if !api.Do.ListConnections.Allows(req.Caller) && len(health.FailingConnections) > 0 {
 		l.add(warning, "Recent sign-ins have failed.").link("View the log", req.URL("/sign-ins?outcome=refused"))
 	}
-	if err := l.checkPlan(organization, connections); err != nil {
-		return nil, false, err
-	}
-	checkClients(req, connections, func(c *connectionDetails) bool { return c.Rotating })
+	l.checkPlan(facts.gaps, organization, connections)
 	for i := range connections {
 		l.checkConnection(&connections[i], health.FailingConnections)
 		l.checkCertificates(&connections[i])
@@ -74,11 +86,7 @@ func findOrganizationProblems(req *Request) (items []attentionItem, isComplete b
 }
 
 // checkPlan adds the features that are enabled, but do not work because the plan does not include them.
-func (l *attentionList) checkPlan(organization *api.Organization, connections []connectionDetails) error {
-	gaps, err := loadPlanGaps(l.req)
-	if err != nil {
-		return err
-	}
+func (l *attentionList) checkPlan(gaps planGaps, organization *api.Organization, connections []connectionDetails) {
 	advice := l.req.Language.Text("Ask the service operator to change the plan.")
 	if gaps.SignIn && slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
 		l.add(urgent, "Your plan does not include single sign-on, so no one can sign in through your identity provider.").
@@ -89,7 +97,6 @@ func (l *attentionList) checkPlan(organization *api.Organization, connections []
 		item.link("Open directory sync", l.req.URL("/directory-sync")).Detail = advice
 		item.DismissKey = l.req.dismissKey("plan " + organization.Modified.String()) // an owner cannot turn directory sync off
 	}
-	return nil
 }
 
 func (l *attentionList) checkConnection(c *connectionDetails, failing []api.FailingConnection) {
