@@ -131,7 +131,9 @@ func (f *setupFlow) reload(req *Request) (*setupFlow, error) {
 func (f *setupFlow) withRequestID(req *Request) *Request {
 	copied := *req
 	// The connect page would take a "connection" parameter for the connection to edit.
-	copied.Query = url.Values{"page_token": req.Query["page_token"], paramAddDomain: req.Query[paramAddDomain]}
+	copied.Query = url.Values{
+		"page_token": req.Query["page_token"], paramAddDomain: req.Query[paramAddDomain], paramProduct: req.Query[paramProduct],
+	}
 	if f.Request != nil {
 		copied.ID = f.Request.ID
 	}
@@ -202,6 +204,11 @@ func (f *setupFlow) FirstOpenStep() *SetupStep {
 		return &f.Steps[i]
 	}
 	return nil
+}
+
+// ShowsSummary reports whether the caller has nothing left to do. Once single sign-on is enabled, steps may still wait for others.
+func (f *setupFlow) ShowsSummary() bool {
+	return !slices.ContainsFunc(f.Steps, func(s SetupStep) bool { return !s.Done && (s.WaitsFor == "" || !f.IsEnabled()) })
 }
 
 // HandOverURL returns the absolute URL at which an owner continues the setup. It names the pending request, because

@@ -2,7 +2,6 @@ package pages
 
 import (
 	"encoding/json"
-	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,25 +11,6 @@ import (
 	"domicile/internal/idp"
 	"domicile/internal/ui"
 )
-
-// providerChoice is a tile on the first step.
-type providerChoice struct{ ID, Name, URL string }
-
-// loadProviderChoices returns the tiles of each protocol. A tile leads to the first step of its protocol.
-func loadProviderChoices(_ *Request, f *setupFlow) (any, error) {
-	choices := map[string][]providerChoice{}
-	for _, provider := range slices.Concat(idp.All, idp.SAML) {
-		chosen := *f
-		chosen.query = maps.Clone(f.query)
-		if chosen.query.Set("provider", provider.ID); f.Connection != nil {
-			chosen.query.Set("request", "new")
-		}
-		first := findFirstMatch(f.definitions, func(d setupStepDefinition) bool { return d.Protocol == provider.Protocol })
-		choice := providerChoice{provider.ID, provider.Name, chosen.StepURL(first.ID)}
-		choices[provider.Protocol] = append(choices[provider.Protocol], choice)
-	}
-	return choices, nil
-}
 
 // loadSetupConnectionForm returns the URLs to register and the initial values of the credentials form.
 func loadSetupConnectionForm(req *Request, f *setupFlow) (any, error) {
