@@ -92,18 +92,23 @@ func loadSyncCard(req *Request, facts *organizationFacts) (statusCard, error) {
 	if row := findFirstMatch(log.Rows, func(row api.SyncRow) bool { return directory.IsProviderActor(row.Actor) }); row != nil {
 		card.LastSuccess = &row.At
 	}
-	hasRequests := card.LastSuccess != nil
-	if !hasRequests && facts.organization.SCIM == "active" { // an identity provider that only reads leaves no rows
+	lastRequest := card.LastSuccess
+	if lastRequest == nil && facts.organization.SCIM == "active" { // an identity provider that only reads leaves no rows
 		sync, err := loadDirectorySync(req)
 		if err != nil {
 			return card, err
 		}
-		hasRequests = sync.LastUsed != nil
+		lastRequest = sync.LastUsed
 	}
-	card.Status = findSyncStatus(facts.organization, facts.gaps, &facts.health, hasRequests)
-	// A SCIM request does not say which product sent it, so the owner's name for it or a sole connection stands in.
-	card.Provider = facts.organization.SCIMPrincipal
-	if card.Provider == "" && len(facts.connections) == 1 && card.Status != statusNotSetUp {
+	card.Status = findSyncStatus(facts.organization, facts.gaps, &facts.health, lastRequest != nil)
+	if (card.Status == statusActive || card.Status == statusStopped) && len(facts.health.SyncFailures) == 0 {
+		card.LastSuccess = lastRequest
+	}
+	// A SCIM request does not say which product sent it. The owner's name for it comes first, then a sole connection.
+	switch {
+	case facts.organization.Principal != directory.DefaultPrincipal:
+		card.Provider = facts.organization.Principal
+	case len(facts.connections) == 1 && card.Status != statusNotSetUp:
 		card.Provider = facts.connections[0].Name
 	}
 	return card, nil

@@ -51,7 +51,8 @@ const enhance = (root) => {
 	}
 };
 
-// An element with an ID and data-live="5" is refreshed every 5 seconds, while the page is visible and the element has no focus.
+// An element with an ID and data-live="5" is refreshed every 5 seconds, while the page is visible, the element has no focus,
+// and no dialog or row menu is open.
 // If the element has data-post, those form values are posted to the page, for checks that change something.
 // Its optional data-live-url names a cheaper version of the page.
 const refreshed = new Set();
@@ -59,7 +60,7 @@ const autoRefresh = (id, seconds) =>
 	setTimeout(async () => {
 		const element = document.getElementById(id);
 		if (!element?.dataset.live) return refreshed.delete(id);
-		if (!document.hidden && !element.contains(document.activeElement) && !document.querySelector("dialog[open]")) {
+		if (!document.hidden && !element.contains(document.activeElement) && !document.querySelector("dialog[open], .row-menu[open]")) {
 			let fresh;
 			try {
 				const post = element.dataset.post && { method: "POST", body: new URLSearchParams(element.dataset.post) };
@@ -245,7 +246,7 @@ const enableFilters = (form) => {
 		}
 	};
 	form.append(announcement);
-	form.querySelector('button[type="submit"]').hidden = true;
+	for (const button of form.querySelectorAll('button:not([type="button"])')) button.hidden = true;
 	form.addEventListener("input", ({ target }) => {
 		clearTimeout(timer);
 		timer = setTimeout(apply, target.matches("select, [type=checkbox]") ? 0 : 250);
