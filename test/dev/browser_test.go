@@ -75,15 +75,18 @@ func runStep(t *testing.T, browser context.Context, what string, actions ...chro
 	}
 }
 
-// clickAndWait clicks an element and waits until the next page has loaded. Waiting for specific text would not be
-// enough, because the text may appear on both pages.
+// shownContent is a script that returns the element which a click replaces or covers.
+const shownContent = `(document.querySelector("dialog[open]") ?? document.querySelector("main") ?? document)`
+
+// clickAndWait clicks an element and waits until the next page or a confirmation dialog is shown. Waiting for specific text would
+// not be enough, because the text may appear on both pages.
 func clickAndWait(t *testing.T, browser context.Context, what, selector string) {
 	t.Helper()
 	runStep(t, browser, what, chromedp.WaitVisible(selector),
-		chromedp.Evaluate[chromedp.Void]("void (window.left = true)"), chromedp.Click(selector))
+		chromedp.Evaluate[chromedp.Void]("void (window.left = "+shownContent+")"), chromedp.Click(selector))
 	for deadline := time.Now().Add(wait.Timeout); time.Now().Before(deadline); {
 		if loaded, err := chromedp.Run(browser,
-			chromedp.Evaluate[bool]("!window.left && document.readyState != 'loading'")); err == nil && loaded {
+			chromedp.Evaluate[bool]("window.left !== "+shownContent+" && document.readyState != 'loading'")); err == nil && loaded {
 			return
 		}
 		time.Sleep(50 * time.Millisecond)

@@ -114,8 +114,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	organization := provisionGroup(t, owner, console, grace, withJavaScript)
 
 	runStep(t, owner, "open the group mappings", chromedp.Navigate(console+"/rules"))
-	submitForm(t, owner, "review", `input[name="auto.roles.group"]`, "Compilers",
-		`tr:has(input[name="auto.roles.group"]) select`, "administrator")
+	submitForm(t, owner, "review", `tr:has(input[name="auto.roles.group"]) select`, "administrator")
 	awaitText(t, owner, console+"/rules", "Apply changes")
 	takeScreenshots(t, owner, "console-preview")
 	submitForm(t, owner, "apply")
@@ -159,7 +158,8 @@ func connectIdentityProvider(t *testing.T, operator, owner context.Context, home
 
 	runStep(t, owner, "choose the provider", chromedp.Navigate(console+"/sign-in"))
 	clickAndWait(t, owner, "start the guided setup", ".head a.primary")
-	clickAndWait(t, owner, "choose the provider", `.tiles a[href*="/urls?provider=generic"]`)
+	clickAndWait(t, owner, "choose the provider", `.tiles a[href*="product=generic"]`)
+	clickAndWait(t, owner, "choose the protocol", `.tiles a[href*="/urls?provider=generic"]`)
 	clickAndWait(t, owner, "go to the credentials", "#continue")
 	submitForm(t, owner, "save", "#issuer", devEnv.IdP.Issuer, "#client_id", slug, "#client_secret",
 		devEnv.IdP.Spare.ClientSecret, "#domains", domain)

@@ -7,7 +7,6 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// The browser's own dialog cannot show numbers, so it must not replace the confirmation page.
 func TestBrowser_showsWhoLosesAccessBeforeDeleting(t *testing.T) {
 	t.Parallel()
 	region := devEnv.Regions[0]
@@ -21,6 +20,6 @@ func TestBrowser_showsWhoLosesAccessBeforeDeleting(t *testing.T) {
 	clickAndWait(t, browser, "delete it", "button.danger")
 	awaitText(t, browser, page, "1 organization will lose access")
 	takeScreenshots(t, browser, "confirm-application")
-	clickAndWait(t, browser, "confirm", "button.danger")
+	clickAndWait(t, browser, "confirm", "dialog button.danger")
 	awaitText(t, browser, page, "The application was deleted.")
 }

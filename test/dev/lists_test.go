@@ -3,6 +3,7 @@ package dev
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	testregion "domicile/test/region"
+	"domicile/test/wait"
 )
 
 // inviteToFirstOrganization invites a user to the first region's first organization for the duration of a test.
@@ -38,6 +40,15 @@ func evaluateText(t *testing.T, browser context.Context, script string) string {
 		t.Fatalf("%s: %v", script, err)
 	}
 	return text
+}
+
+// awaitScript waits until a script returns true.
+func awaitScript(t *testing.T, browser context.Context, script string) {
+	t.Helper()
+	wait.Until(t, script, func() bool {
+		ok, err := chromedp.Run(browser, chromedp.Evaluate[bool](script))
+		return err == nil && ok
+	})
 }
 
 func openAsOperator(t *testing.T, browser context.Context) {
@@ -81,7 +92,10 @@ func TestBrowser_usesReadersTimeZone(t *testing.T) {
 	// search submits the period, and checks the bounds in the URL and what the form then shows.
 	search := func(wantSince, wantUntil, wantShown string) {
 		t.Helper()
-		clickAndWait(t, browser, "search", `form[role="search"] button`)
+		runStep(t, browser, "search", chromedp.Evaluate[chromedp.Void](
+			`history.replaceState(null, "", "?"); document.querySelector('main form[role="search"]').requestSubmit()`))
+		awaitScript(t, browser, `location.search.includes("since")`)
+		runStep(t, browser, "reload", chromedp.Reload())
 		query, _ := url.ParseQuery(evaluateText(t, browser, `location.search.slice(1)`))
 		for name, want := range map[string]string{"since": wantSince, "until": wantUntil} {
 			if at, err := time.Parse(time.RFC3339, query.Get(name)); err != nil || at.Format(time.RFC3339) != want {
@@ -135,7 +149,75 @@ func TestBrowser_selectsAllUsersWithAndWithoutJavaScript(t *testing.T) {
 		submitForm(t, browser, "deactivate")
 		awaitText(t, browser, list, "Deactivate "+count+"?")
 		takeScreenshots(t, browser, "confirm-"+count[:1])
-		submitForm(t, browser, "deactivate")
+		clickAndWait(t, browser, "confirm", ".confirmation button.danger")
 		awaitText(t, browser, list, count+" are now deactivated.")
 	}
+}
+
+// createOrganization creates an organization in the first region, and returns its path in the API and the URL of its console.
+func createOrganization(t *testing.T) (path, console string) {
+	t.Helper()
+	region, slug := devEnv.Regions[0], "list-"+strings.ToLower(rand.Text()[:8])
+	var created struct{ ID string }
+	callAsOperator(t, region, http.MethodPost, "/organizations", map[string]any{"name": "Lists", "slug": slug}, &created)
+	t.Cleanup(func() {
+		if err := testregion.RunBinary(context.WithoutCancel(t.Context()), devEnv.binary, "org", "delete", slug, "--yes", "--dev",
+			devEnv.dir, "--region", region.ID); err != nil {
+			t.Error(err)
+		}
+	})
+	return "/organizations/" + created.ID, homeURL(region) + "/console/" + slug
+}
+
+func inviteUser(t *testing.T, organization, name, email string) (id string) {
+	t.Helper()
+	var user struct{ ID string }
+	callAsOperator(t, devEnv.Regions[0], http.MethodPost, organization+"/users", map[string]any{"email": email, "display_name": name}, &user)
+	return user.ID
+}
+
+func TestBrowser_usersPageShowsFourteenRowsAndTruncatesAddresses(t *testing.T) {
+	t.Parallel()
+	organization, console := createOrganization(t)
+	for i := range 15 {
+		inviteUser(t, organization, fmt.Sprint("User ", i), fmt.Sprintf("%s%d@lists.example", strings.Repeat("long", 15), i))
+	}
+	browser := newBrowser(t)
+	openAsOperator(t, browser)
+	const addressesFit = `document.documentElement.scrollWidth <= innerWidth &&
+		[...document.querySelectorAll(".named .quiet")].every((e) => e.clientHeight < 25 && e.scrollWidth > e.clientWidth)`
+	runStep(t, browser, "open the list", chromedp.EmulateViewport(1440, 900), chromedp.Navigate(console+"/people"))
+	awaitScript(t, browser, `document.querySelectorAll("tbody tr")[13].getBoundingClientRect().bottom <= innerHeight`)
+	awaitScript(t, browser, addressesFit)
+	runStep(t, browser, "use a large screen", chromedp.EmulateViewport(1920, 1080))
+	awaitScript(t, browser, `document.querySelector("table").clientWidth > 1550`)
+	runStep(t, browser, "use a phone", chromedp.EmulateViewport(390, 844))
+	awaitScript(t, browser, `innerWidth == 390 && !document.querySelector('[name="status"]').checkVisibility() && `+addressesFit)
+	runStep(t, browser, "unfold the filters", chromedp.Click(".open-filters"), chromedp.WaitVisible(`[name="status"]`))
+}
+
+func TestBrowser_filtersApplyAtOnceOrWithButton(t *testing.T) {
+	t.Parallel()
+	organization, console := createOrganization(t)
+	inviteUser(t, organization, "Nina Berg", "nina@lists.example")
+	inviteUser(t, organization, "Omar Stone", "omar@lists.example")
+	const search, button = `main [name="search"]`, `main [role="search"] [type="submit"]`
+
+	browser := newBrowser(t)
+	openAsOperator(t, browser)
+	runStep(t, browser, "type a name", chromedp.Navigate(console+"/people"), chromedp.SendKeys(search, "nina"))
+	awaitText(t, browser, console+"/people?search=nina", "1 user")
+	awaitScript(t, browser, `document.activeElement.value == "nina" && !document.body.innerText.includes("Omar") &&
+		document.querySelector('`+button+`').hidden`)
+	runStep(t, browser, "select the new rows", chromedp.Click("[data-select-all]"))
+	awaitScript(t, browser, `document.querySelectorAll('[name="ids"]:checked').length == 1`)
+	runStep(t, browser, "choose a status", chromedp.SendKeys(`[name="status"]`, "D"))
+	awaitText(t, browser, console+"/people?search=nina&status=deactivated", "No users found.")
+
+	browser = newBrowser(t)
+	disableJavaScript(t, browser)
+	openAsOperator(t, browser)
+	runStep(t, browser, "type a name", chromedp.Navigate(console+"/people"), chromedp.SendKeys(search, "omar"))
+	clickAndWait(t, browser, "search", button)
+	awaitText(t, browser, console+"/people?search=omar", "1 user")
 }

@@ -26,7 +26,7 @@ type pageInfo struct {
 	Texts  []string `json:"texts"` // all text except code and the names of users and applications
 	Loaded []string `json:"loaded"`
 	Bytes  int      `json:"bytes"`
-	Menu   []string `json:"menu"` // links in the menu and tabs; if the user has no menu, the links on the page
+	Menu   []string `json:"menu"` // links in the menu; if the user has no menu, the links on the page
 }
 
 // pageInfoScript is JavaScript code that returns a pageInfo for the current page. When it adds up the downloaded bytes,
@@ -41,7 +41,7 @@ const pageInfoScript = `(() => {
 	const loaded = new Map([page, ...resources].map((entry) => [entry.name, entry.encodedBodySize]));
 	return {
 		status: page.responseStatus, wide: document.documentElement.scrollWidth, texts: texts.filter((text) => text).map((text) => text.trim()),
-		loaded: [...loaded.keys()], bytes: [...loaded.values()].reduce((sum, size) => sum + size), menu: [...document.querySelectorAll(".menu a, .tabs a, .places a")].map((a) => a.href),
+		loaded: [...loaded.keys()], bytes: [...loaded.values()].reduce((sum, size) => sum + size), menu: [...document.querySelectorAll(".menu a, .places a")].map((a) => a.href),
 	};
 })()`
 
@@ -179,7 +179,7 @@ func checkMenuPages(t *testing.T, browser context.Context, role, home string, mi
 		if err != nil {
 			t.Fatalf("%s: %v", label, err)
 		}
-		pages = append(pages, got.Menu...) // each menu entry has its own tabs
+		pages = append(pages, got.Menu...) // each section lists its own pages
 		if got.Status != http.StatusOK || got.Width > 390 || len(got.Loaded) > 3 || got.Bytes > 100_000 {
 			t.Errorf("%s: status %d, %d pixels wide, %d bytes in %v", label, got.Status, got.Width, got.Bytes, got.Loaded)
 		}

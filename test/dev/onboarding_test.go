@@ -118,7 +118,8 @@ func TestBrowser_onboardsCustomerByAPI(t *testing.T) {
 	runStep(t, browser, "open the setup link", chromedp.Navigate(link.URL))
 	takeScreenshots(t, browser, "setup-link-start")
 	clickAndWait(t, browser, "start", "#continue")
-	clickAndWait(t, browser, "choose the provider", `.tiles a[href*="/urls?provider=generic"]`)
+	clickAndWait(t, browser, "choose the provider", `.tiles a[href*="product=generic"]`)
+	clickAndWait(t, browser, "choose the protocol", `.tiles a[href*="/urls?provider=generic"]`)
 	clickAndWait(t, browser, "go to the credentials", "#continue")
 	submitForm(t, browser, "save", "#issuer", devEnv.IdP.Issuer, "#client_id", "initech", "#client_secret",
 		devEnv.IdP.Spare.ClientSecret, "#domains", domain)

@@ -165,6 +165,7 @@ func TestBrowser_guidedSetupLeadsToUserWithTeam(t *testing.T) {
 	o.expect("/break-glass", "A break-glass account is ready")
 	o.next("break-glass")
 	o.expect("", "10 of 10 steps done")
+	o.expect("", "Try signing in")
 	takeScreenshots(t, o.owner, "guided-complete")
 
 	signInWithSSO(t, other, o.region, demoUser(t, o.user))

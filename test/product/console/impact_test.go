@@ -66,7 +66,7 @@ func TestTeamConfirmations_countEachUserOnce(t *testing.T) {
 		"1 user will lose a team or a role.")
 
 	page := f.OpenPage("/teams/" + legal)
-	regiontest.WantTexts(t, page.Body, "data-impact>Delete team")
+	regiontest.WantTexts(t, page.Body, `class="danger" name="do" value="delete">Delete team`)
 	question := askOwner(f, "/teams/"+legal, regiontest.DefaultFormValues(t, page, "delete"))
 	regiontest.WantMainText(t, question, "Delete the team “Legal”?", "1 user will lose a team or a role.")
 	regiontest.WantMainText(t, f.SubmitAsOwner("/teams/"+legal, regiontest.DefaultFormValues(t, question, "delete")),
@@ -81,7 +81,7 @@ func TestRestoredAccessConfirmation_countsUsersWhoLoseIt(t *testing.T) {
 	losses := regiontest.FetchJSON[api.Losses](f.Env, regiontest.AdminRequest{Method: "GET", Path: f.Path + "/losses"})
 	path := "/restore/" + losses.Losses[0].ID
 	f.SubmitAsOwner(path, url.Values{"do": {"restore-all"}, "sure": {"true"}})
-	regiontest.WantTexts(t, f.OpenPage(path).Body, "data-impact>Remove restored access")
+	regiontest.WantTexts(t, f.OpenPage(path).Body, `class="danger" name="do" value="end">Remove restored access`)
 	question := askOwner(f, path, url.Values{"do": {"end"}})
 	regiontest.WantMainText(t, question, "2 users will lose a team or a role.")
 	regiontest.WantMainText(t, f.SubmitAsOwner(path, regiontest.DefaultFormValues(t, question, "end")), "!Remove restored access")
@@ -104,7 +104,7 @@ func TestApplicationAndAPIConfirmations_countOrganizationsThatCanUseThem(t *test
 		"/apis/" + string(machinesOnly.ID): one,
 		"/apis/" + create("/apis", `{"name":"Orders","identifier":"https://orders.example","applications":["`+open+`"]}`): both,
 	} {
-		regiontest.WantTexts(t, getAsOperator(env, "/region"+path), "data-impact>Delete")
+		regiontest.WantTexts(t, getAsOperator(env, "/region"+path), `class="danger" type="submit">Delete`)
 		regiontest.WantMainText(t, askOperator(env, path, "do=delete"), want)
 	}
 }

@@ -191,7 +191,7 @@ func TestUserPage_namesWhoDeactivatedOrDeletedUser(t *testing.T) {
 		"This user cannot sign in. Olga Owner deactivated Bob (")
 	regiontest.WantMainText(t, submitAs(f, session, page, regiontest.DefaultFormValues(t, f.OpenPage(page), "activate")),
 		"Olga Owner reactivated Bob", "!cannot sign in")
-	submitAs(f, session, page, url.Values{"do": {"delete"}})
+	submitAs(f, session, page, url.Values{"do": {"delete"}, "sure": {"true"}})
 	regiontest.WantMainText(t, f.OpenPage(page), "This user cannot sign in. Olga Owner deleted Bob (", "Restore deleted users",
 		"!Save")
 }

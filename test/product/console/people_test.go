@@ -94,7 +94,7 @@ func TestConsole_managesUsers(t *testing.T) {
 	if got := f.SubmitAsOwner("/people", url.Values{"do": {"take"}}); got.Status != http.StatusBadRequest {
 		t.Errorf("no user selected: status %d", got.Status)
 	}
-	f.SubmitAsOwner("/people/"+sam, url.Values{"do": {"delete"}})
+	f.SubmitAsOwner("/people/"+sam, url.Values{"do": {"delete"}, "sure": {"true"}})
 	if got := get("/restore"); !strings.Contains(got, "sam") {
 		t.Errorf("the deleted user is not listed on the restore page\n%s", got)
 	}

@@ -124,7 +124,7 @@ func TestRegionForms_saveOnlyValidInput(t *testing.T) {
 			http.StatusBadRequest, "only for an application that has a client secret",
 		},
 		{"/region/roles", []string{"do=create", "id=billing", "name=Billing"}, http.StatusOK, "Billing"},
-		{"/region/roles", []string{"do=delete", "id=nothing"}, http.StatusNotFound, `role="alert"`},
+		{"/region/roles", []string{"do=delete", "id=nothing", "sure=true"}, http.StatusNotFound, `role="alert"`},
 		{"/region/keys", []string{"do=create", "name=Robot", "rights=", "rights=people%3Aread"}, http.StatusOK, "dom_us_key_"},
 		{"/region/keys", []string{"do=create", "name=Robot", "rights="}, http.StatusBadRequest, `role="alert"`},
 		{"/region/settings", []string{"do=save", "request_rate=50"}, http.StatusOK, `value="50"`},

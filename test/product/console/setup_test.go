@@ -85,6 +85,7 @@ func TestSetup_derivesProgressFromTheOrganization(t *testing.T) {
 	regiontest.WantTexts(t, tn.FillIn(b, "/setup/enable", "activate").Body,
 		"No users have been provisioned yet, so set up directory sync next.")
 
+	regiontest.WantMainText(t, e.Get(b, "/console/acme/setup"), "Copy our URLs", "!Try signing in")
 	tn.FillIn(b, "/setup/token", "activate")
 	regiontest.WantTexts(t, tn.FillIn(b, "/setup/token", "create-token").Body, "shown only once", "<code>dom_")
 	tn.AddUser(directory.SourceInvited, "guest@acme.example")
@@ -92,6 +93,9 @@ func TestSetup_derivesProgressFromTheOrganization(t *testing.T) {
 	tn.AddUser(directory.SourceSCIM, "it@acme.example")
 	tn.FillIn(b, "/setup/break-glass", "save", "break_glass", "help@acme.example", "name", "Renamed")
 	tn.WantProgress(connected + "+test +enable +token +first-user ?groups ?break-glass")
+	summary := e.Get(b, "/console/acme/setup")
+	regiontest.WantMainText(t, summary, "Try signing in", "Protocol OpenID Connect", "Still open Map groups", "!Copy our URLs")
+	regiontest.WantTexts(t, summary.Body, `/login/acme">Try signing in`)
 	tn.Propose(&command.PutRecovery{Email: "help@acme.example", Handle: "help", Hashes: []directory.Hash{{1}}})
 	tn.WantProgress(connected + "+test +enable +token +first-user ?groups +break-glass")
 	if name := tn.StoredOrganization().Name; name != "Acme" {
@@ -359,4 +363,20 @@ func TestEnrollment_leadsRootAndBreakGlassAccountsToTheirOwnSignIn(t *testing.T)
 		regiontest.WantTexts(t, env.Post(b, link+"/passkey", url.Values{"response": {string(created)}}).Body,
 			`primary" href="/login/emergency"`)
 	}
+}
+
+func TestSetup_asksForProviderAndThenProtocol(t *testing.T) {
+	t.Parallel()
+	tn := newUnconnectedTenant(t)
+	e, b := tn.Env, tn.OpenAsOperator()
+	first := e.Get(b, "/console/acme/setup/provider")
+	if n := strings.Count(regiontest.MainText(first), "Okta"); n != 1 {
+		t.Errorf("Okta is listed %d times", n)
+	}
+	regiontest.WantTexts(t, first.Body, `/setup/provider?product=okta"`, `/setup/urls?provider=keycloak"`, `/setup/saml-urls?provider=adfs-saml"`)
+	regiontest.WantTexts(t, e.Get(b, "/console/acme/setup/provider?product=okta").Body, "Choose a protocol for Okta",
+		`/setup/urls?provider=okta"`, `/setup/saml-urls?provider=okta-saml"`, "!Keycloak")
+	regiontest.WantTexts(t, e.Get(b, "/console/acme/setup/provider?product=unknown").Body, "<h1>Choose your identity provider")
+	regiontest.WantMainText(t, e.Get(b, "/console/acme/setup/saml-urls?provider=okta-saml"), "Copy our URLs to Okta SAML")
+	regiontest.WantMainText(t, e.Get(b, "/console/acme/setup/urls?provider=generic"), "Copy our URLs OpenID Connect")
 }

@@ -42,7 +42,7 @@ func TestTeamMember_canBeFoundAndRemovedWithoutPaging(t *testing.T) {
 	regiontest.WantMainText(t, f.OpenPage("/teams/"+team+"?search=stone"), "No users found.")
 	regiontest.WantMainText(t, f.OpenPage("/people?search=nina&team="+team), "Nina Berg", "!Nina Stone")
 	remove := regiontest.DefaultFormValues(t, f.OpenPage("/people/"+nina), "leave-team", "team", team)
-	regiontest.WantMainText(t, f.SubmitAsOwner("/people/"+nina, remove),
+	regiontest.WantMainText(t, f.SubmitAsOwner("/people/"+nina, regiontest.WithFormValues(remove, "sure", "true")),
 		"from the group Finance", "!assigned manually", "!Remove")
 }
 

@@ -279,7 +279,7 @@ func TestRejectedForm_showsErrorsAndKeepsSecret(t *testing.T) {
 	}
 }
 
-func TestNavigation_hasSevenEntriesWithTabsOrBreadcrumbs(t *testing.T) {
+func TestNavigation_hasSevenSectionsAndListsPagesOfCurrentOne(t *testing.T) {
 	t.Parallel()
 	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
 	_, menu, _ := strings.Cut(f.OpenPage("").Body, `<nav class="menu"`)
@@ -287,7 +287,9 @@ func TestNavigation_hasSevenEntriesWithTabsOrBreadcrumbs(t *testing.T) {
 		t.Errorf("the menu does not have seven entries: %s", menu)
 	}
 	regiontest.WantTexts(t, f.OpenPage("/groups").Body, `/groups" aria-current="page">Groups</a>`, `/teams" aria-current="true">`,
-		"!Breadcrumbs")
+		"!Breadcrumbs", "!>Teams</a><a href=\"/console/acme/teams\"", "!>Audit log</a>")
+	regiontest.WantTexts(t, f.OpenPage("/people").Body, `/people" aria-current="page">`, ">Restore</a>")
+	regiontest.WantTexts(t, f.OpenPage("/audit").Body, ">Sync log</a>", `/audit" aria-current="page">`)
 	regiontest.WantTexts(t, f.OpenPage("/people/"+f.Params["user"]).Body, `/people" aria-current="true">`,
-		`<a href="/console/acme/people">Users</a><span aria-current="page">`, `!class="tabs"`)
+		`<a href="/console/acme/people">Users</a><span aria-current="page">`)
 }

@@ -58,7 +58,8 @@ func wantInvalidFields(t testing.TB, page regiontest.Reply, want ...string) {
 func TestSAMLSetup_leadsFromTheProviderToAWorkingConnection(t *testing.T) {
 	t.Parallel()
 	c := newUnconnectedSAMLConsole(t)
-	c.Want("/setup/provider", "Recommended", `setup/urls?provider=okta"`, `setup/saml-urls?provider=adfs-saml"`)
+	c.Want("/setup/provider", `setup/provider?product=okta"`, `setup/saml-urls?provider=adfs-saml"`)
+	c.Want("/setup/provider?product=okta", "Recommended", `setup/urls?provider=okta"`)
 	var setup api.SAMLSetup
 	c.Call("GET", "/saml-setup", "", &setup)
 	for _, provider := range idp.SAML {
