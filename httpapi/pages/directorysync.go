@@ -13,12 +13,11 @@ var directorySyncPages = []Page{
 		Path: "/directory-sync", Title: "Directory sync", Section: sectionSync, File: "directory-sync",
 		Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
 			"request": requestDirectorySync, "activate": activateDirectorySync,
-			"withdraw":      newButtonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
-			"create-token":  createSCIMToken,
-			"revoke-token":  revokeSCIMToken,
-			"create-client": createSCIMClient,
-			"delete-client": newButtonAction(api.Do.DeleteScimClient,
-				Result{Text: "The client and its tokens were deleted."}, "id"),
+			"withdraw":       newButtonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
+			"create-token":   createSCIMToken,
+			"revoke-token":   revokeSCIMToken,
+			"create-client":  createSCIMClient,
+			"delete-client":  deleteSCIMClient,
 			"approve-client": approveSCIMClient,
 			"approve": newFormAction(api.Do.ApproveDirectorySync, Result{
 				Text: "Directory sync was approved. An owner can now enable it.",
@@ -39,6 +38,7 @@ var (
 // directorySyncData is the data for the directory sync page.
 type directorySyncData struct {
 	api.Organization
+	Status        status
 	NeedsMappings bool // the setup's step for groups is still open
 
 	Tokens           []api.ScimToken
@@ -61,11 +61,12 @@ func showDirectorySync(req *Request) (any, error) {
 	if err == nil {
 		data.NotInPlan, err = loadPlanGaps(req)
 	}
-	if err != nil || !api.Do.GetHealth.Allows(req.Caller) {
-		return data, err
+	var health api.Health
+	if err == nil && api.Do.GetHealth.Allows(req.Caller) {
+		health, err = runOp(req, api.Do.GetHealth, api.None{})
 	}
-	health, err := runOp(req, api.Do.GetHealth, api.None{})
 	data.Failures, data.Stops = len(health.SyncFailures), findSyncStops(req, &health)
+	data.Status = findSyncStatus(&data.Organization, data.NotInPlan, &health, data.LastUsed != nil)
 	if err != nil || !api.Do.GetAccess.Allows(req.Caller) {
 		return data, err
 	}
@@ -186,6 +187,10 @@ func createSCIMClient(req *Request) (Result, error) {
 		Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new client", Values: values},
 	}, nil
 }
+
+var deleteSCIMClient = withConfirmation(confirmPrompt{
+	Title: "Delete the OAuth client?", Text: "Identity providers that use it will lose access immediately.", Button: "Delete",
+}, newButtonAction(api.Do.DeleteScimClient, Result{Text: "The client and its tokens were deleted."}, "id"))
 
 // approvalCode is a code for approving an OAuth client. The user enters it on our authorization page, which the
 // identity provider opens.
