@@ -88,7 +88,7 @@ func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery
 		return api.Users{}, err
 	}
 	if in.Order != "" {
-		return s.listUsersByName(call, o, &query, size, after)
+		return s.listUsersByName(call, o, &query, in.Order, size, after)
 	}
 	rows, position, err := s.findCandidateUsers(o, &query, after)
 	if err != nil {

@@ -2,9 +2,11 @@ package admin
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
+	"domicile/admin/access"
 	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -12,62 +14,126 @@ import (
 	"domicile/internal/collections"
 )
 
-// maxSortedUsers limits how many matching users are collected and sorted for one page. If more users match, it is
-// cheaper to scan all users in name order and stop when the page is full.
-const maxSortedUsers = 2000
+const (
+	// maxSortedUsers limits how many matching users are counted, or collected and sorted, for one page. If more users match,
+	// it is cheaper to scan all users in name order and stop when the page is full.
+	maxSortedUsers = 2000
+	// maxComparedUsers limits how many users' names are compared with a search text. That is slow for names with accents, so a
+	// search with more results relies on the search index alone.
+	maxComparedUsers = 100
+)
 
-// listUsersByName returns a page of users sorted by name.
+// listUsersByName returns a page of users sorted by name, in the direction that order says.
 func (s *Service) listUsersByName(
-	call api.Call, o *state.Organization, q *userQuery, size int, after string,
+	call api.Call, o *state.Organization, q *userQuery, order string, size int, after string,
 ) (api.Users, error) {
 	name, number, _ := strings.Cut(after, "\x00")
 	_, last, ok := directory.ParsePair(number)
 	if after != "" && !ok {
 		return api.Users{}, paging.InvalidTokenError()
 	}
+	_, descending := paging.ParseOrder(order)
 	now := directory.Time(s.deps.Now().UnixMicro())
-	matches := func(u *directory.User) bool { return q.matches(o, u, now) }
-	rows := collections.Filter(o.SortedUsersAfter(name, directory.Number(last)), matches)
-	total := -1
-	if all := (userQuery{source: q.source, withLastSignIn: q.withLastSignIn}); *q == all {
-		total = 0
-		for source := directory.SourceSCIM; source.Valid(); source++ {
-			if q.source == 0 || q.source == source {
-				total += o.UserCount(source)
-			}
-		}
-	} else if matched, err := s.collectMatchingUsers(o, q, matches); err != nil {
+	rows, total, err := s.findSortedUsers(o, q, state.UserScan{Descending: descending, Name: name, Number: directory.Number(last)}, now)
+	if err != nil {
 		return api.Users{}, err
-	} else if len(matched) <= maxSortedUsers {
-		total = len(matched)
-		rows = collections.Filter(slices.Values(matched), func(u *directory.User) bool {
-			return cmp.Or(strings.Compare(state.UserSortKey(u), name), cmp.Compare(u.Number, directory.Number(last))) > 0
-		})
 	}
 	users, next := paging.TakePage(rows, size, func(u *directory.User) string {
 		return state.UserSortKey(u) + "\x00" + paging.FormatNumber(uint32(u.Number))
 	})
-	found := api.Users{NextPage: next, Users: s.toAPIUsersWithRoles(call, o, q, users, now)}
-	if total >= 0 {
-		found.Total = &total
-	}
-	return found, nil
+	return api.Users{NextPage: next, Total: total, Users: s.toAPIUsersWithRoles(call, o, q, users, now)}, nil
 }
 
-// collectMatchingUsers returns the matching users sorted by name. If more than maxSortedUsers users match, it returns
-// maxSortedUsers+1 of them, unsorted.
-func (s *Service) collectMatchingUsers(
-	o *state.Organization, q *userQuery, matches func(*directory.User) bool,
-) ([]*directory.User, error) {
-	rows, _, err := s.findCandidateUsers(o, q, "")
+// findSortedUsers returns the matching users that the scan would reach. The total covers all pages, and is nil if there are too many.
+func (s *Service) findSortedUsers(
+	o *state.Organization, q *userQuery, scan state.UserScan, now directory.Time,
+) (rows iter.Seq[*directory.User], total *int, err error) {
+	withoutSearch := *q
+	withoutSearch.search = ""
+	matches := func(u *directory.User) bool {
+		return (scan.Include == nil || scan.Include(u.Number)) && strings.HasPrefix(u.UserNameKey, q.prefix) &&
+			withoutSearch.matches(o, u, now)
+	}
+	if all := (userQuery{source: q.source, withLastSignIn: q.withLastSignIn}); *q == all {
+		return collections.Filter(o.SortedUsers(scan), matches), new(countUsers(o, q.source)), nil
+	}
+	candidates, _, err := s.findCandidateUsers(o, q, "")
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	users, _ := paging.TakePage(collections.Filter(rows, matches), maxSortedUsers+1, func(*directory.User) string { return "" })
-	if len(users) <= maxSortedUsers {
-		slices.SortFunc(users, func(a, b *directory.User) int {
-			return cmp.Or(strings.Compare(state.UserSortKey(a), state.UserSortKey(b)), cmp.Compare(a.Number, b.Number))
-		})
+	isBroadSearch := false
+	if q.search != "" && q.hasIndexedFilter() {
+		scan.Include = q.newSearchFilter(o)
+	} else if q.search != "" {
+		found, isComplete := collectUsers(candidates, maxComparedUsers)
+		if candidates, isBroadSearch = slices.Values(found), !isComplete; isBroadSearch {
+			scan.Include = q.newSearchFilter(o)
+			candidates = o.SortedUsers(state.UserScan{Descending: true, Include: scan.Include}) // the faster direction
+		}
 	}
-	return users, nil
+	matched, isComplete := collectUsers(collections.Filter(candidates, matches), maxSortedUsers)
+	if isComplete {
+		total = new(len(matched))
+	}
+	if isComplete && !isBroadSearch {
+		return sortUsers(matched, scan), total, nil
+	}
+	return collections.Filter(o.SortedUsers(scan), matches), total, nil
+}
+
+// countUsers returns the number of users with a source, or of all users if the source is 0.
+func countUsers(o *state.Organization, source directory.Source) int {
+	if source != 0 {
+		return o.UserCount(source)
+	}
+	active, deactivated := o.UserCountsByStatus()
+	return active + deactivated
+}
+
+// collectUsers returns up to limit users, and reports whether there are no others.
+func collectUsers(rows iter.Seq[*directory.User], limit int) (users []*directory.User, isComplete bool) {
+	for u := range rows {
+		if len(users) == limit {
+			return users, false
+		}
+		users = append(users, u)
+	}
+	return users, true
+}
+
+// sortUsers iterates over some users as the scan would. It computes each key once, because that is slow for names with accents.
+func sortUsers(users []*directory.User, scan state.UserScan) iter.Seq[*directory.User] {
+	type keyedUser struct {
+		name   string
+		number directory.Number
+		user   *directory.User
+	}
+	compare := func(a, b keyedUser) int {
+		if scan.Descending {
+			a, b = b, a
+		}
+		return cmp.Or(strings.Compare(a.name, b.name), cmp.Compare(a.number, b.number))
+	}
+	var rest []keyedUser
+	for _, u := range users {
+		keyed := keyedUser{state.UserSortKey(u), u.Number, u}
+		if scan.Number == 0 || compare(keyed, keyedUser{name: scan.Name, number: scan.Number}) > 0 {
+			rest = append(rest, keyed)
+		}
+	}
+	slices.SortFunc(rest, compare)
+	return collections.MapSeq(slices.Values(rest), func(keyed keyedUser) *directory.User { return keyed.user })
+}
+
+// hasIndexedFilter reports whether findCandidateUsers can narrow the users by something other than the search text.
+func (q *userQuery) hasIndexedFilter() bool {
+	return q.prefix != "" || q.exactName != "" || q.reference != nil || q.group != 0 || q.Filter != access.Filter{}
+}
+
+// newSearchFilter returns a quick test for the users who match the search text.
+func (q *userQuery) newSearchFilter(o *state.Organization) func(directory.Number) bool {
+	isFound := o.NewSearchFilter(q.search)
+	return func(number directory.Number) bool {
+		return isFound(number) || q.referenced != nil && q.referenced.Number == number
+	}
 }

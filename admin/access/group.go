@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"iter"
 	"strings"
 
 	"domicile/admin/ledger"
@@ -24,8 +25,6 @@ func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQue
 	}
 	prefix := directory.Fold(in.Prefix)
 	search := directory.Fold(strings.TrimSpace(in.Search))
-	key, number, _ := strings.Cut(after, "\x00")
-	_, last, _ := directory.ParsePair(number)
 	all := func(yield func(*directory.Group) bool) {
 		for group := range o.GroupsStartingAt(prefix) {
 			if !strings.HasPrefix(group.DisplayNameKey, prefix) {
@@ -37,17 +36,34 @@ func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQue
 			}
 		}
 	}
+	page, err := takeGroupPage(all, in.Order, size, after)
+	return api.Groups{NextPage: page.Next, Total: page.Total, Groups: collections.Map(page.Rows, func(g *directory.Group) api.Group {
+		if in.Names {
+			return toAPIGroupSummary(o, g)
+		}
+		return toAPIGroup(o, g)
+	})}, err
+}
+
+// takeGroupPage returns a page in the given order. The default order is that of the index, which all must have.
+func takeGroupPage(
+	all iter.Seq[*directory.Group], order string, size int, after string,
+) (page paging.SortedPage[*directory.Group], err error) {
+	if order != "" {
+		return paging.Sort[*directory.Group]{Order: order, Key: func(g *directory.Group) paging.SortKey {
+			return paging.SortKey{Name: directory.StripDiacritics(g.DisplayNameKey), ID: string(g.ID)}
+		}}.TakePage(all, size, after)
+	}
+	key, number, _ := strings.Cut(after, "\x00")
+	_, last, _ := directory.ParsePair(number)
 	rows := collections.Filter(all, func(group *directory.Group) bool {
 		return group.DisplayNameKey > key || group.DisplayNameKey == key && group.Number > directory.Number(last)
 	})
-	groups, next := paging.TakePage(rows, size, func(g *directory.Group) string {
+	page.Rows, page.Next = paging.TakePage(rows, size, func(g *directory.Group) string {
 		return g.DisplayNameKey + "\x00" + directory.FormatPair(0, uint32(g.Number))
 	})
-	return api.Groups{
-		NextPage: next,
-		Total:    collections.Count(all),
-		Groups:   collections.Map(groups, func(g *directory.Group) api.Group { return toAPIGroup(o, g) }),
-	}, nil
+	page.Total = collections.Count(all)
+	return page, nil
 }
 
 // isMapped reports whether the active group mappings give the group's members a team or role.
@@ -68,15 +84,21 @@ func (s *Service) GetGroup(_ context.Context, call api.Call, o *state.Organizati
 // toAPIGroup converts a group to its API form, including the teams and roles that the active group mappings assign to
 // it.
 func toAPIGroup(o *state.Organization, g *directory.Group) api.Group {
-	out := api.Group{ID: string(g.ID), DisplayName: g.DisplayName, ExternalID: g.ExternalID, Connection: string(g.Connection)}
-	if imported, ok := o.ImportRecord(g.ID); ok {
-		out.SCIMID = imported.SCIMID
-	}
+	out := toAPIGroupSummary(o, g)
 	for member := range o.MembersOf(g.Number) {
 		out.Members++
 		if _, isGroup := o.GroupByNumber(member); isGroup {
 			out.Nested++
 		}
+	}
+	return out
+}
+
+// toAPIGroupSummary is like toAPIGroup, but does not count the members.
+func toAPIGroupSummary(o *state.Organization, g *directory.Group) api.Group {
+	out := api.Group{ID: string(g.ID), DisplayName: g.DisplayName, ExternalID: g.ExternalID, Connection: string(g.Connection)}
+	if imported, ok := o.ImportRecord(g.ID); ok {
+		out.SCIMID = imported.SCIMID
 	}
 	targets := o.Rules().TargetsOf(g)
 	for _, mapping := range targets.Teams {

@@ -47,7 +47,6 @@ func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery
 	prefix := directory.Fold(in.Prefix)
 	search := directory.Fold(strings.TrimSpace(in.Search))
 	referenced, _ := o.ResolveReferenceID(directory.ReferenceTeam, strings.TrimSpace(in.Search))
-	key, id, _ := strings.Cut(after, "\x00")
 	all := func(yield func(Team) bool) {
 		for team := range findCandidateTeams(o, prefix, in.ReferenceID) {
 			if !strings.HasPrefix(team.Key, prefix) {
@@ -59,14 +58,27 @@ func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery
 			}
 		}
 	}
-	rows := collections.Filter(all, func(team Team) bool { return team.Key > key || team.Key == key && string(team.ID) > id })
-	teams, next := paging.TakePage(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })
-	return api.Teams{NextPage: next, Total: collections.Count(all), Teams: collections.Map(teams, func(t Team) api.Team {
+	page, err := takeTeamPage(all, in.Order, size, after)
+	return api.Teams{NextPage: page.Next, Total: page.Total, Teams: collections.Map(page.Rows, func(t Team) api.Team {
 		if in.Names {
 			return toAPITeamSummary(o, &t)
 		}
 		return s.toAPITeam(o, &t)
-	})}, nil
+	})}, err
+}
+
+// takeTeamPage returns a page in the given order. The default order is that of IterateTeams, which all must have.
+func takeTeamPage(all iter.Seq[Team], order string, size int, after string) (page paging.SortedPage[Team], err error) {
+	if order != "" {
+		return paging.Sort[Team]{Order: order, Key: func(t Team) paging.SortKey {
+			return paging.SortKey{Name: directory.StripDiacritics(t.Key), ID: string(t.ID)}
+		}}.TakePage(all, size, after)
+	}
+	key, id, _ := strings.Cut(after, "\x00")
+	rows := collections.Filter(all, func(team Team) bool { return team.Key > key || team.Key == key && string(team.ID) > id })
+	page.Rows, page.Next = paging.TakePage(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })
+	page.Total = collections.Count(all)
+	return page, nil
 }
 
 // findCandidateTeams returns the team with the given reference ID. If no reference ID is given, it returns all teams,

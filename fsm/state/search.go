@@ -47,7 +47,7 @@ func haveSameNames(a, b *directory.User) bool {
 // directory.User.MatchesSearch). It yields them in number order, starting at the first number greater than n.
 func (o *Organization) SearchUsers(query string, n directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
-		for number := range o.names.CandidatesForWords(slices.Collect(directory.SearchWords(query)), n) {
+		for number := range o.names.LinesWithWords(slices.Collect(directory.SearchWords(query)), n) {
 			if user, ok := o.UserByNumber(number); ok && user.MatchesSearch(query) && !yield(user) {
 				return
 			}
@@ -101,20 +101,58 @@ func lessSortedName(a, b sortedName) bool {
 
 func sortedNameOf(user *directory.User) sortedName { return sortedName{UserSortKey(user), user.Number} }
 
-// UserSortKey returns the sort key of a user. It is the name that appears in lists, case-folded and without diacritics.
+// SortKey returns the key by which lists sort a name. It ignores case and diacritics.
+func SortKey(name string) string { return directory.StripDiacritics(directory.Fold(name)) }
+
+// UserSortKey returns the SortKey of the name that lists show for a user.
 func UserSortKey(user *directory.User) string {
-	return directory.StripDiacritics(directory.Fold(cmp.Or(user.DisplayName, user.UserName)))
+	return SortKey(cmp.Or(user.DisplayName, user.UserName))
 }
 
-// SortedUsersAfter iterates over the users from all sources in UserSortKey order, starting after the given name and number.
-// Pass "" and 0 to start at the beginning.
-func (o *Organization) SortedUsersAfter(name string, number directory.Number) iter.Seq[*directory.User] {
+// UserScan describes an iteration over the users in the order of UserSortKey, and then of their numbers.
+type UserScan struct {
+	Descending bool
+	// The scan continues after this name and number. It starts with the first user in its direction if the number is 0.
+	Name   string
+	Number directory.Number
+	// Include, unless it is nil, selects users before they are looked up, which is the slow part of a scan.
+	Include func(directory.Number) bool
+}
+
+// SortedUsers iterates over the users from all sources.
+func (o *Organization) SortedUsers(scan UserScan) iter.Seq[*directory.User] {
+	var rows iter.Seq[sortedName]
+	switch {
+	case !scan.Descending:
+		rows = tree.From(o.sorted, sortedName{scan.Name, scan.Number + 1})
+	case scan.Number == 0:
+		rows = o.sorted.Backwards()
+	default:
+		rows = o.sorted.BackwardsFrom(sortedName{scan.Name, scan.Number - 1})
+	}
 	return func(yield func(*directory.User) bool) {
-		for row := range tree.From(o.sorted, sortedName{name, number + 1}) {
+		for row := range rows {
+			if scan.Include != nil && !scan.Include(row.number) {
+				continue
+			}
 			if user, ok := o.UserByNumber(row.number); ok && !yield(user) {
 				return
 			}
 		}
+	}
+}
+
+// NewSearchFilter returns a test that is true for the number of every user that SearchUsers finds, and for few others.
+func (o *Organization) NewSearchFilter(query string) func(directory.Number) bool {
+	var bits []uint64
+	for number := range o.names.LinesWithWords(slices.Collect(directory.SearchWords(query)), 0) {
+		for len(bits) <= int(number/64) {
+			bits = append(bits, 0)
+		}
+		bits[number/64] |= 1 << (number % 64)
+	}
+	return func(number directory.Number) bool {
+		return int(number/64) < len(bits) && bits[number/64]&(1<<(number%64)) != 0
 	}
 }
 

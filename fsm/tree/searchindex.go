@@ -75,14 +75,9 @@ func (s *SearchIndex) Fill(lines iter.Seq2[directory.Number, []byte]) {
 // Candidates iterates over the numbers of the lines that may match the query, starting after line n. It yields every
 // line in a matching block, so the result includes all matches and some false positives.
 func (s *SearchIndex) Candidates(query string, n directory.Number) iter.Seq[directory.Number] {
-	return s.CandidatesForWords([]string{query}, n)
-}
-
-// CandidatesForWords is like Candidates, for lines that must contain all of the words.
-func (s *SearchIndex) CandidatesForWords(words []string, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
 		for block := range From(s.blocks, textBlock{number: (n + 1) / linesPerBlock}) {
-			if slices.ContainsFunc(words, func(word string) bool { return !contains(block.text, word) }) {
+			if !contains(block.text, query) {
 				continue
 			}
 			first := block.number * linesPerBlock
@@ -93,6 +88,28 @@ func (s *SearchIndex) CandidatesForWords(words []string, n directory.Number) ite
 			}
 		}
 	}
+}
+
+// LinesWithWords iterates over the numbers of the lines that contain all of the words, starting after line n.
+func (s *SearchIndex) LinesWithWords(words []string, n directory.Number) iter.Seq[directory.Number] {
+	return func(yield func(directory.Number) bool) {
+		for block := range From(s.blocks, textBlock{number: (n + 1) / linesPerBlock}) {
+			if !containsAll(block.text, words) {
+				continue
+			}
+			number := block.number * linesPerBlock
+			for line := range strings.SplitSeq(block.text, "\n") {
+				if number > n && containsAll(line, words) && !yield(number) {
+					return
+				}
+				number++
+			}
+		}
+	}
+}
+
+func containsAll(text string, words []string) bool {
+	return !slices.ContainsFunc(words, func(word string) bool { return !contains(text, word) })
 }
 
 // contains is like strings.Contains, but is optimized for searching names, where the first byte of substr tends to

@@ -25,5 +25,7 @@ type GroupQuery struct {
 	Prefix string `json:"prefix" is:"text=name" flag:"prefix" usage:"only groups whose name starts with this text" doc:"Only return groups whose name starts with this text, ignoring case."`
 	Search string `json:"search" is:"length=200 text=name" flag:"search" usage:"only groups whose name contains these words" doc:"Only return groups whose name contains each of these words, in any order and ignoring case and accents."`
 	Mapped *bool  `json:"mapped,omitempty" doc:"Only return groups that grant (true) or do not grant (false) a team or role."`
+	Names  bool   `json:"names" doc:"Whether to skip counting group members, which is slow for large groups. If true, the \"members\" field is always 0."`
+	Order  string `json:"order" is:"enum=name|-name" flag:"order" usage:"sort order: name, or -name for the reverse" doc:"The sort order. Use \"name\" to sort by name, ignoring case and accents, and \"-name\" for the reverse. The default order ignores only case."`
 	Paging
 }

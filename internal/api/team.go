@@ -44,6 +44,7 @@ type TeamQuery struct {
 	Source      string  `json:"source" is:"enum=hand|group" doc:"Only return teams that were created manually (hand) or from a group (group)."`
 	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"only the team with this reference ID (its ID in your own database)" doc:"Only return the team with this reference ID. An empty value matches nothing."`
 	Names       bool    `json:"names" doc:"Whether to skip counting team members, which is slow for large teams. If true, the \"members\" field is always 0."`
+	Order       string  `json:"order" is:"enum=name|-name" flag:"order" usage:"sort order: name, or -name for the reverse" doc:"The sort order. Use \"name\" to sort by name, ignoring case and accents, and \"-name\" for the reverse. The default order ignores only case."`
 	Paging
 }
 

@@ -211,7 +211,7 @@ type UserQuery struct {
 	Group       string  `json:"group" is:"length=128 text=word" doc:"Only return direct members of the group with this ID. Requires the teams:read permission."`
 	Pending     *bool   `json:"invitation_pending,omitempty" doc:"Only return users with (true) or without (false) a pending invitation."`
 	LastSignIn  bool    `json:"last_sign_in" doc:"Whether to return the time of each user's last sign-in. Requires permission to read the sign-in log."`
-	Order       string  `json:"order" is:"enum=name" flag:"order" usage:"sort order; \"name\" sorts by display name" doc:"The sort order. Use \"name\" to sort by display name. By default, users are returned in order of creation, which is faster."`
+	Order       string  `json:"order" is:"enum=name|-name" flag:"order" usage:"sort order: name, or -name for the reverse" doc:"The sort order. Use \"name\" to sort by display name, or by user name if there is none, and \"-name\" for the reverse. By default, users are returned in order of creation, which is faster."`
 
 	ExplainRoles bool `json:"explain_roles" doc:"Whether to return the access of each user who has a role other than member. Requires the teams:read permission."`
 	Paging
