@@ -27,20 +27,23 @@ func rowsToEvents(
 			}
 			o, _ := view.Organization(row.Organization)
 			for i := first; i < uint32(row.EventCount()); i++ { // the count is small enough for EventPosition.Ordinal
-				event := PositionedEvent{
-					Event: toAPIEvent(o, row, attributes), Position: row.PositionOf(int(i)), Kind: row.Kind,
-				}
-				event.ID = FormatCursor(event.Position)
-				if len(row.People) > 0 && o != nil {
-					id, reference, _ := o.IDsByNumber(row.People[i])
-					event.User = &api.EventUser{ID: string(id), ReferenceID: reference}
-				}
-				if !yield(event) {
+				if !yield(toPositionedEvent(o, row, int(i), attributes)) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// toPositionedEvent returns a row's i-th event. The organization is nil if it no longer exists.
+func toPositionedEvent(o *state.Organization, row *directory.EventRow, i int, attributes []string) PositionedEvent {
+	event := PositionedEvent{Event: toAPIEvent(o, row, attributes), Position: row.PositionOf(i), Kind: row.Kind}
+	event.ID = FormatCursor(event.Position)
+	if len(row.People) > 0 && o != nil {
+		id, reference, _ := o.IDsByNumber(row.People[i])
+		event.User = &api.EventUser{ID: string(id), ReferenceID: reference}
+	}
+	return event
 }
 
 // toAPIEvent returns an event that contains only the fields shared by all events in the row.

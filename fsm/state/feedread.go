@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"math"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/packed"
@@ -76,6 +77,21 @@ func (f Feed) rowsAfter(after directory.EventPosition) iter.Seq[*directory.Event
 			}
 		}
 	}
+}
+
+// NewestBefore iterates, newest first, over the rows of some kinds whose first event is before the given position. The first row may
+// also contain later events.
+func (f Feed) NewestBefore(before directory.EventPosition, include func(directory.EventKind) bool) iter.Seq[*directory.EventRow] {
+	// Most rows may be of other kinds, so they are skipped before they are expanded.
+	included := tree.Filter(f.rows.BackwardsFrom(eventAt(before)), func(e *event) bool { return include(e.common.Kind) })
+	rows := tree.MapWhile(included, func(e *event) (*directory.EventRow, bool) { return e.row(), true })
+	if _, ok := f.sessionLog.Last(); ok && include(directory.SessionEnded) {
+		endOfCommand := packed.Successor(packed.Position{Seq: before.Seq, Ordinal: math.MaxUint32})
+		rows = tree.Merge(f.sessionEvents(LogQuery{Before: endOfCommand}, true), rows, func(a, b *directory.EventRow) bool {
+			return b.Before(a.EventPosition)
+		})
+	}
+	return tree.Filter(rows, func(row *directory.EventRow) bool { return row.Before(before) })
 }
 
 // Has reports whether the feed still contains any event from the command that produced the given position.

@@ -82,8 +82,8 @@ func (o *Organization) sessionEvents(q LogQuery, isNewestFirst bool) iter.Seq[*d
 	})
 }
 
-// sessionEvents is like the method of Organization, for the region's feed. The query may set only From. A placeholder stands for
-// the events of a deleted organization.
+// sessionEvents is like the method of Organization, for the region's feed. The query may set only From, and Before at the start
+// of a command. A placeholder stands for the events of a deleted organization.
 func (t *tables) sessionEvents(q LogQuery, isNewestFirst bool) iter.Seq[*directory.EventRow] {
 	return func(yield func(*directory.EventRow) bool) {
 		from := q.From // advances, so that a reader gets no event twice if two hashes collide
