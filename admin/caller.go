@@ -50,7 +50,11 @@ func (s *Service) ListAdministeredTeams(
 	ctx context.Context, user *directory.User, session *directory.Session,
 ) ([]directory.TeamAccess, error) {
 	access, err := s.DeriveSessionAccess(ctx, user, session)
-	return slices.DeleteFunc(access.Teams, func(t directory.TeamAccess) bool { return t.Role != directory.RoleAdministrator }), err
+	return administeredTeams(access), err
+}
+
+func administeredTeams(access directory.Access) []directory.TeamAccess {
+	return slices.DeleteFunc(access.Teams, func(t directory.TeamAccess) bool { return t.Role != directory.RoleAdministrator })
 }
 
 // findSessionOrganization looks up the organization of a session in this node's local view.

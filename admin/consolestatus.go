@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 
+	"domicile/admin/events"
 	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -25,29 +26,32 @@ func (s *Service) FindPlan(ctx context.Context, call api.Call) (directory.Plan, 
 	return view.Settings().EffectivePlan(o.Record().Plan), nil
 }
 
-// FindOrganizationsStoppedByPlan counts the organizations that have an enabled connection, but whose plan does not include single
-// sign-on. It also returns up to limit of their names. The caller must be allowed to list failing organizations.
-func (s *Service) FindOrganizationsStoppedByPlan(ctx context.Context, call api.Call, limit int) (names []string, count int, err error) {
-	if _, err := s.Authorize(api.Do.ListFailingOrganizations.Spec, call); err != nil {
-		return nil, 0, err
+// FindCallerTeams returns the teams that the calling user administers. A caller who is not a user has none.
+func (s *Service) FindCallerTeams(ctx context.Context, call api.Call) ([]directory.TeamAccess, error) {
+	if _, err := s.Authorize(api.Do.GetTeam.Spec, call); err != nil {
+		return nil, err
 	}
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	o, err := s.Organization(ctx, call)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	settings := view.Settings()
-	// Organizations beyond the limit are counted but not selected, because visiting thousands of them would be slow.
-	countAndSelect := func(s state.Summary) bool {
-		if !s.SignInEnabled || settings.EffectivePlan(s.Plan).SignIn {
-			return false
-		}
-		count++
-		return count <= limit
+	user, ok := o.User(directory.ResourceID(call.User))
+	if !ok {
+		return nil, nil
 	}
-	for o := range view.SelectOrganizations("", countAndSelect) {
-		names = append(names, o.Record().Name)
+	return administeredTeams(o.DeriveAccess(user, directory.Time(s.deps.Now().UnixMicro()))), nil
+}
+
+// ListNewestEvents returns a page of the events of an organization or of the region. The caller must be allowed to read that feed.
+func (s *Service) ListNewestEvents(ctx context.Context, call api.Call, in events.NewestQuery) ([]api.Event, api.NextPage, error) {
+	operation := api.Do.ListEvents
+	if call.Organization == "" {
+		operation = api.Do.Region.ListEvents
 	}
-	return names, count, nil
+	if _, err := s.Authorize(operation.Spec, call); err != nil {
+		return nil, api.NextPage{}, err
+	}
+	return s.Events.ListNewest(ctx, call, in)
 }
 
 // IsImportedUser reports whether an import created the user call.ID. The caller must be allowed to read users.

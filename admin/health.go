@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -60,38 +59,12 @@ func (s *Service) getHealth(ctx context.Context, call api.Call, _ api.None) (api
 	}, nil
 }
 
-// listFailingOrganizations returns a page of the organizations with failures. It reads only the logs of organizations
-// with recent failures.
-func (s *Service) listFailingOrganizations(ctx context.Context, _ api.Call, in api.Paging) (api.FailingOrganizations, error) {
-	size, after, err := paging.Parse(in)
-	if err != nil {
-		return api.FailingOrganizations{}, err
-	}
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return api.FailingOrganizations{}, err
-	}
-	since, now := s.healthPeriod()
-	rest := view.SelectOrganizations(directory.OrganizationID(after), func(s state.Summary) bool {
-		return (s.LastFailure >= since || s.SyncContact.IsRejected() || s.SyncContact.HasStopped(now)) && string(s.ID) != after
-	})
-	all := collections.MapSeq(rest, func(o *state.Organization) api.FailingOrganization {
-		return api.FailingOrganization{
-			ID: string(o.Record().ID), Slug: o.Record().Slug, Name: o.Record().Name,
-			SignInFailing: len(findFailingConnections(o, since)) > 0, SyncFailing: isSyncFailing(o, since),
-			CredentialRejected: len(findRejectedCredentials(o, now)) > 0, SyncStopped: findSyncStop(view, o, now) != nil,
-		}
-	})
-	failing := collections.Filter(all, func(o api.FailingOrganization) bool {
-		return o.SignInFailing || o.SyncFailing || o.CredentialRejected || o.SyncStopped
-	})
-	page, next := paging.TakePage(failing, size, func(o api.FailingOrganization) string { return o.ID })
-	return api.FailingOrganizations{Organizations: page, NextPage: next}, nil
-}
-
 // findFailingConnections returns the enabled connections with refusals that concern every user. Refusals from before the
 // connection's last change or last successful sign-in are resolved.
 func findFailingConnections(o *state.Organization, since directory.Time) (failing []api.FailingConnection) {
+	if o.LastRefusalTime() < since {
+		return nil
+	}
 	var refusals []*directory.SignIn
 	examined := 0
 	for row := range o.Refusals() {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"domicile/admin/connection"
 	"domicile/admin/input"
 	"domicile/admin/ledger"
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -161,52 +159,6 @@ func (s *Service) getOrganization(ctx context.Context, call api.Call, _ api.None
 	out.SCIMPath = o.SCIMPath()
 	return out, nil
 }
-
-// listOrganizations returns a page of the organizations that the caller can access, sorted by ID. An organization that
-// is created or deleted between two page requests may be skipped, but none is listed twice.
-func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.OrganizationQuery) (api.Organizations, error) {
-	size, after, err := paging.Parse(in.Paging)
-	if err != nil {
-		return api.Organizations{}, err
-	}
-	if after != "" && !organizationIDPattern.MatchString(after) {
-		return api.Organizations{}, paging.InvalidTokenError()
-	}
-	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return api.Organizations{}, err
-	}
-	if in.Slug != "" || in.ReferenceID != nil {
-		o, ok := view.OrganizationBySlug(in.Slug)
-		if in.ReferenceID != nil {
-			o, ok = view.OrganizationByReferenceID(*in.ReferenceID)
-		}
-		if ok && call.CanAccess(string(o.Record().ID)) && (in.Slug == "" || in.Slug == o.Record().Slug) {
-			return api.Organizations{Organizations: []api.Organization{s.toAPIOrganization(o.Record())}}, nil
-		}
-		return api.Organizations{}, nil
-	}
-	search := directory.Fold(strings.TrimSpace(in.Search))
-	words := slices.Collect(directory.SearchWords(search))
-	candidates := view.SelectOrganizations(directory.OrganizationID(after), func(s state.Summary) bool {
-		isMissing := func(word string) bool { return !strings.Contains(s.SearchText, word) }
-		return !slices.ContainsFunc(words, isMissing) && string(s.ID) != after && call.CanAccess(string(s.ID))
-	})
-	rest := collections.Filter(collections.MapSeq(candidates, (*state.Organization).Record),
-		func(o *directory.Organization) bool { return organizationMatches(o, search) })
-	page, next := paging.TakePage(rest, size, func(o *directory.Organization) string { return string(o.ID) })
-	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.toAPIOrganization)}, nil
-}
-
-// organizationMatches reports whether an organization matches the query, which must be case-folded. Either each word of
-// the query occurs in the name, the slug or a domain, or the query equals the reference ID.
-func organizationMatches(o *directory.Organization, query string) bool {
-	return query == "" || directory.Fold(o.ReferenceID) == query ||
-		directory.ContainsWords(query, append([]string{directory.Fold(o.Name), o.Slug}, o.Domains...)...)
-}
-
-// organizationIDPattern matches the IDs that seal.NewID generates.
-var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
 // updateOrganization applies a patch to an organization. Owners can change only some of the fields.
 //

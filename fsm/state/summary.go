@@ -16,6 +16,9 @@ type Summary struct {
 	// SearchText contains all spellings of the case-folded name, slug and domains, and the case-folded reference ID.
 	// It depends on the node's Unicode tables, so no command may use it.
 	SearchText         string
+	SortName           string         // the SortKey of the name, which also depends on the Unicode tables
+	Users              int            // number of active and deactivated users
+	LastSync           directory.Time // see Organization.LastSyncRequestTime
 	LastFailure        directory.Time // time of the last refused sign-in or failed sync request; 0 if there was none
 	UnreportedFailures bool           // some failed sync requests have not been reported to the owners
 	SyncRequested      bool           // a request for directory sync awaits review
@@ -24,7 +27,7 @@ type Summary struct {
 	Plan               string // name of the organization's plan; empty for the default plan
 
 	requestStates uint32                  // one bit for each state that a connection request is in
-	record        *directory.Organization // the record from which SearchText was built
+	record        *directory.Organization // the record from which SearchText and SortName were built
 }
 
 // HasConnectionRequests reports whether the organization has any connection request.
@@ -36,6 +39,9 @@ func (s Summary) HasConnectionRequestIn(state directory.ConnectionRequestState) 
 }
 
 func lessSummary(a, b Summary) bool { return a.ID < b.ID }
+
+// Summaries iterates over the summaries of all organizations in ID order.
+func (v *View) Summaries() iter.Seq[Summary] { return v.summaries.All() }
 
 // SelectOrganizations iterates in ID order over the organizations whose summary matches, starting at the given ID.
 func (v *View) SelectOrganizations(from directory.OrganizationID, match func(Summary) bool) iter.Seq[*Organization] {
@@ -61,11 +67,13 @@ func (s *State) updateSummaries() {
 	}
 }
 
-// summarize returns the organization's summary. It reuses the search text of an earlier summary if possible.
+// summarize returns the organization's summary. It reuses the texts of an earlier summary if possible.
 func (o *Organization) summarize(old Summary) Summary {
 	counts := o.SyncCounts()
 	next := Summary{
-		ID: o.record.ID, SearchText: old.SearchText, record: o.record,
+		ID: o.record.ID, SearchText: old.SearchText, SortName: old.SortName, record: o.record,
+		Users:              o.users.Len(),
+		LastSync:           o.LastSyncRequestTime(),
 		LastFailure:        max(counts.LastFailure, o.LastRefusalTime()),
 		UnreportedFailures: counts.Failures > counts.Notified,
 		SyncRequested:      o.record.SCIM == directory.SCIMRequested,
@@ -73,7 +81,7 @@ func (o *Organization) summarize(old Summary) Summary {
 		Plan:               o.record.Plan,
 	}
 	if o.record != old.record {
-		next.SearchText = searchTextOf(o.record)
+		next.SearchText, next.SortName = searchTextOf(o.record), SortKey(o.record.Name)
 	}
 	requests := ConnectionRequests.readOnlySet(&o.sets).rows
 	for i := range requests.Len() { // An iterator would allocate memory for every write.

@@ -25,6 +25,21 @@ func (o *Organization) SyncContact() directory.SyncContact {
 	return directory.SyncContact{}
 }
 
+// LastSyncRequestTime returns the time of the last SCIM request with a valid token, or 0 if none is known. A request from before
+// level 18 is known only for as long as its token exists.
+func (o *Organization) LastSyncRequestTime() directory.Time {
+	last := o.SyncContact().LastRequest
+	if last != 0 {
+		return last
+	}
+	tokens := Tokens.readOnlySet(&o.sets).rows
+	for i := range tokens.Len() { // An iterator would allocate memory for every write.
+		token, _ := tokens.GetAt(i)
+		last = max(last, token.LastUsed)
+	}
+	return last
+}
+
 // PutSyncContact replaces the summary of the identity provider's requests. It does nothing below level 18.
 func (s *State) PutSyncContact(o *Organization, contact directory.SyncContact) {
 	if s.level >= wire.Level18 && contact != o.SyncContact() {

@@ -120,7 +120,7 @@ func showRegion(req *Request) (any, error) {
 		return nil, err
 	}
 	data.PendingReviews, data.MoreReviews = len(waiting.Reviews), waiting.NextPageToken != ""
-	failing, err := runOp(req, api.Do.ListFailingOrganizations, api.Paging{PageSize: 200})
+	failing, err := runOp(req, api.Do.ListFailingOrganizations, api.FailingOrganizationQuery{Paging: api.Paging{PageSize: 200}})
 	if err != nil {
 		return nil, err
 	}

@@ -80,6 +80,16 @@ type Organization struct {
 	LoginURL string    `json:"login_url" label:"login" is:"format=uri"`
 	Created  time.Time `json:"created_at"`
 	Modified time.Time `json:"updated_at"`
+
+	Status *OrganizationStatus `json:"status,omitempty" doc:"Set only in a list that was requested with the status parameter."`
+}
+
+// OrganizationStatus holds the size and the health of an organization.
+type OrganizationStatus struct {
+	Users     int        `json:"users" doc:"The number of active and deactivated users."`
+	Providers []string   `json:"providers" doc:"The names of the identity providers of the enabled connections."`
+	LastSync  *time.Time `json:"last_sync_at" doc:"The time of the last SCIM request with a valid token. Null if none is known."`
+	Failures
 }
 
 // Organizations is a page of organizations.
@@ -93,5 +103,9 @@ type OrganizationQuery struct {
 	Slug        string  `json:"slug" is:"length=63 text=slug" doc:"Only return the organization with this slug."`
 	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the organization's ID in your own database" doc:"Only return the organization with this reference ID. An empty value matches nothing."`
 	Search      string  `json:"search" is:"length=200 text=name" doc:"Only return organizations whose name, slug or domains contain each of these words (in any order, ignoring case), or whose reference ID matches it exactly."`
+	Order       string  `json:"order" is:"enum=name|-name|users|-users|last_sync|-last_sync" flag:"order" usage:"sort order: name, users or last_sync; a leading - reverses it" doc:"The sort order: by name, by number of users, or by the time of the last SCIM request. A leading \"-\" reverses it. By default, organizations are sorted by ID. Sorting by users or last_sync requires the same permissions as the status parameter."`
+
+	NeedsAttention bool `json:"needs_attention" flag:"needs-attention" usage:"only organizations whose single sign-on or directory sync is failing" doc:"Only return the failing organizations. Requires the same permissions as the status parameter."`
+	Status         bool `json:"status" doc:"Whether to return the status of each organization. Requires the people:read, sign-in:read and logs:read permissions."`
 	Paging
 }

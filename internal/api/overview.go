@@ -4,10 +4,10 @@ import "time"
 
 // OverviewOperations are the operations that summarize an organization's size, activity and problems.
 type OverviewOperations struct {
-	GetCounts                Operation[None, Counts]                 `call:"GET /organizations/:id/counts" may:"administrator people:read" doc:"Count an organization's users, groups and teams"`
-	GetActivity              Operation[None, Activity]               `call:"GET /organizations/:id/activity" may:"owner logs:read" doc:"Get an organization's daily numbers of sign-ins and SCIM requests" more:"Covers the last 30 days in UTC, including today. The numbers are kept apart from the logs, so they include entries that the logs have dropped."`
-	GetHealth                Operation[None, Health]                 `call:"GET /organizations/:id/health" may:"owner logs:read" doc:"Get an organization's unresolved sign-in and SCIM failures" more:"Considers the failed requests of the last 24 hours, and a directory sync that has stopped."`
-	ListFailingOrganizations Operation[Paging, FailingOrganizations] `call:"GET /failing-organizations" may:"operator logs:read" doc:"List the organizations whose single sign-on or directory sync is failing"`
+	GetCounts                Operation[None, Counts]                                   `call:"GET /organizations/:id/counts" may:"administrator people:read" doc:"Count an organization's users, groups and teams"`
+	GetActivity              Operation[None, Activity]                                 `call:"GET /organizations/:id/activity" may:"owner logs:read" doc:"Get an organization's daily numbers of sign-ins and SCIM requests" more:"Covers the last 30 days in UTC, including today. The numbers are kept apart from the logs, so they include entries that the logs have dropped."`
+	GetHealth                Operation[None, Health]                                   `call:"GET /organizations/:id/health" may:"owner logs:read" doc:"Get an organization's unresolved sign-in and SCIM failures" more:"Considers the failed requests of the last 24 hours, and a directory sync that has stopped."`
+	ListFailingOrganizations Operation[FailingOrganizationQuery, FailingOrganizations] `call:"GET /failing-organizations" may:"operator logs:read" doc:"List the organizations whose single sign-on or directory sync is failing"`
 }
 
 // Counts is the size of an organization.
@@ -76,12 +76,27 @@ type FailingOrganizations struct {
 
 // FailingOrganization is an organization whose single sign-on or directory sync is failing.
 type FailingOrganization struct {
-	ID            string `json:"id"`
-	Slug          string `json:"slug"`
-	Name          string `json:"name"`
-	SignInFailing bool   `json:"sign_in_failing"`
-	SyncFailing   bool   `json:"sync_failing"`
+	ID   string `json:"id"`
+	Slug string `json:"slug"`
+	Name string `json:"name"`
+	Failures
+}
+
+// Failures holds the reasons why an organization needs the operator's attention.
+type Failures struct {
+	SignInFailing bool `json:"sign_in_failing"`
+	SyncFailing   bool `json:"sync_failing"`
 
 	CredentialRejected bool `json:"credential_rejected" doc:"Whether the organization's health lists a rejected credential."`
 	SyncStopped        bool `json:"sync_stopped" doc:"Whether the organization's health has a time in sync_stopped_since."`
+	StoppedByPlan      bool `json:"stopped_by_plan" doc:"Whether a connection is enabled, but the organization's plan does not include single sign-on."`
+}
+
+// NeedsAttention reports whether there is any failure.
+func (f Failures) NeedsAttention() bool { return f != Failures{} }
+
+// FailingOrganizationQuery selects a page of the organizations with failures.
+type FailingOrganizationQuery struct {
+	Order string `json:"order" is:"enum=urgency" doc:"The sort order. With \"urgency\", rejected credentials come first, then failing sign-ins and SCIM requests, then stopped syncs, and then organizations that their plan stops. By default, organizations are sorted by ID."`
+	Paging
 }
