@@ -15,11 +15,13 @@ var groupPages = []Page{
 type groupList struct {
 	api.Groups
 	Search, Mapped string
+	Sort           listSort
 	Next           string
 	MappingsOnHold bool // group mappings are on hold, so groups grant no access yet
 }
 
 func showGroups(req *Request) (any, error) {
+	req = req.withDefaultOrder(orderByName)
 	found, err := runOpWithForm(req, api.Do.ListGroups, req.Query)
 	if err != nil {
 		return nil, err
@@ -29,6 +31,7 @@ func showGroups(req *Request) (any, error) {
 		Groups:         found,
 		Search:         req.Query.Get("search"),
 		Mapped:         req.Query.Get("mapped"),
+		Sort:           req.listSort(),
 		Next:           req.nextPageURL("/groups", found.NextPage),
 		MappingsOnHold: mappings.OnHold,
 	}, err

@@ -54,6 +54,7 @@ func HomeURL(all []Page, caller api.Caller, slug string) string {
 
 // Navigation returns the menu, and the current page's tabs or breadcrumbs. It has only pages that the caller may open.
 func (req *Request) Navigation(all []Page, current *Page) (nav ui.Navigation) {
+	nav.SearchURL = req.URL(searchPath)
 	tab := current
 	if current.Section == nil {
 		tab = &all[slices.IndexFunc(all, func(page Page) bool { return page.Path == current.Parent })]

@@ -1,9 +1,7 @@
 package pages
 
-import "slices"
-
 // OrganizationPages lists the pages of an organization, in the order of their tabs.
-var OrganizationPages = slices.Concat(
+var OrganizationPages = withSearchPage(
 	overviewPages,
 	setupPages,
 	peoplePages,

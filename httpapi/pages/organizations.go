@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"maps"
 	"net/url"
 
 	"domicile/internal/api"
@@ -19,15 +20,20 @@ var organizationListPages = []Page{
 // organizationList is the data for the list of organizations.
 type organizationList struct {
 	api.Organizations
-	Search string
-	Next   string
-	Plans  []api.Plan // the plans that the caller can assign
+	Search, NeedsAttention string
+	Sort                   listSort
+	Next                   string
+	Plans                  []api.Plan // the plans that the caller can assign
 }
 
 func showOrganizations(req *Request) (any, error) {
-	page, err := runOpWithForm(req, api.Do.ListOrganizations, req.Query)
+	req = req.withDefaultOrder(orderByName)
+	query := maps.Clone(req.Query)
+	query.Set("status", "true")
+	page, err := runOpWithForm(req, api.Do.ListOrganizations, query)
 	list := organizationList{
-		Organizations: page, Search: req.Query.Get("search"), Next: req.nextPageURL("/organizations", page.NextPage),
+		Organizations: page, Search: req.Query.Get("search"), NeedsAttention: req.Query.Get("needs_attention"), Sort: req.listSort(),
+		Next: req.nextPageURL("/organizations", page.NextPage),
 	}
 	if err != nil || !api.Do.GetSettings.Allows(req.Caller) {
 		return list, err

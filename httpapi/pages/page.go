@@ -111,13 +111,17 @@ func RootURL(slug string) string {
 	return "/console/" + url.PathEscape(slug)
 }
 
-// APIEndpoint returns the method and URL of the API request that returns the same data as the page.
+// APIEndpoint returns the method and URL of the API request that returns the same data as the page, or "" if no
+// single request does.
 func (req *Request) APIEndpoint(page *Page, regionURL string) string {
 	op := page.Requires
 	if page.APICall != nil {
 		op = page.APICall
 	}
-	method, path, _ := strings.Cut(op.Endpoint(req.Organization.ID, req.ID), " ")
+	method, path, ok := strings.Cut(op.Endpoint(req.Organization.ID, req.ID), " ")
+	if !ok {
+		return ""
+	}
 	return method + " " + regionURL + path
 }
 

@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"net/url"
@@ -40,6 +41,7 @@ type peopleList struct {
 	Teams       selectOptionList
 	UnknownTeam bool // whether the search filter refers to a team that does not exist
 	Count       int  // total across all pages; negative if there are too many to count
+	Sort        listSort
 	Next        string
 	Selectable  string // IDs of the users that "Select all" selects, separated by spaces
 	May         userPermissions
@@ -75,7 +77,7 @@ func (req *Request) listUsers(group string) (api.Users, error) {
 	query := url.Values{"page_size": {usersPerPage}}
 	maps.Copy(query, req.Query)
 	maps.Copy(query, statusFilters[req.Query.Get("status")])
-	query.Set("order", "name")
+	query.Set("order", cmp.Or(req.Query.Get("order"), orderByName))
 	query.Set("group", group)
 	query.Set("last_sign_in", strconv.FormatBool(api.Do.ListSignIns.Allows(req.Caller)))
 	return runOpWithForm(req, api.Do.ListUsers, query)
@@ -131,7 +133,8 @@ func (req *Request) listTeamChoices() (selectOptionList, error) {
 }
 
 func showPeople(req *Request) (any, error) {
-	data := peopleList{Query: req.Query, May: newUserPermissions(req.Caller)}
+	req = req.withDefaultOrder(orderByName)
+	data := peopleList{Query: req.Query, Sort: req.listSort(), May: newUserPermissions(req.Caller)}
 	roles, err := req.listAssignableRoles()
 	if err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 )
 
 // RegionPages lists the operator's pages for the whole region, in the order of their tabs.
-var RegionPages = slices.Concat(
+var RegionPages = withSearchPage(
 	regionPages,
 	backupPages,
 	organizationListPages,
@@ -120,7 +120,8 @@ func showRegion(req *Request) (any, error) {
 		return nil, err
 	}
 	data.PendingReviews, data.MoreReviews = len(waiting.Reviews), waiting.NextPageToken != ""
-	failing, err := runOp(req, api.Do.ListFailingOrganizations, api.FailingOrganizationQuery{Paging: api.Paging{PageSize: 200}})
+	failing, err := runOp(req, api.Do.ListFailingOrganizations,
+		api.FailingOrganizationQuery{Order: orderByUrgency, Paging: api.Paging{PageSize: 200}})
 	if err != nil {
 		return nil, err
 	}
@@ -162,6 +163,7 @@ type failingList struct {
 }
 
 func showFailingOrganizations(req *Request) (any, error) {
+	req = req.withDefaultOrder(orderByUrgency)
 	page, err := runOpWithForm(req, api.Do.ListFailingOrganizations, req.Query)
 	return failingList{page, req.nextPageURL("/failing", page.NextPage)}, err
 }

@@ -11,7 +11,7 @@ import (
 // thousands.
 const maxFailingShown = 10
 
-// findRegionProblems returns what needs the operator's attention.
+// findRegionProblems returns what needs the operator's attention. The failing organizations must be sorted by urgency.
 func findRegionProblems(req *Request, data *regionData, failing api.FailingOrganizations) ([]attentionItem, error) {
 	l := &attentionList{req: req}
 	l.checkNodes(data)
@@ -21,7 +21,11 @@ func findRegionProblems(req *Request, data *regionData, failing api.FailingOrgan
 	if err := l.checkPlansAllowSignIn(); err != nil {
 		return nil, err
 	}
-	for _, o := range failing.Organizations[:min(len(failing.Organizations), maxFailingShown)] {
+	// The item about plans already covers the organizations that have no other failure.
+	named := slices.DeleteFunc(slices.Clone(failing.Organizations), func(o api.FailingOrganization) bool {
+		return o.Failures == api.Failures{StoppedByPlan: true}
+	})
+	for _, o := range named[:min(len(named), maxFailingShown)] {
 		if o.SignInFailing {
 			l.add(warning, "Sign-ins of %s are failing.", o.Name).link("View the log", RootURL(o.Slug)+"/sign-ins?outcome=refused")
 		}
@@ -37,7 +41,7 @@ func findRegionProblems(req *Request, data *regionData, failing api.FailingOrgan
 				link("View the log", RootURL(o.Slug)+"/sync-log?outcome=failed")
 		}
 	}
-	if len(failing.Organizations) > maxFailingShown {
+	if len(named) > maxFailingShown {
 		l.add(warning, "More organizations have failures.").link("View all", req.URL("/failing"))
 	}
 	if data.PendingReviews > 0 {

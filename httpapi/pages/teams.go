@@ -34,16 +34,18 @@ var teamPages = []Page{
 type teamList struct {
 	api.Teams
 	Search, Source string
+	Sort           listSort
 	Next           string
 	Selectable     string // IDs of the teams that "Select all" selects, separated by spaces; empty if none can be deleted
 }
 
 func showTeams(req *Request) (any, error) {
+	req = req.withDefaultOrder(orderByName)
 	found, err := runOpWithForm(req, api.Do.ListTeams, req.Query)
 	mayDelete := api.Do.DeleteTeam.Allows(req.Caller)
 	isDeletable := func(t api.Team) (string, bool) { return t.ID, mayDelete && t.Source == "hand" }
 	return teamList{
-		Teams: found, Search: req.Query.Get("search"), Source: req.Query.Get("source"),
+		Teams: found, Search: req.Query.Get("search"), Source: req.Query.Get("source"), Sort: req.listSort(),
 		Next:       req.nextPageURL("/teams", found.NextPage),
 		Selectable: joinSelectableIDs(found.Teams, isDeletable),
 	}, err

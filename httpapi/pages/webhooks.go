@@ -1,10 +1,6 @@
 package pages
 
-import (
-	"slices"
-
-	"domicile/internal/api"
-)
+import "domicile/internal/api"
 
 var (
 	webhookPages       = newWebhookPages(api.Do.EventOperations, api.Do.WebhookOperations)
@@ -20,7 +16,7 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 			Section:  sectionLogs,
 			File:     "events",
 			Requires: feed.ListEvents,
-			Show:     newEventListLoader(feed.ListEvents),
+			Show:     showEvents,
 		},
 		{
 			Path: "/webhooks", Title: "Webhooks", Section: sectionSettings, File: "webhooks", Requires: do.ListWebhooks,
@@ -44,50 +40,6 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 			}, CallsExternalHost: true,
 		},
 	}
-}
-
-// maxEventsShown is the number of recent events that the page shows.
-const maxEventsShown = 100
-
-// eventRow is an event, prepared for display. OrganizationName is set only on the region's event page.
-type eventRow struct {
-	api.Event
-	Sentence         sentence
-	OrganizationName string
-}
-
-func newEventListLoader(list api.Operation[api.EventQuery, api.Events]) func(*Request) (any, error) {
-	return func(req *Request) (any, error) {
-		page, err := runOp(req, list, api.EventQuery{Last: maxEventsShown, Size: maxEventsShown})
-		slices.Reverse(page.Events)
-		// Cache one organization-scoped request per organization ID.
-		visits := map[string]*Request{req.Organization.ID: req}
-		actors := make(map[string]actorView)
-		rows := make([]eventRow, len(page.Events))
-		for i, event := range page.Events {
-			scoped := visits[event.Organization]
-			if scoped == nil {
-				scoped = req.withOrganizationScope(event.Organization)
-				visits[event.Organization] = scoped
-			}
-			rows[i].Event = event
-			if scoped != req {
-				rows[i].OrganizationName = scoped.Organization.Name
-			}
-			rows[i].Sentence = scoped.describeEvent(&event, actors)
-		}
-		return rows, err
-	}
-}
-
-// withOrganizationScope returns a copy of req that is scoped to the given organization. It is used by region-level pages.
-func (req *Request) withOrganizationScope(organization string) *Request {
-	scoped := *req
-	scoped.Organization = Organization{ID: organization}
-	if o, err := runOp(&scoped, api.Do.GetOrganization, api.None{}); err == nil {
-		scoped.Organization.Slug, scoped.Organization.Name = o.Slug, o.Name
-	}
-	return &scoped
 }
 
 // webhookList is the template data for the list of webhooks, and webhookData is the template data for a single

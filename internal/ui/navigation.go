@@ -10,6 +10,7 @@ type Navigation struct {
 	Menu        []Link
 	Tabs        []Link
 	Breadcrumbs []Link // the pages above a detail page
+	SearchURL   string
 }
 
 // Link is a link in the navigation.
