@@ -29,6 +29,15 @@ const (
 	fewOrganizations = 20
 )
 
+// organizationListRequests concern every organization, so they have a goal for their latency instead of the crowd's goal.
+var organizationListRequests = []modelRequest{
+	{name: "organizations by users", clients: 1, maxMedian: 50, start: newPageWorkload(fixedPage("/region/organizations?order=-users"))},
+	{
+		name: "organizations that need attention", clients: 1, maxMedian: 50,
+		start: newPageWorkload(fixedPage("/region/organizations?needs_attention=true")),
+	},
+}
+
 var crowds = []crowd{
 	{
 		[2]string{"20,000 organizations", "20 organizations"},
@@ -37,7 +46,7 @@ var crowds = []crowd{
 			{Organizations: fewOrganizations, Users: fewOrganizations, Age: crowdAge},
 		},
 		slices.Concat([]modelRequest{{name: "sign-in", clients: 4, start: newModelSignInWorkload(fewOrganizations)}, unknownNameRequest},
-			feedRequests),
+			feedRequests, organizationListRequests),
 		goal{max: 2},
 	},
 	{
@@ -104,6 +113,11 @@ func (c crowd) measure(ctx context.Context, w io.Writer, s settings, host *model
 		return err
 	}
 	fmt.Fprintf(w, "CPU time with %s relative to %s, medians over the rounds\n", c.labels[0], c.labels[1])
-	all.printCostRatios(w, func(string) goal { return c.goal })
+	all.printCostRatios(w, func(row string) goal {
+		if slices.Contains(requestRowNames(crowdPrefix, organizationListRequests), row) {
+			return goal{}
+		}
+		return c.goal
+	})
 	return nil
 }

@@ -18,9 +18,10 @@ import (
 
 // modelRequest is one kind of request to a region that was restored from a model.
 type modelRequest struct {
-	name    string
-	clients int
-	start   workload
+	name      string
+	clients   int
+	start     workload
+	maxMedian float64 // goal for the median latency in milliseconds, or 0 for no goal
 	// If pause is set, each client waits that long after each request, and each round takes pacedDuration.
 	pause time.Duration
 }
@@ -57,12 +58,14 @@ func measureRequests(ctx context.Context, w io.Writer, s settings, all benchmark
 		}
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\t\n")
+	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\twanted p50\t\n")
 	for _, r := range requests {
 		for _, p := range all {
 			got := p.results[resultKey{r.name, r.clients}]
-			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t\n", p.label, r.name, r.clients, medianOfSamples(got, sampleRate),
-				medianOfSamples(got, sampleP50)/1e6, medianOfSamples(got, sampleP99)/1e6, medianOfSamples(got, sampleCPU)/1e3)
+			medianMillis := medianOfSamples(got, sampleP50) / 1e6
+			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%s\t\n", p.label, r.name, r.clients, medianOfSamples(got, sampleRate),
+				medianMillis, medianOfSamples(got, sampleP99)/1e6, medianOfSamples(got, sampleCPU)/1e3,
+				goal{max: r.maxMedian}.evaluate(medianMillis))
 		}
 	}
 	return t.Flush()
