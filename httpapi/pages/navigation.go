@@ -54,6 +54,7 @@ func HomeURL(all []Page, caller api.Caller, slug string) string {
 
 // Navigation returns the menu, and the breadcrumbs of a detail page. It has only pages that the caller may open.
 func (req *Request) Navigation(all []Page, current *Page) (nav ui.Navigation) {
+	nav.SearchURL = req.URL(searchPath)
 	listed, mark := current, "page"
 	if current.Section == nil {
 		listed, mark = &all[slices.IndexFunc(all, func(page Page) bool { return page.Path == current.Parent })], "true"

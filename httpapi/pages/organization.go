@@ -1,9 +1,7 @@
 package pages
 
-import "slices"
-
 // OrganizationPages lists the pages of an organization, in menu order.
-var OrganizationPages = slices.Concat(
+var OrganizationPages = withSearchPage(
 	overviewPages,
 	setupPages,
 	peoplePages,

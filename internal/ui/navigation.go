@@ -9,6 +9,7 @@ import (
 type Navigation struct {
 	Menu        []Link // the sections; the current one is followed by its pages
 	Breadcrumbs []Link // the pages above a detail page
+	SearchURL   string
 }
 
 // Link is a link in the navigation.
