@@ -50,6 +50,8 @@ func routeClassForOperation(r *openapi.Route) *routeClass {
 		return classEvents
 	case r.ID == api.Do.CreateArchive.ID:
 		return classArchive
+	case r.ID == api.Do.PutAccess.ID || r.ID == api.Do.PreviewAccess.ID:
+		return classMappings
 	case r.Out == reflect.TypeFor[api.Download]():
 		return classBackup
 	case r.Slow && r.Large:

@@ -51,7 +51,7 @@ func TestOpenAPI_matchesRegisteredRoutes(t *testing.T) {
 			registered[r.method+" "+path] = true
 		}
 		if slices.Contains([]*routeClass{
-			classAdmin, classAdminLarge, classAdminSlow, classAdminSlowLarge, classAPI, classBackup, classArchive, classEvents,
+			classAdmin, classAdminLarge, classAdminSlow, classAdminSlowLarge, classMappings, classAPI, classBackup, classArchive, classEvents,
 		}, r.class) != strings.HasPrefix(path, apiRoot) {
 			t.Errorf("%s %s is of class %s", r.method, path, r.class.name)
 		}

@@ -40,6 +40,8 @@ var (
 	classAdmin    = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 64 << 10, timeout: 20 * time.Second}
 	// classAdminLarge is for requests that contain thousands of IDs or a whole document.
 	classAdminLarge = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 1 << 20, timeout: 20 * time.Second}
+	// classMappings fits the most group mappings that an organization can have, with the names that responses add to them.
+	classMappings = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 8 << 20, timeout: 20 * time.Second}
 	// These two classes are for the operations that are marked as slow.
 	classAdminSlow      = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 64 << 10, timeout: api.SlowTimeout}
 	classAdminSlowLarge = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 1 << 20, timeout: api.SlowTimeout}

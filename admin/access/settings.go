@@ -12,6 +12,7 @@ import (
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/text"
 )
 
 // GetGroupMappings returns an organization's group mappings.
@@ -241,11 +242,16 @@ func removeDuplicates[T comparable](list []T) []T {
 // checkNameMatches records an error if the name in a mapping is not the name of the group or team with the mapping's
 // ID. The ID takes precedence, so without this check, editing only the name would silently have no effect.
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
-	if name != "" && givenName != "" &&
-		directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
+	if given := toComparableName(givenName); name != "" && given != "" && given != toComparableName(name) {
 		n.recordError(field, "%s %s is named %q, not %q; correct the name, or specify only the name", kind,
 			directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
 	}
+}
+
+// toComparableName cleans up a name as if it had been typed. An identity provider may send names that no one could type.
+func toComparableName(name string) string {
+	typed, _ := text.ParseName(name) // ParseName never fails.
+	return directory.Fold(strings.TrimSpace(typed))
 }
 
 // resolveGroup returns the group that a mapping refers to. If givenName is set, it must match the group's name.

@@ -9,8 +9,8 @@ import (
 // AccessOperations are the operations on group mappings and manual role assignments.
 type AccessOperations struct {
 	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
-	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access if the group mappings were changed" is:"large" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
-	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest returned by the preview. If the result would now differ from the preview, the request is rejected and the error includes a new preview."`
+	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access if the group mappings were changed" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
+	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"refuses=409" more:"Requires the digest returned by the preview. If the result would now differ from the preview, the request is rejected and the error includes a new preview."`
 	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups with the same names" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
 	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List the previous versions of the group mappings, newest first" is:"refuses=404" more:"To restore a version, preview and apply it like any other change."`
 	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the identity provider's groups and the teams and roles they map to"`
@@ -65,7 +65,7 @@ type ManualAccess struct {
 // GroupRole maps a group to a role in the organization.
 type GroupRole struct {
 	Group string `json:"group" is:"required length=200 text=name" doc:"The ID or name of the group."`
-	Name  string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group. For a deleted group, this is its last known name. The request is rejected if the name and the ID refer to different groups."`
+	Name  string `json:"group_name,omitempty" is:"length=65536 text=exact" doc:"The name of the group. For a deleted group, this is its last known name. The request is rejected if the name and the ID refer to different groups."`
 	Role  string `json:"role" is:"required length=63 text=slug" doc:"The role to grant: administrator, owner, or a custom role defined in the region."`
 	GroupState
 }
@@ -79,9 +79,9 @@ type GroupState struct {
 // GroupTeam maps a group to a team.
 type GroupTeam struct {
 	Group    string `json:"group" is:"required length=200 text=name" doc:"The ID or name of the group."`
-	Name     string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group. For a deleted group, this is its last known name. The request is rejected if the name and the ID refer to different groups."`
+	Name     string `json:"group_name,omitempty" is:"length=65536 text=exact" doc:"The name of the group. For a deleted group, this is its last known name. The request is rejected if the name and the ID refer to different groups."`
 	Team     string `json:"team" is:"required length=200 text=name" doc:"The ID or name of the team."`
-	TeamName string `json:"team_name,omitempty" is:"length=200 text=name" doc:"The name of the team. The request is rejected if the name and the ID refer to different teams."`
+	TeamName string `json:"team_name,omitempty" is:"length=65536 text=exact" doc:"The name of the team. The request is rejected if the name and the ID refer to different teams."`
 	Role     string `json:"role" is:"enum=member|administrator" doc:"The role that the group's members have in the team. Defaults to member."`
 	GroupState
 }

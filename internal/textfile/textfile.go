@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 )
 
-// MaxSize is the maximum file size in bytes.
-const MaxSize = 1 << 20
+// MaxSize is the maximum file size in bytes. The largest files are group mappings.
+const MaxSize = 8 << 20
 
 // Read reads a file that is not secret, such as a certificate, and decodes it with Decode.
 func Read(path string) ([]byte, error) { return read(path, func(fs.FileMode) error { return nil }) }

@@ -32,7 +32,7 @@ func (s *shell) createGroup(organization, name string) {
 	var org api.Organization
 	s.runJSON(&org, "org", "get", organization)
 	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{
-		ID:     directory.ResourceID("id of " + name),
+		ID:     directory.ResourceID(directory.Truncate("id of "+name, 100)),
 		Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 			DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
 		},
@@ -251,6 +251,18 @@ func TestExplain_acceptsTeamOrRole(t *testing.T) {
 	}
 	s.run("mapping", "apply", "acme", writeFile(t, "auto.json", `{"mode":"auto"}`), "--yes")
 	s.assertError(1, "IT matches 2 teams; specify one by ID", "explain", "acme", "ada", "IT")
+}
+
+func TestMapping_acceptsItsOwnExportOfManyKeptTeams(t *testing.T) {
+	t.Parallel()
+	names := []string{strings.Repeat("Long ", 50), "Zero\u200bwidth"}
+	for i := range 3000 {
+		names = append(names, fmt.Sprintf("%090d", i))
+	}
+	s := newShellWithGroups(t, names...)
+	s.run("mapping", "apply", "acme", writeFile(t, "manual.json", `{"mode":"manual"}`), "--keep-teams", "--yes")
+	s.run("mapping", "apply", "acme", writeFile(t, "export.json", s.run("mapping", "export", "acme")), "--yes")
+	s.run("mapping", "wait", "acme", "--yes")
 }
 
 func TestMapping_keepsTeamsWhenSwitchingToManualMode(t *testing.T) {
