@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"domicile/admin/access"
-	"domicile/admin/connection"
 	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -16,12 +15,12 @@ import (
 type Preview struct {
 	// Service checks permissions as usual. Use it only for operations that have no effect outside the ledger.
 	Service *Service
-	sandbox *connection.Sandbox
+	sandbox *ledger.Sandbox
 }
 
 // NewPreview returns a Preview of the current state.
 func (s *Service) NewPreview(ctx context.Context) (*Preview, error) {
-	sandbox, err := connection.NewSandbox(ctx, s.Ledger)
+	sandbox, err := s.Ledger.NewSandbox(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -10,57 +10,22 @@ import (
 	"domicile/internal/api"
 )
 
-// Sandbox is a temporary copy of the ledger. Commands have their full effect on the copy, but are never visible outside
-// it.
+// Sandbox is a temporary copy of the ledger, together with what a test sign-in on it needs.
 type Sandbox struct {
-	original *state.View
-	view     *state.View
-	dryRun   func(*state.View, command.Command) (command.Result, *state.View)
+	*ledger.Sandbox
 
 	record *command.RecordTestSignIn // records that the test sign-in passed; nil if nothing is to be recorded
 
 	awaitsUsers, lacksSCIM bool // see the methods of the same names
 }
 
-// Propose implements command.Proposer.
-func (s *Sandbox) Propose(_ context.Context, c command.Command) (command.Result, error) {
-	result, after := s.dryRun(s.view, c)
-	if result.Error == nil {
-		s.view = after
-	}
-	return result, nil
-}
-
-// View implements state.Viewer.
-func (s *Sandbox) View(context.Context, state.Freshness) (*state.View, error) { return s.view, nil }
-
-// Original returns the view that the sandbox started from.
-func (s *Sandbox) Original() *state.View { return s.original }
-
-// NewSandbox returns a temporary copy of a ledger.
-func NewSandbox(ctx context.Context, l ledger.Ledger) (*Sandbox, error) {
-	view, err := l.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return nil, err
-	}
-	return &Sandbox{original: view, view: view, dryRun: l.Try}, nil
-}
-
-// Current returns the view with the effects of the commands that were proposed to the sandbox.
-func (s *Sandbox) Current() *state.View { return s.view }
-
-// Ledger returns a ledger that reads and changes only the sandbox.
-func (s *Sandbox) Ledger() ledger.Ledger {
-	return ledger.Ledger{Proposer: s, Viewer: ledger.Viewer{Viewer: s}, Try: s.dryRun}
-}
-
 // newSandbox returns a temporary copy of the region's ledger and a Service that operates on it.
 func (s *Service) newSandbox(ctx context.Context) (*Sandbox, *Service, error) {
-	sandbox, err := NewSandbox(ctx, s.Ledger)
+	sandbox, err := s.Ledger.NewSandbox(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	return sandbox, New(sandbox.Ledger(), s.deps), nil
+	return &Sandbox{Sandbox: sandbox}, New(sandbox.Ledger(), s.deps), nil
 }
 
 // PrepareTestSignIn returns a sandbox that is ready for a test sign-in. If the call names a connection, that connection
@@ -126,7 +91,7 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 	if err != nil {
 		return api.SignInPreview{}, err
 	}
-	return s.CompareSignInAccess(sandbox, directory.OrganizationID(call.Organization)), nil
+	return s.CompareSignInAccess(sandbox.Sandbox, directory.OrganizationID(call.Organization)), nil
 }
 
 func singleChangeRequiredError() error {
@@ -135,8 +100,8 @@ func singleChangeRequiredError() error {
 }
 
 // CompareSignInAccess returns the users whom the changes in a sandbox sign out or lock out. The organization must exist.
-func (s *Service) CompareSignInAccess(sandbox *Sandbox, id directory.OrganizationID) api.SignInPreview {
-	current, changed := sandbox.original, sandbox.view
+func (s *Service) CompareSignInAccess(sandbox *ledger.Sandbox, id directory.OrganizationID) api.SignInPreview {
+	current, changed := sandbox.Original(), sandbox.Current()
 	before, _ := current.Organization(id)
 	after, _ := changed.Organization(id)
 	now := directory.Time(s.deps.Now().UnixMicro())

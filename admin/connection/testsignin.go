@@ -17,7 +17,7 @@ import (
 // If the request can be activated automatically, its domains are verified in the sandbox. They will be verified by the time
 // it is activated, and the test must not depend on whether that has happened yet.
 func (s *Sandbox) prepareTest(ctx context.Context, call api.Call) {
-	o, ok := s.view.Organization(directory.OrganizationID(call.Organization))
+	o, ok := s.Current().Organization(directory.OrganizationID(call.Organization))
 	if !ok {
 		return
 	}
@@ -26,11 +26,11 @@ func (s *Sandbox) prepareTest(ctx context.Context, call api.Call) {
 	expectsSCIM := isPending && request.DirectorySync || o.Record().SCIM != directory.SCIMOff
 	s.awaitsUsers = expectsSCIM && o.UserCount(directory.SourceSCIM) == 0
 	s.lacksSCIM = !expectsSCIM
-	if !isPending || s.view.Level() < command.Level11 {
+	if !isPending || s.Current().Level() < command.Level11 {
 		return
 	}
 	s.record = &command.RecordTestSignIn{ID: request.ID, ExpectVersion: request.Version}
-	if s.view.ReviewReason(o, request) != directory.ReviewNotNeeded {
+	if s.Current().ReviewReason(o, request) != directory.ReviewNotNeeded {
 		return
 	}
 	for _, name := range request.Domains {
