@@ -137,7 +137,7 @@ func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*d
 		ID:          id,
 		Source:      directory.SourceRoot,
 		Active:      true,
-		DisplayName: "Root user",
+		DisplayName: directory.RootUserName,
 		Attributes:  directory.PackDocument("{}"),
 		Created:     tx.now,
 	}
