@@ -30,7 +30,7 @@ func (f *failureFinder) find(o *state.Organization) api.Failures {
 	return api.Failures{
 		SignInFailing:      len(findFailingConnections(o, f.since)) > 0,
 		SyncFailing:        isSyncFailing(o, f.since),
-		CredentialRejected: len(findRejectedCredentials(o, f.now)) > 0,
+		CredentialRejected: len(findRejectedCredentials(f.view, o, f.now)) > 0,
 		SyncStopped:        findSyncStop(f.view, o, f.now) != nil,
 		StoppedByPlan:      f.lacksSignIn(o.Record().Plan) && o.HasEnabledConnection(),
 	}

@@ -49,7 +49,7 @@ func (s *Service) getHealth(ctx context.Context, call api.Call, _ api.None) (api
 	}
 	since, now := s.healthPeriod()
 	return api.Health{
-		RejectedCredentials: findRejectedCredentials(o, now),
+		RejectedCredentials: findRejectedCredentials(view, o, now),
 		SyncStoppedSince:    findSyncStop(view, o, now),
 		FailingConnections:  findFailingConnections(o, since),
 		SyncFailing:         isSyncFailing(o, since),

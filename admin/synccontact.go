@@ -10,8 +10,8 @@ import (
 )
 
 // findRejectedCredentials returns the retired credentials that were sent after the last valid request, most recent first.
-func findRejectedCredentials(o *state.Organization, now directory.Time) (rejected []api.RejectedCredential) {
-	if o.Record().SCIM != directory.SCIMActive {
+func findRejectedCredentials(view *state.View, o *state.Organization, now directory.Time) (rejected []api.RejectedCredential) {
+	if !view.Settings().AcceptsSCIMTokens(o.Record()) {
 		return nil
 	}
 	lastRequest := o.SyncContact().LastRequest

@@ -21,10 +21,10 @@ func recordRejections(tx *txn, cmd *command.RecordRejections) (command.Result, *
 	return command.Result{}, nil
 }
 
-// recordRetiredCredentialUse does nothing while directory sync is off, because no valid request could then resolve the report.
+// recordRetiredCredentialUse does nothing if no valid request could resolve the report.
 func recordRetiredCredentialUse(tx *txn, o *state.Organization, credential directory.Hash, at directory.Time) {
 	old, ok := o.RetiredCredential(credential)
-	if !ok || at <= old.LastRejected || o.Record().SCIM != directory.SCIMActive {
+	if !ok || at <= old.LastRejected || !tx.state.Settings().AcceptsSCIMTokens(o.Record()) {
 		return
 	}
 	if old.LastRejected == 0 {

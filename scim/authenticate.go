@@ -31,10 +31,9 @@ type Actor struct {
 	Client       string // product name from the User-Agent header
 	Rate         int    // the organization's rate limit on each node, in requests per second; 0 means unlimited
 
-	firstUse bool           // whether this is the token's first use, as far as this node knows
-	resolves bool           // whether the request ends a report about a retired credential
-	types    *resourceTypes // the organization's resource types when the request arrived; nil if not loaded
-	level    uint64         // ledger level when the request arrived
+	isAwaited bool           // whether an administrator waits for this request: it is a token's first, or ends a report about a retired credential
+	types     *resourceTypes // the organization's resource types when the request arrived; nil if not loaded
+	level     uint64         // ledger level when the request arrived
 }
 
 // Authenticate verifies a SCIM token for the organization in the URL. The error does not reveal why a token was
@@ -87,12 +86,8 @@ func (e *Engine) authenticateBearer(ctx context.Context, org directory.Organizat
 
 func (e *Engine) recordTokenUse(actor *Actor, ip string) {
 	e.Recorder.RecordTokenUse(actor.Organization, actor.Token, e.now(), ip)
-	if actor.resolves {
+	if actor.isAwaited {
 		e.Recorder.ExpediteTokenUse(actor.Token)
-	}
-	if actor.firstUse {
-		// Record the token's first use immediately, because an administrator is waiting to see that the token works.
-		e.Recorder.FlushNewTokenUses()
 	}
 }
 
@@ -133,12 +128,12 @@ func (e *Engine) lookupActor(
 		return Actor{}, unauthenticatedError("")
 	}
 	unavailable := checkSCIMAvailability(o.Record(), view.Settings())
-	if unavailable != nil && view.Settings().SCIMBlockReasonFor(o.Record()) != directory.SCIMBlockedByPause {
+	if unavailable != nil && !view.Settings().AcceptsSCIMTokens(o.Record()) {
 		return Actor{}, unavailable
 	}
 	actor, err := e.newActor(o)
 	actor.Token, actor.Rate, actor.level = token.ID, view.Settings().SCIMRateLimit(), view.Level()
-	actor.firstUse, actor.resolves = token.LastUsed == 0, o.SyncContact().IsRejected()
+	actor.isAwaited = token.LastUsed == 0 || o.SyncContact().IsRejected()
 	return actor, cmp.Or(unavailable, err)
 }
 

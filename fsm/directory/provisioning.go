@@ -86,6 +86,13 @@ func (s *Settings) SCIMBlockReasonFor(o *Organization) SCIMBlockReason {
 	return SCIMNotBlocked
 }
 
+// AcceptsSCIMTokens reports whether a request with a valid token counts as a contact. It does during a pause, but not while directory
+// sync is off or missing from the plan.
+func (s *Settings) AcceptsSCIMTokens(o *Organization) bool {
+	reason := s.SCIMBlockReasonFor(o)
+	return reason == SCIMNotBlocked || reason == SCIMBlockedByPause
+}
+
 // DeletePolicy determines what happens to a user that the IdP deletes.
 type DeletePolicy uint8
 

@@ -109,21 +109,7 @@ func (r *Recorder) RecordTokenUse(org directory.OrganizationID, token directory.
 	}
 }
 
-// FlushNewTokenUses asks Run to report newly active tokens immediately, instead of at the end of the one-minute cycle.
-// It never blocks.
-func (r *Recorder) FlushNewTokenUses() {
-	if r == nil {
-		return
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.newUses > 0 {
-		r.newUses = command.MaxTokenUses
-		r.requestFlush()
-	}
-}
-
-// ExpediteTokenUse asks Run to report a token's use within a second, although the token has been active. It never blocks.
+// ExpediteTokenUse asks Run to report a token's use within a second, instead of at the end of the cycle. It never blocks.
 func (r *Recorder) ExpediteTokenUse(token directory.TokenID) {
 	if r == nil {
 		return
@@ -131,9 +117,12 @@ func (r *Recorder) ExpediteTokenUse(token directory.TokenID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if use, ok := r.uses[token]; ok {
-		use.isNew, r.newUses = true, command.MaxTokenUses
+		r.expedite(use)
 	}
 }
+
+// expedite makes a use due with the next flush.
+func (r *Recorder) expedite(use *tokenUse) { use.isNew, r.newUses = true, command.MaxTokenUses }
 
 // Add buffers a row for the organization's sync log. It never blocks. If the row has no timestamp, the current time is
 // used. Rows that exceed the limits are counted but not stored.

@@ -95,7 +95,7 @@ func (r *Recorder) expediteUsesAfter(rejections []command.Rejection) {
 	}
 	for _, use := range r.uses {
 		if use.dirty && rejected[use.Organization] {
-			use.isNew, r.newUses = true, command.MaxTokenUses
+			r.expedite(use)
 		}
 	}
 }

@@ -114,6 +114,21 @@ func TestRetiredToken_isReportedAtImportedPathUnlessSyncIsOff(t *testing.T) {
 	regiontest.WantTexts(t, overview(f), "!has stopped")
 }
 
+// A valid token gets 403 without SCIM in the plan, so nothing could end the report.
+func TestRetiredToken_isNotReportedWhilePlanLacksSync(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	id, old := createToken(f, "")
+	f.Propose(&command.RevokeToken{ID: directory.TokenID(id)})
+	f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{
+		Method: "PATCH", Path: "/api/v1/settings", Body: `{"plans":[{"name":"Free","sign_in":true,"scim":false}],"default_plan":"Free"}`,
+	})
+	listUsersWith(f, old, http.StatusUnauthorized)
+	regiontest.WantTexts(t, overview(f), "!has stopped")
+	if n := countCredentialEmails(f); n != 0 {
+		t.Errorf("%d emails, want none", n)
+	}
+}
+
 func TestRetiredToken_isNotReportedToAnotherOrganization(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)
 	acme, globex := env.NewOrgFixture("acme"), env.NewOrgFixture("globex")
