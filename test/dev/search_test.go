@@ -1,7 +1,6 @@
 package dev
 
 import (
-	"context"
 	"crypto/rand"
 	"strings"
 	"testing"
