@@ -24,9 +24,23 @@ var displayModes = []struct {
 	{"-german", chromedp.EmulateViewport(1360, 850), "light", "de"},
 }
 
+// dialogs maps the name of each dialog to the steps that open it.
+var dialogs = map[string]chromedp.Action[chromedp.Void]{
+	"search": chromedp.Steps(chromedp.Click("#search-control"), chromedp.WaitVisible(".search-dialog input"),
+		chromedp.SendKeys(".search-dialog input", "an"), chromedp.WaitVisible(".search-dialog .search-more")),
+	"form": chromedp.Steps(chromedp.Click(".dialog > summary"), chromedp.WaitVisible(".dialog[open] .sheet")),
+	"confirmation": chromedp.Steps(chromedp.Click(".row-menu > summary"), chromedp.Click(".row-menu[open] .danger"),
+		chromedp.WaitVisible("dialog.confirm")),
+}
+
 // capture saves screenshots of the current page. It uses every display mode if allModes is set, and only the first mode
-// otherwise. If axe-core is configured, capture also checks the page's accessibility in each mode.
-func (s *screenshotter) capture(browser context.Context, name string) error {
+// otherwise. If axe-core is configured, capture also checks the page's accessibility in each mode. If dialog is not empty,
+// capture opens that dialog first.
+func (s *screenshotter) capture(browser context.Context, name, dialog string) error {
+	openDialog, ok := dialogs[dialog]
+	if dialog != "" && !ok {
+		return fmt.Errorf("unknown dialog %q", dialog)
+	}
 	for i, mode := range displayModes {
 		if i > 0 && !s.allModes {
 			break
@@ -34,6 +48,11 @@ func (s *screenshotter) capture(browser context.Context, name string) error {
 		if _, err := chromedp.Run(browser,
 			chromedp.Steps(mode.viewport, setBrowserPreferences(mode.scheme, mode.language), chromedp.Reload())); err != nil {
 			return err
+		}
+		if dialog != "" {
+			if _, err := chromedp.Run(browser, openDialog); err != nil {
+				return err
+			}
 		}
 		png, err := chromedp.Run(browser, chromedp.FullScreenshot(100))
 		if err != nil {

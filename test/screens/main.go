@@ -77,6 +77,16 @@ func (s *screenshotter) copyReadmeScreenshots() error {
 	return nil
 }
 
+// pageStates are views that a page's path alone does not show. A fragment names one of the dialogs.
+var pageStates = []string{
+	"/console/acme/setup/provider?product=entra",
+	"/console/acme/setup/urls?provider=entra",
+	"/console/acme/search?search=an",
+	"/console/acme/people#search",
+	"/console/acme/people#form",
+	"/console/acme/sign-in#confirmation",
+}
+
 // A pageGroup is a list of pages that need the same kind of sign-in.
 type pageGroup struct {
 	root   string // common prefix of the paths
@@ -103,8 +113,8 @@ func (s *screenshotter) run(data string, wanted []string) error {
 			pagePaths(pages.RootURL(""), pages.RegionPages),
 			func(browser context.Context) error { return signInAsOperator(browser, region) },
 		},
-		{"/", append([]string{"/", "/account", "/logout", "/console/acme/setup/urls?provider=entra"},
-			pagePaths(pages.RootURL(region.Organizations[0].Slug), pages.OrganizationPages)...),
+		{"/", slices.Concat([]string{"/", "/account", "/logout"}, pageStates,
+			pagePaths(pages.RootURL(region.Organizations[0].Slug), pages.OrganizationPages)),
 			func(browser context.Context) error {
 				return signInAsOwner(browser, region.LoginURL, installation.IdP.Users[0])
 			}},
@@ -140,10 +150,11 @@ func (s *screenshotter) captureGroup(t pageGroup, home string) error {
 		return fmt.Errorf("sign in: %w", err)
 	}
 	for _, path := range t.paths {
-		if err := openPage(browser, home, path); err != nil {
+		page, dialog, _ := strings.Cut(path, "#")
+		if err := openPage(browser, home, page); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		if err := s.capture(browser, screenshotName(path)); err != nil {
+		if err := s.capture(browser, screenshotName(path), dialog); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 		fmt.Println(path)
@@ -161,7 +172,7 @@ func pagePaths(root string, all []pages.Page) []string {
 
 // screenshotName returns the base name of the screenshot for a page path.
 func screenshotName(path string) string {
-	name := strings.Trim(strings.NewReplacer("/:id", "/one", "?", "-", "=", "-", "&", "-").Replace(path), "/")
+	name := strings.Trim(strings.NewReplacer("/:id", "/one", "?", "-", "=", "-", "&", "-", "#", "-").Replace(path), "/")
 	return cmp.Or(strings.ReplaceAll(strings.TrimPrefix(name, "console/"), "/", "-"), "home")
 }
 
@@ -226,7 +237,7 @@ func openBrowser() (context.Context, func(), error) {
 		chromedp.ExecPath("chromium"), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.UserDataDir(profile))
 	allocator, cancelAllocator := chromedp.NewExecAllocator(context.Background(), options...)
 	browser, cancel := chromedp.NewContext(allocator)
-	limited, cancelLimit := context.WithTimeout(browser, 10*time.Minute)
+	limited, cancelLimit := context.WithTimeout(browser, 30*time.Minute)
 	return limited, func() {
 		cancelLimit()
 		cancel()
