@@ -264,7 +264,7 @@ func TestAccessMap_staysSmallWithThousandsOfMappings(t *testing.T) {
 		t.Errorf("%d lines in %d bytes", lines, len(page.Body))
 	}
 	regiontest.WantMainText(t, f.OpenPage("/access-map?search=39"), "Showing 1 of 1", "<Group> 39")
-	regiontest.WantMainText(t, f.OpenPage("/groups?mapped=false"), "1 group.", "Unmapped")
+	regiontest.WantMainText(t, f.OpenPage("/groups?mapped=false"), "Groups 1 group ", "Unmapped")
 }
 
 func TestLogs_sayWhoDidWhatToWhom(t *testing.T) {
@@ -368,9 +368,9 @@ func TestSearch_matchesWordsInAnyOrderAndReferenceIDs(t *testing.T) {
 		regiontest.WantMainText(t, f.OpenPage("/sync-log?user="+url.QueryEscape(words)), "Nina Østergaard", "!Nina Berg")
 	}
 	regiontest.WantMainText(t, f.OpenPage("/people?search=U-77"), "2 users", "Nina Østergaard", "Later")
-	regiontest.WantMainText(t, f.OpenPage("/groups?search=north+sales"), "1 group.", "Sales North")
-	regiontest.WantMainText(t, f.OpenPage("/teams?search=south+sales"), "1 team.", "Sales South")
-	regiontest.WantMainText(t, f.OpenPage("/teams?search=T-42"), "1 team.", "Payments Reference ID: T-42")
+	regiontest.WantMainText(t, f.OpenPage("/groups?search=north+sales"), "Groups 1 group ", "Sales North")
+	regiontest.WantMainText(t, f.OpenPage("/teams?search=south+sales"), "Teams 1 team ", "Sales South")
+	regiontest.WantMainText(t, f.OpenPage("/teams?search=T-42"), "Teams 1 team ", "Payments Reference ID: T-42")
 	regiontest.WantMainText(t, f.OpenPage("/teams/"+f.Params["team"]), "Reference ID: T-42")
 	operator := env.SignInAsOperator()
 	for search, want := range map[string]string{
