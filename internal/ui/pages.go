@@ -151,6 +151,8 @@ func (p *Pages) readAssets() {
 		sheet = append(sheet, must(style.ReadFile(file))...)
 	}
 	p.assets.add("style.css", sheet)
+	// Every console page needs both scripts, so they are served in one response.
+	p.assets.add("bundle.js", append(must(static.ReadFile("static/console.js")), must(static.ReadFile("static/search.js"))...))
 }
 
 // add stores an asset and returns its URL.

@@ -1,7 +1,5 @@
 // Shows the search page's results in a dialog, as a combobox. Without this script, the control is a link to that page.
-"use strict";
-
-// The block keeps these names apart from those of console.js.
+// It is served at the end of console.js. The block keeps their names apart.
 {
 	const control = document.getElementById("search-control");
 	const dialog = document.getElementById("search-template").content.firstElementChild;
