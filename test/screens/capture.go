@@ -45,12 +45,17 @@ func (s *screenshotter) capture(browser context.Context, name, dialog string) er
 		if i > 0 && !s.allModes {
 			break
 		}
-		if _, err := chromedp.Run(browser,
-			chromedp.Steps(mode.viewport, setBrowserPreferences(mode.scheme, mode.language), chromedp.Reload())); err != nil {
-			return err
+		steps := []chromedp.Action[chromedp.Void]{mode.viewport, setBrowserPreferences(mode.scheme, mode.language)}
+		// Only the language changes the server's response.
+		needsReload := i > 0 && mode.language != displayModes[i-1].language
+		if needsReload {
+			steps = append(steps, chromedp.Reload())
 		}
-		if dialog != "" {
-			if _, err := chromedp.Run(browser, openDialog); err != nil {
+		if dialog != "" && (i == 0 || needsReload) {
+			steps = append(steps, openDialog)
+		}
+		for _, step := range steps {
+			if _, err := chromedp.Run(browser, step); err != nil {
 				return err
 			}
 		}
@@ -66,20 +71,31 @@ func (s *screenshotter) capture(browser context.Context, name, dialog string) er
 			return err
 		}
 	}
+	return nil
+}
+
+// resetDisplayMode selects the first display mode. It must be called before a page is opened.
+func resetDisplayMode(browser context.Context) error {
 	_, err := chromedp.Run(browser,
 		chromedp.Steps(displayModes[0].viewport, setBrowserPreferences(displayModes[0].scheme, displayModes[0].language)))
 	return err
 }
 
 // axeScript runs the WCAG 2.2 AA rules of axe-core and returns one line for each finding.
-const axeScript = `axe.run({runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]}).then((found) =>
+const axeScript = `axe.run({
+	runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"], resultTypes: ["violations"],
+}).then((found) =>
 	found.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.target.join(" ") + " (" + v.help + ")")))`
 
 func (s *screenshotter) checkAccessibility(browser context.Context, name string) error {
 	if s.axe == "" {
 		return nil
 	}
-	if _, err := chromedp.Run(browser, chromedp.Evaluate[any](s.axe+"; 0")); err != nil {
+	isLoaded, err := chromedp.Run(browser, chromedp.Evaluate[bool](`"axe" in window`))
+	if err == nil && !isLoaded {
+		_, err = chromedp.Run(browser, chromedp.Evaluate[any](s.axe+"; 0"))
+	}
+	if err != nil {
 		return fmt.Errorf("axe-core: %w", err)
 	}
 	findings, err := chromedp.Run(browser, chromedp.Evaluate[[]string](axeScript, chromedp.EvalAwaitPromise))

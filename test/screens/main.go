@@ -150,6 +150,9 @@ func (s *screenshotter) captureGroup(t pageGroup, home string) error {
 		return fmt.Errorf("sign in: %w", err)
 	}
 	for _, path := range t.paths {
+		if err := resetDisplayMode(browser); err != nil {
+			return err
+		}
 		page, dialog, _ := strings.Cut(path, "#")
 		if err := openPage(browser, home, page); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
