@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/gin-gonic/gin"
@@ -166,6 +167,20 @@ func sendAsset(c *gin.Context, asset ui.Asset, found bool) error {
 		// Allow inline styles and images, but sandbox an SVG that is opened directly.
 		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; sandbox")
 	}
-	_, _ = c.Writer.Write(asset.Body)
+	body := asset.Body
+	if asset.Gzipped != nil {
+		h.Set("Vary", "Accept-Encoding")
+		if acceptsGzip(c.GetHeader("Accept-Encoding")) {
+			body = asset.Gzipped
+			h.Set("Content-Encoding", "gzip")
+		}
+	}
+	_, _ = c.Writer.Write(body)
 	return nil
+}
+
+// acceptsGzip reports whether an Accept-Encoding header lists gzip as browsers do, without a weight. Every client accepts the
+// uncompressed file.
+func acceptsGzip(header string) bool {
+	return slices.ContainsFunc(strings.Split(header, ","), func(coding string) bool { return strings.TrimSpace(coding) == "gzip" })
 }

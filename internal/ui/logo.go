@@ -35,7 +35,7 @@ func ReadLogo(file string) (Logo, error) {
 		if max(size.Width, size.Height) > maxLogoSide {
 			return Logo{}, newBrandError("logo", "logo must not be wider or taller than %d pixels", maxLogoSide)
 		}
-		return Logo{Asset{"image/" + format, []byte(file)}, "logo." + format, size.Width, size.Height}, nil
+		return Logo{Asset{ContentType: "image/" + format, Body: []byte(file)}, "logo." + format, size.Width, size.Height}, nil
 	}
 	if root, _, err := openSVG(file); err == nil && root.Name.Local == "svg" {
 		return Logo{Asset: Asset{"image/svg+xml", []byte(file)}, Name: "logo.svg"}, nil

@@ -2,14 +2,11 @@ package ui
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"embed"
-	"encoding/hex"
 	"fmt"
 	"html/template"
 	"io"
 	"io/fs"
-	"mime"
 	"path"
 	"regexp"
 	"strings"
@@ -20,14 +17,6 @@ import (
 
 //go:embed templates
 var templates embed.FS
-
-//go:embed static/*
-var static embed.FS
-
-// The files in style are concatenated into a single style sheet.
-//
-//go:embed style/*.css
-var style embed.FS
 
 // StaticRoot is the URL path under which the assets must be served.
 const StaticRoot = "/static/"
@@ -47,12 +36,6 @@ var layouts = map[string][]string{
 	},
 }
 
-// Asset is a static file. Its name contains a hash of its content, so it can be cached indefinitely.
-type Asset struct {
-	ContentType string
-	Body        []byte
-}
-
 // Pages renders pages. It is immutable and safe for concurrent use.
 type Pages struct {
 	languages []*Language
@@ -62,15 +45,6 @@ type Pages struct {
 	byFile map[*Language]func() map[string]*template.Template
 	assets assets
 }
-
-// assets is a set of static files.
-type assets struct {
-	root   string            // URL prefix
-	byName map[string]Asset  // keyed by the file name that includes the content hash
-	urls   map[string]string // keyed by the original file name
-}
-
-func newAssets(root string) assets { return assets{root, map[string]Asset{}, map[string]string{}} }
 
 // New builds a Pages value from the embedded files. It panics if the files are invalid, because that is a bug in the
 // binary.
@@ -140,43 +114,6 @@ func parseTemplate(set *template.Template, file string, l *Language) *template.T
 	}
 	template.Must(into.Parse(source))
 	return set
-}
-
-func (p *Pages) readAssets() {
-	for _, file := range must(fs.Glob(static, "static/*")) {
-		p.assets.add(path.Base(file), must(static.ReadFile(file)))
-	}
-	var sheet []byte
-	for _, file := range must(fs.Glob(style, "style/*.css")) {
-		sheet = append(sheet, must(style.ReadFile(file))...)
-	}
-	p.assets.add("style.css", sheet)
-	// Every console page needs both scripts, so they are served in one response.
-	p.assets.add("bundle.js", append(must(static.ReadFile("static/console.js")), must(static.ReadFile("static/search.js"))...))
-}
-
-// add stores an asset and returns its URL.
-func (a *assets) add(name string, body []byte) string {
-	sum, extension := sha256.Sum256(body), path.Ext(name)
-	hashed := strings.TrimSuffix(name, extension) + "." + hex.EncodeToString(sum[:6]) + extension
-	a.byName[hashed] = Asset{ContentType: mime.TypeByExtension(extension), Body: body}
-	a.urls[name] = a.root + hashed
-	return a.urls[name]
-}
-
-// assetURL returns the URL of an asset. Templates call it as "asset".
-func (p *Pages) assetURL(name string) (string, error) {
-	address, ok := p.assets.urls[name]
-	if !ok {
-		return "", fmt.Errorf("asset %q not found", name)
-	}
-	return address, nil
-}
-
-// Asset returns the asset with the given file name. The file name is the last element of the asset's URL.
-func (p *Pages) Asset(name string) (Asset, bool) {
-	asset, ok := p.assets.byName[name]
-	return asset, ok
 }
 
 // typicalPageSize is the initial size of the buffer for a page, in bytes.

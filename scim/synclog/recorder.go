@@ -109,7 +109,8 @@ func (r *Recorder) RecordTokenUse(org directory.OrganizationID, token directory.
 	}
 }
 
-// ExpediteTokenUse asks Run to report a token's use within a second, instead of at the end of the cycle. It never blocks.
+// ExpediteTokenUse asks Run to report a token's use before the end of the cycle: at once the first time in a cycle, and
+// otherwise within a second. It never blocks.
 func (r *Recorder) ExpediteTokenUse(token directory.TokenID) {
 	if r == nil {
 		return
@@ -117,7 +118,9 @@ func (r *Recorder) ExpediteTokenUse(token directory.TokenID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if use, ok := r.uses[token]; ok {
-		r.expedite(use)
+		if r.expedite(use); !use.reportedEarly {
+			r.requestFlush()
+		}
 	}
 }
 

@@ -206,18 +206,18 @@ func TestBrowser_filtersApplyAtOnceOrWithButton(t *testing.T) {
 	browser := newBrowser(t)
 	openAsOperator(t, browser)
 	runStep(t, browser, "type a name", chromedp.Navigate(console+"/people"), chromedp.SendKeys(search, "nina"))
-	awaitText(t, browser, console+"/people?search=nina", "1 user")
+	awaitText(t, browser, console+"/people?order=name&search=nina", "1 user")
 	awaitScript(t, browser, `document.activeElement.value == "nina" && !document.body.innerText.includes("Omar") &&
 		document.querySelector('`+button+`').hidden`)
 	runStep(t, browser, "select the new rows", chromedp.Click("[data-select-all]"))
 	awaitScript(t, browser, `document.querySelectorAll('[name="ids"]:checked').length == 1`)
 	runStep(t, browser, "choose a status", chromedp.SendKeys(`[name="status"]`, "D"))
-	awaitText(t, browser, console+"/people?search=nina&status=deactivated", "No users found.")
+	awaitText(t, browser, console+"/people?order=name&search=nina&status=deactivated", "No users found.")
 
 	browser = newBrowser(t)
 	disableJavaScript(t, browser)
 	openAsOperator(t, browser)
 	runStep(t, browser, "type a name", chromedp.Navigate(console+"/people"), chromedp.SendKeys(search, "omar"))
 	clickAndWait(t, browser, "search", button)
-	awaitText(t, browser, console+"/people?search=omar", "1 user")
+	awaitText(t, browser, console+"/people?order=name&search=omar", "1 user")
 }
