@@ -137,7 +137,7 @@ func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*d
 		ID:          id,
 		Source:      directory.SourceRoot,
 		Active:      true,
-		DisplayName: directory.RootUserName,
+		DisplayName: "Root user",
 		Attributes:  directory.PackDocument("{}"),
 		Created:     tx.now,
 	}

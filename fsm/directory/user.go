@@ -57,9 +57,6 @@ func (u *User) Email() string {
 	return u.Emails[0]
 }
 
-// RootUserName is the display name of a root user.
-const RootUserName = "Root user"
-
 // PersonalName returns the user's display name if it is a person's name. It returns "" if the user is the root user or
 // the display name is an email address.
 func (u *User) PersonalName() string {

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"html/template"
 	"time"
-
-	"domicile/fsm/directory"
 )
 
 // The functions in this file render values that lists show in every row. As partial templates, they would take most of a
@@ -27,9 +25,12 @@ func (l *Language) formatRole(id string) string {
 	return id
 }
 
+// rootUserName is the display name that the ledger gives to a root user.
+const rootUserName = "Root user"
+
 // FormatUserName translates a user's name if the ledger chose it. Templates call it as "username".
 func (l *Language) FormatUserName(name string) string {
-	if name == directory.RootUserName {
+	if name == rootUserName {
 		return l.Text(name)
 	}
 	return name
