@@ -120,7 +120,7 @@ func TestRetiredToken_isNotReportedWhilePlanLacksSync(t *testing.T) {
 	id, old := createToken(f, "")
 	f.Propose(&command.RevokeToken{ID: directory.TokenID(id)})
 	f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{
-		Method: "PATCH", Path: "/api/v1/settings", Body: `{"plans":[{"name":"Free","sign_in":true,"scim":false}],"default_plan":"Free"}`,
+		Method: "PUT", Path: "/api/v1/settings", Body: `{"plans":[{"name":"Free","sign_in":true,"scim":false}],"default_plan":"Free"}`,
 	})
 	listUsersWith(f, old, http.StatusUnauthorized)
 	regiontest.WantTexts(t, overview(f), "!has stopped")
