@@ -27,19 +27,23 @@ const (
 func (s *Service) listUsersByName(
 	call api.Call, o *state.Organization, q *userQuery, order string, size int, after string,
 ) (api.Users, error) {
+	_, descending := paging.ParseOrder(order)
+	direction := uint64(0) // keeps the page tokens of the two directions apart
+	if descending {
+		direction = 1
+	}
 	name, number, _ := strings.Cut(after, "\x00")
-	_, last, ok := directory.ParsePair(number)
-	if after != "" && !ok {
+	tokenDirection, last, ok := directory.ParsePair(number)
+	if after != "" && (!ok || tokenDirection != direction) {
 		return api.Users{}, paging.InvalidTokenError()
 	}
-	_, descending := paging.ParseOrder(order)
 	now := directory.Time(s.deps.Now().UnixMicro())
 	rows, total, err := s.findSortedUsers(o, q, state.UserScan{Descending: descending, Name: name, Number: directory.Number(last)}, now)
 	if err != nil {
 		return api.Users{}, err
 	}
 	users, next := paging.TakePage(rows, size, func(u *directory.User) string {
-		return state.UserSortKey(u) + "\x00" + paging.FormatNumber(uint32(u.Number))
+		return state.UserSortKey(u) + "\x00" + directory.FormatPair(direction, uint32(u.Number))
 	})
 	return api.Users{NextPage: next, Total: total, Users: s.toAPIUsersWithRoles(call, o, q, users, now)}, nil
 }

@@ -54,6 +54,9 @@ func takeGroupPage(
 			return paging.SortKey{Name: directory.StripDiacritics(g.DisplayNameKey), ID: string(g.ID)}
 		}}.TakePage(all, size, after)
 	}
+	if paging.IsSortedByName(after) {
+		return page, paging.InvalidTokenError()
+	}
 	key, number, _ := strings.Cut(after, "\x00")
 	_, last, _ := directory.ParsePair(number)
 	rows := collections.Filter(all, func(group *directory.Group) bool {

@@ -74,6 +74,9 @@ func takeTeamPage(all iter.Seq[Team], order string, size int, after string) (pag
 			return paging.SortKey{Name: directory.StripDiacritics(t.Key), ID: string(t.ID)}
 		}}.TakePage(all, size, after)
 	}
+	if paging.IsSortedByName(after) {
+		return page, paging.InvalidTokenError()
+	}
 	key, id, _ := strings.Cut(after, "\x00")
 	rows := collections.Filter(all, func(team Team) bool { return team.Key > key || team.Key == key && string(team.ID) > id })
 	page.Rows, page.Next = paging.TakePage(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })

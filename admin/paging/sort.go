@@ -100,6 +100,13 @@ func formatSortPosition(order string, key SortKey) string {
 	return strings.Join([]string{order, strconv.FormatInt(key.Number, 10), key.ID, key.Name}, "\x00")
 }
 
+// IsSortedByName reports whether a position comes from a Sort by name. A list's default order must reject it.
+func IsSortedByName(position string) bool {
+	_, ascending := parseSortPosition("name", position)
+	_, descending := parseSortPosition("-name", position)
+	return ascending || descending
+}
+
 func parseSortPosition(order, position string) (SortKey, bool) {
 	parts := strings.SplitN(position, "\x00", 4)
 	if len(parts) != 4 || parts[0] != order {

@@ -104,3 +104,23 @@ func TestLists_rejectInvalidOrdersAndTokens(t *testing.T) {
 		}
 	}
 }
+
+func TestLists_rejectPageTokenOfAnotherOrder(t *testing.T) {
+	env := regiontest.NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	putSCIMGroup(f, "name", f.ProvisionUser("kim"))
+	putSCIMGroup(f, "Sales", f.ProvisionUser("sam"))
+	orders := []string{"", "name", "-name"}
+	for _, list := range []string{"/users", "/groups", "/teams"} {
+		path := f.Path + list + "?page_size=1&order="
+		for _, first := range orders {
+			token := env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: path + first})["next_page_token"].(string)
+			for _, second := range orders {
+				got := env.Do(regiontest.AdminRequest{Method: "GET", Path: path + second + "&page_token=" + token})
+				if (got.Status == http.StatusOK) != (first == second) {
+					t.Errorf("%s: status %d for a token of order %q with order %q", list, got.Status, first, second)
+				}
+			}
+		}
+	}
+}
