@@ -325,7 +325,7 @@ func (f *mappingForm) buildTables(roles []string, isDraft bool) {
 func (f *mappingForm) addOpenRows(mapped []mappingRow, isDraft bool) []mappingRow {
 	rows := mapped
 	for _, group := range f.rowGroups {
-		if !slices.ContainsFunc(mapped, func(row mappingRow) bool { return row.Group == group.Value || row.Group == group.Name }) {
+		if !slices.ContainsFunc(mapped, func(row mappingRow) bool { return f.refersTo(row, group) }) {
 			rows = append(rows, mappingRow{Group: group.Value, GroupName: group.Name, Unmapped: true})
 		}
 	}
@@ -333,6 +333,16 @@ func (f *mappingForm) addOpenRows(mapped []mappingRow, isDraft bool) []mappingRo
 		rows = append(rows, mappingRow{})
 	}
 	return rows
+}
+
+// refersTo reports whether a row maps one of f.rowGroups. The mappings of a group that was created again keep the ID of the
+// original, so such a group is recognized by its name.
+func (f *mappingForm) refersTo(row mappingRow, group selectOption) bool {
+	if row.Group == group.Value || row.Group == group.Name {
+		return true
+	}
+	return row.GroupName == group.Name && !row.GroupDeleted &&
+		!slices.ContainsFunc(f.rowGroups, func(other selectOption) bool { return other.Value == row.Group })
 }
 
 // applyFilter splits the loaded groups into those that match the filter and those that do not.

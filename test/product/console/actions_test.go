@@ -128,3 +128,22 @@ func TestMappingForm_hasOneRowForEachGroup(t *testing.T) {
 		t.Errorf("marks for rows that do not exist: status %d", got.Status)
 	}
 }
+
+// The mappings of a group that was created again keep the ID of the original.
+func TestMappingForm_doesNotShowRecreatedGroupAsUnmapped(t *testing.T) {
+	t.Parallel()
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	group := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Admins","externalId":"admins"}`
+	original := f.MustSendSCIM("POST", "/Groups", group)["id"].(string)
+	form := regiontest.DefaultFormValues(t, f.OpenPage("/rules"), "review")
+	form["auto.roles.role"][0] = "administrator"
+	f.SubmitAsOwner("/rules/review", regiontest.DefaultFormValues(t, f.SubmitAsOwner("/rules", form), "apply"))
+	f.Env.MustDo(http.StatusNoContent, regiontest.AdminRequest{
+		Method: "DELETE", Path: "/scim/v2/" + string(f.ID) + "/Groups/" + original, Token: f.Params["bearer"],
+	})
+	f.MustSendSCIM("POST", "/Groups", group)
+	form = regiontest.DefaultFormValues(t, f.OpenPage("/rules"), "review")
+	if roles := form["auto.roles.role"]; len(roles) != 1 || roles[0] != "administrator" {
+		t.Errorf("the group has rows with the roles %q", roles)
+	}
+}
