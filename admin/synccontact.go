@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -25,6 +26,46 @@ func findRejectedCredentials(view *state.View, o *state.Organization, now direct
 	}
 	slices.SortStableFunc(rejected, func(a, b api.RejectedCredential) int { return b.LastRejected.Compare(a.LastRejected) })
 	return rejected
+}
+
+// FindLastSyncRequest returns the time of the last SCIM request with a valid token. It returns nil if none of the credentials that
+// still work has been used. The caller must be allowed to list SCIM tokens.
+func (s *Service) FindLastSyncRequest(ctx context.Context, call api.Call) (*time.Time, error) {
+	if _, err := s.Authorize(api.Do.ListScimTokens.Spec, call); err != nil {
+		return nil, err
+	}
+	o, err := s.Organization(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+	if !hasUsedCredential(o, directory.Time(s.deps.Now().UnixMicro())) {
+		return nil, nil
+	}
+	return o.LastSyncRequestTime().UTCOrNil(), nil
+}
+
+// hasUsedCredential reports whether a credential that still works has been used. An OAuth client's access tokens may expire between
+// two syncs, so a client counts if no credential that has ended since can have made the last request.
+func hasUsedCredential(o *state.Organization, now directory.Time) bool {
+	var ended directory.Time
+	for token := range o.Tokens() {
+		if token.LastUsed != 0 && token.CanAuthenticate(now) {
+			return true
+		}
+		if token.Kind == directory.TokenBearer {
+			ended = max(ended, token.LastUsed)
+		}
+	}
+	for retired := range o.RetiredCredentials() {
+		ended = max(ended, retired.Retired)
+	}
+	last := o.LastSyncRequestTime()
+	for client := range o.SCIMClients() {
+		if client.Created <= last && ended < last {
+			return true
+		}
+	}
+	return false
 }
 
 // findSyncStop returns the time of the last request if the organization's sync has stopped, and otherwise nil. No requests are

@@ -61,6 +61,9 @@ func showDirectorySync(req *Request) (any, error) {
 	if err == nil {
 		data.NotInPlan, err = loadPlanGaps(req)
 	}
+	if err == nil {
+		data.LastUsed, err = req.Console.FindLastSyncRequest(req, req.NewCall())
+	}
 	var health api.Health
 	if err == nil && api.Do.GetHealth.Allows(req.Caller) {
 		health, err = runOp(req, api.Do.GetHealth, api.None{})

@@ -65,6 +65,8 @@ func newSignInCard(req *Request, facts *organizationFacts) statusCard {
 		card.Status, enabled = statusDisabled, facts.connections
 	case facts.gaps.SignIn:
 		card.Status = statusNotInPlan
+	case facts.organization != nil && facts.organization.Suspended:
+		card.Status = statusStopped
 	case len(facts.health.FailingConnections) > 0 || slices.ContainsFunc(enabled, isFailing):
 		card.Status = statusFailing
 	}
@@ -92,16 +94,14 @@ func loadSyncCard(req *Request, facts *organizationFacts) (statusCard, error) {
 	if row := findFirstMatch(log.Rows, func(row api.SyncRow) bool { return directory.IsProviderActor(row.Actor) }); row != nil {
 		card.LastSuccess = &row.At
 	}
-	lastRequest := card.LastSuccess
-	if lastRequest == nil && facts.organization.SCIM == "active" { // an identity provider that only reads leaves no rows
-		sync, err := loadDirectorySync(req)
-		if err != nil {
-			return card, err
-		}
-		lastRequest = sync.LastUsed
+	lastRequest, err := req.Console.FindLastSyncRequest(req, req.NewCall())
+	if err != nil {
+		return card, err
 	}
 	card.Status = findSyncStatus(facts.organization, facts.gaps, &facts.health, lastRequest != nil)
-	if (card.Status == statusActive || card.Status == statusStopped) && len(facts.health.SyncFailures) == 0 {
+	// Reads leave no rows. A request from before the organization's last change may have been turned away by a pause.
+	if lastRequest != nil && (card.Status == statusActive || card.Status == statusStopped) && len(facts.health.SyncFailures) == 0 &&
+		(card.LastSuccess == nil || lastRequest.After(*card.LastSuccess) && lastRequest.After(facts.organization.Modified)) {
 		card.LastSuccess = lastRequest
 	}
 	// A SCIM request does not say which product sent it. The owner's name for it comes first, then a sole connection.
