@@ -135,6 +135,11 @@ func (c connectionDetails) Unused() bool {
 	return c.Enabled && c.Algorithm == "" && c.LastSignIn == nil && (c.SAML == nil || c.hasReadWholeLog)
 }
 
+// IsBroken reports whether the connection's own data shows that no sign-in through it can succeed.
+func (c connectionDetails) IsBroken() bool {
+	return c.ClientRefused || c.AlgorithmOffered != "" || c.CertificatesExpireSoon() && c.RefusesAllCertificates()
+}
+
 // expiryWarningPeriod is how far in advance the console warns that a secret or certificate will expire.
 const expiryWarningPeriod = 30 * 24 * time.Hour
 
@@ -155,16 +160,9 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 	if err != nil {
 		return nil, err
 	}
-	last, hasReadWholeLog := map[string]*time.Time{}, false
-	if api.Do.ListSignIns.Allows(req.Caller) {
-		log, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
-		if err != nil {
-			return nil, err
-		}
-		hasReadWholeLog = log.NextPageToken == ""
-		for i, row := range slices.Backward(log.Rows) {
-			last[row.Connection] = &log.Rows[i].At
-		}
+	last, hasReadWholeLog, err := findLastSignIns(req, connections.Connections)
+	if err != nil {
+		return nil, err
 	}
 	var result []connectionDetails
 	for _, c := range connections.Connections {
@@ -188,6 +186,27 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 		result = append(result, details)
 	}
 	return result, nil
+}
+
+// findLastSignIns returns the time of each connection's last sign-in among the newest 200, by ID. The first few usually suffice, and
+// reading all 200 would take a quarter of the overview's time.
+func findLastSignIns(req *Request, connections []api.Connection) (last map[string]*time.Time, hasReadWholeLog bool, err error) {
+	last = map[string]*time.Time{}
+	isMissing := func(c api.Connection) bool { return last[c.ID] == nil }
+	for _, size := range []int{4, 200} {
+		if hasReadWholeLog || !api.Do.ListSignIns.Allows(req.Caller) || !slices.ContainsFunc(connections, isMissing) {
+			break
+		}
+		log, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: size}})
+		if err != nil {
+			return nil, false, err
+		}
+		hasReadWholeLog = log.NextPageToken == ""
+		for i, row := range slices.Backward(log.Rows) {
+			last[row.Connection] = &log.Rows[i].At
+		}
+	}
+	return last, hasReadWholeLog, nil
 }
 
 // clientCheckTimeout limits how long a page waits for all of its identity providers together.

@@ -55,9 +55,6 @@ func loadStatusCards(req *Request, facts *organizationFacts) (cards []statusCard
 func newSignInCard(req *Request, facts *organizationFacts) statusCard {
 	card := statusCard{Title: sectionSignIn.title, Icon: sectionSignIn.icon, URL: req.URL("/sign-in"), Status: statusActive}
 	enabled := slices.DeleteFunc(slices.Clone(facts.connections), func(c connectionDetails) bool { return !c.Enabled })
-	isFailing := func(c connectionDetails) bool {
-		return c.ClientRefused || c.AlgorithmOffered != "" || c.CertificatesExpireSoon() && c.RefusesAllCertificates()
-	}
 	switch {
 	case len(facts.connections) == 0:
 		card.Status = statusNotSetUp
@@ -67,7 +64,7 @@ func newSignInCard(req *Request, facts *organizationFacts) statusCard {
 		card.Status = statusNotInPlan
 	case facts.organization != nil && facts.organization.Suspended:
 		card.Status = statusStopped
-	case len(facts.health.FailingConnections) > 0 || slices.ContainsFunc(enabled, isFailing):
+	case len(facts.health.FailingConnections) > 0 || slices.ContainsFunc(enabled, connectionDetails.IsBroken):
 		card.Status = statusFailing
 	}
 	var names []string

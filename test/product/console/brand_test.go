@@ -2,9 +2,11 @@ package console_test
 
 import (
 	"bytes"
+	"compress/gzip"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"io"
 	"mime/multipart"
 	"net/http"
 	"net/url"
@@ -88,6 +90,26 @@ func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	wantBrand(t, "home page of another organization", e.Get(b, "/"), false)
 	e.Do(b, http.MethodPost, "/logout", url.Values{})
 	wantBrand(t, "signed out of another organization", e.Get(b, "/logout"), false)
+}
+
+func TestStyleSheet_isCompressedOnlyForClientsThatAskForIt(t *testing.T) {
+	t.Parallel()
+	e := regiontest.NewEnv(t, true)
+	b := e.NewBrowser()
+	address := regexp.MustCompile(`/static/style\.[^"]+`).FindString(e.Get(b, "/login").Body)
+	plain := e.Do(b, http.MethodGet, address, nil, "Accept-Encoding", "gzip;q=0, identity")
+	compressed := e.Do(b, http.MethodGet, address, nil, "Accept-Encoding", "br, gzip")
+	if plain.Header.Get("Content-Encoding") != "" || compressed.Header.Get("Content-Encoding") != "gzip" ||
+		plain.Header.Get("Vary") != "Accept-Encoding" {
+		t.Fatalf("the headers are %v and %v", plain.Header, compressed.Header)
+	}
+	reader, err := gzip.NewReader(strings.NewReader(compressed.Body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if body, err := io.ReadAll(reader); err != nil || string(body) != plain.Body {
+		t.Errorf("the compressed style sheet differs: %v", err)
+	}
 }
 
 func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
