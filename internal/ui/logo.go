@@ -38,7 +38,7 @@ func ReadLogo(file string) (Logo, error) {
 		return Logo{Asset{ContentType: "image/" + format, Body: []byte(file)}, "logo." + format, size.Width, size.Height}, nil
 	}
 	if root, _, err := openSVG(file); err == nil && root.Name.Local == "svg" {
-		return Logo{Asset: Asset{"image/svg+xml", []byte(file)}, Name: "logo.svg"}, nil
+		return Logo{Asset: Asset{ContentType: "image/svg+xml", Body: []byte(file)}, Name: "logo.svg"}, nil
 	}
 	return Logo{}, errNotImage
 }
