@@ -1,13 +1,23 @@
 package dev
 
 import (
+	"context"
 	"crypto/rand"
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
+
+// pressSlash sends the key and its text in one event, as a keyboard does. chromedp.KeyEvent sends the text separately, so that a page
+// cannot prevent it from being typed.
+var pressSlash = chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+	_, err := cdp.Call(ctx, tab, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: "/", Text: "/"})
+	return err
+})
 
 func TestBrowser_searchesWithKeyboard(t *testing.T) {
 	t.Parallel()
@@ -28,7 +38,7 @@ func TestBrowser_searchesWithKeyboard(t *testing.T) {
 	runStep(t, browser, "type a slash into a field", chromedp.Navigate(teams), chromedp.Focus(`main [name="search"]`), chromedp.KeyEvent("/"))
 	awaitScript(t, browser, isClosed+` && document.activeElement.value == "/"`)
 
-	runStep(t, browser, "press the shortcut", chromedp.Navigate(teams), chromedp.KeyEvent("/"))
+	runStep(t, browser, "press the shortcut", chromedp.Navigate(teams), pressSlash)
 	awaitSelected("Overview")
 	runStep(t, browser, "type", chromedp.KeyEvent(domain))
 	awaitSelected("a@" + domain)
@@ -43,7 +53,7 @@ func TestBrowser_searchesWithKeyboard(t *testing.T) {
 	runStep(t, browser, "open the second result", chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent(kb.Enter))
 	awaitScript(t, browser, `document.readyState == "complete" && document.querySelector("h1").textContent.includes("b@`+domain+`")`)
 
-	runStep(t, browser, "press Enter before the results arrive", chromedp.KeyEvent("/audit log"+kb.Enter))
+	runStep(t, browser, "press Enter before the results arrive", pressSlash, chromedp.KeyEvent("audit log"+kb.Enter))
 	awaitScript(t, browser, `location.pathname.endsWith("/audit")`)
 }
 

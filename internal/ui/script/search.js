@@ -1,6 +1,6 @@
 // Shows the search page's results in a dialog, as a combobox. Without this script, the control is a link to that page.
-// It is served at the end of console.js. The block keeps their names apart.
-{
+// It is served at the end of console.js, which a user's own pages load too. They have no search.
+if (document.getElementById("search-control")) {
 	const control = document.getElementById("search-control");
 	const dialog = document.getElementById("search-template").content.firstElementChild;
 	const [field, list, status] = ["input", '[role="listbox"]', '[role="status"]'].map((selector) => dialog.querySelector(selector));
