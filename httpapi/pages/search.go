@@ -90,7 +90,11 @@ func listSearchSources(req *Request, search string) (sources []searchSource) {
 // searchPages finds the pages of the menu and the setup, by their titles in the caller's language and in English.
 func searchPages(req *Request, all []Page, search string) searchSection {
 	found, search := searchSection{Title: "Pages"}, directory.Fold(search)
-	for _, page := range all {
+	inMenuOrder := slices.SortedStableFunc(slices.Values(all), func(a, b Page) int {
+		// A page without a section has the index -1, and comes last.
+		return cmp.Compare(uint(slices.Index(sections, a.Section)), uint(slices.Index(sections, b.Section)))
+	})
+	for _, page := range inMenuOrder {
 		if page.Section == nil && page.Path != setupPath || !page.Requires.Allows(req.Caller) {
 			continue
 		}
