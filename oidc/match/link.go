@@ -133,9 +133,20 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 	isNextHolder := func(c namedUser) bool {
 		return c.user.Active && c.user.Source == directory.SourceSCIM && (!isProvisioned || c.user.Created > link.Created)
 	}
-	return m.gaveUp(user, name) && hadAddress ||
+	return hadAddress && (m.gaveUp(user, name) || m.hasNextHolderLeft(link, user)) ||
 		(hadAddress || isProvisioned && link.Account.Recorded && !hasName(user, name)) &&
 			slices.ContainsFunc(m.findByPrimaryAddress(), isNextHolder)
+}
+
+// hasNextHolderLeft reports whether SCIM gave the account's address to a user who has since been deactivated or deleted. That
+// person's account may still have the link's NameID. SCIM often renames a user as it removes them, so a former address counts too.
+func (m *matcher) hasNextHolderLeft(link *directory.Link, user *directory.User) bool {
+	holders := slices.Concat(m.holdersOf(m.email), m.findPreviousHolders(m.email, user))
+	return slices.ContainsFunc(holders, func(holder *directory.User) bool {
+		_, left := m.findAnyUser(holder.ID)
+		isLater := holder.Created > link.Created || user.Source != directory.SourceSCIM && holder.Modified > link.Created
+		return left && isLater && holder.Source == directory.SourceSCIM && (holder.HasEmailAddress(m.email) || m.gaveUp(holder, m.email))
+	})
 }
 
 // wasGivenAway reports whether another user has a name, or has had it since a link was created.

@@ -120,6 +120,55 @@ func TestIdentity_unusedOldLinkDoesNotPassToNextHolderOfAddress(t *testing.T) {
 	}
 }
 
+func TestIdentity_nextHolderOfAddressStaysRefusedAfterLeaving(t *testing.T) {
+	t.Parallel()
+	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
+		for name, provisioned := range map[string]bool{"unmanaged user": false, "provisioned user": true} {
+			t.Run(name, func(t *testing.T) {
+				w, old := newWorkforce(t, true), idpAccount{nameID: "ann", email: "ann@acme.example", name: "Ann Roe"}
+				var ann string
+				switch {
+				case provisioned:
+					ann = w.PutSCIMUser("", true, "e1", old.email)
+					if byOldRelease {
+						w.linkAsOldRelease(ann, directory.SubjectName+"ann")
+					} else {
+						w.want(ann, old)
+					}
+				case byOldRelease:
+					ann, _ = w.addRenamedUser("ann", true)
+				default:
+					ann = w.wantNewUser(old)
+				}
+				if provisioned {
+					w.PutSCIMUser(ann, true, "e1", "ann.roe@acme.example")
+				} else {
+					w.Call("PATCH", "/users/"+ann, `{"email":"ann.roe@acme.example"}`, nil)
+				}
+				next, account := w.PutSCIMUser("", true, "e2", old.email), idpAccount{nameID: "ann", email: old.email, name: "Ann Smith"}
+				w.want(oidc.ReasonLinkConflict, account)
+				w.deactivate(next)
+				w.want(oidc.ReasonLinkConflict, account)
+				w.PutSCIMUser(next, false, "deleted-e2")
+				w.want(oidc.ReasonLinkConflict, account)
+				w.deleteUser(next)
+				w.want(oidc.ReasonLinkConflict, account)
+				w.want(ann, idpAccount{nameID: "ann", email: "ann.roe@acme.example"})
+			})
+		}
+	})
+}
+
+func TestIdentity_earlierHolderOfAddressDoesNotLockOutRenamedUser(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "ann", email: "ann@acme.example"}
+	w.PutSCIMUser("", false, "e0", account.email)
+	ann := w.PutSCIMUser("", true, "e1", account.email)
+	w.want(ann, account)
+	w.PutSCIMUser(ann, true, "e1", "ann.roe@acme.example")
+	w.want(ann, account)
+}
+
 func TestIdentity_linkByAddressFollowsAnOwnersChange(t *testing.T) {
 	t.Parallel()
 	for name, newcomerFirst := range map[string]bool{"Ann first": false, "next holder first": true} {
