@@ -117,10 +117,9 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 	return isOtherUser || slices.ContainsFunc(sent, func(name string) bool { return m.gaveUp(user, name) })
 }
 
-// mayHaveChangedHands reports whether an account that is linked by name may no longer be the user's: SCIM or an owner has taken both
-// the name and the address from the user, or SCIM has since given the address to a new user. If SCIM does not manage the user, no
-// one can take such a name from them, so any provisioned holder of their former address counts. The change may merely be ahead of
-// the identity provider, so the user's display name removes the doubt.
+// mayHaveChangedHands reports whether an account that is linked by name may no longer be the user's: the address was taken from the
+// user, and so was the name, or the address has a next holder, or the given name is another. The change may merely be ahead of the
+// identity provider, so the user's display name removes the doubt.
 func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User) bool {
 	name, reassignable := m.reassignableName(link)
 	sent := sanitizeDisplayName(m.id.Name)
@@ -129,13 +128,22 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 		areSameName(sent, link.Account.Name) || areSameName(sent, user.PersonalName()) {
 		return false
 	}
-	hadAddress := m.hasOrHadName(user, m.email)
+	hadAddress, gaveUpAddress := m.hasOrHadName(user, m.email), m.gaveUp(user, m.email)
 	isNextHolder := func(c namedUser) bool {
-		return c.user.Active && c.user.Source == directory.SourceSCIM && (!isProvisioned || c.user.Created > link.Created)
+		// An address that is still the user's alias, or never was theirs, says less. Only a newer SCIM user counts then.
+		return c.user.Active &&
+			(gaveUpAddress || c.user.Source == directory.SourceSCIM && (!isProvisioned || c.user.Created > link.Created))
 	}
-	return hadAddress && (m.gaveUp(user, name) || m.hasNextHolderLeft(link, user)) ||
+	return gaveUpAddress && areDifferentGivenNames(lastName(user, &link.Account), sent) ||
+		hadAddress && (m.gaveUp(user, name) || m.hasNextHolderLeft(link, user)) ||
 		(hadAddress || isProvisioned && link.Account.Recorded && !hasName(user, name)) &&
 			slices.ContainsFunc(m.findByPrimaryAddress(), isNextHolder)
+}
+
+// areDifferentGivenNames compares two display names, either of which may be unknown. A rename keeps the given name.
+func areDifferentGivenNames(a, b string) bool {
+	was, is := givenName(a), givenName(b)
+	return was != "" && is != "" && was != is && areDifferentNames(a, b)
 }
 
 // hasNextHolderLeft reports whether SCIM gave the account's address to a user who has since been deactivated or deleted. That
@@ -169,10 +177,9 @@ func (m *matcher) checkLinkByName(linked, named candidate) candidate {
 	isKnown := slices.ContainsFunc(m.sentNames(), func(name string) bool { return hasName(user, name) })
 	// A link from before level 15 does not show whether the account has signed in since an owner changed the user's address.
 	isInDoubt := user.Source == directory.SourceSCIM || !last.Recorded && m.o.HadName(user.ID, directory.Fold(m.id.NameID))
-	// Without SCIM, nothing else would notice that a NameID has gone to someone else. A rename keeps the given name.
-	was, is := givenName(lastName(user, last)), givenName(m.id.Name)
+	// Without SCIM, nothing else would notice that a NameID has gone to someone else.
 	isOtherPerson := user.Source != directory.SourceSCIM && (last.Email != "" || !last.Recorded) && m.email != "" &&
-		was != "" && is != "" && was != is && areDifferentNames(lastName(user, last), m.id.Name)
+		areDifferentGivenNames(lastName(user, last), m.id.Name)
 	if named.user != user && isAddress(m.id.NameID) && !isKnown && isInDoubt || hasOtherUsersAddress || isOtherPerson {
 		return linked.refused(LinkConflict)
 	}

@@ -159,6 +159,29 @@ func TestIdentity_nextHolderOfAddressStaysRefusedAfterLeaving(t *testing.T) {
 	})
 }
 
+func TestIdentity_formerAddressDoesNotPassLinkToAnyNextHolder(t *testing.T) {
+	t.Parallel()
+	old := idpAccount{nameID: "dan", email: "dan@acme.example", name: "Dan Roe"}
+	for name, test := range map[string]struct {
+		sentName string
+		reassign func(w *workforce, older string)
+	}{
+		"older provisioned user": {"", func(w *workforce, older string) { w.PutSCIMUser(older, true, "e0", old.email) }},
+		"invited user":           {"", func(w *workforce, _ string) { w.Call("POST", "/users", `{"email":"dan@acme.example"}`, nil) }},
+		"no user yet":            {"Danielle Lee", func(*workforce, string) {}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkforce(t, true)
+			older, dan := w.PutSCIMUser("", true, "e0", "ann@acme.example"), w.PutSCIMUser("", true, "e1", old.email)
+			w.want(dan, old)
+			w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example")
+			test.reassign(w, older)
+			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email, name: test.sentName})
+			w.want(dan, old)
+		})
+	}
+}
+
 func TestIdentity_earlierHolderOfAddressDoesNotLockOutRenamedUser(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "ann", email: "ann@acme.example"}
