@@ -1,6 +1,7 @@
 package match
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -134,8 +135,8 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 		return c.user.Active &&
 			(gaveUpAddress || c.user.Source == directory.SourceSCIM && (!isProvisioned || c.user.Created > link.Created))
 	}
-	return gaveUpAddress && areDifferentGivenNames(lastName(user, &link.Account), sent) ||
-		hadAddress && (m.gaveUp(user, name) || m.hasNextHolderLeft(link, user)) ||
+	hasOtherGivenName := areDifferentGivenNames(cmp.Or(lastName(user, &link.Account), user.PersonalName()), sent)
+	return hadAddress && (hasOtherGivenName || m.gaveUp(user, name) || m.hasNextHolderLeft(link, user)) ||
 		(hadAddress || isProvisioned && link.Account.Recorded && !hasName(user, name)) &&
 			slices.ContainsFunc(m.findByPrimaryAddress(), isNextHolder)
 }
@@ -146,14 +147,17 @@ func areDifferentGivenNames(a, b string) bool {
 	return was != "" && is != "" && was != is && areDifferentNames(a, b)
 }
 
-// hasNextHolderLeft reports whether SCIM gave the account's address to a user who has since been deactivated or deleted. That
+// hasNextHolderLeft reports whether the account's address went to a user who has since been deactivated or deleted. That
 // person's account may still have the link's NameID. SCIM often renames a user as it removes them, so a former address counts too.
 func (m *matcher) hasNextHolderLeft(link *directory.Link, user *directory.User) bool {
 	holders := slices.Concat(m.holdersOf(m.email), m.findPreviousHolders(m.email, user))
+	gaveUpAddress := m.gaveUp(user, m.email)
 	return slices.ContainsFunc(holders, func(holder *directory.User) bool {
 		_, left := m.findAnyUser(holder.ID)
-		isLater := holder.Created > link.Created || user.Source != directory.SourceSCIM && holder.Modified > link.Created
-		return left && isLater && holder.Source == directory.SourceSCIM && (holder.HasEmailAddress(m.email) || m.gaveUp(holder, m.email))
+		isLater := holder.Created > link.Created ||
+			(gaveUpAddress || user.Source != directory.SourceSCIM) && holder.Modified > link.Created
+		return left && isLater && (gaveUpAddress || holder.Source == directory.SourceSCIM) &&
+			(holder.HasEmailAddress(m.email) || m.gaveUp(holder, m.email))
 	})
 }
 

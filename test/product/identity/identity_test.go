@@ -112,6 +112,8 @@ func TestIdentity_unusedOldLinkDoesNotPassToNextHolderOfAddress(t *testing.T) {
 				ann, _ = w.addRenamedUser("ann", true)
 				w.Call("PATCH", "/users/"+ann, `{"email":"ann.roe@acme.example"}`, nil)
 			}
+			w.edit(ann, func(f *command.UserFields) { f.DisplayName = "Ann Roe" })
+			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "ann", email: "ann@acme.example", name: "Annika Lee"})
 			w.PutSCIMUser("", true, "e2", "ann@acme.example")
 			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "ann", email: "ann@acme.example"})
 			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "ann", email: "ann@acme.example", name: "Ann Smith"})
@@ -166,9 +168,15 @@ func TestIdentity_formerAddressDoesNotPassLinkToAnyNextHolder(t *testing.T) {
 		sentName string
 		reassign func(w *workforce, older string)
 	}{
-		"older provisioned user": {"", func(w *workforce, older string) { w.PutSCIMUser(older, true, "e0", old.email) }},
-		"invited user":           {"", func(w *workforce, _ string) { w.Call("POST", "/users", `{"email":"dan@acme.example"}`, nil) }},
-		"no user yet":            {"Danielle Lee", func(*workforce, string) {}},
+		"older provisioned user":  {"", func(w *workforce, older string) { w.PutSCIMUser(older, true, "e0", old.email) }},
+		"invited user":            {"", func(w *workforce, _ string) { w.Call("POST", "/users", `{"email":"dan@acme.example"}`, nil) }},
+		"older user who has left": {"", func(w *workforce, older string) { w.PutSCIMUser(older, false, "e0", old.email) }},
+		"invited user who was deleted": {"", func(w *workforce, _ string) {
+			var invited struct{ ID string }
+			w.Call("POST", "/users", `{"email":"dan@acme.example"}`, &invited)
+			w.deleteUser(invited.ID)
+		}},
+		"no user yet": {"Danielle Lee", func(*workforce, string) {}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkforce(t, true)
