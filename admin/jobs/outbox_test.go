@@ -242,6 +242,19 @@ func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 	}
 }
 
+// cutOffProposer fails every command while its node is cut off from the others.
+type cutOffProposer struct {
+	command.Proposer
+	isCutOff *atomic.Bool
+}
+
+func (p cutOffProposer) Propose(ctx context.Context, c command.Command) (command.Result, error) {
+	if p.isCutOff.Load() {
+		return command.Result{}, returnUnavailableError(c)
+	}
+	return p.Proposer.Propose(ctx, c)
+}
+
 // If a leader delivered a message but could not acknowledge it, the next leader delivers it again. No message is lost,
 // and no message is redelivered after it has been acknowledged.
 func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
@@ -251,8 +264,12 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	env.createApplications("shop")
 	sids := env.queueLogouts("shop", 20)
 	var leader atomic.Int64
+	var isCutOff atomic.Bool // The first leader stays cut off, because a run that it has started may outlast its leadership.
 	node := func(number int64) *Scheduler {
 		deps := env.deps()
+		if number == 1 {
+			deps.Proposer = cutOffProposer{env, &isCutOff}
+		}
 		deps.Mailer, deps.Logout = nil, newLogoutFunc(map[directory.ApplicationID]*receiver{"shop": shop, "wiki": shop})
 		deps.IsLeader = func() bool { return leader.Load() == number }
 		return newFastScheduler(deps)
@@ -262,16 +279,16 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	for number := range int64(2) {
 		running.Go(func() { node(number + 1).Run(ctx) })
 	}
-	env.SetBeforeApplyHook(returnUnavailableError)
+	isCutOff.Store(true)
 	leader.Store(1)
 	wait.Until(t, "the first leader delivers", func() bool { return len(shop.receivedSIDs()) == 20 })
 	leader.Store(2)
-	env.SetBeforeApplyHook(nil)
 	wait.Until(t, "the second leader acknowledges it", func() bool { return env.countPendingMessages() == 0 })
 	twice := shop.receivedSIDs()
 	if got := slices.Compact(slices.Clone(twice)); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || len(twice) != 40 {
 		t.Errorf("%d deliveries of %v", len(twice), got)
 	}
+	isCutOff.Store(false)
 	leader.Store(1)
 	env.createApplications("wiki")
 	env.queueLogouts("wiki", 1)
