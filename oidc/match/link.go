@@ -125,20 +125,15 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 	name, reassignable := m.reassignableName(link)
 	sent := sanitizeDisplayName(m.id.Name)
 	isProvisioned := user.Source == directory.SourceSCIM
-	if !reassignable || !isProvisioned && isAddress(name) || m.confirms(user) ||
+	if !reassignable || !isProvisioned && isAddress(name) || user.HasEmailAddress(m.email) ||
 		areSameName(sent, link.Account.Name) || areSameName(sent, user.PersonalName()) {
 		return false
 	}
-	hadAddress, gaveUpAddress := m.hasOrHadName(user, m.email), m.gaveUp(user, m.email)
-	isNextHolder := func(c namedUser) bool {
-		// An address that is still the user's alias, or never was theirs, says less. Only a newer SCIM user counts then.
-		return c.user.Active &&
-			(gaveUpAddress || c.user.Source == directory.SourceSCIM && (!isProvisioned || c.user.Created > link.Created))
+	if !m.hasOrHadName(user, m.email) {
+		return isProvisioned && link.Account.Recorded && !hasName(user, name) && m.trustsEmail() && m.hasNextHolder(link, user, name)
 	}
 	hasOtherGivenName := areDifferentGivenNames(cmp.Or(lastName(user, &link.Account), user.PersonalName()), sent)
-	return hadAddress && (hasOtherGivenName || m.gaveUp(user, name) || m.hasNextHolderLeft(link, user)) ||
-		(hadAddress || isProvisioned && link.Account.Recorded && !hasName(user, name)) &&
-			slices.ContainsFunc(m.findByPrimaryAddress(), isNextHolder)
+	return !m.confirms(user) && (hasOtherGivenName || m.gaveUp(user, name)) || m.hasNextHolder(link, user, name)
 }
 
 // areDifferentGivenNames compares two display names, either of which may be unknown. A rename keeps the given name.
@@ -147,17 +142,21 @@ func areDifferentGivenNames(a, b string) bool {
 	return was != "" && is != "" && was != is && areDifferentNames(a, b)
 }
 
-// hasNextHolderLeft reports whether the account's address went to a user who has since been deactivated or deleted. That
-// person's account may still have the link's NameID. SCIM often renames a user as it removes them, so a former address counts too.
-func (m *matcher) hasNextHolderLeft(link *directory.Link, user *directory.User) bool {
-	holders := slices.Concat(m.holdersOf(m.email), m.findPreviousHolders(m.email, user))
-	gaveUpAddress := m.gaveUp(user, m.email)
-	return slices.ContainsFunc(holders, func(holder *directory.User) bool {
+// hasNextHolder reports whether the account's address has gone to another user since the link by the given name was created. A
+// holder who has left counts too, because their account may still have that name.
+func (m *matcher) hasNextHolder(link *directory.Link, user *directory.User, name string) bool {
+	gaveUp, isAlias := m.gaveUp(user, m.email), hasName(user, m.email)
+	// A second account of one person has its own user name, and may always have shared the address of the first.
+	mayBeOlder := gaveUp || isAlias && !hasName(user, name) || user.Source != directory.SourceSCIM
+	return slices.ContainsFunc(slices.Concat(m.holdersOf(m.email), m.findPreviousHolders(m.email, user)), func(holder *directory.User) bool {
 		_, left := m.findAnyUser(holder.ID)
-		isLater := holder.Created > link.Created ||
-			(gaveUpAddress || user.Source != directory.SourceSCIM) && holder.Modified > link.Created
-		return left && isLater && (gaveUpAddress || holder.Source == directory.SourceSCIM) &&
-			(holder.HasEmailAddress(m.email) || m.gaveUp(holder, m.email))
+		_, pending := m.o.Invitation(holder.ID)
+		// SCIM often renames a user as it removes them.
+		isHolder := holder.HasEmailAddress(m.email) && canMatchByEmail(holder) || left && m.gaveUp(holder, m.email)
+		isLater := holder.Created > link.Created || mayBeOlder && (!left || holder.Modified > link.Created)
+		// An invitation to an address that the user has not given up may have been meant for the user.
+		isOtherPerson := gaveUp || holder.Source == directory.SourceSCIM || isAlias && !left && !pending
+		return holder != user && isHolder && isLater && isOtherPerson
 	})
 }
 

@@ -190,6 +190,42 @@ func TestIdentity_formerAddressDoesNotPassLinkToAnyNextHolder(t *testing.T) {
 	}
 }
 
+func TestIdentity_aliasDoesNotPassLinkToNextHolderOfAddress(t *testing.T) {
+	t.Parallel()
+	old := idpAccount{nameID: "dan", email: "dan@acme.example", name: "Dan Roe"}
+	for name, reassign := range map[string]func(w *workforce, older string){
+		"older user":              func(w *workforce, older string) { w.PutSCIMUser(older, true, "e0", old.email) },
+		"older user who has left": func(w *workforce, older string) { w.PutSCIMUser(older, false, "e0", old.email) },
+		"newer user who was deleted": func(w *workforce, _ string) {
+			w.deleteUser(w.PutSCIMUser("", true, "e2", old.email))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkforce(t, true)
+			older, dan := w.PutSCIMUser("", true, "e0", "ann@acme.example"), w.PutSCIMUser("", true, "e1", old.email)
+			w.want(dan, old)
+			w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example", old.email)
+			w.want(dan, idpAccount{nameID: "dan", email: old.email})
+			reassign(w, older)
+			for _, sentName := range []string{"", "Dan Smith", "Danielle Lee"} {
+				w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email, name: sentName})
+			}
+			w.want(dan, old)
+			w.want(dan, idpAccount{nameID: "dan", email: "dan.roe@acme.example"})
+		})
+	}
+}
+
+func TestIdentity_secondAccountKeepsSharingAnOlderUsersAddress(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "ann-admin", email: "ann@acme.example"}
+	w.PutSCIMUser("", true, "ann", account.email)
+	admin := w.PutSCIMUser("", true, "ann-admin", "ann-admin@acme.example", account.email)
+	w.linkAsOldRelease(admin, directory.SubjectName+"ann-admin")
+	w.want(admin, account)
+	w.want(admin, account)
+}
+
 func TestIdentity_earlierHolderOfAddressDoesNotLockOutRenamedUser(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "ann", email: "ann@acme.example"}
