@@ -274,6 +274,8 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 			return srv.sendDownload(c, "application/json", done.JSONFile)
 		case err == nil && done.TestSignIn != nil:
 			return srv.startTestSignIn(c, req, done.TestSignIn)
+		case err == nil && done.LeaveConsole:
+			return redirect(c, "/")
 		case err == nil:
 			return srv.redirectWithFlash(c, req, page, done)
 		case !ok || !slices.Contains(correctableKinds, dirErr.Kind):

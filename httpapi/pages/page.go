@@ -51,6 +51,7 @@ type Result struct {
 	Text         string        // English success message, which is also the translation key
 	Args         []any         // format arguments for Text
 	Redirect     string        // path of the next page, in the same format as Page.Path; empty to stay on the same page
+	LeaveConsole bool          // redirect to the caller's own home page instead, without Text
 	Warnings     []api.Warning // shown with Text; see Request.Warn
 	UndoPath     string        // path of the page that undoes the action, if any
 	ConflictPath string        // if the form conflicts with an existing resource, the path of that resource's page

@@ -43,10 +43,19 @@ var reviewListPages = []Page{
 var regionSettingPages = []Page{
 	{
 		Path: "/settings", Title: "Settings", Section: sectionSettings, File: "region-settings", Requires: api.Do.PutSettings,
-		APICall: api.Do.GetSettings, Show: showRegionSettings, Actions: map[string]Action{
-			"save": newFormAction(api.Do.PutSettings, Result{Text: "The settings were saved."}),
-		},
+		APICall: api.Do.GetSettings, Show: showRegionSettings, Actions: map[string]Action{"save": saveRegionSettings},
 	},
+}
+
+// saveRegionSettings resets a number whose field was cleared. The API's value for the default is 0.
+func saveRegionSettings(req *Request) (Result, error) {
+	for _, name := range []string{"request_rate", "event_days", "event_megabytes", "audit_days", "sign_in_days"} {
+		if req.Form.Has(name) && req.Form.Get(name) == "" {
+			req.Form.Set(name, "0")
+		}
+	}
+	_, err := runOpWithForm(req, api.Do.PutSettings, req.Form)
+	return Result{Text: "The settings were saved."}, err
 }
 
 // regionData is the template data for the region's overview page.

@@ -20,12 +20,12 @@ var teamPages = []Page{
 		Path: "/teams/:id", Title: "Team", Parent: "/teams", File: "team", Requires: api.Do.GetTeam,
 		APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Action{
 			"add":    newFormAction(api.Do.PutTeamMember, Result{Text: "The user was added to the team."}, "user"),
-			"put":    newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"),
-			"remove": removeTeamMember,
+			"put":    leaveAfterOwnChange(newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user")),
+			"remove": leaveAfterOwnChange(removeTeamMember),
 			"rename": newFormAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
 			"delete": deleteTeam,
 
-			"remove-selected": withImpact(countUsersLosingAccess, removeTeamMembers),
+			"remove-selected": leaveAfterOwnChange(withImpact(countUsersLosingAccess, removeTeamMembers)),
 		},
 	},
 }
@@ -81,6 +81,17 @@ var removeMemberPrompt = confirmPrompt{
 // removeTeamMember takes the user's name from the form, because a team's administrator may not read users.
 var removeTeamMember = withImpact(countUsersLosingAccess, withConfirmation(removeMemberPrompt,
 	newButtonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user")))
+
+// leaveAfterOwnChange sends a team's administrator to the home page after a change of their own membership, because the team's
+// page may be forbidden from then on.
+func leaveAfterOwnChange(action Action) Action {
+	return func(req *Request) (Result, error) {
+		result, err := action(req)
+		result.LeaveConsole = !api.Do.ListTeams.Allows(req.Caller) &&
+			slices.Contains(slices.Concat(req.Form["user"], req.Form["ids"]), req.Caller.User)
+		return result, err
+	}
+}
 
 func createTeam(req *Request) (Result, error) {
 	team, err := runOpWithForm(req, api.Do.CreateTeam, req.Form)

@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -165,6 +166,45 @@ var labels = map[string]string{
 // valueLabels maps the values of the client_secret and scim fields to display text.
 var valueLabels = map[string]string{
 	"changed": "new", "off": "disabled", "requested": "In review", "approved": "Approved", "active": "Enabled",
+}
+
+// scimLabels maps the SCIM attributes that change most often to display names.
+var scimLabels = map[string]string{
+	"userName": "User name", "displayName": "Name", "name": "Name", "externalId": "External ID", "emails": "Email addresses",
+	"phoneNumbers": "Phone numbers", "title": "Job title", "locale": "Locale", "preferredLanguage": "Language",
+	"timezone": "Time zone", "roles": "Roles", "members": "Members", "active": "Status",
+
+	enterpriseSchema + "department": "Department", enterpriseSchema + "division": "Division",
+	enterpriseSchema + "costCenter": "Cost center", enterpriseSchema + "employeeNumber": "Employee number",
+	enterpriseSchema + "manager": "Manager", enterpriseSchema + "organization": "Organization",
+}
+
+const enterpriseSchema = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:"
+
+// formatSyncChanges lists the attributes that a SCIM request changed. It returns "" if the entry's sentence names the only one.
+func (l *Language) formatSyncChanges(names []string) string {
+	if len(names) == 1 && (names[0] == "members" || names[0] == "active") {
+		return ""
+	}
+	var texts []string
+	for _, name := range names {
+		text := name[strings.LastIndexByte(name, ':')+1:]
+		if label, ok := scimLabels[name]; ok {
+			text = l.Text(label)
+		}
+		if !slices.Contains(texts, text) {
+			texts = append(texts, text)
+		}
+	}
+	return strings.Join(texts, ", ")
+}
+
+// formatBrowser translates a session's browser, which is stored in the form "Firefox on Linux".
+func (l *Language) formatBrowser(agent string) string {
+	if browser, system, ok := strings.Cut(agent, " on "); ok {
+		return l.Text("%s on %s", browser, system)
+	}
+	return cmp.Or(agent, l.Text("Unknown browser"))
 }
 
 // defaultGroupTTL repeats directory.DefaultGroupTTL, which this package may not import.

@@ -30,7 +30,7 @@ func TestTexts_areTranslated(t *testing.T) {
 	if found < 50 {
 		t.Errorf("found only %d strings", found)
 	}
-	for _, table := range []map[string]string{labels, valueLabels, roleNames, sourceNames, {"": "yes", "-": "no"}} {
+	for _, table := range []map[string]string{labels, valueLabels, scimLabels, roleNames, sourceNames, {"": "yes", "-": "no"}} {
 		for _, text := range table {
 			for _, l := range pages.Languages()[1:] {
 				if !l.Has(text) {
@@ -182,6 +182,22 @@ func TestTranslateText_translatesStoredSCIMErrors(t *testing.T) {
 	} {
 		if got := german.TranslateText(english); got != want {
 			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestLanguage_namesBrowsersAndChangedAttributes(t *testing.T) {
+	german := New().Languages()[1]
+	for got, want := range map[string]string{
+		german.formatBrowser("Chrome on Linux"):       "Chrome unter Linux",
+		german.formatBrowser("Firefox"):               "Firefox",
+		german.formatSyncChanges([]string{"members"}): "",
+		german.formatSyncChanges([]string{
+			"displayName", "name", "nickName", enterpriseSchema + "department", "urn:acme:User:floor",
+		}): "Name, nickName, Abteilung, floor",
+	} {
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -72,6 +72,7 @@ func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 		"fill": l.TextWithArgs, "bold": l.TextWithBoldArgs, "label": l.Label, "minute": l.FormatTime,
 		"lastday": l.FormatLastDay, "links": l.renderLinks, "time": l.renderTime, "role": l.formatRole, "source": l.renderSource,
 		"span": l.FormatDuration, "setting": l.FormatSetting, "username": l.FormatUserName,
+		"browser": l.formatBrowser, "changes": l.formatSyncChanges,
 		"language": func() *Language { return l }, "languages": p.Languages,
 	}
 	for name, function := range templateFuncs {

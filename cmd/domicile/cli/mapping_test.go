@@ -32,7 +32,7 @@ func (s *shell) createGroup(organization, name string) {
 	var org api.Organization
 	s.runJSON(&org, "org", "get", organization)
 	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{
-		ID:     directory.ResourceID(directory.Truncate("id of "+name, 100)),
+		ID:     directory.ResourceID("id of " + name),
 		Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 			DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
 		},
@@ -259,7 +259,15 @@ func TestMapping_acceptsItsOwnExportOfManyKeptTeams(t *testing.T) {
 	for i := range 3000 {
 		names = append(names, fmt.Sprintf("%090d", i))
 	}
-	s := newShellWithGroups(t, names...)
+	s := newShell(t)
+	var org api.Organization
+	s.runJSON(&org, "org", "create", "acme")
+	for i, name := range names {
+		s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{
+			ID: directory.ResourceID(fmt.Sprintf("%036d", i)), Source: directory.SourceSCIM,
+			GroupFields: command.GroupFields{DisplayName: name, DisplayNameKey: directory.Fold(name)},
+		})
+	}
 	s.run("mapping", "apply", "acme", writeFile(t, "manual.json", `{"mode":"manual"}`), "--keep-teams", "--yes")
 	s.run("mapping", "apply", "acme", writeFile(t, "export.json", s.run("mapping", "export", "acme")), "--yes")
 	s.run("mapping", "wait", "acme", "--yes")

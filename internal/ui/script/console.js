@@ -44,6 +44,13 @@ const enhance = (root) => {
 			setTimeout(() => button.classList.remove("copied"), 2000);
 		});
 	}
+	// Without this script, a form dialog closes only through the button that opened it.
+	for (const button of root.querySelectorAll("[data-close]")) {
+		const dialog = button.closest("details");
+		[...dialog.querySelectorAll('form button:not([type="button"])')].at(-1)?.after(button);
+		button.hidden = false;
+		button.addEventListener("click", () => closeDetails(dialog));
+	}
 	for (const all of root.querySelectorAll("[data-select-all]")) enableSelectAll(all);
 	for (const element of root.querySelectorAll("[data-live]")) {
 		if (!refreshed.has(element.id)) autoRefresh(element.id, Number(element.dataset.live));

@@ -12,7 +12,7 @@ import (
 func TestAPI_rejectsInvalidBodies(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)
 	f := env.NewOrgFixture("acme")
-	tooLarge := `{"a":"` + strings.Repeat("x", 2<<20) + `"}`
+	largerLimits := map[string]int{"previewAccess": 8 << 20, "putAccess": 8 << 20}
 	for _, r := range regiontest.APIRoutes() {
 		if r.Request == nil {
 			continue
@@ -20,6 +20,7 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 		t.Run(r.ID, func(t *testing.T) {
 			env.T = t
 			defer newUnchangedStateCheck(env, f)()
+			tooLarge := `{"a":"` + strings.Repeat("x", max(2<<20, largerLimits[r.ID])) + `"}`
 			for name, test := range map[string]struct {
 				regiontest.AdminRequest
 				want int

@@ -129,7 +129,7 @@ func TestPlansPage_definesAndAssignsPlansWithoutLockingAnyoneOut(t *testing.T) {
 
 	assign := "do=plan&id=" + path.Base(acme) + "&plan="
 	post("organizations", assign+"Free", "Turn off features?")
-	post("organizations", assign+"Free&sure=true", `<option value="Free" selected>`)
+	post("organizations", assign+"Free&sure=true", "<bdi>Free</bdi>")
 	wantField(acme, "plan", "Free")
 	post("plans", "do=delete&name=Free&sure=true", "still assigned")
 	post("plans", "do=delete&name=Pro&sure=true", "another plan the default first")

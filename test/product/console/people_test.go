@@ -40,6 +40,13 @@ func TestTeamAdministrator_canManageOnlyOwnTeam(t *testing.T) {
 	if got := get("/console/acme/teams"); got.Status != http.StatusForbidden {
 		t.Errorf("all teams: %d", got.Status)
 	}
+	left := env.Do(regiontest.AdminRequest{
+		Method: "POST", Path: team, Body: "do=remove&sure=true&user=" + f.Params["user"],
+		ContentType: "application/x-www-form-urlencoded", Session: f.Member, Site: "same-origin",
+	})
+	if left.Status != http.StatusOK || strings.Contains(left.Body, team) || get(team).Status == http.StatusOK {
+		t.Errorf("after leaving the team: %d\n%s", left.Status, left.Body)
+	}
 }
 
 // An owner can switch users between manual and SCIM management, and can restore a deleted user. A user's page explains

@@ -128,6 +128,7 @@ func TestRegionForms_saveOnlyValidInput(t *testing.T) {
 		{"/region/keys", []string{"do=create", "name=Robot", "rights=", "rights=people%3Aread"}, http.StatusOK, "dom_us_key_"},
 		{"/region/keys", []string{"do=create", "name=Robot", "rights="}, http.StatusBadRequest, `role="alert"`},
 		{"/region/settings", []string{"do=save", "request_rate=50"}, http.StatusOK, `value="50"`},
+		{"/region/settings", []string{"do=save", "request_rate="}, http.StatusOK, `value="" placeholder="Default: 100"`},
 		{
 			"/console/acme/keys", []string{"do=link", "steps=sign-in", "steps=domains", "name=Consultant"},
 			http.StatusOK, "/enter/",

@@ -155,7 +155,7 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 		"/groups?prefix=b%C3%BC": "Büro Süd", // old URLs must keep working
 	} {
 		if page := f.OpenPage(path).Body; !strings.Contains(page, name) || strings.Contains(page, "name 001") ||
-			!regexp.MustCompile(`>1 (group|team)\.`).MatchString(page) {
+			!regexp.MustCompile(`>1 (group|team)<`).MatchString(page) {
 			t.Errorf("%s should find only %s\n%s", path, name, page)
 		}
 	}
