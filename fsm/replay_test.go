@@ -200,11 +200,11 @@ var replays = []replay{
 		"open_session_9", "put_connection_7", "put_settings_4",
 	}},
 	{"replay_17_providers", true, []string{"raise_level_17", "put_provider", "touch_providers", "drop_providers"}},
-	{"replay_18", false, []string{
+	{"replay_18", true, []string{
 		"raise_level_18", "create_organization", "update_organization", "create_client", "create_token", "touch_tokens", "revoke_token",
 		"delete_client", "record_rejections",
 	}},
-	{"replay_18_teams", false, []string{
+	{"replay_18_teams", true, []string{
 		"raise_level_18", "create_organization", "update_organization", "create_user", "create_group", "put_access_2", "put_access_3",
 	}},
 }

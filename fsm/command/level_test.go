@@ -72,7 +72,7 @@ var releasedLevels = struct {
 		8: command.KindRotateRefresh, 9: command.KindKeepNode, 10: command.KindFreezeOrganization,
 		11: command.KindRecordTestSignIn, 12: command.KindNoteRecovery, 13: command.KindNoteRecovery,
 		14: command.KindNoteRecovery, 15: command.KindNoteRecovery, 16: command.KindNoteRecovery,
-		17: command.KindDropProviders,
+		17: command.KindDropProviders, 18: command.KindRecordRejections,
 	},
 	[]string{
 		"command.AckWebhook Level6", "command.Arrive Level15", "command.CreateUser Level10", "command.CreateUser Level11",
@@ -80,7 +80,7 @@ var releasedLevels = struct {
 		"command.DeleteUser Level10", "command.JoinSession Level8", "command.OpenLocalSession Level11",
 		"command.OpenSession Level11", "command.OpenSession Level13", "command.OpenSession Level15", "command.OpenSession Level2",
 		"command.OpenSession Level3", "command.OrganizationFields Level2", "command.OrganizationFields Level5",
-		"command.PutApplication Level11", "command.PutApplication Level3", "command.PutApplication Level8",
+		"command.PutAccess Level18", "command.PutApplication Level11", "command.PutApplication Level3", "command.PutApplication Level8",
 		"command.PutConnection Level13", "command.PutConnection Level15", "command.PutConnection Level2",
 		"command.PutConnection Level3", "command.PutConnection Level6", "command.PutConnectionRequest Level13",
 		"command.PutConnectionRequest Level15", "command.PutConnectionRequest Level3", "command.PutConnectionRequest Level4",
