@@ -1,7 +1,6 @@
 package match
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -116,48 +115,6 @@ func (m *matcher) isOutdated(link *directory.Link, user *directory.User, named c
 		return link.Account.Recorded && m.o.HadName(user.ID, name)
 	}
 	return isOtherUser || slices.ContainsFunc(sent, func(name string) bool { return m.gaveUp(user, name) })
-}
-
-// mayHaveChangedHands reports whether an account that is linked by name may no longer be the user's: the address was taken from the
-// user, and so was the name, or the address has a next holder, or the given name is another. The change may merely be ahead of the
-// identity provider, so the user's display name removes the doubt.
-func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User) bool {
-	name, reassignable := m.reassignableName(link)
-	sent := sanitizeDisplayName(m.id.Name)
-	isProvisioned := user.Source == directory.SourceSCIM
-	if !reassignable || !isProvisioned && isAddress(name) || user.HasEmailAddress(m.email) ||
-		areSameName(sent, link.Account.Name) || areSameName(sent, user.PersonalName()) {
-		return false
-	}
-	if !m.hasOrHadName(user, m.email) {
-		return isProvisioned && link.Account.Recorded && !hasName(user, name) && m.trustsEmail() && m.hasNextHolder(link, user, name)
-	}
-	hasOtherGivenName := areDifferentGivenNames(cmp.Or(lastName(user, &link.Account), user.PersonalName()), sent)
-	return !m.confirms(user) && (hasOtherGivenName || m.gaveUp(user, name)) || m.hasNextHolder(link, user, name)
-}
-
-// areDifferentGivenNames compares two display names, either of which may be unknown. A rename keeps the given name.
-func areDifferentGivenNames(a, b string) bool {
-	was, is := givenName(a), givenName(b)
-	return was != "" && is != "" && was != is && areDifferentNames(a, b)
-}
-
-// hasNextHolder reports whether the account's address has gone to another user since the link by the given name was created. A
-// holder who has left counts too, because their account may still have that name.
-func (m *matcher) hasNextHolder(link *directory.Link, user *directory.User, name string) bool {
-	gaveUp, isAlias := m.gaveUp(user, m.email), hasName(user, m.email)
-	// A second account of one person has its own user name, and may always have shared the address of the first.
-	mayBeOlder := gaveUp || isAlias && !hasName(user, name) || user.Source != directory.SourceSCIM
-	return slices.ContainsFunc(slices.Concat(m.holdersOf(m.email), m.findPreviousHolders(m.email, user)), func(holder *directory.User) bool {
-		_, left := m.findAnyUser(holder.ID)
-		_, pending := m.o.Invitation(holder.ID)
-		// SCIM often renames a user as it removes them.
-		isHolder := holder.HasEmailAddress(m.email) && canMatchByEmail(holder) || left && m.gaveUp(holder, m.email)
-		isLater := holder.Created > link.Created || mayBeOlder && (!left || holder.Modified > link.Created)
-		// An invitation to an address that the user has not given up may have been meant for the user.
-		isOtherPerson := gaveUp || holder.Source == directory.SourceSCIM || isAlias && !left && !pending
-		return holder != user && isHolder && isLater && isOtherPerson
-	})
 }
 
 // wasGivenAway reports whether another user has a name, or has had it since a link was created.

@@ -216,14 +216,84 @@ func TestIdentity_aliasDoesNotPassLinkToNextHolderOfAddress(t *testing.T) {
 	}
 }
 
+func TestIdentity_aliasDoesNotPassLinkToAnotherGivenName(t *testing.T) {
+	t.Parallel()
+	w, old := newWorkforce(t, true), idpAccount{nameID: "dan", email: "dan@acme.example", name: "Dan Roe"}
+	dan := w.PutSCIMUser("", true, "dan", old.email)
+	w.want(dan, old)
+	w.PutSCIMUser(dan, true, "droe", "dan.roe@acme.example", old.email)
+	w.edit(dan, func(f *command.UserFields) { f.DisplayName = old.name })
+	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email, name: "Danielle Lee"})
+	var invited struct{ ID string }
+	w.Call("POST", "/users", `{"email":"dan@acme.example","display_name":"Dan Smith"}`, &invited)
+	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email})
+	w.deleteUser(invited.ID)
+	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email})
+	w.want(dan, old)
+}
+
+func TestIdentity_nextHolderOfAddressStaysRefusedAfterARename(t *testing.T) {
+	t.Parallel()
+	const address = "dan@acme.example"
+	for name, test := range map[string]struct {
+		isOlder, active bool
+		emails          []string
+	}{
+		"renamed":                {false, true, []string{"dlee@acme.example"}},
+		"renamed, older":         {true, true, []string{"dlee@acme.example"}},
+		"renamed with an alias":  {false, true, []string{"dlee@acme.example", address}},
+		"left with an alias":     {false, false, []string{"dlee@acme.example", address}},
+		"older, left with alias": {true, false, []string{"dlee@acme.example", address}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, next := newWorkforce(t, true), ""
+			if test.isOlder {
+				next = w.PutSCIMUser("", true, "e2", "ann@acme.example")
+			}
+			dan, account := w.PutSCIMUser("", true, "e1", address), idpAccount{nameID: "dan", email: address}
+			w.want(dan, account)
+			w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example")
+			w.PutSCIMUser(w.PutSCIMUser(next, true, "e2", address), test.active, "e2", test.emails...)
+			w.want(oidc.ReasonLinkConflict, account)
+		})
+	}
+}
+
+// After a restore from an old backup, the next holder can sign in before SCIM sends the changes again.
+func TestIdentity_nextHolderWhoSignedInEarlyIsRefusedOnceProvisioned(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "dan", email: "dan@acme.example", name: "Danielle Lee"}
+	dan := w.PutSCIMUser("", true, "e1", account.email)
+	w.want(dan, account)
+	w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example")
+	w.edit(w.PutSCIMUser("", true, "e2", account.email), func(f *command.UserFields) { f.DisplayName = account.name })
+	w.want(oidc.ReasonLinkConflict, account)
+}
+
 func TestIdentity_secondAccountKeepsSharingAnOlderUsersAddress(t *testing.T) {
 	t.Parallel()
-	w, account := newWorkforce(t, true), idpAccount{nameID: "ann-admin", email: "ann@acme.example"}
-	w.PutSCIMUser("", true, "ann", account.email)
-	admin := w.PutSCIMUser("", true, "ann-admin", "ann-admin@acme.example", account.email)
-	w.linkAsOldRelease(admin, directory.SubjectName+"ann-admin")
-	w.want(admin, account)
-	w.want(admin, account)
+	for _, userName := range []string{"ann-admin", "ann-admin@acme.example"} {
+		for _, sentName := range []string{"", "Ann Lee"} {
+			w, account := newWorkforce(t, true), idpAccount{nameID: "ann-admin", email: "ann@acme.example", name: sentName}
+			ann := w.PutSCIMUser("", true, "ann", account.email)
+			admin := w.PutSCIMUser("", true, userName, "ann-admin@acme.example", account.email)
+			w.edit(admin, func(f *command.UserFields) { f.DisplayName = "Admin Ann Lee" })
+			w.linkAsOldRelease(admin, directory.SubjectName+"ann-admin")
+			w.edit(ann, func(f *command.UserFields) { f.DisplayName = "Ann Lee" })
+			w.want(admin, account)
+			w.want(admin, account)
+		}
+	}
+}
+
+func TestIdentity_updateOfAnEarlierLeaverDoesNotLockOutUserWithAlias(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "ann", email: "ann@acme.example"}
+	leaver, ann := w.PutSCIMUser("", false, "e0", account.email), w.PutSCIMUser("", true, "e1", account.email)
+	w.want(ann, account)
+	w.PutSCIMUser(ann, true, "e1", "ann.roe@acme.example", account.email)
+	w.edit(leaver, func(f *command.UserFields) { f.DisplayName = "Old One" })
+	w.want(ann, account)
 }
 
 func TestIdentity_earlierHolderOfAddressDoesNotLockOutRenamedUser(t *testing.T) {

@@ -1,0 +1,95 @@
+package match
+
+import (
+	"cmp"
+	"slices"
+
+	"domicile/fsm/directory"
+)
+
+// This file decides whether someone else may have both the NameID of a link and an address that was its user's.
+
+// mayHaveChangedHands reports whether an account that is linked by name may no longer be the user's: the address has a next holder,
+// or it was the user's and comes with another given name, or both it and the name were taken from the user. The change may merely be
+// ahead of the identity provider, so the user's display name removes the doubt.
+func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User) bool {
+	name, reassignable := m.reassignableName(link)
+	sent := sanitizeDisplayName(m.id.Name)
+	isProvisioned := user.Source == directory.SourceSCIM
+	if !reassignable || !isProvisioned && isAddress(name) || user.HasEmailAddress(m.email) || areSameName(sent, user.PersonalName()) {
+		return false
+	}
+	hadAddress := m.hasOrHadName(user, m.email)
+	if !hadAddress && (!isProvisioned || !link.Account.Recorded || hasName(user, name) || !m.trustsEmail()) {
+		return false
+	}
+	holders := m.findNextHolders(link, user, name)
+	if areSameName(sent, link.Account.Name) {
+		// The next holder may have signed in through the link before anything showed the change.
+		return slices.ContainsFunc(holders, func(holder *directory.User) bool { return areSameName(sent, holder.PersonalName()) })
+	}
+	was := lastName(user, &link.Account)
+	if m.gaveUp(user, m.email) || m.gaveUp(user, name) { // Otherwise the account may always have had a name of its own.
+		was = cmp.Or(was, user.PersonalName())
+	}
+	isConfirmed := m.confirms(user)
+	hasOtherGivenName := areDifferentGivenNames(was, sent) && !(isConfirmed && hasName(user, name))
+	return len(holders) > 0 || hadAddress && (hasOtherGivenName || !isConfirmed && m.gaveUp(user, name))
+}
+
+// areDifferentGivenNames compares two display names, either of which may be unknown. A rename keeps the given name.
+func areDifferentGivenNames(a, b string) bool {
+	was, is := givenName(a), givenName(b)
+	return was != "" && is != "" && was != is && areDifferentNames(a, b)
+}
+
+// findNextHolders returns the other people who may have got the account's address since the link by the given name was created.
+// Those who have left or were renamed count too, because their account may still have that name and address.
+func (m *matcher) findNextHolders(link *directory.Link, user *directory.User, name string) []*directory.User {
+	holders := slices.Concat(m.holdersOf(m.email), m.findPreviousHolders(m.email, user))
+	return slices.DeleteFunc(holders, func(holder *directory.User) bool {
+		isNewer := holder.Created > link.Created
+		return !m.isOtherPerson(holder, user) || !isNewer && !m.mayHaveGainedAddress(holder, link, user, name)
+	})
+}
+
+// isOtherPerson reports whether a holder of the account's address is someone other than the user. An owner who invites an address
+// that the user has not given up may mean the user.
+func (m *matcher) isOtherPerson(holder, user *directory.User) bool {
+	switch {
+	case holder == user || holder.Source == directory.SourceRoot:
+		return false
+	case holder.EmailUnverified:
+		return areDifferentNames(holder.PersonalName(), user.PersonalName())
+	case m.gaveUp(user, m.email) || holder.Source == directory.SourceSCIM:
+		return true
+	}
+	_, left := m.findAnyUser(holder.ID)
+	_, pending := m.o.Invitation(holder.ID)
+	return hasName(user, m.email) && (!left && !pending || areDifferentNames(holder.PersonalName(), user.PersonalName()))
+}
+
+// mayHaveGainedAddress reports whether a holder who is older than a link may have got the account's address after it. The ledger
+// records when a user gives up an address, but not when they get one.
+func (m *matcher) mayHaveGainedAddress(holder *directory.User, link *directory.Link, user *directory.User, name string) bool {
+	_, left := m.findAnyUser(holder.ID)
+	isPrimary, hasChanged := holder.HasEmailAddress(m.email), holder.Modified > link.Created
+	switch {
+	case !isPrimary && !left:
+		return m.gaveUp(user, m.email) && m.findRenameSeq(holder) > m.findRenameSeq(user)
+	case m.gaveUp(user, m.email) || user.Source != directory.SourceSCIM:
+		return !left || hasChanged
+	}
+	// Two accounts of one person may always have shared an alias. The second one keeps its user name, and the first its addresses.
+	return hasName(user, m.email) && !hasName(user, name) && hasChanged && (m.o.WasRenamed(holder.ID) || len(holder.Emails) > 1)
+}
+
+// findRenameSeq returns the seq at which a user last gave up the account's address, or 0.
+func (m *matcher) findRenameSeq(user *directory.User) uint64 {
+	for former := range m.o.FormerHolders(m.email) {
+		if former.User == user.ID && !former.External {
+			return former.Seq
+		}
+	}
+	return 0
+}
