@@ -24,6 +24,7 @@ type organizationList struct {
 	Sort                   listSort
 	Next                   string
 	Plans                  []api.Plan // the plans that the caller can assign
+	DefaultPlan            string
 }
 
 func showOrganizations(req *Request) (any, error) {
@@ -39,7 +40,7 @@ func showOrganizations(req *Request) (any, error) {
 		return list, err
 	}
 	settings, err := runOp(req, api.Do.GetSettings, api.None{})
-	list.Plans = settings.Plans
+	list.Plans, list.DefaultPlan = settings.Plans, settings.DefaultPlan
 	return list, err
 }
 

@@ -153,7 +153,7 @@ func assignPlan(req *Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	return confirmIfFeaturesLost(req, findEffectivePlan(&settings, organization.Plan), findEffectivePlan(&settings, name),
+	result, err := confirmIfFeaturesLost(req, findEffectivePlan(&settings, organization.Plan), findEffectivePlan(&settings, name),
 		func(req *Request) (Result, error) {
 			patch, err := api.NewPatch[api.OrganizationChange](map[string]string{"plan": name})
 			if err == nil {
@@ -161,6 +161,12 @@ func assignPlan(req *Request) (Result, error) {
 			}
 			return Result{Text: "The plan of %s was changed.", Args: []any{organization.Name}}, err
 		})
+	if prompt, ok := result.Data.(confirmPrompt); ok {
+		prompt.Title, prompt.TitleArg = "Turn off features for %s?", organization.Name
+		result.Data = prompt
+	}
+	result.Redirect = strings.TrimSuffix("/organizations?"+req.Query.Encode(), "?")
+	return result, err
 }
 
 // planGaps records the features that an organization's plan does not include.

@@ -47,14 +47,28 @@ var regionSettingPages = []Page{
 	},
 }
 
-// saveRegionSettings resets a number whose field was cleared. The API's value for the default is 0.
+// saveRegionSettings asks first if another default plan turns off features.
 func saveRegionSettings(req *Request) (Result, error) {
+	settings, err := runOp(req, api.Do.GetSettings, api.None{})
+	if err != nil {
+		return Result{}, err
+	}
+	before := findEffectivePlan(&settings, "")
+	if edited := req.filterEditedFields(req.Form); edited.Has("default_plan") {
+		settings.DefaultPlan = edited.Get("default_plan")
+	}
+	return confirmIfFeaturesLost(req, before, findEffectivePlan(&settings, ""), putRegionSettings)
+}
+
+// putRegionSettings resets a number whose field was cleared. The API's value for the default is 0.
+func putRegionSettings(req *Request) (Result, error) {
+	values := req.filterEditedFields(req.Form)
 	for _, name := range []string{"request_rate", "event_days", "event_megabytes", "audit_days", "sign_in_days"} {
-		if req.Form.Has(name) && req.Form.Get(name) == "" {
-			req.Form.Set(name, "0")
+		if values.Has(name) && values.Get(name) == "" {
+			values.Set(name, "0")
 		}
 	}
-	_, err := runOpWithForm(req, api.Do.PutSettings, req.Form)
+	_, err := runOpWithForm(req, api.Do.PutSettings, values)
 	return Result{Text: "The settings were saved."}, err
 }
 

@@ -19,13 +19,13 @@ var teamPages = []Page{
 	{
 		Path: "/teams/:id", Title: "Team", Parent: "/teams", File: "team", Requires: api.Do.GetTeam,
 		APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Action{
-			"add":    newFormAction(api.Do.PutTeamMember, Result{Text: "The user was added to the team."}, "user"),
-			"put":    leaveAfterOwnChange(newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user")),
-			"remove": leaveAfterOwnChange(removeTeamMember),
+			"add":    leaveIfLockedOut(newFormAction(api.Do.PutTeamMember, Result{Text: "The user was added to the team."}, "user")),
+			"put":    leaveIfLockedOut(newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user")),
+			"remove": leaveIfLockedOut(removeTeamMember),
 			"rename": newFormAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
 			"delete": deleteTeam,
 
-			"remove-selected": leaveAfterOwnChange(withImpact(countUsersLosingAccess, removeTeamMembers)),
+			"remove-selected": leaveIfLockedOut(withImpact(countUsersLosingAccess, removeTeamMembers)),
 		},
 	},
 }
@@ -82,13 +82,14 @@ var removeMemberPrompt = confirmPrompt{
 var removeTeamMember = withImpact(countUsersLosingAccess, withConfirmation(removeMemberPrompt,
 	newButtonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user")))
 
-// leaveAfterOwnChange sends a team's administrator to the home page after a change of their own membership, because the team's
-// page may be forbidden from then on.
-func leaveAfterOwnChange(action Action) Action {
+// leaveIfLockedOut sends a team's administrator to the home page if the action has ended their own role in the team.
+func leaveIfLockedOut(action Action) Action {
 	return func(req *Request) (Result, error) {
 		result, err := action(req)
-		result.LeaveConsole = !api.Do.ListTeams.Allows(req.Caller) &&
-			slices.Contains(slices.Concat(req.Form["user"], req.Form["ids"]), req.Caller.User)
+		if err == nil && !api.Do.ListTeams.Allows(req.Caller) {
+			_, readErr := runOp(req, api.Do.GetTeam, api.None{}, req.ID)
+			result.LeaveConsole = directory.KindOf(readErr) == directory.KindForbidden
+		}
 		return result, err
 	}
 }

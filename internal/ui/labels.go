@@ -173,6 +173,8 @@ var scimLabels = map[string]string{
 	"userName": "User name", "displayName": "Name", "name": "Name", "externalId": "External ID", "emails": "Email addresses",
 	"phoneNumbers": "Phone numbers", "title": "Job title", "locale": "Locale", "preferredLanguage": "Language",
 	"timezone": "Time zone", "roles": "Roles", "members": "Members", "active": "Status",
+	"addresses": "Postal addresses", "nickName": "Nickname", "userType": "User type", "photos": "Photos",
+	"profileUrl": "Profile page", "entitlements": "Entitlements",
 
 	enterpriseSchema + "department": "Department", enterpriseSchema + "division": "Division",
 	enterpriseSchema + "costCenter": "Cost center", enterpriseSchema + "employeeNumber": "Employee number",

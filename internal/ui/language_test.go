@@ -194,7 +194,7 @@ func TestLanguage_namesBrowsersAndChangedAttributes(t *testing.T) {
 		german.formatSyncChanges([]string{"members"}): "",
 		german.formatSyncChanges([]string{
 			"displayName", "name", "nickName", enterpriseSchema + "department", "urn:acme:User:floor",
-		}): "Name, nickName, Abteilung, floor",
+		}): "Name, Spitzname, Abteilung, floor",
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -57,8 +57,8 @@ func TestBrowser_showsResultOfActionThatNeedsNoConfirmation(t *testing.T) {
 	}
 	runStep(t, browser, "open the form", chromedp.Navigate(console+"/people"), chromedp.Click(".dialog summary"))
 	takeScreenshots(t, browser, "form-dialog")
-	runStep(t, browser, "cancel", chromedp.Click(".dialog [data-close]"))
-	awaitScript(t, browser, `document.activeElement.matches(".dialog:not([open]) > summary")`)
+	runStep(t, browser, "cancel", chromedp.SendKeys("#email", "typo"), chromedp.Click(".dialog [data-close]"))
+	awaitScript(t, browser, `document.activeElement.matches(".dialog:not([open]) > summary") && !document.querySelector("#email").value`)
 	invite("nina@lists.example", "administrator")
 	awaitText(t, browser, console+"/people/", "nina@lists.example was invited.")
 	invite("nina@lists.example", "administrator")

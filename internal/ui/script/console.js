@@ -49,7 +49,13 @@ const enhance = (root) => {
 		const dialog = button.closest("details");
 		[...dialog.querySelectorAll('form button:not([type="button"])')].at(-1)?.after(button);
 		button.hidden = false;
-		button.addEventListener("click", () => closeDetails(dialog));
+		button.addEventListener("click", () => {
+			for (const form of dialog.querySelectorAll("form")) {
+				form.reset();
+				fields(form).forEach(clearError);
+			}
+			closeDetails(dialog);
+		});
 	}
 	for (const all of root.querySelectorAll("[data-select-all]")) enableSelectAll(all);
 	for (const element of root.querySelectorAll("[data-live]")) {

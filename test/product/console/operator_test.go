@@ -123,17 +123,21 @@ func TestPlansPage_definesAndAssignsPlansWithoutLockingAnyoneOut(t *testing.T) {
 	post("plans", "do=save&name=Free&sign_in=false&scim=false", "Turn off features?")
 	post("plans", "do=save&name=Free&sign_in=false&scim=false&sure=true")
 	post("plans", "do=default&name=Free", "Turn off features?")
+	post("settings", "do=save&default_plan=Free", "Turn off features?")
+	post("settings", "do=save&default_plan=", "Turn off features?")
+	post("settings", "do=save&default_plan=Pro&audit_days=", "!Turn off features?")
+	wantField(settings, "default_plan", "Pro")
 	wantField(settings, "plans", []map[string]any{
 		{"name": "Pro", "sign_in": true, "scim": true}, {"name": "Free", "sign_in": false, "scim": false},
 	})
 
 	assign := "do=plan&id=" + path.Base(acme) + "&plan="
-	post("organizations", assign+"Free", "Turn off features?")
+	post("organizations", assign+"Free", "Turn off features for ")
 	post("organizations", assign+"Free&sure=true", "<bdi>Free</bdi>")
 	wantField(acme, "plan", "Free")
 	post("plans", "do=delete&name=Free&sure=true", "still assigned")
 	post("plans", "do=delete&name=Pro&sure=true", "another plan the default first")
-	post("organizations", assign, "!Turn off features?")
+	post("organizations", assign, "!Turn off features")
 	post("plans", "do=delete&name=Free&sure=true")
 	post("plans", "do=delete&name=Pro&sure=true", "There are no plans")
 	post("plans", "do=default&name=Pro", "no longer exists")

@@ -41,11 +41,11 @@ func TestTeamAdministrator_canManageOnlyOwnTeam(t *testing.T) {
 		t.Errorf("all teams: %d", got.Status)
 	}
 	left := env.Do(regiontest.AdminRequest{
-		Method: "POST", Path: team, Body: "do=remove&sure=true&user=" + f.Params["user"],
+		Method: "POST", Path: team, Body: "do=add&role=member&user=" + f.Params["user"],
 		ContentType: "application/x-www-form-urlencoded", Session: f.Member, Site: "same-origin",
 	})
 	if left.Status != http.StatusOK || strings.Contains(left.Body, team) || get(team).Status == http.StatusOK {
-		t.Errorf("after leaving the team: %d\n%s", left.Status, left.Body)
+		t.Errorf("after giving up the role: %d\n%s", left.Status, left.Body)
 	}
 }
 
