@@ -23,7 +23,12 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 	if !hadAddress && (!isProvisioned || !link.Account.Recorded || hasName(user, name) || !m.trustsEmail()) {
 		return false
 	}
-	holders := m.findNextHolders(link, user, name)
+	isConfirmed := m.confirms(user)
+	if hasName(user, name) && hasName(user, m.email) {
+		// SCIM lists the name and the alias, as for a person's second account. Any other holder has another user name.
+		return !isConfirmed && areDifferentGivenNames(lastName(user, &link.Account), sent)
+	}
+	holders := m.findNextHolders(link, user)
 	if areSameName(sent, link.Account.Name) {
 		// The next holder may have signed in through the link before anything showed the change.
 		return slices.ContainsFunc(holders, func(holder *directory.User) bool { return areSameName(sent, holder.PersonalName()) })
@@ -32,9 +37,7 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 	if m.gaveUp(user, m.email) || m.gaveUp(user, name) { // Otherwise the account may always have had a name of its own.
 		was = cmp.Or(was, user.PersonalName())
 	}
-	isConfirmed := m.confirms(user)
-	hasOtherGivenName := areDifferentGivenNames(was, sent) && !(isConfirmed && hasName(user, name))
-	return len(holders) > 0 || hadAddress && (hasOtherGivenName || !isConfirmed && m.gaveUp(user, name))
+	return len(holders) > 0 || hadAddress && (areDifferentGivenNames(was, sent) || !isConfirmed && m.gaveUp(user, name))
 }
 
 // areDifferentGivenNames compares two display names, either of which may be unknown. A rename keeps the given name.
@@ -43,13 +46,14 @@ func areDifferentGivenNames(a, b string) bool {
 	return was != "" && is != "" && was != is && areDifferentNames(a, b)
 }
 
-// findNextHolders returns the other people who may have got the account's address since the link by the given name was created.
+// findNextHolders returns the other people who may have got the account's address since a link was created.
 // Those who have left or were renamed count too, because their account may still have that name and address.
-func (m *matcher) findNextHolders(link *directory.Link, user *directory.User, name string) []*directory.User {
+func (m *matcher) findNextHolders(link *directory.Link, user *directory.User) []*directory.User {
 	holders := slices.Concat(m.holdersOf(m.email), m.findPreviousHolders(m.email, user))
 	return slices.DeleteFunc(holders, func(holder *directory.User) bool {
-		isNewer := holder.Created > link.Created
-		return !m.isOtherPerson(holder, user) || !isNewer && !m.mayHaveGainedAddress(holder, link, user, name)
+		sharesAlias := hasName(user, m.email) && hasName(holder, m.email) && !holder.HasEmailAddress(m.email)
+		return !m.isOtherPerson(holder, user) || holder.Created <= link.Created && !m.mayHaveGainedAddress(holder, link, user) ||
+			sharesAlias && !areSameName(sanitizeDisplayName(m.id.Name), holder.PersonalName())
 	})
 }
 
@@ -71,17 +75,16 @@ func (m *matcher) isOtherPerson(holder, user *directory.User) bool {
 
 // mayHaveGainedAddress reports whether a holder who is older than a link may have got the account's address after it. The ledger
 // records when a user gives up an address, but not when they get one.
-func (m *matcher) mayHaveGainedAddress(holder *directory.User, link *directory.Link, user *directory.User, name string) bool {
+func (m *matcher) mayHaveGainedAddress(holder *directory.User, link *directory.Link, user *directory.User) bool {
 	_, left := m.findAnyUser(holder.ID)
-	isPrimary, hasChanged := holder.HasEmailAddress(m.email), holder.Modified > link.Created
+	hasChanged := holder.Modified > link.Created
 	switch {
-	case !isPrimary && !left:
-		return m.gaveUp(user, m.email) && m.findRenameSeq(holder) > m.findRenameSeq(user)
-	case m.gaveUp(user, m.email) || user.Source != directory.SourceSCIM:
-		return !left || hasChanged
+	case !m.gaveUp(user, m.email): // The user's alias may always have been the holder's address.
+		return hasName(user, m.email) && hasChanged && m.o.WasRenamed(holder.ID)
+	case left:
+		return hasChanged
 	}
-	// Two accounts of one person may always have shared an alias. The second one keeps its user name, and the first its addresses.
-	return hasName(user, m.email) && !hasName(user, name) && hasChanged && (m.o.WasRenamed(holder.ID) || len(holder.Emails) > 1)
+	return holder.HasEmailAddress(m.email) || m.findRenameSeq(holder) > m.findRenameSeq(user)
 }
 
 // findRenameSeq returns the seq at which a user last gave up the account's address, or 0.

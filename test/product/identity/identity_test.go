@@ -196,6 +196,9 @@ func TestIdentity_aliasDoesNotPassLinkToNextHolderOfAddress(t *testing.T) {
 	for name, reassign := range map[string]func(w *workforce, older string){
 		"older user":              func(w *workforce, older string) { w.PutSCIMUser(older, true, "e0", old.email) },
 		"older user who has left": func(w *workforce, older string) { w.PutSCIMUser(older, false, "e0", old.email) },
+		"older user who was renamed again": func(w *workforce, older string) {
+			w.PutSCIMUser(w.PutSCIMUser(older, true, "e0", old.email), true, "e0", "dlee@acme.example")
+		},
 		"newer user who was deleted": func(w *workforce, _ string) {
 			w.deleteUser(w.PutSCIMUser("", true, "e2", old.email))
 		},
@@ -275,7 +278,7 @@ func TestIdentity_secondAccountKeepsSharingAnOlderUsersAddress(t *testing.T) {
 	for _, userName := range []string{"ann-admin", "ann-admin@acme.example"} {
 		for _, sentName := range []string{"", "Ann Lee"} {
 			w, account := newWorkforce(t, true), idpAccount{nameID: "ann-admin", email: "ann@acme.example", name: sentName}
-			ann := w.PutSCIMUser("", true, "ann", account.email)
+			ann := w.PutSCIMUser("", true, "ann", account.email, "a@acme.example")
 			admin := w.PutSCIMUser("", true, userName, "ann-admin@acme.example", account.email)
 			w.edit(admin, func(f *command.UserFields) { f.DisplayName = "Admin Ann Lee" })
 			w.linkAsOldRelease(admin, directory.SubjectName+"ann-admin")
@@ -283,6 +286,18 @@ func TestIdentity_secondAccountKeepsSharingAnOlderUsersAddress(t *testing.T) {
 			w.want(admin, account)
 			w.want(admin, account)
 		}
+	}
+}
+
+func TestIdentity_newerUserDoesNotLockOutUserWithTheSameAlias(t *testing.T) {
+	t.Parallel()
+	const alias = "it@acme.example"
+	for userName, newer := range map[string][]string{"dan": {alias}, "e1": {"eve@acme.example", alias}} {
+		w, account := newWorkforce(t, true), idpAccount{nameID: "dan", email: alias}
+		dan := w.PutSCIMUser("", true, userName, "dan@acme.example", alias)
+		w.want(dan, account)
+		w.PutSCIMUser("", true, "e2", newer...)
+		w.want(dan, account)
 	}
 }
 
