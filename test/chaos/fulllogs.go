@@ -63,6 +63,9 @@ func (l *fullLogs) callAdminAPI(ctx context.Context, method, path string, body, 
 
 // fill creates the organization, and writes to its logs until they have evicted rows.
 func (l *fullLogs) fill(ctx context.Context) (err error) {
+	if err := l.keepOnlyMinimum(ctx); err != nil {
+		return err
+	}
 	if l.organization, err = l.region.NewOrganization(ctx, l.region.Nodes[0], "full", "", "full.example"); err != nil {
 		return err
 	}
@@ -87,6 +90,15 @@ func (l *fullLogs) fill(ctx context.Context) (err error) {
 	return errors.Join(l.checkEvicted(ctx, "/audit.csv", 2*directory.MaxAuditRows, 2*(directory.MaxAuditRows+logExcess)),
 		l.checkEvicted(ctx, "/sync-log.csv", directory.BaseSyncChangeLimit, directory.BaseSyncChangeLimit+logExcess),
 		l.checkEvicted(ctx, "/sign-ins.csv", directory.BaseSignInLimit, directory.BaseSignInLimit+logExcess))
+}
+
+// keepOnlyMinimum turns off the longer retention of releases that have one. Their logs would otherwise evict no recent row.
+func (l *fullLogs) keepOnlyMinimum(ctx context.Context) error {
+	var settings map[string]any
+	if err := l.region.CallAdmin(ctx, l.region.Nodes[0], http.MethodGet, "/settings", nil, &settings); err != nil || settings["audit_days"] == nil {
+		return err
+	}
+	return l.region.CallAdmin(ctx, l.region.Nodes[0], http.MethodPut, "/settings", map[string]any{"audit_days": -1, "sign_in_days": -1}, nil)
 }
 
 func (l *fullLogs) createUsers(ctx context.Context, w *logWorker, n int) error {
