@@ -26,7 +26,7 @@ func TestConfigurableFields_surviveRoundTrip(t *testing.T) {
 		BackChannelURI: "https://billing.example/logout", InitiateURI: "https://billing.example/login", Default: true,
 		Description: "Invoices",
 		Algorithm:   "RS256", RefreshTokens: true, Attributes: []string{"title"},
-		PKCEOptional: true, GroupsClaim: true, OmitTeams: true, RequireConfirmation: true,
+		PKCEOptional: true, GroupsClaim: true, OmitTeams: true, RequireConfirmation: true, BindAPIs: true,
 	}
 	org := api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"}, Profile: "strict",

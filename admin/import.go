@@ -17,7 +17,6 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
-	"domicile/internal/collections"
 )
 
 // importBatch imports one batch of an organization's data from another service. Rows that cannot be imported are
@@ -144,65 +143,6 @@ func (s *Service) putOrganization(ctx context.Context, call api.Call, next *dire
 		ExpectVersion: next.Version, OrganizationFields: command.OrganizationFields(next.OrganizationFields),
 	})
 	return err
-}
-
-func (s *Service) importConnection(ctx context.Context, call api.Call, in api.NewConnection, row *api.ImportOutcome) error {
-	o, err := s.Organization(ctx, call)
-	if err != nil {
-		return err
-	}
-	if existing, ok := importer.FindConnection(o, connection.NormalizeIssuerURL(in.Issuer), in.ClientID); ok {
-		row.ID = string(existing.ID)
-		return nil
-	}
-	if in.SAML != nil {
-		return directory.Errorf(directory.KindInvalid, "saml", "SAML connections cannot be imported; create the connection manually")
-	}
-	for existing := range o.Connections() {
-		if existing.IsSAML() { // The file may name the connection that SAML has replaced.
-			return directory.Errorf(directory.KindConflict, "issuer",
-				"the organization uses SAML; if it also needs this connection, create the connection manually")
-		}
-	}
-	if wasReplaced(o, &in) {
-		return directory.Errorf(directory.KindConflict, "issuer",
-			"this connection has been replaced by another; if the organization needs it again, create the connection manually")
-	}
-	if collections.Count(o.ConnectionFacts()) >= directory.MaxConnectionFacts {
-		return directory.Errorf(directory.KindConflict, "issuer",
-			"the organization's connections have changed too often to tell whether this one was replaced; create the connection manually")
-	}
-	if in.ClientSecret == "" && in.AuthMethod != string(directory.AuthPrivateKey) {
-		return directory.Errorf(directory.KindInvalid, "client_secret",
-			"the client secret is masked or missing; create the connection manually and import again")
-	}
-	domains := dropPublicEmailDomains(in.Domains, row)
-	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime {
-		// Turn off just-in-time provisioning, because a connection without domains would admit users from any domain.
-		in.JustInTime = false
-		row.Notes = append(row.Notes, "just_in_time is off because none of the connection's domains were imported")
-	}
-	in.Domains = domains
-	created, err := s.connections.PutConnection(ctx, call, in)
-	row.Outcome, row.ID = api.ImportCreated, created.ID
-	row.Notes = append(row.Notes,
-		"the connection has a new redirect URI. Register the URI shown by 'domicile connection get' with the identity provider")
-	return err
-}
-
-// wasReplaced reports whether the organization has used the client before, and has since given it a successor. Repeating an old
-// import must not bring such an identity provider back.
-func wasReplaced(o *state.Organization, in *api.NewConnection) bool {
-	for fact := range o.ConnectionFacts() {
-		if fact.Kind != directory.FactRetired || fact.ClientID != in.ClientID {
-			continue
-		}
-		_, err := directory.ResolveIssuer(connection.NormalizeIssuerURL(in.Issuer), fact.Issuer)
-		if err == nil && o.HasSuccessor(fact, collections.Map(in.Domains, input.FoldDomain)) {
-			return true
-		}
-	}
-	return false
 }
 
 // never is a time in the distant future, used for records that do not expire.

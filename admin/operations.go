@@ -90,6 +90,8 @@ func (s *Service) organizationOperations() []api.Handler {
 		api.Bind(do.ListScimClients, ledger.WithOrganization(s.Ledger, s.listSCIMClients)),
 		api.Bind(do.GetScimClient, ledger.WithOrganization(s.Ledger, s.getSCIMClient)),
 		api.Bind(do.DeleteScimClient, s.deleteSCIMClient),
+		api.Bind(do.RotateScimClientSecret, s.rotateSCIMSecret),
+		api.Bind(do.FinishScimClientRotation, s.finishSCIMRotation),
 		api.Bind(do.CreateMachineClient, s.createMachineClient),
 		api.Bind(do.ListMachineClients, ledger.WithOrganization(s.Ledger, s.listMachineClients)),
 		api.Bind(do.RevokeMachineClient, s.revokeMachineClient),

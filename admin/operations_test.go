@@ -23,7 +23,7 @@ var operationsByAuthority = map[api.Authority]string{
 		createKey listKeys listKeyDescendants revokeKey createConsoleLink allowMember keepMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup createBackup
 		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
 		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring getDiagnostics reseal exportRegionAudit
-		listFailingOrganizations listAllSuspectLinks
+		listFailingOrganizations listAllSuspectLinks updateLegacy
 		updateBrand deleteBrand importPart putReferenceIds getRegionSnapshot getRegionEventSource
 		createAPI listAPIs getAPI updateAPI deleteAPI rotateAPISecret finishAPIRotation`,
 	api.Owner: `listAttributes createOrganizationKey listOrganizationKeys listOrganizationKeyDescendants revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
@@ -31,7 +31,8 @@ var operationsByAuthority = map[api.Authority]string{
 		getActivity getHealth updateSAMLMetadata
 		getBrand createMachineClient listMachineClients revokeMachineClient listMachineAPIs
 		requestDirectorySync withdrawDirectorySync activateDirectorySync updateOrganization createScimToken listScimTokens revokeScimToken
-		createScimClient listScimClients getScimClient deleteScimClient approveScimClient putSchema listSchemas getSchema deleteSchema eraseUser
+		createScimClient listScimClients getScimClient deleteScimClient approveScimClient
+		rotateScimClientSecret finishScimClientRotation putSchema listSchemas getSchema deleteSchema eraseUser
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog
 		listSignIns previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
 		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit

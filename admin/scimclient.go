@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -20,13 +21,15 @@ func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.S
 	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, scimclient.ID))
 	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, scimclient.ID))
 	return api.ScimClient{
-		ID:           string(scimclient.ID),
-		Name:         scimclient.Name,
-		RedirectURIs: scimclient.RedirectURIs,
-		Created:      scimclient.Created.UTC(),
-		Tokens:       collections.Map(tokens, toAPISCIMToken),
-		AuthorizeURL: s.deps.Region.URL + "/oauth/authorize",
-		TokenURL:     s.deps.Region.URL + "/oauth/token",
+		ID:            string(scimclient.ID),
+		Name:          scimclient.Name,
+		RedirectURIs:  scimclient.RedirectURIs,
+		Created:       scimclient.Created.UTC(),
+		Tokens:        collections.Map(tokens, toAPISCIMToken),
+		AuthorizeURL:  s.deps.Region.URL + "/oauth/authorize",
+		TokenURL:      s.deps.Region.URL + "/oauth/token",
+		SecretExpires: scimclient.SecretExpires.UTCOrNil(),
+		Rotating:      scimclient.Previous.IsValid(directory.Time(s.deps.Now().UnixMicro())),
 	}
 }
 
@@ -49,15 +52,59 @@ func (s *Service) createSCIMClient(ctx context.Context, call api.Call, in api.Ne
 	if err != nil {
 		return api.CreatedScimClient{}, err
 	}
-	secret, hash := seal.MintToken("dom_" + s.deps.Region.ID + "_client_")
+	text, secret, err := s.mintSCIMSecret(in.NewScimSecret)
+	if err != nil {
+		return api.CreatedScimClient{}, err
+	}
 	result, err := s.Propose(ctx, call, &command.CreateSCIMClient{
-		ID: client.ID, Name: client.Name, SecretHash: hash, RedirectURIs: client.RedirectURIs,
+		ID: client.ID, Name: client.Name, SecretHash: secret.Hash, SecretExpires: secret.Expires, RedirectURIs: client.RedirectURIs,
 	})
 	if err != nil {
 		return api.CreatedScimClient{}, err
 	}
-	client.Created = result.Created
-	return api.CreatedScimClient{ScimClient: s.toAPISCIMClient(o, client), Secret: api.Secret(secret.Reveal())}, nil
+	client.Created, client.SecretExpires = result.Created, secret.Expires
+	return api.CreatedScimClient{ScimClient: s.toAPISCIMClient(o, client), Secret: text}, nil
+}
+
+func (s *Service) mintSCIMSecret(in api.NewScimSecret) (api.Secret, directory.SCIMSecret, error) {
+	text, hash := seal.MintToken("dom_" + s.deps.Region.ID + "_client_")
+	secret := directory.SCIMSecret{Hash: hash}
+	if in.SecretExpires != nil {
+		if !in.SecretExpires.After(s.deps.Now()) {
+			return "", secret, directory.Errorf(directory.KindInvalid, "secret_expires_at", "%s must be in the future", "secret_expires_at")
+		}
+		secret.Expires = directory.Time(in.SecretExpires.UnixMicro())
+	}
+	return api.Secret(text.Reveal()), secret, nil
+}
+
+// rotateSCIMSecret gives a client a new secret. Once that is stored, nothing may fail, because the secret is returned only once.
+func (s *Service) rotateSCIMSecret(ctx context.Context, call api.Call, in api.NewScimSecret) (api.CreatedScimClient, error) {
+	o, err := s.findOrganizationWithSCIM(ctx, call)
+	if err != nil {
+		return api.CreatedScimClient{}, err
+	}
+	client, err := s.getSCIMClient(ctx, call, o, api.None{})
+	if err != nil {
+		return api.CreatedScimClient{}, err
+	}
+	text, secret, err := s.mintSCIMSecret(in)
+	if err != nil {
+		return api.CreatedScimClient{}, err
+	}
+	if _, err := s.Propose(ctx, call, &command.RotateSCIMSecret{ID: directory.SCIMClientID(call.ID), Secret: secret}); err != nil {
+		return api.CreatedScimClient{}, err
+	}
+	client.Rotating = client.Rotating || client.SecretExpires == nil || client.SecretExpires.After(s.deps.Now())
+	client.SecretExpires = secret.Expires.UTCOrNil()
+	return api.CreatedScimClient{ScimClient: client, Secret: text}, nil
+}
+
+func (s *Service) finishSCIMRotation(ctx context.Context, call api.Call, in api.None) (api.ScimClient, error) {
+	if _, err := s.Propose(ctx, call, &command.FinishSCIMRotation{ID: directory.SCIMClientID(call.ID)}); err != nil {
+		return api.ScimClient{}, err
+	}
+	return ledger.WithOrganization(s.Ledger, s.getSCIMClient)(ctx, call, in)
 }
 
 func (s *Service) getSCIMClient(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.ScimClient, error) {

@@ -21,6 +21,7 @@ const (
 	CodeInvalidScope        Code = "invalid_scope"
 	CodeInvalidTarget       Code = "invalid_target"
 	CodeInvalidToken        Code = "invalid_token"
+	CodeInsufficientScope   Code = "insufficient_scope"
 	CodeUnauthorizedClient  Code = "unauthorized_client"
 	CodeUnsupportedGrant    Code = "unsupported_grant_type"
 	CodeUnsupportedResponse Code = "unsupported_response_type"

@@ -299,6 +299,7 @@ func applicationAuditValues(a *directory.Application) []auditValue {
 		boolValue("omit_teams", a.OmitTeams),
 		boolValue("require_confirmation", a.RequireConfirmation),
 		listValue("organizations", a.Organizations),
+		boolValue("bind_apis", a.BindAPIs),
 	}
 }
 

@@ -117,7 +117,7 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 		next.SecretExpires = next.SAML.Expires
 	}
 	if old != nil {
-		next.Created = old.Created
+		next.Created, next.Legacy = old.Created, old.LegacyAfterChange(next)
 		if next.SecretExpires == old.SecretExpires {
 			next.Reminded = old.Reminded
 		}

@@ -24,6 +24,7 @@ var importSteps = map[command.Kind]applyFunc{
 	command.KindPutReferences:      orgHandler(putReferenceIDs),
 	command.KindPutSCIMID:          orgHandler(putSCIMID),
 	command.KindPutSCIMPath:        orgHandler(putSCIMPath),
+	command.KindPutLegacy:          orgHandler(putLegacy),
 	command.KindPutLink:            orgHandler(putAccountLink),
 }
 

@@ -25,7 +25,7 @@ var moveSteps = map[[2]directory.MoveState]string{
 var allowedDuringMove = []command.Kind{
 	command.KindStepMove, command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindArrive,
 	command.KindAckWebhook, command.KindAppendSyncLog, command.KindRecordRefusals, command.KindMarkNotified,
-	command.KindRemindSecret,
+	command.KindRemindSecret, command.KindRemindSCIMSecret,
 	command.KindCountAttempt, command.KindReseal,
 }
 

@@ -23,6 +23,9 @@ func recordRejections(tx *txn, cmd *command.RecordRejections) (command.Result, *
 
 // recordRetiredCredentialUse does nothing if no valid request could resolve the report.
 func recordRetiredCredentialUse(tx *txn, o *state.Organization, credential directory.Hash, at directory.Time) {
+	if client, ok := o.ClientWithExpiredSecret(credential, tx.now); ok {
+		tx.state.RetireSCIMSecret(o, client, credential, directory.CredentialExpired)
+	}
 	old, ok := o.RetiredCredential(credential)
 	if !ok || at <= old.LastRejected || !tx.state.Settings().AcceptsSCIMTokens(o.Record()) {
 		return

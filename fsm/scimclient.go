@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"time"
+
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -22,18 +24,78 @@ func createSCIMClient(tx *txn, o *state.Organization, s *command.CreateSCIMClien
 	tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
 	state.SCIMClients.Put(o, &directory.SCIMClient{
 		ID: s.ID, Organization: tx.organizationID, Name: s.Name, SecretHash: s.SecretHash, RedirectURIs: s.RedirectURIs,
-		Created: tx.now, Version: tx.seq,
+		SecretExpires: s.SecretExpires, Created: tx.now, Version: tx.seq,
 	})
 	tx.audit("client.created", string(s.ID), "")
 	return tx.resultForChange(tx.now), nil
 }
 
-func deleteSCIMClient(tx *txn, o *state.Organization, s *command.DeleteSCIMClient) (command.Result, *directory.Error) {
-	client, ok := o.SCIMClient(s.ID)
+func findSCIMClient(o *state.Organization, id directory.SCIMClientID) (*directory.SCIMClient, *directory.Error) {
+	client, ok := o.SCIMClient(id)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "OAuth client %q not found", s.ID)
+		return nil, directory.Errorf(directory.KindNotFound, "", "OAuth client %q not found", id)
+	}
+	return client, nil
+}
+
+func deleteSCIMClient(tx *txn, o *state.Organization, s *command.DeleteSCIMClient) (command.Result, *directory.Error) {
+	client, refusal := findSCIMClient(o, s.ID)
+	if refusal != nil {
+		return command.Result{}, refusal
 	}
 	tx.state.RetireSCIMClient(o, client)
 	tx.audit("client.deleted", string(s.ID), "")
 	return tx.resultForChange(client.Created), nil
+}
+
+func rotateSCIMSecret(tx *txn, o *state.Organization, s *command.RotateSCIMSecret) (command.Result, *directory.Error) {
+	client, refusal := findSCIMClient(o, s.ID)
+	if refusal != nil {
+		return command.Result{}, refusal
+	}
+	if client.Secret().IsValid(tx.now) && client.Previous.IsValid(tx.now) {
+		return command.Result{}, directory.Errorf(directory.KindConflict, "",
+			"a secret rotation is already in progress; finish the current rotation first")
+	}
+	next := *client
+	next.SecretHash, next.SecretExpires, next.Reminded, next.Version = s.Secret.Hash, s.Secret.Expires, 0, tx.seq
+	next.Previous = directory.SCIMSecret{}
+	for _, secret := range client.Secrets() {
+		if secret.IsValid(tx.now) {
+			next.Previous = secret
+		} else {
+			tx.state.RetireSCIMSecret(o, client, secret.Hash, directory.CredentialExpired)
+		}
+	}
+	tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
+	state.SCIMClients.Put(o, &next)
+	tx.audit("client.secret_created", string(s.ID), "")
+	return tx.resultForChange(client.Created), nil
+}
+
+func finishSCIMRotation(tx *txn, o *state.Organization, s *command.FinishSCIMRotation) (command.Result, *directory.Error) {
+	client, refusal := findSCIMClient(o, s.ID)
+	if refusal != nil || len(client.Secrets()) == 1 {
+		return command.Result{}, refusal
+	}
+	tx.state.RetireSCIMSecret(o, client, client.Previous.Hash, directory.CredentialReplaced)
+	next := *client
+	next.Previous, next.Version = directory.SCIMSecret{}, tx.seq
+	state.SCIMClients.Put(o, &next)
+	tx.audit("client.secret_revoked", string(s.ID), "")
+	return tx.resultForChange(client.Created), nil
+}
+
+func queueSCIMSecretReminder(tx *txn, o *state.Organization, s *command.RemindSCIMSecret) (command.Result, *directory.Error) {
+	client, refusal := findSCIMClient(o, s.ID)
+	if refusal != nil || client.DueReminder(tx.now) == 0 {
+		return command.Result{}, refusal
+	}
+	next := *client
+	next.Reminded = client.DueReminder(tx.now)
+	state.SCIMClients.Put(o, &next)
+	tx.enqueueMessage(directory.Message{
+		Kind: directory.MessageSCIMSecret, Subject: client.Name, Detail: client.SecretExpires.UTC().Format(time.RFC3339),
+	})
+	return command.Result{Changed: true}, nil
 }

@@ -198,6 +198,9 @@ func toOAuthHTTPError(err error) *httpError {
 			httpErr.status = http.StatusUnauthorized
 			httpErr.kind = directory.KindUnauthenticated
 			httpErr.challenge = `Basic realm="domicile"`
+		case authserver.CodeInsufficientScope:
+			httpErr.status, httpErr.kind = http.StatusForbidden, directory.KindForbidden
+			httpErr.challenge = `Bearer realm="domicile", error="insufficient_scope"`
 		case authserver.CodeInvalidToken:
 			httpErr.status = http.StatusUnauthorized
 			httpErr.kind = directory.KindUnauthenticated

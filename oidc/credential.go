@@ -72,7 +72,7 @@ func (s *Service) ProbeClientCredentials(ctx context.Context, connection *direct
 		_, err := s.providers.ExchangeCode(ctx, meta, &provider.ExchangeRequest{
 			Code:        seal.RandomText(32),
 			Verifier:    seal.RandomText(43),
-			RedirectURI: s.deps.Region.RedirectURI(connection),
+			RedirectURI: s.deps.Region.RegisteredRedirectURI(connection),
 			ClientID:    connection.ClientID,
 			Secret:      credential.secret,
 			Basic:       connection.AuthMethod == directory.AuthBasic,

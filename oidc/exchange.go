@@ -53,7 +53,7 @@ func (s *Service) exchangeCode(
 		tokens, err := s.providers.ExchangeCode(ctx, meta, &provider.ExchangeRequest{
 			Code:        code,
 			Verifier:    t.Verifier,
-			RedirectURI: t.RedirectURI,
+			RedirectURI: t.registeredRedirectURI(connection),
 			ClientID:    connection.ClientID,
 			Secret:      credential.secret,
 			Basic:       connection.AuthMethod == directory.AuthBasic,

@@ -2,6 +2,7 @@ package oidc
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"golang.org/x/oauth2"
@@ -38,8 +39,19 @@ func (s *Service) sealState(state loginState) (string, error) {
 	return s.box.SealJSON(state, stateAAD)
 }
 
+// legacyMarker returns the marker of a connection whose responses reach us through a forwarder, or "".
+func (s *Service) legacyMarker(c *directory.Connection) string {
+	if c.Legacy.URL() == "" {
+		return ""
+	}
+	return s.deps.Region.LegacyMarker(c.ID)
+}
+
 // openState decrypts a state parameter that this region issued, regardless of its age.
 func (s *Service) openState(text string) (state loginState, ok bool) {
+	if strings.HasPrefix(text, directory.LegacyMarkerPrefix) {
+		text = text[strings.LastIndexByte(text, '.')+1:]
+	}
 	err := s.box.OpenJSON(text, maxState, stateAAD, &state)
 	return state, err == nil
 }

@@ -84,6 +84,9 @@ func (s *Service) buildLogoutRedirect(
 		"post_logout_redirect_uri": {s.deps.Region.SignedOutURI()},
 		"state":                    {state},
 	}
+	if connection.Legacy.RedirectURI != "" { // The identity provider would reject a URI that it does not know.
+		query.Del("post_logout_redirect_uri")
+	}
 	if token, ok := s.openLogoutHint(session, connection.Issuer, hint); ok {
 		query.Set("id_token_hint", token)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,16 +31,17 @@ const SAMLCookieLifetime = 6 * transactionLifetime
 // newServiceProvider returns our side of a SAML connection.
 func (s *Service) newServiceProvider(c *directory.Connection) (*saml.ServiceProvider, error) {
 	sp := &saml.ServiceProvider{
-		EntityID: s.deps.Region.SAMLEntityID(c.ID), ACSURL: s.deps.Region.SAMLACSURL(c.ID),
+		EntityID: s.deps.Region.RegisteredEntityID(c), ACSURL: s.deps.Region.RegisteredRedirectURI(c),
+		NameIDFormat: c.Legacy.NameIDFormat, HasSharedKey: len(c.Legacy.Key) > 0,
 		Provider: saml.Provider{
 			EntityID: c.Issuer, SSOURL: c.SAML.SSOURL, PostRequests: c.SAML.PostRequests, SignRequests: c.SAML.SignRequests,
 			Certificates: c.SAML.Certificates,
 		},
 		EncryptAssertions: c.SAML.EncryptAssertions, RefuseExpired: c.SAML.RefuseExpired, ACRValues: c.ACRValues, Now: s.deps.Now(),
 	}
-	for _, sealed := range []seal.Sealed{c.ClientSecret, c.PreviousSecret} {
+	for _, sealed := range []seal.Sealed{c.ClientSecret, c.PreviousSecret, c.Legacy.Key} {
 		if len(sealed) == 0 {
-			break
+			continue
 		}
 		key, err := s.deps.Keyring.Open(ClientSecretScope(s.deps.Identity, c.Organization, c.ID), sealed)
 		if err != nil {
@@ -66,6 +68,7 @@ func (s *Service) buildSAMLRequest(connection *directory.Connection, t *transact
 	// SAML cannot ask for a choice of accounts, but a new authentication lets the user enter another one.
 	location, form, err := sp.EncodeRequest(saml.Request{
 		ID: t.State, ForceAuthn: t.Fresh || req.Requirements.Select, LoginHint: loginHint(connection, req),
+		RelayState: s.legacyMarker(connection),
 	})
 	if err != nil {
 		return Redirect{}, newRefusal(ReasonInternal, err)
@@ -163,13 +166,16 @@ func (s *Service) addSAMLRetryInfo(callback Callback, refusal *Refusal) {
 	}
 }
 
+// certificateProblems are those that a new certificate of the identity provider can cause.
+var certificateProblems = []saml.Problem{saml.BadCertificate, saml.BadSignature, saml.ExpiredCertificate, saml.Undisclosed}
+
 // authenticateSAML verifies a SAML response, and returns the identity that it asserts.
 func (s *Service) authenticateSAML(
 	ctx context.Context, connection *directory.Connection, t *transaction, response *saml.Response,
 ) (identity, *Refusal) {
 	assertion, err := s.verifySAMLResponse(connection, t, response)
 	if rejected, ok := errors.AsType[*saml.Error](err); ok && connection.SAML.MetadataURL != "" &&
-		(rejected.Problem == saml.BadCertificate || rejected.Problem == saml.BadSignature || rejected.Problem == saml.ExpiredCertificate) {
+		slices.Contains(certificateProblems, rejected.Problem) {
 		// The identity provider may have a new certificate. If the refresh fails, the first error stands.
 		if refreshed, refreshErr := s.refreshSAMLMetadata(ctx, connection, unknownKeyRefreshAge); refreshErr == nil {
 			assertion, err = s.verifySAMLResponse(refreshed, t, response)
@@ -256,6 +262,7 @@ var samlReasons = map[saml.Problem]Reason{
 	saml.BadTime:            ReasonSAMLTime,
 	saml.BadContext:         ReasonTokenContext,
 	saml.BadEncryption:      ReasonSAMLEncryption,
+	saml.Undisclosed:        ReasonSAMLEncryption,
 	saml.BadNameID:          ReasonSAMLNameID,
 	saml.NoIDAttribute:      ReasonSAMLIDAttribute,
 }

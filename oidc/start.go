@@ -134,6 +134,9 @@ func (s *Service) buildOIDCRequest(
 	if err != nil {
 		return Redirect{}, newRefusal(ReasonInternal, err)
 	}
+	if marker := s.legacyMarker(connection); marker != "" {
+		state = marker + "." + state
+	}
 	t.State, t.Nonce, t.Verifier = state, seal.RandomText(32), seal.RandomText(32)
 	t.Fresh = promptParam(connection, req.Requirements) == promptLogin
 	return Redirect{
@@ -236,7 +239,7 @@ func buildAuthorizationURL(meta *provider.Metadata, connection *directory.Connec
 	query := url.Values{
 		"response_type":         {"code"},
 		"client_id":             {connection.ClientID},
-		"redirect_uri":          {t.RedirectURI},
+		"redirect_uri":          {t.registeredRedirectURI(connection)},
 		"scope":                 {scopeParam(connection)},
 		"state":                 {t.State},
 		"nonce":                 {t.Nonce},

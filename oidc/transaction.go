@@ -54,6 +54,11 @@ func (t *transaction) startTime() time.Time { return time.Unix(t.Started, 0) }
 
 func (t *transaction) isExpired(now time.Time) bool { return now.Unix() >= t.Expires }
 
+// registeredRedirectURI returns the redirect URI to name to the identity provider. The response must still arrive at t.RedirectURI.
+func (t *transaction) registeredRedirectURI(c *directory.Connection) string {
+	return cmp.Or(c.Legacy.RedirectURI, t.RedirectURI)
+}
+
 // matchesConnection reports whether the relevant connection settings are unchanged since the sign-in started.
 func (t *transaction) matchesConnection(connection *directory.Connection) bool {
 	if t.Trust == "" {

@@ -85,6 +85,8 @@ func (r Role) webIdentityURL() (string, error) {
 		return "", fmt.Errorf("set backup.s3.location or %s to the bucket's region, or set backup.s3.role_endpoint to the token service's URL", envRegion)
 	case strings.HasPrefix(region, "cn-"):
 		return "https://sts." + region + ".amazonaws.com.cn", nil
+	case strings.HasPrefix(region, "eusc-"):
+		return "https://sts." + region + ".amazonaws.eu", nil
 	default:
 		return "https://sts." + region + ".amazonaws.com", nil
 	}

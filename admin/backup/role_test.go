@@ -162,7 +162,7 @@ func TestRole_usesRegionalTokenService(t *testing.T) {
 	setEnv(t, map[string]string{envTokenFile: "token", envRoleARN: "role"})
 	for location, want := range map[string]string{
 		"eu-central-1": "sts.eu-central-1.amazonaws.com", "cn-north-1": "sts.cn-north-1.amazonaws.com.cn", "": "",
-		"a.example/b": "",
+		"eusc-de-east-1": "sts.eusc-de-east-1.amazonaws.eu", "a.example/b": "",
 	} {
 		if u, err := (Role{Source: WebIdentity, Region: location}).CredentialsURL(); (err != nil) != (want == "") ||
 			err == nil && u.Host != want {

@@ -21,6 +21,7 @@ func (s *Service) Operations() []api.Handler {
 		api.Bind(do.DisableConnection, s.newSetEnabledHandler(false)),
 		api.Bind(do.RotateSecret, s.rotateSecret),
 		api.Bind(do.DropPreviousSecret, s.dropPreviousSecret),
+		api.Bind(do.UpdateLegacy, s.UpdateLegacy),
 		api.Bind(do.PinAlgorithm, s.pinAlgorithm),
 		api.Bind(do.GetSAMLSetup, ledger.WithOrganization(s.Ledger, s.getSAMLSetup)),
 		api.Bind(do.UpdateSAMLMetadata, s.updateSAMLMetadata),

@@ -86,6 +86,8 @@ func (d *Draft) clearDraftVersion(step command.Payload) {
 	switch step := step.(type) {
 	case *command.UpdateOrganization:
 		expected = &step.ExpectVersion
+	case *command.PutLegacy:
+		expected = &step.ExpectVersion
 	case *command.ReplaceUser:
 		expected = &step.ExpectVersion
 	}

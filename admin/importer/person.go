@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
@@ -260,52 +259,4 @@ func (p *Part) grantRole(user *directory.User, grant command.Grant, row *api.Imp
 	if !has || old.Role.Rank() < grant.Role.Rank() {
 		p.applyOptionalStep(&command.ChangeGrants{Put: []command.Grant{grant}}, row, description)
 	}
-}
-
-// maxSubject is the maximum length of a subject identifier (OpenID Connect Core §2).
-const maxSubject = 255
-
-func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportOutcome) {
-	for _, account := range r.Accounts {
-		switch connection, ok := FindConnection(p.currentOrg(), account.Issuer, account.ClientID); {
-		case account.Subject == "" || len(account.Subject) > maxSubject:
-			addNote(row, "skipped a linked account because its subject is not 1 to %d characters long", maxSubject)
-		case r.isUnverified() && !user.EmailUnverified && p.isLinked(user, account):
-			addNote(row,
-				"an account with an unverified email address is linked to %s; if the account belongs to someone else, run 'domicile link delete'",
-				user.UserName)
-		case r.isUnverified() && !user.EmailUnverified:
-			// Skip unverified addresses. This also prevents a second import from relinking accounts once the IdP
-			// manages the user.
-			addNote(row,
-				"skipped a linked account because its email address is unverified and the existing user may be a different person; "+trustHint)
-		case ok:
-			p.applyOptionalStep(&command.PutLink{
-				Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: r.isUnverified(),
-			}, row, "a linked account")
-		case !p.dryRun:
-			addNote(row, "skipped a linked account because its connection does not exist in the organization")
-		}
-	}
-}
-
-// isLinked reports whether the account is linked to the user.
-func (p *Part) isLinked(user *directory.User, account api.ImportAccount) bool {
-	connection, ok := FindConnection(p.currentOrg(), account.Issuer, account.ClientID)
-	if !ok {
-		return false
-	}
-	link, ok := p.currentOrg().Link(connection.ID, connection.Issuer, account.Subject)
-	return ok && link.User == user.ID
-}
-
-// FindConnection returns the organization's connection with the given issuer and client ID. It accepts the common
-// spellings of the issuer.
-func FindConnection(o *state.Organization, issuer, clientID string) (*directory.Connection, bool) {
-	for connection := range o.Connections() {
-		if _, err := directory.ResolveIssuer(issuer, connection.Issuer); err == nil && connection.ClientID == clientID {
-			return connection, true
-		}
-	}
-	return nil, false
 }

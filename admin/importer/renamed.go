@@ -44,10 +44,10 @@ func (p *Part) findAccountHolders(r *personRow) (users []directory.ResourceID) {
 		if !ok {
 			continue
 		}
-		if link, ok := o.Link(connection.ID, connection.Issuer, account.Subject); ok {
+		if link, ok := o.Link(connection.ID, connection.Issuer, toLinkSubject(connection, account.Subject)); ok {
 			users = append(users, link.User)
 		}
-		for _, retired := range o.RetiredLinksBySubject(connection.Issuer, account.Subject) {
+		for _, retired := range o.RetiredLinksBySubject(connection.Issuer, toLinkSubject(connection, account.Subject)) {
 			if !retired.IsContradicted() {
 				users = append(users, retired.User)
 			}

@@ -36,6 +36,7 @@ var kindNames = [...]string{
 	directory.MessageSuspended:         "suspended",
 	directory.MessageMove:              "move",
 	directory.MessageRetiredCredential: "retired_credential",
+	directory.MessageSCIMSecret:        "scim_secret",
 }
 
 // kindDomainLost is the name used in metrics and logs for messages about a domain that has lost its verification. The

@@ -159,8 +159,13 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageRetiredCredential, to: rootOrOperatorRecipients, page: directorySyncPage,
 		subject: "A directory sync request for {organization} used an old credential",
-		summary: "We rejected a request from the OAuth client “{subject}”, because the client was deleted or its approval has ended. Until your identity provider can connect again, users who leave keep their access.",
+		summary: "We rejected a request from the OAuth client “{subject}”, because the client was deleted, its secret is no longer valid, or its approval has ended. Until your identity provider can connect again, users who leave keep their access.",
 		advice:  "Connect your identity provider again, with a new client if this one was deleted. We report this only once.",
+	}, {
+		kind: directory.MessageSCIMSecret, to: rootOrOperatorRecipients, page: directorySyncPage,
+		subject: "Rotate the directory sync secret for {organization} before {detail}",
+		summary: "The secret of the OAuth client “{subject}” expires on {detail}. After that, directory sync stops, and users who leave keep their access.",
+		advice:  "Rotate the secret in the console, and enter the new one in your identity provider. The current secret keeps working until it expires.",
 	}, {
 		kind: directory.MessageSecret, saml: true, to: ownerRecipients, page: signInPage,
 		subject: "Renew the SAML certificate for {organization} before {detail}",

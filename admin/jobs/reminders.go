@@ -45,6 +45,23 @@ func (r reminderJob) run(ctx context.Context) error {
 				fmt.Errorf("cannot record the secret expiry reminder for connection %s: %w", connection.ID, err))
 		}
 	}
+	return errors.Join(append(errs, r.remindSCIMClients(ctx, view, now))...)
+}
+
+func (r reminderJob) remindSCIMClients(ctx context.Context, view *state.View, now directory.Time) error {
+	var errs []error
+	for client := range view.AllSCIMClients() {
+		if client.DueReminder(now) == 0 || !r.IsLeader() {
+			continue
+		}
+		switch err := r.propose(ctx, client.Organization, &command.RemindSCIMSecret{ID: client.ID}); directory.KindOf(err) {
+		case 0, directory.KindNotFound:
+		case directory.KindUnavailable, directory.KindExpired:
+			return fmt.Errorf("cannot record the secret expiry reminder: %w", err)
+		default:
+			errs = append(errs, fmt.Errorf("cannot record the secret expiry reminder for OAuth client %s: %w", client.ID, err))
+		}
+	}
 	return errors.Join(errs...)
 }
 

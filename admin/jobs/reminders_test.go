@@ -158,3 +158,28 @@ func TestReminders_announceTheRolloverOfADFS(t *testing.T) {
 		})
 	}
 }
+
+func TestReminders_announceExpiryOfSCIMSecret(t *testing.T) {
+	env := newTestEnv(t)
+	env.resetLedger(command.Level19)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	env.MustApply("acme", &command.CreateSCIMClient{ID: "lasting", Name: "Okta", SecretHash: directory.Hash{1}})
+	env.MustApply("acme", &command.CreateSCIMClient{
+		ID: "entra", Name: "Entra ID", SecretHash: directory.Hash{2}, SecretExpires: toLedgerTime(env.Now().Add(40 * fullDay)),
+	})
+	var got []string
+	r, o := reminderJob{env.deps()}, env.newOutbox(nil)
+	for days := 40; days > -5; days-- {
+		env.runReminders(r, o)
+		for _, email := range env.sink.Messages()[len(got):] {
+			if got = append(got, strconv.Itoa(days)); !strings.Contains(email.Body, "Entra ID") {
+				t.Errorf("unexpected email: %s", email.Body)
+			}
+		}
+		env.Advance(fullDay)
+	}
+	if strings.Join(got, " ") != "30 14 7 1" {
+		t.Errorf("reminders at %q", got)
+	}
+}

@@ -81,6 +81,11 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		}
 		a.purpose, a.index.Frozen, a.index.Tasks = movePurpose(&s.Region, to), move.Frozen, listManualTasks(view, live,
 			&s.Region, to)
+		for c := range live.Connections() {
+			if a.purpose == state.ForAnotherRegion && len(c.Legacy.Key) > 0 { // Other organizations may share the key.
+				return nil, conflictErrorf("connection %s has a legacy key, which cannot leave the region; retire the key first", c.ID)
+			}
+		}
 		prepareWebhooks(fork, o, to.ID != s.Region.ID)
 		if a.index.Secrets, err = s.decryptSecrets(view, live); err != nil {
 			return nil, err

@@ -24,14 +24,18 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 	arrived := view.LatestMove(id).State == directory.MoveArrived
 	for c := range o.Connections() {
 		changes := from.RedirectURI(c) != to.RedirectURI(c)
-		add(changes && !c.IsSAML(), "owner",
+		isForwarded, hasOwnEntityID := c.Legacy.URL() != "", c.IsSAML() && c.Legacy.EntityID == ""
+		add(changes && isForwarded, "operator", "Let the forwarder at this legacy URL reach the new cluster.", c.Legacy.URL())
+		add(crossRegion && len(c.Legacy.Key) > 0, "operator",
+			"Retire the legacy key of this connection, because it cannot leave the region.", string(c.ID))
+		add(changes && !isForwarded && !c.IsSAML(), "owner",
 			"Add this redirect URI at the identity provider. Without it, nobody can sign in.", to.RedirectURI(c))
-		add(changes && c.IsSAML(), "owner",
+		add(changes && !isForwarded && c.IsSAML(), "owner",
 			"Add this ACS URL at the identity provider. Without it, nobody can sign in.", to.RedirectURI(c))
-		add(changes && c.IsSAML(), "owner",
+		add(changes && hasOwnEntityID, "owner",
 			"Add this entity ID at the identity provider, or switch to it at the time of the move. Without it, nobody can sign in.",
 			to.SAMLEntityID(c.ID))
-		add(changes && c.IsSAML(), "owner",
+		add(changes && hasOwnEntityID, "owner",
 			"Check that the identity provider sends the same user IDs to this entity ID. A user whose ID changes cannot sign in.",
 			to.SAMLEntityID(c.ID))
 	}

@@ -36,8 +36,26 @@ func (p *planner) restoreConnections() {
 		default:
 			p.restoreConnection(old, current)
 		}
+		p.restoreLegacy(old)
 		p.reportNewGroupIDs(old)
 	}
+}
+
+// restoreLegacy restores a connection's legacy values only if the caller selects them, because the identity provider may have
+// changed to our own values, and a shared key may have been retired. Keys differ after a reseal, so only their presence is compared.
+func (p *planner) restoreLegacy(old *directory.Connection) {
+	current, exists := p.now.Connection(old.ID)
+	if !exists || !old.HasSameClient(current) || describeLegacy(&old.Legacy) == describeLegacy(&current.Legacy) {
+		return
+	}
+	put := &command.PutLegacy{Connection: old.ID, ExpectVersion: current.Version, Legacy: old.Legacy}
+	p.applyStep(newStep(changeRevert, old.ID+":legacy", connectionName(old), put).requireOptIn(reasonLegacy))
+}
+
+const reasonLegacy = "the identity provider may no longer use these legacy values"
+
+func describeLegacy(l *directory.Legacy) string {
+	return fmt.Sprintf("%q %q %q %t", l.EntityID, l.URL(), l.NameIDFormat, len(l.Key) > 0)
 }
 
 // reportNewGroupIDs reports a connection that was deleted and created again with the same ID. Sign-ins derive the IDs of groups

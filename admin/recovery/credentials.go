@@ -17,7 +17,7 @@ func (p *planner) restoreCredentials() {
 	for old := range p.then.SCIMClients() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
 			create := &command.CreateSCIMClient{
-				ID: old.ID, Name: old.Name, SecretHash: old.SecretHash, RedirectURIs: old.RedirectURIs,
+				ID: old.ID, Name: old.Name, SecretHash: old.SecretHash, SecretExpires: old.SecretExpires, RedirectURIs: old.RedirectURIs,
 			}
 			p.applyStep(newClientStep(changeRestore, old, create).requireOptIn(reason))
 		}

@@ -223,7 +223,7 @@ func dropConflictingResources(fork *state.State, o *state.Organization, now *sta
 	}
 	fork.PutOrganization(&record)
 	for _, connection := range slices.Collect(o.Connections()) {
-		if _, taken := now.ConnectionByClient(connection.Issuer, connection.ClientID); taken {
+		if _, taken := now.ConnectionByClient(connection.Issuer, connection.ClientID); taken || now.IsLegacyClaimTaken(connection) {
 			lost = append(lost, connection.ClientID)
 			fork.DeleteConnection(o, connection)
 			dropWaitingRequest(o, connection.ID)

@@ -60,6 +60,11 @@ func formatReport(r *api.Residency) []byte {
 		collections.Map(r.Transfers, func(t api.Transfer) []any {
 			return []any{t.At, t.Actor, t.Event, t.Subject, t.Cluster}
 		}), "AT", "ACTOR", "EVENT", "SUBJECT", "OTHER CLUSTER")
+	if len(r.LegacyURLs) > 0 {
+		w.writeTable("Legacy URLs that responses pass through",
+			collections.Map(r.LegacyURLs, func(u api.LegacyURL) []any { return []any{u.URL, u.Connections, u.Readable} }),
+			"URL", "CONNECTIONS", "WITH READABLE ASSERTIONS")
+	}
 	w.WriteString("To verify the signature below, run 'domicile residency verify FILE --ca ca.pem'.\n")
 	return w.Bytes()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -93,7 +94,23 @@ func (s *Service) buildReport(ctx context.Context, _ api.Call, _ api.None) (api.
 			})
 		}
 	}
+	r.LegacyURLs = listLegacyURLs(view)
 	return r, nil
+}
+
+func listLegacyURLs(view *state.View) []api.LegacyURL {
+	byURL := make(map[string]api.LegacyURL)
+	for c := range view.AllConnections() {
+		if url := c.Legacy.URL(); url != "" && c.Enabled {
+			entry := byURL[url]
+			entry.URL, entry.Connections = url, entry.Connections+1
+			if c.IsSAML() && (!c.SAML.EncryptAssertions || len(c.Legacy.Key) > 0) { // The earlier system has a legacy key too.
+				entry.Readable++
+			}
+			byURL[url] = entry
+		}
+	}
+	return collections.Map(slices.Sorted(maps.Keys(byURL)), func(url string) api.LegacyURL { return byURL[url] })
 }
 
 func (s *Service) collectNodeReports(ctx context.Context) []api.NodeReport {

@@ -23,7 +23,7 @@ func TestRecipes_matchExamples(t *testing.T) {
 	for file, page := range map[string]string{
 		"nextjs/auth.ts": "nextjs.md", "flask/signin.py": "python.md", "app/signin.go": "go.md",
 		"express/signin.js": "express.md", "spa/allow.js": "spa.md", "spa/public/client.js": "spa.md",
-		"typescript/signout.ts": "typescript.md", "link.sql": "users.md",
+		"typescript/signout.ts": "typescript.md", "link.sql": "users.md", "mcp/protect.js": "mcp.md",
 	} {
 		text := readFile(t, "../../docs/recipes/"+page)
 		code := preamble.ReplaceAllString(readFile(t, file), "")

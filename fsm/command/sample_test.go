@@ -162,12 +162,24 @@ var level18Samples = []command.Payload{
 	&command.PutAccess{Settings: directory.AccessSettings{Mode: directory.AccessManual}, KeepTeams: true},
 }
 
+var level19Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level19},
+	&command.CreateSCIMClient{ID: "client-1", Name: "Entra ID", SecretHash: sampleHash(8), SecretExpires: start + 86_400_000_000},
+	&command.RemindSCIMSecret{ID: "client-1"},
+	&command.RotateSCIMSecret{ID: "client-1", Secret: directory.SCIMSecret{Hash: sampleHash(9), Expires: start + 400*86_400_000_000}},
+	&command.FinishSCIMRotation{ID: "client-1"},
+	&command.PutLegacy{Connection: "connection-1", Legacy: directory.Legacy{RedirectURI: "https://app.example/callback"}},
+	&command.PutLegacy{Connection: "connection-1", ExpectVersion: 7, Legacy: directory.Legacy{
+		EntityID: "urn:app", ACSURL: "https://app.example/acs", NameIDFormat: "urn:format", Key: []byte("sealed key"),
+	}},
+}
+
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
-		level17Samples, level18Samples, []command.Payload{switchBackSample})
+		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

@@ -28,10 +28,11 @@ const (
 	Level16 = wire.Level16
 	Level17 = wire.Level17
 	Level18 = wire.Level18
+	Level19 = wire.Level19
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level18
+const MaxLevel = Level19
 
 // kindInfo describes a command kind.
 type kindInfo struct {
@@ -178,6 +179,11 @@ var table = [...]kindInfo{
 	KindDropProviders:  {"drop_providers", wire.Level17, neverRevokes, newPayload[DropProviders]},
 
 	KindRecordRejections: {"record_rejections", wire.Level18, neverRevokes, newPayload[RecordRejections]},
+
+	KindRotateSCIMSecret:   {"rotate_client_secret", wire.Level19, neverRevokes, newPayload[RotateSCIMSecret]},
+	KindFinishSCIMRotation: {"finish_client_rotation", wire.Level19, alwaysRevokes, newPayload[FinishSCIMRotation]},
+	KindRemindSCIMSecret:   {"remind_client_secret", wire.Level19, neverRevokes, newPayload[RemindSCIMSecret]},
+	KindPutLegacy:          {"put_legacy", wire.Level19, alwaysRevokes, newPayload[PutLegacy]},
 }
 
 // AllKinds returns all known kinds.

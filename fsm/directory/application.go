@@ -35,6 +35,7 @@ type ApplicationFields struct {
 	// IDs of the organizations whose users can use the application; empty means all. The ID of a deleted organization
 	// stays in the list, because removing the last ID would admit everyone.
 	Organizations []string
+	BindAPIs      bool // whether codes and refresh tokens work only for the APIs that the sign-in named
 }
 
 // Signing algorithms that an application can use (RFC 7518 §3.1).

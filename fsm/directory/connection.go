@@ -91,6 +91,7 @@ type Connection struct {
 
 	GroupProblem GroupProblem
 	GroupHistory GroupHistory
+	Legacy       Legacy
 }
 
 // TrustFingerprint returns a hash of the settings that must not change during a sign-in. These are the trusted issuer
@@ -107,6 +108,9 @@ func (c *Connection) TrustFingerprint() string {
 		c.MaxAge, c.ACRValues, c.SharedRedirect, c.NamesIssuer)
 	if c.IsSAML() || c.Groups.Name != "" { // other connections keep the fingerprint that older releases compute
 		trusted = fmt.Appendf(trusted, " %q %q", c.SAML.Attributes, c.Groups.Name)
+	}
+	if c.Legacy.EntityID != "" || c.Legacy.URL() != "" {
+		trusted = fmt.Appendf(trusted, " %q %q", c.Legacy.EntityID, c.Legacy.URL())
 	}
 	sum := sha256.Sum256(trusted)
 	return hex.EncodeToString(sum[:])
@@ -151,12 +155,12 @@ var secretReminders = [...]Time{30, 14, 7, 1}
 
 // CountDueReminders returns how many reminders about the expiring client secret should have been sent by the given time.
 func (c *Connection) CountDueReminders(now Time) uint8 {
-	if c.SecretExpires == 0 {
-		return 0
-	}
-	due := uint8(0)
+	return countDueReminders(c.SecretExpires, now)
+}
+
+func countDueReminders(expires, now Time) (due uint8) {
 	for _, days := range secretReminders {
-		if now >= c.SecretExpires-days*day {
+		if expires != 0 && now >= expires-days*day {
 			due++
 		}
 	}

@@ -56,6 +56,8 @@ const (
 	MessageMove MessageKind = 17
 	// MessageRetiredCredential reports the first request with a RetiredCredential. Subject names it, and Detail is its kind.
 	MessageRetiredCredential MessageKind = 18
+	// MessageSCIMSecret is a reminder that a SCIMClient's secret will expire. Subject is its name, and Detail is the date (RFC 3339).
+	MessageSCIMSecret MessageKind = 19
 )
 
 // Detail values that a MessageConnection uses to report a change in the identity provider's signing algorithm.

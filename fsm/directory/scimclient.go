@@ -24,6 +24,42 @@ type SCIMClient struct {
 	RedirectURIs []string // compared exactly; if empty, only the client credentials grant is available
 	Created      Time
 	Version      uint64
+
+	SecretExpires Time       // 0 if the secret never expires
+	Reminded      uint8      // number of reminders sent about that expiry
+	Previous      SCIMSecret // the secret that a rotation in progress replaces
+}
+
+// SCIMSecret is a secret of a SCIMClient. The zero value stands for none.
+type SCIMSecret struct {
+	Hash    Hash
+	Expires Time // 0 if it never expires
+}
+
+// IsValid reports whether the secret exists and has not expired.
+func (s SCIMSecret) IsValid(now Time) bool {
+	return s.Hash != Hash{} && (s.Expires == 0 || now < s.Expires)
+}
+
+// Secret returns the client's newest secret.
+func (scimclient *SCIMClient) Secret() SCIMSecret {
+	return SCIMSecret{scimclient.SecretHash, scimclient.SecretExpires}
+}
+
+// Secrets returns the client's secrets, including expired ones.
+func (scimclient *SCIMClient) Secrets() []SCIMSecret {
+	if scimclient.Previous.Hash == (Hash{}) {
+		return []SCIMSecret{scimclient.Secret()}
+	}
+	return []SCIMSecret{scimclient.Secret(), scimclient.Previous}
+}
+
+// DueReminder returns the stage of the reminder about the secret's expiry that must be sent now, or 0.
+func (scimclient *SCIMClient) DueReminder(now Time) uint8 {
+	if due := countDueReminders(scimclient.SecretExpires, now); due > scimclient.Reminded && scimclient.Secret().IsValid(now) {
+		return due
+	}
+	return 0
 }
 
 // Validate checks the client's name and redirect URIs.

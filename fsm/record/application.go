@@ -30,6 +30,7 @@ func Application(f wire.Fields, a *directory.Application) {
 				f.Bool(&a.OmitTeams)
 				f.Bool(&a.RequireConfirmation)
 				wire.TextList(f, &a.Organizations)
+				f.Later(wire.Level19, func(f wire.Fields) { f.Bool(&a.BindAPIs) })
 			})
 		})
 	})

@@ -36,11 +36,20 @@ func Connection(f wire.Fields, c *directory.Connection) {
 					f.Later(wire.Level15, func(f wire.Fields) {
 						SAMLAndGroupOptions(f, &c.ConnectionSettings)
 						groupHistory(f, &c.GroupHistory)
+						f.Later(wire.Level19, func(f wire.Fields) { Legacy(f, &c.Legacy) })
 					})
 				})
 			})
 		})
 	})
+}
+
+func Legacy(f wire.Fields, l *directory.Legacy) {
+	wire.Text(f, &l.EntityID)
+	wire.Text(f, &l.ACSURL)
+	wire.Text(f, &l.NameIDFormat)
+	wire.Blob(f, &l.Key)
+	wire.Text(f, &l.RedirectURI)
 }
 
 // ConnectionSettings reads or writes the connection settings that were added at level 2.

@@ -27,6 +27,16 @@ func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
 	wire.TextList(f, &scimclient.RedirectURIs)
 	wire.Int(f, &scimclient.Created)
 	wire.Uint(f, &scimclient.Version)
+	f.Later(wire.Level19, func(f wire.Fields) {
+		wire.Int(f, &scimclient.SecretExpires)
+		wire.Uint(f, &scimclient.Reminded)
+		SCIMSecret(f, &scimclient.Previous)
+	})
+}
+
+func SCIMSecret(f wire.Fields, s *directory.SCIMSecret) {
+	f.Fixed(s.Hash[:])
+	wire.Int(f, &s.Expires)
 }
 
 func Key(f wire.Fields, k *directory.Key) {

@@ -71,7 +71,7 @@ func (s *State) HasConflict(a *ArrivingOrganization) bool {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(slices.Collect(a.Connections()), s.IsLegacyClaimTaken)
 }
 
 // yieldTables yields each table together with the store that holds the arriving organization's records for that table.

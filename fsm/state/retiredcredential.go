@@ -64,13 +64,34 @@ func (s *State) expireToken(o *Organization, t *directory.Token) {
 	s.RetireToken(o, t, directory.CredentialExpired)
 }
 
-// RetireSCIMClient deletes a client and its tokens, and remembers its secret. A request for a new access token includes the secret,
+// RetireSCIMClient deletes a client and its tokens, and remembers its secrets. A request for a new access token includes a secret,
 // so the refresh tokens need no records.
 func (s *State) RetireSCIMClient(o *Organization, client *directory.SCIMClient) {
 	s.DeleteSCIMClient(o, client)
-	s.retireCredential(o, directory.RetiredCredential{
-		Hash: client.SecretHash, Kind: directory.CredentialClientSecret, ID: string(client.ID), Name: client.Name,
-	})
+	for _, secret := range client.Secrets() {
+		s.RetireSCIMSecret(o, client, secret.Hash, directory.CredentialRevoked)
+	}
+}
+
+// RetireSCIMSecret remembers a client's secret. An expired secret may have a record already, which shows that it was reported.
+func (s *State) RetireSCIMSecret(o *Organization, client *directory.SCIMClient, hash directory.Hash, end directory.CredentialEnd) {
+	if _, exists := o.RetiredCredential(hash); !exists || s.level < wire.Level19 {
+		s.retireCredential(o, directory.RetiredCredential{
+			Hash: hash, Kind: directory.CredentialClientSecret, ID: string(client.ID), Name: client.Name, End: end,
+		})
+	}
+}
+
+// ClientWithExpiredSecret returns the client that has a secret with the given hash, if that secret expired recently.
+func (o *Organization) ClientWithExpiredSecret(hash directory.Hash, now directory.Time) (*directory.SCIMClient, bool) {
+	for client := range o.SCIMClients() {
+		for _, secret := range client.Secrets() {
+			if secret.Hash == hash && !secret.IsValid(now) && now < secret.Expires+directory.RetiredCredentialTTL {
+				return client, true
+			}
+		}
+	}
+	return nil, false
 }
 
 // retireCredential adds a record from level 18 on. At the limit, it evicts the oldest record of the same kind.

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
+	"domicile/fsm/tree"
 )
 
 var (
@@ -42,4 +43,9 @@ func (s *State) DeleteSCIMClient(o *Organization, client *directory.SCIMClient) 
 		Tokens.deleteAll(o, o.TokensOf(kind, client.ID))
 	}
 	SCIMClients.Delete(o, client)
+}
+
+// AllSCIMClients iterates over the OAuth 2.0 clients of all organizations.
+func (t *tables) AllSCIMClients() iter.Seq[*directory.SCIMClient] {
+	return tree.From(SCIMClients.indexTree(t, scimClientsByID), &directory.SCIMClient{})
 }

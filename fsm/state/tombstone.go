@@ -65,7 +65,7 @@ func (o *Organization) ConnectionFingerprint(c *directory.Connection) directory.
 	var w wire.Writer
 	record.Connection(wire.ForWriter(&w), &directory.Connection{
 		ID: c.ID, Issuer: c.Issuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret, PreviousSecret: c.PreviousSecret,
-		ConnectionSettings: c.ConnectionSettings, Domains: c.Domains, Enabled: c.Enabled,
+		ConnectionSettings: c.ConnectionSettings, Domains: c.Domains, Enabled: c.Enabled, Legacy: c.Legacy,
 	})
 	return o.fingerprint("connection", string(w.Bytes()))
 }
@@ -152,7 +152,9 @@ func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 		t.Credentials = append(t.Credentials, token.Hash)
 	}
 	for client := range o.SCIMClients() {
-		t.Credentials = append(t.Credentials, client.SecretHash)
+		for _, secret := range client.Secrets() {
+			t.Credentials = append(t.Credentials, secret.Hash)
+		}
 	}
 	for client := range o.MachineClients() {
 		t.Credentials = append(t.Credentials, client.SecretHash)
@@ -199,6 +201,10 @@ func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) 
 	for _, client := range slices.Collect(o.SCIMClients()) {
 		if !valid[client.SecretHash] {
 			s.DeleteSCIMClient(o, client)
+		} else if len(client.Secrets()) > 1 && !valid[client.Previous.Hash] {
+			next := *client
+			next.Previous = directory.SCIMSecret{}
+			SCIMClients.Put(o, &next)
 		}
 	}
 	MachineClients.deleteFunc(o, func(client *directory.MachineClient) bool { return !valid[client.SecretHash] })

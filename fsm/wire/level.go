@@ -43,4 +43,7 @@ const (
 	// v0.24: retired SCIM credentials, and the days on which an identity provider made requests; manual mappings to teams
 	// that are derived from groups; the end of quiet mode changes the versions of webhooks
 	Level18 = 18
+	// v0.25: grants without openid, and applications whose grants are bound to APIs; SCIM client secrets that expire and rotate;
+	// legacy values of connections
+	Level19 = 19
 )

@@ -13,12 +13,14 @@ var directorySyncPages = []Page{
 		Path: "/directory-sync", Title: "Directory sync", Section: sectionSync, File: "directory-sync",
 		Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
 			"request": requestDirectorySync, "activate": activateDirectorySync,
-			"withdraw":       newButtonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
-			"create-token":   createSCIMToken,
-			"revoke-token":   revokeSCIMToken,
-			"create-client":  createSCIMClient,
-			"delete-client":  deleteSCIMClient,
-			"approve-client": approveSCIMClient,
+			"withdraw":        newButtonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
+			"create-token":    createSCIMToken,
+			"revoke-token":    revokeSCIMToken,
+			"create-client":   createSCIMClient,
+			"delete-client":   deleteSCIMClient,
+			"approve-client":  approveSCIMClient,
+			"rotate-secret":   rotateSCIMSecret,
+			"finish-rotation": finishSCIMRotation,
 			"approve": newFormAction(api.Do.ApproveDirectorySync, Result{
 				Text: "Directory sync was approved. An owner can now enable it.",
 			}),
@@ -190,6 +192,16 @@ func createSCIMClient(req *Request) (Result, error) {
 		Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new client", Values: values},
 	}, nil
 }
+
+func rotateSCIMSecret(req *Request) (Result, error) {
+	client, err := runOpWithForm(req, api.Do.RotateScimClientSecret, req.Form, req.Form.Get("id"))
+	values := []Value{{"Client ID", client.ID}, {"Client secret", string(client.Secret)}}
+	return Result{Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new secret", Values: values}}, err
+}
+
+var finishSCIMRotation = withConfirmation(confirmPrompt{
+	Title: "Revoke the previous secret?", Text: "An identity provider that still uses it gets no new tokens.", Button: "Revoke",
+}, newButtonAction(api.Do.FinishScimClientRotation, Result{Text: "The previous secret was revoked."}, "id"))
 
 var deleteSCIMClient = withConfirmation(confirmPrompt{
 	Title: "Delete the OAuth client?", Text: "Identity providers that use it will lose access immediately.", Button: "Delete",

@@ -31,6 +31,7 @@ type ApplicationFields struct {
 
 	RequireConfirmation bool     `json:"require_confirmation" flag:"require-confirmation" usage:"ask users to confirm each sign-in; recommended for redirect URIs with a custom scheme" doc:"Whether users must confirm each sign-in on a page. This prevents another program on the device from silently getting tokens with this application's client ID."`
 	Organizations       []string `json:"organizations" label:"limited to" none:"all" is:"items=1000 length=128 text=word" flag:"organization" clear:"all-organizations" usage:"ID or slug of an organization whose users can use the application (default: all)" doc:"The organizations whose users can use the application. If empty, all organizations can. Requests accept IDs and slugs, and responses contain IDs."`
+	BindAPIs            bool     `json:"bind_apis" label:"bound to apis" flag:"bind-apis" usage:"let codes and refresh tokens work only for the APIs that the sign-in named" doc:"Whether authorization codes and refresh tokens work only for the APIs that the sign-in named with the resource parameter, or for the default API if it named none. A grant without the openid scope is always bound."`
 }
 
 // NewApplication is a request to register an application.

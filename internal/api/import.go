@@ -11,7 +11,7 @@ type ImportOperations struct {
 type ImportPart struct {
 	DryRun       bool               `json:"dry_run" doc:"Whether to report the outcome without changing anything."`
 	Organization ImportOrganization `json:"organization" is:"required"`
-	Connections  []NewConnection    `json:"connections,omitempty" is:"items=20" doc:"The connections to import. An existing connection with the same issuer and client_id is left unchanged."`
+	Connections  []ImportConnection `json:"connections,omitempty" is:"items=20" doc:"The connections to import. An existing connection with the same issuer and client_id, or with the same saml.entity_id, is left unchanged."`
 	Teams        []ImportTeam       `json:"teams,omitempty" is:"items=2000"`
 	People       []ImportPerson     `json:"people,omitempty" is:"items=500"`
 	SCIM         *ImportSCIM        `json:"scim,omitempty"`
@@ -35,6 +35,12 @@ type ImportOrganizationNew struct {
 	Name      string   `json:"name" is:"required length=200 text=name"`
 	Domains   []string `json:"domains,omitempty" is:"items=100 length=253 text=domain"`
 	Suspended bool     `json:"suspended,omitempty"`
+}
+
+// ImportConnection is a connection to import. A SAML connection needs saml.entity_id, even with metadata.
+type ImportConnection struct {
+	NewConnection
+	Legacy *LegacyChange `json:"legacy,omitempty" doc:"The values of the earlier system, which a new connection keeps."`
 }
 
 // ImportTeam is a team to import. A team that has a SCIM ID is imported as a group that the identity provider manages.
@@ -69,9 +75,9 @@ type ImportPlace struct {
 
 // ImportAccount is a user's account at a connected identity provider.
 type ImportAccount struct {
-	Issuer   string `json:"issuer" is:"required text=exact"`
-	ClientID string `json:"client_id" is:"required text=exact"`
-	Subject  string `json:"subject" is:"required text=exact"`
+	Issuer   string `json:"issuer" is:"required text=exact" doc:"The issuer, or the entity ID of a SAML identity provider."`
+	ClientID string `json:"client_id" is:"text=exact" doc:"The client ID. Empty for SAML."`
+	Subject  string `json:"subject" is:"required text=exact" doc:"The sub claim. For SAML, the value of the connection's ID attribute if it has one, or else the NameID."`
 }
 
 // ImportSCIM describes the SCIM endpoint that the organization used with its previous service.

@@ -25,6 +25,14 @@ type Residency struct {
 	Keyring        Keyring       `json:"keyring"`
 	Administrators []RegionAdmin `json:"administrators" doc:"The region's API keys."`
 	Transfers      []Transfer    `json:"transfers" doc:"The backup downloads, archive downloads and organization moves that are recorded in the audit log."`
+	LegacyURLs     []LegacyURL   `json:"legacy_urls" doc:"The URLs of an earlier system through which responses of identity providers still pass."`
+}
+
+// LegacyURL is a URL outside Domicile that receives the responses for some enabled connections.
+type LegacyURL struct {
+	URL         string `json:"url"`
+	Connections int    `json:"connections"`
+	Readable    int    `json:"readable" doc:"The number of these connections whose SAML assertions the URL's host can read."`
 }
 
 // NodeReport is one node's part of the residency report.

@@ -156,6 +156,32 @@ func NewKey(name string, now time.Time) (seal.Secret, error) {
 	return seal.NewSecret(encoded.Reveal() + EncodeCertificate(string(der))), nil
 }
 
+// ImportKey converts an RSA private key and its certificate in PEM format to the form that NewKey returns. Its errors never quote
+// the text.
+func ImportKey(text string) (seal.Secret, error) {
+	var private *rsa.PrivateKey
+	var certificates []*x509.Certificate
+	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+		if key, err := x509.ParsePKCS1PrivateKey(block.Bytes); err == nil {
+			private = key
+		} else if key, err := x509.ParsePKCS8PrivateKey(block.Bytes); err == nil {
+			private, _ = key.(*rsa.PrivateKey)
+		} else if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
+			certificates = append(certificates, certificate)
+		}
+	}
+	if private == nil || private.N.BitLen() < minRSABits {
+		return seal.Secret{}, message.Errorf("the key must be an unencrypted RSA private key of at least %d bits, in PEM format", minRSABits)
+	}
+	i := slices.IndexFunc(certificates, func(c *x509.Certificate) bool { return private.PublicKey.Equal(c.PublicKey) })
+	if i < 0 {
+		return seal.Secret{}, message.Errorf("the private key must be followed by its certificate, in PEM format")
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(private)
+	encoded := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+	return seal.NewSecret(string(encoded) + EncodeCertificate(string(certificates[i].Raw))), err
+}
+
 var errKey = errors.New("the connection has no valid SAML key")
 
 // CertificateOf returns the certificate, in DER format, of a key from NewKey.

@@ -34,6 +34,7 @@ const (
 	BadTime            Problem = "time"
 	BadContext         Problem = "context"
 	BadEncryption      Problem = "encryption"
+	Undisclosed        Problem = "undisclosed" // any problem with a response that is encrypted while a key is shared
 	BadNameID          Problem = "name_id"
 	NoIDAttribute      Problem = "id_attribute"
 )

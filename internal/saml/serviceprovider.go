@@ -1,6 +1,7 @@
 package saml
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/xml"
 	"net/url"
@@ -13,6 +14,9 @@ import (
 
 	"domicile/internal/seal"
 )
+
+// FormatTransient is the format of a NameID that changes with every sign-in.
+const FormatTransient = string(crewjam.TransientNameIDFormat)
 
 // ClockSkew is how far an identity provider's clock may differ from ours.
 const ClockSkew = 5 * time.Minute
@@ -31,6 +35,8 @@ type ServiceProvider struct {
 	RefuseExpired     bool          // whether a key stops being trusted when its last certificate expires
 	ACRValues         []string      // accepted authentication context classes; empty accepts any
 	Keys              []seal.Secret // from NewKey, newest first; there are two while a key is being replaced
+	HasSharedKey      bool          // other connections may have one of the Keys too
+	NameIDFormat      string        // the format to request, if any
 	Now               time.Time
 }
 
@@ -51,7 +57,8 @@ func (sp *ServiceProvider) toLibrary() (*crewjam.ServiceProvider, error) {
 		IDPMetadata: &crewjam.EntityDescriptor{
 			EntityID: sp.Provider.EntityID, IDPSSODescriptors: []crewjam.IDPSSODescriptor{trusted},
 		},
-		AuthnNameIDFormat:                crewjam.UnspecifiedNameIDFormat,
+		AuthnNameIDFormat:                cmp.Or(crewjam.NameIDFormat(sp.NameIDFormat), crewjam.UnspecifiedNameIDFormat),
+		SendUnspecifiedNameIDFormat:      sp.NameIDFormat != "",
 		AssertionConsumerServiceBindings: []string{crewjam.HTTPPostBinding},
 		MetadataOmitValidUntil:           true,
 		RejectSHA1Signatures:             true,
@@ -110,13 +117,14 @@ func (sp *ServiceProvider) Metadata() ([]byte, error) {
 type Request struct {
 	ID         string // must start with a letter
 	ForceAuthn bool
+	// RelayState is only for a forwarder. A response names its request, and identity providers disagree about how long the value may be.
+	RelayState string
 	LoginHint  string // sent outside the request, because Entra ID rejects a request with a Subject
 }
 
 // EncodeRequest returns the URL to send the browser to. If form is not nil, the browser must post it to that URL.
 //
-// A request is signed with the oldest key, because the identity provider may not know the newest one yet. There is no
-// RelayState: a response names its request, and identity providers disagree about how long the value may be.
+// A request is signed with the oldest key, because the identity provider may not know the newest one yet.
 func (sp *ServiceProvider) EncodeRequest(r Request) (location string, form url.Values, err error) {
 	lib, err := sp.toLibrary()
 	if err != nil {
@@ -141,9 +149,12 @@ func (sp *ServiceProvider) EncodeRequest(r Request) (location string, form url.V
 	}
 	if sp.Provider.PostRequests {
 		form, err := encodePostRequest(lib, request)
+		if r.RelayState != "" && err == nil {
+			form.Set("RelayState", r.RelayState)
+		}
 		return sp.Provider.SSOURL, form, err
 	}
-	target, err := request.Redirect("", lib)
+	target, err := request.Redirect(r.RelayState, lib)
 	if err != nil {
 		return "", nil, err
 	}

@@ -18,6 +18,15 @@ func (sp *ServiceProvider) Verify(r *Response, requestID string) (*Assertion, er
 	if err := r.checkStructure(); err != nil {
 		return nil, err
 	}
+	assertion, err := sp.verifyContent(r, requestID)
+	if _, rejected := errors.AsType[*Error](err); rejected && r.encrypted && sp.HasSharedKey {
+		// Any identity provider can sign a response around a ciphertext that was meant for another. Details would be an oracle.
+		return nil, &Error{Problem: Undisclosed}
+	}
+	return assertion, err
+}
+
+func (sp *ServiceProvider) verifyContent(r *Response, requestID string) (*Assertion, error) {
 	lib, err := sp.toLibrary()
 	if err != nil {
 		return nil, err

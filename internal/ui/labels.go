@@ -158,6 +158,7 @@ var labels = map[string]string{
 	"pkce_optional":             "Allow sign-in without PKCE",
 	"groups_claim":              "Send the groups claim",
 	"omit_teams":                "Omit the teams claim from ID tokens",
+	"bind_apis":                 "Limit each sign-in to the APIs that it names",
 	"default":                   "Default application",
 	"check_client":              "Check the client ID and secret when saving",
 	"directory_sync":            "Also request directory sync",

@@ -170,7 +170,7 @@ func TestResource_isIgnoredForApplicationWithoutAPI(t *testing.T) {
 func TestAttack61_resourceMustBeCallableAPI(t *testing.T) {
 	h := newAPIHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
-	for _, resource := range []string{reportsURI, invoicesURI + "/", "https://unknown.example"} {
+	for _, resource := range []string{reportsURI, invoicesURI + "/v1", "https://unknown.example"} {
 		params := authorizeParams("client_id", string(spa), "redirect_uri", spaRedirectURI)
 		params["resource"] = []string{invoicesURI, resource}
 		_, err := h.Authorize(t.Context(), cookie, params)

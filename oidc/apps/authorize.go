@@ -38,14 +38,13 @@ type AuthRequirements struct {
 
 // authCode is the content of an authorization code (RFC 6749 §4.1.2). It is encrypted and bound to its application.
 type authCode struct {
-	ID        string          `json:"id"`
-	Session   []byte          `json:"s"` // hash of the session cookie
-	Redirect  []byte          `json:"r"` // SHA-256 of the redirect URI that the code was sent to
-	Challenge string          `json:"c"` // S256 PKCE challenge (RFC 7636 §4.2); empty if the request had none
-	Nonce     string          `json:"n,omitempty"`
-	Scopes    []string        `json:"p"`
-	API       directory.APIID `json:"api,omitempty"` // the API that the request named
-	Expires   directory.Time  `json:"exp"`
+	ID        string `json:"id"`
+	Session   []byte `json:"s"` // hash of the session cookie
+	Redirect  []byte `json:"r"` // SHA-256 of the redirect URI that the code was sent to
+	Challenge string `json:"c"` // S256 PKCE challenge (RFC 7636 §4.2); empty if the request had none
+	Nonce     string `json:"n,omitempty"`
+	grant
+	Expires directory.Time `json:"exp"`
 }
 
 // Authorize handles a browser's authorization request, given the value of the browser's session cookie. It fails with
@@ -286,8 +285,7 @@ func (s *Service) issueCode(r *request, principal Principal) (AuthorizeResult, e
 		Redirect:  sum[:],
 		Challenge: r.Challenge,
 		Nonce:     r.Nonce,
-		Scopes:    r.Scopes,
-		API:       r.API,
+		grant:     grant{Scopes: r.Scopes, API: r.API, Named: r.Named},
 		Expires:   s.timeFromNow(CodeLifetime),
 	}, string(r.Application))
 	if err != nil {

@@ -22,7 +22,7 @@ func (s *Service) issueMachineToken(view *state.View, client *directory.MachineC
 	switch resources := r.Form[paramResource]; {
 	case len(resources) > 1:
 		return Tokens{}, newMultipleResourcesError()
-	case len(resources) == 1 && resources[0] != client.API:
+	case len(resources) == 1 && normalizeResource(resources[0]) != normalizeResource(client.API):
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidTarget, "this client can only call %s", client.API)
 	}
 	api, ok := view.APIByIdentifier(client.API)

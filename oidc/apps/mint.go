@@ -19,10 +19,10 @@ type tokenParams struct {
 // prepareTokens selects the audience and scopes of a token response, and loads its signing keys. Call it before consuming
 // a code or refresh token, so that a failure leaves that code or token usable.
 func (s *Service) prepareTokens(
-	view *state.View, a *directory.Application, granted, resources []string, earlier directory.APIID,
+	view *state.View, a *directory.Application, g grant, resources []string,
 ) (tokenParams, error) {
 	apis := findCallableAPIs(view, a.ID)
-	api, authErr := apis.selectAudience(a.ID, resources, earlier)
+	api, authErr := g.selectAudience(a, apis, resources)
 	if authErr != nil {
 		return tokenParams{}, authErr
 	}
@@ -30,10 +30,16 @@ func (s *Service) prepareTokens(
 	if err == nil && api != nil {
 		_, _, err = s.loadActiveSigningKey(view, api.SigningKeyUse())
 	}
-	return tokenParams{api: api, scopes: apis.narrowScopes(granted, api), issued: s.now(), seal: s.tokens.Seal}, err
+	switch { // An opaque token can have the scopes of all APIs, unless no API accepts it.
+	case api != nil:
+		apis = callableAPIs{api}
+	case a.BindAPIs:
+		apis = nil
+	}
+	return tokenParams{api: api, scopes: apis.selectScopes(g.Scopes), issued: s.now(), seal: s.tokens.Seal}, err
 }
 
-// mintTokens creates the access token and the ID token.
+// mintTokens creates the access token and, if the grant has one, the ID token.
 func (s *Service) mintTokens(
 	view *state.View, o *state.Organization, principal Principal, a *directory.Application, p tokenParams,
 ) (Tokens, error) {
@@ -59,15 +65,17 @@ func (s *Service) mintTokens(
 	if err != nil {
 		return Tokens{}, err
 	}
+	expiresIn := unixSeconds(t.Expires - max(p.issued, s.now()) + 999_999) // round up to whole seconds
+	tokens := Tokens{Access: seal.NewSecret(access), Expires: expiresIn, Scopes: p.scopes}
+	if !identifiesUser(p.scopes) {
+		return tokens, nil
+	}
 	signed, err := s.sign(view, a.SigningKeyUse(), typeIDToken, idToken{
 		Claims: claims, Issuer: s.issuer, Audience: a.ID,
 		Issued: unixSeconds(p.issued), Expires: unixSeconds(idExpires), Nonce: p.nonce, AccessHash: accessTokenHash(access),
 	})
-	if err != nil {
-		return Tokens{}, err
-	}
-	expiresIn := unixSeconds(t.Expires - max(p.issued, s.now()) + 999_999) // round up to whole seconds
-	return Tokens{Access: seal.NewSecret(access), ID: seal.NewSecret(signed), Expires: expiresIn, Scopes: p.scopes}, nil
+	tokens.ID = seal.NewSecret(signed)
+	return tokens, err
 }
 
 // jwtExpiry returns when a user's access token for an API expires. An API can accept a JWT without asking the region, so the

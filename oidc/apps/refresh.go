@@ -2,8 +2,6 @@ package apps
 
 import (
 	"context"
-	"slices"
-	"strings"
 
 	"domicile/authserver"
 	"domicile/fsm/command"
@@ -15,11 +13,10 @@ import (
 // refreshToken is the content of a refresh token. The token is encrypted and bound to the application that received it.
 // It has no expiry of its own, because the session is checked on every use.
 type refreshToken struct {
-	Session  []byte          `json:"s"` // hash of the session cookie
-	Scopes   []string        `json:"p"`
-	API      directory.APIID `json:"api,omitempty"` // the API that was requested at sign-in
-	Chain    uint64          `json:"c"`             // ledger sequence number of the command that consumed the authorization code
-	Rotation uint64          `json:"t,omitempty"`   // rotation counter for public clients; see directory.RefreshChain
+	Session []byte `json:"s"` // hash of the session cookie
+	grant
+	Chain    uint64 `json:"c"`           // ledger sequence number of the command that consumed the authorization code
+	Rotation uint64 `json:"t,omitempty"` // rotation counter for public clients; see directory.RefreshChain
 }
 
 func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (seal.Secret, error) {
@@ -47,7 +44,7 @@ func (s *Service) handleRefreshGrant(
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"the refresh token is invalid or was issued to another client")
 	}
-	scopes, err := validateRefreshScopes(findCallableAPIs(view, a.ID), t.Scopes, r.Form.Get("scope"))
+	narrowed, err := t.narrow(a, findCallableAPIs(view, a.ID), r.Form.Get("scope"))
 	if err != nil {
 		return Tokens{}, err
 	}
@@ -56,7 +53,7 @@ func (s *Service) handleRefreshGrant(
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"the refresh token was revoked, its session has ended, or its organization may no longer use this application")
 	}
-	params, err := s.prepareTokens(view, a, scopes, r.Form[paramResource], t.API)
+	params, err := s.prepareTokens(view, a, narrowed, r.Form[paramResource])
 	if err != nil {
 		return Tokens{}, err
 	}
@@ -103,21 +100,4 @@ func (s *Service) rotateRefreshToken(
 			"the refresh token has already been used; as a precaution, the refresh tokens that replaced it have been revoked")
 	}
 	return result.Modified, err
-}
-
-// validateRefreshScopes returns the scopes for a refresh request, which may be a subset of the granted scopes. As in an
-// authorization request, unknown scopes are ignored.
-func validateRefreshScopes(apis callableAPIs, granted []string, scopeParam string) ([]string, error) {
-	requested := strings.Fields(scopeParam)
-	if len(requested) == 0 {
-		return granted, nil
-	}
-	scopes := apis.selectScopes(append(requested, scopeOpenID))
-	for _, scope := range scopes {
-		if scope != scopeOffline && !slices.Contains(granted, scope) {
-			return nil, authserver.NewError(authserver.CodeInvalidScope,
-				"scope %s was not granted in the original authorization request", scope)
-		}
-	}
-	return scopes, nil
 }

@@ -2,7 +2,6 @@ package apps
 
 import (
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -40,6 +39,7 @@ type request struct {
 	Challenge     string                  `json:"pkce"`
 	Scopes        []string                `json:"scopes"`
 	API           directory.APIID         `json:"api,omitempty"`    // the API that the resource parameter named
+	Named         []directory.APIID       `json:"apis,omitempty"`   // see grant
 	FormPost      bool                    `json:"post,omitempty"`   // response_mode=form_post
 	Silent        bool                    `json:"silent,omitempty"` // prompt=none
 	ForceLogin    bool                    `json:"again,omitempty"`  // prompt=login or its equivalent, max_age=0
@@ -82,7 +82,8 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 		Received: s.now(), Seq: view.Seq(), Expires: s.timeFromNow(RequestLifetime),
 	}
 	application, _ := view.Application(r.Application)
-	apis := findCallableAPIs(view, r.Application)
+	g, grantErr := parseGrant(view, application, values.Get("scope"), values[paramResource])
+	r.Scopes, r.API, r.Named = g.Scopes, g.API, g.Named
 	// Parse the response mode first, because it also applies to error responses.
 	modeErr := r.parseResponseMode(values.Get("response_mode"))
 	if state := values.Get("state"); len(state) <= maxState {
@@ -91,8 +92,8 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 		return r, authserver.NewError(authserver.CodeInvalidRequest, "state must be at most %d characters", maxState)
 	}
 	for _, authErr := range []*authserver.Error{
-		r.validateParams(values), modeErr, validateChallenge(application, values), r.parseScopes(apis, values.Get("scope")),
-		r.parseResources(apis, values[paramResource]), r.parsePrompt(values.Get("prompt")), r.parseMaxAge(values),
+		r.validateParams(values), modeErr, validateChallenge(application, values), grantErr,
+		r.parsePrompt(values.Get("prompt")), r.parseMaxAge(values),
 	} {
 		if authErr != nil {
 			return r, authErr
@@ -121,20 +122,6 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be \"code\"")
 	case len(r.Nonce) > maxNonce:
 		return authserver.NewError(authserver.CodeInvalidRequest, "nonce must be at most %d characters", maxNonce)
-	}
-	return nil
-}
-
-// parseScopes stores the supported scopes of the request in r.
-func (r *request) parseScopes(apis callableAPIs, text string) *authserver.Error {
-	r.Scopes = apis.selectScopes(strings.Fields(text))
-	standard := directory.IntersectScopes(r.Scopes, allScopes)
-	switch {
-	case !slices.Contains(standard, scopeOpenID):
-		return authserver.NewError(authserver.CodeInvalidScope, "scope must contain \"openid\"")
-	case !directory.ScopesFitInToken(r.Scopes[len(standard):]):
-		return authserver.NewError(authserver.CodeInvalidScope,
-			"the scopes of APIs must be at most %d characters in total", directory.MaxScopeBytes)
 	}
 	return nil
 }

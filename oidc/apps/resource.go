@@ -3,6 +3,7 @@ package apps
 import (
 	"net/url"
 	"slices"
+	"strings"
 
 	"domicile/authserver"
 	"domicile/fsm/directory"
@@ -46,13 +47,55 @@ func (apis callableAPIs) find(match func(*directory.API) bool) *directory.API {
 	return nil
 }
 
-// resolve returns the API that a resource parameter names.
+func (apis callableAPIs) findDefault(id directory.ApplicationID) *directory.API {
+	return apis.find(func(api *directory.API) bool { return slices.Contains(api.DefaultFor, id) })
+}
+
+// resolve returns the API that a resource parameter names. An exact match comes first, because two identifiers may be equivalent.
 func (apis callableAPIs) resolve(resource string) (*directory.API, *authserver.Error) {
 	if api := apis.find(func(api *directory.API) bool { return api.Identifier == resource }); api != nil {
 		return api, nil
 	}
+	normal := normalizeResource(resource)
+	if api := apis.find(func(api *directory.API) bool { return normalizeResource(api.Identifier) == normal }); api != nil {
+		return api, nil
+	}
 	return nil, authserver.NewError(authserver.CodeInvalidTarget,
-		"resource must be the exact identifier of an API that this application may call")
+		"resource must be the identifier of an API that this application may call")
+}
+
+// resolveAll returns the APIs that an authorization request names, each once. An application without an API may send any value,
+// because some client libraries always send one.
+func (apis callableAPIs) resolveAll(resources []string) (named callableAPIs, _ *authserver.Error) {
+	if len(apis) == 0 {
+		return nil, nil
+	}
+	for _, resource := range resources {
+		api, authErr := apis.resolve(resource)
+		if authErr != nil {
+			return nil, authErr
+		}
+		if !slices.Contains(named, api) {
+			named = append(named, api)
+		}
+	}
+	return named, nil
+}
+
+var defaultPorts = map[string]string{"http": ":80", "https": ":443"}
+
+// normalizeResource undoes what URL libraries change in a web address: the case of the scheme and the host, a default port, and
+// an empty path (RFC 3986 §6.2.3). Any other identifier stays as it is.
+func normalizeResource(resource string) string {
+	scheme, rest, _ := strings.Cut(resource, "://")
+	scheme = directory.LowerASCII(scheme)
+	end := strings.IndexAny(rest+"/", "/?#")
+	port, isWeb := defaultPorts[scheme]
+	if !isWeb || strings.Contains(rest[:end], "@") {
+		return resource
+	}
+	host := strings.TrimSuffix(directory.LowerASCII(rest[:end]), port)
+	return scheme + "://" + host + "/" + strings.TrimPrefix(rest[end:], "/")
 }
 
 // selectScopes returns the requested scopes that are OpenID Connect scopes, followed by those that belong to one of the
@@ -76,51 +119,7 @@ func (apis callableAPIs) selectScopes(requested []string) (scopes []string) {
 	return scopes
 }
 
-// parseResources validates the resource parameters of an authorization request, and stores the first API in r. An
-// application without an API may send any value, because some client libraries always send one.
-func (r *request) parseResources(apis callableAPIs, resources []string) *authserver.Error {
-	if len(apis) == 0 {
-		return nil
-	}
-	for _, resource := range slices.Backward(resources) {
-		api, authErr := apis.resolve(resource)
-		if authErr != nil {
-			return authErr
-		}
-		r.API = api.ID
-	}
-	return nil
-}
-
-// selectAudience returns the API for which a token request gets its access token, or nil for an opaque token. The request's
-// own resource parameter comes first, then the API that was requested earlier, and then the application's default.
-func (apis callableAPIs) selectAudience(
-	id directory.ApplicationID, resources []string, earlier directory.APIID,
-) (*directory.API, *authserver.Error) {
-	switch {
-	case len(apis) > 0 && len(resources) > 1:
-		return nil, newMultipleResourcesError()
-	case len(apis) > 0 && len(resources) == 1:
-		return apis.resolve(resources[0])
-	case earlier == "":
-		return apis.find(func(api *directory.API) bool { return slices.Contains(api.DefaultFor, id) }), nil
-	}
-	if api := apis.find(func(api *directory.API) bool { return api.ID == earlier }); api != nil {
-		return api, nil
-	}
-	return nil, authserver.NewError(authserver.CodeInvalidGrant, "this application may no longer call the requested API")
-}
-
 func newMultipleResourcesError() *authserver.Error {
 	return authserver.NewError(authserver.CodeInvalidTarget,
 		"a token is valid for only one resource; send a separate token request for each")
-}
-
-// narrowScopes returns the granted scopes that apply to a token for the given API. If the API is nil, the token is
-// opaque, and can have the scopes of all APIs.
-func (apis callableAPIs) narrowScopes(granted []string, api *directory.API) []string {
-	if api != nil {
-		apis = callableAPIs{api}
-	}
-	return apis.selectScopes(granted)
 }

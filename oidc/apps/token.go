@@ -23,7 +23,7 @@ const (
 // Tokens holds the content of a successful token response (OpenID Connect Core §3.1.3.3).
 type Tokens struct {
 	Access  seal.Secret
-	ID      seal.Secret // empty for a machine client
+	ID      seal.Secret // empty for a machine client, and for a grant without openid
 	Expires int64       // remaining lifetime of the access token, in seconds
 	Refresh seal.Secret // empty if the application does not use refresh tokens
 	Scopes  []string
@@ -66,7 +66,11 @@ func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens
 func (s *Service) redeemCode(
 	ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request,
 ) (Tokens, error) {
-	if err := authserver.RequireParams(r.Form, "code", "redirect_uri"); err != nil {
+	required := []string{"code"}
+	if !r.Form.Has("code_verifier") { // PKCE makes the redirect URI optional (OAuth 2.1 §4.1.3).
+		required = append(required, "redirect_uri")
+	}
+	if err := authserver.RequireParams(r.Form, required...); err != nil {
 		return Tokens{}, err
 	}
 	var c authCode
@@ -84,7 +88,7 @@ func (s *Service) redeemCode(
 	if !a.RefreshTokens {
 		c.Scopes = slices.DeleteFunc(c.Scopes, func(scope string) bool { return scope == scopeOffline })
 	}
-	params, err := s.prepareTokens(view, a, c.Scopes, r.Form[paramResource], c.API)
+	params, err := s.prepareTokens(view, a, c.grant, r.Form[paramResource])
 	if err != nil {
 		return Tokens{}, err
 	}
@@ -99,7 +103,7 @@ func (s *Service) redeemCode(
 	if params.api != nil && r.Form.Has(paramResource) {
 		c.API = params.api.ID
 	}
-	tokens.Refresh, err = s.sealRefreshToken(a, refreshToken{Session: c.Session, Scopes: c.Scopes, API: c.API, Chain: params.seq})
+	tokens.Refresh, err = s.sealRefreshToken(a, refreshToken{Session: c.Session, grant: c.grant, Chain: params.seq})
 	return tokens, err
 }
 
@@ -107,11 +111,11 @@ func newSessionEndedError() *authserver.Error {
 	return authserver.NewError(authserver.CodeInvalidGrant, "the session for this authorization code has ended")
 }
 
-// verifyCodeBinding checks that a token request comes from the client that received the code. The redirect URI must be
+// verifyCodeBinding checks that a token request comes from the client that received the code. A redirect URI must be
 // the same (RFC 6749 §4.1.3), and the PKCE verifier must match the challenge (RFC 7636 §4.6).
 func verifyCodeBinding(a *directory.Application, r *authserver.Request, c *authCode) *authserver.Error {
 	redirect := sha256.Sum256([]byte(r.Form.Get("redirect_uri")))
-	if subtle.ConstantTimeCompare(redirect[:], c.Redirect) != 1 {
+	if r.Form.Has("redirect_uri") && subtle.ConstantTimeCompare(redirect[:], c.Redirect) != 1 {
 		return authserver.NewError(authserver.CodeInvalidGrant, "redirect_uri does not match the authorization request")
 	}
 	return verifyChallenge(a, c.Challenge, r.Form.Get("code_verifier"))

@@ -219,7 +219,7 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 			authserver.CodeInvalidGrant, "", []string{"code_verifier", strings.Repeat("v", 43)},
 		},
 		"challenge as verifier": {authserver.CodeInvalidGrant, "", []string{"code_verifier", s256}},
-		"no redirect_uri":       {authserver.CodeInvalidRequest, "", []string{"redirect_uri", ""}},
+		"no redirect_uri":       {authserver.CodeInvalidRequest, "", []string{"redirect_uri", "", "code_verifier", ""}},
 		"other redirect_uri": {
 			authserver.CodeInvalidGrant, "", []string{"redirect_uri", "https://billing.example/other"},
 		},

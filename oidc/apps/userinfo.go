@@ -39,5 +39,8 @@ func (s *Service) UserInfo(ctx context.Context, token string) (claims Claims, er
 		return Claims{}, authserver.NewError(authserver.CodeInvalidToken,
 			"the access token was revoked, or its session has ended")
 	}
+	if !identifiesUser(t.Scopes) {
+		return Claims{}, authserver.NewError(authserver.CodeInsufficientScope, "the access token lacks the openid scope")
+	}
 	return s.buildClaims(o, principal, application, t.Scopes, maxUserinfoTeams), nil
 }

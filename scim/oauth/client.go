@@ -8,7 +8,7 @@ import (
 )
 
 // authenticateClient verifies the client ID and secret of a request, and returns the client.
-func authenticateClient(view *state.View, r *authserver.Request) (*directory.SCIMClient, error) {
+func authenticateClient(view *state.View, r *authserver.Request, now directory.Time) (*directory.SCIMClient, error) {
 	id, secret, err := r.ClientCredentials()
 	switch {
 	case err != nil:
@@ -18,10 +18,20 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.SCI
 			"send the client ID and secret either with HTTP Basic authentication or in the client_id and client_secret parameters")
 	}
 	client, ok := view.SCIMClient(directory.SCIMClientID(id))
-	if !ok || !seal.EqualHash(client.SecretHash, seal.HashToken(secret)) {
+	if !ok {
 		return nil, authserver.NewInvalidClientError()
 	}
-	return client, nil
+	hash := seal.HashToken(secret)
+	for _, known := range client.Secrets() {
+		switch {
+		case !seal.EqualHash(known.Hash, hash):
+		case known.IsValid(now):
+			return client, nil
+		default:
+			return nil, authserver.NewError(authserver.CodeInvalidClient, "the client secret has expired; rotate it in the console")
+		}
+	}
+	return nil, authserver.NewInvalidClientError()
 }
 
 // recordRejectedClient records a token request whose client could not be authenticated.

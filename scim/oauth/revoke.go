@@ -25,7 +25,7 @@ func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) 
 	if err != nil {
 		return err
 	}
-	client, err := authenticateClient(view, &r)
+	client, err := authenticateClient(view, &r, s.now())
 	if err != nil {
 		return err
 	}

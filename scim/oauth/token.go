@@ -59,7 +59,7 @@ func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens
 	if err != nil {
 		return Tokens{}, err
 	}
-	client, err := authenticateClient(view, &r)
+	client, err := authenticateClient(view, &r, s.now())
 	if err != nil {
 		s.recordRejectedClient(view, &r)
 		return Tokens{}, err

@@ -55,10 +55,13 @@ func (r *Recorder) RecordRejection(view *state.View, org directory.OrganizationI
 	buffered.At, buffered.Count = max(buffered.At, now), min(buffered.Count, math.MaxUint32-1)+1
 }
 
-// isRetired includes a bearer token that has expired since the last log entry. The entry that records the rejection retires it.
+// isRetired includes a credential that has expired but has no record yet. The entry that records the rejection retires it.
 func isRetired(view *state.View, o *state.Organization, credential directory.Hash, now directory.Time) bool {
 	if retired, ok := o.RetiredCredential(credential); ok {
 		return now < retired.Expires()
+	}
+	if _, ok := o.ClientWithExpiredSecret(credential, now); ok {
+		return true
 	}
 	token, ok := view.TokenByHash(credential)
 	return ok && token.Organization == o.Record().ID && token.Kind == directory.TokenBearer && token.Expired(now)

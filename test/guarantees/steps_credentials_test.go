@@ -64,6 +64,10 @@ var credentialSteps = []stepKind{
 		id := sc.runOperation(do.CreateScimClient.Spec,
 			object{"name": "Okta", "redirect_uris": []string{sc.receiver.URL}}).decodeJSON().id()
 		sc.runOperation(do.ApproveScimClient.Spec, nil, id)
+		sc.runOperation(do.RotateScimClientSecret.Spec, object{}, id)
+		if sc.randomBool(50) {
+			sc.runOperation(do.FinishScimClientRotation.Spec, nil, id)
+		}
 		if sc.randomBool(60) {
 			sc.runOperation(do.DeleteScimClient.Spec, nil, id)
 		}

@@ -2,14 +2,18 @@ package importfile
 
 import (
 	"cmp"
+	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/saml"
 	"domicile/text"
 )
 
@@ -153,38 +157,84 @@ func (r *realmImport) allowsJustInTimeProvisioning(p *realmProvider, owner provi
 
 // addProvider adds an identity provider as a connection.
 func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
-	source, o := Source{r.file, p.Alias}, owner.target
+	source, o, isSAML := Source{r.file, p.Alias}, owner.target, p.ProviderID == "saml"
 	workspace := p.ProviderID == "google" && strings.Trim(p.setting("hostedDomain"), "*") != ""
 	r.brokered[p.Alias] = workspace || owner.org.ID+owner.org.Alias+owner.org.Name != "" ||
 		!slices.Contains(socialProviders, p.ProviderID)
 	switch {
-	case p.ProviderID == "saml":
-		r.addNote(source, "SAML identity providers are not imported; create the connection manually")
+	case isSAML && (p.setting("idpEntityId") == "" || o == nil):
+		r.addNote(source, "the SAML identity provider is not imported, because it has no entity ID or no organization")
 		return
-	case p.ProviderID != "oidc" && p.ProviderID != "keycloak-oidc" && !workspace:
+	case !isSAML && p.ProviderID != "oidc" && p.ProviderID != "keycloak-oidc" && !workspace:
 		r.addNote(source,
-			fmt.Sprintf("identity providers of type %s are not imported; only an organization's own OpenID Connect provider is supported", p.ProviderID))
+			fmt.Sprintf("identity providers of type %s are not imported; only an organization's own OpenID Connect or SAML provider is supported", p.ProviderID))
 		return
 	case o == nil:
 		r.addRejection(source, errNoOrganization)
 		return
-	case p.issuer() == "":
+	case !isSAML && p.issuer() == "":
 		r.addRejection(source, errors.New("the identity provider has no issuer; set the issuer in Keycloak and export again"))
 		return
 	}
-	next := &Connection{
-		source,
-		api.NewConnection{
-			ClientSecret: p.secret(), Enabled: new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly),
-			Registration: api.Registration{
-				Name:          cmp.Or(p.DisplayName, p.Alias),
-				Issuer:        p.issuer(),
-				ClientID:      p.setting("clientId"),
-				AuthMethod:    string(directory.AuthPost),
-				Authoritative: p.TrustEmail,
-			},
-		},
+	next := &Connection{Source: source}
+	next.Name, next.Enabled = cmp.Or(p.DisplayName, p.Alias), new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly)
+	if isSAML {
+		r.readSAMLSettings(p, next)
+	} else {
+		r.readOIDCSettings(p, next)
 	}
+	if base := strings.TrimSuffix(r.options.LegacyURL, "/"); base != "" {
+		realmURL := base + "/realms/" + url.PathEscape(r.Realm)
+		endpoint := realmURL + "/broker/" + url.PathEscape(p.Alias) + "/endpoint"
+		next.keepLegacy(api.LegacyValues{
+			EntityID: cmp.Or(p.setting("entityId"), realmURL), ACSURL: endpoint, NameIDFormat: p.nameIDFormat(), RedirectURI: endpoint,
+		})
+	}
+	next.Domains = owner.org.domainsRoutedTo(p)
+	next.JustInTime = r.allowsJustInTimeProvisioning(p, owner, next.Domains)
+	o.addConnection(next)
+	if r.accounts[o] == nil {
+		r.accounts[o] = make(map[string]api.ImportAccount)
+	}
+	r.accounts[o][p.Alias] = next.Account("")
+}
+
+// nameIDFormat returns the format that Keycloak requests.
+func (p *realmProvider) nameIDFormat() string {
+	return cmp.Or(p.setting("nameIDPolicyFormat"), "urn:oasis:names:tc:SAML:2.0:nameid-format:persistent")
+}
+
+func (r *realmImport) readSAMLSettings(p *realmProvider, next *Connection) {
+	isOn := func(setting string) bool { return p.setting(setting) == "true" }
+	next.SAML = &api.SAMLRegistration{
+		EntityID: p.setting("idpEntityId"), SSOURL: p.setting("singleSignOnServiceUrl"), PostRequests: isOn("postBindingAuthnRequest"),
+		SignRequests: isOn("wantAuthnRequestsSigned"), EncryptAssertions: isOn("wantAssertionsEncrypted"),
+	}
+	for encoded := range strings.SplitSeq(p.setting("signingCertificate"), ",") {
+		if der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(encoded), "")); err == nil && len(der) > 0 {
+			next.SAML.Certificates += api.Document(saml.EncodeCertificate(string(der)))
+		}
+	}
+	if isOn("useMetadataDescriptorUrl") {
+		next.SAML.MetadataURL = p.setting("metadataDescriptorUrl")
+	}
+	if strings.HasSuffix(p.setting("principalType"), "ATTRIBUTE") {
+		next.SAML.Attributes.ID = p.setting("principalAttribute")
+	}
+	if isOn("forceAuthn") {
+		next.Prompt = "login"
+	}
+	if contexts := p.setting("authnContextClassRefs"); contexts != "" && json.Unmarshal([]byte(contexts), &next.ACRValues) != nil {
+		next.Enabled = new(false)
+		r.addNote(next.Source, "the connection is disabled because its authnContextClassRefs cannot be read")
+	}
+	next.isTransient = p.nameIDFormat() == saml.FormatTransient && next.SAML.Attributes.ID == ""
+}
+
+func (r *realmImport) readOIDCSettings(p *realmProvider, next *Connection) {
+	source := next.Source
+	next.Issuer, next.ClientID, next.ClientSecret = p.issuer(), p.setting("clientId"), p.secret()
+	next.AuthMethod, next.Authoritative = string(directory.AuthPost), p.TrustEmail
 	switch method := p.setting("clientAuthMethod"); {
 	case strings.HasPrefix(method, string(directory.AuthBasic)):
 		next.AuthMethod = string(directory.AuthBasic)
@@ -201,11 +251,4 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 	if prompt := p.setting("prompt"); slices.Contains([]string{"login", "consent", "select_account"}, prompt) {
 		next.Prompt = prompt
 	}
-	next.Domains = owner.org.domainsRoutedTo(p)
-	next.JustInTime = r.allowsJustInTimeProvisioning(p, owner, next.Domains)
-	o.addConnection(next)
-	if r.accounts[o] == nil {
-		r.accounts[o] = make(map[string]api.ImportAccount)
-	}
-	r.accounts[o][p.Alias] = api.ImportAccount{Issuer: next.Issuer, ClientID: next.ClientID}
 }

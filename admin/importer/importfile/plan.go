@@ -32,9 +32,12 @@ type Options struct {
 	SCIMReferences bool
 	// SCIM describes the SCIM endpoint. Its path is the default for all organizations. Its token applies only to
 	// Options.Organization.
-	SCIM        api.ImportSCIM
-	TrustEmails bool // treat all email addresses as verified, regardless of the files
-	LDAPUsers   bool // import the users that Keycloak copied from LDAP or another user store
+	SCIM                api.ImportSCIM
+	TrustEmails         bool         // treat all email addresses as verified, regardless of the files
+	LegacyURL           string       // base URL of Keycloak; if set, its connections keep their legacy values
+	LegacyKey           api.Document // the SAML key for connections that have legacy values
+	TrustSharedCallback bool         // see api.NewConnection
+	LDAPUsers           bool         // import the users that Keycloak copied from LDAP or another user store
 
 	skipped      []string        // normalized headers to skip; see SetColumn
 	extraColumns []columnMapping // additional columns for state fields that already have an entry in Columns
@@ -77,12 +80,6 @@ type Organization struct {
 
 	teams  map[matchKey]int // indexes into Teams
 	people map[matchKey]*Person
-}
-
-// Connection is a connection to an identity provider.
-type Connection struct {
-	Source
-	api.NewConnection
 }
 
 // Team is a team or group to import. Its memberships refer to teams by their index in Organization.Teams.
@@ -134,6 +131,7 @@ func Read(files []File, options Options) (*Plan, error) {
 	for _, o := range p.Organizations {
 		p.rejectUnverifiedDuplicates(o)
 		p.applyInactiveRows(o)
+		p.finishConnections(o)
 	}
 	return p, nil
 }
@@ -373,7 +371,7 @@ func (p *Plan) applyInactiveRows(o *Organization) {
 		case person.inactiveAt == "":
 		case person.name == "":
 			// Without a resource, the request cannot say that the user is inactive.
-			person.In, person.Roles, person.Accounts = nil, nil, nil
+			person.DropAccess()
 			p.addNote(source, "this row marks the user as inactive, but an import does not deactivate existing users; "+
 				"no teams, roles or linked accounts were added")
 		case !person.inactive:
@@ -383,6 +381,15 @@ func (p *Plan) applyInactiveRows(o *Organization) {
 		}
 	}
 }
+
+// IsInactive reports whether any row marks the person as inactive.
+func (p *Person) IsInactive() bool { return p.inactiveAt != "" }
+
+// GrantsAccess reports whether the person has any teams, roles or linked accounts.
+func (p *Person) GrantsAccess() bool { return len(p.In)+len(p.Roles)+len(p.Accounts) > 0 }
+
+// DropAccess removes the person's teams, roles and linked accounts.
+func (p *Person) DropAccess() { p.In, p.Roles, p.Accounts = nil, nil, nil }
 
 // deactivate marks the person as inactive and preserves their other attributes.
 func (p *Person) deactivate() {
@@ -449,24 +456,4 @@ func (o *Organization) addTeam(next *Team) (int, error) {
 		o.teams[k] = index
 	}
 	return index, nil
-}
-
-// addConnection adds a connection, or merges it into an earlier one with the same issuer and client ID.
-func (o *Organization) addConnection(next *Connection) {
-	for _, other := range o.Connections {
-		if other.Issuer == next.Issuer && other.ClientID == next.ClientID {
-			other.ClientSecret = cmp.Or(other.ClientSecret, next.ClientSecret)
-			for _, domain := range next.Domains {
-				other.Domains = appendUnique(other.Domains, domain)
-				other.JustInTime = other.JustInTime && next.JustInTime
-			}
-			return
-		}
-	}
-	// The API rejects null lists and empty enum values.
-	next.Scopes, next.ACRValues, next.Domains = append([]string{}, next.Scopes...), []string{}, append([]string{},
-		next.Domains...)
-	next.AuthMethod = cmp.Or(next.AuthMethod, string(directory.AuthBasic))
-	next.ResponseMode = "query"
-	o.Connections = append(o.Connections, next)
 }

@@ -106,21 +106,20 @@ func (p *Plan) addRow(r *row) error {
 	if err != nil {
 		return err
 	}
-	account := api.ImportAccount{Issuer: r.get("issuer"), ClientID: r.get("client_id"), Subject: r.get("subject")}
-	if account.Issuer != "" {
-		o.addConnection(&Connection{Source{r.where, account.Issuer}, api.NewConnection{
-			Registration: api.Registration{Issuer: account.Issuer, ClientID: account.ClientID},
-			ClientSecret: api.Secret(r.get("client_secret")),
-		}})
+	connection, err := r.parseConnection(person != nil)
+	if err != nil {
+		return err
+	} else if connection != nil {
+		o.addConnection(connection)
 	}
 	if person != nil {
 		if person, err = o.addPerson(person); err != nil {
 			return err
 		}
-		if account.Issuer != "" && account.Subject != "" {
-			person.Accounts = appendUnique(person.Accounts, account)
+		if subject := r.get("subject"); subject != "" && connection != nil {
+			person.Accounts = appendUnique(person.Accounts, connection.Account(subject))
 			person.ProviderOnly = true
-		} else if account.Subject != "" {
+		} else if subject != "" {
 			p.addNote(r.source(), "skipped the subject because the row has no issuer; the row does not restrict the user to single sign-on")
 		}
 		if grantsNothing {

@@ -58,6 +58,21 @@ var fieldAliases = map[string]string{
 	"client_secret": "",
 	"subject":       "sub",
 
+	"idp_entity_id":      "",
+	"idp_metadata":       "",
+	"idp_metadata_url":   "",
+	"idp_sso_url":        "idpurl",
+	"idp_certificate":    "idpcertificates",
+	"id_attribute":       "",
+	"sign_requests":      "",
+	"encrypt_assertions": "",
+	"shared_redirect":    "",
+
+	"legacy_entity_id":      "customentityid",
+	"legacy_acs_url":        "customacsurl",
+	"legacy_name_id_format": "",
+	"legacy_redirect_uri":   "customredirecturi",
+
 	"scim_id":           "",
 	"user_name":         "login",
 	"external_id":       "",

@@ -23,9 +23,9 @@ func newAppCommand() *cobra.Command {
 		newActionCommand(t, "delete", do.DeleteApplication, "", "Deleted application %s."), rotate)
 }
 
-// newRotateSecretCommand returns the command that starts or finishes the rotation of an application's or API's secret.
-func newRotateSecretCommand[T any](
-	res resource[T], noun string, start api.Operation[api.None, T], finish api.Spec,
+// newRotateSecretCommand returns the command that starts or finishes the rotation of a secret.
+func newRotateSecretCommand[In, T any](
+	res resource[T], noun string, start api.Operation[In, T], finish api.Spec,
 ) *cobra.Command {
 	cmd := newShowCommand(res, "rotate-secret", start, "Generate a new secret for an "+noun+" and show it once")
 	cmd.Long = "Generates a new secret for an " + noun + ". The previous secret stays valid so that you can update the " + noun +

@@ -43,6 +43,7 @@ func newConnectionCommand() *cobra.Command {
 			"Show the entity ID and URLs to enter at a SAML identity provider"),
 		newShowCommand(res, "update-metadata", do.UpdateSAMLMetadata, "Update the certificates of a SAML identity provider"),
 		newShowCommand(res, "rotate-key", do.RotateSAMLKey, "Replace our key for a SAML connection and keep the previous one"),
+		newShowCommand(res, "legacy", do.UpdateLegacy, "Keep the entity ID, URL or key of the system that a connection replaces"),
 		newShowCommand(res, "enable", do.EnableConnection, ""),
 		newShowCommand(res, "disable", do.DisableConnection,
 			"Disable a connection and end the sessions that were created through it"),

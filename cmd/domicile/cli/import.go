@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/admin/importer/importfile"
+	"domicile/internal/api"
 	"domicile/internal/seal"
 	"domicile/text"
 )
@@ -21,6 +22,7 @@ type importFlags struct {
 	importfile.Options
 	columns   []string
 	tokenFile string
+	keyFile   string
 	dryRun    bool
 }
 
@@ -65,6 +67,12 @@ func newImportCommand() *cobra.Command {
 		"treat email addresses as verified even if the files mark them as unverified")
 	f.BoolVar(&flags.LDAPUsers, "ldap-users", false,
 		"also import users that Keycloak copied from LDAP or another user storage provider")
+	f.StringVar(&flags.LegacyURL, "legacy-url", "",
+		"base URL of Keycloak, such as https://sso.example.com; new connections then keep its entity ID and URLs")
+	f.StringVar(&flags.keyFile, "legacy-key-file", "",
+		"file that contains the earlier system's SAML private key and its certificate, for connections with legacy values")
+	f.BoolVar(&flags.TrustSharedCallback, "trust-shared-callback", false,
+		"allow a shared redirect URI even if an identity provider's responses omit the iss parameter")
 	f.StringVar(&flags.Realm, "realm", "", "realm to import if the export contains several")
 	f.StringVar(&flags.SCIM.Path, "scim-path", "",
 		"base path of your existing SCIM endpoint, such as /scim/v2")
@@ -90,6 +98,12 @@ func (f *importFlags) parse(files int) (err error) {
 	}
 	if f.SCIM.TokenSHA256, err = importfile.ParseTokenHash(f.SCIM.TokenSHA256); err != nil {
 		return UsageErrorf("--scim-token-sha256: %v", err)
+	}
+	if f.keyFile != "" {
+		key, err := readDocument(f.keyFile, strings.NewReader(""))
+		if f.LegacyKey = api.Document(key); err != nil {
+			return err
+		}
 	}
 	switch {
 	case f.tokenFile != "" && f.SCIM.TokenSHA256 != "":

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -63,7 +64,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 // sendPart sends one part of the import. A part without teams or users represents a single row, so if the API finds such a
 // part invalid, sendPart marks the row as rejected instead of returning an error.
 func (r *importRun) sendPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
-	part.DryRun = r.DryRun
+	part.DryRun = part.DryRun || r.DryRun
 	if out, err = r.postPart(part); isUnsupportedFieldError(err) {
 		out, err = r.postWithoutUnsupportedFields(part)
 	}
@@ -109,6 +110,9 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 			return err
 		}
 	}
+	if err := r.dropAccessOfInactiveUsers(o); err != nil {
+		return err
+	}
 	for part := range o.SplitIntoParts() {
 		if err := r.importRows(part); err != nil {
 			return err
@@ -131,7 +135,7 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 // identity provider. If the connection is rejected, its linked accounts are not imported either.
 func (r *importRun) importConnection(o *importfile.Organization, c *importfile.Connection) error {
 	out, err := r.sendPart(api.ImportPart{
-		Organization: o.ImportOrganization, Connections: []api.NewConnection{c.NewConnection},
+		Organization: o.ImportOrganization, Connections: []api.ImportConnection{c.ImportConnection},
 	})
 	if err != nil {
 		return err
@@ -140,21 +144,50 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 	if r.recordOutcome("connections", &c.Source, outcome); outcome.Outcome != api.ImportRefused {
 		return nil
 	}
-	for _, person := range o.People {
-		remaining := slices.DeleteFunc(person.Accounts, func(a api.ImportAccount) bool {
-			return a.Issuer == c.Issuer && a.ClientID == c.ClientID
-		})
-		if len(remaining) == len(person.Accounts) {
-			continue
-		}
-		person.Accounts = remaining
-		person.ProviderPending = person.ProviderOnly
+	for _, person := range o.DropAccounts(c) {
 		r.addFinding(importfile.Finding{
 			Source: person.Source,
 			Reason: "skipped the linked account at " + c.Description + ", because its connection was not imported",
 		})
 	}
 	return nil
+}
+
+// dropAccessOfInactiveUsers keeps a row from granting access to an existing user whom another row marks as inactive. Only the region
+// can tell that a row with an address and a row with an ID are the same user.
+func (r *importRun) dropAccessOfInactiveUsers(o *importfile.Organization) error {
+	inactive, err := r.findUsers(o, (*importfile.Person).IsInactive)
+	if err != nil || len(inactive) == 0 {
+		return err
+	}
+	granting, err := r.findUsers(o, func(p *importfile.Person) bool { return !p.IsInactive() && p.GrantsAccess() })
+	for _, id := range slices.Sorted(maps.Keys(inactive)) {
+		for _, person := range granting[id] {
+			person.DropAccess()
+			r.addFinding(importfile.Finding{
+				Source: person.Source,
+				Reason: "skipped the teams, roles and linked accounts because " + inactive[id][0].Location + " marks the user as inactive",
+			})
+		}
+	}
+	return err
+}
+
+// findUsers returns the selected people who are existing users, by user ID.
+func (r *importRun) findUsers(o *importfile.Organization, selected func(*importfile.Person) bool) (map[string][]*importfile.Person, error) {
+	found := make(map[string][]*importfile.Person)
+	for part := range o.SplitIntoLookups(selected) {
+		out, err := r.sendPart(part.ImportPart)
+		if err != nil {
+			return nil, err
+		}
+		for i, outcome := range out.People {
+			if outcome.ID != "" && outcome.Outcome != api.ImportCreated {
+				found[outcome.ID] = append(found[outcome.ID], part.SourcePeople[i])
+			}
+		}
+	}
+	return found, nil
 }
 
 func (r *importRun) importRows(part *importfile.Part) error {

@@ -10,7 +10,7 @@ func newSCIMClientCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.CreatedScimClient]{
 		target:    t,
-		columns:   "NAME name, REDIRECT URIS redirect_uris, TOKENS tokens, CREATED created_at, CLIENT ID id",
+		columns:   "NAME name, REDIRECT URIS redirect_uris, TOKENS tokens, CREATED created_at, CLIENT ID id, SECRET EXPIRES secret_expires_at",
 		emptyText: "No SCIM clients.",
 		firstRows: "client id, client secret, token url, authorize url, redirect uris, name",
 	}
@@ -22,5 +22,6 @@ func newSCIMClientCommand() *cobra.Command {
 		newListCommand(res, "list", do.ListScimClients, "List an organization's clients"),
 		newShowCommand(resource[api.ScimClientApproval]{target: t}, "approve", do.ApproveScimClient,
 			"Create a single-use code to approve a client on the authorization page"),
+		newRotateSecretCommand(res, "OAuth client", do.RotateScimClientSecret, do.FinishScimClientRotation.Spec),
 		newActionCommand(t, "delete", do.DeleteScimClient, "Delete a client and revoke its tokens", "Deleted client %s."))
 }

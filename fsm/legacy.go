@@ -1,0 +1,41 @@
+package fsm
+
+import (
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+func putLegacy(tx *txn, o *state.Organization, p *command.PutLegacy) (command.Result, *directory.Error) {
+	old, ok := o.Connection(p.Connection)
+	if !ok {
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.Connection)
+	}
+	if p.ExpectVersion != 0 {
+		if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
+			return command.Result{}, refusal
+		}
+	}
+	next := *old
+	next.Legacy, next.Modified, next.Version = p.Legacy, tx.now, tx.seq
+	if refusal := asRefusal(next.ValidateLegacy()); refusal != nil {
+		return command.Result{}, refusal
+	}
+	if tx.state.IsLegacyClaimTaken(&next) {
+		return command.Result{}, directory.Errorf(directory.KindConflict, "",
+			"another connection already has these legacy values. A redirect URI can be shared only among connections with shared_redirect")
+	}
+	tx.state.PutConnection(o, &next)
+	tx.audit("connection.legacy_changed", string(next.ID), "", auditDiff(tx, &old.Legacy, &next.Legacy, legacyAuditValues)...)
+	return tx.resultForChange(next.Created), nil
+}
+
+func legacyAuditValues(l *directory.Legacy) []auditValue {
+	return []auditValue{
+		stringValue("legacy.entity_id", l.EntityID),
+		stringValue("legacy.acs_url", l.ACSURL),
+		stringValue("legacy.name_id_format", l.NameIDFormat),
+		secretValue("legacy.key", string(l.Key)),
+		stringValue("legacy.redirect_uri", l.RedirectURI),
+	}
+}

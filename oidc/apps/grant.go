@@ -1,0 +1,119 @@
+package apps
+
+import (
+	"slices"
+	"strings"
+
+	"domicile/authserver"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// maxBoundAPIs limits the APIs that one bound sign-in can name, because the request must fit in a cookie.
+const maxBoundAPIs = 10
+
+// grant is what a sign-in allows. An authorization code and its refresh tokens carry it.
+type grant struct {
+	Scopes []string          `json:"p"`
+	API    directory.APIID   `json:"api,omitempty"`  // the audience of a token request that names none
+	Named  []directory.APIID `json:"apis,omitempty"` // all APIs of a sign-in that was bound
+}
+
+// identifiesUser reports whether scopes make a request one of OpenID Connect. Without that, there is no ID token and no userinfo.
+func identifiesUser(scopes []string) bool { return slices.Contains(scopes, scopeOpenID) }
+
+// isBound reports whether a grant with the given scopes works only for the APIs that its sign-in named.
+func isBound(a *directory.Application, scopes []string) bool {
+	return a.BindAPIs || !identifiesUser(scopes)
+}
+
+// parseGrant returns the grant that an authorization request asks for.
+func parseGrant(view *state.View, a *directory.Application, scope string, resources []string) (grant, *authserver.Error) {
+	apis := findCallableAPIs(view, a.ID)
+	g := grant{Scopes: apis.selectScopes(strings.Fields(scope))}
+	named, targetErr := apis.resolveAll(resources)
+	isBound := isBound(a, g.Scopes)
+	if api := apis.findDefault(a.ID); isBound && len(named) == 0 && api != nil {
+		named = callableAPIs{api}
+	}
+	switch {
+	// A node of an earlier release would not enforce the limits of a grant without openid.
+	case !identifiesUser(g.Scopes) && (len(named) == 0 && targetErr == nil || view.Level() < command.Level19):
+		return g, authserver.NewError(authserver.CodeInvalidScope,
+			"scope must contain \"openid\", unless resource names an API that this application may call")
+	case targetErr != nil:
+		return g, targetErr
+	case isBound && len(named) > maxBoundAPIs:
+		return g, authserver.NewError(authserver.CodeInvalidTarget, "a sign-in can name at most %d APIs", maxBoundAPIs)
+	case len(named) > 0:
+		g.API = named[0].ID
+	}
+	if isBound {
+		g.Scopes = named.selectScopes(g.Scopes)
+		for _, api := range named {
+			g.Named = append(g.Named, api.ID)
+		}
+	}
+	if !identifiesUser(g.Scopes) {
+		g.Scopes = slices.DeleteFunc(g.Scopes, isClaimScope)
+	}
+	if !directory.ScopesFitInToken(g.Scopes[len(directory.IntersectScopes(g.Scopes, allScopes)):]) {
+		return g, authserver.NewError(authserver.CodeInvalidScope,
+			"the scopes of APIs must be at most %d characters in total", directory.MaxScopeBytes)
+	}
+	return g, nil
+}
+
+// isClaimScope reports whether a scope only selects claims of the ID token and of userinfo.
+func isClaimScope(scope string) bool {
+	return scope != scopeOffline && slices.Contains(allScopes, scope)
+}
+
+// selectAudience returns the API for which a token request gets its access token, or nil for an opaque token. The request's
+// own resource parameter comes first, then the API that was requested earlier, and then the application's default.
+func (g *grant) selectAudience(a *directory.Application, apis callableAPIs, resources []string) (*directory.API, *authserver.Error) {
+	earlier := apis.findDefault(a.ID)
+	if g.API != "" {
+		earlier = apis.find(func(api *directory.API) bool { return api.ID == g.API })
+	}
+	switch {
+	case len(apis) > 0 && len(resources) > 1:
+		return nil, newMultipleResourcesError()
+	case len(apis) > 0 && len(resources) == 1:
+		api, authErr := apis.resolve(resources[0])
+		if authErr == nil && isBound(a, g.Scopes) && api != earlier && !slices.Contains(g.Named, api.ID) {
+			return nil, authserver.NewError(authserver.CodeInvalidTarget, "this grant works only for the APIs that its sign-in named")
+		}
+		return api, authErr
+	case g.API != "" && earlier == nil:
+		return nil, authserver.NewError(authserver.CodeInvalidGrant, "this application may no longer call the requested API")
+	}
+	return earlier, nil
+}
+
+// narrow returns the grant for a refresh request, which may ask for fewer scopes. As in an authorization request, unknown scopes
+// are ignored, and so are those that the sign-in could not grant.
+func (g grant) narrow(a *directory.Application, apis callableAPIs, scope string) (grant, error) {
+	requested := strings.Fields(scope)
+	if len(requested) == 0 {
+		return g, nil
+	}
+	if identifiesUser(g.Scopes) {
+		requested = append(requested, scopeOpenID)
+	} else if !identifiesUser(requested) {
+		requested = slices.DeleteFunc(requested, isClaimScope)
+	}
+	if len(g.Named) > 0 && isBound(a, g.Scopes) {
+		apis = slices.DeleteFunc(slices.Clone(apis), func(api *directory.API) bool { return !slices.Contains(g.Named, api.ID) })
+	}
+	scopes := apis.selectScopes(requested)
+	for _, scope := range scopes {
+		if scope != scopeOffline && !slices.Contains(g.Scopes, scope) {
+			return g, authserver.NewError(authserver.CodeInvalidScope,
+				"scope %s was not granted in the original authorization request", scope)
+		}
+	}
+	g.Scopes = scopes
+	return g, nil
+}

@@ -1,0 +1,52 @@
+package interop
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"domicile/test/example"
+)
+
+// TestRecipe_mcpServer runs the example of docs/recipes/mcp.md with the official SDK's client.
+func TestRecipe_mcpServer(t *testing.T) {
+	const redirect, answer = "http://127.0.0.1/callback", " of Acme"
+	p := prepareProgram(t)
+	issuer := p.Regions[0].URL + "/oidc"
+	app := p.register(t, "app", "Assistant", "--public", "--refresh-tokens", "--require-confirmation", "--redirect-uri", redirect)
+	// The SDK adds a slash to an identifier without a path.
+	api := p.register(t, "api", "Tools", "--identifier", p.url, "--scope", "tools", "--application", app.ID)
+	server := p.command(t, "node", "server.js")
+	server.Dir = filepath.Join(example.Dir, "mcp")
+	server.Env = append(server.Env, "MCP_URL="+p.url+"/", "APP_ISSUER="+issuer, "API_CLIENT_ID="+api.ID, "API_CLIENT_SECRET="+api.Secret)
+	p.start(t, server)
+	client := startNodeScript(t, "mcp.mjs", map[string]string{"server": p.url, "clientId": app.ID, "redirect": redirect})
+	run := func(command string) string {
+		t.Helper()
+		_, err := fmt.Fprintln(client.in, command)
+		requireNoError(t, err)
+		return client.readLine(t)
+	}
+
+	signInURL := run("call")
+	if !strings.HasPrefix(signInURL, issuer) || strings.Contains(signInURL, "openid") {
+		t.Fatalf("the first call gave %s, want a sign-in without openid", signInURL)
+	}
+	alan := p.newDemoBrowserUser("alan")
+	alan.stopAt, alan.submitAll = redirect, true
+	callback := alan.browse(t, signInURL)
+	if fields := run("finish " + callback.url.Query().Get("code")); fields != "access_token expires_in refresh_token scope token_type" {
+		t.Fatalf("the sign-in ended at %s, and gave %s", callback.url, fields)
+	}
+	for range 3 { // the second refresh needs the rotated refresh token
+		run("expire")
+		if got := run("call"); !strings.HasSuffix(got, answer) {
+			t.Fatalf("the tool responded with %s", got)
+		}
+	}
+	replaceAttribute(t, p.devInstance, "alan", "active", false)
+	if got := run("call"); !strings.HasPrefix(got, issuer) {
+		t.Errorf("the first call after the deactivation gave %s, want a new sign-in", got)
+	}
+}
