@@ -62,7 +62,7 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 	if !e.isFullErasure() {
 		return e
 	}
-	for former := range o.formerNamesOf(user.ID) {
+	for former := range o.FormerNamesOf(user.ID) {
 		e.addName(personName{value: former.Name, isLogin: !former.External}, successor)
 	}
 	for _, retired := range o.RetiredLinksOf(user.ID) {
@@ -145,7 +145,7 @@ func (e *erasure) findOtherUser(id directory.ResourceID) (*directory.User, bool)
 // userHasName reports whether text is one of the user's current or former names.
 func (o *Organization) userHasName(user *directory.User, text string) bool {
 	names := append([]string{user.UserName, user.UserNameKey, user.ExternalID, user.DisplayName}, user.Emails...)
-	for former := range o.formerNamesOf(user.ID) {
+	for former := range o.FormerNamesOf(user.ID) {
 		names = append(names, former.Name)
 	}
 	key := directory.SearchKey(text)

@@ -42,7 +42,7 @@ func (o *Organization) HadName(user directory.ResourceID, name string) bool {
 
 // WasRenamed reports whether a user ever gave up a user name, an email address or an external ID.
 func (o *Organization) WasRenamed(user directory.ResourceID) bool {
-	for range o.formerNamesOf(user) {
+	for range o.FormerNamesOf(user) {
 		return true
 	}
 	return false
@@ -55,7 +55,8 @@ func formerNamesInTable(
 		func(n *directory.FormerName) bool { return n.User == user })
 }
 
-func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*directory.FormerName] {
+// FormerNamesOf iterates over the user names, email addresses and external IDs that a user has given up.
+func (o *Organization) FormerNamesOf(user directory.ResourceID) iter.Seq[*directory.FormerName] {
 	return formerNamesInTable(formerNames, o, user)
 }
 
@@ -88,7 +89,7 @@ func (s *State) putFormerName(o *Organization, user directory.ResourceID, name s
 	formerNames.Put(o, &directory.FormerName{
 		User: directory.ResourceID(strings.Clone(string(user))), Name: strings.Clone(name), External: external, Seq: s.seq,
 	})
-	if all := slices.Collect(o.formerNamesOf(user)); len(all) > directory.MaxFormerNames {
+	if all := slices.Collect(o.FormerNamesOf(user)); len(all) > directory.MaxFormerNames {
 		formerNames.Delete(o, slices.MinFunc(all, func(a, b *directory.FormerName) int { return cmp.Compare(a.Seq, b.Seq) }))
 	}
 }
