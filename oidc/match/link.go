@@ -62,10 +62,14 @@ func givenName(name string) string {
 	if _, given, ok := strings.Cut(name, ","); ok {
 		name = given
 	}
-	for word := range strings.FieldsFuncSeq(directory.Fold(name), func(r rune) bool { return !unicode.IsLetter(r) }) {
-		return word
+	if words := nameWords(name); len(words) > 0 {
+		return words[0]
 	}
 	return ""
+}
+
+func nameWords(name string) []string {
+	return strings.FieldsFunc(directory.Fold(name), func(r rune) bool { return !unicode.IsLetter(r) })
 }
 
 // reassignableName returns the case-folded NameID of a link, unless the link is known to be by a permanent ID.

@@ -34,10 +34,16 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 		return slices.ContainsFunc(holders, func(holder *directory.User) bool { return areSameName(sent, holder.PersonalName()) })
 	}
 	was := lastName(user, &link.Account)
-	if m.gaveUp(user, m.email) || m.gaveUp(user, name) { // Otherwise the account may always have had a name of its own.
+	if m.gaveUp(user, m.email) || m.gaveUp(user, name) || lacksGivenName(user, sent) {
 		was = cmp.Or(was, user.PersonalName())
 	}
 	return len(holders) > 0 || hadAddress && (areDifferentGivenNames(was, sent) || !isConfirmed && m.gaveUp(user, name))
+}
+
+// lacksGivenName reports whether a user has a display name without the given name of another. Any word counts, because the account
+// may always have had a name of its own, such as "Ann Lee" for "Admin Ann Lee".
+func lacksGivenName(user *directory.User, other string) bool {
+	return user.DisplayName != user.UserName && !slices.Contains(nameWords(user.DisplayName), givenName(other))
 }
 
 // areDifferentGivenNames compares two display names, either of which may be unknown. A rename keeps the given name.
@@ -80,11 +86,20 @@ func (m *matcher) mayHaveGainedAddress(holder *directory.User, link *directory.L
 	hasChanged := holder.Modified > link.Created
 	switch {
 	case !m.gaveUp(user, m.email): // The user's alias may always have been the holder's address.
-		return hasName(user, m.email) && hasChanged && m.o.WasRenamed(holder.ID)
+		return hasName(user, m.email) && hasChanged && m.gaveUpAnAddress(holder)
 	case left:
 		return hasChanged
 	}
 	return holder.HasEmailAddress(m.email) || m.findRenameSeq(holder) > m.findRenameSeq(user)
+}
+
+func (m *matcher) gaveUpAnAddress(user *directory.User) bool {
+	for former := range m.o.FormerNamesOf(user.ID) {
+		if !former.External && isAddress(former.Name) {
+			return true
+		}
+	}
+	return false
 }
 
 // findRenameSeq returns the seq at which a user last gave up the account's address, or 0.

@@ -235,6 +235,28 @@ func TestIdentity_aliasDoesNotPassLinkToAnotherGivenName(t *testing.T) {
 	w.want(dan, old)
 }
 
+func TestIdentity_linkWithoutANameIsComparedWithTheDisplayName(t *testing.T) {
+	t.Parallel()
+	for displayName, accepted := range map[string]string{"Dan Roe": "Dan Smith", "Admin Dan Roe": "Dan Roe"} {
+		w, next := newWorkforce(t, true), idpAccount{nameID: "dan", email: "dan@acme.example", name: "Danielle Lee"}
+		dan := w.PutSCIMUser("", true, "e1", next.email)
+		w.linkAsOldRelease(dan, directory.SubjectName+"dan")
+		w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example", next.email)
+		w.edit(dan, func(f *command.UserFields) { f.DisplayName = displayName })
+		w.want(oidc.ReasonLinkConflict, next)
+		w.want(dan, idpAccount{nameID: "dan", email: next.email, name: accepted})
+	}
+}
+
+func TestIdentity_newUserNameOfAnOlderUserDoesNotLockOutUserWithAlias(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "ann-admin", email: "ann@acme.example"}
+	ann, admin := w.PutSCIMUser("", true, "e0", account.email), w.PutSCIMUser("", true, "e1", "ann-admin@acme.example", account.email)
+	w.linkAsOldRelease(admin, directory.SubjectName+"ann-admin")
+	w.PutSCIMUser(ann, true, "e2", account.email)
+	w.want(admin, account)
+}
+
 func TestIdentity_nextHolderOfAddressStaysRefusedAfterARename(t *testing.T) {
 	t.Parallel()
 	const address = "dan@acme.example"
