@@ -24,8 +24,8 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Im
 		issuer, clientID = in.SAML.EntityID, ""
 	}
 	if existing, ok := importer.FindConnection(o, issuer, clientID); ok {
-		if row.ID = string(existing.ID); in.Legacy != nil && existing.Legacy.IsZero() {
-			row.Notes = append(row.Notes, "the existing connection did not get the legacy values; set them with 'domicile connection legacy'")
+		if row.ID = string(existing.ID); in.Legacy != nil && in.Legacy.LegacyValues != connection.ToAPILegacyValues(&existing.Legacy) {
+			row.Notes = append(row.Notes, "the existing connection did not get these legacy values; set them with 'domicile connection legacy'")
 		}
 		return nil
 	}
@@ -39,6 +39,11 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Im
 		row.Notes = append(row.Notes, "just_in_time is off because none of the connection's domains were imported")
 	}
 	in.Domains = domains
+	if in.SAML != nil && (in.Enabled == nil || *in.Enabled) && sharesDomains(o, domains) {
+		in.Enabled = new(false)
+		row.Notes = append(row.Notes, "the connection is disabled, because it could sign in the users of another one; "+
+			"give each connection its domains, and then run 'domicile connection enable'")
+	}
 	created, err := s.connections.PutConnection(ctx, call, in.NewConnection)
 	if err == nil && in.SAML != nil && created.SAML.EntityID != issuer { // The next import would not find the connection.
 		return directory.Errorf(directory.KindInvalid, "saml.entity_id", "the metadata has the entity ID %q instead of %q",
@@ -84,6 +89,17 @@ func checkCanImportConnection(o *state.Organization, in *api.NewConnection, issu
 	return nil
 }
 
+// sharesDomains reports whether a new connection could serve the users of an enabled one. The files may name an identity provider
+// that the organization has left.
+func sharesDomains(o *state.Organization, domains []string) bool {
+	for other := range o.Connections() {
+		if other.Enabled && (len(domains) == 0 || len(other.Domains) == 0) {
+			return true
+		}
+	}
+	return false
+}
+
 // wasReplaced reports whether the organization has used the client before, and has since given it a successor. Repeating an old
 // import must not bring such an identity provider back.
 func wasReplaced(o *state.Organization, issuer, clientID string, domains []string) bool {
@@ -116,8 +132,7 @@ func describeCustomerChanges(c *api.Connection) string {
 		}
 	}
 	if len(values) == 0 {
-		return "the connection can move without a change at the identity provider"
+		return api.ImportNeedsNoChange
 	}
-	return "the connection has a new " + strings.Join(values, " and ") +
-		". Register the values shown by 'domicile connection get' with the identity provider"
+	return "the customer must enter these values from 'domicile connection get' at the identity provider: " + strings.Join(values, ", ")
 }

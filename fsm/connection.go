@@ -118,6 +118,9 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 	}
 	if old != nil {
 		next.Created, next.Legacy = old.Created, old.LegacyAfterChange(next)
+		if next.Legacy.IsZero() && !old.Legacy.IsZero() {
+			auditLegacyChange(tx, old, next)
+		}
 		if next.SecretExpires == old.SecretExpires {
 			next.Reminded = old.Reminded
 		}

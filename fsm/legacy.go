@@ -22,12 +22,15 @@ func putLegacy(tx *txn, o *state.Organization, p *command.PutLegacy) (command.Re
 		return command.Result{}, refusal
 	}
 	if tx.state.IsLegacyClaimTaken(&next) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"another connection already has these legacy values. A redirect URI can be shared only among connections with shared_redirect")
+		return command.Result{}, directory.LegacyConflict(next.IsSAML())
 	}
 	tx.state.PutConnection(o, &next)
-	tx.audit("connection.legacy_changed", string(next.ID), "", auditDiff(tx, &old.Legacy, &next.Legacy, legacyAuditValues)...)
+	auditLegacyChange(tx, old, &next)
 	return tx.resultForChange(next.Created), nil
+}
+
+func auditLegacyChange(tx *txn, old, next *directory.Connection) {
+	tx.audit("connection.legacy_changed", string(next.ID), "", auditDiff(tx, &old.Legacy, &next.Legacy, legacyAuditValues)...)
 }
 
 func legacyAuditValues(l *directory.Legacy) []auditValue {

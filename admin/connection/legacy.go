@@ -11,7 +11,8 @@ import (
 	"domicile/internal/saml"
 )
 
-func toAPILegacyValues(l *directory.Legacy) api.LegacyValues {
+// ToAPILegacyValues returns the legacy values without the key.
+func ToAPILegacyValues(l *directory.Legacy) api.LegacyValues {
 	return api.LegacyValues{EntityID: l.EntityID, ACSURL: l.ACSURL, NameIDFormat: l.NameIDFormat, RedirectURI: l.RedirectURI}
 }
 
@@ -19,7 +20,7 @@ func toAPILegacy(l *directory.Legacy) *api.Legacy {
 	if l.IsZero() {
 		return nil
 	}
-	return &api.Legacy{LegacyValues: toAPILegacyValues(l), HasKey: len(l.Key) > 0}
+	return &api.Legacy{LegacyValues: ToAPILegacyValues(l), HasKey: len(l.Key) > 0}
 }
 
 // UpdateLegacy applies a patch to a connection's legacy values.
@@ -33,7 +34,7 @@ func (s *Service) UpdateLegacy(ctx context.Context, call api.Call, patch api.Pat
 		if err != nil {
 			return err
 		}
-		in, err := ledger.ApplyPatch(patch, api.LegacyChange{LegacyValues: toAPILegacyValues(&c.Legacy)})
+		in, err := ledger.ApplyPatch(patch, api.LegacyChange{LegacyValues: ToAPILegacyValues(&c.Legacy)})
 		if err != nil {
 			return err
 		}
@@ -58,6 +59,8 @@ func (s *Service) fromAPILegacy(c *directory.Connection, in *api.LegacyChange) (
 		s.checkNotOwnURL("entity_id", l.EntityID), s.checkNotOwnURL("acs_url", l.ACSURL), s.checkNotOwnURL("redirect_uri", l.RedirectURI))
 	switch {
 	case err != nil:
+	case l.NameIDFormat != "" && !strings.Contains(l.NameIDFormat, ":"):
+		err = directory.Errorf(directory.KindInvalid, "name_id_format", "%s must be a complete URI", "name_id_format")
 	case in.RetireKey && in.Key != "":
 		err = directory.Errorf(directory.KindInvalid, "retire_key", "specify either a key or retire_key, not both")
 	case in.RetireKey:

@@ -38,7 +38,7 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 		case connection.Legacy.NameIDFormat == saml.FormatTransient && connection.SAML.Attributes.ID == "":
 			addNote(row, "skipped a linked account because its NameID is transient")
 		case len(o.RetiredLinksBySubject(connection.Issuer, subject)) > 0:
-			addNote(row, "skipped a linked account because its link was removed earlier; the next sign-in finds the user")
+			addNote(row, "skipped a linked account because its link was removed earlier; the next sign-in is matched like a first one")
 		default:
 			p.applyOptionalStep(&command.PutLink{
 				Connection: connection.ID, Subject: subject, User: user.ID, Unverified: r.isUnverified(),

@@ -41,18 +41,34 @@ func (p *planner) restoreConnections() {
 	}
 }
 
-// restoreLegacy restores a connection's legacy values only if the caller selects them, because the identity provider may have
+// restoreLegacy restores a connection's legacy values and key only if the caller selects them, because the identity provider may have
 // changed to our own values, and a shared key may have been retired. Keys differ after a reseal, so only their presence is compared.
 func (p *planner) restoreLegacy(old *directory.Connection) {
-	current, exists := p.now.Connection(old.ID)
-	if !exists || !old.HasSameClient(current) || describeLegacy(&old.Legacy) == describeLegacy(&current.Legacy) {
-		return
+	for _, part := range []struct {
+		suffix  directory.ConnectionID
+		reason  string
+		restore func(now directory.Legacy) directory.Legacy
+	}{
+		{":legacy", "the identity provider may no longer use these legacy values", func(now directory.Legacy) directory.Legacy {
+			then := old.Legacy
+			then.Key = now.Key
+			return then
+		}},
+		{":legacy_key", "this legacy key was retired or added", func(now directory.Legacy) directory.Legacy {
+			now.Key = old.Legacy.Key
+			return now
+		}},
+	} {
+		current, exists := p.now.Connection(old.ID)
+		if !exists || !old.HasSameClient(current) {
+			return
+		}
+		if wanted := part.restore(current.Legacy); describeLegacy(&wanted) != describeLegacy(&current.Legacy) {
+			put := &command.PutLegacy{Connection: old.ID, ExpectVersion: current.Version, Legacy: wanted}
+			p.applyStep(newStep(changeRevert, old.ID+part.suffix, connectionName(old), put).requireOptIn(part.reason))
+		}
 	}
-	put := &command.PutLegacy{Connection: old.ID, ExpectVersion: current.Version, Legacy: old.Legacy}
-	p.applyStep(newStep(changeRevert, old.ID+":legacy", connectionName(old), put).requireOptIn(reasonLegacy))
 }
-
-const reasonLegacy = "the identity provider may no longer use these legacy values"
 
 func describeLegacy(l *directory.Legacy) string {
 	return fmt.Sprintf("%q %q %q %t", l.EntityID, l.URL(), l.NameIDFormat, len(l.Key) > 0)

@@ -42,10 +42,18 @@ func (c *Connection) ValidateLegacy() error {
 
 // ValidateLegacyURL checks an ACS URL or a redirect URI, which may be empty.
 func ValidateLegacyURL(field, uri string) error {
-	if uri == "" {
-		return nil
+	if uri != "" && validateRedirectURI(field, uri) != nil {
+		return Errorf(KindInvalid, field, "%s must be an absolute https URL without a user name or fragment", field)
 	}
-	return validateRedirectURI(field, uri)
+	return nil
+}
+
+// LegacyConflict returns the error for a connection whose LegacyClaim another one has.
+func LegacyConflict(isSAML bool) *Error {
+	if isSAML {
+		return Errorf(KindConflict, "", "another connection already has this legacy entity ID at the same identity provider")
+	}
+	return Errorf(KindConflict, "", "another connection already has this legacy redirect URI. To share it, all of them need shared_redirect")
 }
 
 // LegacyAfterChange returns the legacy values that stay valid when the connection becomes next. Another identity provider or client

@@ -105,6 +105,9 @@ const (
 	ImportRefused   = "refused"
 )
 
+// ImportNeedsNoChange is the note for a new connection that keeps every value that its identity provider knows.
+const ImportNeedsNoChange = "the connection can move without a change at the identity provider"
+
 // ImportOutcome is the result of importing one row.
 type ImportOutcome struct {
 	Outcome string   `json:"outcome" is:"enum=created|completed|unchanged|refused" doc:"The result for the row. \"completed\" means that the record already existed and its missing data was added."`

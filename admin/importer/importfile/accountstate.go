@@ -171,7 +171,7 @@ func newRestrictionMatcher(header string) func(cell string) bool {
 		return func(cell string) bool {
 			word := normalizeKeyword(cell)
 			return slices.Contains(inactiveWords, word) ||
-				slices.Contains([]string{"0", "-1", "false", "pending", "invited", "closed", "expired", "frozen"}, word)
+				slices.Contains([]string{"0", "-1", "false", "pending", "draft", "invited", "closed", "expired", "frozen"}, word)
 		}
 	}
 	return func(cell string) bool { return slices.Contains(inactiveWords, normalizeKeyword(cell)) }

@@ -3,7 +3,9 @@ package importfile
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -15,7 +17,30 @@ type Connection struct {
 	Source
 	api.ImportConnection
 
-	isTransient bool // its subjects are NameIDs that change with every sign-in
+	// Obstacles lists what the customer must change that only the files show.
+	Obstacles []string
+
+	isTransient bool  // its subjects are NameIDs that change with every sign-in
+	isDoubtful  bool  // only rows of inactive users describe it, so their state may be meant for the connection
+	conflict    error // two rows disagree about it
+}
+
+// isDescribed reports whether the connection is more than named, as it is in the row of a user.
+func (c *Connection) isDescribed() bool {
+	return c.ClientSecret != "" || c.SAML != nil && (c.SAML.MetadataURL+c.SAML.SSOURL != "" || c.SAML.Metadata+c.SAML.Certificates != "")
+}
+
+func (c *Connection) isEnabled() bool { return c.Enabled == nil || *c.Enabled }
+
+// LegacyClaim returns the connection's directory.Connection.LegacyClaim, and whether others may have the same.
+func (c *Connection) LegacyClaim() (claim string, mayShare bool) {
+	if c.Legacy == nil {
+		return "", true
+	}
+	stored := directory.Connection{
+		Issuer: c.Account("").Issuer, Legacy: directory.Legacy{EntityID: c.Legacy.EntityID, RedirectURI: c.Legacy.RedirectURI},
+	}
+	return stored.LegacyClaim(), stored.LegacyClaim() == "" || c.SharedRedirect
 }
 
 // Account returns an account at the connection's identity provider.
@@ -38,18 +63,41 @@ func (c *Connection) keepLegacy(values api.LegacyValues) {
 	}
 }
 
+// splitCertificates puts certificates that are separated by commas, as Keycloak stores them, into the PEM format.
+func splitCertificates(value string) (pem api.Document) {
+	if !strings.Contains(value, ",") || strings.Contains(value, "-----") {
+		return api.Document(value)
+	}
+	for encoded := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == ',' }) {
+		pem += api.Document("-----BEGIN CERTIFICATE-----\n" + strings.TrimSpace(encoded) + "\n-----END CERTIFICATE-----\n")
+	}
+	return pem
+}
+
+// listsConnections reports whether the table describes only connections, so that its IDs, names and states are not a user's.
+func (t *table) listsConnections() bool {
+	return slices.ContainsFunc([]string{"client_secret", "idp_metadata", "idp_metadata_url", "idp_sso_url"}, t.hasColumn) &&
+		!slices.ContainsFunc([]string{"email", "user_name", "scim_id", "subject", "role", "teams", "team", "team_id"}, t.hasColumn)
+}
+
 // parseConnection returns the connection that the row describes or names, or nil.
 func (r *row) parseConnection(describesPerson bool) (*Connection, error) {
 	c := &Connection{Source: Source{r.where, cmp.Or(r.get("idp_entity_id"), r.get("issuer"))}}
 	settings := api.SAMLRegistration{
 		EntityID: r.get("idp_entity_id"), Metadata: api.Document(r.get("idp_metadata")), MetadataURL: r.get("idp_metadata_url"),
-		SSOURL: r.get("idp_sso_url"), Certificates: api.Document(r.get("idp_certificate")),
+		SSOURL: r.get("idp_sso_url"), Certificates: splitCertificates(r.get("idp_certificate")),
 		Attributes: api.SAMLAttributes{ID: r.get("id_attribute")},
+	}
+	legacy := api.LegacyValues{
+		EntityID: r.get("legacy_entity_id"), ACSURL: r.get("legacy_acs_url"), NameIDFormat: r.get("legacy_name_id_format"),
+		RedirectURI: r.get("legacy_redirect_uri"),
 	}
 	isSAML := settings != api.SAMLRegistration{}
 	switch {
 	case isSAML && (settings.EntityID == "" || r.get("issuer") != ""):
 		return nil, errors.New("a SAML connection needs idp_entity_id, and no issuer")
+	case c.Description == "" && legacy != api.LegacyValues{}:
+		return nil, errors.New("a row with legacy values needs idp_entity_id or issuer")
 	case c.Description == "":
 		return nil, nil
 	}
@@ -62,24 +110,30 @@ func (r *row) parseConnection(describesPerson bool) (*Connection, error) {
 		c.Issuer, c.ClientID, c.ClientSecret = r.get("issuer"), r.get("client_id"), api.Secret(r.get("client_secret"))
 		c.SharedRedirect, errs[2] = r.isFlagSet("shared_redirect")
 	}
-	if !describesPerson { // The row's state can only be that of the connection.
-		var isDisabled bool
-		if isDisabled, errs[3] = r.isInactive(); isDisabled {
-			c.Enabled = new(false)
+	var isInactive bool
+	if isInactive, errs[3] = r.isInactive(); isInactive && !describesPerson {
+		c.Enabled = new(false)
+	}
+	c.isDoubtful, c.Domains = isInactive && describesPerson && c.isDescribed(), parseList(r.get("connection_domains"))
+	c.isTransient = legacy.NameIDFormat == saml.FormatTransient
+	c.keepLegacy(legacy)
+	return c, cmp.Or(errs[:]...)
+}
+
+// findConnection returns the connection with the same identity provider and client, or nil.
+func (o *Organization) findConnection(like *Connection) *Connection {
+	for _, c := range o.Connections {
+		if c.Account("") == like.Account("") {
+			return c
 		}
 	}
-	c.isTransient = r.get("legacy_name_id_format") == saml.FormatTransient && settings.Attributes.ID == ""
-	c.keepLegacy(api.LegacyValues{
-		EntityID: r.get("legacy_entity_id"), ACSURL: r.get("legacy_acs_url"), NameIDFormat: r.get("legacy_name_id_format"),
-		RedirectURI: r.get("legacy_redirect_uri"),
-	})
-	return c, cmp.Or(errs[:]...)
+	return nil
 }
 
 // addConnection adds a connection, or merges it into an earlier one with the same identity provider and client.
 func (o *Organization) addConnection(next *Connection) {
-	i := slices.IndexFunc(o.Connections, func(other *Connection) bool { return other.Account("") == next.Account("") })
-	if i < 0 {
+	other := o.findConnection(next)
+	if other == nil {
 		// The API rejects null lists and empty enum values.
 		next.Scopes, next.ACRValues = append([]string{}, next.Scopes...), append([]string{}, next.ACRValues...)
 		next.Domains = append([]string{}, next.Domains...)
@@ -87,14 +141,17 @@ func (o *Organization) addConnection(next *Connection) {
 		o.Connections = append(o.Connections, next)
 		return
 	}
-	other := o.Connections[i]
+	if next.isDescribed() {
+		other.isDoubtful = next.isDoubtful && (other.isDoubtful || !other.isDescribed())
+	}
+	if other.SAML != nil && !other.mergeSAML(next) || other.Legacy != nil && next.Legacy != nil && *other.Legacy != *next.Legacy {
+		other.conflict = cmp.Or(other.conflict, fmt.Errorf("%s has other settings for this identity provider; "+
+			"an import creates one connection for each, so correct or remove one of the rows", next.Location))
+	}
 	other.ClientSecret, other.Legacy = cmp.Or(other.ClientSecret, next.ClientSecret), cmp.Or(other.Legacy, next.Legacy)
 	other.SharedRedirect, other.isTransient = other.SharedRedirect || next.SharedRedirect, other.isTransient || next.isTransient
-	if next.Enabled != nil && !*next.Enabled {
+	if !next.isEnabled() {
 		other.Enabled = next.Enabled
-	}
-	if other.SAML != nil && *other.SAML == (api.SAMLRegistration{EntityID: other.SAML.EntityID}) { // A user's row only named it.
-		other.SAML = next.SAML
 	}
 	for _, domain := range next.Domains {
 		other.Domains = appendUnique(other.Domains, domain)
@@ -102,20 +159,60 @@ func (o *Organization) addConnection(next *Connection) {
 	}
 }
 
-// finishConnections applies the options to an organization's connections, and drops the accounts that no sign-in could find.
+// mergeSAML adds the SAML settings of another row, and reports whether the two agree.
+func (c *Connection) mergeSAML(next *Connection) bool {
+	if c.isDescribed() && next.isDescribed() {
+		return *c.SAML == *next.SAML
+	}
+	named := next.SAML
+	if next.isDescribed() {
+		c.SAML, named = next.SAML, c.SAML
+	}
+	agrees := !valuesConflict(c.SAML.Attributes.ID, named.Attributes.ID)
+	c.SAML.Attributes.ID = cmp.Or(c.SAML.Attributes.ID, named.Attributes.ID)
+	c.SAML.SignRequests = c.SAML.SignRequests || named.SignRequests
+	c.SAML.EncryptAssertions = c.SAML.EncryptAssertions || named.EncryptAssertions
+	return agrees
+}
+
+// finishConnections applies the options to an organization's connections. It drops those whose rows disagree.
 func (p *Plan) finishConnections(o *Organization) {
+	o.Connections = slices.DeleteFunc(o.Connections, func(c *Connection) bool {
+		if c.conflict != nil {
+			o.DropAccounts(c)
+			p.addRejection(c.Source, c.conflict)
+		} else if c.isDoubtful {
+			p.disable(c, "only rows that are marked as inactive describe it")
+		}
+		return c.conflict != nil
+	})
 	// An import adds no OpenID Connect connection to an organization that uses SAML, so those come first.
 	slices.SortStableFunc(o.Connections, func(a, b *Connection) int { return cmp.Compare(protocolOrder(a), protocolOrder(b)) })
+	enabled := len(slices.DeleteFunc(slices.Clone(o.Connections), func(c *Connection) bool { return !c.isEnabled() }))
 	for _, c := range o.Connections {
 		c.TrustSharedCallback = c.SharedRedirect && p.options.TrustSharedCallback
-		if c.Legacy != nil && c.SAML != nil {
-			c.Legacy.Key = p.options.LegacyKey
+		if c.SAML == nil {
+			continue
 		}
-		if c.isTransient {
+		if enabled > 1 && c.isEnabled() && len(c.Domains) == 0 { // The region would enable the first of them for every domain.
+			p.disable(c, "the organization has several, and this one lists no domains")
+		}
+		if c.Legacy != nil && (c.SAML.SignRequests || c.SAML.EncryptAssertions) {
+			c.Legacy.Key = p.options.LegacyKey
+		} else if c.Legacy != nil && p.options.LegacyKey != "" {
+			p.addNote(c.Source, "the connection does not get the legacy key, because it neither signs requests nor has assertions encrypted")
+		}
+		if c.isTransient && c.SAML.Attributes.ID == "" {
 			o.DropAccounts(c)
 			p.addNote(c.Source, "linked accounts are not imported, because their NameIDs are transient")
+			c.Obstacles = append(c.Obstacles, "the identity provider must send a permanent ID in place of a transient NameID")
 		}
 	}
+}
+
+func (p *Plan) disable(c *Connection, reason string) {
+	c.Enabled = new(false)
+	p.addNote(c.Source, "a new connection is disabled, because "+reason)
 }
 
 func protocolOrder(c *Connection) int {

@@ -174,9 +174,12 @@ func (r *realmImport) addAll() {
 		}
 	}
 	defaultOrg, err := r.defaultOrganization()
-	for i := range r.IdentityProviders {
-		provider := &r.IdentityProviders[i]
-		r.addProvider(provider, cmp.Or(owners[provider.Alias], providerOwner{defaultOrg, new(realmOrganization)}))
+	for _, isLate := range []bool{false, true} { // A disabled SAML provider must not take the entity ID of an enabled one.
+		for i := range r.IdentityProviders {
+			if p := &r.IdentityProviders[i]; isLate == (p.ProviderID == "saml" && !p.signsUsersIn()) {
+				r.addProvider(p, cmp.Or(owners[p.Alias], providerOwner{defaultOrg, new(realmOrganization)}))
+			}
+		}
 	}
 	if len(r.realm.Organizations) == 0 { // Import all groups only in this case. Otherwise, some may belong to other customers.
 		for _, group := range all {

@@ -2,7 +2,6 @@ package importfile
 
 import (
 	"cmp"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -177,13 +176,19 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 		return
 	}
 	next := &Connection{Source: source}
-	next.Name, next.Enabled = cmp.Or(p.DisplayName, p.Alias), new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly)
+	next.Name, next.Enabled = cmp.Or(p.DisplayName, p.Alias), new(p.signsUsersIn())
 	if isSAML {
 		r.readSAMLSettings(p, next)
 	} else {
 		r.readOIDCSettings(p, next)
 	}
-	if base := strings.TrimSuffix(r.options.LegacyURL, "/"); base != "" {
+	earlier := o.findConnection(next)
+	if earlier != nil && isSAML { // The two may identify users differently, so their accounts must not be mixed.
+		r.Findings = append(r.Findings, Finding{source, p.signsUsersIn(),
+			"the identity provider is not imported, because " + earlier.Description + " has the same entity ID; create its connection manually"})
+		return
+	}
+	if base := strings.TrimSuffix(r.options.LegacyURL, "/"); base != "" && earlier == nil {
 		realmURL := base + "/realms/" + url.PathEscape(r.Realm)
 		endpoint := realmURL + "/broker/" + url.PathEscape(p.Alias) + "/endpoint"
 		next.keepLegacy(api.LegacyValues{
@@ -199,6 +204,19 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 	r.accounts[o][p.Alias] = next.Account("")
 }
 
+func (p *realmProvider) signsUsersIn() bool { return (p.Enabled == nil || *p.Enabled) && !p.LinkOnly }
+
+// samlObstacles lists the values of SAML settings that Domicile does not support.
+var samlObstacles = []struct{ setting, value, change string }{
+	{"encryptionAlgorithm", "RSA1_5", "the identity provider must encrypt with RSA-OAEP in place of RSA 1.5"},
+	{"artifactBindingResponse", "true", "the identity provider must post its responses in place of artifacts"},
+	{"authnContextComparisonType", "minimum", exactContexts},
+	{"authnContextComparisonType", "better", exactContexts},
+	{"authnContextComparisonType", "maximum", exactContexts},
+}
+
+const exactContexts = "acr_values must list every authentication context that the identity provider sends"
+
 // nameIDFormat returns the format that Keycloak requests.
 func (p *realmProvider) nameIDFormat() string {
 	return cmp.Or(p.setting("nameIDPolicyFormat"), "urn:oasis:names:tc:SAML:2.0:nameid-format:persistent")
@@ -209,10 +227,11 @@ func (r *realmImport) readSAMLSettings(p *realmProvider, next *Connection) {
 	next.SAML = &api.SAMLRegistration{
 		EntityID: p.setting("idpEntityId"), SSOURL: p.setting("singleSignOnServiceUrl"), PostRequests: isOn("postBindingAuthnRequest"),
 		SignRequests: isOn("wantAuthnRequestsSigned"), EncryptAssertions: isOn("wantAssertionsEncrypted"),
+		Certificates: splitCertificates(p.setting("signingCertificate")),
 	}
-	for encoded := range strings.SplitSeq(p.setting("signingCertificate"), ",") {
-		if der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(encoded), "")); err == nil && len(der) > 0 {
-			next.SAML.Certificates += api.Document(saml.EncodeCertificate(string(der)))
+	for _, obstacle := range samlObstacles {
+		if p.setting(obstacle.setting) == obstacle.value {
+			next.Obstacles = append(next.Obstacles, obstacle.change)
 		}
 	}
 	if isOn("useMetadataDescriptorUrl") {
@@ -228,7 +247,7 @@ func (r *realmImport) readSAMLSettings(p *realmProvider, next *Connection) {
 		next.Enabled = new(false)
 		r.addNote(next.Source, "the connection is disabled because its authnContextClassRefs cannot be read")
 	}
-	next.isTransient = p.nameIDFormat() == saml.FormatTransient && next.SAML.Attributes.ID == ""
+	next.isTransient = p.nameIDFormat() == saml.FormatTransient
 }
 
 func (r *realmImport) readOIDCSettings(p *realmProvider, next *Connection) {

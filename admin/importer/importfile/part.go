@@ -102,27 +102,3 @@ func (p *Part) addMemberships(places []api.ImportPlace) (mapped []api.ImportPlac
 	p.steps += len(places)
 	return mapped
 }
-
-// SplitIntoLookups is like SplitIntoParts, but its requests hold only the selected people, without their access. A dry run of
-// them shows which user each person is.
-func (o *Organization) SplitIntoLookups(selected func(*Person) bool) iter.Seq[*Part] {
-	lookup := &Organization{ImportOrganization: o.ImportOrganization}
-	originals := make(map[*Person]*Person)
-	for _, person := range o.People {
-		if selected(person) {
-			bare := new(*person)
-			bare.DropAccess()
-			lookup.People, originals[bare] = append(lookup.People, bare), person
-		}
-	}
-	return func(yield func(*Part) bool) {
-		for part := range lookup.SplitIntoParts() {
-			for i, bare := range part.SourcePeople {
-				part.SourcePeople[i] = originals[bare]
-			}
-			if part.DryRun = true; !yield(part) {
-				return
-			}
-		}
-	}
-}

@@ -52,6 +52,8 @@ type Plan struct {
 	known   map[string]*Organization
 	slugs   map[string]bool
 	headers map[string]bool // normalized headers of all tables
+
+	deletedRows []*row
 }
 
 // Source holds an item's location and name in the import files.
@@ -78,8 +80,9 @@ type Organization struct {
 	People      []*Person
 	SCIM        api.ImportSCIM
 
-	teams  map[matchKey]int // indexes into Teams
-	people map[matchKey]*Person
+	teams   map[matchKey]int // indexes into Teams
+	people  map[matchKey]*Person
+	deleted []*Person // not imported, but no membership may be added for them
 }
 
 // Team is a team or group to import. Its memberships refer to teams by their index in Organization.Teams.
@@ -97,6 +100,7 @@ type Person struct {
 	inactive bool
 
 	fromSCIMList bool
+	isDeleted    bool
 	inactiveAt   string // location of a row that marks the user as inactive, if any
 }
 
@@ -128,6 +132,7 @@ func Read(files []File, options Options) (*Plan, error) {
 	if err := errors.Join(p.checkMappedColumns(), realms.addToPlan(p), lists.addToPlan(p), p.addSCIMEndpoint()); err != nil {
 		return nil, err
 	}
+	p.addDeletedUsers()
 	for _, o := range p.Organizations {
 		p.rejectUnverifiedDuplicates(o)
 		p.applyInactiveRows(o)
@@ -381,15 +386,6 @@ func (p *Plan) applyInactiveRows(o *Organization) {
 		}
 	}
 }
-
-// IsInactive reports whether any row marks the person as inactive.
-func (p *Person) IsInactive() bool { return p.inactiveAt != "" }
-
-// GrantsAccess reports whether the person has any teams, roles or linked accounts.
-func (p *Person) GrantsAccess() bool { return len(p.In)+len(p.Roles)+len(p.Accounts) > 0 }
-
-// DropAccess removes the person's teams, roles and linked accounts.
-func (p *Person) DropAccess() { p.In, p.Roles, p.Accounts = nil, nil, nil }
 
 // deactivate marks the person as inactive and preserves their other attributes.
 func (p *Person) deactivate() {

@@ -86,6 +86,7 @@ func (p *Plan) addRow(r *row) error {
 		return err
 	} else if deleted {
 		p.addNote(r.source(), "rows marked as deleted are not imported")
+		p.deletedRows = append(p.deletedRows, r)
 		return nil
 	}
 	person, err := r.parsePerson(p.options.TrustEmails)
@@ -177,6 +178,9 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 
 // parsePerson returns the person that the row describes, or nil if it does not describe one.
 func (r *row) parsePerson(trustEmails bool) (*Person, error) {
+	if r.listsConnections() {
+		return nil, nil
+	}
 	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id"), KeepAttributes: r.get("scim_id") != ""}
 	prof := profile{
 		name:           r.getSingleLine("name"),

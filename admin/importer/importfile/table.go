@@ -67,6 +67,7 @@ var fieldAliases = map[string]string{
 	"sign_requests":      "",
 	"encrypt_assertions": "",
 	"shared_redirect":    "",
+	"connection_domains": "connectiondomain",
 
 	"legacy_entity_id":      "customentityid",
 	"legacy_acs_url":        "customacsurl",

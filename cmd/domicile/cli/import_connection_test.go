@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/base64"
 	"slices"
+	"strings"
 	"testing"
 
 	"domicile/fsm/directory"
@@ -56,7 +57,7 @@ func TestImport_createsSAMLConnectionWithLegacyValuesAndLinks(t *testing.T) {
 	if got := s.linkedSubject("acme", "2"); got != "" {
 		t.Errorf("the second import restored the link %q", got)
 	}
-	s.runImport(1, writeFile(t, "other.csv", header+"globex,"+provider)).assertFinding(t, "other.csv", "already has these legacy values")
+	s.runImport(1, writeFile(t, "other.csv", header+"globex,"+provider)).assertFinding(t, "other.csv", "already has this legacy entity ID")
 }
 
 func TestImport_keepsKeycloakValuesOnlyIfAsked(t *testing.T) {
@@ -71,12 +72,12 @@ func TestImport_keepsKeycloakValuesOnlyIfAsked(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "globex")
-	s.runImport(0, realm(samltest.FormatTransient), "--organization", "acme").assertFinding(t, "realm.json", "new entity ID and ACS URL")
+	s.runImport(0, realm(samltest.FormatTransient), "--organization", "acme").assertFinding(t, "realm.json", "entity ID, ACS URL, certificate")
 	if c := s.onlyConnection("acme"); !c.Legacy.IsZero() || s.linkedSubject("acme", "1") != "" {
 		t.Errorf("legacy values %+v, link %q", c.Legacy, s.linkedSubject("acme", "1"))
 	}
 	report := s.runImport(0, realm(samltest.FormatPersistent), "--organization", "globex", "--legacy-url", "https://127.0.0.1:1/")
-	report.assertFinding(t, "realm.json", "has a new certificate")
+	report.assertFinding(t, "realm.json", "identity provider: certificate")
 	if got := s.onlyConnection("globex").Legacy; got.EntityID != "https://127.0.0.1:1/realms/saas" ||
 		got.ACSURL != got.EntityID+"/broker/idp/endpoint" || s.linkedSubject("globex", "1") != "name:a1" {
 		t.Errorf("legacy values %+v, link %q", got, s.linkedSubject("globex", "1"))
@@ -89,10 +90,106 @@ func TestImport_inactiveRowAppliesToRowWithAnotherIdentifier(t *testing.T) {
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n"), "--organization", "acme")
 	for state, access := range map[string]string{
-		"email,active\nann@acme.example,false\n": "user_id,team\n1,Payroll\n",
-		"id,team,locked\n1,,yes\n":               "email,team\nann@acme.example,Payroll\n",
+		"email,active\nann@acme.example,false\n":                      "user_id,team\n1,Payroll\n",
+		"email,active,email_verified\nann@acme.example,false,false\n": "user_id,team\n1,Payroll\n",
+		"id,email,active\n77,ann@acme.example,false\n":                "user_id,team\n1,Payroll\n",
+		"email,deleted\nann@acme.example,true\n":                      "user_id,team\n1,Payroll\n",
+		"id,team,locked\n1,,yes\n":                                    "email,team\nann@acme.example,Payroll\n",
 	} {
 		s.runImport(0, writeFile(t, "access.csv", access), writeFile(t, "state.csv", state), "--organization", "acme")
 		s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
+	}
+}
+
+// samlRow returns the cells of samlHeader.
+func samlRow(entityID string) string {
+	return entityID + ",https://127.0.0.1:1/sso," + base64.StdEncoding.EncodeToString(samltest.DefaultKey().Certificate)
+}
+
+const samlHeader = "idp_entity_id,idp_sso_url,idp_certificate"
+
+func TestImport_enablesOnlySAMLConnectionsThatTheSourceTrustsForTheirUsers(t *testing.T) {
+	t.Parallel()
+	a, b := samlRow("urn:a"), samlRow("urn:b")
+	for name, test := range map[string]struct {
+		imports []string
+		enabled string
+	}{
+		"disabled, with an ID":     {[]string{",id,name,active\n" + a + ",conn_1,Okta,false"}, ""},
+		"disabled, with a contact": {[]string{",email,enabled\n" + a + ",it@acme.example,false"}, ""},
+		"one of its users is active": {
+			[]string{",email,enabled\n" + a + ",ann@acme.example,false\n" + a + ",bob@acme.example,true"}, "urn:a",
+		},
+		"two without domains": {[]string{"\n" + a + "\n" + b}, ""},
+		"two with domains":    {[]string{",connection_domains\n" + a + ",a.example\n" + b + ",b.example"}, "urn:a urn:b"},
+		"beside an existing":  {[]string{"\n" + a, ",connection_domains\n" + b + ",a.example"}, "urn:a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShell(t)
+			s.run("org", "create", "acme", "--domain", "a.example", "--domain", "b.example")
+			for _, rows := range test.imports {
+				s.runImport(0, writeFile(t, "c.csv", samlHeader+rows+"\n"), "--organization", "acme")
+			}
+			o, _ := s.ledgerView().OrganizationBySlug("acme")
+			var enabled []string
+			for c := range o.Connections() {
+				if c.Enabled {
+					enabled = append(enabled, c.Issuer)
+				}
+			}
+			if slices.Sort(enabled); strings.Join(enabled, " ") != test.enabled {
+				t.Errorf("enabled: %q", enabled)
+			}
+		})
+	}
+}
+
+func TestImport_mergesRowsOfAConnectionUnlessTheyDisagree(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	users := writeFile(t, "users.csv", "id,email,idp_entity_id,id_attribute,subject\n1,ann@acme.example,urn:a,uid,1001\n")
+	connections := writeFile(t, "connections.csv", samlHeader+"\n"+samlRow("urn:a")+"\n")
+	for slug, files := range map[string][]string{"acme": {users, connections}, "globex": {connections, users}} {
+		s.run("org", "create", slug)
+		s.runImport(0, append(files, "--organization", slug)...)
+		if got := s.onlyConnection(slug).SAML.Attributes.ID; got != "uid" || !strings.HasPrefix(s.linkedSubject(slug, "1"), directory.SubjectID) {
+			t.Errorf("%s: ID attribute %q, link %q", slug, got, s.linkedSubject(slug, "1"))
+		}
+	}
+	s.run("org", "create", "initech")
+	other := writeFile(t, "other.csv", samlHeader+",id_attribute\n"+samlRow("urn:a")+",oid\n")
+	s.runImport(1, users, other, "--organization", "initech").assertFinding(t, "users.csv", "has other settings")
+	if got := s.linkedSubject("initech", "1"); got != "" {
+		t.Errorf("the link %q was imported", got)
+	}
+}
+
+func TestImport_takesTheEnabledKeycloakProviderOfAnEntityID(t *testing.T) {
+	t.Parallel()
+	config := `"providerId":"saml","config":{"idpEntityId":"urn:idp","singleSignOnServiceUrl":"https://127.0.0.1:1/sso",
+		"encryptionAlgorithm":"RSA1_5","signingCertificate":"` + strings.Repeat(base64.StdEncoding.EncodeToString(samltest.DefaultKey().Certificate)+",", 2) + `"}`
+	realm := writeFile(t, "realm.json", `{"realm":"saas","identityProviders":[{"alias":"old","enabled":false,`+config+`},{"alias":"new",`+config+`}],
+		"users":[{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":true,"enabled":true,
+			"federatedIdentities":[{"identityProvider":"old","userId":"a1"}]}]}`)
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	report := s.runImport(0, realm, "--organization", "acme", "--legacy-url", "https://127.0.0.1:1")
+	report.assertFinding(t, "realm.json", "must encrypt with RSA-OAEP")
+	if c := s.onlyConnection("acme"); !c.Enabled || !strings.Contains(c.Legacy.ACSURL, "/new/") || s.linkedSubject("acme", "1") != "" {
+		t.Errorf("enabled: %t, ACS URL %s, link %q", c.Enabled, c.Legacy.ACSURL, s.linkedSubject("acme", "1"))
+	}
+}
+
+func TestImport_dryRunFindsConflictsOfNewConnections(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	connections := writeFile(t, "connections.csv", "organization,"+samlHeader+",legacy_entity_id\n"+
+		"acme,"+samlRow("urn:a")+",urn:app\nglobex,"+samlRow("urn:a")+",urn:app\n")
+	users := writeFile(t, "users.csv", "organization,email,idp_entity_id,subject\nacme,ann@acme.example,urn:a,"+strings.Repeat("x", 300)+"\n")
+	for _, mode := range []string{"--dry-run=true", "--dry-run=false"} {
+		report := s.runImport(1, connections, users, "--create-organizations", mode)
+		report.assertFinding(t, "connections.csv:3", "already has this legacy entity ID")
+		report.assertFinding(t, "users.csv:2", "its subject is not 1 to 255")
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/admin/importer/importfile"
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
@@ -32,6 +33,10 @@ type importRun struct {
 	counted  map[*importfile.Source]bool
 	reported map[importfile.Finding]bool
 
+	// The region forgets each request of a dry run, so the run remembers the connections that it would have created.
+	unsaved       []api.ImportConnection // of the current organization
+	unsavedClaims map[string]bool        // whether each legacy claim may be shared
+
 	totalUsers, doneUsers int
 	lastProgress          time.Time // when progress was last printed
 }
@@ -39,11 +44,12 @@ type importRun struct {
 func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, dryRun bool) error {
 	c.enableBulkMode()
 	r := &importRun{
-		cmd:          cmd,
-		client:       c,
-		counted:      make(map[*importfile.Source]bool),
-		reported:     make(map[importfile.Finding]bool),
-		lastProgress: time.Now(),
+		cmd:           cmd,
+		client:        c,
+		counted:       make(map[*importfile.Source]bool),
+		reported:      make(map[importfile.Finding]bool),
+		unsavedClaims: make(map[string]bool),
+		lastProgress:  time.Now(),
 	}
 	r.importReport = importReport{
 		DryRun: dryRun, Counts: make(map[string]map[string]int), Findings: append([]importfile.Finding{}, plan.Findings...),
@@ -105,12 +111,13 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 			strings.ReplaceAll(match.By, "_", " "))
 		r.addFinding(importfile.Finding{Source: o.Source, Reason: note})
 	}
+	r.unsaved = nil
 	for _, connection := range o.Connections {
 		if err := r.importConnection(o, connection); err != nil {
 			return err
 		}
 	}
-	if err := r.dropAccessOfInactiveUsers(o); err != nil {
+	if err := r.dropAccessOfLeavers(o); err != nil {
 		return err
 	}
 	for part := range o.SplitIntoParts() {
@@ -134,13 +141,26 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 // importConnection sends a connection in a separate request, because creating a connection makes the region contact the
 // identity provider. If the connection is rejected, its linked accounts are not imported either.
 func (r *importRun) importConnection(o *importfile.Organization, c *importfile.Connection) error {
-	out, err := r.sendPart(api.ImportPart{
-		Organization: o.ImportOrganization, Connections: []api.ImportConnection{c.ImportConnection},
-	})
+	sent := append(slices.Clone(r.unsaved), c.ImportConnection)
+	out, err := r.sendPart(api.ImportPart{Organization: o.ImportOrganization, Connections: sent})
 	if err != nil {
 		return err
 	}
-	outcome := append(out.Connections, out.Organization)[0]
+	outcome := out.Organization
+	if len(out.Connections) == len(sent) {
+		outcome = out.Connections[len(sent)-1]
+	}
+	if claim, mayShare := c.LegacyClaim(); r.DryRun && outcome.Outcome == api.ImportCreated {
+		if isShared, isTaken := r.unsavedClaims[claim]; isTaken && !(isShared && mayShare) {
+			outcome = rejectedOutcome(directory.LegacyConflict(c.SAML != nil).Detail)
+		} else {
+			r.unsaved, r.unsavedClaims[claim] = sent, mayShare
+		}
+	}
+	if outcome.Outcome == api.ImportCreated && len(c.Obstacles) > 0 {
+		outcome.Notes = append(slices.DeleteFunc(outcome.Notes, func(note string) bool { return note == api.ImportNeedsNoChange }),
+			c.Obstacles...)
+	}
 	if r.recordOutcome("connections", &c.Source, outcome); outcome.Outcome != api.ImportRefused {
 		return nil
 	}
@@ -153,30 +173,32 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 	return nil
 }
 
-// dropAccessOfInactiveUsers keeps a row from granting access to an existing user whom another row marks as inactive. Only the region
-// can tell that a row with an address and a row with an ID are the same user.
-func (r *importRun) dropAccessOfInactiveUsers(o *importfile.Organization) error {
-	inactive, err := r.findUsers(o, (*importfile.Person).IsInactive)
-	if err != nil || len(inactive) == 0 {
+// dropAccessOfLeavers asks the region which rows grant access to a user whom another row marks as inactive or deleted.
+func (r *importRun) dropAccessOfLeavers(o *importfile.Organization) error {
+	leavers, err := r.findUsers(o, o.Leavers())
+	if err != nil || len(leavers) == 0 {
 		return err
 	}
-	granting, err := r.findUsers(o, func(p *importfile.Person) bool { return !p.IsInactive() && p.GrantsAccess() })
-	for _, id := range slices.Sorted(maps.Keys(inactive)) {
-		for _, person := range granting[id] {
-			person.DropAccess()
-			r.addFinding(importfile.Finding{
-				Source: person.Source,
-				Reason: "skipped the teams, roles and linked accounts because " + inactive[id][0].Location + " marks the user as inactive",
-			})
+	grantees, err := r.findUsers(o, o.Grantees())
+	for _, id := range slices.Sorted(maps.Keys(leavers)) {
+		for _, person := range grantees[id] {
+			if i := slices.IndexFunc(leavers[id], func(leaver *importfile.Person) bool { return leaver.Overrules(person) }); i >= 0 {
+				person.DropAccess()
+				r.addFinding(importfile.Finding{
+					Source: person.Source,
+					Reason: "skipped the teams, roles and linked accounts because " + leavers[id][i].Location +
+						" marks the user as inactive or deleted",
+				})
+			}
 		}
 	}
 	return err
 }
 
-// findUsers returns the selected people who are existing users, by user ID.
-func (r *importRun) findUsers(o *importfile.Organization, selected func(*importfile.Person) bool) (map[string][]*importfile.Person, error) {
+// findUsers returns those of the people who are existing users, by user ID.
+func (r *importRun) findUsers(o *importfile.Organization, people []*importfile.Person) (map[string][]*importfile.Person, error) {
 	found := make(map[string][]*importfile.Person)
-	for part := range o.SplitIntoLookups(selected) {
+	for part := range o.SplitIntoLookups(people) {
 		out, err := r.sendPart(part.ImportPart)
 		if err != nil {
 			return nil, err
@@ -191,6 +213,9 @@ func (r *importRun) findUsers(o *importfile.Organization, selected func(*importf
 }
 
 func (r *importRun) importRows(part *importfile.Part) error {
+	if slices.ContainsFunc(part.People, func(p api.ImportPerson) bool { return len(p.Accounts) > 0 }) {
+		part.Connections = r.unsaved
+	}
 	out, err := r.sendPart(part.ImportPart)
 	if err != nil {
 		return err

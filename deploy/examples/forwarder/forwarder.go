@@ -7,6 +7,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"io"
 	"log"
@@ -26,8 +27,8 @@ type table struct {
 	Regions       map[string]string `json:"regions"` // the origin of each region's sign-in page, by region ID
 	ACSPaths      []string          `json:"acs_paths"`
 	SharedPaths   []string          `json:"shared_redirect_paths"`
-	// OwnPaths maps the redirect path of a single connection to that connection's redirect URI. The state must not choose the
-	// connection here, because another identity provider can copy it.
+	// OwnPaths maps the redirect path of a single connection, with or without its host, to that connection's redirect URI. The state
+	// must not choose the connection here, because another identity provider can copy it.
 	OwnPaths map[string]string `json:"redirect_paths"`
 }
 
@@ -37,7 +38,7 @@ var marker = regexp.MustCompile(`^dom\.([a-z0-9-]+)\.([A-Za-z0-9-]+)(\.|$)`)
 const maxForm = 1 << 20
 
 // findTarget returns the URL to which a response with the given parameters is forwarded, or "".
-func (t *table) findTarget(path string, params url.Values) string {
+func (t *table) findTarget(host, path string, params url.Values) string {
 	name := "state"
 	if slices.Contains(t.ACSPaths, path) {
 		name = "RelayState"
@@ -51,7 +52,7 @@ func (t *table) findTarget(path string, params url.Values) string {
 	case slices.Contains(t.SharedPaths, path):
 		return t.Regions[found[1]] + "/signin-oidc"
 	}
-	return t.OwnPaths[path]
+	return cmp.Or(t.OwnPaths[host+path], t.OwnPaths[path])
 }
 
 // readParams returns the query, or the form of a POST request. It leaves the body intact for the earlier system.
@@ -67,7 +68,7 @@ func readParams(r *http.Request) url.Values {
 
 func (t *table) newHandler(earlier http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		target := t.findTarget(r.URL.Path, readParams(r))
+		target := t.findTarget(r.Host, r.URL.Path, readParams(r))
 		if target == "" {
 			earlier.ServeHTTP(w, r)
 			return

@@ -12,7 +12,7 @@ func TestForwarder_takesTargetsOnlyFromItsTable(t *testing.T) {
 	const region, passed = "http://127.0.0.1:7100", ""
 	forwarder := table{
 		Regions: map[string]string{"us": region}, ACSPaths: []string{"/acs"}, SharedPaths: []string{"/callback"},
-		OwnPaths: map[string]string{"/acme": region + "/signin-oidc/acme"},
+		OwnPaths: map[string]string{"/acme": region + "/signin-oidc/acme", "globex.example/acme": region + "/signin-oidc/globex"},
 	}
 	handler := forwarder.newHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) }))
 	for _, test := range []struct{ target, form, want string }{
@@ -28,6 +28,7 @@ func TestForwarder_takesTargetsOnlyFromItsTable(t *testing.T) {
 		{"/callback", "state=dom.us.c-1.s&code=c", region + "/signin-oidc"},
 		{"/callback?state=s&code=c", "", passed},
 		{"/acme?state=dom.us.other.s", "", region + "/signin-oidc/acme?state=dom.us.other.s"},
+		{"http://globex.example/acme?state=dom.us.c.s", "", region + "/signin-oidc/globex?state=dom.us.c.s"},
 		{"/unknown?state=dom.us.c-1.s", "", passed},
 	} {
 		method, w := http.MethodGet, httptest.NewRecorder()

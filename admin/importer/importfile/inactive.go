@@ -1,0 +1,76 @@
+package importfile
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"domicile/fsm/directory"
+)
+
+// This file keeps a row from granting access to an existing user whom another row marks as inactive or deleted. Only the region can
+// tell that a row with an address and a row with an ID are the same user.
+
+// addDeletedUsers remembers the deleted rows of the tables of users. Such a row adds no organization to the plan.
+func (p *Plan) addDeletedUsers() {
+	for _, r := range p.deletedRows {
+		key := "name " + directory.Fold(cmp.Or(r.get("organization_slug"), r.getSingleLine("organization"), p.options.Organization))
+		if id := r.get("organization_id"); id != "" && p.known["id "+id] != nil {
+			key = "id " + id
+		}
+		person, _ := r.parsePerson(true)
+		if o := p.known[key]; o != nil && person != nil && person.name != "" && r.get("team")+r.get("team_id") == "" {
+			person.isDeleted = true
+			o.deleted = append(o.deleted, person)
+		}
+	}
+	p.deletedRows = nil
+}
+
+// Leavers returns the people whom a row marks as inactive or deleted.
+func (o *Organization) Leavers() []*Person {
+	return slices.Concat(slices.DeleteFunc(slices.Clone(o.People), func(p *Person) bool { return p.inactiveAt == "" }), o.deleted)
+}
+
+// Grantees returns the other people who have teams, roles or linked accounts.
+func (o *Organization) Grantees() []*Person {
+	return slices.DeleteFunc(slices.Clone(o.People), func(p *Person) bool {
+		return p.inactiveAt != "" || len(p.In)+len(p.Roles)+len(p.Accounts) == 0
+	})
+}
+
+// Overrules reports whether a leaver's row applies to another row of the same user. A deleted row yields to a current row with an
+// address, because the user may have been created again.
+func (p *Person) Overrules(other *Person) bool { return !p.isDeleted || other.name == "" }
+
+// DropAccess removes the person's teams, roles and linked accounts.
+func (p *Person) DropAccess() { p.In, p.Roles, p.Accounts = nil, nil, nil }
+
+// SplitIntoLookups is like SplitIntoParts, but its requests hold only the given people, without their access. A dry run of them shows
+// which user each person is. A leaver is also looked up by address alone, which is safe because it only restricts access.
+func (o *Organization) SplitIntoLookups(people []*Person) iter.Seq[*Part] {
+	lookup := &Organization{ImportOrganization: o.ImportOrganization}
+	originals := make(map[*Person]*Person)
+	for _, person := range people {
+		bare := new(*person)
+		bare.DropAccess()
+		lookup.People, originals[bare] = append(lookup.People, bare), person
+	}
+	for _, person := range people {
+		if person.name != "" && (person.inactiveAt != "" || person.isDeleted) {
+			bare := new(Person)
+			bare.Resource = person.Resource
+			lookup.People, originals[bare] = append(lookup.People, bare), person
+		}
+	}
+	return func(yield func(*Part) bool) {
+		for part := range lookup.SplitIntoParts() {
+			for i, bare := range part.SourcePeople {
+				part.SourcePeople[i] = originals[bare]
+			}
+			if part.DryRun = true; !yield(part) {
+				return
+			}
+		}
+	}
+}
