@@ -23,27 +23,30 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 	if !hadAddress && (!isProvisioned || !link.Account.Recorded || hasName(user, name) || !m.trustsEmail()) {
 		return false
 	}
-	isConfirmed := m.confirms(user)
+	isConfirmed, holders := m.confirms(user), m.findNextHolders(link, user)
+	namesHolder := slices.ContainsFunc(holders, func(holder *directory.User) bool { return areSameName(sent, holder.PersonalName()) })
 	if hasName(user, name) && hasName(user, m.email) {
 		// SCIM lists the name and the alias, as for a person's second account. Any other holder has another user name.
-		return !isConfirmed && areDifferentGivenNames(lastName(user, &link.Account), sent)
+		return !isConfirmed && areDifferentGivenNames(lastName(user, &link.Account), sent) || namesHolder && hasUnrelatedName(user, sent)
 	}
-	holders := m.findNextHolders(link, user)
 	if areSameName(sent, link.Account.Name) {
-		// The next holder may have signed in through the link before anything showed the change.
-		return slices.ContainsFunc(holders, func(holder *directory.User) bool { return areSameName(sent, holder.PersonalName()) })
+		return namesHolder // The next holder may have signed in through the link before anything showed the change.
 	}
 	was := lastName(user, &link.Account)
-	if m.gaveUp(user, m.email) || m.gaveUp(user, name) || lacksGivenName(user, sent) {
+	if m.gaveUp(user, m.email) || m.gaveUp(user, name) || hasUnrelatedName(user, sent) {
 		was = cmp.Or(was, user.PersonalName())
 	}
 	return len(holders) > 0 || hadAddress && (areDifferentGivenNames(was, sent) || !isConfirmed && m.gaveUp(user, name))
 }
 
-// lacksGivenName reports whether a user has a display name without the given name of another. Any word counts, because the account
-// may always have had a name of its own, such as "Ann Lee" for "Admin Ann Lee".
-func lacksGivenName(user *directory.User, other string) bool {
-	return user.DisplayName != user.UserName && !slices.Contains(nameWords(user.DisplayName), givenName(other))
+// hasUnrelatedName reports whether neither a user's display name nor another name has all the words of the other. An account may
+// always have had a name of its own, such as "Ann Lee" or "Dr. Admin Ann Lee" for "Admin Ann Lee".
+func hasUnrelatedName(user *directory.User, other string) bool {
+	own, sent := nameWords(user.DisplayName), nameWords(other)
+	lacksWord := func(name, words []string) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(name, word) })
+	}
+	return user.DisplayName != user.UserName && !isAddress(other) && lacksWord(own, sent) && lacksWord(sent, own)
 }
 
 // areDifferentGivenNames compares two display names, either of which may be unknown. A rename keeps the given name.
@@ -86,7 +89,9 @@ func (m *matcher) mayHaveGainedAddress(holder *directory.User, link *directory.L
 	hasChanged := holder.Modified > link.Created
 	switch {
 	case !m.gaveUp(user, m.email): // The user's alias may always have been the holder's address.
-		return hasName(user, m.email) && hasChanged && m.gaveUpAnAddress(holder)
+		sent := sanitizeDisplayName(m.id.Name)
+		return hasName(user, m.email) && hasChanged &&
+			(m.gaveUpAnAddress(holder) || areSameName(sent, holder.PersonalName()) && hasUnrelatedName(user, sent))
 	case left:
 		return hasChanged
 	}

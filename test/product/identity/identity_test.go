@@ -237,7 +237,7 @@ func TestIdentity_aliasDoesNotPassLinkToAnotherGivenName(t *testing.T) {
 
 func TestIdentity_linkWithoutANameIsComparedWithTheDisplayName(t *testing.T) {
 	t.Parallel()
-	for displayName, accepted := range map[string]string{"Dan Roe": "Dan Smith", "Admin Dan Roe": "Dan Roe"} {
+	for displayName, accepted := range map[string]string{"Dan Roe": "Dan Smith", "Admin Dan Roe": "Dan Roe", "Dan M. Roe": "Dr. Dan M. Roe", "Dan Danielle": "Dan"} {
 		w, next := newWorkforce(t, true), idpAccount{nameID: "dan", email: "dan@acme.example", name: "Danielle Lee"}
 		dan := w.PutSCIMUser("", true, "e1", next.email)
 		w.linkAsOldRelease(dan, directory.SubjectName+"dan")
@@ -245,6 +245,22 @@ func TestIdentity_linkWithoutANameIsComparedWithTheDisplayName(t *testing.T) {
 		w.edit(dan, func(f *command.UserFields) { f.DisplayName = displayName })
 		w.want(oidc.ReasonLinkConflict, next)
 		w.want(dan, idpAccount{nameID: "dan", email: next.email, name: accepted})
+	}
+}
+
+func TestIdentity_aliasDoesNotPassLinkToHolderWhoseNameIsSent(t *testing.T) {
+	t.Parallel()
+	for userName, isOlder := range map[string]bool{"dan": false, "e1": true} {
+		w, next, holder := newWorkforce(t, true), idpAccount{nameID: "dan", email: "dan@acme.example", name: "Dan Lee"}, ""
+		if isOlder {
+			holder = w.PutSCIMUser("", true, "e2", "lee@acme.example")
+		}
+		dan := w.PutSCIMUser("", true, userName, next.email)
+		w.linkAsOldRelease(dan, directory.SubjectName+"dan")
+		w.edit(w.PutSCIMUser(dan, true, userName, "dan.roe@acme.example", next.email), func(f *command.UserFields) { f.DisplayName = "Dan Roe" })
+		w.edit(w.PutSCIMUser(holder, true, "e2", next.email, "lee@acme.example"), func(f *command.UserFields) { f.DisplayName = next.name })
+		w.want(oidc.ReasonLinkConflict, next)
+		w.want(dan, idpAccount{nameID: "dan", email: next.email, name: "Dan Roe"})
 	}
 }
 
