@@ -60,8 +60,13 @@ func readParams(r *http.Request) url.Values {
 	if r.Method != http.MethodPost {
 		return r.URL.Query()
 	}
-	start, _ := io.ReadAll(io.LimitReader(r.Body, maxForm))
-	r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(start), r.Body))
+	start, err := io.ReadAll(io.LimitReader(r.Body, maxForm))
+	if err == nil && len(start) < maxForm {
+		// The server closes the original body when the response starts. A late read of it would make the proxy cut the response off.
+		r.Body = io.NopCloser(bytes.NewReader(start))
+	} else {
+		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(start), r.Body))
+	}
 	form, _ := url.ParseQuery(string(start))
 	return form
 }

@@ -41,3 +41,19 @@ func TestForwarder_takesTargetsOnlyFromItsTable(t *testing.T) {
 		}
 	}
 }
+
+func TestForwarder_passesFormOnAfterServerClosedBody(t *testing.T) {
+	const form = "SAMLResponse=x"
+	server := httptest.NewServer(new(table).newHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_ = http.NewResponseController(w).Flush() // closes the original body
+		if body, err := io.ReadAll(r.Body); err != nil || string(body) != form {
+			t.Errorf("the earlier system read %q, %v", body, err)
+		}
+	})))
+	defer server.Close()
+	resp, err := server.Client().Post(server.URL, "application/x-www-form-urlencoded", strings.NewReader(form))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = resp.Body.Close()
+}
