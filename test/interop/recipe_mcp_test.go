@@ -13,15 +13,14 @@ import (
 func TestRecipe_mcpServer(t *testing.T) {
 	const redirect, answer = "http://127.0.0.1/callback", " of Acme"
 	p := prepareProgram(t)
-	issuer := p.Regions[0].URL + "/oidc"
+	issuer, authorize, identifier := p.Regions[0].URL+"/oidc", p.loginURL+"/oidc/authorize?", p.url+"/mcp"
 	app := p.register(t, "app", "Assistant", "--public", "--refresh-tokens", "--require-confirmation", "--redirect-uri", redirect)
-	// The SDK adds a slash to an identifier without a path.
-	api := p.register(t, "api", "Tools", "--identifier", p.url, "--scope", "tools", "--application", app.ID)
+	api := p.register(t, "api", "Tools", "--identifier", identifier, "--scope", "tools", "--application", app.ID)
 	server := p.command(t, "node", "server.js")
 	server.Dir = filepath.Join(example.Dir, "mcp")
-	server.Env = append(server.Env, "MCP_URL="+p.url+"/", "APP_ISSUER="+issuer, "API_CLIENT_ID="+api.ID, "API_CLIENT_SECRET="+api.Secret)
+	server.Env = append(server.Env, "MCP_URL="+identifier, "APP_ISSUER="+issuer, "API_CLIENT_ID="+api.ID, "API_CLIENT_SECRET="+api.Secret)
 	p.start(t, server)
-	client := startNodeScript(t, "mcp.mjs", map[string]string{"server": p.url, "clientId": app.ID, "redirect": redirect})
+	client := startNodeScript(t, "mcp.mjs", map[string]string{"server": identifier, "clientId": app.ID, "redirect": redirect})
 	run := func(command string) string {
 		t.Helper()
 		_, err := fmt.Fprintln(client.in, command)
@@ -30,13 +29,17 @@ func TestRecipe_mcpServer(t *testing.T) {
 	}
 
 	signInURL := run("call")
-	if !strings.HasPrefix(signInURL, issuer) || strings.Contains(signInURL, "openid") {
+	if !strings.HasPrefix(signInURL, authorize) || strings.Contains(signInURL, "openid") {
 		t.Fatalf("the first call gave %s, want a sign-in without openid", signInURL)
 	}
 	alan := p.newDemoBrowserUser("alan")
-	alan.stopAt, alan.submitAll = redirect, true
-	callback := alan.browse(t, signInURL)
-	if fields := run("finish " + callback.url.Query().Get("code")); fields != "access_token expires_in refresh_token scope token_type" {
+	alan.stopAt = redirect
+	confirmation := alan.browse(t, signInURL)
+	confirmation.requireText(t, "Sign in to Assistant?")
+	alan.submitAll = true
+	callback := alan.browse(t, confirmation.url.String())
+	if fields := run("finish " + callback.url.Query().Get("code")); !strings.Contains(fields, "refresh_token") ||
+		strings.Contains(fields, "id_token") {
 		t.Fatalf("the sign-in ended at %s, and gave %s", callback.url, fields)
 	}
 	for range 3 { // the second refresh needs the rotated refresh token
@@ -45,8 +48,16 @@ func TestRecipe_mcpServer(t *testing.T) {
 			t.Fatalf("the tool responded with %s", got)
 		}
 	}
+	p.stop()
+	if got := run("call"); !strings.Contains(got, "server_error") {
+		t.Errorf("without the region, the call gave %s, want a server error", got)
+	}
+	p.devInstance.start(t)
+	if got := run("call"); !strings.HasSuffix(got, answer) {
+		t.Fatalf("after the region was back, the tool responded with %s", got)
+	}
 	replaceAttribute(t, p.devInstance, "alan", "active", false)
-	if got := run("call"); !strings.HasPrefix(got, issuer) {
+	if got := run("call"); !strings.HasPrefix(got, authorize) {
 		t.Errorf("the first call after the deactivation gave %s, want a new sign-in", got)
 	}
 }
