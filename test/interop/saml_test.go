@@ -4,7 +4,6 @@ import (
 	"encoding/xml"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"slices"
@@ -53,10 +52,8 @@ func TestSAML_overHTTPS(t *testing.T) {
 	r := region.New(t, region.Options{Binary: os.Getenv("DOMICILE_BINARY"), Size: 1, Configure: func(_ int, c *config.Config) {
 		c.Dev, c.Regions[0].URL, c.Regions[0].LoginURL = false, origin, origin+"/login"
 	}})
-	node, err := url.Parse(r.Nodes[0].URL)
-	requireNoError(t, err)
 	var posts atomic.Int32
-	proxy := httputil.NewSingleHostReverseProxy(node)
+	proxy := newBufferingProxy(strings.TrimPrefix(r.Nodes[0].URL, "http://"))
 	front.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/acs") {
 			posts.Add(1)

@@ -68,6 +68,10 @@ type samlSettings struct {
 	WantSignedRequests, PostOnly               bool
 	TripleDES                                  bool   // only for pysaml2, which otherwise uses AES-GCM; SimpleSAMLphp uses AES-CBC
 	Key, NextKey                               string // "old" or "new"; Key signs, and both are in the metadata
+
+	// Only for SimpleSAMLphp. Users replaces the default user, and holds the attributes for each login name.
+	EntityID string
+	Users    map[string]map[string][]string
 }
 
 // A samlProvider is a running samlProgram. It is behind a proxy that records the messages, so that tests can check that the

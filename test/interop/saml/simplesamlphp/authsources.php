@@ -1,3 +1,6 @@
 <?php
-$user = json_decode(file_get_contents(getenv('IDP_DIR') . '/settings.json'), true)['Attributes'];
-$config = ['people' => ['exampleauth:UserPass', 'ada:secret' => $user]];
+$settings = json_decode(file_get_contents(getenv('IDP_DIR') . '/settings.json'), true);
+$config = ['people' => ['exampleauth:UserPass']];
+foreach ($settings['Users'] ?? ['ada' => $settings['Attributes']] as $login => $attributes) {
+    $config['people']["$login:secret"] = $attributes;
+}

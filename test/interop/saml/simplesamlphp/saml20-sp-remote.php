@@ -1,5 +1,5 @@
 <?php
-// The entity ID, the ACS URL and the keys come from Domicile's metadata.
+// The entity ID, the ACS URL and the keys come from the service provider's metadata.
 $settings = json_decode(file_get_contents(getenv('IDP_DIR') . '/settings.json'));
 foreach (SimpleSAML\Metadata\SAMLParser::parseDescriptorsFile(getenv('IDP_DIR') . '/sp.xml') as $id => $entity) {
     $metadata[$id] = [
