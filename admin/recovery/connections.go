@@ -17,6 +17,7 @@ const reasonMayBeOutdated = "this item may have been disabled or given a new sec
 func (p *planner) restoreConnections() {
 	for old := range p.then.Connections() {
 		current, exists := p.now.Connection(old.ID)
+		isMerelyDeleted := false
 		switch {
 		case !exists:
 			put := toPutConnection(old)
@@ -27,6 +28,8 @@ func (p *planner) restoreConnections() {
 			s.WidensAccess = old.Enabled
 			if reason := p.findReasonNotToRestore(old); reason != "" {
 				s = s.requireOptIn(reason)
+			} else {
+				isMerelyDeleted = true
 			}
 			p.applyStep(s)
 		case !old.HasSameClient(current):
@@ -36,42 +39,9 @@ func (p *planner) restoreConnections() {
 		default:
 			p.restoreConnection(old, current)
 		}
-		p.restoreLegacy(old)
+		p.restoreLegacy(old, isMerelyDeleted)
 		p.reportNewGroupIDs(old)
 	}
-}
-
-// restoreLegacy restores a connection's legacy values and key only if the caller selects them, because the identity provider may have
-// changed to our own values, and a shared key may have been retired. Keys differ after a reseal, so only their presence is compared.
-func (p *planner) restoreLegacy(old *directory.Connection) {
-	for _, part := range []struct {
-		suffix  directory.ConnectionID
-		reason  string
-		restore func(now directory.Legacy) directory.Legacy
-	}{
-		{":legacy", "the identity provider may no longer use these legacy values", func(now directory.Legacy) directory.Legacy {
-			then := old.Legacy
-			then.Key = now.Key
-			return then
-		}},
-		{":legacy_key", "this legacy key was retired or added", func(now directory.Legacy) directory.Legacy {
-			now.Key = old.Legacy.Key
-			return now
-		}},
-	} {
-		current, exists := p.now.Connection(old.ID)
-		if !exists || !old.HasSameClient(current) {
-			return
-		}
-		if wanted := part.restore(current.Legacy); describeLegacy(&wanted) != describeLegacy(&current.Legacy) {
-			put := &command.PutLegacy{Connection: old.ID, ExpectVersion: current.Version, Legacy: wanted}
-			p.applyStep(newStep(changeRevert, old.ID+part.suffix, connectionName(old), put).requireOptIn(part.reason))
-		}
-	}
-}
-
-func describeLegacy(l *directory.Legacy) string {
-	return fmt.Sprintf("%q %q %q %t", l.EntityID, l.URL(), l.NameIDFormat, len(l.Key) > 0)
 }
 
 // reportNewGroupIDs reports a connection that was deleted and created again with the same ID. Sign-ins derive the IDs of groups
@@ -164,6 +134,8 @@ func (p *planner) newConnectionSafeguards(wanted, current *directory.Connection)
 		case wouldWeakenField(&f, current, wanted):
 		case p.displacesSuccessor(current.ID, &next):
 			guard.reason = reasonIsSuccessor
+		case current.LegacyAfterChange(&next).RedirectURI != current.Legacy.RedirectURI:
+			guard.reason = "this change would remove the connection's legacy redirect URI"
 		default:
 			continue
 		}
