@@ -19,6 +19,7 @@ const (
 	connection = "admin/connection"
 	egress     = "internal/egress"
 	e2e        = "test/e2e" // real processes: three nodes, or two regions
+	forwarder  = "deploy/examples/forwarder"
 	oidc       = "oidc"
 	saml       = "internal/saml"
 
@@ -286,6 +287,13 @@ var cases = [...]attack{
 	80: {"SAML: request that reveals or demands too much", []testRef{{samlSuite, "TestAttack80_requestsAreMinimalAndUnique", 1}}},
 	81: {"SAML: padding oracle in an unsigned response", []testRef{{samlSuite, "TestAttack81_onlySignedResponsesAreDecrypted", 4}}},
 	82: {"SAML: assertion or personal data in a log", []testRef{{samlSuite, "TestAttack82_assertionsAreNeverLogged", 1}}},
+	83: {"two organizations that share legacy values", []testRef{
+		{samlSuite, "TestAttack83_sharedLegacyValuesAdmitOnlyOwnUsers", 4},
+		{samlSuite, "TestAttack83_legacyEntityIDCannotBeTakenAtTheSameProvider", 7},
+		{samlSuite, "TestAttack83_legacyKeyRevealsNoDetails", 1},
+		{signInSuite, "TestAttack83_legacyRedirectURIPreventsMixUp", 2},
+	}},
+	84: {"forwarder of legacy URLs as an open redirect", []testRef{{forwarder, "TestForwarder_takesTargetsOnlyFromItsTable", 1}}},
 }
 
 // attackRows returns one report row for each attack.

@@ -24,7 +24,7 @@ func main() {
 
 func run(ctx context.Context) error {
 	command := exec.CommandContext(ctx, "go", "test", "-json", "-count=1",
-		"-run", "^(TestAttack|TestOIDF)", "./...")
+		"-run", "^(TestAttack|TestOIDF|TestForwarder)", "./...")
 	command.Stderr = os.Stderr
 	out, err := command.StdoutPipe()
 	if err != nil {
