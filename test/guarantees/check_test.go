@@ -108,6 +108,7 @@ func (w *world) checkGuarantees(a *action) {
 		t.updateIdentities()
 		t.checkLeavers()
 		t.checkProviders()
+		t.checkLegacyValues()
 		t.checkRevocations()
 		t.checkErasure()
 		t.checkSignInGroups()
@@ -115,6 +116,7 @@ func (w *world) checkGuarantees(a *action) {
 		o.deletedWithoutCopy = false
 	}
 	w.checkClientSecrets()
+	w.checkLegacyConflicts()
 	for _, r := range changed {
 		w.checkLedgerAndLog(r)
 	}

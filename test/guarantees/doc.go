@@ -20,7 +20,8 @@
 //
 // Connections use OpenID Connect or SAML, and may read groups from sign-ins. The model remembers which groups each sign-in
 // named and when, so it notices a membership that ends too early as well as one that lasts too long. An organization has
-// few SAML connections, because each generates an RSA key.
+// few SAML connections, because each generates an RSA key. Connections may keep legacy values, which both organizations take from
+// the same small set. Their responses then pass through a forwarder.
 //
 // Each step has a kind and a seed, and chooses its actor and arguments from the current state. A sequence therefore
 // stays valid when steps are removed, which lets the test shorten a failing sequence.

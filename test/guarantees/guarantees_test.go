@@ -42,7 +42,7 @@ type stepKind struct {
 }
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
-	transferSteps, tokenSteps, sessionSteps, groupSteps, samlSteps, identitySteps, requestSteps)
+	transferSteps, tokenSteps, sessionSteps, groupSteps, samlSteps, identitySteps, requestSteps, legacySteps)
 
 // identityKinds lists the kinds of steps that decide who a sign-in ends as.
 var identityKinds = slices.Concat(identitySteps, identitySteps, requestSteps, samlSteps, groupSteps)
@@ -257,6 +257,10 @@ var otherOperations = []string{
 	"sign-in at a replaced provider", "rejection of an outdated request", "restore of a deleted connection", "tested switch",
 	"override after a change of the connection", "refresh", "refresh after the session", "change after a preparation",
 	"kept team",
+	"forwarded SAML sign-in", "forwarded sign-in at an own redirect URI", "forwarded sign-in at a shared redirect URI",
+	"sign-in with a legacy key", "legacy values that two organizations share", "rejection of conflicting legacy values",
+	"refusal of another organization's response", "move with legacy values", "test copy with legacy values",
+	"restore of legacy values",
 }
 
 func isExcludedOperation(operation string) bool {

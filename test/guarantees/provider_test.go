@@ -3,6 +3,7 @@ package guarantees
 import (
 	"cmp"
 	"crypto/sha256"
+	"crypto/x509"
 	"fmt"
 	"net/http/httptest"
 	"net/url"
@@ -156,7 +157,7 @@ func idAttributeOf(connection object) string {
 // back. It returns what the provider said, and the last response.
 func (sc *stepContext) authenticate(browser *oidctest.Browser, to *url.URL, connection object, p *person) (*assertion, response) {
 	a := &assertion{connection: connection.id(), provider: providerOf(connection), groups: p.groups}
-	a.since = connection.getString("created_at")
+	a.since, sc.relayState = connection.getString("created_at"), to.Query().Get("RelayState")
 	if usesSAML(connection) {
 		defer sc.prepareSAMLResponse(a, connection, p)()
 	} else {
@@ -233,6 +234,9 @@ func (sc *stepContext) prepareSAMLResponse(a *assertion, connection object, p *p
 	nameID := f.nameID(p)
 	respond := func(_ samltest.Request, r *samltest.Response) {
 		r.NameID, r.NameIDFormat, r.Attributes = nameID, f.format, attributes
+		if hasLegacyKey(connection) {
+			r.EncryptTo, r.SignResponse = must(x509.ParseCertificate(samltest.OtherKey().Certificate)), true
+		}
 		for _, key := range samlKeys() {
 			if slices.Contains(trustedFingerprints(connection), fmt.Sprintf("%x", sha256.Sum256(key.Certificate))) {
 				r.Key = key

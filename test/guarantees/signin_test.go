@@ -47,6 +47,7 @@ func (sc *stepContext) signInWithBrowser(browser *oidctest.Browser, p *person, m
 	location := must(url.Parse(started.Header.Get("Location")))
 	connection := sc.findAddressedConnection(location)
 	hasAccount := connection != nil && sc.now.serves(connection, p.mailbox.domain)
+	sc.checkLegacyRequest(location, connection)
 	if meanwhile != nil {
 		meanwhile()
 		current := sc.now.findResource("connection", connection.id())
@@ -64,6 +65,9 @@ func (sc *stepContext) signInWithBrowser(browser *oidctest.Browser, p *person, m
 		sc.trace[len(sc.trace)-1] += fmt.Sprintf(" at %s with %v", sc.names[connection.id()], attempt.sent)
 		return sc.readOutcome(browser, attempt)
 	})
+	if attempt.user != "" {
+		sc.countLegacySignIn(connection)
+	}
 	return attempt
 }
 
@@ -96,7 +100,12 @@ func (sc *stepContext) findAddressedConnection(location *url.URL) object {
 		return append(sc.now.filterResources("connection", fieldIs("client_id", id)), nil)[0]
 	}
 	if request, err := samltest.ParseRequest(location.Query(), false); err == nil {
-		return sc.now.findResource("connection", path.Base(request.Issuer))
+		for _, connection := range sc.now.filterResources("connection", usesSAML) {
+			isAtProvider := strings.HasPrefix(location.String(), sc.samlProviderOf(connection).Settings().URL+"/")
+			if connection.id() == path.Base(request.Issuer) || isAtProvider && legacyOf(connection)["entity_id"] == request.Issuer {
+				return connection
+			}
+		}
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 
+	"domicile/fsm/command"
 	"domicile/oidc/oidctest"
 )
 
@@ -64,8 +65,7 @@ var credentialSteps = []stepKind{
 		id := sc.runOperation(do.CreateScimClient.Spec,
 			object{"name": "Okta", "redirect_uris": []string{sc.receiver.URL}}).decodeJSON().id()
 		sc.runOperation(do.ApproveScimClient.Spec, nil, id)
-		sc.runOperation(do.RotateScimClientSecret.Spec, object{}, id)
-		if sc.randomBool(50) {
+		if sc.level >= command.Level19 && sc.runOperation(do.RotateScimClientSecret.Spec, object{}, id).isSuccess() && sc.randomBool(50) {
 			sc.runOperation(do.FinishScimClientRotation.Spec, nil, id)
 		}
 		if sc.randomBool(60) {

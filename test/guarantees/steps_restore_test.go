@@ -212,7 +212,7 @@ func (sc *stepContext) restoreDeletedOrganization() {
 	before, lossy := sc.now, sc.deletedWithoutCopy
 	s := sc.newSubstep()
 	request, also := s.randomRestoreRequest()
-	onlyUndo := !lossy && sc.randomBool(40)
+	onlyUndo := !lossy && !sc.wouldConflictIn(sc.region) && sc.randomBool(40) // A conflicting connection does not return.
 	if onlyUndo {
 		request, also = object{}, nil
 	}

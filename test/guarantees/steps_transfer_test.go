@@ -29,6 +29,10 @@ func (sc *stepContext) moveOrganization() {
 			return
 		}
 	}
+	if sc.isHeldByLegacyValues(to) {
+		sc.requireSuccess(sc.runOperation(do.CancelMove.Spec, nil))
+		return
+	}
 	sc.requireSuccess(sc.runOperation(do.FreezeMove.Spec, nil))
 	before := sc.now
 	if sc.randomBool(20) {
@@ -44,6 +48,7 @@ func (sc *stepContext) moveOrganization() {
 		sc.region, sc.backups = to, nil
 		return sc.runAsOperator(from, do.FinishMove.Spec, arrival["receipt"], sc.id)
 	})
+	sc.countIfLegacy("move with legacy values")
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		if slices.Contains([]string{"user", "deleted user", "group", "team", "rules", "schema", "link"}, c.kind) {
 			sc.fail(previews, "a move changed "+c.kind+" "+c.field, "%v", c)
@@ -66,6 +71,10 @@ func (sc *stepContext) exerciseTestCopy() {
 			}
 			id := arrival.decodeJSON().id()
 			sc.checkLedgerAndLog(to)
+			if copied := sc.runAsOperator(to, do.ListConnections.Spec, nil, id); len(copied.decodeJSON().getObjects("connections")) > 0 {
+				sc.fail(isolation, "a test copy has a connection", "%s", copied.body)
+			}
+			sc.countIfLegacy("test copy with legacy values")
 			if victim != nil {
 				sc.send(to, operator, http.MethodPost, operationPath(do.ConvertUsers.Spec, id),
 					object{"ids": []string{victim.id()}, "to": "invited"})

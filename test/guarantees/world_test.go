@@ -38,6 +38,7 @@ type world struct {
 	succeeded  map[string]int
 	exceptions map[exception]int
 	unique     int
+	relayState string // of the SAML request in progress, because the test's providers do not return it
 
 	mu            sync.Mutex
 	clientSecrets []string   // guarded by mu; client secrets sent to the identity provider since the last check
@@ -110,8 +111,11 @@ func (w *world) close() {
 	w.organizations = nil
 }
 
-// RoundTrip sends a request to a region in this process, or to an identity provider.
+// RoundTrip sends a request to a region or the forwarder in this process, or to an identity provider.
 func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
+	if strings.HasPrefix(request.URL.String(), w.legacyURL("")) {
+		return w.forward(request), nil
+	}
 	for _, r := range w.regions {
 		if strings.HasPrefix(request.URL.String(), r.URL+"/") {
 			return r.serve(request), nil
