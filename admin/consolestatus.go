@@ -66,3 +66,25 @@ func (s *Service) IsImportedUser(ctx context.Context, call api.Call) (bool, erro
 	_, imported := o.ImportRecord(directory.ResourceID(call.ID))
 	return imported, nil
 }
+
+// CountLegacyKeys returns the number of connections with a legacy key. The caller must be allowed to list the region's providers.
+func (s *Service) CountLegacyKeys(ctx context.Context, call api.Call) (int, error) {
+	if _, err := s.Authorize(api.Do.ListProviders.Spec, call); err != nil {
+		return 0, err
+	}
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return 0, err
+	}
+	return countLegacyKeys(view), nil
+}
+
+// countLegacyKeys includes disabled connections, because an owner can enable them again.
+func countLegacyKeys(view *state.View) (count int) {
+	for c := range view.AllConnections() {
+		if len(c.Legacy.Key) > 0 {
+			count++
+		}
+	}
+	return count
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"domicile/admin/connection"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -85,7 +86,7 @@ func findFailingConnections(o *state.Organization, since directory.Time) (failin
 		if !c.Enabled || len(own) == 0 {
 			continue
 		}
-		resolved, count := findLastSignInThrough(o, c.ID, own[len(own)-1].At), 0
+		resolved, count := connection.LastSignInThrough(o, c), 0
 		for _, row := range own {
 			if row.At > resolved {
 				count += 1 + row.More
@@ -96,16 +97,6 @@ func findFailingConnections(o *state.Organization, since directory.Time) (failin
 		}
 	}
 	return failing
-}
-
-// findLastSignInThrough returns the time of the last sign-in through a connection, or 0 if there was none since the given time.
-func findLastSignInThrough(o *state.Organization, connection directory.ConnectionID, since directory.Time) directory.Time {
-	for row := range o.FindSignIns(state.Succeeded, state.LogQuery{Since: since, Keys: state.TextKeys(string(connection))}) {
-		if row.Connection == connection {
-			return row.At
-		}
-	}
-	return 0
 }
 
 // syncSubject identifies the user or group of a request. It is zero if the request names none.

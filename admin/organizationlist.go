@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/admin/connection"
 	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -49,7 +50,7 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 		if in.Status {
 			out.Status = &api.OrganizationStatus{
 				Users: countUsers(o, 0), Providers: listProviderNames(o), LastSync: o.LastSyncRequestTime().UTCOrNil(),
-				Failures: failures.find(o),
+				Failures: failures.find(o), UnusedConnection: hasUnusedConnection(o), LegacyKey: hasLegacyKey(o),
 			}
 		}
 		return out
@@ -61,7 +62,8 @@ var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0
 
 // checkOrganizationQueryPermissions checks the parameters that reveal something about the status of organizations.
 func checkOrganizationQueryPermissions(call api.Call, in *api.OrganizationQuery) error {
-	if field, _ := paging.ParseOrder(in.Order); !in.Status && !in.NeedsAttention && (field == "" || field == "name") {
+	if field, _ := paging.ParseOrder(in.Order); !in.Status && !in.NeedsAttention && in.Connection == "" &&
+		(field == "" || field == "name") {
 		return nil
 	}
 	// The list has only the organizations that an API key is limited to, so that limit is no reason to refuse it.
@@ -87,11 +89,32 @@ func (q *organizationQuery) mayMatch(s state.Summary) bool {
 
 // matches is the rest of the filter.
 func (q *organizationQuery) matches(o *state.Organization) bool {
-	return organizationMatches(o.Record(), q.search) && q.matchesHealth(o)
+	return organizationMatches(o.Record(), q.search) && q.matchesStatus(o)
 }
 
-func (q *organizationQuery) matchesHealth(o *state.Organization) bool {
+func (q *organizationQuery) matchesStatus(o *state.Organization) bool {
+	if q.Connection == "unused" && !hasUnusedConnection(o) || q.Connection == "legacy_key" && !hasLegacyKey(o) {
+		return false
+	}
 	return !q.NeedsAttention || q.failures.find(o).NeedsAttention()
+}
+
+func hasUnusedConnection(o *state.Organization) bool {
+	for c := range o.Connections() {
+		if c.Enabled && !connection.HasSignedIn(o, c) {
+			return true
+		}
+	}
+	return false
+}
+
+func hasLegacyKey(o *state.Organization) bool {
+	for c := range o.Connections() {
+		if len(c.Legacy.Key) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // organizationMatches reports whether an organization matches the query, which must be case-folded. Either each word of
@@ -107,7 +130,7 @@ func (q *organizationQuery) lookUp() []*state.Organization {
 	if q.ReferenceID != nil {
 		o, ok = q.failures.view.OrganizationByReferenceID(*q.ReferenceID)
 	}
-	if ok && q.caller.CanAccess(string(o.Record().ID)) && (q.Slug == "" || q.Slug == o.Record().Slug) && q.matchesHealth(o) {
+	if ok && q.caller.CanAccess(string(o.Record().ID)) && (q.Slug == "" || q.Slug == o.Record().Slug) && q.matchesStatus(o) {
 		return []*state.Organization{o}
 	}
 	return nil

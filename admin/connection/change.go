@@ -34,6 +34,8 @@ func diffConnectionRequest(
 	after := connectionDisplayFields(next)
 	before = append(before, organizationDisplayFields(org.Domains, org.BreakGlass, org.Phone)...)
 	after = append(after, organizationDisplayFields(domains, request.BreakGlass, request.Phone)...)
+	before = append(before, legacyDisplayFields(active.Legacy)...)
+	after = append(after, legacyDisplayFields(active.LegacyAfterChange(next))...)
 	if request.DirectorySync && org.SCIM < directory.SCIMApproved {
 		before = append(before, displayField{"scim", org.SCIM.String()})
 		after = append(after, displayField{"scim", directory.SCIMApproved.String()})
@@ -89,6 +91,16 @@ func organizationDisplayFields(domains, breakGlass []string, phone directory.Pho
 		{"break_glass", nilIfEmpty(breakGlass)},
 		{"phone.may_change", phone.MayChange},
 		{"phone.must_confirm", phone.MustConfirm},
+	}
+}
+
+func legacyDisplayFields(l directory.Legacy) []displayField {
+	return []displayField{
+		{"legacy.entity_id", nilIfZero(l.EntityID)},
+		{"legacy.acs_url", nilIfZero(l.ACSURL)},
+		{"legacy.name_id_format", nilIfZero(l.NameIDFormat)},
+		{"legacy.key", len(l.Key) > 0},
+		{"legacy.redirect_uri", nilIfZero(l.RedirectURI)},
 	}
 }
 

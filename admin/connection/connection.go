@@ -532,10 +532,16 @@ func (s *Service) acceptsOnlyPreviousSecret(ctx context.Context, c *directory.Co
 }
 
 // listConnections returns an organization's connections, oldest first.
-func (s *Service) listConnections(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.Connections, error) {
+func (s *Service) listConnections(
+	_ context.Context, call api.Call, o *state.Organization, in api.ConnectionQuery,
+) (api.Connections, error) {
 	return api.Connections{
 		Connections: collections.Map(sortedConnections(o), func(c *directory.Connection) api.Connection {
-			return s.toAPIConnection(o, c)
+			out := s.toAPIConnection(o, c)
+			if in.Usage && api.Do.ListSignIns.Allows(call.Caller) {
+				out.Usage = toAPIUsage(o, c)
+			}
+			return out
 		}),
 	}, nil
 }

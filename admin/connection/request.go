@@ -124,6 +124,9 @@ func (s *Service) toAPIConnectionRequest(
 			return api.ConnectionRequestDomain{Name: name, State: claim.state(), Belongs: claim.isOwned}
 		}),
 	}
+	if active != nil {
+		resp.Legacy = toAPILegacy(new(active.LegacyAfterChange(wanted)))
+	}
 	if r.State != directory.ConnectionRequestActive {
 		resp.Changes = diffConnectionRequest(r, active, org)
 	}

@@ -137,20 +137,3 @@ func hasSession(o *state.Organization, session *directory.Session) bool {
 	}
 	return false
 }
-
-// LastSignInTime returns the time of the most recent sign-in through an enabled connection, or 0 if the sign-in log has
-// none.
-func LastSignInTime(o *state.Organization) directory.Time {
-	q := state.LogQuery{Since: directory.Never}
-	for connection := range o.Connections() {
-		if connection.Enabled {
-			q.Since, q.Keys = min(q.Since, connection.Created), append(q.Keys, state.TextKeys(string(connection.ID))...)
-		}
-	}
-	for row := range o.FindSignIns(state.Succeeded, q) {
-		if connection, ok := o.Connection(row.Connection); ok && connection.Enabled && row.At >= connection.Created {
-			return row.At
-		}
-	}
-	return 0
-}

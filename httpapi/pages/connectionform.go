@@ -26,6 +26,8 @@ type connectPageData struct {
 	// SwitchGuides lists the guides for the new protocol if the form switches an existing connection.
 	SwitchGuides    []idp.Provider
 	CanChangeGroups bool // the caller may change how groups are read from sign-ins
+	HasLegacy       bool // ConnectionSetup includes legacy values
+	RemovesLegacy   bool // the change removes the connection's legacy values
 }
 
 // canChangeGroups mirrors the rule of the admin service, so that a form does not offer what would be refused.
@@ -95,9 +97,10 @@ func loadExistingConnectionForm(req *Request, id string, organization api.Organi
 		return connectPageData{}, err
 	}
 	data := connectPageData{
-		Provider: providerForRegistration(&connection.Registration), ConnectionSetup: connection.ConnectionSetup,
-		InitialValues: buildInitialConnectionForm(connection, organization), ExistingName: connection.Name,
-		CanChangeGroups: canChangeGroups(req.Caller),
+		Provider:        providerForRegistration(&connection.Registration),
+		ConnectionSetup: withLegacyValues(connection.ConnectionSetup, connection.Legacy),
+		InitialValues:   buildInitialConnectionForm(connection, organization), ExistingName: connection.Name,
+		CanChangeGroups: canChangeGroups(req.Caller), HasLegacy: connection.Legacy != nil,
 	}
 	data.InitialValues.Set("connection", id)
 	addOfferedDomain(req, data.InitialValues)
@@ -129,7 +132,7 @@ func loadUnassignedDomains(req *Request) (names []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	for _, domain := range domains {
 		if !slices.ContainsFunc(connections.Connections, func(c api.Connection) bool {
 			return c.Enabled && (len(c.Domains) == 0 || slices.Contains(c.Domains, domain.Name))
@@ -247,7 +250,7 @@ func saveNewConnectionRequest(req *Request) (api.ConnectionRequest, error) {
 
 // findUnusedConnectionName returns base, with a number appended if a connection or pending request already has that name.
 func findUnusedConnectionName(req *Request, base string) (string, error) {
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	if err != nil {
 		return "", err
 	}

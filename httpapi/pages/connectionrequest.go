@@ -48,14 +48,15 @@ func loadConnectionRequest(req *Request) (connectionRequestData, error) {
 	if err != nil {
 		return connectionRequestData{}, err
 	}
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	if err != nil {
 		return connectionRequestData{}, err
 	}
 	existing := slices.IndexFunc(connections.Connections, func(c api.Connection) bool { return c.ID == request.Connection })
+	request.ConnectionSetup = withLegacyValues(request.ConnectionSetup, request.Legacy)
 	form := connectPageData{
 		Provider: providerForRegistration(&request.Registration), ConnectionSetup: request.ConnectionSetup,
-		InitialValues: encodeForm(request), CanChangeGroups: canChangeGroups(req.Caller),
+		InitialValues: encodeForm(request), CanChangeGroups: canChangeGroups(req.Caller), HasLegacy: request.Legacy != nil,
 	}
 	completeInitialValues(form.InitialValues, form.Provider)
 	if existing >= 0 && request.SecretExpires == nil {
@@ -68,6 +69,7 @@ func loadConnectionRequest(req *Request) (connectionRequestData, error) {
 	}
 	form.InitialValues.Set("check_client", "true")
 	data := connectionRequestData{ConnectionRequest: request, Form: form, IsNew: existing < 0}
+	data.Form.RemovesLegacy = data.RemovesLegacy()
 	form.InitialValues.Set("domains", strings.Join(data.domainNames(), "\n"))
 	data.OffersDomain = addOfferedDomain(req, form.InitialValues)
 	return data, nil
@@ -115,7 +117,7 @@ func activateConnectionRequest(req *Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	missing := strings.Join(connectionRequestData{ConnectionRequest: request}.UnverifiedDomains(), ", ")
 	shadowedBy := findOverridingConnectionName(connections.Connections, request.Connection)
 	switch {

@@ -58,6 +58,11 @@ type directorySyncData struct {
 // ReplacesTokens reports whether a new token replaces all others.
 func (d directorySyncData) ReplacesTokens() bool { return d.TokenMode == "single" }
 
+// ExpiresSoon reports whether a client's newest secret expires soon.
+func (directorySyncData) ExpiresSoon(client api.ScimClient) bool {
+	return expiresSoon(client.SecretExpires)
+}
+
 func showDirectorySync(req *Request) (any, error) {
 	data, err := loadDirectorySync(req)
 	if err == nil {
@@ -116,7 +121,7 @@ func findSignInProvider(req *Request) (*idp.Provider, error) {
 	if !api.Do.ListConnections.Allows(req.Caller) {
 		return nil, nil
 	}
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	if err != nil || len(connections.Connections) == 0 {
 		return nil, err
 	}

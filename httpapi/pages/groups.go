@@ -61,7 +61,7 @@ func showGroup(req *Request) (any, error) {
 		data.MappingsOnHold = mappings.OnHold
 	}
 	if group.Connection != "" && api.Do.ListConnections.Allows(req.Caller) {
-		all, err := runOp(req, api.Do.ListConnections, api.None{})
+		all, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 		if err != nil {
 			return nil, err
 		}

@@ -39,7 +39,7 @@ func loadDomainSetup(req *Request) (*domainSetup, error) {
 			return nil, nil
 		}
 	}
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	if err != nil {
 		return nil, err
 	}

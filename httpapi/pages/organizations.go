@@ -21,6 +21,7 @@ var organizationListPages = []Page{
 type organizationList struct {
 	api.Organizations
 	Search, NeedsAttention string
+	Connection             string
 	Sort                   listSort
 	Next                   string
 	Plans                  []api.Plan // the plans that the caller can assign
@@ -34,7 +35,7 @@ func showOrganizations(req *Request) (any, error) {
 	page, err := runOpWithForm(req, api.Do.ListOrganizations, query)
 	list := organizationList{
 		Organizations: page, Search: req.Query.Get("search"), NeedsAttention: req.Query.Get("needs_attention"), Sort: req.listSort(),
-		Next: req.nextPageURL("/organizations", page.NextPage),
+		Connection: req.Query.Get("connection"), Next: req.nextPageURL("/organizations", page.NextPage),
 	}
 	if err != nil || !api.Do.GetSettings.Allows(req.Caller) {
 		return list, err

@@ -73,6 +73,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 		run      func() error
 	}{
 		{api.Do.ListDomains, l.checkDomains}, {api.Do.ListScimTokens, l.checkSCIMTokens},
+		{api.Do.ListScimClients, func() error { return l.checkSCIMSecrets(organization, &health) }},
 		{api.Do.ListLosses, l.checkLosses}, {api.Do.ListWebhooks, l.checkWebhooks},
 		{api.Do.GetMove, l.checkMove}, {api.Do.ListConnectionRequests, l.checkConnectionRequests},
 	} {
@@ -108,11 +109,11 @@ func (l *attentionList) checkConnection(c *connectionDetails, failing []api.Fail
 			link("Review the connection", pageURL)
 	case i >= 0 && !c.ClientRefused && l.mayBeOneVisitor(c):
 		item := l.add(warning, "Several sign-ins through %s failed, all from one IP address. Test the connection.", c.Name)
-		item.link("Review the connection", pageURL).Detail = l.req.Language.Text(explainRefusal(failing[i].Reason))
+		item.link("Review the connection", pageURL).Detail = l.req.Language.Text(explainRefusalWithLegacy(failing[i].Reason, c.Legacy))
 		item.DismissKey = l.req.dismissKey("refusals " + c.ID + " " + failing[i].At.String())
 	case i >= 0:
 		l.add(urgent, "Sign-ins through %s are failing.", c.Name).link("Review the connection", pageURL).
-			Detail = l.req.Language.Text(explainRefusal(failing[i].Reason))
+			Detail = l.req.Language.Text(explainRefusalWithLegacy(failing[i].Reason, c.Legacy))
 	case c.Enabled && c.ClientRefused:
 		l.add(urgent, "Sign-ins through %s are failing.", c.Name).link("Review the connection", pageURL).
 			Detail = l.req.Language.Text(explainRefusal("client_secret_refused"))
@@ -146,7 +147,7 @@ func (l *attentionList) mayBeOneVisitor(c *connectionDetails) bool {
 	}
 	var address string
 	for _, row := range log.Rows {
-		if row.Connection != c.ID || log.Rows[0].At.Sub(row.At) > refusalPeriod || c.LastSignIn != nil && row.At.Before(*c.LastSignIn) {
+		if row.Connection != c.ID || log.Rows[0].At.Sub(row.At) > refusalPeriod || c.LastSignIn() != nil && row.At.Before(*c.LastSignIn()) {
 			continue
 		}
 		address = cmp.Or(address, row.Address)
@@ -297,6 +298,28 @@ func (l *attentionList) checkSCIMTokens() error {
 		if token.Kind == "bearer" && token.LastUsed != nil && expiresSoon(token.Expires) {
 			l.add(warning, "The SCIM token “%s” expires soon. Replace it, or directory sync will stop.", token.Name).
 				link("Open directory sync", l.req.URL("/directory-sync")).DismissKey = l.req.dismissKey("token " + token.ID)
+		}
+	}
+	return err
+}
+
+// checkSCIMSecrets adds the OAuth clients whose secret expires soon or has expired, unless checkSyncStop has named them. The
+// organization is nil if the caller may not read it.
+func (l *attentionList) checkSCIMSecrets(organization *api.Organization, health *api.Health) error {
+	if organization != nil && organization.SCIM != "active" {
+		return nil
+	}
+	clients, err := runOp(l.req, api.Do.ListScimClients, api.None{})
+	for _, client := range clients.Clients {
+		isRejected := func(c api.RejectedCredential) bool { return c.ID == client.ID }
+		switch pageURL := l.req.URL("/directory-sync"); {
+		case !expiresSoon(client.SecretExpires) || slices.ContainsFunc(health.RejectedCredentials, isRejected):
+		case time.Now().After(*client.SecretExpires):
+			l.add(urgent, "The secret of the OAuth client “%s” has expired.", client.Name).link("Rotate secret", pageURL).
+				Detail = l.req.Language.Text("Users who leave keep their access until your identity provider has a valid credential.")
+		default:
+			l.add(warning, "The secret of the OAuth client “%s” expires soon. Rotate it, or directory sync will stop.", client.Name).
+				link("Rotate secret", pageURL)
 		}
 	}
 	return err

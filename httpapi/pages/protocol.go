@@ -47,6 +47,7 @@ func (d *connectPageData) useProvider(req *Request, provider *idp.Provider, conn
 		return nil
 	}
 	resetProviderFields(d.InitialValues, provider)
+	d.HasLegacy, d.RemovesLegacy = false, d.HasLegacy || d.RemovesLegacy
 	if provider.UsesSAML() {
 		setup, err := runOp(req, api.Do.GetSAMLSetup, api.SAMLSetupQuery{Connection: connection})
 		d.ConnectionSetup = api.ConnectionSetup{SAMLSetup: &setup}

@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -18,7 +19,7 @@ func findRegionProblems(req *Request, data *regionData, failing api.FailingOrgan
 	if data.Backup != nil {
 		l.checkBackups(&data.Backup.LastBackup)
 	}
-	if err := l.checkPlansAllowSignIn(); err != nil {
+	if err := cmp.Or(l.checkPlansAllowSignIn(), l.checkLegacyKeys()); err != nil {
 		return nil, err
 	}
 	// The item about plans already covers the organizations that have no other failure.
@@ -63,6 +64,22 @@ func (l *attentionList) checkPlansAllowSignIn() error {
 		item.Detail += " " + l.req.Language.Text("and %d more", count-len(names))
 	}
 	return nil
+}
+
+// checkLegacyKeys adds one item for all connections with a legacy key. It stays until the last key is retired.
+func (l *attentionList) checkLegacyKeys() error {
+	if !api.Do.ListProviders.Allows(l.req.Caller) {
+		return nil
+	}
+	count, err := l.req.Console.CountLegacyKeys(l.req, l.req.NewCall())
+	if count > 0 {
+		l.add(warning, "%d connections still use the key of an earlier system.", count).
+			link("View the organizations", l.req.URL("/organizations?connection=legacy_key")).Commands = []attentionCommand{{
+			l.req.Language.Text("Give each identity provider the connection’s own certificate, then retire the key:"),
+			"domicile connection legacy ORGANIZATION CONNECTION --retire-key",
+		}}
+	}
+	return err
 }
 
 func (l *attentionList) checkNodes(data *regionData) {

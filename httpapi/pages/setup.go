@@ -61,7 +61,7 @@ func buildSetupPages(steps []setupStepDefinition) []Page {
 // FindFirstSetupURL returns the URL of the guided setup if the organization has no connection yet, and its plan allows one. It
 // returns "" otherwise, if that is unknown, or if the caller has dismissed the setup on the overview.
 func FindFirstSetupURL(req *Request) string {
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	if err != nil || len(connections.Connections) > 0 || slices.Contains(req.Dismissed, req.dismissKey("setup")) {
 		return ""
 	}

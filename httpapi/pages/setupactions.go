@@ -17,7 +17,8 @@ func loadSetupConnectionForm(req *Request, f *setupFlow) (any, error) {
 	switch {
 	case f.Connection != nil:
 		form := connectPageData{
-			ConnectionSetup: f.Connection.ConnectionSetup,
+			ConnectionSetup: withLegacyValues(f.Connection.ConnectionSetup, f.Connection.Legacy),
+			HasLegacy:       f.Connection.Legacy != nil,
 			InitialValues:   url.Values{"protocol": {protocolOf(&f.Connection.Registration)}},
 		}
 		err := form.useProvider(req, f.Provider, f.Connection.ID)
@@ -111,7 +112,7 @@ func createFirstDraft(req *Request) (string, error) {
 
 // findDraftForForm returns the oldest draft for a new connection to the application in the submitted form, or nil.
 func findDraftForForm(req *Request) (*api.ConnectionRequest, error) {
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	if err != nil {
 		return nil, err
 	}

@@ -80,7 +80,7 @@ func (s *setupState) loadConnection(req *Request, requestID string) error {
 		s.requestID = requestID
 		return nil
 	}
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	if err != nil {
 		return err
 	}

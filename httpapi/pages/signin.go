@@ -118,21 +118,29 @@ func sendEnrollmentLink(req *Request) (Result, error) {
 type connectionDetails struct {
 	api.Connection
 	Provider              *idp.Provider
-	LastSignIn            *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
-	UnverifiedDomains     []string   // unverified domains; users in these domains are not routed to this connection
-	AnyHasExplicitDomains bool       // whether any enabled connection lists its domains explicitly
+	UnverifiedDomains     []string // unverified domains; users in these domains are not routed to this connection
+	AnyHasExplicitDomains bool     // whether any enabled connection lists its domains explicitly
 	// OverriddenBy is the name of the connection that takes precedence over this one, if any. See
 	// findOverridingConnectionName.
 	OverriddenBy     string
 	PendingRequestID string // ID of the pending request to change the connection, if any
-
-	hasReadWholeLog bool // LastSignIn is based on all successful sign-ins in the log
 }
 
-// Unused reports whether the connection is enabled but has never been used to sign in. A SAML connection records no algorithm,
-// so only the log can tell.
+// LastSignIn returns the time of the last sign-in, or nil if the log has none or the caller may not read it.
+func (c connectionDetails) LastSignIn() *time.Time {
+	if c.Usage == nil {
+		return nil
+	}
+	return c.Usage.LastSignIn
+}
+
+// Unused reports whether the connection is enabled but has never been used to sign in. A caller who may not read the log can tell
+// only by the algorithm, which a SAML connection does not have.
 func (c connectionDetails) Unused() bool {
-	return c.Enabled && c.Algorithm == "" && c.LastSignIn == nil && (c.SAML == nil || c.hasReadWholeLog)
+	if c.Usage == nil {
+		return c.Enabled && c.SAML == nil && c.Algorithm == ""
+	}
+	return c.Enabled && !c.Usage.SignedIn
 }
 
 // IsBroken reports whether the connection's own data shows that no sign-in through it can succeed.
@@ -152,7 +160,7 @@ func expiresSoon(expiry *time.Time) bool {
 
 // loadConnections returns the organization's connections with their details.
 func loadConnections(req *Request) ([]connectionDetails, error) {
-	connections, err := runOp(req, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{Usage: true})
 	if err != nil {
 		return nil, err
 	}
@@ -160,19 +168,13 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 	if err != nil {
 		return nil, err
 	}
-	last, hasReadWholeLog, err := findLastSignIns(req, connections.Connections)
-	if err != nil {
-		return nil, err
-	}
 	var result []connectionDetails
 	for _, c := range connections.Connections {
+		c.ConnectionSetup = withLegacyValues(c.ConnectionSetup, c.Legacy)
 		details := connectionDetails{
 			Connection:   c,
 			Provider:     providerForRegistration(&c.Registration),
-			LastSignIn:   last[c.ID],
 			OverriddenBy: findOverridingConnectionName(connections.Connections, c.ID),
-
-			hasReadWholeLog: hasReadWholeLog,
 		}
 		details.AnyHasExplicitDomains = slices.ContainsFunc(connections.Connections, func(other api.Connection) bool {
 			return other.Enabled && len(other.Domains) > 0
@@ -186,27 +188,6 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 		result = append(result, details)
 	}
 	return result, nil
-}
-
-// findLastSignIns returns the time of each connection's last sign-in among the newest 200, by ID. The first few usually suffice, and
-// reading all 200 would take a quarter of the overview's time.
-func findLastSignIns(req *Request, connections []api.Connection) (last map[string]*time.Time, hasReadWholeLog bool, err error) {
-	last = map[string]*time.Time{}
-	isMissing := func(c api.Connection) bool { return last[c.ID] == nil }
-	for _, size := range []int{4, 200} {
-		if hasReadWholeLog || !api.Do.ListSignIns.Allows(req.Caller) || !slices.ContainsFunc(connections, isMissing) {
-			break
-		}
-		log, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: size}})
-		if err != nil {
-			return nil, false, err
-		}
-		hasReadWholeLog = log.NextPageToken == ""
-		for i, row := range slices.Backward(log.Rows) {
-			last[row.Connection] = &log.Rows[i].At
-		}
-	}
-	return last, hasReadWholeLog, nil
 }
 
 // clientCheckTimeout limits how long a page waits for all of its identity providers together.
@@ -229,7 +210,7 @@ func checkSuspectClients(req *Request, connections []connectionDetails) error {
 	checkClients(req, connections, func(c *connectionDetails) bool {
 		wasRejected := slices.ContainsFunc(refusals.Rows, func(row api.SignInRow) bool {
 			return row.Connection == c.ID && (row.Exact == "client_secret_refused" || row.Exact == "client_secret_expired") &&
-				(c.LastSignIn == nil || !row.At.Before(*c.LastSignIn))
+				(c.LastSignIn() == nil || !row.At.Before(*c.LastSignIn()))
 		})
 		// A break-glass session cannot read the log, and exists to repair this very fault.
 		return c.Rotating || c.Enabled && (c.Unused() || wasRejected || req.Caller.Authority == api.BreakGlass)

@@ -70,8 +70,8 @@ func newSignInCard(req *Request, facts *organizationFacts) statusCard {
 	var names []string
 	for _, c := range enabled {
 		names = append(names, c.Name)
-		if c.LastSignIn != nil && (card.LastSuccess == nil || c.LastSignIn.After(*card.LastSuccess)) {
-			card.LastSuccess = c.LastSignIn
+		if c.LastSignIn() != nil && (card.LastSuccess == nil || c.LastSignIn().After(*card.LastSuccess)) {
+			card.LastSuccess = c.LastSignIn()
 		}
 	}
 	card.Provider = strings.Join(names, ", ")

@@ -11,6 +11,8 @@ var rejectedCredentialTexts = map[[2]string]string{
 	{"bearer_token", "replaced"}:  "Directory sync has stopped: requests still use the replaced token “%s”.",
 	{"bearer_token", "expired"}:   "Directory sync has stopped: requests still use the expired token “%s”.",
 	{"client_secret", "revoked"}:  "Directory sync has stopped: requests still use the deleted OAuth client “%s”.",
+	{"client_secret", "replaced"}: "Directory sync has stopped: the OAuth client “%s” still uses a secret that was replaced.",
+	{"client_secret", "expired"}:  "Directory sync has stopped: the OAuth client “%s” still uses a secret that has expired.",
 	{"refresh_token", "revoked"}:  refreshTokenText,
 	{"refresh_token", "replaced"}: refreshTokenText,
 	{"refresh_token", "expired"}:  refreshTokenText,

@@ -34,6 +34,7 @@ type TestSignInResult struct {
 	Outdated bool          // the request for a switch changed during the test
 
 	Settings api.Registration // of the tested connection or request
+	legacy   *api.Legacy
 
 	Flow *setupFlow // the guided setup that the test is a step of; nil if there is none
 }
@@ -53,15 +54,15 @@ func (t *TestSignInResult) SetTarget(req *Request) error {
 	t.PeopleURL = req.URL("/people")
 	request, err := loadConnectionRequest(req)
 	if directory.KindOf(err) == directory.KindNotFound {
-		connections, err := runOp(req, api.Do.ListConnections, api.None{})
+		connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 		if c := findFirstMatch(connections.Connections, func(c api.Connection) bool { return c.ID == req.ID }); c != nil {
-			t.Settings = c.Registration
+			t.Settings, t.legacy = c.Registration, c.Legacy
 		}
 		return cmp.Or(err, t.setMissingDomain(req, nil))
 	} else if err != nil {
 		return err
 	}
-	t.StartURL, t.Settings = req.URL("/requests/"+req.ID), request.Registration
+	t.StartURL, t.Settings, t.legacy = req.URL("/requests/"+req.ID), request.Registration, request.Legacy
 	if !request.IsNew && !request.ActivatedAutomatically() {
 		return t.setMissingDomain(req, &request)
 	}
@@ -149,7 +150,7 @@ func (t TestSignInResult) Checks() (checks []Check) {
 	case t.MissingDomain != nil && t.Reason == string(oidc.ReasonNotProvisioned): // the usual advice would name the wrong cause
 		check.State = "bad"
 	default:
-		check.State, check.Advice = "bad", explainRefusal(t.Reason)
+		check.State, check.Advice = "bad", explainRefusalWithLegacy(t.Reason, t.legacy)
 	}
 	return checks
 }

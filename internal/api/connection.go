@@ -9,7 +9,7 @@ import (
 // ConnectionOperations are the operations on connections to identity providers.
 type ConnectionOperations struct {
 	CreateConnection   Operation[NewConnection, Connection]       `call:"POST /organizations/:id/connections" may:"operator sign-in:write" doc:"Connect an identity provider" is:"made large refuses=403|409" more:"The issuer's discovery document is fetched immediately and summarized in the response. Owners must use createConnectionRequest instead and wait for a review."`
-	ListConnections    Operation[None, Connections]               `call:"GET /organizations/:id/connections" may:"break-glass sign-in:read" doc:"List an organization's connections"`
+	ListConnections    Operation[ConnectionQuery, Connections]    `call:"GET /organizations/:id/connections" may:"break-glass sign-in:read" doc:"List an organization's connections" is:"refuses=404"`
 	GetConnection      Operation[None, Connection]                `call:"GET /organizations/:id/connections/:connection" may:"break-glass sign-in:read" doc:"Get a connection"`
 	CheckConnection    Operation[None, Connection]                `call:"GET /organizations/:id/connections/:connection/check" may:"break-glass sign-in:read" doc:"Check whether the identity provider accepts a connection's client ID and secret" is:"asks-others refuses=429" more:"Returns the connection, with client_refused set if the identity provider rejects the client. An identity provider that does not respond counts as accepting it."`
 	EnableConnection   Operation[None, Connection]                `call:"POST /organizations/:id/connections/:connection/enable" may:"break-glass sign-in:write" doc:"Enable a disabled connection" is:"refuses=409"`
@@ -90,10 +90,22 @@ type Connection struct {
 	SAMLCertificates []SAMLCertificate `json:"saml_certificates,omitempty" doc:"The signing certificates of a SAML identity provider."`
 	GroupProblem     *GroupProblem     `json:"group_problem,omitempty" doc:"Set for 30 days after a sign-in whose groups could not be applied."`
 	Legacy           *Legacy           `json:"legacy,omitempty" is:"readonly" doc:"The values by which the identity provider knows the system that this connection replaces."`
+	Usage            *ConnectionUsage  `json:"usage,omitempty" label:"-" is:"readonly" doc:"Returned only in lists that are requested with \"usage\", and only if the caller may read the sign-in log."`
 	ConnectionSetup
 	Created   time.Time  `json:"created_at"`
 	Modified  time.Time  `json:"updated_at"`
 	Discovery *Discovery `json:"discovery,omitempty" label:"-"`
+}
+
+// ConnectionUsage says whether users have signed in through a connection.
+type ConnectionUsage struct {
+	SignedIn   bool       `json:"signed_in" doc:"Whether a successful sign-in is known. Test sign-ins do not count."`
+	LastSignIn *time.Time `json:"last_sign_in_at" doc:"When a user last signed in. Null if the sign-in log has no sign-in through the connection."`
+}
+
+// ConnectionQuery selects what a list of connections includes.
+type ConnectionQuery struct {
+	Usage bool `json:"usage" doc:"Whether to return the usage of each connection. Ignored if the caller may not read the sign-in log."`
 }
 
 // Connections is a list of connections.

@@ -14,6 +14,7 @@ type Diagnostics struct {
 	Silent  []string          `json:"silent,omitempty" doc:"The nodes that did not respond, or that run an older release."`
 
 	SecretKeys []string `json:"secret_keys,omitempty" doc:"The IDs of the keys with which the stored secrets are encrypted."`
+	LegacyKeys int      `json:"legacy_keys,omitempty" doc:"The number of connections that still have the key of an earlier system."`
 }
 
 // NodeDiagnostics is one node's part of Diagnostics.

@@ -71,6 +71,7 @@ type ConnectionRequest struct {
 
 	DirectorySync    bool              `json:"directory_sync" label:"directory sync" doc:"Whether SCIM is also requested."`
 	SAMLCertificates []SAMLCertificate `json:"saml_certificates,omitempty" doc:"The signing certificates of a SAML identity provider."`
+	Legacy           *Legacy           `json:"legacy,omitempty" is:"readonly" doc:"The legacy values that the connection keeps if the request is activated. Values that it loses are listed in changes."`
 	ConnectionSetup
 	Changes   []Change   `json:"changes" label:"-" doc:"The changes that would take effect if the request were activated."`
 	Note      string     `json:"note" doc:"The reviewer's most recent note."`

@@ -58,6 +58,12 @@ var labels = map[string]string{
 	"groups.separator":        "Group separator",
 	"groups.keep_if_absent":   "Keep groups if the claim is absent",
 
+	"legacy.entity_id":      "Legacy entity ID",
+	"legacy.acs_url":        "Legacy ACS URL",
+	"legacy.name_id_format": "Legacy NameID format",
+	"legacy.key":            "Legacy key",
+	"legacy.redirect_uri":   "Legacy redirect URI",
+
 	"created":                 "new",
 	"secret_expires":          "Secret expires",
 	"shared_callback_trusted": "Shared redirect URI trusted",

@@ -3,6 +3,8 @@ package cli
 import (
 	"fmt"
 	"io"
+	"net/http"
+	"net/url"
 	"reflect"
 	"strings"
 
@@ -17,11 +19,12 @@ func newConnectionCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.Connection]{
 		target:    t,
-		columns:   "ISSUER, CLIENT ID client_id, STATE enabled, CREATED created_at, NAME name, ID id",
+		columns:   "ISSUER, CLIENT ID client_id, STATE enabled, CREATED created_at, NAME name, ID id, LAST SIGN-IN",
 		emptyText: "No connections.",
 		firstRows: "id, name, state, rotating, domains, algorithm, algorithm offered, issuer, client id, auth method, secret expires, scopes",
 		computed: map[string]func(*api.Connection) string{
-			"ISSUER": func(c *api.Connection) string { return issuerOrEntityID(&c.Registration) },
+			"ISSUER":       func(c *api.Connection) string { return issuerOrEntityID(&c.Registration) },
+			"LAST SIGN-IN": formatLastSignIn,
 		},
 		omitRows: func(c *api.Connection) []string { return rowsOfOtherProtocol(&c.Registration) },
 		extraRows: func(c *api.Connection) [][]string {
@@ -32,7 +35,7 @@ func newConnectionCommand() *cobra.Command {
 		"Add a new client secret to a connection and keep the previous one")
 	rotate.Use += " --client-secret-file FILE"
 	return newCommandGroup("connection", "Manage an organization's OpenID Connect and SAML connections", t,
-		newConnectionSetCommand(res), newListCommand(res, "list", do.ListConnections, ""),
+		newConnectionSetCommand(res), newConnectionListCommand(res),
 		newShowCommand(res, "get", do.GetConnection,
 			"Show a connection and the URLs to register with the identity provider"), rotate,
 		newShowCommand(res, "check", do.CheckConnection, "Check whether the identity provider accepts the client ID and secret"),
@@ -48,6 +51,27 @@ func newConnectionCommand() *cobra.Command {
 		newShowCommand(res, "disable", do.DisableConnection,
 			"Disable a connection and end the sessions that were created through it"),
 		newActionCommand(t, "delete", do.DeleteConnection, "", "Deleted connection %s."))
+}
+
+func newConnectionListCommand(res resource[api.Connection]) *cobra.Command {
+	list := api.Do.ListConnections.Spec
+	return newOperationCommand("list", list, "", func(cmd *cobra.Command, args []string, _ any) error {
+		err := res.printList(cmd, list, args, url.Values{"usage": {"true"}}, 0)
+		if errorStatus(err) == http.StatusBadRequest { // A node before v0.25 rejects the parameter.
+			return res.printList(cmd, list, args, nil, 0)
+		}
+		return err
+	})
+}
+
+func formatLastSignIn(c *api.Connection) string {
+	switch {
+	case c.Usage == nil:
+		return "-"
+	case c.Usage.SignedIn && c.Usage.LastSignIn == nil:
+		return "long ago"
+	}
+	return formatTimeOrNever(c.Usage.LastSignIn)
 }
 
 // readSecret reads a secret from a file, or from stdin if the file name is "-". If the file name is empty, it returns

@@ -51,6 +51,12 @@ func TestImport_createsSAMLConnectionWithLegacyValuesAndLinks(t *testing.T) {
 	if ann, bob := s.linkedSubject("acme", "1"), s.linkedSubject("acme", "2"); ann != "address:ann@acme.example" || bob != "name:B0b" {
 		t.Errorf("the links are %q and %q", ann, bob)
 	}
+	if list := s.run("connection", "list", "acme"); !strings.HasSuffix(list, " never\n") {
+		t.Errorf("before the first sign-in, the list is\n%s", list)
+	}
+	if list := s.run("org", "list", "--connection", "unused"); !strings.Contains(list, "acme") || strings.Contains(list, "globex") {
+		t.Errorf("the organizations without a sign-in are\n%s", list)
+	}
 
 	s.run("link", "delete", "acme", "bob@acme.example", "--yes")
 	s.runImport(0, files...).assertCounts(t, "connections", map[string]int{"unchanged": 1})

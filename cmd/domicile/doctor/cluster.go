@@ -218,6 +218,10 @@ func checkConfig(e *examination) string {
 			e.add(setting.status, wholeRegion, setting.name+" differs between nodes: "+strings.Join(groups, " versus "), setting.fix)
 		}
 	}
+	if n := e.Diagnostics.Value.LegacyKeys; n > 0 {
+		e.add(Warning, wholeRegion, "a legacy key has not been retired in "+count(n, "connection"),
+			"Run 'domicile org list --connection legacy_key', and retire each key (docs/migration.md#4-retire-the-legacy-key).")
+	}
 	return "no warnings, and the nodes agree"
 }
 

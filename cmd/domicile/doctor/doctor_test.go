@@ -193,6 +193,7 @@ func TestExamine_cluster(t *testing.T) {
 		},
 
 		{"warning of the check", 3, func(r *Report) { r.node(2).Warnings = []string{"ca.key"} }, "warning config [us-2] ca.key"},
+		{"legacy key", 3, func(r *Report) { r.Diagnostics.Value.LegacyKeys = 2 }, "warning config [] a legacy key has not been retired"},
 		{"rejected keyring", 3, func(r *Report) { r.node(2).KeyringError = "damaged" }, "failed config [us-2] rejected its new keyring"},
 		{
 			"rotation in progress", 3, func(r *Report) {

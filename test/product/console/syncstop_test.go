@@ -225,3 +225,42 @@ func TestCreateToken_asksBeforeItReplacesAnother(t *testing.T) {
 		listUsersWith(f, old, http.StatusUnauthorized)
 	}
 }
+
+func TestOAuthClientSecret_needsAttentionBeforeAndAfterItExpires(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	for name, lifetime := range map[string]time.Duration{"late": 40 * 24 * time.Hour, "soon": 10 * 24 * time.Hour, "past": -time.Hour} {
+		f.Propose(&command.CreateSCIMClient{
+			ID: directory.SCIMClientID(name), Name: name, SecretHash: directory.Hash{name[0]},
+			SecretExpires: directory.Time(time.Now().Add(lifetime).UnixMicro()),
+		})
+	}
+	regiontest.WantTexts(t, overview(f), "“soon” expires soon", "“past” has expired", "!“late”")
+	regiontest.WantMainText(t, f.OpenPage("/directory-sync"), "The secret expires soon", "The secret has expired")
+	f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "POST", Path: f.Path + "/scim-clients/soon/rotate-secret", Body: `{}`})
+	regiontest.WantTexts(t, overview(f), "!“soon”", "“past” has expired")
+	updateOrganization(f, `{"scim":"off"}`)
+	regiontest.WantTexts(t, overview(f), "!“past”")
+}
+
+func TestOAuthClientSecret_isReportedIfStillSentAfterItsEnd(t *testing.T) {
+	for want, end := range map[string]func(f *regiontest.OrgFixture, path string){
+		"a secret that has expired": func(f *regiontest.OrgFixture, _ string) { f.Env.Ledger.Advance(10 * time.Minute) },
+		"a secret that was replaced": func(f *regiontest.OrgFixture, path string) {
+			f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "POST", Path: path + "/rotate-secret", Body: `{}`})
+			f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "POST", Path: path + "/finish-rotation"})
+		},
+	} {
+		f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+		client := f.Env.MustDo(http.StatusCreated, regiontest.AdminRequest{
+			Method: "POST", Path: f.Path + "/scim-clients",
+			Body: `{"name":"Ping","secret_expires_at":"` + f.Env.Ledger.Now().Add(5*time.Minute).Format(time.RFC3339) + `"}`,
+		})
+		id, secret := client["id"].(string), client["client_secret"].(string)
+		end(f, f.Path+"/scim-clients/"+id)
+		sendAndRecord(f, http.StatusUnauthorized, regiontest.AdminRequest{
+			Method: "POST", Path: "/oauth/token", Token: "-", ContentType: regiontest.FormType,
+			Body: url.Values{"grant_type": {"client_credentials"}, "client_id": {id}, "client_secret": {secret}}.Encode(),
+		})
+		regiontest.WantTexts(t, overview(f), "“Ping” still uses "+want, "!The secret of the OAuth client")
+	}
+}
