@@ -67,7 +67,7 @@ func (srv *server) writeError(c *gin.Context, p *errorProtocol, err error) {
 	if httpErr.status == http.StatusServiceUnavailable || httpErr.retryAfter > 0 {
 		h.Set("Retry-After", strconv.Itoa(retryAfterSeconds(httpErr.retryAfter)))
 	}
-	if httpErr.status == http.StatusUnauthorized {
+	if httpErr.status == http.StatusUnauthorized || httpErr.challenge != "" {
 		h.Set("WWW-Authenticate", cmp.Or(httpErr.challenge, bearerChallenge(c.Request)))
 	}
 	p.write(srv, c, httpErr, h.Get("X-Request-Id"))

@@ -285,7 +285,7 @@ func (s *Service) issueCode(r *request, principal Principal) (AuthorizeResult, e
 		Redirect:  sum[:],
 		Challenge: r.Challenge,
 		Nonce:     r.Nonce,
-		grant:     grant{Scopes: r.Scopes, API: r.API, Named: r.Named},
+		grant:     grant{Scopes: r.Scopes, grantedAPIs: r.grantedAPIs},
 		Expires:   s.timeFromNow(CodeLifetime),
 	}, string(r.Application))
 	if err != nil {

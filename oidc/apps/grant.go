@@ -15,9 +15,15 @@ const maxBoundAPIs = 10
 
 // grant is what a sign-in allows. An authorization code and its refresh tokens carry it.
 type grant struct {
-	Scopes []string          `json:"p"`
-	API    directory.APIID   `json:"api,omitempty"`  // the audience of a token request that names none
-	Named  []directory.APIID `json:"apis,omitempty"` // all APIs of a sign-in that was bound
+	Scopes []string `json:"p"`
+	grantedAPIs
+}
+
+// grantedAPIs is the part of a grant that a pending request stores under the same keys.
+type grantedAPIs struct {
+	API   directory.APIID   `json:"api,omitempty"`   // the audience of a token request that names none
+	Bound bool              `json:"bound,omitempty"` // whether the grant was already bound at sign-in
+	Named []directory.APIID `json:"apis,omitempty"`  // all APIs of such a sign-in, which may be none
 }
 
 // identifiesUser reports whether scopes make a request one of OpenID Connect. Without that, there is no ID token and no userinfo.
@@ -33,23 +39,25 @@ func parseGrant(view *state.View, a *directory.Application, scope string, resour
 	apis := findCallableAPIs(view, a.ID)
 	g := grant{Scopes: apis.selectScopes(strings.Fields(scope))}
 	named, targetErr := apis.resolveAll(resources)
-	isBound := isBound(a, g.Scopes)
-	if api := apis.findDefault(a.ID); isBound && len(named) == 0 && api != nil {
+	g.Bound = isBound(a, g.Scopes)
+	if api := apis.findDefault(a.ID); g.Bound && len(named) == 0 && api != nil {
 		named = callableAPIs{api}
 	}
 	switch {
-	// A node of an earlier release would not enforce the limits of a grant without openid.
-	case !identifiesUser(g.Scopes) && (len(named) == 0 && targetErr == nil || view.Level() < command.Level19):
-		return g, authserver.NewError(authserver.CodeInvalidScope,
-			"scope must contain \"openid\", unless resource names an API that this application may call")
 	case targetErr != nil:
 		return g, targetErr
-	case isBound && len(named) > maxBoundAPIs:
+	case !identifiesUser(g.Scopes) && len(named) == 0:
+		return g, authserver.NewError(authserver.CodeInvalidScope,
+			"scope must contain \"openid\", unless resource names an API that this application may call")
+	case !identifiesUser(g.Scopes) && view.Level() < command.Level19: // An earlier release would not enforce the grant's limits.
+		return g, authserver.NewError(authserver.CodeUnavailable,
+			"this region is being upgraded; until every node runs the new release, scope must contain \"openid\"")
+	case g.Bound && len(named) > maxBoundAPIs:
 		return g, authserver.NewError(authserver.CodeInvalidTarget, "a sign-in can name at most %d APIs", maxBoundAPIs)
 	case len(named) > 0:
 		g.API = named[0].ID
 	}
-	if isBound {
+	if g.Bound {
 		g.Scopes = named.selectScopes(g.Scopes)
 		for _, api := range named {
 			g.Named = append(g.Named, api.ID)
@@ -71,10 +79,11 @@ func isClaimScope(scope string) bool {
 }
 
 // selectAudience returns the API for which a token request gets its access token, or nil for an opaque token. The request's
-// own resource parameter comes first, then the API that was requested earlier, and then the application's default.
+// own resource parameter comes first, then the API that was requested earlier, and then the application's default, unless the
+// sign-in has bound the grant.
 func (g *grant) selectAudience(a *directory.Application, apis callableAPIs, resources []string) (*directory.API, *authserver.Error) {
 	earlier := apis.findDefault(a.ID)
-	if g.API != "" {
+	if g.API != "" || g.Bound && isBound(a, g.Scopes) {
 		earlier = apis.find(func(api *directory.API) bool { return api.ID == g.API })
 	}
 	switch {
@@ -94,7 +103,7 @@ func (g *grant) selectAudience(a *directory.Application, apis callableAPIs, reso
 
 // narrow returns the grant for a refresh request, which may ask for fewer scopes. As in an authorization request, unknown scopes
 // are ignored, and so are those that the sign-in could not grant.
-func (g grant) narrow(a *directory.Application, apis callableAPIs, scope string) (grant, error) {
+func (g grant) narrow(apis callableAPIs, scope string) (grant, error) {
 	requested := strings.Fields(scope)
 	if len(requested) == 0 {
 		return g, nil
@@ -104,7 +113,7 @@ func (g grant) narrow(a *directory.Application, apis callableAPIs, scope string)
 	} else if !identifiesUser(requested) {
 		requested = slices.DeleteFunc(requested, isClaimScope)
 	}
-	if len(g.Named) > 0 && isBound(a, g.Scopes) {
+	if g.Bound {
 		apis = slices.DeleteFunc(slices.Clone(apis), func(api *directory.API) bool { return !slices.Contains(g.Named, api.ID) })
 	}
 	scopes := apis.selectScopes(requested)

@@ -80,8 +80,8 @@ func TestGrant_withoutOpenIDWaitsForEveryNode(t *testing.T) {
 		APIFields: directory.APIFields{Name: "Invoices", Applications: []directory.ApplicationID{billing}},
 	})
 	_, err := h.Authorize(t.Context(), h.signIn(rosa, time.Time{}), authorizeParams("scope", "", "resource", invoicesURI))
-	if err == nil || h.describeResult(apps.Tokens{}, err) != "invalid_scope" {
-		t.Errorf("error %v, want invalid_scope", err)
+	if err == nil || h.describeResult(apps.Tokens{}, err) != "temporarily_unavailable" {
+		t.Errorf("error %v, want temporarily_unavailable", err)
 	}
 }
 
@@ -134,6 +134,21 @@ func TestGrant_worksOnlyForNamedAPIsIfBound(t *testing.T) {
 				t.Errorf("a refresh for the first API gave %q", got)
 			}
 		})
+	}
+}
+
+func TestGrant_boundToNoAPIRefreshesWithSameScopeAndIgnoresLaterDefault(t *testing.T) {
+	h := newAPIHarness(t)
+	h.bindBilling()
+	tokens := h.obtainTokensWith(h.signIn(rosa, time.Time{}), "scope", "openid read")
+	if got := h.describeResult(h.refreshWith(tokens, "scope", "openid read")); got != "opaque" {
+		t.Errorf("a refresh with the same scope gave %q", got)
+	}
+	h.updateAPI(reports, func(a *directory.APIFields) { a.DefaultFor = []directory.ApplicationID{billing} })
+	for resource, want := range map[string]string{"": "opaque", reportsURI: "invalid_target"} {
+		if got := h.describeResult(h.refreshWith(tokens, "resource", resource)); got != want {
+			t.Errorf("with a new default API, the resource %q gave %q, want %s", resource, got, want)
+		}
 	}
 }
 

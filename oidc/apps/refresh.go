@@ -44,7 +44,7 @@ func (s *Service) handleRefreshGrant(
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"the refresh token is invalid or was issued to another client")
 	}
-	narrowed, err := t.narrow(a, findCallableAPIs(view, a.ID), r.Form.Get("scope"))
+	narrowed, err := t.narrow(findCallableAPIs(view, a.ID), r.Form.Get("scope"))
 	if err != nil {
 		return Tokens{}, err
 	}

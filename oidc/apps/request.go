@@ -38,8 +38,6 @@ type request struct {
 	Nonce         string                  `json:"nonce,omitempty"`
 	Challenge     string                  `json:"pkce"`
 	Scopes        []string                `json:"scopes"`
-	API           directory.APIID         `json:"api,omitempty"`    // the API that the resource parameter named
-	Named         []directory.APIID       `json:"apis,omitempty"`   // see grant
 	FormPost      bool                    `json:"post,omitempty"`   // response_mode=form_post
 	Silent        bool                    `json:"silent,omitempty"` // prompt=none
 	ForceLogin    bool                    `json:"again,omitempty"`  // prompt=login or its equivalent, max_age=0
@@ -58,6 +56,7 @@ type request struct {
 	resumed    bool // whether the browser has returned from a sign-in or an intermediate page
 	confirmed  bool // whether the user has just submitted the confirmation page
 	expectedUser
+	grantedAPIs
 }
 
 // validateClientRedirect checks that the application exists and that the redirect URI is registered for it. Until both
@@ -83,7 +82,7 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 	}
 	application, _ := view.Application(r.Application)
 	g, grantErr := parseGrant(view, application, values.Get("scope"), values[paramResource])
-	r.Scopes, r.API, r.Named = g.Scopes, g.API, g.Named
+	r.Scopes, r.grantedAPIs = g.Scopes, g.grantedAPIs
 	// Parse the response mode first, because it also applies to error responses.
 	modeErr := r.parseResponseMode(values.Get("response_mode"))
 	if state := values.Get("state"); len(state) <= maxState {

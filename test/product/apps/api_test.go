@@ -62,6 +62,17 @@ func TestAttack61_standardVerifierRejectsOtherAudiences(t *testing.T) {
 	}
 }
 
+func TestUserinfo_challengesTokenWithoutOpenID(t *testing.T) {
+	env := regiontest.NewAppEnv(t, false)
+	registerAPI(env)
+	code := env.ObtainCode(env.NewSignedInBrowser(regiontest.AppUserEmail), "resource", invoicesURI, "scope", "read")
+	access, _ := env.RedeemCode(code)
+	a := env.SendBackendRequest(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+	if a.Status != http.StatusForbidden || !strings.Contains(a.Header.Get("WWW-Authenticate"), "insufficient_scope") {
+		t.Errorf("%d %v", a.Status, a.Header)
+	}
+}
+
 func TestIntrospection_respondsAsRFC7662Requires(t *testing.T) {
 	env := regiontest.NewAppEnv(t, false)
 	registerAPI(env)
