@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 )
 
 // formSchemas caches the schema of each form type, because list pages read their query on every request.
@@ -85,11 +84,6 @@ func (s *Schema) parseFormValue(text string) (any, bool) {
 	switch {
 	case text == "" && (!isString || s.Format != "" || len(s.Enum) > 0):
 		return nil, false
-	case s.Format == "date-time":
-		if day, err := time.Parse(time.DateOnly, text); err == nil { // a date without a time means the end of that day
-			return day.AddDate(0, 0, 1), true
-		}
-		return text, true
 	case !isString && json.Valid([]byte(text)):
 		return json.RawMessage(text), true
 	default:

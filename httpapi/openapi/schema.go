@@ -317,6 +317,10 @@ func (checker *validator) validateString(s *Schema, input, field string, multipl
 			fieldLabel(field))
 		return nil
 	}
+	if s.Format == "date-time" && isExpiryOutOfRange(field, input) {
+		checker.addError(field, "%s must be in the years 0 to 9999 in UTC", fieldLabel(field))
+		return nil
+	}
 	values, err := s.parseString(input, multiple)
 	tooLong := func(value string) bool { return s.MaxLength > 0 && len(value) > s.MaxLength }
 	switch {
@@ -330,6 +334,13 @@ func (checker *validator) validateString(s *Schema, input, field string, multipl
 		checker.addError(field, "%v", err)
 	}
 	return nil
+}
+
+// isExpiryOutOfRange reports whether a field holds an expiry that no response could encode. Other times, such as the end of a
+// period, are not stored.
+func isExpiryOutOfRange(field, input string) bool {
+	t, err := text.ParseTime(input)
+	return err == nil && strings.HasSuffix(field, "expires_at") && (t.UTC().Year() < 0 || t.UTC().Year() > 9999)
 }
 
 // allowsMultipleValues reports whether one string in a list may contain several values.

@@ -2,6 +2,7 @@ package openapi_test
 
 import (
 	"errors"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -72,6 +73,21 @@ func TestDecode_reportsAllErrors(t *testing.T) {
 		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Field != "" || len(dirErr.Others) != 0 ||
 			!strings.Contains(dirErr.Detail, "contains invalid JSON") {
 			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
+func TestExpiry_isRejectedIfNoResponseCouldEncodeIt(t *testing.T) {
+	for at, isValid := range map[string]bool{
+		"9999-12-31T23:59:59Z": true, "9999-12-30": true,
+		"9999-12-31T23:59:59-05:00": false, "9999-12-31": false, "0000-01-01T00:00:00+05:00": false,
+	} {
+		_, tokenErr := openapi.ReadForm[api.NewScimToken](url.Values{"name": {"x"}, "expires_at": {at}})
+		_, secretErr := openapi.ReadForm[api.NewScimSecret](url.Values{"secret_expires_at": {at}})
+		for _, err := range []error{tokenErr, secretErr} {
+			if (err == nil) != isValid || !isValid && directory.KindOf(err) != directory.KindInvalid {
+				t.Errorf("%s: %v", at, err)
+			}
 		}
 	}
 }
