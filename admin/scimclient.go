@@ -20,7 +20,7 @@ import (
 func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.SCIMClient) api.ScimClient {
 	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, scimclient.ID))
 	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, scimclient.ID))
-	return api.ScimClient{
+	out := api.ScimClient{
 		ID:            string(scimclient.ID),
 		Name:          scimclient.Name,
 		RedirectURIs:  scimclient.RedirectURIs,
@@ -31,6 +31,10 @@ func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.S
 		SecretExpires: scimclient.SecretExpires.UTCOrNil(),
 		Rotating:      scimclient.Previous.IsValid(directory.Time(s.deps.Now().UnixMicro())),
 	}
+	if out.Rotating {
+		out.PreviousSecretExpires = scimclient.Previous.Expires.UTCOrNil()
+	}
+	return out
 }
 
 // createSCIMClient creates an OAuth 2.0 client for an organization's IdP. The secret is returned only once. The error
@@ -79,25 +83,24 @@ func (s *Service) mintSCIMSecret(in api.NewScimSecret) (api.Secret, directory.SC
 }
 
 // rotateSCIMSecret gives a client a new secret. Once that is stored, nothing may fail, because the secret is returned only once.
-func (s *Service) rotateSCIMSecret(ctx context.Context, call api.Call, in api.NewScimSecret) (api.CreatedScimClient, error) {
+func (s *Service) rotateSCIMSecret(ctx context.Context, call api.Call, in api.ScimSecretRotation) (api.CreatedScimClient, error) {
 	o, err := s.findOrganizationWithSCIM(ctx, call)
 	if err != nil {
 		return api.CreatedScimClient{}, err
 	}
-	client, err := s.getSCIMClient(ctx, call, o, api.None{})
+	client, err := findSCIMClient(o, call.ID)
 	if err != nil {
 		return api.CreatedScimClient{}, err
 	}
-	text, secret, err := s.mintSCIMSecret(in)
+	text, secret, err := s.mintSCIMSecret(in.NewScimSecret)
 	if err != nil {
 		return api.CreatedScimClient{}, err
 	}
-	if _, err := s.Propose(ctx, call, &command.RotateSCIMSecret{ID: directory.SCIMClientID(call.ID), Secret: secret}); err != nil {
+	if _, err := s.Propose(ctx, call, &command.RotateSCIMSecret{ID: client.ID, Secret: secret, ReplaceNewest: in.ReplaceNewest}); err != nil {
 		return api.CreatedScimClient{}, err
 	}
-	client.Rotating = client.Rotating || client.SecretExpires == nil || client.SecretExpires.After(s.deps.Now())
-	client.SecretExpires = secret.Expires.UTCOrNil()
-	return api.CreatedScimClient{ScimClient: client, Secret: text}, nil
+	client = client.WithSecret(secret, directory.Time(s.deps.Now().UnixMicro()))
+	return api.CreatedScimClient{ScimClient: s.toAPISCIMClient(o, client), Secret: text}, nil
 }
 
 func (s *Service) finishSCIMRotation(ctx context.Context, call api.Call, in api.None) (api.ScimClient, error) {
@@ -107,10 +110,18 @@ func (s *Service) finishSCIMRotation(ctx context.Context, call api.Call, in api.
 	return ledger.WithOrganization(s.Ledger, s.getSCIMClient)(ctx, call, in)
 }
 
-func (s *Service) getSCIMClient(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.ScimClient, error) {
-	client, ok := o.SCIMClient(directory.SCIMClientID(call.ID))
+func findSCIMClient(o *state.Organization, id string) (*directory.SCIMClient, error) {
+	client, ok := o.SCIMClient(directory.SCIMClientID(id))
 	if !ok {
-		return api.ScimClient{}, directory.Errorf(directory.KindNotFound, "", "OAuth client %q not found", call.ID)
+		return nil, directory.Errorf(directory.KindNotFound, "", "OAuth client %q not found", id)
+	}
+	return client, nil
+}
+
+func (s *Service) getSCIMClient(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.ScimClient, error) {
+	client, err := findSCIMClient(o, call.ID)
+	if err != nil {
+		return api.ScimClient{}, err
 	}
 	return s.toAPISCIMClient(o, client), nil
 }

@@ -20,12 +20,15 @@ func createSCIMClient(tx *txn, o *state.Organization, s *command.CreateSCIMClien
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "redirect_uris",
 			"at most %d redirect URIs are allowed", directory.MaxRedirectURIs)
 	}
-	o.ForgetRetiredCredential(s.SecretHash)
-	tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
-	state.SCIMClients.Put(o, &directory.SCIMClient{
+	client := &directory.SCIMClient{
 		ID: s.ID, Organization: tx.organizationID, Name: s.Name, SecretHash: s.SecretHash, RedirectURIs: s.RedirectURIs,
-		SecretExpires: s.SecretExpires, Created: tx.now, Version: tx.seq,
-	})
+		SecretExpires: s.SecretExpires, Previous: s.Previous, Created: tx.now, Version: tx.seq,
+	}
+	for _, secret := range client.Secrets() {
+		o.ForgetRetiredCredential(secret.Hash)
+	}
+	tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
+	state.SCIMClients.Put(o, client)
 	tx.audit("client.created", string(s.ID), "")
 	return tx.resultForChange(tx.now), nil
 }
@@ -53,22 +56,22 @@ func rotateSCIMSecret(tx *txn, o *state.Organization, s *command.RotateSCIMSecre
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	if client.Secret().IsValid(tx.now) && client.Previous.IsValid(tx.now) {
+	if client.Secret().IsValid(tx.now) && client.Previous.IsValid(tx.now) && !s.ReplaceNewest {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"a secret rotation is already in progress; finish the current rotation first")
+			"a secret rotation is already in progress; finish it, or set replace_newest if the new secret is lost")
 	}
-	next := *client
-	next.SecretHash, next.SecretExpires, next.Reminded, next.Version = s.Secret.Hash, s.Secret.Expires, 0, tx.seq
-	next.Previous = directory.SCIMSecret{}
+	next := client.WithSecret(s.Secret, tx.now)
+	next.Version = tx.seq
 	for _, secret := range client.Secrets() {
-		if secret.IsValid(tx.now) {
-			next.Previous = secret
-		} else {
+		switch {
+		case !secret.IsValid(tx.now):
 			tx.state.RetireSCIMSecret(o, client, secret.Hash, directory.CredentialExpired)
+		case secret != next.Previous:
+			tx.state.RetireSCIMSecret(o, client, secret.Hash, directory.CredentialReplaced)
 		}
 	}
 	tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
-	state.SCIMClients.Put(o, &next)
+	state.SCIMClients.Put(o, next)
 	tx.audit("client.secret_created", string(s.ID), "")
 	return tx.resultForChange(client.Created), nil
 }
@@ -77,6 +80,9 @@ func finishSCIMRotation(tx *txn, o *state.Organization, s *command.FinishSCIMRot
 	client, refusal := findSCIMClient(o, s.ID)
 	if refusal != nil || len(client.Secrets()) == 1 {
 		return command.Result{}, refusal
+	}
+	if !client.Secret().IsValid(tx.now) {
+		return command.Result{}, directory.Errorf(directory.KindConflict, "", "the new secret has expired; rotate the secret again")
 	}
 	tx.state.RetireSCIMSecret(o, client, client.Previous.Hash, directory.CredentialReplaced)
 	next := *client
@@ -88,14 +94,16 @@ func finishSCIMRotation(tx *txn, o *state.Organization, s *command.FinishSCIMRot
 
 func queueSCIMSecretReminder(tx *txn, o *state.Organization, s *command.RemindSCIMSecret) (command.Result, *directory.Error) {
 	client, refusal := findSCIMClient(o, s.ID)
-	if refusal != nil || client.DueReminder(tx.now) == 0 {
+	if refusal != nil || !client.IsReminderDue(tx.now) {
 		return command.Result{}, refusal
 	}
 	next := *client
-	next.Reminded = client.DueReminder(tx.now)
+	next.Reminded = tx.now
 	state.SCIMClients.Put(o, &next)
-	tx.enqueueMessage(directory.Message{
-		Kind: directory.MessageSCIMSecret, Subject: client.Name, Detail: client.SecretExpires.UTC().Format(time.RFC3339),
-	})
+	kind, expires := directory.MessageSCIMSecret, client.NextExpiry(tx.now)
+	if client.Secret().IsValid(expires) {
+		kind = directory.MessageSCIMRotation
+	}
+	tx.enqueueMessage(directory.Message{Kind: kind, Subject: client.Name, Detail: expires.UTC().Format(time.RFC3339)})
 	return command.Result{Changed: true}, nil
 }

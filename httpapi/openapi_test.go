@@ -197,7 +197,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 		"/console-links", "/directory-sync/withdraw", "/directory-sync/activate", "/saml-key",
 	}, func(suffix string) bool {
 		return strings.HasSuffix(path, suffix) // these actions take no request body
-	})
+	}) && !strings.HasSuffix(path, "/scim-clients/{client}/rotate-secret")
 	if takesBody := method == "post" && !isAction || method == "put" || method == "patch"; hasBody != takesBody {
 		t.Errorf("%s: has a request body: %t, want the opposite", id, hasBody)
 	}

@@ -37,6 +37,7 @@ var kindNames = [...]string{
 	directory.MessageMove:              "move",
 	directory.MessageRetiredCredential: "retired_credential",
 	directory.MessageSCIMSecret:        "scim_secret",
+	directory.MessageSCIMRotation:      "scim_rotation",
 }
 
 // kindDomainLost is the name used in metrics and logs for messages about a domain that has lost its verification. The

@@ -164,8 +164,13 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageSCIMSecret, to: rootOrOperatorRecipients, page: directorySyncPage,
 		subject: "Rotate the directory sync secret for {organization} before {detail}",
-		summary: "The secret of the OAuth client “{subject}” expires on {detail}. After that, directory sync stops, and users who leave keep their access.",
-		advice:  "Rotate the secret in the console, and enter the new one in your identity provider. The current secret keeps working until it expires.",
+		summary: "A secret of the OAuth client “{subject}” expires on {detail}. If your identity provider uses it then, directory sync stops, and users who leave keep their access.",
+		advice:  "Rotate the secret in the console, enter the new one in your identity provider, then finish the rotation. If your identity provider already uses the new secret of an unfinished rotation, finish that rotation first.",
+	}, {
+		kind: directory.MessageSCIMRotation, to: rootOrOperatorRecipients, page: directorySyncPage,
+		subject: "Finish rotating the directory sync secret for {organization} before {detail}",
+		summary: "The previous secret of the OAuth client “{subject}” expires on {detail}. If your identity provider still uses it then, directory sync stops, and users who leave keep their access.",
+		advice:  "Enter the new secret in your identity provider, then finish the rotation in the console. If the new secret is lost, rotate the secret again.",
 	}, {
 		kind: directory.MessageSecret, saml: true, to: ownerRecipients, page: signInPage,
 		subject: "Renew the SAML certificate for {organization} before {detail}",

@@ -22,47 +22,46 @@ func (r reminderJob) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot check for expiring secrets: %w", err)
 	}
-	now := toLedgerTime(r.Now())
 	var errs []error
+	for _, due := range findDueReminders(view, toLedgerTime(r.Now())) {
+		if !r.IsLeader() {
+			return nil // the new leader takes over
+		}
+		switch err := r.propose(ctx, due.organization, due.payload); directory.KindOf(err) {
+		case 0, directory.KindNotFound: // KindNotFound means that the subject was deleted in the meantime.
+		case directory.KindUnavailable, directory.KindExpired:
+			return fmt.Errorf("cannot record the secret expiry reminder: %w", err)
+		default:
+			errs = append(errs, fmt.Errorf("cannot record the secret expiry reminder for %s: %w", due.subject, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+type dueReminder struct {
+	organization directory.OrganizationID
+	subject      string // for error messages
+	payload      command.Payload
+}
+
+// findDueReminders skips secrets that are not in use: those of disabled connections, and of organizations without directory sync.
+func findDueReminders(view *state.View, now directory.Time) (all []dueReminder) {
 	for connection := range view.AllConnections() {
 		due := connection.CountDueReminders(now)
 		if view.Level() >= command.Level15 && connection.IsReminderDue(directory.RolloverReminder, now) && usesADFS(connection) {
 			due = directory.RolloverReminder
 		}
-		if !connection.Enabled || !connection.IsReminderDue(due, now) {
-			continue
-		}
-		if !r.IsLeader() {
-			return nil // the new leader takes over
-		}
-		err := r.propose(ctx, connection.Organization, &command.RemindSecret{Connection: connection.ID, Stage: due})
-		switch directory.KindOf(err) {
-		case 0, directory.KindNotFound: // KindNotFound means that the connection was deleted in the meantime.
-		case directory.KindUnavailable, directory.KindExpired:
-			return fmt.Errorf("cannot record the secret expiry reminder: %w", err)
-		default:
-			errs = append(errs,
-				fmt.Errorf("cannot record the secret expiry reminder for connection %s: %w", connection.ID, err))
+		if connection.Enabled && connection.IsReminderDue(due, now) {
+			remind := &command.RemindSecret{Connection: connection.ID, Stage: due}
+			all = append(all, dueReminder{connection.Organization, "connection " + string(connection.ID), remind})
 		}
 	}
-	return errors.Join(append(errs, r.remindSCIMClients(ctx, view, now))...)
-}
-
-func (r reminderJob) remindSCIMClients(ctx context.Context, view *state.View, now directory.Time) error {
-	var errs []error
 	for client := range view.AllSCIMClients() {
-		if client.DueReminder(now) == 0 || !r.IsLeader() {
-			continue
-		}
-		switch err := r.propose(ctx, client.Organization, &command.RemindSCIMSecret{ID: client.ID}); directory.KindOf(err) {
-		case 0, directory.KindNotFound:
-		case directory.KindUnavailable, directory.KindExpired:
-			return fmt.Errorf("cannot record the secret expiry reminder: %w", err)
-		default:
-			errs = append(errs, fmt.Errorf("cannot record the secret expiry reminder for OAuth client %s: %w", client.ID, err))
+		if o, ok := view.Organization(client.Organization); ok && client.IsReminderDue(now) && view.Settings().AcceptsSCIMTokens(o.Record()) {
+			all = append(all, dueReminder{client.Organization, "OAuth client " + string(client.ID), &command.RemindSCIMSecret{ID: client.ID}})
 		}
 	}
-	return errors.Join(errs...)
+	return all
 }
 
 func usesADFS(c *directory.Connection) bool { return c.IsSAML() && idp.IsADFS(c.Issuer, c.SAML.SSOURL) }

@@ -159,27 +159,46 @@ func TestReminders_announceTheRolloverOfADFS(t *testing.T) {
 	}
 }
 
-func TestReminders_announceExpiryOfSCIMSecret(t *testing.T) {
-	env := newTestEnv(t)
-	env.resetLedger(command.Level19)
-	defer env.startMailServer()()
-	env.createOrganization("acme", "rosa@acme.example")
-	env.MustApply("acme", &command.CreateSCIMClient{ID: "lasting", Name: "Okta", SecretHash: directory.Hash{1}})
-	env.MustApply("acme", &command.CreateSCIMClient{
-		ID: "entra", Name: "Entra ID", SecretHash: directory.Hash{2}, SecretExpires: toLedgerTime(env.Now().Add(40 * fullDay)),
-	})
-	var got []string
-	r, o := reminderJob{env.deps()}, env.newOutbox(nil)
-	for days := 40; days > -5; days-- {
-		env.runReminders(r, o)
-		for _, email := range env.sink.Messages()[len(got):] {
-			if got = append(got, strconv.Itoa(days)); !strings.Contains(email.Body, "Entra ID") {
-				t.Errorf("unexpected email: %s", email.Body)
+func TestReminders_announceFirstExpiryOfSCIMSecrets(t *testing.T) {
+	for name, test := range map[string]struct {
+		sync directory.ProvisioningState
+		next time.Duration // lifetime of a second secret that is created 20 days before the first expires
+		want string        // days before the first secret expires, and the first word of the subject
+	}{
+		"no rotation":              {directory.SCIMActive, 0, "30 Rotate, 14 Rotate, 7 Rotate, 1 Rotate"},
+		"unfinished rotation":      {directory.SCIMActive, 365 * fullDay, "30 Rotate, 14 Finish, 7 Finish, 1 Finish"},
+		"new secret expires first": {directory.SCIMActive, 2 * fullDay, "30 Rotate, 20 Rotate, 19 Rotate, 14 Rotate, 7 Rotate, 1 Rotate"},
+		"sync is off":              {directory.SCIMOff, 0, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := newTestEnv(t)
+			env.resetLedger(command.Level19)
+			defer env.startMailServer()()
+			env.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+				Slug: "acme", Name: "Acme", RootEmail: "rosa@acme.example", Profile: directory.ProfileInterop, SCIM: test.sync,
+			}})
+			env.MustApply("acme", &command.CreateSCIMClient{ID: "lasting", Name: "Okta", SecretHash: directory.Hash{1}})
+			env.MustApply("acme", &command.CreateSCIMClient{
+				ID: "entra", Name: "Entra ID", SecretHash: directory.Hash{2}, SecretExpires: toLedgerTime(env.Now().Add(40 * fullDay)),
+			})
+			var got []string
+			r, o := reminderJob{env.deps()}, env.newOutbox(nil)
+			for days := 40; days > -5; days-- {
+				if days == 20 && test.next != 0 {
+					secret := directory.SCIMSecret{Hash: directory.Hash{3}, Expires: toLedgerTime(env.Now().Add(test.next))}
+					env.MustApply("acme", &command.RotateSCIMSecret{ID: "entra", Secret: secret})
+				}
+				env.runReminders(r, o)
+				for _, email := range env.sink.Messages()[len(got):] {
+					if got = append(got, strconv.Itoa(days)+" "+strings.Fields(email.Subject)[0]); !strings.Contains(email.Body, "Entra ID") {
+						t.Errorf("unexpected email: %s", email.Body)
+					}
+				}
+				env.Advance(fullDay)
 			}
-		}
-		env.Advance(fullDay)
-	}
-	if strings.Join(got, " ") != "30 14 7 1" {
-		t.Errorf("reminders at %q", got)
+			if strings.Join(got, ", ") != test.want {
+				t.Errorf("reminders %q, want %s", got, test.want)
+			}
+		})
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"domicile/fsm/state"
 )
 
+const reasonClientSecrets = "this client or its secret was revoked. It returns with its secrets from the backup, even those revoked or replaced since"
+
 // restoreCredentials plans the steps that restore revoked API keys, SCIM tokens and OAuth clients. Each credential is
 // restored only if it is explicitly selected.
 func (p *planner) restoreCredentials() {
@@ -17,9 +19,12 @@ func (p *planner) restoreCredentials() {
 	for old := range p.then.SCIMClients() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
 			create := &command.CreateSCIMClient{
-				ID: old.ID, Name: old.Name, SecretHash: old.SecretHash, SecretExpires: old.SecretExpires, RedirectURIs: old.RedirectURIs,
+				ID: old.ID, Name: old.Name, RedirectURIs: old.RedirectURIs,
+				SecretHash: old.SecretHash, SecretExpires: old.SecretExpires, Previous: old.Previous,
 			}
-			p.applyStep(newClientStep(changeRestore, old, create).requireOptIn(reason))
+			s := newClientStep(changeRestore, old, create).requireOptIn(reasonClientSecrets)
+			s.remark = reasonClientSecrets
+			p.applyStep(s)
 		}
 	}
 	for old := range p.then.MachineClients() {

@@ -307,6 +307,31 @@ func TestRecover_keepsRevocationsOfDeletedOrganization(t *testing.T) {
 	w.wantState(before)
 }
 
+func TestRecover_saysThatClientReturnsWithSecretsOfBackup(t *testing.T) {
+	w := newWorld(t)
+	w.MustApply(acme, &command.RotateSCIMSecret{ID: "client", Secret: directory.SCIMSecret{Hash: directory.Hash{3}}})
+	name := w.takeBackup()
+	w.MustApply(acme, &command.FinishSCIMRotation{ID: "client"})
+	w.MustApply(acme, &command.DeleteSCIMClient{ID: "client"})
+	for _, selected := range [][]string{nil, {"client"}} {
+		steps := w.restore(api.Recovery{Backup: name, ExtraIDs: selected}).Steps
+		client, exists := w.organization().SCIMClient("client")
+		if len(steps) != 1 || steps[0].Reason != reasonClientSecrets || exists != (selected != nil) || exists && len(client.Secrets()) != 2 {
+			t.Errorf("with %q selected: steps %+v, client %+v", selected, steps, client)
+		}
+	}
+}
+
+func TestRecover_warnsThatDeletedOrganizationLacksNewerSecret(t *testing.T) {
+	w := newWorld(t)
+	name := w.takeBackup()
+	w.MustApply(acme, &command.RotateSCIMSecret{ID: "client", Secret: directory.SCIMSecret{Hash: directory.Hash{3}}})
+	w.MustApply(acme, &command.DeleteOrganization{})
+	if got := fmt.Sprint(w.run(w.previewRecovery, api.Recovery{Backup: name}).Doubts); !strings.Contains(got, "OAuth client Okta") {
+		t.Errorf("warnings: %s", got)
+	}
+}
+
 func TestRecover_omitsFormerRootAndBreakGlassAccounts(t *testing.T) {
 	w := newWorld(t)
 	fields := command.OrganizationFields(w.organization().Record().OrganizationFields)

@@ -45,6 +45,9 @@ func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombs
 	if fork.DropRevokedCredentials(o, t); root != o.Record().RootEmail {
 		d.warnf("the root user was replaced after the backup was created; set the root user's email address again")
 	}
+	for client := range o.SCIMClients() {
+		d.warnf("OAuth client %s is restored with its secret from the backup. A secret that was created since no longer works; if there was one, rotate the secret again", client.Name)
+	}
 	d.reconcileUsers()
 	o.ScrubErasedUsersFromLogs(now)
 	d.reconcileConnections()

@@ -13,7 +13,7 @@ import (
 var nonRevokingKinds = []command.Kind{
 	command.KindRaiseLevel, command.KindCreateOrganization, command.KindCreateUser, command.KindCreateGroup,
 	command.KindCreateSCIMClient, command.KindTouchTokens, command.KindPutSchema, command.KindDeleteSchema,
-	command.KindStageMembers, command.KindRotateSCIMSecret, command.KindRemindSCIMSecret,
+	command.KindStageMembers, command.KindRemindSCIMSecret,
 	command.KindAppendSyncLog, command.KindMarkNotified, command.KindRestoreUser, command.KindRenameUsers,
 	command.KindPutConnectionRequest,
 	command.KindDeleteConnectionRequest, command.KindPutDomain, command.KindCheckDomain, command.KindTouchSessions,

@@ -180,7 +180,8 @@ var table = [...]kindInfo{
 
 	KindRecordRejections: {"record_rejections", wire.Level18, neverRevokes, newPayload[RecordRejections]},
 
-	KindRotateSCIMSecret:   {"rotate_client_secret", wire.Level19, neverRevokes, newPayload[RotateSCIMSecret]},
+	// Revokes access because it can replace the newest secret.
+	KindRotateSCIMSecret:   {"rotate_client_secret", wire.Level19, alwaysRevokes, newPayload[RotateSCIMSecret]},
 	KindFinishSCIMRotation: {"finish_client_rotation", wire.Level19, alwaysRevokes, newPayload[FinishSCIMRotation]},
 	KindRemindSCIMSecret:   {"remind_client_secret", wire.Level19, neverRevokes, newPayload[RemindSCIMSecret]},
 	KindPutLegacy:          {"put_legacy", wire.Level19, alwaysRevokes, newPayload[PutLegacy]},

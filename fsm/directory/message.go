@@ -58,6 +58,8 @@ const (
 	MessageRetiredCredential MessageKind = 18
 	// MessageSCIMSecret is a reminder that a SCIMClient's secret will expire. Subject is its name, and Detail is the date (RFC 3339).
 	MessageSCIMSecret MessageKind = 19
+	// MessageSCIMRotation replaces MessageSCIMSecret for a previous secret, if the client's newest secret outlasts it.
+	MessageSCIMRotation MessageKind = 20
 )
 
 // Detail values that a MessageConnection uses to report a change in the identity provider's signing algorithm.

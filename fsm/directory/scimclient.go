@@ -26,7 +26,7 @@ type SCIMClient struct {
 	Version      uint64
 
 	SecretExpires Time       // 0 if the secret never expires
-	Reminded      uint8      // number of reminders sent about that expiry
+	Reminded      Time       // time of the last reminder about the expiry of either secret
 	Previous      SCIMSecret // the secret that a rotation in progress replaces
 }
 
@@ -54,12 +54,32 @@ func (scimclient *SCIMClient) Secrets() []SCIMSecret {
 	return []SCIMSecret{scimclient.Secret(), scimclient.Previous}
 }
 
-// DueReminder returns the stage of the reminder about the secret's expiry that must be sent now, or 0.
-func (scimclient *SCIMClient) DueReminder(now Time) uint8 {
-	if due := countDueReminders(scimclient.SecretExpires, now); due > scimclient.Reminded && scimclient.Secret().IsValid(now) {
-		return due
+// WithSecret returns the client after a rotation to the given secret. The oldest valid secret becomes the previous one.
+func (scimclient *SCIMClient) WithSecret(secret SCIMSecret, now Time) *SCIMClient {
+	next := *scimclient
+	next.SecretHash, next.SecretExpires, next.Previous = secret.Hash, secret.Expires, SCIMSecret{}
+	for _, old := range scimclient.Secrets() {
+		if old.IsValid(now) {
+			next.Previous = old
+		}
 	}
-	return 0
+	return &next
+}
+
+// NextExpiry returns when the first of the valid secrets expires, or 0 if none does. The IdP may be using either secret.
+func (scimclient *SCIMClient) NextExpiry(now Time) (first Time) {
+	for _, secret := range scimclient.Secrets() {
+		if secret.Expires > now && (first == 0 || secret.Expires < first) {
+			first = secret.Expires
+		}
+	}
+	return first
+}
+
+// IsReminderDue reports whether a reminder about NextExpiry has become due since the last reminder.
+func (scimclient *SCIMClient) IsReminderDue(now Time) bool {
+	expires := scimclient.NextExpiry(now)
+	return countDueReminders(expires, now) > countDueReminders(expires, scimclient.Reminded)
 }
 
 // Validate checks the client's name and redirect URIs.

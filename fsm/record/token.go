@@ -29,7 +29,7 @@ func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
 	wire.Uint(f, &scimclient.Version)
 	f.Later(wire.Level19, func(f wire.Fields) {
 		wire.Int(f, &scimclient.SecretExpires)
-		wire.Uint(f, &scimclient.Reminded)
+		wire.Int(f, &scimclient.Reminded)
 		SCIMSecret(f, &scimclient.Previous)
 	})
 }

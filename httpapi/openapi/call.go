@@ -37,6 +37,8 @@ func (r *Route) Invoke(
 // pointer.
 func (r *Route) DecodeInput(c *gin.Context, in any) error {
 	switch {
+	case r.OptionalBody && c.Request.ContentLength == 0:
+		return nil
 	case r.Request != nil:
 		return ReadBody(c, r.Request, in)
 	case r.input != nil:

@@ -114,7 +114,7 @@ func (r *Route) buildOperationObject(parameters []object) object {
 		doc["parameters"] = parameters
 	}
 	if r.Request != nil {
-		doc["requestBody"] = object{"required": true, "content": object{"application/json": object{"schema": r.Request}}}
+		doc["requestBody"] = object{"required": !r.OptionalBody, "content": object{"application/json": object{"schema": r.Request}}}
 	}
 	doc["security"] = r.securityRequirements()
 	return doc

@@ -313,6 +313,9 @@ func (l *attentionList) checkSCIMSecrets(organization *api.Organization, health 
 	for _, client := range clients.Clients {
 		isRejected := func(c api.RejectedCredential) bool { return c.ID == client.ID }
 		switch pageURL := l.req.URL("/directory-sync"); {
+		case expiresSoon(client.PreviousSecretExpires):
+			l.add(warning, "The previous secret of the OAuth client “%s” expires soon. Enter the new one in your identity provider.", client.Name).
+				link("Finish rotation", pageURL)
 		case !expiresSoon(client.SecretExpires) || slices.ContainsFunc(health.RejectedCredentials, isRejected):
 		case time.Now().After(*client.SecretExpires):
 			l.add(urgent, "The secret of the OAuth client “%s” has expired.", client.Name).link("Rotate secret", pageURL).

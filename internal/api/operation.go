@@ -28,6 +28,7 @@ import (
 //   - status: the success status, if it is not the default.
 //   - media: the media type of a response that is not JSON.
 //   - query: the input is read from the query string, even for a POST.
+//   - optional-body: the request may have no body.
 //   - large: the request can be large, such as a document or thousands of IDs.
 //   - waits: the response can take a long time.
 //   - asks-others: the region contacts a host that the caller chooses.
@@ -111,6 +112,7 @@ type Spec struct {
 	Status            int // success status; 0 selects the default
 	MediaType         string
 	FromQuery         bool
+	OptionalBody      bool
 	Large             bool
 	Slow              bool // a request may take up to SlowTimeout, because it copies an organization with all of its history
 	LongRunning       bool
@@ -218,6 +220,8 @@ func (s *Spec) setOption(name, value string, _ bool) {
 		s.LongRunning = true
 	case "asks-others":
 		s.CallsExternalHost = true
+	case "optional-body":
+		s.OptionalBody = true
 	case "after-move":
 		s.AfterMove = true
 	case "refuses":

@@ -70,8 +70,20 @@ func TestSecret_thatIsStillInUseSurvivesExpiryOfItsSuccessor(t *testing.T) {
 	h := newHarness(t)
 	first := h.rotate("never entered", time.Hour)
 	h.Advance(time.Hour)
+	finish := command.Command{Organization: acme, Actor: "operator", Payload: &command.FinishSCIMRotation{ID: daemon}}
+	if _, err := h.Propose(t.Context(), finish); directory.KindOf(err) != directory.KindConflict {
+		t.Errorf("finishing the rotation gave %v", err)
+	}
 	if err := h.rotate("third", time.Hour); first != nil || err != nil {
 		t.Fatal(first, err)
 	}
 	h.wantAccepted(map[string]bool{secret: true, "never entered": false, "third": true})
+}
+
+func TestSecret_thatIsLostCanBeReplacedDuringRotation(t *testing.T) {
+	h := newHarness(t)
+	for _, text := range []string{"lost", "third"} {
+		h.MustApply(acme, &command.RotateSCIMSecret{ID: daemon, Secret: directory.SCIMSecret{Hash: seal.HashToken(text)}, ReplaceNewest: true})
+	}
+	h.wantAccepted(map[string]bool{secret: true, "lost": false, "third": true})
 }

@@ -68,7 +68,9 @@ func (t *transition) checkLegacyValues() {
 		}
 		switch {
 		case mustEncodeJSON(want) == mustEncodeJSON(legacyOf(connection)) || t.deletedWithoutCopy:
-		case !t.wasExplicitlyRequested(connection.id() + ":legacy"):
+		case old == nil && t.action.operation == do.RecoverOrganization.ID && !t.wasExplicitlyRequested(connection.id()):
+			// A default restore brings back only a connection that was deleted as the backup has it.
+		case !t.wasExplicitlyRequested(connection.id()+":legacy") && !t.wasExplicitlyRequested(connection.id()+":legacy_key"):
 			t.fail(revocations, "a side effect changed legacy values", "%v, want %v", legacyOf(connection), want)
 		case t.actor != operator:
 			t.fail(isolation, "legacy values were set without permission", "%s", t.actor.name)

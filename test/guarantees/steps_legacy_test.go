@@ -190,7 +190,7 @@ func (sc *stepContext) removeAndRestoreLegacyValues() {
 	} else {
 		sc.newSubstep().updateLegacy(connection, object{"entity_id": "", "acs_url": "", "redirect_uri": "", "retire_key": true})
 	}
-	if also := []string{connection.id() + ":legacy"}; sc.randomBool(60) {
+	if also := []string{connection.id() + ":legacy", connection.id() + ":legacy_key"}; sc.randomBool(60) {
 		sc.previewAndRestore(object{"backup": backup, "also": also}, also)
 	}
 }

@@ -141,6 +141,9 @@ func (o *Organization) addConnection(next *Connection) {
 		o.Connections = append(o.Connections, next)
 		return
 	}
+	if next.isDescribed() && !other.isDescribed() {
+		other.Source = next.Source
+	}
 	if next.isDescribed() {
 		other.isDoubtful = next.isDoubtful && (other.isDoubtful || !other.isDescribed())
 	}

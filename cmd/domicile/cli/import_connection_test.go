@@ -43,7 +43,7 @@ func TestImport_createsSAMLConnectionWithLegacyValuesAndLinks(t *testing.T) {
 			"acme,1,ann@acme.example,urn:idp,Ann@Acme.example\nacme,2,bob@acme.example,urn:idp,B0b\n"),
 		writeFile(t, "connections.csv", header+"acme,"+provider),
 	}
-	s.runImport(0, append(files, "--dry-run")...).assertFinding(t, "users.csv", "can move without a change")
+	s.runImport(0, append(files, "--dry-run")...).assertFinding(t, "connections.csv:2", "can move without a change")
 	s.runImport(0, files...).assertCounts(t, "connections", map[string]int{"created": 1})
 	if got := s.onlyConnection("acme").Legacy; got.EntityID != "urn:app" || got.ACSURL == "" {
 		t.Errorf("legacy values: %+v", got)
@@ -63,7 +63,7 @@ func TestImport_createsSAMLConnectionWithLegacyValuesAndLinks(t *testing.T) {
 	if got := s.linkedSubject("acme", "2"); got != "" {
 		t.Errorf("the second import restored the link %q", got)
 	}
-	s.runImport(1, writeFile(t, "other.csv", header+"globex,"+provider)).assertFinding(t, "other.csv", "already has this legacy entity ID")
+	s.runImport(1, writeFile(t, "other.csv", header+"globex,"+provider)).assertFinding(t, "other.csv:2", "already has this legacy entity ID")
 }
 
 func TestImport_keepsKeycloakValuesOnlyIfAsked(t *testing.T) {
@@ -165,7 +165,7 @@ func TestImport_mergesRowsOfAConnectionUnlessTheyDisagree(t *testing.T) {
 	}
 	s.run("org", "create", "initech")
 	other := writeFile(t, "other.csv", samlHeader+",id_attribute\n"+samlRow("urn:a")+",oid\n")
-	s.runImport(1, users, other, "--organization", "initech").assertFinding(t, "users.csv", "has other settings")
+	s.runImport(1, users, other, "--organization", "initech").assertFinding(t, "other.csv:2", "has other settings")
 	if got := s.linkedSubject("initech", "1"); got != "" {
 		t.Errorf("the link %q was imported", got)
 	}

@@ -97,6 +97,12 @@ func TestSCIMClientCommand(t *testing.T) {
 		t.Fatalf("approved\n%s", out)
 	}
 	s.assertError(1, "redirect URI", "scim-client", "create", "acme", "--redirect-uri", "http://idp.example")
+	s.run("scim-client", "rotate-secret", "acme", created.ID)
+	s.run("scim-client", "rotate-secret", "acme", created.ID, "--replace-newest")
+	s.assertError(1, "expires-in", "scim-client", "rotate-secret", "acme", created.ID, "--finish", "--expires-in", "5d")
+	if list := s.run("scim-client", "list", "acme"); !strings.Contains(list, "ROTATING  PREVIOUS EXPIRES") {
+		t.Fatalf("listed\n%s", list)
+	}
 	s.run("scim-client", "delete", "acme", created.ID)
 	s.assertError(1, `OAuth client "`+created.ID+`" not found`, "scim-client", "delete", "acme", created.ID)
 }

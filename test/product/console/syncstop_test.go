@@ -162,6 +162,19 @@ func TestDeletedOAuthClient_isReportedButExpiredAccessTokenIsNot(t *testing.T) {
 	}
 }
 
+func TestSecretRotation_showsPreviousExpiryAndReplacesLostSecret(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	id := f.CreateResource("/scim-clients", `{"name":"Ping","secret_expires_at":"2100-01-01T00:00:00Z"}`)
+	rotate := regiontest.AdminRequest{Method: "POST", Path: f.Path + "/scim-clients/" + id + "/rotate-secret"}
+	if got := f.Env.MustDo(http.StatusOK, rotate); got["previous_secret_expires_at"] != "2100-01-01T00:00:00Z" || got["secret_expires_at"] != nil {
+		t.Errorf("a rotation without a body returned %v", got)
+	}
+	f.Env.MustDo(http.StatusConflict, rotate)
+	regiontest.WantTexts(t, f.OpenPage("/directory-sync").Body, "Previous secret expires", `name="replace_newest"`, "Finish rotation")
+	form := url.Values{"do": {"rotate-secret"}, "id": {id}, "replace_newest": {"true"}}
+	regiontest.WantTexts(t, f.SubmitAsOwner("/directory-sync", form).Body, "Your new secret")
+}
+
 func TestSilentProvider_isReportedUnlessSyncIsPausedOrOff(t *testing.T) {
 	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
 	_, token := createToken(f, "")

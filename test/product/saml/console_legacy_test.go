@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"domicile/internal/api"
 	"domicile/internal/saml/samltest"
 	"domicile/test/product/regiontest"
 )
@@ -13,9 +14,8 @@ import (
 func openLegacyConsole(t *testing.T) *regiontest.SAMLConsole {
 	t.Helper()
 	c := regiontest.OpenSAMLConsole(regiontest.NewSAMLOrg(t, `"saml":{"sign_requests":true}`))
-	if got := putLegacy(c.SAMLOrg, legacyValues); got.Status != http.StatusOK {
-		t.Fatal(got.Body)
-	}
+	setLegacy(c.SAMLOrg, newLegacyValues(t))
+	c.Call("GET", "/connections/"+c.Connection.ID, "", &c.Connection)
 	return c
 }
 
@@ -81,7 +81,7 @@ func TestUsage_requiresPermissionToReadTheLog(t *testing.T) {
 func TestConsole_showsLegacyValuesInsteadOfTheOwnOnes(t *testing.T) {
 	t.Parallel()
 	c := openLegacyConsole(t)
-	own := c.Connection.SAMLSetup
+	own, legacyACSURL := c.Connection.SAMLSetup, c.Connection.Legacy.ACSURL
 	values := []string{
 		"<code>" + legacyEntityID + "</code>", "<code>" + legacyACSURL + "</code>",
 		"!<code>" + own.EntityID + "</code>", "!<code>" + own.ACSURL + "</code>",
@@ -89,7 +89,7 @@ func TestConsole_showsLegacyValuesInsteadOfTheOwnOnes(t *testing.T) {
 	c.Want("/sign-in", append(values, "Legacy values", samltest.FormatEmail, "Our key signs requests")...)
 	c.Want(c.EditPath(), values...)
 	c.Want("/setup/saml-urls?provider=generic-saml", values...)
-	putLegacyKey(c.SAMLOrg)
+	setLegacy(c.SAMLOrg, map[string]any{"key": withLegacyKey(api.LegacyChange{}).Key})
 	c.Want("/sign-in", "The legacy key signs requests", "!Our key signs requests")
 	c.FillIn(c.EditPath(), "create", "name", "Renamed")
 	c.Want("/requests/"+c.PendingRequest().ID, append(values, "!removes the connection’s legacy", "!needs our certificate")...)
@@ -99,6 +99,7 @@ func TestConsole_warnsBeforeAChangeRemovesLegacyValues(t *testing.T) {
 	t.Parallel()
 	const warning = "This change removes the connection’s legacy values"
 	c := openLegacyConsole(t)
+	legacyACSURL := c.Connection.Legacy.ACSURL
 	c.Want("/connect/generic?connection="+c.Connection.ID+"&protocol=oidc", warning, "!"+legacyACSURL)
 	c.IdP.Change(func(s *samltest.Settings) { s.EntityID += "/other" })
 	c.FillIn(c.EditPath(), "create")
@@ -113,14 +114,14 @@ func TestLegacyKey_isReportedToTheOperatorUntilRetired(t *testing.T) {
 	t.Parallel()
 	const warning = "1 connection still uses the key of an earlier system"
 	c := openLegacyConsole(t)
-	putLegacyKey(c.SAMLOrg)
+	setLegacy(c.SAMLOrg, map[string]any{"key": withLegacyKey(api.LegacyChange{}).Key})
 	wantOnRegionPage(c, "", warning)
 	wantOnRegionPage(c, "/organizations?connection=legacy_key", `/console/acme/sign-in">Legacy key`)
 	c.Want("", "!earlier system")
 	if got := c.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: "/api/v1/diagnostics"}); got["legacy_keys"] != 1.0 {
 		t.Errorf("the diagnostics count %v legacy keys", got["legacy_keys"])
 	}
-	putLegacy(c.SAMLOrg, `{"retire_key":true}`)
+	setLegacy(c.SAMLOrg, `{"retire_key":true}`)
 	wantOnRegionPage(c, "", "!earlier system")
 	wantOnRegionPage(c, "/organizations?connection=legacy_key", "No organizations found")
 }
@@ -128,7 +129,7 @@ func TestLegacyKey_isReportedToTheOperatorUntilRetired(t *testing.T) {
 func TestTestSignIn_saysThatALegacyKeyHidesTheCause(t *testing.T) {
 	t.Parallel()
 	c := regiontest.OpenSAMLConsole(regiontest.NewSAMLOrg(t, ""))
-	putLegacyKey(c.SAMLOrg)
+	setLegacy(c.SAMLOrg, map[string]any{"key": withLegacyKey(api.LegacyChange{}).Key})
 	certificate, err := x509.ParseCertificate(samltest.OtherKey().Certificate)
 	if err != nil {
 		t.Fatal(err)

@@ -97,7 +97,7 @@ func TestLegacy_isRestoredOnlyIfSelected(t *testing.T) {
 	t.Parallel()
 	values := newLegacyValues(t)
 	o := newLegacyOrg(t, withLegacyKey(values))
-	backup, step := backUp(o), o.Connection.ID+":legacy"
+	backup, step := backUp(o), o.Connection.ID+":legacy_key"
 	setLegacy(o, `{"retire_key":true}`)
 	wantOutcome(t, restore(o, api.Recovery{Backup: backup, RemoveNewer: true}), step, "chosen")
 	wantLegacy(o, values)
@@ -107,8 +107,20 @@ func TestLegacy_isRestoredOnlyIfSelected(t *testing.T) {
 	wantLegacy(o, values)
 
 	o.Call("DELETE", "/connections/"+o.Connection.ID, "", nil)
-	restore(o, api.Recovery{Backup: backup, ExtraIDs: []string{o.Connection.ID, step}})
-	wantLegacy(o, withLegacyKey(values))
+	restore(o, api.Recovery{Backup: backup})
+	wantLegacy(o)
+	restore(o, api.Recovery{Backup: backup, ExtraIDs: []string{o.Connection.ID, o.Connection.ID + ":legacy"}})
+	wantLegacy(o, values)
+}
+
+func TestLegacy_returnsWithAConnectionThatWasMerelyDeleted(t *testing.T) {
+	t.Parallel()
+	values := withLegacyKey(newLegacyValues(t))
+	o := newLegacyOrg(t, values)
+	backup := backUp(o)
+	o.Call("DELETE", "/connections/"+o.Connection.ID, "", nil)
+	restore(o, api.Recovery{Backup: backup})
+	wantLegacy(o, values)
 	wantForwardedSignIn(o, "", encryptToLegacyKey)
 }
 
