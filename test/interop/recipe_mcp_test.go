@@ -14,7 +14,8 @@ func TestRecipe_mcpServer(t *testing.T) {
 	const redirect, answer = "http://127.0.0.1/callback", " of Acme"
 	p := prepareProgram(t)
 	issuer, authorize, identifier := p.Regions[0].URL+"/oidc", p.loginURL+"/oidc/authorize?", p.url+"/mcp"
-	app := p.register(t, "app", "Assistant", "--public", "--refresh-tokens", "--require-confirmation", "--redirect-uri", redirect)
+	app := p.register(t, "app", "Assistant", "--public", "--refresh-tokens", "--require-confirmation", "--bind-apis",
+		"--redirect-uri", redirect)
 	api := p.register(t, "api", "Tools", "--identifier", identifier, "--scope", "tools", "--application", app.ID)
 	server := p.command(t, "node", "server.js")
 	server.Dir = filepath.Join(example.Dir, "mcp")
