@@ -71,7 +71,7 @@ func isOlderThanErasures(then orgView, now *state.View) bool {
 func (p *planner) findDeletionIfUnchanged(kind, id string) (deletion *directory.AuditRow, ok bool) {
 	for row := range p.auditRowsSinceBackup(id, "request") {
 		switch {
-		case row.Subject == id && row.Event == kind+".changed":
+		case row.Subject == id && (row.Event == kind+".changed" || row.Event == "connection.legacy_changed"):
 			return nil, false
 		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."):
 			// Audit rows for connection requests do not name the connection, so assume that the request changed this

@@ -42,7 +42,11 @@ func (p *planner) restoreLegacy(old *directory.Connection, isMerelyDeleted bool)
 			p.applyStep(s.requireOptIn("these legacy values can be restored only together with their connection"))
 			continue
 		}
-		if s.payload = (&command.PutLegacy{Connection: old.ID, ExpectVersion: current.Version, Legacy: wanted}); !isMerelyDeleted {
+		s.payload = &command.PutLegacy{Connection: old.ID, ExpectVersion: current.Version, Legacy: wanted}
+		next := *current
+		if next.Legacy = wanted; p.now.region.IsLegacyClaimTaken(&next) {
+			s = s.requireOptIn("another connection now has these legacy values")
+		} else if !isMerelyDeleted {
 			s = s.requireOptIn(part.reason)
 		}
 		p.applyStep(s)
@@ -51,5 +55,5 @@ func (p *planner) restoreLegacy(old *directory.Connection, isMerelyDeleted bool)
 
 // describeLegacy includes only the presence of a key, because its bytes differ after a reseal.
 func describeLegacy(l *directory.Legacy) string {
-	return fmt.Sprintf("%q %q %q %t", l.EntityID, l.URL(), l.NameIDFormat, len(l.Key) > 0)
+	return fmt.Sprintf("%q %q %q %t", l.EntityID, l.URL(), l.NameIDFormat, l.HasKey())
 }

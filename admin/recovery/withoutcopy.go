@@ -155,6 +155,10 @@ func (d *draft) reconcileConnections() {
 		d.warnf("connection %s is restored as disabled because it may have been changed, disabled or deleted since the backup. Its settings and secret come from the backup", connectionName(connection))
 		next := *connection
 		next.Enabled, next.Version = false, d.fork.NextSeq()
+		if next.Legacy.HasKey() {
+			d.warnf("connection %s is restored without its legacy key, which may have been retired", connectionName(connection))
+			next.Legacy.Key = nil
+		}
 		d.fork.PutConnection(d.o, &next)
 		dropWaitingRequest(d.o, connection.ID)
 	}

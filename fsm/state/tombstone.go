@@ -199,11 +199,12 @@ func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) 
 	}
 	Tokens.deleteFunc(o, func(token *directory.Token) bool { return !valid[token.Hash] })
 	for _, client := range slices.Collect(o.SCIMClients()) {
-		if !valid[client.SecretHash] {
+		secrets := slices.DeleteFunc(client.Secrets(), func(secret directory.SCIMSecret) bool { return !valid[secret.Hash] })
+		if len(secrets) == 0 {
 			s.DeleteSCIMClient(o, client)
-		} else if len(client.Secrets()) > 1 && !valid[client.Previous.Hash] {
+		} else if len(secrets) < len(client.Secrets()) {
 			next := *client
-			next.Previous = directory.SCIMSecret{}
+			next.SecretHash, next.SecretExpires, next.Previous = secrets[0].Hash, secrets[0].Expires, directory.SCIMSecret{}
 			SCIMClients.Put(o, &next)
 		}
 	}

@@ -147,6 +147,17 @@ func TestLegacy_returnsWithADeletedOrganization(t *testing.T) {
 	wantForwardedSignIn(o, "", encryptToLegacyKey)
 }
 
+func TestLegacy_retiredKeyStaysOutOfAnOrganizationRestoredWithoutCopy(t *testing.T) {
+	t.Parallel()
+	values := newLegacyValues(t)
+	o := newLegacyOrg(t, withLegacyKey(values))
+	backup := backUp(o)
+	setLegacy(o, `{"retire_key":true}`)
+	o.Ledger.MustApply(o.ID, &command.DeleteOrganization{})
+	restore(o, api.Recovery{Backup: backup})
+	wantLegacy(o, values)
+}
+
 func TestLegacy_movesToAnotherRegionOnlyWithoutItsKey(t *testing.T) {
 	t.Parallel()
 	values := newLegacyValues(t)
@@ -263,7 +274,7 @@ func TestAttack83_legacyEntityIDCannotBeTakenAtTheSameProvider(t *testing.T) {
 				Method: "POST", Path: api.Do.ImportPart.Path,
 				Body: `{"organization":{"known_as":"globex"},"connections":[` + connectionBody(acme.IdP) + `]}`,
 			})
-			if !strings.Contains(got.Body, "already has these legacy values") || slices.Collect(globex.State().Connections()) != nil {
+			if !strings.Contains(got.Body, "already has this legacy entity ID") || slices.Collect(globex.State().Connections()) != nil {
 				t.Errorf("the connection must be refused as a whole: %d %s", got.Status, got.Body)
 			}
 			return globex
