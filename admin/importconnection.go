@@ -33,10 +33,9 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Im
 		return err
 	}
 	domains := dropPublicEmailDomains(in.Domains, row)
-	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime {
-		// Turn off just-in-time provisioning, because a connection without domains would admit users from any domain.
-		in.JustInTime = false
-		row.Notes = append(row.Notes, "just_in_time is off because none of the connection's domains were imported")
+	if len(domains) == 0 && len(in.Domains) > 0 { // Without domains, the connection would be trusted for all of them.
+		in.JustInTime, in.Enabled = false, new(false)
+		row.Notes = append(row.Notes, "the connection is disabled and just_in_time is off because none of the connection's domains were imported")
 	}
 	in.Domains = domains
 	if in.SAML != nil && (in.Enabled == nil || *in.Enabled) && sharesDomains(o, domains) {

@@ -17,12 +17,13 @@ type Connection struct {
 	Source
 	api.ImportConnection
 
-	// Obstacles lists what the customer must change that only the files show.
-	Obstacles []string
+	// These notes apply only if the connection is new. An obstacle is something that the customer must change.
+	Notes, Obstacles []string
 
-	isTransient bool  // its subjects are NameIDs that change with every sign-in
-	isDoubtful  bool  // only rows of inactive users describe it, so their state may be meant for the connection
-	conflict    error // two rows disagree about it
+	description api.SAMLRegistration // as in the first row that describes it
+	isTransient bool                 // its subjects are NameIDs that change with every sign-in
+	isDoubtful  bool                 // only rows of inactive users describe it, so their state may be meant for the connection
+	conflict    error                // two rows disagree about it
 }
 
 // isDescribed reports whether the connection is more than named, as it is in the row of a user.
@@ -74,9 +75,10 @@ func splitCertificates(value string) (pem api.Document) {
 	return pem
 }
 
-// listsConnections reports whether the table describes only connections, so that its IDs, names and states are not a user's.
+// listsConnections reports whether the table describes only SAML connections, so that its IDs, names and states are not a user's.
 func (t *table) listsConnections() bool {
-	return slices.ContainsFunc([]string{"client_secret", "idp_metadata", "idp_metadata_url", "idp_sso_url"}, t.hasColumn) &&
+	return slices.ContainsFunc([]string{"idp_metadata", "idp_metadata_url", "idp_sso_url"}, t.hasColumn) &&
+		!slices.ContainsFunc(t.columns["id"], func(i int) bool { return normalizeHeader(t.header[i]) != "id" }) &&
 		!slices.ContainsFunc([]string{"email", "user_name", "scim_id", "subject", "role", "teams", "team", "team_id"}, t.hasColumn)
 }
 
@@ -96,7 +98,7 @@ func (r *row) parseConnection(describesPerson bool) (*Connection, error) {
 	switch {
 	case isSAML && (settings.EntityID == "" || r.get("issuer") != ""):
 		return nil, errors.New("a SAML connection needs idp_entity_id, and no issuer")
-	case c.Description == "" && legacy != api.LegacyValues{}:
+	case c.Description == "" && !describesPerson && legacy != api.LegacyValues{}:
 		return nil, errors.New("a row with legacy values needs idp_entity_id or issuer")
 	case c.Description == "":
 		return nil, nil
@@ -105,14 +107,14 @@ func (r *row) parseConnection(describesPerson bool) (*Connection, error) {
 	settings.SignRequests, errs[0] = r.isFlagSet("sign_requests")
 	settings.EncryptAssertions, errs[1] = r.isFlagSet("encrypt_assertions")
 	if isSAML {
-		c.SAML = &settings
+		c.SAML, c.description = &settings, settings
 	} else {
 		c.Issuer, c.ClientID, c.ClientSecret = r.get("issuer"), r.get("client_id"), api.Secret(r.get("client_secret"))
 		c.SharedRedirect, errs[2] = r.isFlagSet("shared_redirect")
 	}
 	var isInactive bool
 	if isInactive, errs[3] = r.isInactive(); isInactive && !describesPerson {
-		c.Enabled = new(false)
+		c.disable("its row is marked as inactive")
 	}
 	c.isDoubtful, c.Domains = isInactive && describesPerson && c.isDescribed(), parseList(r.get("connection_domains"))
 	c.isTransient = legacy.NameIDFormat == saml.FormatTransient
@@ -141,20 +143,24 @@ func (o *Organization) addConnection(next *Connection) {
 		o.Connections = append(o.Connections, next)
 		return
 	}
+	if (other.SAML == nil) != (next.SAML == nil) {
+		other.conflict = cmp.Or(other.conflict, errors.New("some rows have this entity ID as their issuer; use the column idp_entity_id"))
+		return
+	}
 	if next.isDescribed() && !other.isDescribed() {
 		other.Source = next.Source
 	}
 	if next.isDescribed() {
 		other.isDoubtful = next.isDoubtful && (other.isDoubtful || !other.isDescribed())
 	}
-	if other.SAML != nil && !other.mergeSAML(next) || other.Legacy != nil && next.Legacy != nil && *other.Legacy != *next.Legacy {
+	if other.SAML != nil && !other.mergeSAML(next) || !other.mergeLegacy(next.Legacy) {
 		other.conflict = cmp.Or(other.conflict, fmt.Errorf("%s has other settings for this identity provider; "+
 			"an import creates one connection for each, so correct or remove one of the rows", next.Location))
 	}
-	other.ClientSecret, other.Legacy = cmp.Or(other.ClientSecret, next.ClientSecret), cmp.Or(other.Legacy, next.Legacy)
+	other.ClientSecret = cmp.Or(other.ClientSecret, next.ClientSecret)
 	other.SharedRedirect, other.isTransient = other.SharedRedirect || next.SharedRedirect, other.isTransient || next.isTransient
 	if !next.isEnabled() {
-		other.Enabled = next.Enabled
+		other.Enabled, other.Notes = next.Enabled, next.Notes
 	}
 	for _, domain := range next.Domains {
 		other.Domains = appendUnique(other.Domains, domain)
@@ -165,17 +171,29 @@ func (o *Organization) addConnection(next *Connection) {
 // mergeSAML adds the SAML settings of another row, and reports whether the two agree.
 func (c *Connection) mergeSAML(next *Connection) bool {
 	if c.isDescribed() && next.isDescribed() {
-		return *c.SAML == *next.SAML
+		return c.description == next.description
 	}
 	named := next.SAML
 	if next.isDescribed() {
-		c.SAML, named = next.SAML, c.SAML
+		c.SAML, c.description, named = next.SAML, next.description, c.SAML
 	}
-	agrees := !valuesConflict(c.SAML.Attributes.ID, named.Attributes.ID)
-	c.SAML.Attributes.ID = cmp.Or(c.SAML.Attributes.ID, named.Attributes.ID)
 	c.SAML.SignRequests = c.SAML.SignRequests || named.SignRequests
 	c.SAML.EncryptAssertions = c.SAML.EncryptAssertions || named.EncryptAssertions
-	return agrees
+	return mergeValue(&c.SAML.Attributes.ID, named.Attributes.ID)
+}
+
+// mergeLegacy adds the legacy values of another row, and reports whether the two agree.
+func (c *Connection) mergeLegacy(next *api.LegacyChange) bool {
+	if c.Legacy = cmp.Or(c.Legacy, next); next == nil {
+		return true
+	}
+	return mergeValue(&c.Legacy.EntityID, next.EntityID) && mergeValue(&c.Legacy.ACSURL, next.ACSURL) &&
+		mergeValue(&c.Legacy.NameIDFormat, next.NameIDFormat) && mergeValue(&c.Legacy.RedirectURI, next.RedirectURI)
+}
+
+func mergeValue(to *string, value string) (agrees bool) {
+	*to = cmp.Or(*to, value)
+	return !valuesConflict(*to, value)
 }
 
 // finishConnections applies the options to an organization's connections. It drops those whose rows disagree.
@@ -185,20 +203,20 @@ func (p *Plan) finishConnections(o *Organization) {
 			o.DropAccounts(c)
 			p.addRejection(c.Source, c.conflict)
 		} else if c.isDoubtful {
-			p.disable(c, "only rows that are marked as inactive describe it")
+			c.disable("only rows that are marked as inactive describe it")
 		}
 		return c.conflict != nil
 	})
 	// An import adds no OpenID Connect connection to an organization that uses SAML, so those come first.
 	slices.SortStableFunc(o.Connections, func(a, b *Connection) int { return cmp.Compare(protocolOrder(a), protocolOrder(b)) })
-	enabled := len(slices.DeleteFunc(slices.Clone(o.Connections), func(c *Connection) bool { return !c.isEnabled() }))
+	enabled := len(slices.DeleteFunc(slices.Clone(o.Connections), func(c *Connection) bool { return !c.isEnabled() || !c.isDescribed() }))
 	for _, c := range o.Connections {
 		c.TrustSharedCallback = c.SharedRedirect && p.options.TrustSharedCallback
 		if c.SAML == nil {
 			continue
 		}
 		if enabled > 1 && c.isEnabled() && len(c.Domains) == 0 { // The region would enable the first of them for every domain.
-			p.disable(c, "the organization has several, and this one lists no domains")
+			c.disable("the organization has several, and this one lists no domains")
 		}
 		if c.Legacy != nil && (c.SAML.SignRequests || c.SAML.EncryptAssertions) {
 			c.Legacy.Key = p.options.LegacyKey
@@ -213,9 +231,8 @@ func (p *Plan) finishConnections(o *Organization) {
 	}
 }
 
-func (p *Plan) disable(c *Connection, reason string) {
-	c.Enabled = new(false)
-	p.addNote(c.Source, "a new connection is disabled, because "+reason)
+func (c *Connection) disable(reason string) {
+	c.Enabled, c.Notes = new(false), append(c.Notes, "the connection is disabled, because "+reason)
 }
 
 func protocolOrder(c *Connection) int {

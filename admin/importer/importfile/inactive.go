@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/text"
 )
 
 // This file keeps a row from granting access to an existing user whom another row marks as inactive or deleted. Only the region can
@@ -18,10 +20,17 @@ func (p *Plan) addDeletedUsers() {
 		if id := r.get("organization_id"); id != "" && p.known["id "+id] != nil {
 			key = "id " + id
 		}
-		person, _ := r.parsePerson(true)
-		if o := p.known[key]; o != nil && person != nil && person.name != "" && r.get("team")+r.get("team_id") == "" {
-			person.isDeleted = true
-			o.deleted = append(o.deleted, person)
+		// A deletion often clears or replaces other cells, so each identifier is read on its own.
+		kind, _ := text.LookupKind("email")
+		address, err := kind.Parse(r.get("email"))
+		if err != nil {
+			address = ""
+		}
+		ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id")}
+		isUser := address+ids.ReferenceID+ids.SCIMID != "" && r.get("team")+r.get("team_id")+r.get("team_scim_id") == ""
+		if o := p.known[key]; o != nil && isUser && !r.listsConnections() {
+			person := (&profile{email: address}).toPerson(r.source(), ids)
+			person.isDeleted, o.deleted = true, append(o.deleted, person)
 		}
 	}
 	p.deletedRows = nil

@@ -93,16 +93,22 @@ func TestImport_keepsKeycloakValuesOnlyIfAsked(t *testing.T) {
 func TestImport_inactiveRowAppliesToRowWithAnotherIdentifier(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
-	s.run("org", "create", "acme")
+	s.run("org", "create", "acme", "--reference-id", "a1")
 	s.runImport(0, writeFile(t, "t.csv", "id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n"), "--organization", "acme")
-	for state, access := range map[string]string{
-		"email,active\nann@acme.example,false\n":                      "user_id,team\n1,Payroll\n",
-		"email,active,email_verified\nann@acme.example,false,false\n": "user_id,team\n1,Payroll\n",
-		"id,email,active\n77,ann@acme.example,false\n":                "user_id,team\n1,Payroll\n",
-		"email,deleted\nann@acme.example,true\n":                      "user_id,team\n1,Payroll\n",
-		"id,team,locked\n1,,yes\n":                                    "email,team\nann@acme.example,Payroll\n",
+	const byID = "user_id,team\n1,Payroll\n"
+	for _, test := range []struct {
+		state, access string
+		exitCode      int
+	}{
+		{"email,active\nann@acme.example,false\n", byID, 0},
+		{"email,active,email_verified\nann@acme.example,false,false\n", byID, 1},
+		{"id,email,active\n77,ann@acme.example,false\n", byID, 1},
+		{"email,deleted\nann@acme.example,true\n", byID, 0},
+		{"id,email,active,deleted_at\n1,deleted-1,,2020-01-01\n", byID, 0},
+		{"org_id,email,active\na1,ann@acme.example,false\n", byID, 0},
+		{"id,team,locked\n1,,yes\n", "email,team\nann@acme.example,Payroll\n", 0},
 	} {
-		s.runImport(0, writeFile(t, "access.csv", access), writeFile(t, "state.csv", state), "--organization", "acme")
+		s.runImport(test.exitCode, writeFile(t, "access.csv", test.access), writeFile(t, "state.csv", test.state), "--organization", "acme")
 		s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
 	}
 }
@@ -126,9 +132,10 @@ func TestImport_enablesOnlySAMLConnectionsThatTheSourceTrustsForTheirUsers(t *te
 		"one of its users is active": {
 			[]string{",email,enabled\n" + a + ",ann@acme.example,false\n" + a + ",bob@acme.example,true"}, "urn:a",
 		},
-		"two without domains": {[]string{"\n" + a + "\n" + b}, ""},
-		"two with domains":    {[]string{",connection_domains\n" + a + ",a.example\n" + b + ",b.example"}, "urn:a urn:b"},
-		"beside an existing":  {[]string{"\n" + a, ",connection_domains\n" + b + ",a.example"}, "urn:a"},
+		"a public email domain": {[]string{",connection_domains\n" + a + ",gmail.com\n" + b + ",b.example"}, "urn:b"},
+		"two without domains":   {[]string{"\n" + a + "\n" + b}, ""},
+		"two with domains":      {[]string{",connection_domains\n" + a + ",a.example\n" + b + ",b.example"}, "urn:a urn:b"},
+		"beside an existing":    {[]string{"\n" + a, ",connection_domains\n" + b + ",a.example"}, "urn:a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -169,6 +176,8 @@ func TestImport_mergesRowsOfAConnectionUnlessTheyDisagree(t *testing.T) {
 	if got := s.linkedSubject("initech", "1"); got != "" {
 		t.Errorf("the link %q was imported", got)
 	}
+	byIssuer := writeFile(t, "issuer.csv", "email,issuer,subject\nann@acme.example,urn:a,1001\n")
+	s.runImport(1, connections, byIssuer, "--organization", "initech").assertFinding(t, "connections.csv:2", "use the column idp_entity_id")
 }
 
 func TestImport_takesTheEnabledKeycloakProviderOfAnEntityID(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -32,6 +31,7 @@ type importRun struct {
 	client   *client
 	counted  map[*importfile.Source]bool
 	reported map[importfile.Finding]bool
+	leavers  leaverRows
 
 	// The region forgets each request of a dry run, so the run remembers the connections that it would have created.
 	unsaved       []api.ImportConnection // of the current organization
@@ -48,6 +48,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 		client:        c,
 		counted:       make(map[*importfile.Source]bool),
 		reported:      make(map[importfile.Finding]bool),
+		leavers:       make(leaverRows),
 		unsavedClaims: make(map[string]bool),
 		lastProgress:  time.Now(),
 	}
@@ -56,6 +57,9 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	}
 	for _, o := range plan.Organizations {
 		r.totalUsers += len(o.People)
+	}
+	if err := r.findLeavers(plan); err != nil {
+		return err
 	}
 	var runErr error
 	for _, o := range plan.Organizations {
@@ -117,7 +121,7 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 			return err
 		}
 	}
-	if err := r.dropAccessOfLeavers(o); err != nil {
+	if err := r.dropAccessOfLeavers(o, out.Organization.ID); err != nil {
 		return err
 	}
 	for part := range o.SplitIntoParts() {
@@ -161,6 +165,9 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 		outcome.Notes = append(slices.DeleteFunc(outcome.Notes, func(note string) bool { return note == api.ImportNeedsNoChange }),
 			c.Obstacles...)
 	}
+	if outcome.Outcome == api.ImportCreated {
+		outcome.Notes = append(outcome.Notes, c.Notes...)
+	}
 	if r.recordOutcome("connections", &c.Source, outcome); outcome.Outcome != api.ImportRefused {
 		return nil
 	}
@@ -171,45 +178,6 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 		})
 	}
 	return nil
-}
-
-// dropAccessOfLeavers asks the region which rows grant access to a user whom another row marks as inactive or deleted.
-func (r *importRun) dropAccessOfLeavers(o *importfile.Organization) error {
-	leavers, err := r.findUsers(o, o.Leavers())
-	if err != nil || len(leavers) == 0 {
-		return err
-	}
-	grantees, err := r.findUsers(o, o.Grantees())
-	for _, id := range slices.Sorted(maps.Keys(leavers)) {
-		for _, person := range grantees[id] {
-			if i := slices.IndexFunc(leavers[id], func(leaver *importfile.Person) bool { return leaver.Overrules(person) }); i >= 0 {
-				person.DropAccess()
-				r.addFinding(importfile.Finding{
-					Source: person.Source,
-					Reason: "skipped the teams, roles and linked accounts because " + leavers[id][i].Location +
-						" marks the user as inactive or deleted",
-				})
-			}
-		}
-	}
-	return err
-}
-
-// findUsers returns those of the people who are existing users, by user ID.
-func (r *importRun) findUsers(o *importfile.Organization, people []*importfile.Person) (map[string][]*importfile.Person, error) {
-	found := make(map[string][]*importfile.Person)
-	for part := range o.SplitIntoLookups(people) {
-		out, err := r.sendPart(part.ImportPart)
-		if err != nil {
-			return nil, err
-		}
-		for i, outcome := range out.People {
-			if outcome.ID != "" && outcome.Outcome != api.ImportCreated {
-				found[outcome.ID] = append(found[outcome.ID], part.SourcePeople[i])
-			}
-		}
-	}
-	return found, nil
 }
 
 func (r *importRun) importRows(part *importfile.Part) error {
