@@ -58,10 +58,8 @@ type directorySyncData struct {
 // ReplacesTokens reports whether a new token replaces all others.
 func (d directorySyncData) ReplacesTokens() bool { return d.TokenMode == "single" }
 
-// ExpiresSoon reports whether a client's newest secret expires soon.
-func (directorySyncData) ExpiresSoon(client api.ScimClient) bool {
-	return expiresSoon(client.SecretExpires)
-}
+// Advice returns what to do about a client's secrets, or nil.
+func (directorySyncData) Advice(client api.ScimClient) *secretAdvice { return adviseOnSecrets(client) }
 
 func showDirectorySync(req *Request) (any, error) {
 	data, err := loadDirectorySync(req)

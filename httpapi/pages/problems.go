@@ -312,17 +312,13 @@ func (l *attentionList) checkSCIMSecrets(organization *api.Organization, health 
 	clients, err := runOp(l.req, api.Do.ListScimClients, api.None{})
 	for _, client := range clients.Clients {
 		isRejected := func(c api.RejectedCredential) bool { return c.ID == client.ID }
-		switch pageURL := l.req.URL("/directory-sync"); {
-		case expiresSoon(client.PreviousSecretExpires):
-			l.add(warning, "The previous secret of the OAuth client “%s” expires soon. Enter the new one in your identity provider.", client.Name).
-				link("Finish rotation", pageURL)
-		case !expiresSoon(client.SecretExpires) || slices.ContainsFunc(health.RejectedCredentials, isRejected):
-		case time.Now().After(*client.SecretExpires):
-			l.add(urgent, "The secret of the OAuth client “%s” has expired.", client.Name).link("Rotate secret", pageURL).
+		switch advice, pageURL := adviseOnSecrets(client), l.req.URL("/directory-sync"); {
+		case advice == nil || slices.ContainsFunc(health.RejectedCredentials, isRejected):
+		case advice.IsUrgent:
+			l.add(urgent, advice.Text, client.Name).link(advice.Action, pageURL).
 				Detail = l.req.Language.Text("Users who leave keep their access until your identity provider has a valid credential.")
 		default:
-			l.add(warning, "The secret of the OAuth client “%s” expires soon. Rotate it, or directory sync will stop.", client.Name).
-				link("Rotate secret", pageURL)
+			l.add(warning, advice.Text, client.Name).link(advice.Action, pageURL)
 		}
 	}
 	return err

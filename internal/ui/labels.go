@@ -65,6 +65,7 @@ var labels = map[string]string{
 	"legacy.redirect_uri":   "Legacy redirect URI",
 
 	"created":                 "new",
+	"secret_expires_at":       "Secret expires",
 	"secret_expires":          "Secret expires",
 	"shared_callback_trusted": "Shared redirect URI trusted",
 	"disabled":                "Disabled",

@@ -248,8 +248,10 @@ func TestOAuthClientSecret_needsAttentionBeforeAndAfterItExpires(t *testing.T) {
 		})
 	}
 	regiontest.WantTexts(t, overview(f), "“soon” expires soon", "“past” has expired", "!“late”")
-	regiontest.WantMainText(t, f.OpenPage("/directory-sync"), "The secret expires soon", "The secret has expired")
+	regiontest.WantMainText(t, f.OpenPage("/directory-sync"), "expires soon. Rotate it", "has expired")
 	f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "POST", Path: f.Path + "/scim-clients/soon/rotate-secret", Body: `{}`})
+	regiontest.WantTexts(t, overview(f), "previous secret of the OAuth client “soon”")
+	f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "POST", Path: f.Path + "/scim-clients/soon/finish-rotation"})
 	regiontest.WantTexts(t, overview(f), "!“soon”", "“past” has expired")
 	updateOrganization(f, `{"scim":"off"}`)
 	regiontest.WantTexts(t, overview(f), "!“past”")
@@ -257,8 +259,8 @@ func TestOAuthClientSecret_needsAttentionBeforeAndAfterItExpires(t *testing.T) {
 
 func TestOAuthClientSecret_isReportedIfStillSentAfterItsEnd(t *testing.T) {
 	for want, end := range map[string]func(f *regiontest.OrgFixture, path string){
-		"a secret that has expired": func(f *regiontest.OrgFixture, _ string) { f.Env.Ledger.Advance(10 * time.Minute) },
-		"a secret that was replaced": func(f *regiontest.OrgFixture, path string) {
+		"an expired secret": func(f *regiontest.OrgFixture, _ string) { f.Env.Ledger.Advance(10 * time.Minute) },
+		"a replaced secret": func(f *regiontest.OrgFixture, path string) {
 			f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "POST", Path: path + "/rotate-secret", Body: `{}`})
 			f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "POST", Path: path + "/finish-rotation"})
 		},
@@ -274,6 +276,6 @@ func TestOAuthClientSecret_isReportedIfStillSentAfterItsEnd(t *testing.T) {
 			Method: "POST", Path: "/oauth/token", Token: "-", ContentType: regiontest.FormType,
 			Body: url.Values{"grant_type": {"client_credentials"}, "client_id": {id}, "client_secret": {secret}}.Encode(),
 		})
-		regiontest.WantTexts(t, overview(f), "“Ping” still uses "+want, "!The secret of the OAuth client")
+		regiontest.WantTexts(t, overview(f), want+" of the OAuth client “Ping”", "!The secret of the OAuth client")
 	}
 }
