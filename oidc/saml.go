@@ -32,7 +32,7 @@ const SAMLCookieLifetime = 6 * transactionLifetime
 func (s *Service) newServiceProvider(c *directory.Connection) (*saml.ServiceProvider, error) {
 	sp := &saml.ServiceProvider{
 		EntityID: s.deps.Region.RegisteredEntityID(c), ACSURL: s.deps.Region.RegisteredRedirectURI(c),
-		NameIDFormat: c.Legacy.NameIDFormat, HasSharedKey: len(c.Legacy.Key) > 0,
+		NameIDFormat: c.Legacy.NameIDFormat, HasSharedKey: c.Legacy.HasKey(),
 		Provider: saml.Provider{
 			EntityID: c.Issuer, SSOURL: c.SAML.SSOURL, PostRequests: c.SAML.PostRequests, SignRequests: c.SAML.SignRequests,
 			Certificates: c.SAML.Certificates,

@@ -83,7 +83,7 @@ func isClaimScope(scope string) bool {
 // sign-in has bound the grant.
 func (g *grant) selectAudience(a *directory.Application, apis callableAPIs, resources []string) (*directory.API, *authserver.Error) {
 	earlier := apis.findDefault(a.ID)
-	if g.API != "" || g.Bound && isBound(a, g.Scopes) {
+	if g.API != "" || g.Bound {
 		earlier = apis.find(func(api *directory.API) bool { return api.ID == g.API })
 	}
 	switch {
@@ -91,7 +91,7 @@ func (g *grant) selectAudience(a *directory.Application, apis callableAPIs, reso
 		return nil, newMultipleResourcesError()
 	case len(apis) > 0 && len(resources) == 1:
 		api, authErr := apis.resolve(resources[0])
-		if authErr == nil && isBound(a, g.Scopes) && api != earlier && !slices.Contains(g.Named, api.ID) {
+		if authErr == nil && (g.Bound || isBound(a, g.Scopes)) && api != earlier && !slices.Contains(g.Named, api.ID) {
 			return nil, authserver.NewError(authserver.CodeInvalidTarget, "this grant works only for the APIs that its sign-in named")
 		}
 		return api, authErr

@@ -152,6 +152,16 @@ func TestGrant_boundToNoAPIRefreshesWithSameScopeAndIgnoresLaterDefault(t *testi
 	}
 }
 
+func TestGrant_staysBoundAfterTheSettingIsTurnedOff(t *testing.T) {
+	h := newAPIHarness(t)
+	h.bindBilling()
+	tokens := h.obtainTokensWith(h.signIn(rosa, time.Time{}), "resource", invoicesURI, "scope", "openid read")
+	h.updateApplication(billing, func(a *directory.ApplicationFields) { a.BindAPIs = false })
+	if got := h.describeResult(h.refreshWith(tokens, "resource", reportsURI)); got != "invalid_target" {
+		t.Errorf("a refresh for another API gave %q", got)
+	}
+}
+
 func TestResource_matchesEquivalentURL(t *testing.T) {
 	h := newAPIHarness(t)
 	tokens := h.obtainTokensWith(h.signIn(rosa, time.Time{}), "resource", invoicesURI+"/", "scope", "openid read")

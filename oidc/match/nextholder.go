@@ -89,9 +89,9 @@ func (m *matcher) mayHaveGainedAddress(holder *directory.User, link *directory.L
 	hasChanged := holder.Modified > link.Created
 	switch {
 	case !m.gaveUp(user, m.email): // The user's alias may always have been the holder's address.
-		sent := sanitizeDisplayName(m.id.Name)
+		sent, mayBeRenamed := sanitizeDisplayName(m.id.Name), len(holder.Emails) > 1 || m.o.WasRenamed(holder.ID)
 		return hasName(user, m.email) && hasChanged &&
-			(m.gaveUpAnAddress(holder) || areSameName(sent, holder.PersonalName()) && hasUnrelatedName(user, sent))
+			(m.gaveUpAnAddress(holder) || mayBeRenamed && areSameName(sent, holder.PersonalName()) && hasUnrelatedName(user, sent))
 	case left:
 		return hasChanged
 	}
