@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 
+	"domicile/admin/connection"
 	"domicile/admin/events"
 	"domicile/admin/ledger"
 	"domicile/fsm/directory"
@@ -76,15 +77,5 @@ func (s *Service) CountLegacyKeys(ctx context.Context, call api.Call) (int, erro
 	if err != nil {
 		return 0, err
 	}
-	return countLegacyKeys(view), nil
-}
-
-// countLegacyKeys includes disabled connections, because an owner can enable them again.
-func countLegacyKeys(view *state.View) (count int) {
-	for c := range view.AllConnections() {
-		if len(c.Legacy.Key) > 0 {
-			count++
-		}
-	}
-	return count
+	return connection.CountLegacyKeys(view.AllConnections()), nil
 }

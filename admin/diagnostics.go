@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"domicile/admin/backup"
+	"domicile/admin/connection"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -33,7 +34,7 @@ func (s *Service) getDiagnostics(ctx context.Context, _ api.Call, _ api.None) (a
 	if view, err := s.deps.Viewer.View(ctx, state.Local()); err == nil {
 		out.Founded = view.BootstrappedAt().UTCOrNil()
 		out.SecretKeys = slices.Compact(view.SecretKeyIDs())
-		out.LegacyKeys = countLegacyKeys(view)
+		out.LegacyKeys = connection.CountLegacyKeys(view.AllConnections())
 	}
 	members := s.deps.Operator.FetchMemberStatus(ctx)
 	ctx, cancel := context.WithTimeout(ctx, diagnosticsTimeout)

@@ -50,7 +50,8 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 		if in.Status {
 			out.Status = &api.OrganizationStatus{
 				Users: countUsers(o, 0), Providers: listProviderNames(o), LastSync: o.LastSyncRequestTime().UTCOrNil(),
-				Failures: failures.find(o), UnusedConnection: hasUnusedConnection(o), LegacyKey: hasLegacyKey(o),
+				Failures: failures.find(o), UnusedConnection: connection.HasUnused(o),
+				LegacyKey: connection.CountLegacyKeys(o.Connections()) > 0,
 			}
 		}
 		return out
@@ -93,28 +94,11 @@ func (q *organizationQuery) matches(o *state.Organization) bool {
 }
 
 func (q *organizationQuery) matchesStatus(o *state.Organization) bool {
-	if q.Connection == "unused" && !hasUnusedConnection(o) || q.Connection == "legacy_key" && !hasLegacyKey(o) {
+	if q.Connection == "unused" && !connection.HasUnused(o) ||
+		q.Connection == "legacy_key" && connection.CountLegacyKeys(o.Connections()) == 0 {
 		return false
 	}
 	return !q.NeedsAttention || q.failures.find(o).NeedsAttention()
-}
-
-func hasUnusedConnection(o *state.Organization) bool {
-	for c := range o.Connections() {
-		if c.Enabled && !connection.HasSignedIn(o, c) {
-			return true
-		}
-	}
-	return false
-}
-
-func hasLegacyKey(o *state.Organization) bool {
-	for c := range o.Connections() {
-		if len(c.Legacy.Key) > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // organizationMatches reports whether an organization matches the query, which must be case-folded. Either each word of

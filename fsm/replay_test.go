@@ -207,7 +207,7 @@ var replays = []replay{
 	{"replay_18_teams", true, []string{
 		"raise_level_18", "create_organization", "update_organization", "create_user", "create_group", "put_access_2", "put_access_3",
 	}},
-	{"replay_19", false, []string{
+	{"replay_19", true, []string{
 		"raise_level_19", "create_organization", "update_organization", "create_client_2", "remind_client_secret", "rotate_client_secret",
 		"finish_client_rotation", "put_connection", "put_legacy",
 	}},

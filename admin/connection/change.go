@@ -99,7 +99,7 @@ func legacyDisplayFields(l directory.Legacy) []displayField {
 		{"legacy.entity_id", nilIfZero(l.EntityID)},
 		{"legacy.acs_url", nilIfZero(l.ACSURL)},
 		{"legacy.name_id_format", nilIfZero(l.NameIDFormat)},
-		{"legacy.key", len(l.Key) > 0},
+		{"legacy.key", l.HasKey()},
 		{"legacy.redirect_uri", nilIfZero(l.RedirectURI)},
 	}
 }

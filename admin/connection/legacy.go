@@ -2,6 +2,7 @@ package connection
 
 import (
 	"context"
+	"iter"
 	"strings"
 
 	"domicile/admin/ledger"
@@ -20,7 +21,17 @@ func toAPILegacy(l *directory.Legacy) *api.Legacy {
 	if l.IsZero() {
 		return nil
 	}
-	return &api.Legacy{LegacyValues: ToAPILegacyValues(l), HasKey: len(l.Key) > 0}
+	return &api.Legacy{LegacyValues: ToAPILegacyValues(l), HasKey: l.HasKey()}
+}
+
+// CountLegacyKeys includes disabled connections, because an owner can enable them again.
+func CountLegacyKeys(connections iter.Seq[*directory.Connection]) (count int) {
+	for c := range connections {
+		if c.Legacy.HasKey() {
+			count++
+		}
+	}
+	return count
 }
 
 // UpdateLegacy applies a patch to a connection's legacy values.
@@ -68,7 +79,7 @@ func (s *Service) fromAPILegacy(c *directory.Connection, in *api.LegacyChange) (
 	case in.Key != "":
 		key, keyErr := saml.ImportKey(string(in.Key))
 		if keyErr != nil {
-			return l, directory.Errorf(directory.KindInvalid, "key", "%v", keyErr)
+			return l, directory.Errorf(directory.KindInvalid, "key", "%s", keyErr)
 		}
 		l.Key, err = s.deps.Keyring.Seal(s.secretSealScope(c.Organization, c.ID), key)
 	}

@@ -27,9 +27,14 @@ func LastSignInTime(o *state.Organization) (last directory.Time) {
 	return last
 }
 
-// HasSignedIn reports whether a sign-in through a connection is known.
-func HasSignedIn(o *state.Organization, c *directory.Connection) bool {
-	return hasTraceOfSignIn(o, c) || LastSignInThrough(o, c) != 0
+// HasUnused reports whether an organization has an enabled connection through which no sign-in is known.
+func HasUnused(o *state.Organization) bool {
+	for c := range o.Connections() {
+		if c.Enabled && !hasTraceOfSignIn(o, c) && LastSignInThrough(o, c) == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // maxExaminedLinks limits the search for a link that has been used, because an import can create a link for every user.

@@ -26,7 +26,7 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 		changes := from.RedirectURI(c) != to.RedirectURI(c)
 		isForwarded, hasOwnEntityID := c.Legacy.URL() != "", c.IsSAML() && c.Legacy.EntityID == ""
 		add(changes && isForwarded, "operator", "Let the forwarder at this legacy URL reach the new cluster.", c.Legacy.URL())
-		add(crossRegion && len(c.Legacy.Key) > 0, "operator",
+		add(crossRegion && c.Legacy.HasKey(), "operator",
 			"Retire the legacy key of this connection, because it cannot leave the region.", string(c.ID))
 		add(changes && !isForwarded && !c.IsSAML(), "owner",
 			"Add this redirect URI at the identity provider. Without it, nobody can sign in.", to.RedirectURI(c))

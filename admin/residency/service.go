@@ -104,7 +104,7 @@ func listLegacyURLs(view *state.View) []api.LegacyURL {
 		if url := c.Legacy.URL(); url != "" && c.Enabled {
 			entry := byURL[url]
 			entry.URL, entry.Connections = url, entry.Connections+1
-			if c.IsSAML() && (!c.SAML.EncryptAssertions || len(c.Legacy.Key) > 0) { // The earlier system has a legacy key too.
+			if c.IsSAML() && (!c.SAML.EncryptAssertions || c.Legacy.HasKey()) { // The earlier system has a legacy key too.
 				entry.Readable++
 			}
 			byURL[url] = entry

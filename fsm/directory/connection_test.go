@@ -73,6 +73,7 @@ var inFingerprint = map[string]bool{
 	"NamesIssuer": true, "SharedRedirect": true, // these determine where IdP responses arrive and how the sender is identified
 	"MaxAge": true, "ACRValues": true, // requested when a sign-in starts, and verified when it completes
 	"Groups": true, // the claim's name; the groups of one claim must never be stored as those of another
+	"Legacy": true, // the entity ID and the URL that a response must name
 	// Only the attributes of a SAML connection count; see TestConnection_samlSignInSurvivesNewCertificates.
 	"SAML": false, "GroupProblem": false, "GroupHistory": false,
 

@@ -22,8 +22,11 @@ const MaxLegacyValue = 1024
 // IsZero reports whether the connection has no legacy values.
 func (l *Legacy) IsZero() bool { return !l.hasSAMLValues() && l.RedirectURI == "" }
 
+// HasKey reports whether the connection still uses the key of the earlier system.
+func (l *Legacy) HasKey() bool { return len(l.Key) > 0 }
+
 func (l *Legacy) hasSAMLValues() bool {
-	return l.EntityID != "" || l.ACSURL != "" || l.NameIDFormat != "" || len(l.Key) > 0
+	return l.EntityID != "" || l.ACSURL != "" || l.NameIDFormat != "" || l.HasKey()
 }
 
 // URL returns the address at which the earlier system receives responses, or "".

@@ -36,7 +36,7 @@ func (r SecretRow) toSecrets(fields ...*seal.Sealed) (all []Secret) {
 
 // Secrets returns the record's secret fields.
 func (c *Connection) Secrets() []Secret {
-	if len(c.Legacy.Key) > 0 {
+	if c.Legacy.HasKey() {
 		return c.ID.SecretRow().toSecrets(&c.ClientSecret, &c.PreviousSecret, &c.Legacy.Key)
 	}
 	return c.ID.SecretRow().toSecrets(&c.ClientSecret, &c.PreviousSecret)

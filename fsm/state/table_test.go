@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"domicile/fsm/directory"
 	"domicile/fsm/tree"
 )
 
@@ -80,6 +81,9 @@ func TestCheck_detectsCorruptTables(t *testing.T) {
 			for _, c := range table.(interface{ listCorruptions(local bool) []corruption }).listCorruptions(local) {
 				s, _ := newSampleState(t)
 				o, _ := s.WritableOrganization("acme")
+				s.PutConnection(o, &directory.Connection{
+					ID: "legacy", Organization: "acme", Issuer: "https://idp", ClientID: "legacy", Legacy: directory.Legacy{RedirectURI: "https://old"},
+				})
 				c.apply(s, o)
 				if s.Publish().Check() == nil {
 					t.Errorf("frame %d: Check did not detect that %s", table.tag(), c.name)
