@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 
-	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/text"
 )
@@ -13,38 +12,43 @@ import (
 // This file keeps a row from granting access to an existing user whom another row marks as inactive or deleted. Only the region can
 // tell that a row with an address and a row with an ID are the same user.
 
-// addDeletedUsers remembers the deleted rows of the tables of users. Such a row adds no organization to the plan.
-func (p *Plan) addDeletedUsers() {
-	for _, r := range p.deletedRows {
-		key := "name " + directory.Fold(cmp.Or(r.get("organization_slug"), r.getSingleLine("organization"), p.options.Organization))
-		if id := r.get("organization_id"); id != "" && p.known["id "+id] != nil {
-			key = "id " + id
-		}
-		// A deletion often clears or replaces other cells, so each identifier is read on its own.
-		kind, _ := text.LookupKind("email")
-		address, err := kind.Parse(r.get("email"))
-		if err != nil {
-			address = ""
-		}
-		ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id")}
-		isUser := address+ids.ReferenceID+ids.SCIMID != "" && r.get("team")+r.get("team_id")+r.get("team_scim_id") == ""
-		if o := p.known[key]; o != nil && isUser && !r.listsConnections() {
-			person := (&profile{email: address}).toPerson(r.source(), ids)
-			person.isDeleted, o.deleted = true, append(o.deleted, person)
-		}
+// addDeletedUser remembers the user of a deleted row, unless the row may stand for an ended membership, role or account.
+func (p *Plan) addDeletedUser(r *row) {
+	// A deletion often clears or replaces other cells, so each identifier is read on its own.
+	kind, _ := text.LookupKind("email")
+	address, err := kind.Parse(cmp.Or(r.get("email"), r.get("user_name")))
+	if err != nil {
+		address = ""
 	}
-	p.deletedRows = nil
+	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id")}
+	listsAccess := !r.hasColumn("email") && !r.hasColumn("user_name") && slices.ContainsFunc([]string{"role", "teams", "subject"}, r.hasColumn)
+	if address+ids.ReferenceID+ids.SCIMID == "" || r.get("team")+r.get("team_id")+r.get("team_scim_id") != "" ||
+		listsAccess || r.listsConnections() {
+		return
+	}
+	named := r.namedOrganization()
+	if named.KnownAs+named.ReferenceID == "" {
+		named.KnownAs = p.options.Organization
+	}
+	if p.deleted[named] == nil {
+		p.deleted[named] = &Organization{ImportOrganization: named}
+		p.Deleted = append(p.Deleted, p.deleted[named])
+	}
+	person := (&profile{email: address}).toPerson(r.source(), ids)
+	person.isDeleted, p.deleted[named].People = true, append(p.deleted[named].People, person)
 }
+
+func (p *Person) isLeaver() bool { return p.inactiveAt != "" || p.isDeleted }
 
 // Leavers returns the people whom a row marks as inactive or deleted.
 func (o *Organization) Leavers() []*Person {
-	return slices.Concat(slices.DeleteFunc(slices.Clone(o.People), func(p *Person) bool { return p.inactiveAt == "" }), o.deleted)
+	return slices.DeleteFunc(slices.Clone(o.People), func(p *Person) bool { return !p.isLeaver() })
 }
 
 // Grantees returns the other people who have teams, roles or linked accounts.
 func (o *Organization) Grantees() []*Person {
 	return slices.DeleteFunc(slices.Clone(o.People), func(p *Person) bool {
-		return p.inactiveAt != "" || len(p.In)+len(p.Roles)+len(p.Accounts) == 0
+		return p.isLeaver() || len(p.In)+len(p.Roles)+len(p.Accounts) == 0
 	})
 }
 
@@ -66,7 +70,7 @@ func (o *Organization) SplitIntoLookups(people []*Person) iter.Seq[*Part] {
 		lookup.People, originals[bare] = append(lookup.People, bare), person
 	}
 	for _, person := range people {
-		if person.name != "" && (person.inactiveAt != "" || person.isDeleted) {
+		if person.name != "" && person.isLeaver() {
 			bare := new(Person)
 			bare.Resource = person.Resource
 			lookup.People, originals[bare] = append(lookup.People, bare), person

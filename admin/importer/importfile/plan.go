@@ -46,14 +46,14 @@ type Options struct {
 // Plan is the parsed content of the import files.
 type Plan struct {
 	Organizations []*Organization
+	Deleted       []*Organization // the users whose rows are marked as deleted; they are only looked up
 	Findings      []Finding
 
 	options Options
 	known   map[string]*Organization
 	slugs   map[string]bool
 	headers map[string]bool // normalized headers of all tables
-
-	deletedRows []*row
+	deleted map[api.ImportOrganization]*Organization
 }
 
 // Source holds an item's location and name in the import files.
@@ -80,9 +80,8 @@ type Organization struct {
 	People      []*Person
 	SCIM        api.ImportSCIM
 
-	teams   map[matchKey]int // indexes into Teams
-	people  map[matchKey]*Person
-	deleted []*Person // not imported, but no membership may be added for them
+	teams  map[matchKey]int // indexes into Teams
+	people map[matchKey]*Person
 }
 
 // Team is a team or group to import. Its memberships refer to teams by their index in Organization.Teams.
@@ -112,6 +111,7 @@ type matchKey struct{ field, value string }
 func Read(files []File, options Options) (*Plan, error) {
 	p := &Plan{
 		options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), headers: make(map[string]bool),
+		deleted: make(map[api.ImportOrganization]*Organization),
 	}
 	var realms keycloakExport
 	var lists scimLists
@@ -132,7 +132,6 @@ func Read(files []File, options Options) (*Plan, error) {
 	if err := errors.Join(p.checkMappedColumns(), realms.addToPlan(p), lists.addToPlan(p), p.addSCIMEndpoint()); err != nil {
 		return nil, err
 	}
-	p.addDeletedUsers()
 	for _, o := range p.Organizations {
 		p.rejectUnverifiedDuplicates(o)
 		p.applyInactiveRows(o)

@@ -86,7 +86,7 @@ func (p *Plan) addRow(r *row) error {
 		return err
 	} else if deleted {
 		p.addNote(r.source(), "rows marked as deleted are not imported")
-		p.deletedRows = append(p.deletedRows, r)
+		p.addDeletedUser(r)
 		return nil
 	}
 	person, err := r.parsePerson(p.options.TrustEmails)
@@ -249,10 +249,15 @@ func appendUnique[T comparable](list []T, item T) []T {
 	return append(list, item)
 }
 
-func (p *Plan) resolveRowOrganization(r *row) (*Organization, error) {
-	name := r.getSingleLine("organization")
+func (r *row) namedOrganization() api.ImportOrganization {
 	slug := r.get("organization_slug")
-	named := api.ImportOrganization{KnownAs: cmp.Or(slug, name), IgnoreNames: slug != "", ReferenceID: r.get("organization_id")}
+	return api.ImportOrganization{
+		KnownAs: cmp.Or(slug, r.getSingleLine("organization")), IgnoreNames: slug != "", ReferenceID: r.get("organization_id"),
+	}
+}
+
+func (p *Plan) resolveRowOrganization(r *row) (*Organization, error) {
+	named := r.namedOrganization()
 	if named.KnownAs+named.ReferenceID == "" {
 		return p.defaultOrganization()
 	}
@@ -262,7 +267,8 @@ func (p *Plan) resolveRowOrganization(r *row) (*Organization, error) {
 	if !p.options.CreateOrganizations {
 		return p.findOrAddOrganization(r.where, named), nil
 	}
-	name = cmp.Or(name, slug, named.ReferenceID)
+	slug := r.get("organization_slug")
+	name := cmp.Or(r.getSingleLine("organization"), slug, named.ReferenceID)
 	named.New = &api.ImportOrganizationNew{Name: name, Slug: cmp.Or(slug, slugify(name), slugify("org "+named.ReferenceID))}
 	o := p.findOrAddOrganization(r.where, named)
 	for _, cell := range parseList(r.get("organization_domain")) {

@@ -106,11 +106,15 @@ func TestImport_inactiveRowAppliesToRowWithAnotherIdentifier(t *testing.T) {
 		{"email,deleted\nann@acme.example,true\n", byID, 0},
 		{"id,email,active,deleted_at\n1,deleted-1,,2020-01-01\n", byID, 0},
 		{"org_id,email,active\na1,ann@acme.example,false\n", byID, 0},
+		{"org_id,user_name,deleted\na1,ann@acme.example,true\n", byID, 0},
 		{"id,team,locked\n1,,yes\n", "email,team\nann@acme.example,Payroll\n", 0},
 	} {
 		s.runImport(test.exitCode, writeFile(t, "access.csv", test.access), writeFile(t, "state.csv", test.state), "--organization", "acme")
 		s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
 	}
+	s.runImport(0, writeFile(t, "access.csv", byID), writeFile(t, "roles.csv", "org,user_id,role,deleted_at\nacme,1,owner,2020-01-01\n"),
+		"--organization", "acme")
+	s.assertTeamMembers("acme", "Payroll", "ann@acme.example member", "bob@acme.example member")
 }
 
 // samlRow returns the cells of samlHeader.

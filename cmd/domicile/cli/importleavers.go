@@ -13,7 +13,7 @@ type leaverRows map[string]map[string][]*importfile.Person
 
 // findLeavers runs before anything is imported, because two files may name one organization differently.
 func (r *importRun) findLeavers(plan *importfile.Plan) error {
-	for _, o := range plan.Organizations {
+	for _, o := range slices.Concat(plan.Organizations, plan.Deleted) {
 		err := r.lookUpUsers(o, o.Leavers(), func(organization, user string, person *importfile.Person) {
 			if r.leavers[organization] == nil {
 				r.leavers[organization] = make(map[string][]*importfile.Person)
