@@ -25,6 +25,7 @@ type accessToken struct {
 	// InChain is set for a JWT that comes with a rotating refresh token. A JWT can last an hour, so it ends with that token's
 	// chain, whose ID is Seq.
 	InChain bool `json:"c,omitempty"`
+	Bound   bool `json:"b,omitempty"` // set for the opaque token of a grant that was bound at sign-in
 }
 
 // lookupAccessTokenPrincipal is like lookupTokenPrincipal, but also returns false if the token's refresh chain has ended.

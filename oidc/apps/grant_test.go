@@ -156,7 +156,9 @@ func TestGrant_staysBoundAfterTheSettingIsTurnedOff(t *testing.T) {
 	h := newAPIHarness(t)
 	h.bindBilling()
 	tokens := h.obtainTokensWith(h.signIn(rosa, time.Time{}), "resource", invoicesURI, "scope", "openid read")
+	opaque := h.obtainTokensWith(h.signIn(rosa, time.Time{}), "scope", "openid")
 	h.updateApplication(billing, func(a *directory.ApplicationFields) { a.BindAPIs = false })
+	h.assertActive(invoices, opaque.Access, false)
 	if got := h.describeResult(h.refreshWith(tokens, "resource", reportsURI)); got != "invalid_target" {
 		t.Errorf("a refresh for another API gave %q", got)
 	}

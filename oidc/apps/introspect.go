@@ -66,7 +66,7 @@ func (s *Service) lookupAPIClaims(view *state.View, t *accessToken, api *directo
 		return s.lookupMachineClaims(view, t, api)
 	}
 	a, ok := view.Application(t.Application)
-	if !ok || a.BindAPIs && t.API == "" { // An opaque token would work for APIs that its sign-in did not name.
+	if !ok || t.Bound || a.BindAPIs && t.API == "" { // An opaque token would work for APIs that its sign-in did not name.
 		return APIClaims{}, false
 	}
 	principal, o, ok := s.lookupAccessTokenPrincipal(view, t, a)

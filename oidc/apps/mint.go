@@ -8,12 +8,13 @@ import (
 
 // tokenParams holds the parameters for one token response.
 type tokenParams struct {
-	api    *directory.API // audience of the access token; nil for an opaque token
-	scopes []string
-	nonce  string
-	seq    uint64 // see accessToken.Seq
-	issued directory.Time
-	seal   sealFunc // encrypts the access token
+	isBound bool
+	api     *directory.API // audience of the access token; nil for an opaque token
+	scopes  []string
+	nonce   string
+	seq     uint64 // see accessToken.Seq
+	issued  directory.Time
+	seal    sealFunc // encrypts the access token
 }
 
 // prepareTokens selects the audience and scopes of a token response, and loads its signing keys. Call it before consuming
@@ -33,10 +34,10 @@ func (s *Service) prepareTokens(
 	switch { // An opaque token can have the scopes of all APIs, unless no API accepts it.
 	case api != nil:
 		apis = callableAPIs{api}
-	case a.BindAPIs:
+	case a.BindAPIs || g.Bound:
 		apis = nil
 	}
-	return tokenParams{api: api, scopes: apis.selectScopes(g.Scopes), issued: s.now(), seal: s.tokens.Seal}, err
+	return tokenParams{api: api, scopes: apis.selectScopes(g.Scopes), isBound: g.Bound, issued: s.now(), seal: s.tokens.Seal}, err
 }
 
 // mintTokens creates the access token and, if the grant has one, the ID token.
@@ -55,6 +56,7 @@ func (s *Service) mintTokens(
 	var access string
 	var err error
 	if p.api == nil {
+		t.Bound = p.isBound
 		access, err = sealJSONWith(p.seal, t, "")
 	} else {
 		t.API, t.Expires = p.api.ID, jwtExpiry(p.issued, p.api, principal.Session)
