@@ -29,7 +29,7 @@ func toAPISCIMToken(t *directory.Token) api.ScimToken {
 		Name:     t.Name,
 		Hint:     t.Hint,
 		Created:  t.Created.UTC(),
-		Expires:  min(t.Expires, lastEncodableTime).UTCOrNil(),
+		Expires:  t.Expires.UTCOrNil(),
 		LastUsed: t.LastUsed.UTCOrNil(),
 		LastIP:   t.LastIP,
 	}
@@ -97,6 +97,3 @@ func (s *Service) revokeSCIMToken(ctx context.Context, call api.Call, _ api.None
 	_, err := s.Propose(ctx, call, &command.RevokeToken{ID: directory.TokenID(call.ID)})
 	return api.None{}, err
 }
-
-// lastEncodableTime is the end of the year 9999. JSON cannot encode a later expiry, which releases before v0.25 accepted.
-const lastEncodableTime directory.Time = 253402300799e6

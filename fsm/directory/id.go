@@ -39,12 +39,15 @@ type Time int64
 // UTC converts t to a time.Time in UTC.
 func (t Time) UTC() time.Time { return time.UnixMicro(int64(t)).UTC() }
 
-// UTCOrNil is like UTC, but returns nil if t is zero.
+// lastEncodableTime is the end of the year 9999. JSON cannot encode a later expiry, which releases before v0.25 accepted.
+const lastEncodableTime Time = 253_402_300_799_000_000
+
+// UTCOrNil is like UTC, but returns nil if t is zero, and never a time that a response cannot hold.
 func (t Time) UTCOrNil() *time.Time {
 	if t == 0 {
 		return nil
 	}
-	at := t.UTC()
+	at := min(t, lastEncodableTime).UTC()
 	return &at
 }
 

@@ -20,7 +20,8 @@ func adviseOnSecrets(client api.ScimClient) *secretAdvice {
 		return &secretAdvice{Text: "The secret of the OAuth client “%s” has expired.", Action: "Rotate secret", IsUrgent: true}
 	case expiresSoon(client.SecretExpires) && client.Rotating:
 		return &secretAdvice{
-			Text: "The new secret of the OAuth client “%s” expires soon. Finish the rotation, then rotate again.", Action: "Finish rotation",
+			Text:   "The new secret of the OAuth client “%s” expires soon. When your identity provider uses it, finish the rotation and rotate again.",
+			Action: "Finish rotation",
 		}
 	case expiresSoon(client.SecretExpires):
 		return &secretAdvice{
