@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/text"
 )
@@ -36,6 +37,17 @@ func (p *Plan) addDeletedUser(r *row) {
 	}
 	person := (&profile{email: address}).toPerson(r.source(), ids)
 	person.isDeleted, p.deleted[named].People = true, append(p.deleted[named].People, person)
+}
+
+// completeDeletedOrganizations adds the name or ID that other rows give. The region may not know the organization by both yet.
+func (p *Plan) completeDeletedOrganizations() {
+	for _, d := range p.Deleted {
+		if o := p.known["id "+d.ReferenceID]; o != nil && d.ReferenceID != "" && d.KnownAs == "" {
+			d.KnownAs, d.IgnoreNames = o.KnownAs, o.IgnoreNames
+		} else if o := p.known["name "+directory.Fold(d.KnownAs)]; o != nil && d.KnownAs != "" && d.ReferenceID == "" {
+			d.ReferenceID = o.ReferenceID
+		}
+	}
 }
 
 func (p *Person) isLeaver() bool { return p.inactiveAt != "" || p.isDeleted }

@@ -132,6 +132,7 @@ func Read(files []File, options Options) (*Plan, error) {
 	if err := errors.Join(p.checkMappedColumns(), realms.addToPlan(p), lists.addToPlan(p), p.addSCIMEndpoint()); err != nil {
 		return nil, err
 	}
+	p.completeDeletedOrganizations()
 	for _, o := range p.Organizations {
 		p.rejectUnverifiedDuplicates(o)
 		p.applyInactiveRows(o)

@@ -117,6 +117,16 @@ func TestImport_inactiveRowAppliesToRowWithAnotherIdentifier(t *testing.T) {
 	s.assertTeamMembers("acme", "Payroll", "ann@acme.example member", "bob@acme.example member")
 }
 
+func TestImport_deletedRowAppliesBeforeItsOrganizationHasTheID(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.runImport(0, writeFile(t, "t.csv", "id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n"), "--organization", "acme")
+	s.runImport(0, writeFile(t, "users.csv", "organization_id,id,email,deleted_at\nr1,1,ann@acme.example,2020-01-01\n"),
+		writeFile(t, "teams.csv", "organization,organization_id,user_id,team\nacme,r1,1,Payroll\n"))
+	s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
+}
+
 // samlRow returns the cells of samlHeader.
 func samlRow(entityID string) string {
 	return entityID + ",https://127.0.0.1:1/sso," + base64.StdEncoding.EncodeToString(samltest.DefaultKey().Certificate)
