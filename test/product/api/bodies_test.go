@@ -39,6 +39,9 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 					regiontest.AdminRequest{Body: tooLarge}, http.StatusRequestEntityTooLarge,
 				},
 			} {
+				if test.Body == "" && r.OptionalBody {
+					continue // The OpenAPI document declares this request as valid.
+				}
 				test.Method, test.Path = r.Method, expandPath(f, r.Path)
 				if got := env.Do(test.AdminRequest); got.Status != test.want {
 					t.Errorf("%s: status %d, want %d: %s", name, got.Status, test.want, got.Body)
