@@ -33,12 +33,13 @@ func auditLegacyChange(tx *txn, old, next *directory.Connection) {
 	tx.audit("connection.legacy_changed", string(next.ID), "", auditDiff(tx, &old.Legacy, &next.Legacy, legacyAuditValues)...)
 }
 
-func legacyAuditValues(l *directory.Legacy) []auditValue {
-	return []auditValue{
-		stringValue("legacy.entity_id", l.EntityID),
-		stringValue("legacy.acs_url", l.ACSURL),
-		stringValue("legacy.name_id_format", l.NameIDFormat),
-		secretValue("legacy.key", string(l.Key)),
-		stringValue("legacy.redirect_uri", l.RedirectURI),
+func legacyAuditValues(l *directory.Legacy) (values []auditValue) {
+	for _, f := range l.Fields() {
+		toValue := stringValue
+		if f.IsSecret {
+			toValue = secretValue
+		}
+		values = append(values, toValue(f.Name, f.Value))
 	}
+	return values
 }

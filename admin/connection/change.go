@@ -94,14 +94,15 @@ func organizationDisplayFields(domains, breakGlass []string, phone directory.Pho
 	}
 }
 
-func legacyDisplayFields(l directory.Legacy) []displayField {
-	return []displayField{
-		{"legacy.entity_id", nilIfZero(l.EntityID)},
-		{"legacy.acs_url", nilIfZero(l.ACSURL)},
-		{"legacy.name_id_format", nilIfZero(l.NameIDFormat)},
-		{"legacy.key", l.HasKey()},
-		{"legacy.redirect_uri", nilIfZero(l.RedirectURI)},
+func legacyDisplayFields(l directory.Legacy) (all []displayField) {
+	for _, f := range l.Fields() {
+		value := nilIfZero(f.Value)
+		if f.IsSecret {
+			value = f.Value != ""
+		}
+		all = append(all, displayField{f.Name, value})
 	}
+	return all
 }
 
 // nilIfZero returns its argument, or nil if the argument is the zero value.

@@ -1,7 +1,7 @@
 package recovery
 
 import (
-	"fmt"
+	"slices"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -33,7 +33,7 @@ func (p *planner) restoreLegacy(old *directory.Connection, isMerelyDeleted bool)
 			now = current.Legacy
 		}
 		wanted := part.restore(now, old.Legacy)
-		if describeLegacy(&wanted) == describeLegacy(&now) {
+		if slices.EqualFunc(wanted.Fields(), now.Fields(), isSameLegacyField) {
 			continue
 		}
 		s := newStep(changeRevert, old.ID+part.suffix, connectionName(old), nil)
@@ -53,7 +53,7 @@ func (p *planner) restoreLegacy(old *directory.Connection, isMerelyDeleted bool)
 	}
 }
 
-// describeLegacy includes only the presence of a key, because its bytes differ after a reseal.
-func describeLegacy(l *directory.Legacy) string {
-	return fmt.Sprintf("%q %q %q %t", l.EntityID, l.URL(), l.NameIDFormat, l.HasKey())
+// isSameLegacyField compares only the presence of a key, because its bytes differ after a reseal.
+func isSameLegacyField(a, b directory.LegacyField) bool {
+	return a == b || a.IsSecret && a.Value != "" && b.Value != ""
 }

@@ -16,6 +16,23 @@ type Legacy struct {
 	RedirectURI                    string
 }
 
+// LegacyField is one value of Legacy, with its name in the audit log and in lists of changes.
+type LegacyField struct {
+	Name, Value string
+	IsSecret    bool
+}
+
+// Fields returns every value, including empty ones.
+func (l *Legacy) Fields() []LegacyField {
+	return []LegacyField{
+		{Name: "legacy.entity_id", Value: l.EntityID},
+		{Name: "legacy.acs_url", Value: l.ACSURL},
+		{Name: "legacy.name_id_format", Value: l.NameIDFormat},
+		{Name: "legacy.key", Value: string(l.Key), IsSecret: true},
+		{Name: "legacy.redirect_uri", Value: l.RedirectURI},
+	}
+}
+
 // MaxLegacyValue is the maximum length of each text in Legacy, in bytes.
 const MaxLegacyValue = 1024
 
