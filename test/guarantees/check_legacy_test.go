@@ -60,6 +60,10 @@ func (w *world) checkLegacyConflicts() {
 func (t *transition) checkLegacyValues() {
 	for _, connection := range t.after.resources["connection"] {
 		old := t.before.findResource("connection", connection.id())
+		if f := t.former[incarnationOf(connection)]; old == nil && f != nil && t.action.operation == do.RecoverOrganization.ID &&
+			!t.wasExplicitlyRequested(connection.id()) {
+			old = f.connection // A default restore brings a connection back as it was deleted.
+		}
 		want := legacyOf(old)
 		// A restore must not remove the values by changing shared_redirect, unless the caller selects that.
 		mayRedirectAnew := t.action.operation != do.RecoverOrganization.ID || t.wasExplicitlyRequested(connection.id()+":shared_redirect")
@@ -68,8 +72,6 @@ func (t *transition) checkLegacyValues() {
 		}
 		switch {
 		case mustEncodeJSON(want) == mustEncodeJSON(legacyOf(connection)) || t.deletedWithoutCopy:
-		case old == nil && t.action.operation == do.RecoverOrganization.ID && !t.wasExplicitlyRequested(connection.id()):
-			// A default restore brings back only a connection that was deleted as the backup has it.
 		case !t.wasExplicitlyRequested(connection.id()+":legacy") && !t.wasExplicitlyRequested(connection.id()+":legacy_key"):
 			t.fail(revocations, "a side effect changed legacy values", "%v, want %v", legacyOf(connection), want)
 		case t.actor != operator:

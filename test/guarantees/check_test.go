@@ -107,8 +107,8 @@ func (w *world) checkGuarantees(a *action) {
 		t.checkOwnerChanges()
 		t.updateIdentities()
 		t.checkLeavers()
+		t.checkLegacyValues() // It needs the former connections that checkProviders forgets.
 		t.checkProviders()
-		t.checkLegacyValues()
 		t.checkRevocations()
 		t.checkErasure()
 		t.checkSignInGroups()

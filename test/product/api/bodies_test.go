@@ -19,14 +19,22 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 		}
 		t.Run(r.ID, func(t *testing.T) {
 			env.T = t
-			defer newUnchangedStateCheck(env, f)()
+			emptyBody := regiontest.AdminRequest{Method: r.Method, Path: expandPath(f, r.Path), ContentType: "application/json"}
+			want := map[bool]int{false: http.StatusBadRequest, true: http.StatusOK}[r.OptionalBody]
+			checkUnchanged := newUnchangedStateCheck(env, f)
+			if got := env.Do(emptyBody); got.Status != want {
+				t.Errorf("empty body: status %d, want %d: %s", got.Status, want, got.Body)
+			}
+			if r.OptionalBody { // The request was valid, and has changed the state.
+				checkUnchanged = newUnchangedStateCheck(env, f)
+			}
+			defer checkUnchanged()
 			tooLarge := `{"a":"` + strings.Repeat("x", max(2<<20, largerLimits[r.ID])) + `"}`
 			for name, test := range map[string]struct {
 				regiontest.AdminRequest
 				want int
 			}{
 				"truncated JSON": {regiontest.AdminRequest{Body: `{"a":`}, http.StatusBadRequest},
-				"empty body":     {regiontest.AdminRequest{ContentType: "application/json"}, http.StatusBadRequest},
 				"a list":         {regiontest.AdminRequest{Body: `[]`}, http.StatusBadRequest},
 				"unknown field":  {regiontest.AdminRequest{Body: `{"colour":"blue"}`}, http.StatusBadRequest},
 				"not UTF-8":      {regiontest.AdminRequest{Body: "{\"\xff\":1}"}, http.StatusBadRequest},
@@ -39,9 +47,6 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 					regiontest.AdminRequest{Body: tooLarge}, http.StatusRequestEntityTooLarge,
 				},
 			} {
-				if test.Body == "" && r.OptionalBody {
-					continue // The OpenAPI document declares this request as valid.
-				}
 				test.Method, test.Path = r.Method, expandPath(f, r.Path)
 				if got := env.Do(test.AdminRequest); got.Status != test.want {
 					t.Errorf("%s: status %d, want %d: %s", name, got.Status, test.want, got.Body)
