@@ -105,6 +105,9 @@ const (
 	ImportRefused   = "refused"
 )
 
+// ImportNoOrganization is the note for an organization that does not exist and is not to be created.
+const ImportNoOrganization = "organization not found"
+
 // ImportNeedsNoChange is the note for a new connection that keeps every value that its identity provider knows.
 const ImportNeedsNoChange = "the connection can move without a change at the identity provider"
 

@@ -204,6 +204,8 @@ func (p *Plan) finishConnections(o *Organization) {
 			p.addRejection(c.Source, c.conflict)
 		} else if c.isDoubtful {
 			c.disable("only rows that are marked as inactive describe it")
+		} else if !c.isEnabled() && len(c.Notes) == 0 {
+			c.disable("it signs nobody in at the source")
 		}
 		return c.conflict != nil
 	})

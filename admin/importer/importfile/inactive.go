@@ -32,36 +32,65 @@ func (p *Plan) addDeletedUser(r *row) {
 		named.KnownAs = p.options.Organization
 	}
 	if p.deleted[named] == nil {
-		p.deleted[named] = &Organization{ImportOrganization: named}
-		p.Deleted = append(p.Deleted, p.deleted[named])
+		p.deleted[named] = &Organization{Source: Source{r.source().Location, cmp.Or(named.KnownAs, named.ReferenceID)}, ImportOrganization: named}
+		p.Leavers = append(p.Leavers, p.deleted[named])
 	}
 	person := (&profile{email: address}).toPerson(r.source(), ids)
 	person.isDeleted, p.deleted[named].People = true, append(p.deleted[named].People, person)
 }
 
-// completeDeletedOrganizations adds the name or ID that other rows give. The region may not know the organization by both yet.
-func (p *Plan) completeDeletedOrganizations() {
-	for _, d := range p.Deleted {
-		if o := p.known["id "+d.ReferenceID]; o != nil && d.ReferenceID != "" && d.KnownAs == "" {
-			d.KnownAs, d.IgnoreNames = o.KnownAs, o.IgnoreNames
-		} else if o := p.known["name "+directory.Fold(d.KnownAs)]; o != nil && d.KnownAs != "" && d.ReferenceID == "" {
-			d.ReferenceID = o.ReferenceID
+// completeLeavers adds the inactive users to the deleted ones, and lists both under every identity that their organization has in
+// the files. The region may know the organization only by its ID, or only by a name from another row.
+func (p *Plan) completeLeavers() {
+	byID, byName := make(map[string][]*Organization), make(map[string][]*Organization)
+	for _, o := range p.Organizations {
+		byID[o.ReferenceID] = append(byID[o.ReferenceID], o)
+		for _, name := range o.foldedNames() {
+			byName[name] = append(byName[name], o)
+		}
+		if inactive := o.selectPeople((*Person).isLeaver); len(inactive) > 0 {
+			p.Leavers = append(p.Leavers, &Organization{ImportOrganization: o.ImportOrganization, People: inactive})
+		}
+	}
+	for _, leavers := range p.Leavers {
+		seen := map[api.ImportOrganization]bool{leavers.ImportOrganization: true}
+		add := func(identity api.ImportOrganization) {
+			if !seen[identity] {
+				seen[identity], p.Leavers = true, append(p.Leavers, &Organization{ImportOrganization: identity, People: leavers.People})
+			}
+		}
+		meant := []*Organization{leavers}
+		if leavers.ReferenceID == "" {
+			meant = append(meant, byName[directory.Fold(leavers.KnownAs)]...)
+		}
+		for _, o := range meant {
+			if add(o.ImportOrganization); o.ReferenceID != "" {
+				add(api.ImportOrganization{ReferenceID: o.ReferenceID})
+				for _, renamed := range byID[o.ReferenceID] {
+					add(renamed.ImportOrganization)
+				}
+			}
 		}
 	}
 }
 
-func (p *Person) isLeaver() bool { return p.inactiveAt != "" || p.isDeleted }
-
-// Leavers returns the people whom a row marks as inactive or deleted.
-func (o *Organization) Leavers() []*Person {
-	return slices.DeleteFunc(slices.Clone(o.People), func(p *Person) bool { return !p.isLeaver() })
+func (o *Organization) foldedNames() []string {
+	names := []string{directory.Fold(o.KnownAs)}
+	if o.New != nil {
+		names = append(names, directory.Fold(o.New.Name))
+	}
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
 }
 
-// Grantees returns the other people who have teams, roles or linked accounts.
+func (p *Person) isLeaver() bool { return p.inactiveAt != "" || p.isDeleted }
+
+// Grantees returns the people who are not leavers, and have teams, roles or linked accounts.
 func (o *Organization) Grantees() []*Person {
-	return slices.DeleteFunc(slices.Clone(o.People), func(p *Person) bool {
-		return p.isLeaver() || len(p.In)+len(p.Roles)+len(p.Accounts) == 0
-	})
+	return o.selectPeople(func(p *Person) bool { return !p.isLeaver() && len(p.In)+len(p.Roles)+len(p.Accounts) > 0 })
+}
+
+func (o *Organization) selectPeople(keep func(*Person) bool) []*Person {
+	return slices.DeleteFunc(slices.Clone(o.People), func(p *Person) bool { return !keep(p) })
 }
 
 // Overrules reports whether a leaver's row applies to another row of the same user. A deleted row yields to a current row with an

@@ -244,8 +244,7 @@ func (r *realmImport) readSAMLSettings(p *realmProvider, next *Connection) {
 		next.Prompt = "login"
 	}
 	if contexts := p.setting("authnContextClassRefs"); contexts != "" && json.Unmarshal([]byte(contexts), &next.ACRValues) != nil {
-		next.Enabled = new(false)
-		r.addNote(next.Source, "the connection is disabled because its authnContextClassRefs cannot be read")
+		next.disable("its authnContextClassRefs cannot be read")
 	}
 	next.isTransient = p.nameIDFormat() == saml.FormatTransient
 }

@@ -46,8 +46,10 @@ type Options struct {
 // Plan is the parsed content of the import files.
 type Plan struct {
 	Organizations []*Organization
-	Deleted       []*Organization // the users whose rows are marked as deleted; they are only looked up
-	Findings      []Finding
+	// Leavers holds the users whom a row marks as inactive or deleted, to be looked up. An entry has a Source only if deleted rows
+	// name it, because the import reports nothing else about those rows.
+	Leavers  []*Organization
+	Findings []Finding
 
 	options Options
 	known   map[string]*Organization
@@ -132,12 +134,12 @@ func Read(files []File, options Options) (*Plan, error) {
 	if err := errors.Join(p.checkMappedColumns(), realms.addToPlan(p), lists.addToPlan(p), p.addSCIMEndpoint()); err != nil {
 		return nil, err
 	}
-	p.completeDeletedOrganizations()
 	for _, o := range p.Organizations {
 		p.rejectUnverifiedDuplicates(o)
 		p.applyInactiveRows(o)
 		p.finishConnections(o)
 	}
+	p.completeLeavers()
 	return p, nil
 }
 

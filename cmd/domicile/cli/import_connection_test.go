@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/admin/importer/importfile"
 	"domicile/fsm/directory"
 	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
@@ -125,6 +126,47 @@ func TestImport_deletedRowAppliesBeforeItsOrganizationHasTheID(t *testing.T) {
 	s.runImport(0, writeFile(t, "users.csv", "organization_id,id,email,deleted_at\nr1,1,ann@acme.example,2020-01-01\n"),
 		writeFile(t, "teams.csv", "organization,organization_id,user_id,team\nacme,r1,1,Payroll\n"))
 	s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
+}
+
+func TestImport_leaverRowAppliesUnderEveryNameOfItsOrganization(t *testing.T) {
+	t.Parallel()
+	const byID = "organization,organization_id,user_id,team\nacme,r1,1,Payroll\n"
+	for name, files := range map[string]struct{ users, teams string }{
+		"deleted, renamed":          {"organization,organization_id,id,email,deleted_at\nOld,r1,1,ann@acme.example,2020-01-01\n", byID},
+		"inactive, renamed":         {"organization,organization_id,email,active\nOld,r1,ann@acme.example,false\n", byID},
+		"deleted, by a former name": {"organization,id,email,deleted_at\nOld,1,ann@acme.example,2020-01-01\n", byID + "Old,r1,2,Payroll\n"},
+		"deleted, name used by two": {"organization,id,email,deleted_at\nOld,1,ann@acme.example,2020-01-01\n", byID + "Old,r1,2,Payroll\nOld,r2,2,Payroll\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShell(t)
+			s.run("org", "create", "acme")
+			s.runImport(0, writeFile(t, "t.csv", "id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n"), "--organization", "acme")
+			s.runRaw("", "import", writeFile(t, "teams.csv", files.teams), writeFile(t, "users.csv", files.users))
+			s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
+		})
+	}
+}
+
+func TestImport_reportsDeletedRowsOfAnAmbiguousOrganization(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.run("org", "create", "east", "--name", "Acme Inc")
+	s.run("org", "create", "west", "--name", "Acme Inc")
+	report := s.runImport(0, writeFile(t, "users.csv", "organization,id,email,deleted_at\n"+
+		"Acme Inc,1,ann@acme.example,2020-01-01\nGone,2,bob@gone.example,2020-01-01\neast,3,cy@acme.example,\n"))
+	report.assertFinding(t, "users.csv:2", "specify the organization by its ID")
+	if slices.ContainsFunc(report.Findings, func(f importfile.Finding) bool { return strings.Contains(f.Reason, "not found") }) {
+		t.Errorf("an organization that no longer exists is reported: %v", report.Findings)
+	}
+}
+
+func TestImport_reportsAConnectionThatTheSourceHasDisabled(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.runImport(0, writeFile(t, "c.csv", samlHeader+",active\n"+samlRow("urn:idp")+",false\n"), "--organization", "acme").
+		assertFinding(t, "c.csv:2", "the connection is disabled")
 }
 
 // samlRow returns the cells of samlHeader.

@@ -3,6 +3,7 @@ package cli
 import (
 	"net/http"
 	"slices"
+	"strings"
 
 	"domicile/admin/importer/importfile"
 	"domicile/internal/api"
@@ -13,8 +14,8 @@ type leaverRows map[string]map[string][]*importfile.Person
 
 // findLeavers runs before anything is imported, because two files may name one organization differently.
 func (r *importRun) findLeavers(plan *importfile.Plan) error {
-	for _, o := range slices.Concat(plan.Organizations, plan.Deleted) {
-		err := r.lookUpUsers(o, o.Leavers(), func(organization, user string, person *importfile.Person) {
+	for _, o := range plan.Leavers {
+		err := r.lookUpUsers(o, o.People, func(organization, user string, person *importfile.Person) {
 			if r.leavers[organization] == nil {
 				r.leavers[organization] = make(map[string][]*importfile.Person)
 			}
@@ -53,6 +54,10 @@ func (r *importRun) lookUpUsers(
 		if err != nil {
 			return err
 		}
+		if out.Organization.Outcome == api.ImportRefused {
+			r.reportFailedLookup(o.Source, out.Organization.Notes)
+			return nil
+		}
 		for i, outcome := range out.People {
 			if outcome.ID != "" && outcome.Outcome != api.ImportCreated {
 				found(out.Organization.ID, outcome.ID, part.SourcePeople[i])
@@ -60,4 +65,11 @@ func (r *importRun) lookUpUsers(
 		}
 	}
 	return nil
+}
+
+// reportFailedLookup reports rows whose organization is ambiguous. An organization that does not exist has no users to look up.
+func (r *importRun) reportFailedLookup(source importfile.Source, reasons []string) {
+	if source.Location != "" && !slices.Contains(reasons, api.ImportNoOrganization) {
+		r.addFinding(importfile.Finding{Source: source, Reason: "could not look up the users of these rows: " + strings.Join(reasons, "; ")})
+	}
 }
