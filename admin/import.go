@@ -110,7 +110,7 @@ func (s *Service) importOrganization(
 		next.ReferenceID = in.ReferenceID
 		return s.putOrganization(ctx, call, &next)
 	case in.New == nil:
-		return directory.Errorf(directory.KindNotFound, "", api.ImportNoOrganization)
+		return directory.Errorf(directory.KindNotFound, "", "organization not found")
 	}
 	created, err := s.createOrganization(ctx, call, api.NewOrganization{
 		Slug: in.New.Slug,

@@ -105,8 +105,8 @@ const (
 	ImportRefused   = "refused"
 )
 
-// ImportNoOrganization is the note for an organization that does not exist and is not to be created.
-const ImportNoOrganization = "organization not found"
+// ImportAmbiguous ends the note for a name that several organizations have.
+const ImportAmbiguous = "specify the organization by its ID"
 
 // ImportNeedsNoChange is the note for a new connection that keeps every value that its identity provider knows.
 const ImportNeedsNoChange = "the connection can move without a change at the identity provider"

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 
-	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/text"
 )
@@ -27,59 +26,34 @@ func (p *Plan) addDeletedUser(r *row) {
 		listsAccess || r.listsConnections() {
 		return
 	}
-	named := r.namedOrganization()
-	if named.KnownAs+named.ReferenceID == "" {
+	person := (&profile{email: address}).toPerson(r.source(), ids)
+	person.isDeleted = true
+	p.addLeavers(r.namedOrganization(), person)
+}
+
+// addLeavers remembers leavers under the name that their rows give the organization, which may be shared by several.
+func (p *Plan) addLeavers(named api.ImportOrganization, people ...*Person) {
+	if named.New = nil; named.KnownAs+named.ReferenceID == "" {
 		named.KnownAs = p.options.Organization
 	}
-	if p.deleted[named] == nil {
-		p.deleted[named] = &Organization{Source: Source{r.source().Location, cmp.Or(named.KnownAs, named.ReferenceID)}, ImportOrganization: named}
-		p.Leavers = append(p.Leavers, p.deleted[named])
+	if len(people) == 0 || named.KnownAs+named.ReferenceID == "" {
+		return
 	}
-	person := (&profile{email: address}).toPerson(r.source(), ids)
-	person.isDeleted, p.deleted[named].People = true, append(p.deleted[named].People, person)
+	if p.leavers[named] == nil {
+		p.leavers[named] = &Organization{ImportOrganization: named}
+		p.Leavers = append(p.Leavers, p.leavers[named])
+	}
+	p.leavers[named].People = append(p.leavers[named].People, people...)
 }
 
-// completeLeavers adds the inactive users to the deleted ones, and lists both under every identity that their organization has in
-// the files. The region may know the organization only by its ID, or only by a name from another row.
-func (p *Plan) completeLeavers() {
-	byID, byName := make(map[string][]*Organization), make(map[string][]*Organization)
-	for _, o := range p.Organizations {
-		byID[o.ReferenceID] = append(byID[o.ReferenceID], o)
-		for _, name := range o.foldedNames() {
-			byName[name] = append(byName[name], o)
-		}
-		if inactive := o.selectPeople((*Person).isLeaver); len(inactive) > 0 {
-			p.Leavers = append(p.Leavers, &Organization{ImportOrganization: o.ImportOrganization, People: inactive})
-		}
+// addMergedLeavers adds the leavers from all formats, with the identifiers that several rows have contributed.
+func (p *Plan) addMergedLeavers(o *Organization) {
+	if o.IgnoreNames {
+		p.aliases.add("", o.KnownAs, o.ReferenceID)
+	} else {
+		p.aliases.add(o.KnownAs, "", o.ReferenceID)
 	}
-	for _, leavers := range p.Leavers {
-		seen := map[api.ImportOrganization]bool{leavers.ImportOrganization: true}
-		add := func(identity api.ImportOrganization) {
-			if !seen[identity] {
-				seen[identity], p.Leavers = true, append(p.Leavers, &Organization{ImportOrganization: identity, People: leavers.People})
-			}
-		}
-		meant := []*Organization{leavers}
-		if leavers.ReferenceID == "" {
-			meant = append(meant, byName[directory.Fold(leavers.KnownAs)]...)
-		}
-		for _, o := range meant {
-			if add(o.ImportOrganization); o.ReferenceID != "" {
-				add(api.ImportOrganization{ReferenceID: o.ReferenceID})
-				for _, renamed := range byID[o.ReferenceID] {
-					add(renamed.ImportOrganization)
-				}
-			}
-		}
-	}
-}
-
-func (o *Organization) foldedNames() []string {
-	names := []string{directory.Fold(o.KnownAs)}
-	if o.New != nil {
-		names = append(names, directory.Fold(o.New.Name))
-	}
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
+	p.addLeavers(o.ImportOrganization, o.selectPeople((*Person).isLeaver)...)
 }
 
 func (p *Person) isLeaver() bool { return p.inactiveAt != "" || p.isDeleted }
@@ -105,6 +79,12 @@ func (p *Person) DropAccess() { p.In, p.Roles, p.Accounts = nil, nil, nil }
 func (o *Organization) SplitIntoLookups(people []*Person) iter.Seq[*Part] {
 	lookup := &Organization{ImportOrganization: o.ImportOrganization}
 	originals := make(map[*Person]*Person)
+	seen := make(map[*Person]bool)
+	people = slices.DeleteFunc(slices.Clone(people), func(p *Person) bool {
+		isRepeated := seen[p]
+		seen[p] = true
+		return isRepeated
+	})
 	for _, person := range people {
 		bare := new(*person)
 		bare.DropAccess()

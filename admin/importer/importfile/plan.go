@@ -46,16 +46,15 @@ type Options struct {
 // Plan is the parsed content of the import files.
 type Plan struct {
 	Organizations []*Organization
-	// Leavers holds the users whom a row marks as inactive or deleted, to be looked up. An entry has a Source only if deleted rows
-	// name it, because the import reports nothing else about those rows.
-	Leavers  []*Organization
-	Findings []Finding
+	Leavers       []*Organization // the users whom a row marks as inactive or deleted; they are only looked up
+	Findings      []Finding
 
 	options Options
 	known   map[string]*Organization
 	slugs   map[string]bool
 	headers map[string]bool // normalized headers of all tables
-	deleted map[api.ImportOrganization]*Organization
+	leavers map[api.ImportOrganization]*Organization
+	aliases aliases
 }
 
 // Source holds an item's location and name in the import files.
@@ -113,7 +112,7 @@ type matchKey struct{ field, value string }
 func Read(files []File, options Options) (*Plan, error) {
 	p := &Plan{
 		options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), headers: make(map[string]bool),
-		deleted: make(map[api.ImportOrganization]*Organization),
+		leavers: make(map[api.ImportOrganization]*Organization), aliases: newAliases(),
 	}
 	var realms keycloakExport
 	var lists scimLists
@@ -138,8 +137,8 @@ func Read(files []File, options Options) (*Plan, error) {
 		p.rejectUnverifiedDuplicates(o)
 		p.applyInactiveRows(o)
 		p.finishConnections(o)
+		p.addMergedLeavers(o)
 	}
-	p.completeLeavers()
 	return p, nil
 }
 

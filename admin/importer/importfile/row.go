@@ -82,6 +82,7 @@ func (p *Plan) addRow(r *row) error {
 	if err := cmp.Or(r.checkCells(), r.checkIDs()); err != nil {
 		return err
 	}
+	p.aliases.add(r.getSingleLine("organization"), r.get("organization_slug"), r.get("organization_id"))
 	if deleted, err := r.isFlagSet("deleted"); err != nil {
 		return err
 	} else if deleted {
@@ -99,6 +100,10 @@ func (p *Plan) addRow(r *row) error {
 	}
 	if grantsNothing && !person.inactive && person.EmailUnverified == nil && r.get("subject") == "" {
 		return nil // The row neither grants nor restricts anything.
+	}
+	if person != nil && person.inactive { // This also applies if the row is rejected.
+		person.inactiveAt = person.Location
+		p.addLeavers(r.namedOrganization(), person)
 	}
 	o, err := p.resolveRowOrganization(r)
 	if err == nil {

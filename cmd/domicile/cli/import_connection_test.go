@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/admin/importer/importfile"
 	"domicile/fsm/directory"
 	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
@@ -136,6 +135,15 @@ func TestImport_leaverRowAppliesUnderEveryNameOfItsOrganization(t *testing.T) {
 		"inactive, renamed":         {"organization,organization_id,email,active\nOld,r1,ann@acme.example,false\n", byID},
 		"deleted, by a former name": {"organization,id,email,deleted_at\nOld,1,ann@acme.example,2020-01-01\n", byID + "Old,r1,2,Payroll\n"},
 		"deleted, name used by two": {"organization,id,email,deleted_at\nOld,1,ann@acme.example,2020-01-01\n", byID + "Old,r1,2,Payroll\nOld,r2,2,Payroll\n"},
+		"ID in the place of a name": {"organization,id,email,deleted_at\nr1,1,ann@acme.example,2020-01-01\n", byID},
+		"name beside a slug": {
+			"organization,id,email,deleted_at\nOld,1,ann@acme.example,2020-01-01\n", "organization,organization_slug,user_id,team\nOld,acme,1,Payroll\n",
+		},
+		"ID only in deleted rows": {
+			"organization,organization_id,id,email,deleted_at\nacme,r1,9,zed@acme.example,2020-01-01\nOld,r1,1,ann@acme.example,2020-01-01\n",
+			"organization,user_id,team\nacme,1,Payroll\n",
+		},
+		"rejected row": {"organization,organization_id,email,active\nOther,r2,,\nOther,r1,ann@acme.example,false\n", byID},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -148,17 +156,31 @@ func TestImport_leaverRowAppliesUnderEveryNameOfItsOrganization(t *testing.T) {
 	}
 }
 
-func TestImport_reportsDeletedRowsOfAnAmbiguousOrganization(t *testing.T) {
+func TestImport_stopsIfALeaversOrganizationIsAmbiguous(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
-	s.run("org", "create", "east", "--name", "Acme Inc")
-	s.run("org", "create", "west", "--name", "Acme Inc")
-	report := s.runImport(0, writeFile(t, "users.csv", "organization,id,email,deleted_at\n"+
-		"Acme Inc,1,ann@acme.example,2020-01-01\nGone,2,bob@gone.example,2020-01-01\neast,3,cy@acme.example,\n"))
-	report.assertFinding(t, "users.csv:2", "specify the organization by its ID")
-	if slices.ContainsFunc(report.Findings, func(f importfile.Finding) bool { return strings.Contains(f.Reason, "not found") }) {
-		t.Errorf("an organization that no longer exists is reported: %v", report.Findings)
+	for _, slug := range []string{"east", "west"} {
+		s.run("org", "create", slug, "--name", "Acme Inc", "--reference-id", "r-"+slug)
+		s.runImport(0, writeFile(t, "t.csv", "id,email,team\n1,ann@"+slug+".example,\n2,bob@"+slug+".example,Payroll\n"), "--organization", slug)
 	}
+	teams := writeFile(t, "teams.csv", "organization,organization_id,user_id,team\nOld,r-east,1,Payroll\nOld,r-west,2,Payroll\n")
+	for _, users := range []string{
+		"organization,id,email,deleted_at\nAcme Inc,1,ann@east.example,2020-01-01\n",
+		"organization,email,active\nOld,ann@east.example,false\n",
+	} {
+		s.assertError(1, "users.csv:2 marks a user as inactive or deleted", "import", teams, writeFile(t, "users.csv", users))
+		s.assertTeamMembers("east", "Payroll", "bob@east.example member")
+	}
+}
+
+func TestImport_leaverOfASlugIsNotLookedUpByName(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.runImport(0, writeFile(t, "t.csv", "id,email\n1,ann@acme.example\n"), "--organization", "acme")
+	s.runImport(0, writeFile(t, "users.csv", "organization_slug,id,email,deleted_at\ngone,1,ann@gone.example,2020-01-01\n"),
+		writeFile(t, "teams.csv", "organization,organization_slug,user_id,team\nGone,acme,1,Payroll\n"))
+	s.assertTeamMembers("acme", "Payroll", "ann@acme.example member")
 }
 
 func TestImport_reportsAConnectionThatTheSourceHasDisabled(t *testing.T) {

@@ -222,8 +222,13 @@ func (r *importRun) addFinding(f importfile.Finding) {
 }
 
 func (r *importRun) reportProgress(people int) {
-	if r.doneUsers += people; time.Since(r.lastProgress) >= 2*time.Second {
-		r.cmd.PrintErrf("%d of %d users\n", min(r.doneUsers, r.totalUsers), r.totalUsers)
+	r.doneUsers += people
+	r.printProgress("%d of %d users", min(r.doneUsers, r.totalUsers), r.totalUsers)
+}
+
+func (r *importRun) printProgress(format string, done, total int) {
+	if time.Since(r.lastProgress) >= 2*time.Second {
+		r.cmd.PrintErrf(format+"\n", done, total)
 		r.lastProgress = time.Now()
 	}
 }
