@@ -79,6 +79,9 @@ var importTable = map[string][]string{
 	// which only reads a view, to check links.
 	"admin": append([]string{"admin/...", "fsm/feed", "oidc/match", "scim/schema"}, serviceImports...),
 
+	// googlesync is a SCIM client inside the node, so that there is only one way to provision users.
+	"admin/googlesync": append([]string{"admin/ledger", "oidc/match", "scim", "scim/schema"}, serviceImports...),
+
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
 
 	"httpapi": {

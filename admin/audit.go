@@ -247,6 +247,9 @@ func lookupKindAndName(view *state.View, o *state.Organization, id string) (kind
 		effective := connection.ResolveRequest(o, request)
 		return "connection_request", cmp.Or(effective.Name, effective.Issuer)
 	}
+	if directory.TokenID(id) == directory.GoogleToken {
+		return "token", "Google Workspace"
+	}
 	if token, ok := o.Token(directory.TokenID(id)); ok {
 		return "token", token.Name
 	}

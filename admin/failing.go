@@ -32,6 +32,7 @@ func (f *failureFinder) find(o *state.Organization) api.Failures {
 		SyncFailing:        isSyncFailing(o, f.since),
 		CredentialRejected: len(findRejectedCredentials(f.view, o, f.now)) > 0,
 		SyncStopped:        findSyncStop(f.view, o, f.now) != nil,
+		GoogleProblem:      f.view.GoogleProblems(o, f.now) != 0,
 		StoppedByPlan:      f.lacksSignIn(o.Record().Plan) && o.HasEnabledConnection(),
 	}
 }
@@ -53,8 +54,10 @@ type urgencyLevel struct {
 // urgencyLevels covers every failure, most urgent first. A stopped sync can last for months, so it follows the failures of the last day.
 var urgencyLevels = []urgencyLevel{
 	{
-		func(f api.Failures) bool { return f.CredentialRejected },
-		func(_ *failureFinder, s state.Summary) bool { return s.SyncContact.IsRejected() },
+		func(f api.Failures) bool { return f.CredentialRejected || f.GoogleProblem },
+		func(f *failureFinder, s state.Summary) bool {
+			return s.SyncContact.IsRejected() || s.GoogleSync != nil && s.GoogleSync.Problems(f.now) != 0
+		},
 	},
 	{
 		func(f api.Failures) bool { return f.SignInFailing || f.SyncFailing },

@@ -51,6 +51,7 @@ func (s *Service) getHealth(ctx context.Context, call api.Call, _ api.None) (api
 	since, now := s.healthPeriod()
 	return api.Health{
 		RejectedCredentials: findRejectedCredentials(view, o, now),
+		GoogleProblems:      collections.Map(view.GoogleProblems(o, now).List(), directory.GoogleProblem.String),
 		SyncStoppedSince:    findSyncStop(view, o, now),
 		FailingConnections:  findFailingConnections(o, since),
 		SyncFailing:         isSyncFailing(o, since),

@@ -47,6 +47,9 @@ func (s *Service) FindLastSyncRequest(ctx context.Context, call api.Call) (*time
 // hasUsedCredential reports whether a credential that still works has been used. An OAuth client's access tokens may expire between
 // two syncs, so a client counts if no credential that has ended since can have made the last request.
 func hasUsedCredential(o *state.Organization, now directory.Time) bool {
+	if sync, ok := o.GoogleSync(); ok {
+		return sync.Started
+	}
 	var ended directory.Time
 	for token := range o.Tokens() {
 		if token.LastUsed != 0 && token.CanAuthenticate(now) {

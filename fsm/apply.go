@@ -168,6 +168,13 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindDeleteAPI:           typedHandler(deleteAPI),
 	command.KindCreateMachineClient: orgHandler(createMachineClient),
 	command.KindDeleteMachineClient: orgHandler(deleteMachineClient),
+
+	command.KindConnectGoogle:    orgHandler(connectGoogle),
+	command.KindDisconnectGoogle: orgHandler(disconnectGoogle),
+	command.KindSelectGoogle:     orgHandler(selectGoogle),
+	command.KindRequestGoogleRun: orgHandler(requestGoogleRun),
+	command.KindBeginGoogleRun:   orgHandler(beginGoogleRun),
+	command.KindReportGoogleRun:  orgHandler(reportGoogleRun),
 }
 
 // typedHandler adapts a function that takes a concrete payload type to an applyFunc.
@@ -234,6 +241,9 @@ func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 		return command.Result{}, refusal
 	}
 	if refusal := tx.checkNotBeingDeleted(c.Payload.Kind()); refusal != nil {
+		return command.Result{}, refusal
+	}
+	if refusal := tx.checkGoogleRun(c); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if c.ProtectOwners {

@@ -56,6 +56,7 @@ func eraseUser(tx *txn, o *state.Organization, u *command.EraseUser) (command.Re
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", u.ID)
 	}
+	o.ExcludeFromGoogleSync(deleted.User)
 	tx.state.EraseDeletedUser(o, deleted)
 	tx.subject = userSyncSubject(deleted.User, "")
 	tx.audit("user.erased", string(u.ID), "")

@@ -9,6 +9,9 @@ import (
 )
 
 func createSCIMClient(tx *txn, o *state.Organization, s *command.CreateSCIMClient) (command.Result, *directory.Error) {
+	if refusal := checkNoGoogleSync(o); refusal != nil {
+		return command.Result{}, refusal
+	}
 	if _, taken := tx.state.SCIMClient(s.ID); taken {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "OAuth client %s already exists", s.ID)
 	}

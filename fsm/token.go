@@ -13,6 +13,9 @@ import (
 const maxIP = 64
 
 func createToken(tx *txn, o *state.Organization, cmd *command.CreateToken) (command.Result, *directory.Error) {
+	if refusal := checkNoGoogleSync(o); refusal != nil {
+		return command.Result{}, refusal
+	}
 	if refusal := validateTokenSet(cmd.Tokens); refusal != nil {
 		return command.Result{}, refusal
 	}

@@ -137,6 +137,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 	}
 	if old.Active && !next.Active {
 		tx.deactivatedUser = true
+		tx.noteRemovalForGoogle(o, old, next.ExternalID)
 		tx.state.DeleteSessionsOf(o, old.Number, nil)
 		if !u.KeepInvitations {
 			tx.cancelInvitations(o, old)
@@ -224,6 +225,7 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 	if user.Source == directory.SourceRoot && tx.state.Level() >= command.Level2 {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "", "the root user cannot be deleted")
 	}
+	tx.noteRemovalForGoogle(o, user, user.ExternalID)
 	tx.removeUser(o, user, d.Erase)
 	tx.deactivatedUser = user.Active
 	tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeleted}, directory.LostAccount, user)

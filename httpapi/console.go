@@ -262,6 +262,11 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 		req.Warn = func(latest []api.Warning) { warnings = latest }
 		done, err := action(req)
 		done.Warnings = warnings
+		if err == nil && done.GoogleConsent != "" {
+			if err = srv.startGoogleConsent(c, req, done.GoogleConsent); err == nil {
+				return nil
+			}
+		}
 		dirErr, ok := errors.AsType[*directory.Error](err)
 		switch {
 		case err == nil && done.Data != nil:

@@ -16,6 +16,7 @@ import (
 
 	"domicile/admin"
 	"domicile/admin/brand"
+	"domicile/admin/googlesync"
 	"domicile/admin/phone"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
@@ -38,8 +39,10 @@ type Deps struct {
 	OAuth   *oauth.Service // nil if identity providers use only bearer tokens
 	Apps    *apps.Service  // nil disables the endpoints for applications
 	Local   *local.Service // nil disables sign-in without an identity provider
-	Phone   *phone.Service // nil disables changes to phone numbers
-	Limiter *limit.Limiter // nil disables rate limiting
+	// GoogleSync stores the consents of Google administrators.
+	GoogleSync *googlesync.Service
+	Phone      *phone.Service // nil disables changes to phone numbers
+	Limiter    *limit.Limiter // nil disables rate limiting
 	// AppRequestRate is the rate limit for each application that has a client secret; see Limiter.ChargeApplication.
 	AppRequestRate int
 

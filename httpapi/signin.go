@@ -262,10 +262,13 @@ func newCallback(c *gin.Context, values url.Values) oidc.Callback {
 	}
 }
 
-// completeCallback finishes a sign-in or a test sign-in of either protocol.
+// completeCallback finishes a sign-in or a test sign-in of either protocol, or a consent at Google.
 func (srv *server) completeCallback(c *gin.Context, callback oidc.Callback) error {
 	if name, ok := srv.SignIn.FindTestSignIn(callback); ok {
 		return srv.finishTestSignIn(c, name, callback)
+	}
+	if page, ok := srv.SignIn.FindConsent(callback); ok {
+		return srv.finishGoogleConsent(c, page, callback)
 	}
 	done, err := srv.SignIn.FinishSignIn(c.Request.Context(), callback)
 	if err != nil {

@@ -78,7 +78,7 @@ func (s *Service) authenticate(
 	s.test.recordClaims(claims)
 	profile := providerProfile(connection)
 	id := identityFromClaims(claims, profile)
-	id.issuer = connection.Issuer
+	id.issuer, id.refreshToken = connection.Issuer, tokens.Refresh
 	id.signed, id.measures = signingInfo{alg, meta.Algorithms}, formatClockOffset(claims, s.deps.Now())
 	if meta.EndSessionEndpoint != "" {
 		id.token = tokens.ID

@@ -10,6 +10,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/idp"
+	"domicile/internal/seal"
 	"domicile/oidc/match"
 )
 
@@ -27,6 +28,8 @@ type identity struct {
 	// has already been sent.
 	userinfo *userinfoRequest
 	groups   groupList
+	// refreshToken is used only by a consent.
+	refreshToken seal.Secret
 
 	// These fields are set only for SAML.
 	assertion       directory.Hash

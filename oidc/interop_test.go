@@ -271,8 +271,8 @@ func TestIsIssuedBy_allowsMissingSchemeOnlyForGoogle(t *testing.T) {
 		iss, issuer string
 		want        bool
 	}{
-		{"https://accounts.google.com", googleIssuer, true}, {"accounts.google.com", googleIssuer, true},
-		{"accounts.google.com/", googleIssuer, false}, {"", googleIssuer, false}, {"idp.example", "https://idp.example", false},
+		{"https://accounts.google.com", directory.GoogleIssuer, true}, {"accounts.google.com", directory.GoogleIssuer, true},
+		{"accounts.google.com/", directory.GoogleIssuer, false}, {"", directory.GoogleIssuer, false}, {"idp.example", "https://idp.example", false},
 	} {
 		if got := isIssuedBy(buildClaims(t, map[string]any{"iss": test.iss}, nil), test.issuer); got != test.want {
 			t.Errorf("%q for %q: %v", test.iss, test.issuer, got)

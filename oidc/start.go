@@ -80,20 +80,7 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 	if refusal != nil {
 		return Redirect{}, refusal
 	}
-	now := s.deps.Now()
-	t := &transaction{
-		Format:            transactionFormat,
-		ID:                seal.NewID(),
-		Region:            s.deps.Identity.Region,
-		Connection:        connection.ID,
-		ConnectionVersion: connection.Version,
-		Trust:             connection.TrustFingerprint(),
-		Issuer:            connection.Issuer,
-		RedirectURI:       s.deps.Region.RedirectURI(connection),
-		ReturnTo:          SanitizeReturnURL(req.ReturnTo),
-		Started:           now.Unix(),
-		Expires:           now.Add(transactionLifetime).Unix(),
-	}
+	t := s.newTransaction(connection, req.ReturnTo)
 	var redirect Redirect
 	if connection.IsSAML() {
 		redirect, refusal = s.buildSAMLRequest(connection, t, req)
@@ -114,6 +101,23 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 	redirect.CookieName, redirect.CookieValue = name, value
 	redirect.Drop = s.SelectCookiesToDelete(req.Cookies, len(name)+len(value)+req.ExtraCookieBytes)
 	return redirect, nil
+}
+
+func (s *Service) newTransaction(connection *directory.Connection, returnTo string) *transaction {
+	now := s.deps.Now()
+	return &transaction{
+		Format:            transactionFormat,
+		ID:                seal.NewID(),
+		Region:            s.deps.Identity.Region,
+		Connection:        connection.ID,
+		ConnectionVersion: connection.Version,
+		Trust:             connection.TrustFingerprint(),
+		Issuer:            connection.Issuer,
+		RedirectURI:       s.deps.Region.RedirectURI(connection),
+		ReturnTo:          SanitizeReturnURL(returnTo),
+		Started:           now.Unix(),
+		Expires:           now.Add(transactionLifetime).Unix(),
+	}
 }
 
 // buildOIDCRequest completes the transaction of an OpenID Connect sign-in, and returns where to send the browser.

@@ -13,6 +13,7 @@ import (
 
 	gooidc "github.com/coreos/go-oidc/v3/oidc"
 
+	"domicile/fsm/directory"
 	"domicile/oidc/provider"
 )
 
@@ -179,10 +180,8 @@ func validateIDTokenClaims(claims claimSet, alg string, now time.Time, want toke
 // documents both forms.
 func isIssuedBy(claims claimSet, issuer string) bool {
 	iss, _ := claims.stringClaim("iss")
-	return iss == issuer || issuer == googleIssuer && "https://"+iss == googleIssuer
+	return iss == issuer || issuer == directory.GoogleIssuer && "https://"+iss == directory.GoogleIssuer
 }
-
-const googleIssuer = "https://accounts.google.com"
 
 // isIssuedTo reports whether a token was issued to the given client. If the token has additional audiences, its azp
 // claim must name the client (Core §3.1.3.7, steps 3 to 5). This rule rejects tokens that were requested by another

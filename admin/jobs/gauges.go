@@ -15,14 +15,14 @@ import (
 // alerts and the dashboard.
 const secretWarningPeriod = 60 * 24 * time.Hour
 
-// Gauges is a Prometheus collector for pending outbox messages, expiring client secrets and failing webhooks. Every
-// node reads the values from the ledger on each scrape.
+// Gauges is a Prometheus collector for pending outbox messages, expiring client secrets, and failing webhooks and
+// Google Workspace syncs. Every node reads the values from the ledger on each scrape.
 type Gauges struct {
 	viewer      state.Viewer
 	now         func() time.Time
 	omitHealthy bool
 
-	waiting, oldest, secrets, refused *gaugeFamily
+	waiting, oldest, secrets, refused, google *gaugeFamily
 }
 
 // NewGauges returns a new collector. The caller must register it. If omitHealthy is true, only the secrets and webhooks
@@ -38,12 +38,14 @@ func NewGauges(viewer state.Viewer, now func() time.Time, omitHealthy bool) *Gau
 			"Seconds until a connection's client secret or client certificate expires. Reported only for enabled connections with a known expiry time."),
 		refused: newGaugeFamily("domicile_webhook_refused_seconds", "webhook",
 			"Number of seconds for which a webhook has been failing to deliver its oldest pending event, or 0 if deliveries are succeeding."),
+		google: newGaugeFamily("domicile_google_sync_problems", "problem",
+			"Number of organizations whose sync with Google Workspace has a problem, by problem."),
 	}
 }
 
 // Describe implements prometheus.Collector.
 func (g *Gauges) Describe(descriptions chan<- *prometheus.Desc) {
-	for _, family := range []*gaugeFamily{g.waiting, g.oldest, g.secrets, g.refused} {
+	for _, family := range []*gaugeFamily{g.waiting, g.oldest, g.secrets, g.refused, g.google} {
 		descriptions <- family.desc
 	}
 }
@@ -80,6 +82,15 @@ func (g *Gauges) Collect(metrics chan<- prometheus.Metric) {
 		} else if !g.omitHealthy {
 			gauge(g.refused, 0, string(webhook.ID))
 		}
+	}
+	var problems [directory.NumGoogleProblems]float64
+	for o := range view.SelectOrganizations("", func(s state.Summary) bool { return s.GoogleSync != nil }) {
+		for _, problem := range view.GoogleProblems(o, now).List() {
+			problems[problem]++
+		}
+	}
+	for problem := range directory.NumGoogleProblems {
+		gauge(g.google, problems[problem], problem.String())
 	}
 }
 

@@ -38,6 +38,7 @@ var kindNames = [...]string{
 	directory.MessageRetiredCredential: "retired_credential",
 	directory.MessageSCIMSecret:        "scim_secret",
 	directory.MessageSCIMRotation:      "scim_rotation",
+	directory.MessageGoogleSync:        "google_sync",
 }
 
 // kindDomainLost is the name used in metrics and logs for messages about a domain that has lost its verification. The

@@ -37,6 +37,7 @@ var (
 	signInPage        = pageLink{"/console/{slug}/sign-in", "View single sign-on settings"}
 	domainsPage       = pageLink{"/console/{slug}/domains", "View domains"}
 	directorySyncPage = pageLink{"/console/{slug}/directory-sync", "View directory sync"}
+	googleSyncPage    = pageLink{"/console/{slug}/google-sync", "View the Google Workspace sync"}
 	lossPage          = pageLink{"/console/{slug}/restore/{subject}", "View lost access"}
 	webhookPage       = pageLink{"/console/{slug}/webhooks/{subject}", "View responses"}
 	movePage          = pageLink{"/console/{slug}/move", "Review the move"}
@@ -171,6 +172,31 @@ var notices = [...]notice{
 		subject: "Finish rotating the directory sync secret for {organization} before {detail}",
 		summary: "The previous secret of the OAuth client “{subject}” expires on {detail}. If your identity provider still uses it then, directory sync stops, and users who leave keep their access.",
 		advice:  "Enter the new secret in your identity provider, then finish the rotation in the console. If the new secret is lost, rotate the secret again.",
+	}, {
+		kind: directory.MessageGoogleSync, detail: directory.GoogleConsentEnded.String(), to: ownerRecipients, page: googleSyncPage,
+		subject: "Reconnect Google Workspace for {organization}",
+		summary: "Google no longer lets us read your directory. Until it does, users who leave keep their access.",
+		advice:  "Ask a Google administrator to consent again. A consent ends when it is revoked, when its administrator leaves or loses the role, and when the OAuth client changes.",
+	}, {
+		kind: directory.MessageGoogleSync, detail: directory.GoogleSuspendedHasAccess.String(), to: ownerRecipients, page: googleSyncPage,
+		subject: "A suspended Google account still has access to {organization}",
+		summary: "An account is suspended or archived at Google, but a user with its address is still active, because the sync does not manage that user.",
+		advice:  "Review the users in the console, and deactivate those who have left.",
+	}, {
+		kind: directory.MessageGoogleSync, detail: directory.GoogleReadsFail.String(), to: ownerRecipients, page: googleSyncPage,
+		subject: "The Google Workspace sync for {organization} keeps failing",
+		summary: "We have not been able to read all of your directory for two hours. Users who leave may keep their access.",
+		advice:  "The console shows what fails. We try again every 30 minutes.",
+	}, {
+		kind: directory.MessageGoogleSync, detail: directory.GoogleRemovalsHeld.String(), to: ownerRecipients, page: googleSyncPage,
+		subject: "Removals from {organization} wait for your approval",
+		summary: "Google’s directory would take access away from many users at once, so we have held these changes. Suspensions still apply.",
+		advice:  "Review the changes in the console. Approve them, or correct the directory at Google.",
+	}, {
+		kind: directory.MessageGoogleSync, detail: directory.GooglePlanWaits.String(), to: ownerRecipients, page: googleSyncPage,
+		subject: "The Google Workspace sync for {organization} has not started",
+		summary: "The first plan has waited a day for an owner’s approval. Until then, no user is added or deactivated.",
+		advice:  "Review the plan in the console, and approve it.",
 	}, {
 		kind: directory.MessageSecret, saml: true, to: ownerRecipients, page: signInPage,
 		subject: "Renew the SAML certificate for {organization} before {detail}",

@@ -43,7 +43,9 @@ type Deps struct {
 	// directory.MessageRootEmailChanged). If Moved is nil, no email is sent.
 	Moved func(ctx context.Context, organization directory.OrganizationID, seq uint64) error
 	// Webhooks delivers the event feed to webhooks. If it is nil, the job is disabled.
-	Webhooks Webhooks
+	Webhooks Worker
+	// GoogleSync reads the directories of Google Workspace. If it is nil, the job is disabled.
+	GoogleSync Worker
 	// Recheck repeats the DNS check for the domains that are due. If Recheck is nil, the job is disabled.
 	Recheck func(context.Context) error
 	// Refresh refetches the identity providers' discovery documents and keys before they expire. If Refresh is nil, the
@@ -87,7 +89,8 @@ func New(deps Deps) *Scheduler {
 		{deps.Mailer != nil, job{"failure mails", jobPollInterval, deps.skipIfQuiet(failures.run), nil}},
 		{true, job{"secret reminders", time.Hour, reminderJob{deps}.run, nil}},
 		{true, job{"ends", jobPollInterval, expirySweeper{deps}.run, nil}},
-		{deps.Webhooks != nil, newWebhooksJob(deps)},
+		{deps.Webhooks != nil, deps.newWorkerJob("webhooks", deps.Webhooks)},
+		{deps.GoogleSync != nil, deps.newWorkerJob("google sync", deps.GoogleSync)},
 		{deps.Recheck != nil, job{"domain recheck", 10 * time.Minute, deps.Recheck, nil}},
 		{deps.Refresh != nil, job{"provider refresh", 15 * time.Minute, deps.Refresh, nil}},
 		{deps.Backup != nil, job{"backup", time.Minute, deps.skipIfQuiet(deps.Backup), nil}},
@@ -100,21 +103,17 @@ func New(deps Deps) *Scheduler {
 	return s
 }
 
-// Webhooks delivers events to the webhooks that subscribe to them.
-type Webhooks interface {
-	// Run starts a sender for each webhook that does not have one. The senders run until this node loses leadership or
-	// ctx is canceled.
+// A Worker is a job whose tasks outlast the call that starts them.
+type Worker interface {
+	// Run starts the tasks that are due. They end if this node loses leadership or ctx is canceled.
 	Run(ctx context.Context, isLeader func() bool) error
-	// Wait waits for the senders that Run started.
+	// Wait waits for the tasks that Run started.
 	Wait()
 }
 
-func newWebhooksJob(deps Deps) job {
-	if deps.Webhooks == nil {
-		return job{}
-	}
-	run := func(ctx context.Context) error { return deps.Webhooks.Run(ctx, deps.IsLeader) }
-	return job{"webhooks", time.Second, deps.skipIfQuiet(run), deps.Webhooks.Wait}
+func (d *Deps) newWorkerJob(name string, worker Worker) job {
+	run := func(ctx context.Context) error { return worker.Run(ctx, d.IsLeader) }
+	return job{name, time.Second, d.skipIfQuiet(run), func() { worker.Wait() }}
 }
 
 // skipIfQuiet wraps a job that sends data out of the region, so that the job does nothing in quiet mode.

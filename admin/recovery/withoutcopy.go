@@ -48,6 +48,9 @@ func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombs
 	for client := range o.SCIMClients() {
 		d.warnf("OAuth client %s is restored with its secret from the backup. A secret that was created since no longer works; if there was one, rotate the secret again", client.Name)
 	}
+	if _, ok := o.GoogleSync(); ok {
+		d.warnf("Google Workspace may have been disconnected since the backup, so it needs a new consent")
+	}
 	d.reconcileUsers()
 	o.ScrubErasedUsersFromLogs(now)
 	d.reconcileConnections()
@@ -80,6 +83,7 @@ func (d *draft) reconcileUsers() {
 		switch {
 		case !active && !inactive || d.isErased(user):
 			groups := slices.Collect(o.GroupsOf(user.Number))
+			o.ExcludeFromGoogleSync(user)
 			fork.DeleteUser(o, user)
 			fork.DeleteStaleCredentials(o, user.UserNameKey)
 			d.putDeletedUser(&directory.DeletedUser{
@@ -94,6 +98,7 @@ func (d *draft) reconcileUsers() {
 			if active {
 				doubted++
 			}
+			o.ExcludeFromGoogleSync(user)
 			next := *user
 			next.Active, next.Version = false, fork.NextSeq()
 			next.SetDocument(directory.WithActive(user.Attributes.Text(), false))

@@ -22,6 +22,8 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		switch {
 		case slices.Contains(level1Samples, p) || p.Kind() == command.KindRaiseLevel:
 			want = 1
+		case slices.Contains(level20Samples, p):
+			want = command.Level20
 		case slices.Contains(level19Samples, p):
 			want = command.Level19
 		case slices.Contains(level18Samples, p):

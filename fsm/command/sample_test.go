@@ -174,12 +174,29 @@ var level19Samples = []command.Payload{
 	}},
 }
 
+var level20Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level20},
+	&command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{
+		Connection: "connection-1", ClientID: "client", Customer: "C01", Token: []byte("sealed token"),
+	}},
+	&command.SelectGoogle{GoogleSelection: directory.GoogleSelection{Groups: []string{"g1", "g2"}}},
+	&command.ReportGoogleRun{GoogleReport: directory.GoogleReport{
+		Requests: 2, Failure: directory.GooglePartial, Plan: "plan", Rejected: []string{"fingerprint"},
+		Applied: directory.GoogleChanges{directory.GoogleSuspendUser: 1}, Waiting: directory.GoogleChanges{directory.GoogleRemoveMember: 30},
+		Findings: [directory.NumGoogleFindings]directory.GoogleFindings{directory.FoundDeletedGroup: {Count: 1, IDs: []string{"g2"}}},
+	}},
+	&command.RequestGoogleRun{Approve: "plan"},
+	&command.RequestGoogleRun{Readmit: []directory.Hash{sampleHash(1)}},
+	&command.BeginGoogleRun{Run: "run", Marks: []command.GoogleMark{{Key: sampleHash(2), Selected: true}, {Key: sampleHash(3), Absent: true}}},
+	&command.DisconnectGoogle{},
+}
+
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
-		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples)
+		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

@@ -29,10 +29,11 @@ const (
 	Level17 = wire.Level17
 	Level18 = wire.Level18
 	Level19 = wire.Level19
+	Level20 = wire.Level20
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level19
+const MaxLevel = Level20
 
 // kindInfo describes a command kind.
 type kindInfo struct {
@@ -185,6 +186,13 @@ var table = [...]kindInfo{
 	KindFinishSCIMRotation: {"finish_client_rotation", wire.Level19, alwaysRevokes, newPayload[FinishSCIMRotation]},
 	KindRemindSCIMSecret:   {"remind_client_secret", wire.Level19, neverRevokes, newPayload[RemindSCIMSecret]},
 	KindPutLegacy:          {"put_legacy", wire.Level19, alwaysRevokes, newPayload[PutLegacy]},
+
+	KindConnectGoogle:    {"connect_google", wire.Level20, neverRevokes, newPayload[ConnectGoogle]},
+	KindDisconnectGoogle: {"disconnect_google", wire.Level20, neverRevokes, newPayload[DisconnectGoogle]},
+	KindSelectGoogle:     {"select_google", wire.Level20, neverRevokes, newPayload[SelectGoogle]},
+	KindRequestGoogleRun: {"request_google_run", wire.Level20, neverRevokes, newPayload[RequestGoogleRun]},
+	KindBeginGoogleRun:   {"begin_google_run", wire.Level20, neverRevokes, newPayload[BeginGoogleRun]},
+	KindReportGoogleRun:  {"report_google_run", wire.Level20, neverRevokes, newPayload[ReportGoogleRun]},
 }
 
 // AllKinds returns all known kinds.

@@ -60,6 +60,8 @@ const (
 	MessageSCIMSecret MessageKind = 19
 	// MessageSCIMRotation replaces MessageSCIMSecret for a previous secret, if the client's newest secret outlasts it.
 	MessageSCIMRotation MessageKind = 20
+	// MessageGoogleSync reports a new problem of a GoogleSync. Detail is the name of the GoogleProblem.
+	MessageGoogleSync MessageKind = 21
 )
 
 // Detail values that a MessageConnection uses to report a change in the identity provider's signing algorithm.

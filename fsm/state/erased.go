@@ -114,6 +114,11 @@ func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, sci
 		slices.ContainsFunc(names, func(name string) bool { return t.isErasedSince(org, erasedName, name, 0) })
 }
 
+// WasAccountErased reports whether an erased user had the external ID, or the case-folded name.
+func (t *tables) WasAccountErased(org directory.OrganizationID, externalID, name string) bool {
+	return t.isErasedSince(org, erasedExternal, externalID, 0) || t.isErasedSince(org, erasedName, name, 0)
+}
+
 // WasNameErased reports whether an erased user had the case-folded name, even if another user had it too.
 func (t *tables) WasNameErased(org directory.OrganizationID, name string) bool {
 	return t.isErasedSince(org, erasedName, name, 0) || t.isErasedSince(org, erasedShared, name, 0)

@@ -269,7 +269,7 @@ var (
 			lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 		},
 		phones, references, Brands, formerNames, MachineClients, dailyActivity, activityStart, groupConfirmations, RetiredLinks,
-		testCopyMarks, RetiredCredentials, syncContacts,
+		testCopyMarks, RetiredCredentials, syncContacts, GoogleSyncs, GoogleAccounts,
 	}
 
 	lastParts = []snapshotPart{

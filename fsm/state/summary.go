@@ -23,8 +23,9 @@ type Summary struct {
 	UnreportedFailures bool           // some failed sync requests have not been reported to the owners
 	SyncRequested      bool           // a request for directory sync awaits review
 	SyncContact        directory.SyncContact
-	SignInEnabled      bool   // at least one connection is enabled
-	Plan               string // name of the organization's plan; empty for the default plan
+	GoogleSync         *directory.GoogleSync // nil unless the organization is connected to Google Workspace
+	SignInEnabled      bool                  // at least one connection is enabled
+	Plan               string                // name of the organization's plan; empty for the default plan
 
 	requestStates uint32                  // one bit for each state that a connection request is in
 	record        *directory.Organization // the record from which SearchText and SortName were built
@@ -80,6 +81,7 @@ func (o *Organization) summarize(old Summary) Summary {
 		SyncContact:        o.SyncContact(),
 		Plan:               o.record.Plan,
 	}
+	next.GoogleSync, _ = o.GoogleSync()
 	if o.record != old.record {
 		next.SearchText, next.SortName = searchTextOf(o.record), SortKey(o.record.Name)
 	}

@@ -208,6 +208,7 @@ func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) 
 			SCIMClients.Put(o, &next)
 		}
 	}
+	o.dropGoogleConsent()
 	MachineClients.deleteFunc(o, func(client *directory.MachineClient) bool { return !valid[client.SecretHash] })
 	Keys.deleteFunc(s, func(key *directory.Key) bool { return key.Organization == o.record.ID && !valid[key.Hash] })
 	for _, creds := range slices.Collect(o.AllCredentials()) {

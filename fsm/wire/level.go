@@ -46,4 +46,5 @@ const (
 	// v0.25: grants without openid, and applications whose grants are bound to APIs; SCIM client secrets that expire and rotate;
 	// legacy values of connections
 	Level19 = 19
+	Level20 = 20 // v0.27: directory sync with Google Workspace
 )

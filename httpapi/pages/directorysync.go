@@ -28,6 +28,7 @@ var directorySyncPages = []Page{
 			"pause":  pauseSync, "resume": resumeSync,
 		},
 	},
+	GoogleSyncPage,
 }
 
 var (

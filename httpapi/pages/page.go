@@ -63,6 +63,8 @@ type Result struct {
 	Created    bool
 	JSONFile   *api.Download    // if set, a file to send instead of a page
 	TestSignIn *TestSignInSetup // if set, a test sign-in to start at the identity provider
+	// GoogleConsent, if set, starts a consent at Google. It is the path of the page that follows the consent.
+	GoogleConsent string
 }
 
 // TestSignInSetup holds what a test sign-in needs: a temporary ledger in which the connection under test is active.

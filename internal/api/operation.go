@@ -67,6 +67,7 @@ type Operations struct {
 	SAMLOperations          `chapter:"Connections"`
 	RequestOperations       `chapter:"Connection requests"`
 	DirectorySyncOperations `chapter:"Directory sync"`
+	GoogleSyncOperations    `chapter:"Directory sync"`
 	DomainOperations        `chapter:"Domains"`
 	OwnOperations           `chapter:"Session"`
 

@@ -54,6 +54,9 @@ type Config struct {
 
 	UserAgent string // default "Domicile"
 
+	// StandIns maps host names to the origins that receive their requests instead; for development and tests.
+	StandIns map[string]*url.URL
+
 	Resolver      *net.Resolver              // for tests; nil for the default resolver
 	BeforeConnect func(netip.AddrPort) error // optional test hook, called after the IP address has been checked
 }
@@ -128,6 +131,7 @@ func (c *Client) ValidateURL(ctx context.Context, rawURL string) error {
 	if err != nil {
 		return &Error{Reason: ErrRefusedURL, Cause: err}
 	}
+	u = c.applyStandIn(u)
 	if err := c.checkURL(u); err != nil {
 		return err
 	}
@@ -240,7 +244,8 @@ func (c *Client) isAllowedPort(port uint16) bool {
 type guardedTransport struct{ c *Client }
 
 func (g guardedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	if err := g.c.checkURL(req.URL); err != nil {
+	target := g.c.applyStandIn(req.URL)
+	if err := g.c.checkURL(target); err != nil {
 		if req.Body != nil {
 			_ = req.Body.Close() // a RoundTripper must close the body, even on error
 		}
@@ -248,6 +253,7 @@ func (g guardedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), g.c.cfg.TotalTimeout)
 	req = req.WithContext(ctx)
+	req.URL = target
 	if _, ok := req.Header["User-Agent"]; !ok {
 		req.Header = req.Header.Clone()
 		req.Header.Set("User-Agent", g.c.cfg.UserAgent)
@@ -264,6 +270,16 @@ func (g guardedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	resp.Body = body
 	return resp, nil
+}
+
+func (c *Client) applyStandIn(u *url.URL) *url.URL {
+	origin, ok := c.cfg.StandIns[u.Host]
+	if !ok {
+		return u
+	}
+	replaced := *u
+	replaced.Scheme, replaced.Host = origin.Scheme, origin.Host
+	return &replaced
 }
 
 func (c *Client) checkURL(u *url.URL) error {

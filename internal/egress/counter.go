@@ -20,6 +20,7 @@ const (
 	ToPeer        Kind = "peer"
 	ToDNS         Kind = "dns"
 	ToProvider    Kind = "identity-provider"
+	ToGoogle      Kind = "google-directory"
 	ToApplication Kind = "application"
 	ToMail        Kind = "mail"
 	ToPhone       Kind = "phone"

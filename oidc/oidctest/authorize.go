@@ -21,6 +21,7 @@ type grant struct {
 	nonce       string
 	scopes      []string
 	challenge   string
+	isOffline   bool
 	authTime    time.Time
 	expires     time.Time
 }
@@ -185,6 +186,7 @@ func (p *Provider) issueCode(w http.ResponseWriter, a authRequest, s *session) {
 		nonce:       a.query.Get("nonce"),
 		scopes:      strings.Fields(a.query.Get("scope")),
 		challenge:   a.query.Get("code_challenge"),
+		isOffline:   a.query.Get("access_type") == "offline" && slices.Contains(a.prompts, "consent"),
 		authTime:    s.authTime,
 		expires:     p.now().Add(codeLifetime),
 	}

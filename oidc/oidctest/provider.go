@@ -57,6 +57,13 @@ type Config struct {
 	Demo       bool             // show a one-click sign-in button for each user
 	Now        func() time.Time // defaults to time.Now
 	Outbound   *http.Client     // sends requests to relying parties; the default client trusts the system's root CAs
+
+	// LocalEndpoints puts the endpoints at the listen address, even if Issuer names another host.
+	LocalEndpoints bool
+	// Wrap returns the server's handler, given the provider's. It may be nil.
+	Wrap func(http.Handler) http.Handler
+	// IssueRefreshToken is called for a request with access_type=offline and prompt=consent. It may be nil.
+	IssueRefreshToken func(client, subject string, scopes []string) string
 }
 
 // Request describes a request that the provider received. It does not include the query.
@@ -96,6 +103,8 @@ type Provider struct {
 	pages    *template.Template
 	closing  chan struct{} // closed by Close to unblock hanging handlers
 	served   chan struct{}
+
+	issueRefreshToken func(client, subject string, scopes []string) string
 
 	mu             sync.Mutex
 	algorithm      jose.SignatureAlgorithm // this and all following fields are guarded by mu
@@ -163,6 +172,8 @@ func New(cfg Config) (*Provider, error) {
 		access:         map[string]grant{},
 		sessions:       map[string]*session{},
 		usedAssertions: map[string]bool{},
+
+		issueRefreshToken: cfg.IssueRefreshToken,
 	}
 	for _, c := range cfg.Clients {
 		p.clients[c.ID] = c
@@ -175,7 +186,7 @@ func New(cfg Config) (*Provider, error) {
 		_ = listener.Close()
 		return nil, err
 	}
-	p.startServer(cfg.TLS)
+	p.startServer(cfg)
 	return p, nil
 }
 
@@ -193,19 +204,24 @@ func (p *Provider) initIssuer(cfg Config) error {
 	if err != nil || u.Host == "" {
 		return fmt.Errorf("cannot start test provider: issuer %q is not a URL", p.issuer)
 	}
-	p.base = strings.TrimSuffix(p.issuer, "/")
+	if p.base = strings.TrimSuffix(p.issuer, "/"); cfg.LocalEndpoints {
+		p.base = scheme + "://" + p.listener.Addr().String()
+	}
 	// Include the port in the cookie name, because browsers ignore ports for cookies and several providers may share
 	// 127.0.0.1.
 	p.cookie = "oidctest_" + portOf(p.listener.Addr())
 	return nil
 }
 
-func (p *Provider) startServer(config *tls.Config) {
-	listener := p.listener
-	if config != nil {
-		listener = tls.NewListener(listener, config)
+func (p *Provider) startServer(cfg Config) {
+	listener, handler := p.listener, p.newRouter()
+	if cfg.TLS != nil {
+		listener = tls.NewListener(listener, cfg.TLS)
 	}
-	p.server = &http.Server{Handler: p.newRouter(), ReadHeaderTimeout: 5 * time.Second}
+	if cfg.Wrap != nil {
+		handler = cfg.Wrap(handler)
+	}
+	p.server = &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second}
 	go func() {
 		defer close(p.served)
 		_ = p.server.Serve(listener) // returns ErrServerClosed after Close
@@ -241,6 +257,9 @@ func (p *Provider) newRouter() http.Handler {
 
 // Issuer returns the iss claim of the provider's tokens.
 func (p *Provider) Issuer() string { return p.issuer }
+
+// URL returns the prefix of the provider's endpoints.
+func (p *Provider) URL() string { return p.base }
 
 // Close stops the provider and closes all connections, including those with hanging requests.
 func (p *Provider) Close() {

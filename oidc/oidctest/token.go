@@ -61,6 +61,9 @@ func (p *Provider) handleToken(w http.ResponseWriter, r *http.Request) {
 		"id_token":     idToken,
 		"scope":        strings.Join(g.scopes, " "),
 	}
+	if g.isOffline && p.issueRefreshToken != nil {
+		resp["refresh_token"] = p.issueRefreshToken(g.client, g.subject, g.scopes)
+	}
 	if p.shouldInject(TokenNoIDToken) {
 		delete(resp, "id_token")
 	}

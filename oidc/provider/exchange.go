@@ -26,8 +26,9 @@ type ExchangeRequest struct {
 
 // Tokens holds the tokens from a token response.
 type Tokens struct {
-	ID     string // empty if the response had no ID token
-	Access string
+	ID      string // empty if the response had no ID token
+	Access  string
+	Refresh seal.Secret // zero if the response had none
 }
 
 // ExchangeCode exchanges an authorization code for tokens. It does not retry. Any error is an *Error.
@@ -70,7 +71,7 @@ func parseTokenResponse(resp *response) (Tokens, error) {
 		failure.Code, failure.Description = code, member("error_description")
 		return Tokens{}, failure
 	}
-	tokens := Tokens{ID: member("id_token"), Access: member("access_token")}
+	tokens := Tokens{ID: member("id_token"), Access: member("access_token"), Refresh: seal.NewSecret(member("refresh_token"))}
 	if !ok {
 		return Tokens{}, resp.toError(InvalidResponse, errors.New("response contains no tokens"))
 	}

@@ -14,6 +14,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newOrgCommand(), newMoveCommand(), newImportCommand(),
 		newSettingsCommand(),
 		newTokenCommand(),
+		newGoogleCommand(),
 		newKeyCommand(), newSetupLinkCommand(), newConsoleCommand(),
 		newSCIMClientCommand(),
 		newSchemaCommand(), newBrandCommand(),

@@ -17,6 +17,7 @@ import (
 	"domicile/fsm/state"
 	"domicile/httpapi"
 	"domicile/internal/egress"
+	"domicile/internal/google"
 )
 
 // allowedProviderPorts returns the ports that the region's settings allow for identity providers, or nil if the node cannot
@@ -57,7 +58,12 @@ func newServices(
 			AllowHTTP:     cfg.Dev,
 			UserAgent:     agent,
 			Ports:         func() []uint16 { return allowedProviderPorts(node) },
+			StandIns:      google.StandIns(cfg.IdP.GoogleURL),
 		}),
+		Google: blockRequestsInQuietMode(node, egress.New(egress.Config{
+			Kind: egress.ToGoogle, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev, UserAgent: agent, StandIns: google.StandIns(cfg.IdP.GoogleURL),
+			HeaderTimeout: 30 * time.Second, TotalTimeout: time.Minute, MaxBody: 4 << 20,
+		}).HTTPClient()),
 		Applications:         blockRequestsInQuietMode(node, egress.New(applicationEgressConfig(cfg, agent)).HTTPClient()),
 		DNS:                  resolver,
 		OperatorToken:        k.live.operatorTokenHash,

@@ -90,11 +90,12 @@ func newScheduler(
 			}, api.SetupMail{Email: address})
 			return err
 		},
-		Moved:    s.Local.SendEmailChangeNotice,
-		Webhooks: s.Console.Webhooks,
-		Recheck:  s.Console.RecheckDomains,
-		Refresh:  s.SignIn.RefreshProviders,
-		Backup:   backups.newJob(cfg, o, node, s.Console),
+		Moved:      s.Local.SendEmailChangeNotice,
+		Webhooks:   s.Console.Webhooks,
+		GoogleSync: s.GoogleSync,
+		Recheck:    s.Console.RecheckDomains,
+		Refresh:    s.SignIn.RefreshProviders,
+		Backup:     backups.newJob(cfg, o, node, s.Console),
 		NewKey: func(use directory.KeyUse, expect string) (*command.PutSigningKey, error) {
 			key, err := oidc.NewSigningKey(k.keyring, clusterIdentity, time.Now(), use, expect)
 			return &key, err

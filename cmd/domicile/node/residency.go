@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +17,7 @@ import (
 
 	"domicile/internal/api"
 	"domicile/internal/egress"
+	"domicile/internal/google"
 	"domicile/internal/newfile"
 	"domicile/internal/release"
 	"domicile/internal/seal"
@@ -78,6 +80,8 @@ func (n *node) allowedDestinations() []api.Allowed {
 		row(egress.ToCredentials, "the node's identity token, if it has one", roleCredentialsHost(cfg.Backup.S3)),
 		row(egress.ToProvider, "sign-in codes, client credentials",
 			describeRange(allowedProviderPorts(n.cluster), cfg.IdP.AllowPrivate)),
+		row(egress.ToGoogle, "consents, client credentials, IDs and addresses of Google accounts",
+			cmp.Or(hostOf(cfg.IdP.GoogleURL), google.TokenHost+", "+google.DirectoryHost)),
 		row(egress.ToApplication, "events about people, logs, logouts",
 			describeRange(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
 		row(egress.ToMail, "mails, with names and addresses", cfg.Mail.SMTP, hostOf(cfg.Mail.OAuth.TokenURL)),

@@ -123,6 +123,21 @@ type Peer struct {
 // IdP restricts outbound requests to identity providers. Private networks are blocked unless they are listed.
 type IdP struct {
 	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of self-hosted identity providers; none by default
+	// GoogleURL is a stand-in on loopback that receives all requests for Google. It requires Config.Dev.
+	GoogleURL string `yaml:"google_url,omitempty"`
+}
+
+func (p *IdP) validate(dev bool, errorf func(format string, args ...any)) {
+	if p.GoogleURL == "" {
+		return
+	}
+	var address netip.Addr
+	if u, err := url.Parse(p.GoogleURL); err == nil && isOrigin(p.GoogleURL) {
+		address, _ = netip.ParseAddr(u.Hostname())
+	}
+	if !dev || !address.IsLoopback() {
+		errorf("idp.google_url requires dev: true, and must be http(s)://host with a loopback IP address")
+	}
 }
 
 // DNS configures the resolvers that are used to verify domains. All of them are queried, and their responses must
@@ -358,6 +373,7 @@ func (c *Config) validate() error {
 	if (c.TLSCertificateFile == "") != (c.TLSKeyFile == "") {
 		errorf("tls_certificate_file and tls_key_file must be set together")
 	}
+	c.IdP.validate(c.Dev, errorf)
 	c.DNS.validate(errorf)
 	c.Mail.validate(c.Dev, errorf)
 	if _, err := ui.NewBrand(c.Brand.UISettings()); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"domicile/admin"
 	"domicile/admin/backup"
+	"domicile/admin/googlesync"
 	"domicile/admin/ledger"
 	"domicile/admin/phone"
 	"domicile/fsm"
@@ -23,6 +24,7 @@ import (
 	"domicile/httpapi"
 	"domicile/httpapi/limit"
 	"domicile/internal/egress"
+	"domicile/internal/pause"
 	"domicile/internal/seal"
 	"domicile/internal/telemetry"
 	"domicile/internal/ui"
@@ -52,6 +54,7 @@ type Parts struct {
 
 	Providers    *egress.Client                            // client for identity providers
 	SignIn       *http.Client                              // client for sign-ins; if nil, Providers is used
+	Google       *http.Client                              // client for Google's directory; if nil, Providers is used
 	Applications *http.Client                              // client for the operator's applications
 	DNS          *egress.Resolver                          // if nil, the system's resolvers are used
 	Mail         func(context.Context, mail.Message) error // nil if the region sends no email
@@ -79,12 +82,13 @@ type Parts struct {
 
 // Services holds the services of one node. The caller must run the Recorder and SignIn services.
 type Services struct {
-	Recorder *synclog.Recorder
-	SignIn   *oidc.Service
-	Console  *admin.Service
-	Apps     *apps.Service
-	Local    *local.Service
-	HTTP     httpapi.Deps // dependencies of the HTTP handler that fronts all services
+	Recorder   *synclog.Recorder
+	SignIn     *oidc.Service
+	Console    *admin.Service
+	Apps       *apps.Service
+	Local      *local.Service
+	GoogleSync *googlesync.Service
+	HTTP       httpapi.Deps // dependencies of the HTTP handler that fronts all services
 }
 
 // New creates the services.
@@ -148,7 +152,7 @@ func New(p Parts) (*Services, error) {
 	if p.Try == nil {
 		p.Try = fsm.DryRun
 	}
-	s.Apps = newAppsService(p, identity, s.SignIn)
+	s.Apps, s.GoogleSync = newAppsService(p, identity, s.SignIn), newGoogleSync(p, identity, engine)
 	s.Console, err = admin.New(admin.Deps{
 		Proposer:       p.Ledger,
 		Viewer:         p.Ledger,
@@ -167,7 +171,7 @@ func New(p Parts) (*Services, error) {
 		Webhooks:       p.Applications,
 		Dev:            p.Dev,
 		Backups:        p.Backups,
-		Others:         slices.Concat(engine.Operations(), tokens.Operations(), s.Local.Operations()),
+		Others:         slices.Concat(engine.Operations(), tokens.Operations(), s.Local.Operations(), s.GoogleSync.Operations()),
 		Resources:      engine,
 		LocksOut:       oidc.WouldLockOut,
 		Logger:         p.Logger,
@@ -180,6 +184,19 @@ func New(p Parts) (*Services, error) {
 	}
 	s.HTTP = s.newHTTPDeps(p, identity, engine, tokens)
 	return s, nil
+}
+
+func newGoogleSync(p Parts, identity state.Identity, engine *scim.Engine) *googlesync.Service {
+	return googlesync.New(googlesync.Deps{
+		Ledger:   ledger.Ledger{Proposer: p.Ledger, Viewer: p.Ledger, Try: p.Try},
+		SCIM:     engine,
+		HTTP:     cmp.Or(p.Google, p.Providers.HTTPClient()),
+		Keyring:  p.Keyring,
+		Identity: identity,
+		Now:      p.Now,
+		Pause:    pause.For,
+		Logger:   p.Logger,
+	})
 }
 
 // newAppsService returns the OpenID provider for the operator's applications.
@@ -205,12 +222,13 @@ func (s *Services) newHTTPDeps(
 	p Parts, identity state.Identity, engine *scim.Engine, tokens *oauth.Service,
 ) httpapi.Deps {
 	return httpapi.Deps{
-		SCIM:    engine,
-		OAuth:   tokens,
-		SignIn:  s.SignIn,
-		Console: s.Console,
-		Apps:    s.Apps,
-		Local:   s.Local,
+		SCIM:       engine,
+		OAuth:      tokens,
+		SignIn:     s.SignIn,
+		Console:    s.Console,
+		Apps:       s.Apps,
+		Local:      s.Local,
+		GoogleSync: s.GoogleSync,
 		Phone: phone.New(phone.Deps{
 			Ledger:   ledger.Ledger{Proposer: p.Ledger, Viewer: p.Ledger, Try: p.Try},
 			Keyring:  p.Keyring,

@@ -1,0 +1,164 @@
+package googlesync
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/google"
+)
+
+// step is one change. A step without a user or a group creates one.
+type step struct {
+	kind    directory.GoogleChange
+	id      string // Google's ID of the user or group
+	user    *directory.User
+	account *google.User
+	group   *directory.Group
+	name    string   // the group's name, or a user name that replaces the address for a moment
+	members []string // Google's IDs of the users to add or remove
+}
+
+func (s *step) count() uint32 { return uint32(max(len(s.members), 1)) }
+
+// plan is the result of a comparison.
+type plan struct {
+	marks []command.GoogleMark
+	steps []step
+	users map[string]*directory.User // by Google's ID
+
+	id       string // empty unless changes wait for an owner
+	waiting  directory.GoogleChanges
+	findings [directory.NumGoogleFindings]directory.GoogleFindings
+}
+
+// planner compares an organization with a reading. It has no side effects.
+type planner struct {
+	snapshot
+	*reading
+	plan
+	now directory.Time
+
+	ids        []string                        // the keys of accounts, sorted
+	idOf       map[directory.ResourceID]string // the inverse of plan.users
+	duplicates map[string][]*directory.User    // further users with an account's ID
+	selected   map[string]bool                 // the members of the selected groups
+	provided   map[string]bool                 // the accounts that have a managed user after the steps
+	freed      map[directory.ResourceID]bool   // the users who give up their user name
+}
+
+func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
+	p := &planner{
+		snapshot: now, reading: read, now: at, ids: slices.Sorted(maps.Keys(read.accounts)), selected: read.selectedAccounts(),
+		idOf: map[directory.ResourceID]string{}, duplicates: map[string][]*directory.User{},
+		provided: map[string]bool{}, freed: map[directory.ResourceID]bool{},
+	}
+	p.matchUsers()
+	return p
+}
+
+// planSuspensions returns the steps that need only the list of users, even an incomplete one.
+func (p *planner) planSuspensions() *plan {
+	for _, id := range p.ids {
+		if account, user := p.accounts[id], p.users[id]; user != nil && user.Active && !account.IsActive() {
+			p.mark(id, false)
+			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: id, user: user, account: account})
+		}
+	}
+	return &p.plan
+}
+
+// planAll returns the steps in an order in which each frees what the later ones need.
+func (p *planner) planAll() *plan {
+	p.planSuspensions()
+	removals := slices.Concat(p.findUserRemovals(), p.findGroupRemovals())
+	losing, id := p.findLosingUsers(removals), identify(removals)
+	if !p.sync.Started || p.isTooMuch(removals, losing) && id != p.sync.Approved {
+		p.id = id
+		for _, user := range losing {
+			p.findings[directory.FoundLosingAccess].Add(string(user))
+		}
+	}
+	if p.sync.Started && p.id != "" {
+		p.wait(removals)
+	} else {
+		p.steps = append(p.steps, removals...)
+		for _, s := range removals {
+			if s.kind == directory.GoogleDeleteUser {
+				p.freed[s.user.ID] = true
+			}
+		}
+	}
+	p.planUsers()
+	p.planGroups()
+	p.findUnmatchedUsers()
+	if !p.sync.Started {
+		p.wait(p.steps)
+		p.steps, p.marks = nil, nil
+	}
+	return &p.plan
+}
+
+func (p *planner) wait(steps []step) {
+	for _, s := range steps {
+		if p.waiting[s.kind] += s.count(); s.kind == directory.GoogleSuspendUser {
+			p.findings[directory.FoundSuspended].Add(string(s.user.ID))
+		}
+	}
+}
+
+// mark makes the ledger remember that an account or group is managed, unless it already does.
+func (p *planner) mark(id string, selected bool) {
+	record := p.o.GoogleAccount(id)
+	if !record.Managed || selected && !record.Selected || p.absent[id] != (record.AbsentSince != 0) {
+		p.marks = append(p.marks, command.GoogleMark{Key: record.Key, Selected: selected, Absent: p.absent[id]})
+	}
+}
+
+// findLosingUsers returns the active users from whom the removals take something, sorted.
+func (p *planner) findLosingUsers(removals []step) []directory.ResourceID {
+	losing := make(map[directory.ResourceID]bool)
+	add := func(user *directory.User) {
+		if user.Active {
+			losing[user.ID] = true
+		}
+	}
+	for _, s := range removals {
+		switch {
+		case s.user != nil:
+			add(s.user)
+		case s.kind == directory.GoogleDeleteGroup:
+			for number := range p.o.MembersOf(s.group.Number) {
+				if user, ok := p.o.UserByNumber(number); ok {
+					add(user)
+				}
+			}
+		}
+		for _, id := range s.members {
+			add(p.users[id])
+		}
+	}
+	return slices.Sorted(maps.Keys(losing))
+}
+
+// isTooMuch also counts the users in doubt. Otherwise, a large removal could pass in several small runs.
+func (p *planner) isTooMuch(removals []step, losing []directory.ResourceID) bool {
+	guard := p.o.Rules().Settings().Guard
+	if guard.Percent == 100 {
+		guard = directory.DefaultGuard
+	}
+	return len(removals) > 0 && guard.IsExceeded(len(losing)+len(p.doubted), p.o.UserCount(directory.SourceSCIM))
+}
+
+// identify returns the ID of a plan. It covers only the removals, so that an approval outlasts other changes at Google.
+func identify(removals []step) string {
+	hash := sha256.New()
+	for _, s := range removals {
+		fmt.Fprintf(hash, "%d %q %q\n", s.kind, s.id, s.members)
+	}
+	return hex.EncodeToString(hash.Sum(nil)[:6])
+}

@@ -1,0 +1,103 @@
+package googlesync
+
+import (
+	"iter"
+	"maps"
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+func isManagedUser(o *state.Organization, user *directory.User) bool {
+	return user.Source == directory.SourceSCIM && user.ExternalID != "" && o.GoogleAccount(user.ExternalID).Managed
+}
+
+// findGroup returns the provisioned group that has a Google ID, or nil.
+func findGroup(o *state.Organization, id string) *directory.Group {
+	for g := range o.GroupsByExternalID(id) {
+		if g.Source == directory.SourceSCIM {
+			return g
+		}
+	}
+	return nil
+}
+
+// managedMembers iterates over the members that a run may remove from a group.
+func managedMembers(o *state.Organization, g *directory.Group) iter.Seq[*directory.User] {
+	return func(yield func(*directory.User) bool) {
+		for number := range o.MembersOf(g.Number) {
+			if user, ok := o.UserByNumber(number); ok && isManagedUser(o, user) && !yield(user) {
+				return
+			}
+		}
+	}
+}
+
+// findGroupRemovals leaves absent users in their groups, because Google can still restore them.
+func (p *planner) findGroupRemovals() (removals []step) {
+	for local := range p.o.GroupsBySource(directory.SourceSCIM, 0) {
+		id := local.ExternalID
+		switch g := p.groups[id]; {
+		case g != nil:
+			var members []string
+			for user := range managedMembers(p.o, local) {
+				if member := user.ExternalID; p.accounts[member] != nil && p.idOf[user.ID] != "" && !g.members[member] && !p.doubted[member] {
+					members = append(members, member)
+				}
+			}
+			if len(members) > 0 {
+				removals = append(removals, step{kind: directory.GoogleRemoveMember, id: id, group: local, members: members})
+			}
+		case id != "" && !p.unreadable[id] && p.o.GoogleAccount(id).Managed:
+			removals = append(removals, step{kind: directory.GoogleDeleteGroup, id: id, group: local})
+		}
+	}
+	return removals
+}
+
+// planGroups adds the steps that take no access away.
+func (p *planner) planGroups() {
+	for _, id := range p.sync.Groups {
+		switch {
+		case p.deleted[id]:
+			p.findings[directory.FoundDeletedGroup].Add(id)
+		case p.unreadable[id]:
+			p.findings[directory.FoundUnreadableGroup].Add(id)
+		default:
+			p.planGroup(id, p.groups[id], findGroup(p.o, id))
+		}
+	}
+}
+
+func (p *planner) planGroup(id string, g *group, local *directory.Group) {
+	switch {
+	case local != nil && local.DisplayName == g.name:
+	case p.isGroupNameTaken(g.name):
+		if p.findings[directory.FoundGroupConflict].Add(id); local == nil {
+			return
+		}
+	case local == nil:
+		p.steps = append(p.steps, step{kind: directory.GoogleCreateGroup, id: id, name: g.name})
+	default:
+		p.steps = append(p.steps, step{kind: directory.GoogleRenameGroup, id: id, group: local, name: g.name})
+	}
+	p.mark(id, false)
+	members := slices.DeleteFunc(slices.Sorted(maps.Keys(g.members)), func(member string) bool {
+		user := p.users[member]
+		return !p.provided[member] || local != nil && user != nil && p.o.IsMember(local.Number, user.Number)
+	})
+	if len(members) > 0 {
+		p.steps = append(p.steps, step{kind: directory.GoogleAddMember, id: id, group: local, members: members})
+	}
+}
+
+// isGroupNameTaken is false for a group with another external ID, because such groups can share a name.
+func (p *planner) isGroupNameTaken(name string) bool {
+	for other := range p.o.SCIMGroupsByName(directory.Fold(name)) {
+		if other.ExternalID == "" {
+			return true
+		}
+	}
+	return false
+}

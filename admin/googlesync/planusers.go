@@ -1,0 +1,215 @@
+package googlesync
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"domicile/fsm/directory"
+	"domicile/internal/google"
+)
+
+// deletionDelay is how long Google can restore a deleted user. Until then, the user is only deactivated, and so keeps its ID.
+const deletionDelay = 20 * 24 * time.Hour
+
+// isDeletionDue reports whether an absent user is to be deleted, given the addresses of all accounts.
+func isDeletionDue(user *directory.User, record directory.GoogleAccount, addresses map[string]bool, now directory.Time) bool {
+	return addresses[user.UserNameKey] || record.AbsentSince != 0 && now >= record.AbsentSince+directory.Time(deletionDelay.Microseconds())
+}
+
+// matchUsers pairs users with accounts, only ever by Google's ID.
+func (p *planner) matchUsers() {
+	p.users = make(map[string]*directory.User)
+	for user := range p.o.AllUsers() {
+		id := cmp.Or(p.o.GoogleIDOf(user), user.ExternalID)
+		if account := p.accounts[id]; user.Source == directory.SourceRoot || account != nil && account.IsGuestUser ||
+			account == nil && !p.isManaged(user) {
+			continue
+		}
+		if other := p.users[id]; other != nil {
+			if p.rank(user) <= p.rank(other) {
+				user, other = other, user
+			}
+			p.duplicates[id] = append(p.duplicates[id], other)
+			delete(p.idOf, other.ID)
+		}
+		p.users[id], p.idOf[user.ID] = user, id
+	}
+}
+
+// rank decides between users with the same Google ID.
+func (p *planner) rank(user *directory.User) int {
+	switch {
+	case p.isManaged(user):
+		return 3
+	case p.o.GoogleIDOf(user) != "":
+		return 2
+	}
+	return 1
+}
+
+func (p *planner) isManaged(user *directory.User) bool { return isManagedUser(p.o, user) }
+
+func (p *planner) isSelected(id string) bool { return p.sync.Everybody || p.selected[id] }
+
+// hasLeftSelection is false for a user who was never selected, such as one whom an owner has invited.
+func (p *planner) hasLeftSelection(id string) bool {
+	return !p.isSelected(id) && p.o.GoogleAccount(id).Selected
+}
+
+func (p *planner) findUserRemovals() (removals []step) {
+	addresses := map[string]bool{}
+	if len(p.absent) > 0 {
+		addresses = p.addresses()
+	}
+	for _, id := range slices.Sorted(maps.Keys(p.users)) {
+		user, account := p.users[id], p.accounts[id]
+		isDeselected := account != nil && account.IsActive() && p.hasLeftSelection(id) && !p.doubted[id] && len(p.unreadable) == 0
+		if p.absent[id] {
+			p.mark(id, false)
+		}
+		switch {
+		case p.absent[id] && isDeletionDue(user, p.o.GoogleAccount(id), addresses, p.now):
+			removals = append(removals, step{kind: directory.GoogleDeleteUser, id: id, user: user})
+		case user.Active && (p.absent[id] || isDeselected):
+			removals = append(removals, step{kind: directory.GoogleDeactivateUser, id: id, user: user})
+		}
+	}
+	return removals
+}
+
+// planUsers adds the steps that take no access away.
+func (p *planner) planUsers() {
+	var changed, created []step
+	for _, id := range p.ids {
+		switch account, user := p.accounts[id], p.users[id]; {
+		case account.IsGuestUser:
+		case user != nil && p.planStatus(account, user) && differs(user, account):
+			changed = append(changed, step{kind: directory.GoogleUpdateUser, id: id, user: user, account: account})
+		case user == nil && account.IsActive() && p.isSelected(id) && directory.Fold(account.PrimaryEmail) != p.o.Record().RootEmail:
+			created = append(created, step{kind: directory.GoogleCreateUser, id: id, account: account})
+		}
+	}
+	p.planUpdates(changed)
+	for _, s := range created {
+		if p.mayCreate(s.account) {
+			p.mark(s.id, true)
+			p.steps, p.provided[s.id] = append(p.steps, s), true
+		}
+	}
+}
+
+// planStatus takes over or reactivates a user if necessary. It reports whether the user is managed afterward.
+func (p *planner) planStatus(account *google.User, user *directory.User) bool {
+	id, record := account.ID, p.o.GoogleAccount(account.ID)
+	isWanted := account.IsActive() && !p.hasLeftSelection(id)
+	if !user.Active && (!record.Managed || record.Excluded) {
+		if account.IsActive() && p.isSelected(id) {
+			p.findings[directory.FoundKeptOut].Add(string(user.ID))
+		}
+		return false
+	}
+	p.mark(id, p.isSelected(id))
+	switch { // A change of the status takes its user over in the same step.
+	case isWanted && !user.Active:
+		p.steps = append(p.steps, step{kind: directory.GoogleReactivateUser, id: id, user: user})
+	case isWanted && !p.isManaged(user):
+		p.steps = append(p.steps, step{kind: directory.GoogleTakeOverUser, id: id, user: user})
+	}
+	p.provided[id] = isWanted || p.isManaged(user)
+	return p.provided[id]
+}
+
+// planUpdates lets users exchange addresses: one whose new address is not free yet has its Google ID as its user name in between.
+func (p *planner) planUpdates(updates []step) {
+	for _, s := range updates {
+		p.freed[s.user.ID] = directory.Fold(s.account.PrimaryEmail) != s.user.UserNameKey
+	}
+	for isSettled := false; !isSettled; { // A user who cannot be renamed keeps a name that the next one may need.
+		isSettled = true
+		updates = slices.DeleteFunc(updates, func(s step) bool {
+			address := directory.Fold(s.account.PrimaryEmail)
+			holder, isTaken := p.o.UserByName(address)
+			if address != p.o.Record().RootEmail && (!isTaken || holder.ID == s.user.ID || p.freed[holder.ID]) {
+				return false
+			}
+			p.findings[directory.FoundConflict].Add(string(cmp.Or(holder, s.user).ID))
+			p.freed[s.user.ID], isSettled = false, false
+			return true
+		})
+	}
+	for _, s := range updates {
+		if holder, isTaken := p.o.UserByName(directory.Fold(s.account.PrimaryEmail)); isTaken && holder.ID != s.user.ID {
+			s.name = s.id
+		}
+		p.steps = append(p.steps, s)
+	}
+	for _, s := range updates {
+		if holder, isTaken := p.o.UserByName(directory.Fold(s.account.PrimaryEmail)); isTaken && holder.ID != s.user.ID {
+			p.steps = append(p.steps, s)
+		}
+	}
+}
+
+// holdersOf returns the users whose user name or primary address is the account's address.
+func (p *planner) holdersOf(account *google.User) (holders []*directory.User) {
+	address := directory.Fold(account.PrimaryEmail)
+	if holder, ok := p.o.UserByName(address); ok {
+		holders = append(holders, holder)
+	}
+	for holder := range p.o.UsersByEmail(address) {
+		if holder.Email() == address && holder.UserNameKey != address {
+			holders = append(holders, holder)
+		}
+	}
+	return holders
+}
+
+// mayCreate adds a finding if it returns false. As with any identity provider, the new user replaces a pending invitation, and
+// becomes an imported user who awaits provisioning.
+func (p *planner) mayCreate(account *google.User) bool {
+	org, address, record := p.sync.Organization, directory.Fold(account.PrimaryEmail), p.o.GoogleAccount(account.ID)
+	if record.Excluded || !record.Managed && (p.o.GoogleAccount(address).Excluded || p.view.WasAccountErased(org, account.ID, address)) {
+		p.findings[directory.FoundKeptOut].Add("")
+		return false
+	}
+	awaiting, isAwaited := p.o.FindUserAwaitingSCIM(address, []string{address})
+	holders := p.holdersOf(account)
+	if isAwaited {
+		holders = append(holders, awaiting)
+	}
+	for _, holder := range holders {
+		_, isInvited := p.o.Invitation(holder.ID)
+		givesWay := holder.Active && p.idOf[holder.ID] == "" && p.o.GoogleIDOf(holder) == "" &&
+			(isInvited && holder.UserNameKey == address || isAwaited && holder.ID == awaiting.ID)
+		if !p.freed[holder.ID] && !givesWay {
+			p.findings[directory.FoundConflict].Add(string(holder.ID))
+			return false
+		}
+	}
+	return true
+}
+
+// findUnmatchedUsers reports the active users whom no run can deactivate.
+func (p *planner) findUnmatchedUsers() {
+	known := make(map[directory.ResourceID]bool)
+	for _, id := range p.ids {
+		account := p.accounts[id]
+		for _, user := range slices.Concat(p.duplicates[id], p.holdersOf(account)) {
+			if known[user.ID] || p.idOf[user.ID] != "" || !user.Active || user.Source == directory.SourceRoot {
+				continue
+			}
+			if known[user.ID] = true; !account.IsActive() {
+				p.findings[directory.FoundSuspended].Add(string(user.ID))
+			} else if slices.Contains(p.duplicates[id], user) {
+				p.findings[directory.FoundConflict].Add(string(user.ID))
+			}
+		}
+	}
+	for user := range p.o.AllUsers() {
+		if user.Active && user.Source != directory.SourceRoot && p.idOf[user.ID] == "" && !known[user.ID] {
+			p.findings[directory.FoundUnknown].Add(string(user.ID))
+		}
+	}
+}

@@ -1,0 +1,306 @@
+package googlesync
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+
+	"domicile/fsm/directory"
+	"domicile/internal/google"
+)
+
+const (
+	// parallelRequests is the number of requests that a run makes at a time.
+	parallelRequests = 4
+	// maxGroupsRead and maxMemberships limit the selected and nested groups of one run.
+	maxGroupsRead  = 10_000
+	maxMemberships = 2_000_000
+)
+
+// reading is what Google has said in one run. All keys are Google's IDs.
+type reading struct {
+	accounts map[string]*google.User
+	absent   map[string]bool // the users who Google says do not exist
+	doubted  map[string]bool // the users for whom a question by ID has failed; they lose nothing
+
+	groups     map[string]*group // the selected groups that were read
+	deleted    map[string]bool   // the selected groups that Google says do not exist
+	unreadable map[string]bool   // the other selected groups
+}
+
+// group is a selected group, with its nested groups expanded.
+type group struct {
+	name    string
+	members map[string]bool
+	isShort bool // a list had fewer members than Google has counted
+}
+
+func newReading(users []*google.User) *reading {
+	r := &reading{
+		accounts: make(map[string]*google.User, len(users)), absent: map[string]bool{}, doubted: map[string]bool{},
+		groups: map[string]*group{}, deleted: map[string]bool{}, unreadable: map[string]bool{},
+	}
+	for _, user := range users {
+		if earlier := r.accounts[user.ID]; earlier == nil || earlier.IsActive() { // Pages can overlap.
+			r.accounts[user.ID] = user
+		}
+	}
+	return r
+}
+
+func (r *reading) isPartial() bool { return len(r.doubted)+len(r.unreadable) > 0 }
+
+// selectedAccounts returns the members of the selected groups.
+func (r *reading) selectedAccounts() map[string]bool {
+	selected := make(map[string]bool)
+	for _, g := range r.groups {
+		for id := range g.members {
+			selected[id] = true
+		}
+	}
+	return selected
+}
+
+func groupName(g google.Group) string {
+	return cmp.Or(strings.TrimSpace(g.Name), g.Email, g.ID)
+}
+
+func directMembers(g google.Group) int {
+	count, _ := g.DirectMembersCount.Int64()
+	return int(count)
+}
+
+// reader completes a reading after the list of users has arrived. It asks by ID for everything that the organization has, but the
+// lists lack.
+type reader struct {
+	client *google.Client
+	snapshot
+	*reading
+}
+
+func (r reader) complete(ctx context.Context, now directory.Time) error {
+	r.askForMissingUsers(ctx, now)
+	if len(r.sync.Groups) == 0 {
+		return nil
+	}
+	if err := r.readGroups(ctx); err != nil {
+		return err
+	}
+	r.askForMissingMembers(ctx)
+	return nil
+}
+
+// result is the response to one of several parallel requests.
+type result[T any] struct {
+	value T
+	err   error
+}
+
+// fetchAll returns the results in the order of the keys.
+func fetchAll[K, T any](keys []K, fetch func(K) (T, error)) []result[T] {
+	results := make([]result[T], len(keys))
+	var done sync.WaitGroup
+	for worker := range min(parallelRequests, len(keys)) {
+		done.Go(func() {
+			for i := worker; i < len(keys); i += parallelRequests {
+				results[i].value, results[i].err = fetch(keys[i])
+			}
+		})
+	}
+	done.Wait()
+	return results
+}
+
+// askForMissingUsers does not ask again about an inactive user who is known to be absent, until that user is to be deleted.
+func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
+	var missing []string
+	var addresses map[string]bool
+	for user := range r.o.UsersBySource(directory.SourceSCIM, 0) {
+		if r.accounts[user.ExternalID] != nil {
+			continue
+		}
+		record := r.o.GoogleAccount(user.ExternalID)
+		if !record.Managed {
+			continue
+		}
+		if addresses == nil {
+			addresses = r.addresses()
+		}
+		if user.Active || record.AbsentSince == 0 || isDeletionDue(user, record, addresses, now) {
+			missing = append(missing, user.ExternalID)
+		}
+	}
+	for i, found := range fetchAll(missing, func(id string) (*google.User, error) { return r.client.User(ctx, id) }) {
+		switch id := missing[i]; {
+		case errors.Is(found.err, google.ErrNotFound):
+			r.absent[id] = true
+		case found.err != nil || found.value.ID != id:
+			r.doubted[id] = true
+		case found.value.CustomerID != r.sync.Customer:
+			r.absent[id] = true
+		default:
+			r.accounts[id] = found.value
+		}
+	}
+}
+
+// addresses returns the case-folded addresses of all accounts.
+func (r *reading) addresses() map[string]bool {
+	addresses := make(map[string]bool, len(r.accounts))
+	for _, account := range r.accounts {
+		addresses[directory.Fold(account.PrimaryEmail)] = true
+	}
+	return addresses
+}
+
+// readGroups reads the selected groups. A group that cannot be read does not affect the others.
+func (r reader) readGroups(ctx context.Context) error {
+	listed, err := r.client.Groups(ctx, r.sync.Customer)
+	if err != nil {
+		for _, id := range r.sync.Groups {
+			r.unreadable[id] = true
+		}
+		return nil
+	}
+	known := make(map[string]google.Group, len(listed))
+	for _, g := range listed {
+		known[g.ID] = g
+	}
+	missing := slices.DeleteFunc(slices.Clone(r.sync.Groups), func(id string) bool { return known[id].ID != "" })
+	for i, found := range fetchAll(missing, func(id string) (google.Group, error) { return r.client.Group(ctx, id) }) {
+		switch id := missing[i]; {
+		case errors.Is(found.err, google.ErrNotFound):
+			r.deleted[id] = true
+		case found.err != nil:
+			r.unreadable[id] = true
+		default:
+			known[id] = found.value
+		}
+	}
+	existing := slices.DeleteFunc(slices.Clone(r.sync.Groups), func(id string) bool { return known[id].ID == "" })
+	lists, err := r.readMembers(ctx, existing)
+	if err != nil {
+		return err
+	}
+	memberships := 0
+	for _, id := range existing {
+		g := &group{name: groupName(known[id]), members: map[string]bool{}}
+		if !r.expand(g, id, known, lists, map[string]bool{}) {
+			r.unreadable[id] = true
+			continue
+		}
+		if r.groups[id], memberships = g, memberships+len(g.members); memberships > maxMemberships {
+			return google.ErrTooLarge
+		}
+	}
+	return nil
+}
+
+// readMembers returns the direct members of the given groups, and of all groups that are nested in them.
+func (r reader) readMembers(ctx context.Context, pending []string) (map[string]result[[]google.Member], error) {
+	lists, queued, entries := map[string]result[[]google.Member]{}, map[string]bool{}, 0
+	for _, id := range pending {
+		queued[id] = true
+	}
+	for len(pending) > 0 {
+		batch := pending[:min(len(pending), 8*parallelRequests)] // The limits are checked after each batch.
+		pending = slices.Clip(pending[len(batch):])
+		for i, list := range fetchAll(batch, func(id string) ([]google.Member, error) { return r.client.Members(ctx, id, false) }) {
+			lists[batch[i]], entries = list, entries+len(list.value)
+			for _, member := range list.value {
+				if member.Type == google.MemberGroup && !queued[member.ID] {
+					queued[member.ID], pending = true, append(pending, member.ID)
+				}
+			}
+		}
+		if len(queued) > maxGroupsRead || entries > maxMemberships {
+			return nil, google.ErrTooLarge
+		}
+	}
+	return lists, nil
+}
+
+// expand adds the users in a group and its nested groups to g. It reports whether all of the customer's own groups were read.
+func (r reader) expand(g *group, id string, known map[string]google.Group, lists map[string]result[[]google.Member], seen map[string]bool) bool {
+	if seen[id] {
+		return true
+	}
+	seen[id] = true
+	list := lists[id]
+	if list.err != nil {
+		return known[id].ID == "" && (errors.Is(list.err, google.ErrDenied) || errors.Is(list.err, google.ErrNotFound))
+	}
+	g.isShort = g.isShort || len(list.value) < directMembers(known[id])
+	for _, member := range list.value {
+		switch account := r.accounts[member.ID]; {
+		case member.Type == google.MemberGroup:
+			if !r.expand(g, member.ID, known, lists, seen) {
+				return false
+			}
+		case member.Type == google.MemberCustomer && cmp.Or(member.ID, r.sync.Customer) == r.sync.Customer:
+			for id := range r.accounts {
+				g.members[id] = true
+			}
+		case account != nil: // Any other ID belongs to an outsider.
+			g.members[account.ID] = true
+		}
+	}
+	return true
+}
+
+// askForMissingMembers asks about each membership that the organization has, but a list lacks. If a list is short, it also asks
+// about the users who would be deactivated for being in no group.
+func (r reader) askForMissingMembers(ctx context.Context) {
+	unselected := sync.OnceValue(func() (ids []string) {
+		selected := r.selectedAccounts()
+		for user := range r.o.UsersBySource(directory.SourceSCIM, 0) {
+			if !r.sync.Everybody && user.Active && !selected[user.ExternalID] && r.o.GoogleAccount(user.ExternalID).Selected {
+				ids = append(ids, user.ExternalID)
+			}
+		}
+		return ids
+	})
+	for id, g := range r.groups {
+		var missing []string
+		if local := findGroup(r.o, id); local != nil {
+			for user := range managedMembers(r.o, local) {
+				missing = append(missing, user.ExternalID)
+			}
+		}
+		if g.isShort {
+			missing = append(missing, unselected()...)
+		}
+		missing = slices.DeleteFunc(missing, func(user string) bool { return g.members[user] || r.accounts[user] == nil })
+		slices.Sort(missing)
+		r.askForMembers(ctx, id, slices.Compact(missing))
+	}
+}
+
+func (r reader) askForMembers(ctx context.Context, id string, users []string) {
+	derived := sync.OnceValues(func() (map[string]bool, error) {
+		list, err := r.client.Members(ctx, id, true)
+		members := make(map[string]bool, len(list))
+		for _, member := range list {
+			members[member.ID] = true
+		}
+		return members, err
+	})
+	for i, found := range fetchAll(users, func(user string) (bool, error) {
+		isMember, err := r.client.HasMember(ctx, id, user)
+		if errors.Is(err, google.ErrInvalid) { // Across domains, a second list is the only other source. It may be short too.
+			if members, listErr := derived(); members[user] || !r.groups[id].isShort {
+				return members[user], listErr
+			}
+		}
+		return isMember, err
+	}) {
+		if found.err != nil {
+			r.doubted[users[i]] = true
+		} else if found.value {
+			r.groups[id].members[users[i]] = true
+		}
+	}
+}

@@ -1,0 +1,165 @@
+package googlesync
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/google"
+	"domicile/internal/seal"
+	"domicile/scim"
+)
+
+// readTimeout limits the requests to Google, so that a run ends before the next is due.
+const readTimeout = 20 * time.Minute
+
+// errSuperseded ends a run after another run or an owner has changed the organization's record.
+var errSuperseded = errors.New("the run was superseded")
+
+// run is one comparison of an organization with Google.
+type run struct {
+	*Service
+	snapshot        // the latest that the run has loaded
+	id       string // the request ID of the run's writes
+	version  uint64 // the version that the organization's record must still have
+	hasBegun bool
+	actor    scim.Actor
+	client   *google.Client
+	report   directory.GoogleReport
+	rejected map[string]bool // the fingerprints of writes that are not repeated
+}
+
+// Sync runs an organization's sync once. A failure at Google becomes part of the stored report, and is no error.
+func (s *Service) Sync(ctx context.Context, org directory.OrganizationID) error {
+	now, err := s.load(ctx, api.Call{Organization: string(org)})
+	if directory.KindOf(err) == directory.KindNotFound || err == nil && !mayRun(now.view, org) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	r := &run{Service: s, snapshot: now, id: seal.NewID(), version: now.sync.Version, report: now.sync.Report, rejected: map[string]bool{}}
+	if !now.sync.IsRequested() {
+		for _, fingerprint := range now.sync.Report.Rejected {
+			r.rejected[fingerprint] = true
+		}
+	}
+	r.report.Requests, r.report.Applied, r.report.Failure = now.sync.Requests, directory.GoogleChanges{}, directory.GoogleSucceeded
+	if err = r.readAndWrite(ctx); err != nil && !errors.Is(err, errSuperseded) && ctx.Err() == nil {
+		r.report.Failure = classifyFailure(err)
+		s.Logger.WarnContext(ctx, "Google Workspace sync failed", slog.String("organization", string(org)),
+			slog.String("failure", r.report.Failure.String()))
+		err = nil
+	}
+	if err == nil {
+		err = r.propose(ctx, &command.ReportGoogleRun{ExpectVersion: r.version, GoogleReport: r.report})
+	}
+	if errors.Is(err, errSuperseded) {
+		return nil
+	}
+	return err
+}
+
+var errEmpty = errors.New("the list of users is empty")
+
+func classifyFailure(err error) directory.GoogleFailure {
+	switch {
+	case errors.Is(err, google.ErrDenied):
+		return directory.GoogleDenied
+	case errors.Is(err, google.ErrTooLarge):
+		return directory.GoogleTooLarge
+	case errors.Is(err, errEmpty):
+		return directory.GoogleEmpty
+	case errors.Is(err, errNotWritten):
+		return directory.GoogleNotWritten
+	}
+	return directory.GoogleUnavailable
+}
+
+// readAndWrite leaves the plan and the findings of the previous run in the report, unless it gets far enough to replace them.
+func (r *run) readAndWrite(ctx context.Context) (err error) {
+	if r.sync.Run != "" { // An unfinished run, perhaps on a former leader, must not write what it read before this one.
+		if err := r.begin(ctx, nil); err != nil {
+			return err
+		}
+	}
+	if r.client, err = r.openClient(r.o, r.sync); err != nil {
+		return err
+	}
+	r.client.Pause = r.Pause
+	readCtx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	users, listErr := r.client.Users(readCtx, r.sync.Customer)
+	if len(users) == 0 {
+		return cmp.Or(listErr, errEmpty)
+	}
+	read := newReading(users)
+	if err := r.reload(ctx); err != nil {
+		return err
+	}
+	if r.sync.Started { // Suspensions wait for nothing else.
+		if err := r.apply(ctx, newPlanner(r.snapshot, read, r.now()).planSuspensions()); err != nil {
+			return err
+		}
+	}
+	if listErr != nil {
+		return listErr
+	}
+	readErr := reader{r.client, r.snapshot, read}.complete(readCtx, r.now())
+	if err := errors.Join(readErr, r.reload(ctx)); err != nil {
+		return err
+	}
+	p := newPlanner(r.snapshot, read, r.now()).planAll()
+	r.report.Plan, r.report.Waiting, r.report.Findings, r.report.Rejected = p.id, p.waiting, p.findings, nil
+	if read.isPartial() {
+		r.report.Failure = directory.GooglePartial
+	}
+	return r.apply(ctx, p)
+}
+
+// reload replaces the snapshot with a current one.
+func (r *run) reload(ctx context.Context) error {
+	now, err := r.load(ctx, api.Call{Organization: string(r.sync.Organization)})
+	if directory.KindOf(err) == directory.KindNotFound || err == nil && now.sync.Version != r.version {
+		return errSuperseded
+	}
+	if err != nil {
+		return errors.Join(errNotWritten, err)
+	}
+	r.snapshot = now
+	return nil
+}
+
+// begin stores the marks, and makes this run the only one that may write. A run without changes never calls it.
+func (r *run) begin(ctx context.Context, marks []command.GoogleMark) (err error) {
+	batches := slices.Collect(slices.Chunk(marks, command.MaxGoogleMarks))
+	if len(batches) == 0 && !r.hasBegun {
+		batches = append(batches, nil)
+	}
+	for _, batch := range batches {
+		if err := r.propose(ctx, &command.BeginGoogleRun{ExpectVersion: r.version, Run: r.id, Marks: batch}); err != nil {
+			return err
+		}
+	}
+	r.hasBegun = true
+	r.actor, err = r.SCIM.NewReaderActor(r.view, r.o, directory.GoogleToken, r.id, "Google Workspace")
+	return err
+}
+
+// propose proposes a command that changes the version of the organization's record.
+func (r *run) propose(ctx context.Context, p command.Payload) error {
+	result, err := r.ProposeCommand(ctx, command.Command{Organization: r.sync.Organization, Actor: directory.GoogleActor, Payload: p})
+	switch kind := directory.KindOf(err); {
+	case kind == directory.KindStale, kind == directory.KindNotFound:
+		return errSuperseded
+	case err != nil:
+		return errors.Join(errNotWritten, err)
+	}
+	r.version = result.Version
+	return nil
+}

@@ -1,0 +1,223 @@
+package googlesync
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"path"
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/internal/google"
+	"domicile/scim"
+)
+
+const (
+	// membersPerRequest stays below the limit on the operations of a PATCH.
+	membersPerRequest = 1000
+	// maxRejected limits the fingerprints in a report. Further rejected writes are repeated by every run.
+	maxRejected = 1000
+)
+
+var (
+	errNotWritten = errors.New("the ledger is unavailable")
+	// errSkipped means that a step no longer applies. The next run compares again.
+	errSkipped = errors.New("the step was skipped")
+)
+
+// writer makes the SCIM requests of one plan.
+type writer struct {
+	*run
+	users   map[string]*directory.User
+	created map[string]string // the IDs of the users and groups that this plan has created, by Google's ID
+}
+
+// apply continues after a step that is rejected, and stops if the ledger is unavailable.
+func (r *run) apply(ctx context.Context, p *plan) error {
+	steps := r.dropRepeatedSteps(p.steps)
+	if len(steps)+len(p.marks) == 0 {
+		return nil
+	}
+	if err := r.begin(ctx, p.marks); err != nil {
+		return err
+	}
+	w := writer{r, p.users, map[string]string{}}
+	for _, s := range steps {
+		err := w.write(ctx, &s)
+		if err == nil {
+			if s.kind != directory.GoogleUpdateUser || s.name == "" {
+				r.report.Applied[s.kind] += s.count()
+			}
+			continue
+		}
+		switch status := scim.ToError(err).Status; {
+		case errors.Is(err, errSkipped), directory.KindOf(err) == directory.KindStale,
+			status == http.StatusNotFound, status == http.StatusPreconditionFailed:
+		case status == http.StatusUnauthorized:
+			return errSuperseded
+		case status >= http.StatusInternalServerError || status == http.StatusTooManyRequests:
+			return errors.Join(errNotWritten, err)
+		case s.kind == directory.GoogleSuspendUser:
+			r.report.Findings[directory.FoundSuspended].Add(string(s.user.ID))
+		default:
+			r.addRejection(&s)
+		}
+	}
+	return nil
+}
+
+// dropRepeatedSteps drops the steps that an earlier run had rejected, and the memberships that depend on them.
+func (r *run) dropRepeatedSteps(steps []step) (kept []step) {
+	if len(r.rejected) == 0 {
+		return steps
+	}
+	lacking := make(map[string]bool)
+	for _, s := range steps {
+		if s.kind == directory.GoogleAddMember {
+			if s.members = slices.DeleteFunc(s.members, func(id string) bool { return lacking[id] }); lacking[s.id] || len(s.members) == 0 {
+				continue
+			}
+		}
+		if !r.rejected[r.fingerprint(&s)] {
+			kept = append(kept, s)
+			continue
+		}
+		r.addRejection(&s)
+		lacking[s.id] = s.kind == directory.GoogleCreateUser || s.kind == directory.GoogleCreateGroup
+	}
+	return kept
+}
+
+// fingerprint changes with everything that could make a rejected step succeed.
+func (r *run) fingerprint(s *step) string {
+	hash := sha256.New()
+	fmt.Fprintf(hash, "%s %d %q %q %q %d", r.sync.Organization, s.kind, s.id, s.name, s.members, r.o.Record().Version)
+	if s.user != nil {
+		fmt.Fprint(hash, " user ", s.user.Version)
+	}
+	if s.group != nil {
+		fmt.Fprint(hash, " group ", s.group.Version)
+	}
+	if s.account != nil {
+		hash.Write(newUserBody(s.account))
+		if holder, ok := r.o.UserByName(directory.Fold(s.account.PrimaryEmail)); ok {
+			fmt.Fprint(hash, " holder ", holder.Version)
+		}
+	}
+	return hex.EncodeToString(hash.Sum(nil)[:8])
+}
+
+// addRejection never keeps a step that takes access away from being repeated.
+func (r *run) addRejection(s *step) {
+	id := ""
+	if s.user != nil {
+		id = string(s.user.ID)
+	}
+	r.report.Findings[directory.FoundRejected].Add(id)
+	if slices.Contains(removalKinds, s.kind) {
+		r.report.Failure = directory.GoogleNotWritten
+	} else if len(r.report.Rejected) < maxRejected {
+		r.report.Rejected = append(r.report.Rejected, r.fingerprint(s))
+	}
+}
+
+var removalKinds = []directory.GoogleChange{
+	directory.GoogleDeactivateUser, directory.GoogleDeleteUser, directory.GoogleDeleteGroup, directory.GoogleRemoveMember,
+}
+
+func (w writer) write(ctx context.Context, s *step) error {
+	switch s.kind {
+	case directory.GoogleCreateUser:
+		return w.create(ctx, scim.Users, s.id, newUserBody(s.account))
+	case directory.GoogleTakeOverUser:
+		return w.adopt(ctx, s, true)
+	case directory.GoogleUpdateUser:
+		profile := profileOf(s.account)
+		if s.name != "" {
+			profile["userName"] = s.name
+		}
+		return w.patch(ctx, scim.Users, string(s.user.ID), replaceBody(profile), scim.Conditions{})
+	case directory.GoogleReactivateUser:
+		return w.reactivate(ctx, s)
+	case directory.GoogleSuspendUser, directory.GoogleDeactivateUser:
+		if !isManagedUser(w.o, s.user) {
+			return w.adopt(ctx, s, false)
+		}
+		return w.patch(ctx, scim.Users, string(s.user.ID), replaceBody(object{"active": false}), scim.Conditions{})
+	case directory.GoogleDeleteUser:
+		return release(w.SCIM.Delete(ctx, w.actor, scim.Users, string(s.user.ID), scim.Conditions{}))
+	case directory.GoogleCreateGroup:
+		return w.create(ctx, scim.Groups, s.id, newGroupBody(s.id, s.name))
+	case directory.GoogleRenameGroup:
+		return w.patch(ctx, scim.Groups, string(s.group.ID), replaceBody(object{"displayName": s.name}), scim.Conditions{})
+	case directory.GoogleDeleteGroup:
+		return release(w.SCIM.Delete(ctx, w.actor, scim.Groups, string(s.group.ID), scim.Conditions{}))
+	case directory.GoogleAddMember:
+		return w.changeMembers(ctx, s, addMembersBody)
+	}
+	return w.changeMembers(ctx, s, removeMembersBody)
+}
+
+func release(response scim.Response, err error) error {
+	response.Release()
+	return err
+}
+
+func (w writer) create(ctx context.Context, kind scim.Kind, id string, body []byte) error {
+	response, err := w.SCIM.Create(ctx, w.actor, kind, body, scim.Query{})
+	if err == nil {
+		w.created[id] = path.Base(response.Location)
+	}
+	return release(response, err)
+}
+
+func (w writer) patch(ctx context.Context, kind scim.Kind, id string, body []byte, c scim.Conditions) error {
+	c.Prefer = "return=minimal"
+	return release(w.SCIM.Patch(ctx, w.actor, kind, id, body, scim.Query{}, c))
+}
+
+func (w writer) adopt(ctx context.Context, s *step, active bool) error {
+	return release(w.SCIM.Adopt(ctx, w.actor, s.user, s.id, active))
+}
+
+// reactivate asks Google again, because the list may be minutes old. It fails if anyone else has changed the user since the plan.
+func (w writer) reactivate(ctx context.Context, s *step) error {
+	if account, err := w.client.User(ctx, s.id); err != nil || !account.IsActive() {
+		if err != nil && !errors.Is(err, google.ErrNotFound) {
+			w.report.Failure = directory.GooglePartial
+		}
+		return errSkipped
+	}
+	if !isManagedUser(w.o, s.user) {
+		return w.adopt(ctx, s, true)
+	}
+	return w.patch(ctx, scim.Users, string(s.user.ID), replaceBody(object{"active": true}), scim.IfVersion(s.user.Version))
+}
+
+// changeMembers leaves out the users and groups whose creation has failed.
+func (w writer) changeMembers(ctx context.Context, s *step, body func([]string) []byte) error {
+	group := w.created[s.id]
+	if s.group != nil {
+		group = string(s.group.ID)
+	}
+	var members []string
+	for _, id := range s.members {
+		if user := w.users[id]; user != nil {
+			members = append(members, string(user.ID))
+		} else if w.created[id] != "" {
+			members = append(members, w.created[id])
+		}
+	}
+	if group == "" || len(members) == 0 {
+		return errSkipped
+	}
+	for batch := range slices.Chunk(members, membersPerRequest) {
+		if err := w.patch(ctx, scim.Groups, group, body(batch), scim.Conditions{}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

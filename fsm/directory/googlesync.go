@@ -1,0 +1,140 @@
+package directory
+
+import (
+	"crypto/sha256"
+
+	"domicile/internal/seal"
+)
+
+const (
+	// GoogleIssuer is the issuer of every Google account.
+	GoogleIssuer = "https://accounts.google.com"
+	// GoogleToken takes the place of a SCIM token in the writes of a GoogleSync.
+	GoogleToken TokenID = "google"
+	// GoogleActor is the actor of those writes.
+	GoogleActor = "token:" + string(GoogleToken)
+
+	// MaxGoogleGroups is the maximum number of selected groups.
+	MaxGoogleGroups = 2000
+	// GoogleFailurePeriod is how long runs may fail until that is a problem.
+	GoogleFailurePeriod = 120 * minute
+)
+
+// GoogleSync is an organization's link to its Google Workspace directory, which the leader reads in place of receiving SCIM requests.
+type GoogleSync struct {
+	Organization OrganizationID
+	GoogleConsent
+	GoogleSelection
+
+	Started  bool   // an owner has approved the first plan
+	Approved string // the GoogleReport.Plan that an owner has approved
+	Requests uint32 // counts the requests for a run, and the changes that need one
+	// Run names the only run that may write. It is empty once that run has reported, or an owner has changed the settings.
+	Run string
+
+	Report       GoogleReport
+	LastRun      Time
+	FailingSince Time           // the first of the runs that have failed in a row, or 0
+	Notified     GoogleProblems // the current problems about which an email was sent
+
+	Created Time
+	Version uint64 // changes with everything that outdates a run in progress
+}
+
+// GoogleConsent is a Google administrator's permission to read the directory.
+type GoogleConsent struct {
+	Connection ConnectionID
+	ClientID   string // the token works only for this OAuth client
+	Customer   string
+	Token      seal.Sealed // the refresh token; empty after a restore from a backup
+}
+
+// GoogleSelection says what is provisioned.
+type GoogleSelection struct {
+	Everybody bool     // all users, and not only the members of Groups
+	Groups    []string // Google's IDs
+}
+
+// GoogleSecretRow is the location of GoogleConsent.Token.
+var GoogleSecretRow = SecretRow{"google", "refresh_token"}
+
+// Secrets returns the record's secret fields.
+func (s *GoogleSync) Secrets() []Secret { return GoogleSecretRow.toSecrets(&s.Token) }
+
+// IsRequested reports whether a request for a run is still open.
+func (s *GoogleSync) IsRequested() bool { return s.Requests != s.Report.Requests }
+
+// GoogleProblem is a state in which leavers may keep their access. The values are stored and must not be renumbered.
+type GoogleProblem uint8
+
+// The problems, most urgent first.
+const (
+	GoogleConsentEnded GoogleProblem = iota
+	GoogleSuspendedHasAccess
+	GoogleReadsFail
+	GoogleRemovalsHeld
+	GooglePlanWaits
+	NumGoogleProblems
+)
+
+var googleProblemNames = [NumGoogleProblems]string{"consent_ended", "suspended_has_access", "failing", "removals_held", "plan_waits"}
+
+// String returns the problem's name in the API.
+func (p GoogleProblem) String() string { return enumName(p, googleProblemNames[:]) }
+
+// GoogleProblems is a set with one bit for each GoogleProblem.
+type GoogleProblems uint8
+
+// List returns the problems, most urgent first.
+func (set GoogleProblems) List() (all []GoogleProblem) {
+	for p := range NumGoogleProblems {
+		if set&(1<<p) != 0 {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// Problems returns what an owner must be told. Runs that do not take place count as failed ones.
+func (s *GoogleSync) Problems(now Time) (set GoogleProblems) {
+	hasEnded := s.Report.Failure == GoogleDenied || len(s.Token) == 0
+	hasWaited := !s.Started && s.Report.Plan != "" && now >= s.Created+day
+	failingSince := s.FailingSince
+	if failingSince == 0 {
+		failingSince = max(s.LastRun, s.Created)
+	}
+	for p, applies := range [NumGoogleProblems]bool{
+		GoogleConsentEnded:       hasEnded,
+		GoogleSuspendedHasAccess: (s.Started || hasWaited) && s.Report.Findings[FoundSuspended].Count > 0,
+		GoogleReadsFail:          !hasEnded && now >= failingSince+GoogleFailurePeriod,
+		GoogleRemovalsHeld:       s.Started && s.Report.Plan != "" && s.Report.Plan != s.Approved,
+		GooglePlanWaits:          hasWaited,
+	} {
+		if applies {
+			set |= 1 << p
+		}
+	}
+	return set
+}
+
+// GoogleAccount is what the ledger remembers about a Google user or group. It outlives the user and the GoogleSync, so that a run
+// changes nothing that is not its own, and brings back nobody whom an owner has removed.
+type GoogleAccount struct {
+	Key      Hash // see GoogleKey
+	Managed  bool // a run has created or taken over the user or group with this external ID
+	Selected bool // the selection has included the user, who must therefore be deactivated on leaving it
+	Excluded bool // the user's access was last ended by someone other than a run
+	// AbsentSince is when Google first said that the user does not exist, or 0.
+	AbsentSince Time
+}
+
+// GoogleKey returns the key for a Google ID, or for the case-folded address of a user whose Google ID is unknown. It is a hash,
+// because the record outlives an erasure.
+func GoogleKey(org OrganizationID, idOrAddress string) Hash {
+	return sha256.Sum256([]byte(string(org) + "\x00google\x00" + idOrAddress))
+}
+
+// GoogleNotConnected returns the error for an organization without a GoogleSync.
+func GoogleNotConnected() *Error {
+	return Errorf(KindNotFound, "", "the organization is not connected to Google Workspace")
+}

@@ -1,0 +1,105 @@
+package state
+
+import (
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/record"
+)
+
+var (
+	// GoogleSyncs holds at most one record per organization.
+	GoogleSyncs = declareTable(table[*directory.GoogleSync]{
+		frame: frameGoogleSync, fields: record.GoogleSync, secrets: (*directory.GoogleSync).Secrets,
+		order:        func(_, _ *directory.GoogleSync) bool { return false },
+		organization: func(s *directory.GoogleSync) directory.OrganizationID { return s.Organization },
+		version:      func(s *directory.GoogleSync) uint64 { return s.Version },
+		maxRecords:   1,
+
+		nothingToErase: "The table refers to users only by ID.",
+		lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
+	})
+
+	// GoogleAccounts holds what the ledger remembers about an organization's Google users and groups.
+	GoogleAccounts = declareTable(table[*directory.GoogleAccount]{
+		frame: frameGoogleAccount, fields: record.GoogleAccount,
+		order: func(a, b *directory.GoogleAccount) bool { return lessHash(a.Key, b.Key) },
+
+		nothingToErase: "The table contains only hashes.",
+		lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
+	})
+)
+
+// GoogleSync returns the organization's link to Google Workspace.
+func (o *Organization) GoogleSync() (*directory.GoogleSync, bool) { return GoogleSyncs.first(o) }
+
+// GoogleProblems returns the problems of an organization's link to Google Workspace. No runs are expected while directory sync is
+// off, paused or missing from the plan.
+func (v *View) GoogleProblems(o *Organization, now directory.Time) directory.GoogleProblems {
+	if sync, ok := o.GoogleSync(); ok && v.Settings().SCIMBlockReasonFor(o.record) == directory.SCIMNotBlocked {
+		return sync.Problems(now)
+	}
+	return 0
+}
+
+// GoogleAccount returns what is remembered about a Google ID or an address.
+func (o *Organization) GoogleAccount(idOrAddress string) directory.GoogleAccount {
+	return o.GoogleAccountByKey(directory.GoogleKey(o.record.ID, idOrAddress))
+}
+
+// GoogleAccountByKey returns the record with the given key. If there is none, only the key of the result is set.
+func (o *Organization) GoogleAccountByKey(key directory.Hash) directory.GoogleAccount {
+	account := directory.GoogleAccount{Key: key}
+	if stored, ok := GoogleAccounts.get(o, &account); ok {
+		return *stored
+	}
+	return account
+}
+
+// GoogleIDOf returns the ID of a user's Google account, or "" if no run manages the user and no such account is linked.
+func (o *Organization) GoogleIDOf(user *directory.User) string {
+	if user.ExternalID != "" && o.GoogleAccount(user.ExternalID).Managed {
+		return user.ExternalID
+	}
+	for link := range o.LinksOf(user.ID) {
+		if link.Issuer == directory.GoogleIssuer && !link.Unverified {
+			return link.Subject
+		}
+	}
+	return ""
+}
+
+// ExcludeFromGoogleSync keeps every run from creating or reactivating a user. It does nothing in an organization that has never
+// been connected to Google.
+func (o *Organization) ExcludeFromGoogleSync(user *directory.User) {
+	if GoogleSyncs.Count(o)+GoogleAccounts.Count(o) == 0 {
+		return
+	}
+	names := []string{o.GoogleIDOf(user)}
+	if names[0] == "" {
+		names = []string{user.ExternalID, user.UserNameKey, user.Email()}
+		for _, retired := range o.RetiredLinksOf(user.ID) {
+			if retired.Issuer == directory.GoogleIssuer && !retired.IsContradicted() {
+				names = append(names, retired.Subject)
+			}
+		}
+	}
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "" }) {
+		account := o.GoogleAccount(name)
+		account.Excluded = true
+		GoogleAccounts.Put(o, &account)
+	}
+}
+
+// dropGoogleConsent makes an earlier copy of an organization wait for a new consent and a new first plan, because an owner may
+// have disconnected it since.
+func (o *Organization) dropGoogleConsent() {
+	if old, ok := o.GoogleSync(); ok {
+		next := &directory.GoogleSync{
+			Organization: old.Organization, GoogleConsent: old.GoogleConsent, GoogleSelection: old.GoogleSelection,
+			Requests: 1, Created: old.Created, Version: old.Version,
+		}
+		next.Token = nil
+		GoogleSyncs.Put(o, next)
+	}
+}

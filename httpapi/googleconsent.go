@@ -1,0 +1,61 @@
+package httpapi
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/gin-gonic/gin"
+
+	"domicile/admin/googlesync"
+	"domicile/fsm/directory"
+	"domicile/httpapi/pages"
+	"domicile/internal/google"
+	"domicile/oidc"
+)
+
+// startGoogleConsent sends the browser to Google. It returns to the given page of the organization's console.
+func (srv *server) startGoogleConsent(c *gin.Context, req *pages.Request, returnPath string) error {
+	if _, err := srv.Console.Authorize(pages.GoogleConsentOperation, req.NewCall()); err != nil {
+		return err
+	}
+	connection, err := srv.GoogleSync.PrepareConsent(c.Request.Context(), req.NewCall())
+	if err != nil {
+		return err
+	}
+	redirect, err := srv.SignIn.StartConsent(c.Request.Context(), connection, google.Scopes, "/"+req.Organization.Slug+returnPath)
+	if err != nil {
+		return explainConsentRefusal(err)
+	}
+	return srv.sendToProvider(c, redirect)
+}
+
+// finishGoogleConsent handles the callback of a consent. Whoever started it must still be signed in, and have the permission.
+func (srv *server) finishGoogleConsent(c *gin.Context, target string, callback oidc.Callback) error {
+	slug, path, _ := strings.Cut(strings.TrimPrefix(target, "/"), "/")
+	c.AddParam("organization", slug)
+	page := &pages.GoogleSyncPage
+	req, handled, err := srv.authorizePage(c, page)
+	if handled || err != nil {
+		return err
+	}
+	if _, err := srv.Console.Authorize(pages.GoogleConsentOperation, req.NewCall()); err != nil {
+		return err
+	}
+	srv.deleteCookie(c, srv.SignIn.TransactionCookieName(callback.Values))
+	consent, err := srv.SignIn.FinishConsent(c.Request.Context(), callback)
+	if err == nil {
+		err = srv.GoogleSync.Connect(c.Request.Context(), req.NewCall(), googlesync.Consent(consent))
+	}
+	if err != nil {
+		return srv.renderPageWithErrors(c, pages.OrganizationPages, page, req, explainConsentRefusal(err), "")
+	}
+	return srv.redirectWithFlash(c, req, page, pages.Result{Text: pages.GoogleConnectedText, Redirect: "/" + path})
+}
+
+// explainConsentRefusal converts the refusal of a consent to an error for a form.
+func explainConsentRefusal(err error) error {
+	if refusal, ok := errors.AsType[*oidc.Refusal](err); ok {
+		return directory.Errorf(directory.KindConflict, "", "the consent at Google was not completed (%s); try again", string(refusal.Reason))
+	}
+	return err
+}

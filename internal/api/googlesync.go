@@ -1,0 +1,83 @@
+package api
+
+import "time"
+
+// GoogleSyncOperations are the operations on an organization's link to Google Workspace. The link is created in the console, because
+// a Google administrator must consent in a browser.
+type GoogleSyncOperations struct {
+	GetGoogleSync     Operation[None, GoogleSync]                   `call:"GET /organizations/:id/google-sync" may:"owner directory-sync:read" doc:"Get the state of the sync with Google Workspace" more:"Fails with 404 if the organization is not connected."`
+	UpdateGoogleSync  Operation[Patch[GoogleSelection], GoogleSync] `call:"PATCH /organizations/:id/google-sync" may:"owner directory-sync:set-up" doc:"Select the Google groups and users to provision" is:"refuses=409" more:"A run follows at once."`
+	DeleteGoogleSync  Operation[None, None]                         `call:"DELETE /organizations/:id/google-sync" may:"owner directory-sync:write" doc:"Disconnect Google Workspace" more:"Users and groups stay as they are. The consent is revoked at Google, if Google can be reached."`
+	ListGoogleGroups  Operation[None, GoogleGroups]                 `call:"GET /organizations/:id/google-sync/groups" may:"owner directory-sync:set-up" doc:"List the groups at Google" is:"refuses=403|409"`
+	RunGoogleSync     Operation[None, GoogleSync]                   `call:"POST /organizations/:id/google-sync/run" may:"owner directory-sync:set-up" doc:"Read Google's directory now" is:"refuses=403|409" more:"The response does not wait for the run. The run also repeats the changes that were rejected earlier."`
+	ApproveGooglePlan Operation[GoogleApproval, GoogleSync]         `call:"POST /organizations/:id/google-sync/approve" may:"owner directory-sync:write" doc:"Approve the changes that wait for an owner" is:"refuses=403|409" more:"Google is read again. If that leads to other removals above the thresholds, they wait for a new approval."`
+	ReadmitGoogleUser Operation[GoogleReadmission, GoogleSync]      `call:"POST /organizations/:id/google-sync/readmit" may:"owner directory-sync:write" doc:"Let the sync bring back a user whom an owner has removed" is:"refuses=403|409" more:"The caller must be allowed to change owners, because the user may have been one."`
+}
+
+// GoogleSelection says what is provisioned from Google Workspace.
+type GoogleSelection struct {
+	Everybody bool     `json:"everybody" flag:"everybody" usage:"provision all users, and not only the members of the groups" doc:"Whether all users are provisioned. If false, only the members of the selected groups are."`
+	Groups    []string `json:"groups" is:"items=2000 length=100 text=exact" flag:"group" usage:"Google's ID of a group to provision" doc:"Google's IDs of the groups to provision. Their nested groups are expanded."`
+}
+
+// GoogleSync is the state of an organization's link to Google Workspace.
+type GoogleSync struct {
+	Customer   string `json:"customer" doc:"Google's ID of the customer."`
+	Connection string `json:"connection" doc:"The connection whose OAuth client has the consent."`
+	GoogleSelection
+	Started  bool       `json:"started" doc:"Whether an owner has approved the first plan. Until then, nothing is changed."`
+	Running  bool       `json:"running" doc:"Whether a requested run has not finished yet."`
+	Problems []string   `json:"problems" is:"enum=consent_ended|suspended_has_access|failing|removals_held|plan_waits" doc:"The states in which leavers may keep their access, most urgent first."`
+	LastRun  *time.Time `json:"last_run_at" label:"last run" none:"never"`
+	NextRun  time.Time  `json:"next_run_at" label:"next run"`
+	Failure  string     `json:"failure" is:"enum=none|denied|unavailable|empty|too_large|partial|not_written" doc:"Why the last run was incomplete."`
+
+	Applied  []GoogleChange  `json:"applied" doc:"The changes that the last run made."`
+	Plan     string          `json:"plan" doc:"The ID of the changes that wait for an owner. Empty if none wait."`
+	Waiting  []GoogleChange  `json:"waiting" doc:"The changes that wait for an owner."`
+	Findings []GoogleFinding `json:"findings" doc:"The users and groups that an owner should know about."`
+	Created  time.Time       `json:"created_at"`
+}
+
+// GoogleChange counts the changes of one kind.
+type GoogleChange struct {
+	Kind  string `json:"kind" is:"enum=create_user|take_over_user|update_user|reactivate_user|suspend_user|deactivate_user|delete_user|create_group|rename_group|delete_group|add_member|remove_member"`
+	Count int    `json:"count"`
+}
+
+// GoogleFinding lists the users or groups with one kind of finding.
+type GoogleFinding struct {
+	Kind  string              `json:"kind" is:"enum=suspended_has_access|loses_access|conflict|kept_out|unknown_to_google|rejected|group_conflict|unreadable_group|deleted_group"`
+	Count int                 `json:"count"`
+	Items []GoogleFindingItem `json:"items" doc:"Up to 100 of them. A person without a user is only counted. Users are listed only if the caller may list users."`
+}
+
+// GoogleFindingItem is a user, or a group at Google.
+type GoogleFindingItem struct {
+	ID   string `json:"id" doc:"The ID of the user, or Google's ID of the group."`
+	Name string `json:"name" doc:"Empty for a group that has not been provisioned."`
+}
+
+// GoogleGroups is the list of all groups at Google, sorted by name.
+type GoogleGroups struct {
+	Groups []GoogleGroup `json:"groups"`
+}
+
+// GoogleGroup is a group at Google.
+type GoogleGroup struct {
+	ID       string `json:"id"`
+	Name     string `json:"name"`
+	Email    string `json:"email"`
+	Members  int    `json:"members" doc:"The number of users who are direct members."`
+	Selected bool   `json:"selected"`
+}
+
+// GoogleApproval is a request to apply the changes that wait for an owner.
+type GoogleApproval struct {
+	Plan string `json:"plan" is:"required length=64 text=exact" flag:"plan" usage:"ID of the plan that you have reviewed" doc:"The ID of the plan. The request fails with 409 if the plan has changed."`
+}
+
+// GoogleReadmission names a Google account whose user may return.
+type GoogleReadmission struct {
+	Email string `json:"email" is:"required length=254 text=email" flag:"email" usage:"address of the Google account"`
+}

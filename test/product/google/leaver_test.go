@@ -1,0 +1,128 @@
+package google
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/google/googletest"
+	"domicile/test/product/regiontest"
+)
+
+func TestSync_bringsBackNobodyWhomAnOwnerRemoved(t *testing.T) {
+	deleteAsOwner := func(erase bool) func(*workspace) {
+		return func(w *workspace) {
+			regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: erase}, w.detach("ann"))
+		}
+	}
+	for name, removeAnn := range map[string]func(*workspace){
+		"deactivated": func(w *workspace) { w.deactivateAsOwner("ann") }, "deleted": deleteAsOwner(false), "erased": deleteAsOwner(true),
+	} {
+		for _, when := range []string{"before the consent", "while connected", "while disconnected"} {
+			t.Run(name+" "+when, func(t *testing.T) {
+				w := newWorkspace(t, "ann")
+				if w.signIn("ann"); when != "before the consent" {
+					w.Start(true)
+				}
+				if when == "while disconnected" {
+					regiontest.MustRunAsOwner(w.Tenant, do.DeleteGoogleSync, api.None{}, "")
+				}
+				if removeAnn(w); when != "while connected" {
+					w.Start(true)
+				}
+				w.Ledger.Advance(40 * 24 * time.Hour) // The record of a deleted user expires.
+				w.change(suspend, "ann")
+				w.Sync()
+				w.change(func(u *googletest.User) { u.Suspended, u.Email = false, address("ann.lee") }, "ann")
+				w.wantFinding(w.Sync(), "kept_out", 1)
+				if ann := w.user("ann"); ann != nil && ann.Active {
+					t.Fatal("ann is back")
+				}
+				regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("ann.lee")}, "")
+				w.Sync()
+				w.wantState("active", "ann")
+			})
+		}
+	}
+}
+
+func TestSync_keepsOutADeletedUserWhoNeverSignedIn(t *testing.T) {
+	w := newWorkspace(t)
+	w.Start(true)
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, string(w.addUser(directory.SourceInvited, "ann", "")))
+	w.hire("ann")
+	w.wantFinding(w.Sync(), "kept_out", 1)
+}
+
+func TestSync_reactivatesAUserWhomItSuspended(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.Start(true)
+	w.change(suspend, "ann")
+	w.Sync()
+	w.change(unsuspend, "ann")
+	w.Sync()
+	w.wantState("active", "ann")
+}
+
+// pauseAt starts a run on the second node, and returns once it has sent the given request. finish lets the run end.
+func (w *workspace) pauseAt(method string, response googletest.Fault) (finish func()) {
+	reached, resume, done := make(chan struct{}), make(chan struct{}), make(chan error)
+	var once sync.Once
+	w.Customer.SetFault(func(r *googletest.Request) (fault googletest.Fault) {
+		isFirst := false
+		if r.Method == method {
+			once.Do(func() { isFirst = true })
+		}
+		if isFirst {
+			close(reached)
+			<-resume
+			return response
+		}
+		return fault
+	})
+	go func() { done <- w.Nodes[1].Services().GoogleSync.Sync(w.t.Context(), w.ID) }()
+	<-reached
+	return func() {
+		close(resume)
+		if err := <-done; err != nil {
+			w.t.Error(err)
+		}
+	}
+}
+
+func TestSync_revivesNoLeaverWithAnOldRead(t *testing.T) {
+	stillActive := googletest.Fault{Body: `{"id":"g-ann","customerId":"C0acme","primaryEmail":"ann@acme.example"}`}
+	for name, test := range map[string]struct {
+		method    string
+		response  googletest.Fault
+		meanwhile func(*workspace)
+	}{
+		"a slow read":                      {"groups.list", googletest.Fault{}, func(*workspace) {}},
+		"a former leader that still reads": {"groups.list", googletest.Fault{}, func(w *workspace) { w.Sync() }},
+		"a former leader that writes":      {"users.get", stillActive, func(w *workspace) { w.Sync() }},
+		"an owner's deactivation":          {"users.get", stillActive, func(w *workspace) { w.deactivateAsOwner("ann") }},
+		"a disconnection": {"users.get", stillActive, func(w *workspace) {
+			regiontest.MustRunAsOwner(w.Tenant, do.DeleteGoogleSync, api.None{}, "")
+		}},
+		"a pause": {"users.get", stillActive, func(w *workspace) {
+			w.UpdateOrg(func(f *command.OrganizationFields) { f.SCIMPaused = true })
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t, "ann")
+			w.putGroup("eng", "ann")
+			w.Start(true, id("eng"))
+			w.change(suspend, "ann")
+			w.Sync()
+			w.change(unsuspend, "ann")
+			finish := w.pauseAt(test.method, test.response)
+			w.change(suspend, "ann")
+			test.meanwhile(w)
+			finish()
+			w.wantState("inactive", "ann")
+		})
+	}
+}
