@@ -51,7 +51,7 @@ func TestPermissions_matchOperations(t *testing.T) {
 // list deliberately duplicates the operation table.
 var guestWriteOperations = []string{
 	"createConnectionRequest", "editConnectionRequest", "submitConnectionRequest", "claimDomain", "verifyDomain",
-	"requestDirectorySync", "createScimToken",
+	"requestDirectorySync", "createScimToken", "updateGoogleSync", "listGoogleGroups", "runGoogleSync",
 }
 
 func TestPermissions_setupLinksAllowOnlySetupOperations(t *testing.T) {

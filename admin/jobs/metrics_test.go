@@ -44,7 +44,7 @@ func TestGauges(t *testing.T) {
 			t.Errorf("%s is %v (%t), want %v", series, got, ok, want)
 		}
 	}
-	if len(values) != 2*len(messageKinds())+2 { // no series for disabled connections or unknown expiry times
+	if len(values) != 2*len(messageKinds())+2+int(directory.NumGoogleProblems) { // no series for disabled connections or unknown expiry times
 		t.Errorf("unexpected series: %v", values)
 	}
 }

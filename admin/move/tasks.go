@@ -49,7 +49,8 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 		add(slices.Contains(application.Organizations, string(id)) && !arrived, "operator",
 			"Allow the organization to use this application in the new cluster.", application.Name)
 	}
-	add(usesSCIM && from.URL != to.URL, "owner", "Enter the new SCIM address at the identity provider.", to.SCIMBase(id))
+	_, readsGoogle := o.GoogleSync()
+	add(usesSCIM && !readsGoogle && from.URL != to.URL, "owner", "Enter the new SCIM address at the identity provider.", to.SCIMBase(id))
 	add(crossRegion && arrived, "owner",
 		"Replace SCIM tokens, OAuth clients and API keys from before the move. They no longer work.", "")
 	for token := range o.TokensOf(directory.TokenBearer, "") {

@@ -32,6 +32,8 @@ var nonRevokingKinds = []command.Kind{
 	command.KindCreateMachineClient,
 	command.KindNoteRecovery,
 	command.KindTouchProviders, command.KindDropProviders, command.KindRecordRejections,
+	command.KindConnectGoogle, command.KindDisconnectGoogle, command.KindSelectGoogle, command.KindRequestGoogleRun,
+	command.KindBeginGoogleRun, command.KindReportGoogleRun,
 }
 
 func TestCommand_RevokesAccess(t *testing.T) {

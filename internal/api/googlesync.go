@@ -6,12 +6,12 @@ import "time"
 // a Google administrator must consent in a browser.
 type GoogleSyncOperations struct {
 	GetGoogleSync     Operation[None, GoogleSync]                   `call:"GET /organizations/:id/google-sync" may:"owner directory-sync:read" doc:"Get the state of the sync with Google Workspace" more:"Fails with 404 if the organization is not connected."`
-	UpdateGoogleSync  Operation[Patch[GoogleSelection], GoogleSync] `call:"PATCH /organizations/:id/google-sync" may:"owner directory-sync:set-up" doc:"Select the Google groups and users to provision" is:"refuses=409" more:"A run follows at once."`
+	UpdateGoogleSync  Operation[Patch[GoogleSelection], GoogleSync] `call:"PATCH /organizations/:id/google-sync" may:"owner directory-sync:set-up" doc:"Select the Google groups and users to provision" is:"asks-others refuses=403|409" more:"A run follows at once."`
 	DeleteGoogleSync  Operation[None, None]                         `call:"DELETE /organizations/:id/google-sync" may:"owner directory-sync:write" doc:"Disconnect Google Workspace" more:"Users and groups stay as they are. The consent is revoked at Google, if Google can be reached."`
-	ListGoogleGroups  Operation[None, GoogleGroups]                 `call:"GET /organizations/:id/google-sync/groups" may:"owner directory-sync:set-up" doc:"List the groups at Google" is:"refuses=403|409"`
+	ListGoogleGroups  Operation[None, GoogleGroups]                 `call:"GET /organizations/:id/google-sync/groups" may:"owner directory-sync:set-up" doc:"List the groups at Google" is:"asks-others refuses=403|409"`
 	RunGoogleSync     Operation[None, GoogleSync]                   `call:"POST /organizations/:id/google-sync/run" may:"owner directory-sync:set-up" doc:"Read Google's directory now" is:"refuses=403|409" more:"The response does not wait for the run. The run also repeats the changes that were rejected earlier."`
 	ApproveGooglePlan Operation[GoogleApproval, GoogleSync]         `call:"POST /organizations/:id/google-sync/approve" may:"owner directory-sync:write" doc:"Approve the changes that wait for an owner" is:"refuses=403|409" more:"Google is read again. If that leads to other removals above the thresholds, they wait for a new approval."`
-	ReadmitGoogleUser Operation[GoogleReadmission, GoogleSync]      `call:"POST /organizations/:id/google-sync/readmit" may:"owner directory-sync:write" doc:"Let the sync bring back a user whom an owner has removed" is:"refuses=403|409" more:"The caller must be allowed to change owners, because the user may have been one."`
+	ReadmitGoogleUser Operation[GoogleReadmission, GoogleSync]      `call:"POST /organizations/:id/google-sync/readmit" may:"owner directory-sync:write" doc:"Let the sync bring back a user whom an owner has removed" is:"asks-others refuses=403|409" more:"The caller must be allowed to change owners, because the user may have been one."`
 }
 
 // GoogleSelection says what is provisioned from Google Workspace.

@@ -31,7 +31,7 @@ import (
 //   - optional-body: the request may have no body.
 //   - large: the request can be large, such as a document or thousands of IDs.
 //   - waits: the response can take a long time.
-//   - asks-others: the region contacts a host that the caller chooses.
+//   - asks-others: the region contacts another host on the caller's behalf.
 //   - refuses: the error statuses that the operation can return, besides the standard ones.
 //   - after-move: the operation also works for an organization that has moved away.
 type Operations struct {

@@ -93,6 +93,9 @@ func (e *exporter) run(ctx context.Context) (err error) {
 		} else {
 			err = e.writeResource(ctx, file, o)
 		}
+		if o.ID == api.Do.GetGoogleSync.ID && e.source.IsNotFound(err) {
+			continue // The organization is not connected.
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", file.Name, err)
 		}

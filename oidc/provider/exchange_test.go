@@ -38,18 +38,18 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 		trouble           ErrorKind
 		code              string
 	}{
-		{"standard response", 200, "application/json", good, Tokens{"i", "a"}, 0, ""},
-		{"plain text", 200, "text/plain; charset=ISO-8859-1", good, Tokens{"i", "a"}, 0, ""},
-		{"no content type", 200, "", good, Tokens{"i", "a"}, 0, ""},
-		{"201", 201, "application/json", good, Tokens{"i", "a"}, 0, ""},
-		{"byte-order mark", 200, "application/json", "\ufeff" + good, Tokens{"i", "a"}, 0, ""},
-		{"no expires_in", 200, "application/json", strings.Replace(good, "3600", `""`, 1), Tokens{"i", "a"}, 0, ""},
-		{"decimals", 200, "application/json", strings.Replace(good, "3600", "3599.97", 1), Tokens{"i", "a"}, 0, ""},
-		{"ID token only", 200, "application/json", `{"id_token":"i"}`, Tokens{"i", ""}, 0, ""},
-		{"no ID token", 200, "application/json", `{"access_token":"a","id_token":null}`, Tokens{"", "a"}, 0, ""},
+		{"standard response", 200, "application/json", good, Tokens{ID: "i", Access: "a"}, 0, ""},
+		{"plain text", 200, "text/plain; charset=ISO-8859-1", good, Tokens{ID: "i", Access: "a"}, 0, ""},
+		{"no content type", 200, "", good, Tokens{ID: "i", Access: "a"}, 0, ""},
+		{"201", 201, "application/json", good, Tokens{ID: "i", Access: "a"}, 0, ""},
+		{"byte-order mark", 200, "application/json", "\ufeff" + good, Tokens{ID: "i", Access: "a"}, 0, ""},
+		{"no expires_in", 200, "application/json", strings.Replace(good, "3600", `""`, 1), Tokens{ID: "i", Access: "a"}, 0, ""},
+		{"decimals", 200, "application/json", strings.Replace(good, "3600", "3599.97", 1), Tokens{ID: "i", Access: "a"}, 0, ""},
+		{"ID token only", 200, "application/json", `{"id_token":"i"}`, Tokens{ID: "i", Access: ""}, 0, ""},
+		{"no ID token", 200, "application/json", `{"access_token":"a","id_token":null}`, Tokens{ID: "", Access: "a"}, 0, ""},
 		{
 			"form-encoded response", 200, "application/x-www-form-urlencoded", "access_token=a&id_token=i",
-			Tokens{"i", "a"}, 0, "",
+			Tokens{ID: "i", Access: "a"}, 0, "",
 		},
 		{"HTML page", 200, "text/html", "<html>Sign in</html>", Tokens{}, InvalidResponse, ""},
 		{"empty body", 200, "", "", Tokens{}, InvalidResponse, ""},
