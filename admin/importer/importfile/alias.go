@@ -14,12 +14,14 @@ type aliases struct {
 	byID   map[string][]api.ImportOrganization
 	byName map[string][]api.ImportOrganization // by case-folded name
 	bySlug map[string][]api.ImportOrganization
+
+	namesBySlug map[string][]string
 }
 
 func newAliases() aliases {
 	return aliases{
 		make(map[[3]string]bool), make(map[string][]api.ImportOrganization),
-		make(map[string][]api.ImportOrganization), make(map[string][]api.ImportOrganization),
+		make(map[string][]api.ImportOrganization), make(map[string][]api.ImportOrganization), make(map[string][]string),
 	}
 }
 
@@ -40,6 +42,7 @@ func (a aliases) add(name, slug, id string) {
 	}
 	if key := directory.Fold(slug); key != "" {
 		a.bySlug[key] = append(a.bySlug[key], named)
+		a.namesBySlug[key] = append(a.namesBySlug[key], name)
 	}
 }
 
@@ -70,8 +73,8 @@ func (r *Resolver) Resolve(named api.ImportOrganization) (OrganizationMatch, err
 	if match, ok := r.found[named]; ok {
 		return match, nil
 	}
-	match, err := r.lookUp(named)
-	if r.found[named] = match; err != nil || match.IsExact || match.IsAmbiguous {
+	match, err := r.lookUp(named) // A name that matches a slug is not conclusive, because the slug may be derived from a shared name.
+	if r.found[named] = match; err != nil || match.IsAmbiguous || match.IsExact && (named.IgnoreNames || named.ReferenceID != "") {
 		return match, err
 	}
 	candidates := map[string]bool{match.ID: true}
@@ -97,9 +100,16 @@ func (r *Resolver) Resolve(named api.ImportOrganization) (OrganizationMatch, err
 // pairedWith returns what else a name without an ID may stand for. It may also be an ID itself.
 func (r *Resolver) pairedWith(named api.ImportOrganization) []api.ImportOrganization {
 	key := directory.Fold(named.KnownAs)
-	if named.IgnoreNames {
-		return slices.Concat(r.byID[named.KnownAs], r.bySlug[key], slices.DeleteFunc(slices.Clone(r.byName[key]),
-			func(other api.ImportOrganization) bool { return other.IgnoreNames }))
+	paired := slices.Concat(r.byID[named.KnownAs], r.bySlug[key])
+	for _, other := range r.byName[key] {
+		if !named.IgnoreNames || !other.IgnoreNames {
+			paired = append(paired, other)
+		}
 	}
-	return slices.Concat(r.byID[named.KnownAs], r.bySlug[key], r.byName[key])
+	for _, name := range r.namesBySlug[key] {
+		if name != "" && r.seen[[3]string{name, "", ""}] { // Another row names an organization by nothing else.
+			paired = append(paired, api.ImportOrganization{KnownAs: name})
+		}
+	}
+	return paired
 }

@@ -12,7 +12,8 @@ import (
 // This file keeps a row from granting access to an existing user whom another row marks as inactive or deleted. Only the region can
 // tell that a row with an address and a row with an ID are the same user.
 
-// addDeletedUser remembers the user of a deleted row, unless the row may stand for an ended membership, role or account.
+// addDeletedUser remembers the user of a deleted row, or of an inactive one that is invalid, unless the row may stand for an ended
+// membership, role or account.
 func (p *Plan) addDeletedUser(r *row) {
 	// A deletion often clears or replaces other cells, so each identifier is read on its own.
 	kind, _ := text.LookupKind("email")
@@ -38,6 +39,9 @@ func (p *Plan) addLeavers(named api.ImportOrganization, people ...*Person) {
 	}
 	if len(people) == 0 || named.KnownAs+named.ReferenceID == "" {
 		return
+	}
+	if named.IgnoreNames && named.KnownAs != "" && named.ReferenceID != "" { // The slug's organization may have an ID from another system.
+		p.addLeavers(api.ImportOrganization{KnownAs: named.KnownAs, IgnoreNames: true}, people...)
 	}
 	if p.leavers[named] == nil {
 		p.leavers[named] = &Organization{ImportOrganization: named}

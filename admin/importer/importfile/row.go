@@ -92,6 +92,9 @@ func (p *Plan) addRow(r *row) error {
 	}
 	person, err := r.parsePerson(p.options.TrustEmails)
 	if err != nil {
+		if inactive, _ := r.isInactive(); inactive {
+			p.addDeletedUser(r)
+		}
 		return err
 	}
 	grantsNothing := false

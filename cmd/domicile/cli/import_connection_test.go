@@ -143,6 +143,10 @@ func TestImport_leaverRowAppliesUnderEveryNameOfItsOrganization(t *testing.T) {
 			"organization,organization_id,id,email,deleted_at\nacme,r1,9,zed@acme.example,2020-01-01\nOld,r1,1,ann@acme.example,2020-01-01\n",
 			"organization,user_id,team\nacme,1,Payroll\n",
 		},
+		"invalid address": {"organization,id,email,active\nacme,1,deactivated-1,false\n", byID},
+		"unknown slug": {
+			"organization,organization_slug,id,email,deleted_at\nAcme,old,1,ann@acme.example,2020-01-01\n", "organization,user_id,team\nAcme,1,Payroll\n",
+		},
 		"rejected row": {"organization,organization_id,email,active\nOther,r2,,\nOther,r1,ann@acme.example,false\n", byID},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -171,6 +175,25 @@ func TestImport_stopsIfALeaversOrganizationIsAmbiguous(t *testing.T) {
 		s.assertError(1, "users.csv:2 marks a user as inactive or deleted", "import", teams, writeFile(t, "users.csv", users))
 		s.assertTeamMembers("east", "Payroll", "bob@east.example member")
 	}
+}
+
+func TestImport_stopsIfALeaversSharedNameIsAlsoASlug(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.runImport(0, writeFile(t, "s.csv", "organization,organization_id,id,email\nGlobex,g1,10,zed@g1.example\nGlobex,g2,1,ann@g2.example\n"),
+		"--create-organizations")
+	s.assertError(1, "may mean several organizations", "import", writeFile(t, "u.csv", "organization,id,email,deleted\nGlobex,1,ann@g2.example,true\n"),
+		writeFile(t, "t.csv", "organization,organization_id,user_id,team\nGlobex,g2,1,Payroll\n"))
+}
+
+func TestImport_leaversSlugAppliesWhateverItsID(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.run("org", "create", "acme", "--reference-id", "r1")
+	s.runImport(0, writeFile(t, "t.csv", "id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n"), "--organization", "acme")
+	s.runImport(0, writeFile(t, "users.csv", "organization_slug,organization_id,id,email,deleted\nacme,33,1,ann@acme.example,true\n"),
+		writeFile(t, "teams.csv", "organization_id,user_id,team\nr1,1,Payroll\n"))
+	s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
 }
 
 func TestImport_leaverOfASlugIsNotLookedUpByName(t *testing.T) {

@@ -26,7 +26,7 @@ func (r *importRun) findLeavers(plan *importfile.Plan) error {
 		match, err := resolver.Resolve(o.ImportOrganization)
 		if match.IsAmbiguous {
 			return fmt.Errorf("nothing was imported: %s marks a user as inactive or deleted, but %q may mean several organizations; "+
-				"give the row a slug or an ID that only one has", o.People[0].Location, cmp.Or(o.ReferenceID, o.KnownAs))
+				"give the row the slug or the reference ID of one of them", o.People[0].Location, cmp.Or(o.KnownAs, o.ReferenceID))
 		}
 		if err == nil && match.ID != "" {
 			err = r.findLeaversIn(match.ID, o.People)
