@@ -53,7 +53,7 @@ func FindDevPortRange(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true
 		for _, offset := range []int{
-			0, 1, 2, 3, 11, 12, 13, 21, 22, 23, 100, 101, 102, 103, 111, 112, 113, 121, 122, 123, 200, 201, 225, 226, 230,
+			0, 1, 2, 3, 11, 12, 13, 21, 22, 23, 100, 101, 102, 103, 111, 112, 113, 121, 122, 123, 200, 201, 202, 225, 226, 230,
 		} {
 			listener, err := net.Listen("tcp", loopbackAddress(base+offset))
 			if err != nil {

@@ -31,6 +31,8 @@ type Options struct {
 	ClientSecret     seal.Secret
 	// Subject returns the ID that the identity provider reports for an email address. Users are linked to it.
 	Subject func(email string) string
+
+	Google *GoogleOptions // optional
 }
 
 // Person is an employee whom the caller defines.
@@ -47,6 +49,9 @@ type Data struct {
 	Organization directory.OrganizationID
 	Connection   directory.ConnectionID
 	Token        seal.Secret // SCIM bearer token
+
+	GoogleOrganization directory.OrganizationID // empty without Options.Google
+	GoogleConnection   directory.ConnectionID
 }
 
 // builder holds the state of one call to Build.
@@ -79,6 +84,9 @@ func Build(o Options) (Data, error) {
 		e.do()
 	}
 	b.moveClock(o.Now)
+	if o.Google != nil {
+		b.addGoogleOrganization(o.Google)
+	}
 	b.finishBackgroundWork()
 	b.View = b.ledger.Flush()
 	return b.Data, b.ledger.Err()

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"domicile/internal/egress/dnstest"
+	"domicile/internal/google/googletest"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 	"domicile/test/region"
@@ -27,7 +28,7 @@ type Options struct {
 	// SampleData fills a new installation with made-up users and a month of history. It has no effect on an existing one.
 	SampleData bool
 	// BasePort is the first port to use. Offsets 0-99 are for the region us, and 100-199 for eu. The rest are for the
-	// IdP, mail and DNS servers.
+	// IdP, the stand-in for Google, and the mail and DNS servers.
 	BasePort   int
 	Executable string    // path of the domicile binary
 	Out        io.Writer // receives the summary table and later messages
@@ -66,6 +67,7 @@ type installation struct {
 	failed     chan error
 	dns        *dnstest.Server
 	provider   *oidctest.Provider
+	google     *googletest.Server
 	addsSample bool // whether this start creates the regions from sample data
 
 	mu       sync.Mutex
@@ -135,7 +137,7 @@ func (in *installation) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(in.startSAMLProvider(), in.startMail(), in.startDNS()); err != nil {
+	if err := errors.Join(in.startSAMLProvider(), in.startGoogle(secret), in.startMail(), in.startDNS()); err != nil {
 		return err
 	}
 	for _, rl := range in.layouts {
@@ -183,6 +185,9 @@ func (in *installation) start(ctx context.Context) error {
 	// A developer's own data can conflict with this organization, and must stay usable without it.
 	if in.manifest.SAML.Organization, err = in.seedSAML(ctx); err != nil {
 		in.Logger.WarnContext(ctx, "starting without the demo SAML organization", slog.Any("error", err))
+	}
+	if err := in.finishGoogleSample(ctx, old.Google.Organization); err != nil {
+		return err
 	}
 	in.mu.Lock()
 	in.complete = true

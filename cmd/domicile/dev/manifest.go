@@ -17,6 +17,7 @@ type Manifest struct {
 	Regions []RegionManifest `json:"regions"`
 	IdP     IdPManifest      `json:"idp"`
 	SAML    SAMLManifest     `json:"saml"`
+	Google  GoogleManifest   `json:"google"`
 	Mail    MailManifest     `json:"mail"`
 	DNS     string           `json:"dns"` // host:port of the only DNS server that the nodes use to verify domains
 }
@@ -107,6 +108,45 @@ type SAMLOrganizationManifest struct {
 	Users      []string `json:"users"` // email addresses; the accounts have no password
 }
 
+// GoogleManifest describes the stand-in that receives all of the nodes' requests for Google. A connection to it has Google's issuer.
+type GoogleManifest struct {
+	URL          string                      `json:"url"`
+	Spare        SpareCustomerManifest       `json:"spare"`
+	Organization *GoogleOrganizationManifest `json:"organization,omitempty"` // nil without sample data
+}
+
+// SpareCustomerManifest describes a Google Workspace and an OAuth client that belong to no organization.
+type SpareCustomerManifest struct {
+	SpareClientManifest
+	GoogleCustomerManifest
+}
+
+// GoogleCustomerManifest describes a Google Workspace at the stand-in.
+type GoogleCustomerManifest struct {
+	Customer      string                `json:"customer"`
+	Administrator LoginManifest         `json:"administrator"`
+	Users         []LoginManifest       `json:"users"` // other users who can sign in; the directory has more
+	Groups        []GoogleGroupManifest `json:"groups"`
+}
+
+// GoogleGroupManifest names a group at the stand-in.
+type GoogleGroupManifest struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+}
+
+// GoogleOrganizationManifest describes the sample organization that is connected to Google Workspace. Its owner is the Google
+// administrator. It has no SCIM token, so it is not listed with its region's organizations.
+type GoogleOrganizationManifest struct {
+	Region     string `json:"region"`
+	ID         string `json:"id"`
+	Slug       string `json:"slug"`
+	Name       string `json:"name"`
+	Domain     string `json:"domain"`
+	Connection string `json:"connection"`
+	GoogleCustomerManifest
+}
+
 var ownerSuffix = map[bool]string{true: "  owner of their organization"}
 
 // MailManifest describes how to reach the mail sink.
@@ -194,6 +234,11 @@ func (m *Manifest) printSummary(w io.Writer, dir string) {
 	fmt.Fprintf(t, "  Demo SAML\tmetadata\t%s\n", m.SAML.MetadataURL)
 	if o := m.SAML.Organization; o != nil {
 		fmt.Fprintf(t, "  \t%s\tsign in to %s as %s\n", o.Name, o.Region, strings.Join(o.Users, " or "))
+	}
+	fmt.Fprintf(t, "  Demo Google\t\t%s  spare client %s, same secret, administrator %s\n",
+		m.Google.URL, m.Google.Spare.ClientID, m.Google.Spare.Administrator.Email)
+	if o := m.Google.Organization; o != nil {
+		fmt.Fprintf(t, "  \t%s\tsign in to %s as %s\n", o.Name, o.Region, o.Administrator.Email)
 	}
 	fmt.Fprintf(t, "  Mail\t\t%s\n", m.Mail.Inbox)
 	_ = t.Flush()

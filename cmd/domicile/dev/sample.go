@@ -30,9 +30,20 @@ func (in *installation) restoreSample(ctx context.Context, rl regionLayout, r *r
 	if o.Keyring, err = seal.LoadKeyring(r.PKIFile("keyring.json")); err != nil {
 		return OrganizationManifest{}, err
 	}
+	if rl == in.layouts[0] {
+		if o.Google, err = in.newGoogleSample(); err != nil {
+			return OrganizationManifest{}, err
+		}
+	}
 	data, err := sample.Build(o)
 	if err != nil {
 		return OrganizationManifest{}, err
+	}
+	if g := o.Google; g != nil {
+		in.manifest.Google.Organization = &GoogleOrganizationManifest{
+			Region: rl.id, ID: string(data.GoogleOrganization), Slug: g.Slug, Name: g.Name, Domain: g.Domain,
+			Connection: string(data.GoogleConnection), GoogleCustomerManifest: newGoogleCustomerManifest(g.Workspace),
+		}
 	}
 	backup, err := os.OpenFile(filepath.Join(r.Dir, "sample.backup"), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

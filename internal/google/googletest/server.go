@@ -18,11 +18,14 @@ import (
 type Config struct {
 	Addr string           // loopback address to listen on; defaults to a free port
 	Now  func() time.Time // defaults to time.Now
+	// OnConsent receives each new refresh token, with the arguments that Grant takes. It may be nil, and must not call the server.
+	OnConsent func(refreshToken, client, subject string)
 }
 
 // Server is a running stand-in. It is safe for concurrent use.
 type Server struct {
-	provider *oidctest.Provider
+	provider  *oidctest.Provider
+	onConsent func(refreshToken, client, subject string)
 
 	mu        sync.Mutex // guards the remaining fields, and everything in the customers
 	customers []*Customer
@@ -40,7 +43,7 @@ type consent struct {
 
 // New starts a stand-in.
 func New(cfg Config) (*Server, error) {
-	s := &Server{secrets: map[string]string{}, consents: map[string]*consent{}, access: map[string]*consent{}}
+	s := &Server{onConsent: cfg.OnConsent, secrets: map[string]string{}, consents: map[string]*consent{}, access: map[string]*consent{}}
 	var err error
 	s.provider, err = oidctest.New(oidctest.Config{
 		Addr: cfg.Addr, Now: cfg.Now, Issuer: directory.GoogleIssuer, Demo: true, LocalEndpoints: true,
@@ -78,6 +81,9 @@ func (s *Server) issueRefreshToken(client, subject string, scopes []string) stri
 	}
 	token := "1//" + seal.RandomText(32)
 	s.consents[token] = &consent{client: client, subject: subject, scopes: scopes}
+	if s.onConsent != nil {
+		s.onConsent(token, client, subject)
+	}
 	return token
 }
 
