@@ -21,6 +21,8 @@ UNITS := domicile.service domicile-mirror.service
 # Slow tests live in these suites, or in files with the build tag slow. make test starts the suites first, because several mostly wait.
 SLOW_SUITES := test/e2e test/dev test/alerts test/simulate test/product/...
 ALL_TIERS := -tags=nomsgpack,slow
+# One test has a tag of its own, because it needs a download; see google-api.
+ALL_TAGS := $(ALL_TIERS),googleapi
 STATICCHECK := $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 .PHONY: help
@@ -113,7 +115,7 @@ race: ## test the concurrent packages with the race detector
 lint: ## run gofmt, vet and staticcheck on every module
 	@test -z "$$(gofmt -l .)" || { echo "not gofmt-ed:"; gofmt -l .; exit 1; }
 	@set -e; for module in $(dir $(wildcard go.mod test/*/go.mod deploy/examples/*/go.mod)); do \
-	  echo "== vet and staticcheck $$module"; (cd $$module; $(GO) vet $(ALL_TIERS) ./...; $(STATICCHECK) $(ALL_TIERS) ./...); done
+	  echo "== vet and staticcheck $$module"; (cd $$module; $(GO) vet $(ALL_TAGS) ./...; $(STATICCHECK) $(ALL_TAGS) ./...); done
 
 .PHONY: test-programs browser strace jq promtool postgresql pgbouncer nginx etcd
 test-programs: ## install the programs that make test needs, if they are missing (with sudo, unless you are root)
@@ -230,6 +232,12 @@ openapi: ## lint the OpenAPI description with Redocly and Spectral (needs Node.j
 	$(GO) test -count=1 ./httpapi -run TestOpenAPI -openapi $(CURDIR)/test/openapi/openapi.json
 	cd test/openapi && REDOCLY_TELEMETRY=off npx redocly lint openapi.json && npx spectral lint openapi.json
 
+.PHONY: google-api
+# The module is downloaded outside of this one, so that it never enters go.mod or go.sum.
+google-api: jq ## check the stand-in for Google and the client against Google's description of the Directory API
+	set -eo pipefail; module=$$($(GO) -C / mod download -json google.golang.org/api@v0.319.0 | jq -er .Dir); \
+	  $(GO) test $(ALL_TAGS) -count=1 -run TestDiscovery ./internal/google -discovery "$$module/admin/directory/v1/admin-api.json"
+
 .PHONY: upgrade
 upgrade: build ## test a rolling upgrade under load from every release to the current commit (needs the Git history)
 	$(GO) run ./test/chaos -upgrade -binary $(BIN) $(ARGS)
@@ -237,6 +245,7 @@ upgrade: build ## test a rolling upgrade under load from every release to the cu
 .PHONY: bench
 bench: build etcd ## benchmark a 3-node region beside plain gin, plain raft and etcd, 100,000 users, and a SaaS with many organizations
 	$(GO) test -run '^$$' -bench 'Access|Attributes' ./admin/access ./admin/events
+	$(GO) test -run '^$$' -bench Google -benchtime 5x -timeout 20m ./test/product/google
 	$(GO) -C test/bench run . -binary $(CURDIR)/$(BIN) $(ARGS)
 
 .PHONY: clean

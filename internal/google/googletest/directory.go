@@ -17,22 +17,41 @@ type Method struct {
 	Name, Path string
 	Scope      string
 	Parameters []string // of the query, apart from "fields"; any other is rejected
+	Fields     string   // of the response, as a Mask; a request for any other is rejected
 	// DefaultPage and MaxPage are the page sizes of a list.
 	DefaultPage, MaxPage int
 
 	respond func(*Customer, *call) (object, Fault)
 }
 
+// The fields that the stand-in knows.
+const (
+	userFields = "kind,id,customerId,primaryEmail,isAdmin,name(givenName,familyName,fullName),suspended,suspensionReason,archived," +
+		"orgUnitPath,emails,isGuestUser"
+	groupFields  = "kind,id,name,email,directMembersCount"
+	memberFields = "kind,id,role,type,email"
+)
+
 var methods = []Method{
-	{"users.list", "users", google.Scopes[0], []string{"customer", "maxResults", "pageToken", "showDeleted"}, 100, 500, (*Customer).listUsers},
-	{"users.get", "users/{userKey}", google.Scopes[0], nil, 0, 0, (*Customer).getUser},
-	{"groups.list", "groups", google.Scopes[1], []string{"customer", "maxResults", "pageToken"}, 200, 200, (*Customer).listGroups},
-	{"groups.get", "groups/{groupKey}", google.Scopes[1], nil, 0, 0, (*Customer).getGroup},
 	{
-		"members.list", "groups/{groupKey}/members", google.Scopes[1], []string{"includeDerivedMembership", "maxResults", "pageToken"},
-		200, 200, (*Customer).listMembers,
+		Name: "users.list", Path: "users", Scope: google.Scopes[0], Parameters: []string{"customer", "maxResults", "pageToken", "showDeleted"},
+		Fields: "kind,nextPageToken,users(" + userFields + ")", DefaultPage: 100, MaxPage: 500, respond: (*Customer).listUsers,
 	},
-	{"members.hasMember", "groups/{groupKey}/hasMember/{memberKey}", google.Scopes[1], nil, 0, 0, (*Customer).hasMember},
+	{Name: "users.get", Path: "users/{userKey}", Scope: google.Scopes[0], Fields: userFields, respond: (*Customer).getUser},
+	{
+		Name: "groups.list", Path: "groups", Scope: google.Scopes[1], Parameters: []string{"customer", "maxResults", "pageToken"},
+		Fields: "kind,nextPageToken,groups(" + groupFields + ")", DefaultPage: 200, MaxPage: 200, respond: (*Customer).listGroups,
+	},
+	{Name: "groups.get", Path: "groups/{groupKey}", Scope: google.Scopes[1], Fields: groupFields, respond: (*Customer).getGroup},
+	{
+		Name: "members.list", Path: "groups/{groupKey}/members", Scope: google.Scopes[1],
+		Parameters: []string{"includeDerivedMembership", "maxResults", "pageToken"},
+		Fields:     "kind,nextPageToken,members(" + memberFields + ")", DefaultPage: 200, MaxPage: 200, respond: (*Customer).listMembers,
+	},
+	{
+		Name: "members.hasMember", Path: "groups/{groupKey}/hasMember/{memberKey}", Scope: google.Scopes[1], Fields: "isMember",
+		respond: (*Customer).hasMember,
+	},
 }
 
 // Methods returns the methods that the stand-in serves.
@@ -44,6 +63,7 @@ type call struct {
 	Fault
 	http         *http.Request
 	offset, size int
+	mask         Mask
 }
 
 func (s *Server) serveDirectory(w http.ResponseWriter, r *http.Request, m Method) {
@@ -73,6 +93,7 @@ func (s *Server) serveDirectory(w http.ResponseWriter, r *http.Request, m Method
 		failure.write(w)
 		return
 	}
+	req.mask.apply(body)
 	writeJSON(w, http.StatusOK, body)
 }
 
@@ -100,6 +121,13 @@ func (c *call) parseQuery(m Method) Fault {
 	query := c.http.URL.Query()
 	for name := range query {
 		if name != "fields" && !slices.Contains(m.Parameters, name) {
+			return Invalid
+		}
+	}
+	if query.Has("fields") {
+		known, _ := ParseMask(m.Fields)
+		var ok bool
+		if c.mask, ok = ParseMask(query.Get("fields")); !ok || !c.mask.isWithin(known) {
 			return Invalid
 		}
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -177,6 +178,30 @@ func TestLoad_reportsInvalidSettings(t *testing.T) {
 				t.Errorf("error is %v, want it to contain %q", err, tc.want)
 			}
 		})
+	}
+}
+
+func TestLoad_replacesGoogleOnlyWithLoopbackInDevMode(t *testing.T) {
+	for _, tc := range []struct {
+		url          string
+		dev, isValid bool
+	}{
+		{"http://127.0.0.1:7302", true, true},
+		{"https://[::1]:7302", true, true},
+		{"http://127.0.0.1:7302", false, false},
+		{"http://192.0.2.1:7302", true, false},
+		{"http://localhost:7302", true, false}, // A name could resolve to any address.
+		{"http://127.0.0.1.example.com", true, false},
+		{"http://127.0.0.1:7302/google", true, false},
+		{"ftp://127.0.0.1", true, false},
+		{"127.0.0.1:7302", true, false},
+	} {
+		c, err := load(t, fmt.Sprintf("%sdev: %t\nidp: {google_url: %q}\n", minimalConfig, tc.dev, tc.url))
+		if tc.isValid && (err != nil || c.IdP.GoogleURL != tc.url) {
+			t.Errorf("%s was loaded as %q: %v", tc.url, c.IdP.GoogleURL, err)
+		} else if !tc.isValid && (err == nil || !strings.Contains(err.Error(), "idp.google_url requires dev: true")) {
+			t.Errorf("%s with dev: %t has the error %v", tc.url, tc.dev, err)
+		}
 	}
 }
 
