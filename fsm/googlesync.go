@@ -76,6 +76,7 @@ func selectGoogle(tx *txn, o *state.Organization, s *command.SelectGoogle) (comm
 	next.GoogleSelection, next.Approved = s.GoogleSelection, ""
 	next.Report.Plan, next.Report.Waiting = "", directory.GoogleChanges{}
 	next.Report.Findings[directory.FoundLosingAccess] = directory.GoogleFindings{}
+	next.Report.Findings[directory.FoundReturning] = directory.GoogleFindings{}
 	return tx.putGoogleSettings(o, next), nil
 }
 
@@ -92,6 +93,7 @@ func requestGoogleRun(tx *txn, o *state.Organization, r *command.RequestGoogleRu
 		return command.Result{}, directory.Errorf(directory.KindConflict, "plan", "the plan has changed; review it again")
 	case r.Approve != "":
 		next.Started, next.Approved = true, r.Approve
+		next.Notified &^= 1 << directory.GoogleRemovalsHeld // The owner must hear if the removals are held again.
 		tx.audit("google.approved", "", r.Approve)
 	case len(r.Readmit) > 0:
 		for _, key := range r.Readmit {
@@ -132,6 +134,10 @@ func reportGoogleRun(tx *txn, o *state.Organization, r *command.ReportGoogleRun)
 	next, refusal := copyGoogleSync(o, r.ExpectVersion)
 	if refusal != nil {
 		return command.Result{}, refusal
+	}
+	known, found := &next.Report.Findings[directory.FoundSuspended], &r.Findings[directory.FoundSuspended]
+	if found.Count > known.Count || slices.ContainsFunc(found.IDs, func(id string) bool { return !slices.Contains(known.IDs, id) }) {
+		next.Notified &^= 1 << directory.GoogleSuspendedHasAccess
 	}
 	next.Report, next.LastRun, next.Run, next.Version = r.GoogleReport, tx.now, "", tx.seq
 	if r.Plan != next.Approved {
@@ -181,7 +187,10 @@ func checkNoGoogleSync(o *state.Organization) *directory.Error {
 func (tx *txn) noteRemovalForGoogle(o *state.Organization, user *directory.User, externalID string) {
 	if tx.actor != directory.GoogleActor {
 		o.ExcludeFromGoogleSync(user)
-	} else if account := o.GoogleAccount(externalID); user.Active && account.Excluded {
+		return
+	}
+	o.ReleaseGoogleAddress(user)
+	if account := o.GoogleAccount(externalID); user.Active && account.Excluded {
 		account.Excluded = false
 		state.GoogleAccounts.Put(o, &account)
 	}

@@ -135,6 +135,9 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 			tx.dropUnverifiedLinks(o, user)
 			next.EmailUnverified = false
 		}
+		if user.Source == directory.SourceSCIM && !user.Active { // From now on, an owner decides whether the user returns.
+			o.ExcludeFromGoogleSync(user)
+		}
 		o.PutUser(user, &next)
 		if next.Source == directory.SourceSCIM {
 			tx.dropConvertedGrants(o, &next)

@@ -76,7 +76,7 @@ func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.Googl
 	}
 	for kind := range directory.NumGoogleFindings {
 		found := report.Findings[kind]
-		if found.Count == 0 || kind == directory.FoundLosingAccess && !isWaiting {
+		if found.Count == 0 || (kind == directory.FoundLosingAccess || kind == directory.FoundReturning) && !isWaiting {
 			continue
 		}
 		finding := api.GoogleFinding{Kind: kind.String(), Count: int(found.Count)}
@@ -101,7 +101,8 @@ func toAPIChanges(counts *directory.GoogleChanges) (changes []api.GoogleChange) 
 func describeFindings(o *state.Organization, kind directory.GoogleFinding, ids []string) (items []api.GoogleFindingItem) {
 	for _, id := range ids {
 		if kind.IsAboutGroups() {
-			items = append(items, api.GoogleFindingItem{ID: id, Name: cmp.Or(findGroup(o, id), new(directory.Group)).DisplayName})
+			own, _ := o.Group(directory.ResourceID(id))
+			items = append(items, api.GoogleFindingItem{ID: id, Name: cmp.Or(own, findGroup(o, id), new(directory.Group)).DisplayName})
 		} else if user := o.UserIncludingDeleted(directory.ResourceID(id)); user != nil {
 			items = append(items, api.GoogleFindingItem{ID: id, Name: user.UserName})
 		}
@@ -187,7 +188,7 @@ func (s *Service) listGroups(ctx context.Context, call api.Call, _ api.None) (ap
 	return api.GoogleGroups{Groups: out}, err
 }
 
-// disconnect also revokes the consent, so that no backup of the region can bring it back.
+// disconnect also revokes the consent, so that the token in a backup no longer works.
 func (s *Service) disconnect(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	now, err := s.load(ctx, call)
 	if err != nil {

@@ -76,7 +76,7 @@ func (p *planner) planSuspensions() *plan {
 func (p *planner) planAll() *plan {
 	p.planSuspensions()
 	removals := slices.Concat(p.findUserRemovals(), p.findGroupRemovals())
-	losing, id := p.findLosingUsers(removals), identify(removals)
+	losing, id := p.findLosingUsers(removals), p.identify(removals)
 	if !p.sync.Started || p.isTooMuch(removals, losing) && id != p.sync.Approved {
 		p.id = id
 		for _, user := range losing {
@@ -105,8 +105,11 @@ func (p *planner) planAll() *plan {
 
 func (p *planner) wait(steps []step) {
 	for _, s := range steps {
-		if p.waiting[s.kind] += s.count(); s.kind == directory.GoogleSuspendUser {
+		switch p.waiting[s.kind] += s.count(); s.kind {
+		case directory.GoogleSuspendUser:
 			p.findings[directory.FoundSuspended].Add(string(s.user.ID))
+		case directory.GoogleReactivateUser:
+			p.findings[directory.FoundReturning].Add(string(s.user.ID))
 		}
 	}
 }
@@ -151,12 +154,19 @@ func (p *planner) isTooMuch(removals []step, losing []directory.ResourceID) bool
 	if guard.Percent == 100 {
 		guard = directory.DefaultGuard
 	}
-	return len(removals) > 0 && guard.IsExceeded(len(losing)+len(p.doubted), p.o.UserCount(directory.SourceSCIM))
+	active := 0
+	for _, user := range p.users {
+		if user.Active {
+			active++
+		}
+	}
+	return len(removals) > 0 && guard.IsExceeded(len(losing)+len(p.doubted), active)
 }
 
-// identify returns the ID of a plan. It covers only the removals, so that an approval outlasts other changes at Google.
-func identify(removals []step) string {
+// identify returns the ID of a plan. It covers only the settings and the removals, so that an approval outlasts other changes at Google.
+func (p *planner) identify(removals []step) string {
 	hash := sha256.New()
+	fmt.Fprintf(hash, "%q %t %q\n", p.sync.Customer, p.sync.Everybody, p.sync.Groups)
 	for _, s := range removals {
 		fmt.Fprintf(hash, "%d %q %q\n", s.kind, s.id, s.members)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func isManagedUser(o *state.Organization, user *directory.User) bool {
-	return user.Source == directory.SourceSCIM && user.ExternalID != "" && o.GoogleAccount(user.ExternalID).Managed
+	return user.Source == directory.SourceSCIM && o.IsSyncedFromGoogle(user.ExternalID)
 }
 
 // findGroup returns the provisioned group that has a Google ID, or nil.
@@ -49,8 +49,10 @@ func (p *planner) findGroupRemovals() (removals []step) {
 			if len(members) > 0 {
 				removals = append(removals, step{kind: directory.GoogleRemoveMember, id: id, group: local, members: members})
 			}
-		case id != "" && !p.unreadable[id] && p.o.GoogleAccount(id).Managed:
+		case !p.unreadable[id] && p.o.IsSyncedFromGoogle(id):
 			removals = append(removals, step{kind: directory.GoogleDeleteGroup, id: id, group: local})
+		case !p.unreadable[id]:
+			p.findings[directory.FoundUnmanagedGroup].Add(string(local.ID))
 		}
 	}
 	return removals

@@ -24,7 +24,7 @@ func (p *planner) matchUsers() {
 	for user := range p.o.AllUsers() {
 		id := cmp.Or(p.o.GoogleIDOf(user), user.ExternalID)
 		if account := p.accounts[id]; user.Source == directory.SourceRoot || account != nil && account.IsGuestUser ||
-			account == nil && !p.isManaged(user) {
+			account == nil && !p.isManaged(user) && (!p.absent[id] || p.o.GoogleIDOf(user) == "") {
 			continue
 		}
 		if other := p.users[id]; other != nil {
@@ -65,12 +65,14 @@ func (p *planner) findUserRemovals() (removals []step) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(p.users)) {
 		user, account := p.users[id], p.accounts[id]
-		isDeselected := account != nil && account.IsActive() && p.hasLeftSelection(id) && !p.doubted[id] && len(p.unreadable) == 0
+		isDeselected := account != nil && account.IsActive() && p.hasLeftSelection(id) && len(p.unreadable) == 0
 		if p.absent[id] {
 			p.mark(id, false)
 		}
 		switch {
-		case p.absent[id] && isDeletionDue(user, p.o.GoogleAccount(id), addresses, p.now):
+		case p.doubted[id]:
+			p.findings[directory.FoundUnconfirmed].Add(string(user.ID))
+		case p.absent[id] && p.isManaged(user) && isDeletionDue(user, p.o.GoogleAccount(id), addresses, p.now):
 			removals = append(removals, step{kind: directory.GoogleDeleteUser, id: id, user: user})
 		case user.Active && (p.absent[id] || isDeselected):
 			removals = append(removals, step{kind: directory.GoogleDeactivateUser, id: id, user: user})
@@ -170,7 +172,11 @@ func (p *planner) holdersOf(account *google.User) (holders []*directory.User) {
 // becomes an imported user who awaits provisioning.
 func (p *planner) mayCreate(account *google.User) bool {
 	org, address, record := p.sync.Organization, directory.Fold(account.PrimaryEmail), p.o.GoogleAccount(account.ID)
-	if record.Excluded || !record.Managed && (p.o.GoogleAccount(address).Excluded || p.view.WasAccountErased(org, account.ID, address)) {
+	byAddress, erasedName := p.o.GoogleAccount(address), address
+	if byAddress.Managed {
+		erasedName = ""
+	}
+	if record.Excluded || !record.Managed && (byAddress.Excluded || p.view.WasAccountErased(org, account.ID, erasedName)) {
 		p.findings[directory.FoundKeptOut].Add("")
 		return false
 	}

@@ -24,11 +24,12 @@ const (
 type reading struct {
 	accounts map[string]*google.User
 	absent   map[string]bool // the users who Google says do not exist
-	doubted  map[string]bool // the users for whom a question by ID has failed; they lose nothing
+	doubted  map[string]bool // the users for whom a question by ID has confirmed no removal; they lose nothing
 
 	groups     map[string]*group // the selected groups that were read
 	deleted    map[string]bool   // the selected groups that Google says do not exist
 	unreadable map[string]bool   // the other selected groups
+	expanded   map[string]bool   // the selected and nested groups that were read
 }
 
 // group is a selected group, with its nested groups expanded.
@@ -41,7 +42,7 @@ type group struct {
 func newReading(users []*google.User) *reading {
 	r := &reading{
 		accounts: make(map[string]*google.User, len(users)), absent: map[string]bool{}, doubted: map[string]bool{},
-		groups: map[string]*group{}, deleted: map[string]bool{}, unreadable: map[string]bool{},
+		groups: map[string]*group{}, deleted: map[string]bool{}, unreadable: map[string]bool{}, expanded: map[string]bool{},
 	}
 	for _, user := range users {
 		if earlier := r.accounts[user.ID]; earlier == nil || earlier.IsActive() { // Pages can overlap.
@@ -90,6 +91,7 @@ func (r reader) complete(ctx context.Context, now directory.Time) error {
 		return err
 	}
 	r.askForMissingMembers(ctx)
+	r.askForGroupsOfLeavers(ctx)
 	return nil
 }
 
@@ -114,35 +116,40 @@ func fetchAll[K, T any](keys []K, fetch func(K) (T, error)) []result[T] {
 	return results
 }
 
-// askForMissingUsers does not ask again about an inactive user who is known to be absent, until that user is to be deleted.
+// askForMissingUsers does not ask again about an inactive user who is known to be absent, until that user is to be deleted. It also
+// asks about linked users whom no run has taken over yet, unless their domain suggests another Google customer.
 func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
+	addresses := sync.OnceValue(r.addresses)
+	domains := sync.OnceValue(func() map[string]bool {
+		domains := make(map[string]bool)
+		for address := range addresses() {
+			domains[directory.EmailDomain(address)] = true
+		}
+		return domains
+	})
 	var missing []string
-	var addresses map[string]bool
-	for user := range r.o.UsersBySource(directory.SourceSCIM, 0) {
-		if r.accounts[user.ExternalID] != nil {
+	managed := make(map[string]bool)
+	for user := range r.o.AllUsers() {
+		id := r.o.GoogleIDOf(user)
+		if id == "" || r.accounts[id] != nil {
 			continue
 		}
-		record := r.o.GoogleAccount(user.ExternalID)
-		if !record.Managed {
-			continue
-		}
-		if addresses == nil {
-			addresses = r.addresses()
-		}
-		if user.Active || record.AbsentSince == 0 || isDeletionDue(user, record, addresses, now) {
-			missing = append(missing, user.ExternalID)
+		if record := r.o.GoogleAccount(id); !isManagedUser(r.o, user) {
+			if user.Active && domains()[directory.EmailDomain(user.Email())] {
+				missing = append(missing, id)
+			}
+		} else if user.Active || record.AbsentSince == 0 || isDeletionDue(user, record, addresses(), now) {
+			missing, managed[id] = append(missing, id), true
 		}
 	}
 	for i, found := range fetchAll(missing, func(id string) (*google.User, error) { return r.client.User(ctx, id) }) {
-		switch id := missing[i]; {
+		switch id, isOwn := missing[i], found.err == nil && found.value.CustomerID == r.sync.Customer; {
+		case isOwn && found.value.ID == id:
+			r.accounts[id] = found.value
 		case errors.Is(found.err, google.ErrNotFound):
 			r.absent[id] = true
-		case found.err != nil || found.value.ID != id:
+		case managed[id]:
 			r.doubted[id] = true
-		case found.value.CustomerID != r.sync.Customer:
-			r.absent[id] = true
-		default:
-			r.accounts[id] = found.value
 		}
 	}
 }
@@ -233,6 +240,7 @@ func (r reader) expand(g *group, id string, known map[string]google.Group, lists
 	if list.err != nil {
 		return known[id].ID == "" && (errors.Is(list.err, google.ErrDenied) || errors.Is(list.err, google.ErrNotFound))
 	}
+	r.expanded[id] = true
 	g.isShort = g.isShort || len(list.value) < directMembers(known[id])
 	for _, member := range list.value {
 		switch account := r.accounts[member.ID]; {
@@ -251,18 +259,35 @@ func (r reader) expand(g *group, id string, known map[string]google.Group, lists
 	return true
 }
 
+// findLeavers returns the users who would be deactivated for being in no selected group.
+func (r reader) findLeavers() (ids []string) {
+	if r.sync.Everybody {
+		return nil
+	}
+	selected := r.selectedAccounts()
+	for user := range r.o.UsersBySource(directory.SourceSCIM, 0) {
+		id := user.ExternalID
+		if account := r.accounts[id]; account != nil && account.IsActive() && user.Active && !selected[id] && r.o.GoogleAccount(id).Selected {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// askForGroupsOfLeavers protects a user who has changed groups during the read, and so is in none of the lists.
+func (r reader) askForGroupsOfLeavers(ctx context.Context) {
+	leavers := r.findLeavers()
+	for i, found := range fetchAll(leavers, func(id string) ([]google.Group, error) { return r.client.GroupsOf(ctx, id) }) {
+		if found.err != nil || slices.ContainsFunc(found.value, func(g google.Group) bool { return r.expanded[g.ID] }) {
+			r.doubted[leavers[i]] = true
+		}
+	}
+}
+
 // askForMissingMembers asks about each membership that the organization has, but a list lacks. If a list is short, it also asks
 // about the users who would be deactivated for being in no group.
 func (r reader) askForMissingMembers(ctx context.Context) {
-	unselected := sync.OnceValue(func() (ids []string) {
-		selected := r.selectedAccounts()
-		for user := range r.o.UsersBySource(directory.SourceSCIM, 0) {
-			if !r.sync.Everybody && user.Active && !selected[user.ExternalID] && r.o.GoogleAccount(user.ExternalID).Selected {
-				ids = append(ids, user.ExternalID)
-			}
-		}
-		return ids
-	})
+	unselected := sync.OnceValue(r.findLeavers)
 	for id, g := range r.groups {
 		var missing []string
 		if local := findGroup(r.o, id); local != nil {

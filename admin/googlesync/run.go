@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"runtime/debug"
 	"slices"
 	"time"
 
@@ -83,6 +84,12 @@ func classifyFailure(err error) directory.GoogleFailure {
 
 // readAndWrite leaves the plan and the findings of the previous run in the report, unless it gets far enough to replace them.
 func (r *run) readAndWrite(ctx context.Context) (err error) {
+	defer func() { // One organization's data must not crash one leader after another. The panic's value may hold personal data.
+		if recover() != nil {
+			r.Logger.ErrorContext(ctx, "Google Workspace sync panicked", slog.String("stack", string(debug.Stack())))
+			err = errNotWritten
+		}
+	}()
 	if r.sync.Run != "" { // An unfinished run, perhaps on a former leader, must not write what it read before this one.
 		if err := r.begin(ctx, nil); err != nil {
 			return err

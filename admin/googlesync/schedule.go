@@ -3,10 +3,8 @@ package googlesync
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"hash/fnv"
 	"log/slog"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -19,8 +17,8 @@ import (
 const (
 	// Interval is the time between two runs of an organization.
 	Interval = 30 * time.Minute
-	// maxRuns is the number of runs at a time. It suffices for 20,000 organizations whose runs take about three seconds.
-	maxRuns = 32
+	// maxRuns is the number of runs at a time. It suffices for 20,000 organizations whose runs take up to five seconds.
+	maxRuns = 64
 	// retryPause follows a run that could not report. Such a run is still due.
 	retryPause = 10 * time.Second
 )
@@ -97,18 +95,8 @@ func (s *Service) syncWhileLeader(ctx context.Context, org directory.Organizatio
 		}
 		cancel()
 	}()
-	if err := s.syncWithRecover(ctx, org); err != nil && ctx.Err() == nil {
+	if err := s.Sync(ctx, org); err != nil && ctx.Err() == nil {
 		s.Logger.WarnContext(ctx, "Google Workspace sync did not finish", slog.String("organization", string(org)), slog.Any("error", err))
 		_ = pause.For(ctx, retryPause)
 	}
-}
-
-// syncWithRecover keeps one organization's data from crashing one leader after another. The panic's value may hold personal data.
-func (s *Service) syncWithRecover(ctx context.Context, org directory.OrganizationID) (err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = fmt.Errorf("panic of type %T\n%s", r, debug.Stack())
-		}
-	}()
-	return s.Sync(ctx, org)
 }

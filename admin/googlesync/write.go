@@ -136,6 +136,9 @@ func (w writer) write(ctx context.Context, s *step) error {
 		return w.adopt(ctx, s, true)
 	case directory.GoogleUpdateUser:
 		profile := profileOf(s.account)
+		if s.user.Email() == directory.Fold(s.account.PrimaryEmail) { // An earlier identity provider may have added aliases.
+			delete(profile, "emails")
+		}
 		if s.name != "" {
 			profile["userName"] = s.name
 		}

@@ -68,6 +68,8 @@ type GoogleFinding uint8
 const (
 	FoundSuspended       GoogleFinding = iota // an active user whose Google account is suspended
 	FoundLosingAccess                         // a user from whom the waiting changes take access
+	FoundReturning                            // an inactive user whom the first plan reactivates
+	FoundUnconfirmed                          // a user who may have left, but about whom Google gave no answer
 	FoundConflict                             // a user who has the address or ID of a Google account that is not theirs
 	FoundKeptOut                              // a user whom Google lists as active, but an owner has removed
 	FoundUnknown                              // an active user whom Google does not know
@@ -75,18 +77,19 @@ const (
 	FoundGroupConflict                        // a Google group whose name a group of another source has
 	FoundUnreadableGroup                      // a selected Google group that could not be read
 	FoundDeletedGroup                         // a selected group that Google no longer has
+	FoundUnmanagedGroup                       // a provisioned group that no run manages, listed by its own ID
 	NumGoogleFindings
 )
 
 var googleFindingNames = [NumGoogleFindings]string{
-	"suspended_has_access", "loses_access", "conflict", "kept_out", "unknown_to_google", "rejected",
-	"group_conflict", "unreadable_group", "deleted_group",
+	"suspended_has_access", "loses_access", "returns", "unconfirmed", "conflict", "kept_out", "unknown_to_google", "rejected",
+	"group_conflict", "unreadable_group", "deleted_group", "unmanaged_group",
 }
 
 // String returns the name of the kind in the API.
 func (f GoogleFinding) String() string { return enumName(f, googleFindingNames[:]) }
 
-// IsAboutGroups reports whether the IDs of such findings are Google's IDs of groups, and not the IDs of users.
+// IsAboutGroups reports whether the IDs of such findings are those of groups, and not of users.
 func (f GoogleFinding) IsAboutGroups() bool { return f >= FoundGroupConflict }
 
 // MaxGoogleFindings is the maximum number of IDs that a report holds for each kind of finding.

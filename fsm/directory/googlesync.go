@@ -121,7 +121,7 @@ func (s *GoogleSync) Problems(now Time) (set GoogleProblems) {
 // changes nothing that is not its own, and brings back nobody whom an owner has removed.
 type GoogleAccount struct {
 	Key      Hash // see GoogleKey
-	Managed  bool // a run has created or taken over the user or group with this external ID
+	Managed  bool // a run has created or taken over the user or group with this ID; for an address, its last holder had one
 	Selected bool // the selection has included the user, who must therefore be deactivated on leaving it
 	Excluded bool // the user's access was last ended by someone other than a run
 	// AbsentSince is when Google first said that the user does not exist, or 0.

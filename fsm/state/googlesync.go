@@ -56,6 +56,11 @@ func (o *Organization) GoogleAccountByKey(key directory.Hash) directory.GoogleAc
 	return account
 }
 
+// IsSyncedFromGoogle reports whether the organization is connected to Google, and runs manage the user or group with an external ID.
+func (o *Organization) IsSyncedFromGoogle(externalID string) bool {
+	return GoogleSyncs.Count(o) > 0 && externalID != "" && o.GoogleAccount(externalID).Managed
+}
+
 // GoogleIDOf returns the ID of a user's Google account, or "" if no run manages the user and no such account is linked.
 func (o *Organization) GoogleIDOf(user *directory.User) string {
 	if user.ExternalID != "" && o.GoogleAccount(user.ExternalID).Managed {
@@ -76,7 +81,9 @@ func (o *Organization) ExcludeFromGoogleSync(user *directory.User) {
 		return
 	}
 	names := []string{o.GoogleIDOf(user)}
-	if names[0] == "" {
+	if names[0] != "" {
+		o.ReleaseGoogleAddress(user)
+	} else if _, isInvited := o.Invitation(user.ID); !isInvited { // Withdrawing an invitation removes nobody.
 		names = []string{user.ExternalID, user.UserNameKey, user.Email()}
 		for _, retired := range o.RetiredLinksOf(user.ID) {
 			if retired.Issuer == directory.GoogleIssuer && !retired.IsContradicted() {
@@ -89,6 +96,12 @@ func (o *Organization) ExcludeFromGoogleSync(user *directory.User) {
 		account.Excluded = true
 		GoogleAccounts.Put(o, &account)
 	}
+}
+
+// ReleaseGoogleAddress records that a user is known by Google ID. An erasure of the user then does not keep out the next holder of
+// the address.
+func (o *Organization) ReleaseGoogleAddress(user *directory.User) {
+	GoogleAccounts.Put(o, &directory.GoogleAccount{Key: directory.GoogleKey(o.record.ID, user.UserNameKey), Managed: true})
 }
 
 // dropGoogleConsent makes an earlier copy of an organization wait for a new consent and a new first plan, because an owner may

@@ -47,14 +47,14 @@ type GoogleChange struct {
 
 // GoogleFinding lists the users or groups with one kind of finding.
 type GoogleFinding struct {
-	Kind  string              `json:"kind" is:"enum=suspended_has_access|loses_access|conflict|kept_out|unknown_to_google|rejected|group_conflict|unreadable_group|deleted_group"`
+	Kind  string              `json:"kind" is:"enum=suspended_has_access|loses_access|returns|unconfirmed|conflict|kept_out|unknown_to_google|rejected|group_conflict|unreadable_group|deleted_group|unmanaged_group"`
 	Count int                 `json:"count"`
 	Items []GoogleFindingItem `json:"items" doc:"Up to 100 of them. A person without a user is only counted. Users are listed only if the caller may list users."`
 }
 
 // GoogleFindingItem is a user, or a group at Google.
 type GoogleFindingItem struct {
-	ID   string `json:"id" doc:"The ID of the user, or Google's ID of the group."`
+	ID   string `json:"id" doc:"The ID of the user, or Google's ID of the group. For unmanaged_group, the group's ID in this region."`
 	Name string `json:"name" doc:"Empty for a group that has not been provisioned."`
 }
 

@@ -52,7 +52,7 @@ func TestSync_bringsBackNobodyWhomAnOwnerRemoved(t *testing.T) {
 func TestSync_keepsOutADeletedUserWhoNeverSignedIn(t *testing.T) {
 	w := newWorkspace(t)
 	w.Start(true)
-	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, string(w.addUser(directory.SourceInvited, "ann", "")))
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, string(w.addUser(directory.SourceJIT, "ann", "")))
 	w.hire("ann")
 	w.wantFinding(w.Sync(), "kept_out", 1)
 }

@@ -175,7 +175,8 @@ func (w *workspace) signIn(name string) {
 // addUser adds a user that no Google account is linked to.
 func (w *workspace) addUser(source directory.Source, name, externalID string) directory.ResourceID {
 	fields := regiontest.NewUserFields(address(name), true, address(name))
-	fields.ExternalID, fields.Attributes = externalID, `{"active":true,"title":"Engineer","userName":"`+address(name)+`"}`
+	fields.ExternalID = externalID
+	fields.Attributes = fmt.Sprintf(`{"active":true,"emails":[{"value":%q}],"title":"Engineer","userName":%[1]q}`, address(name))
 	w.Propose(&command.CreateUser{ID: directory.ResourceID("user-" + name), Source: source, UserFields: fields})
 	return directory.ResourceID("user-" + name)
 }

@@ -1,0 +1,160 @@
+package google
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/google/googletest"
+	"domicile/test/product/regiontest"
+)
+
+func TestSignIn_nextHolderOfAnAddressWaitsForARun(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.Start(true)
+	w.change(func(u *googletest.User) { u.Email = address("old.ann") }, "ann")
+	w.Customer.PutUser(googletest.User{ID: id("new"), Email: address("ann")})
+	b := w.NewBrowser()
+	w.SignIn(b, address("ann"))
+	w.WantSignedIn(b, false)
+	w.Sync()
+	if w.SignIn(b, address("ann")); w.SessionUserID(b) != w.user("new").ID {
+		t.Error("the new holder is not signed in as their own user")
+	}
+}
+
+func TestSync_createsTheNextHolderOfAnAddress(t *testing.T) {
+	for name, leave := range map[string]func(*workspace){
+		"deleted at Google": func(w *workspace) {
+			w.Customer.PurgeUser(id("ann"))
+			for range 3 { // The user is deactivated, then deleted, and then its record expires.
+				w.Sync()
+				w.Ledger.Advance(35 * 24 * time.Hour)
+			}
+		},
+		"erased by an owner": func(w *workspace) {
+			regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: true}, w.detach("ann"))
+			w.Customer.PurgeUser(id("ann"))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t, "ann")
+			w.Start(true)
+			leave(w)
+			w.Sync()
+			w.Customer.PutUser(googletest.User{ID: id("new"), Email: address("ann")})
+			w.Sync()
+			w.wantState("active", "new")
+		})
+	}
+}
+
+func TestSync_createsAUserWhoseInvitationWasWithdrawn(t *testing.T) {
+	w := newWorkspace(t)
+	w.Start(true)
+	invited := regiontest.MustRunAsOwner(w.Tenant, do.InviteUser, api.NewUser{Email: address("ann")}, "")
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, invited.ID)
+	w.hire("ann")
+	w.Sync()
+	w.wantState("active", "ann")
+}
+
+func TestSync_reportsWhatAnEarlierProviderLeftAndLetsOwnersRemoveIt(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	user := w.addUser(directory.SourceSCIM, "former", "00u1")
+	w.Propose(&command.CreateGroup{ID: "admins", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+		DisplayName: "admins", DisplayNameKey: "admins", ExternalID: "00g1", Attributes: "{}",
+	}})
+	w.wantFinding(w.Start(true), "unmanaged_group", 1, "admins")
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteGroup, api.None{}, "admins")
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, string(user))
+	_, err := regiontest.RunAs(w.Tenant, api.Owner, do.DeleteUser, api.UserDeletion{}, string(w.user("ann").ID))
+	wantError(t, err, "managed by")
+}
+
+func TestSync_deactivatesALinkedUserWhomGoogleDeletedBeforeTheTakeover(t *testing.T) {
+	w := newWorkspace(t)
+	w.Start(true)
+	w.hire("ann")
+	w.signIn("ann")
+	w.change(remove, "ann")
+	w.Sync()
+	w.wantState("inactive", "ann")
+	w.wantOnlyReport()
+}
+
+func TestSync_keepsAUserWhoChangesGroupsDuringTheRead(t *testing.T) {
+	w := newWorkspace(t, "ann", "bob")
+	w.putGroup("a", "ann")
+	w.putGroup("b", "bob")
+	w.Start(false, id("a"), id("b"))
+	w.putGroup("b")
+	var once sync.Once
+	w.Customer.SetFault(func(r *googletest.Request) googletest.Fault {
+		if r.Method == "members.hasMember" {
+			once.Do(func() { w.putGroup("a", "ann", "bob") })
+		}
+		return googletest.Fault{}
+	})
+	w.wantFinding(w.Sync(), "unconfirmed", 1, address("bob"))
+	w.wantState("active", "bob")
+	w.Sync()
+	w.wantMembers("a", "ann", "bob")
+	w.wantMembers("b")
+}
+
+func TestSync_firstPlanChangesWithTheSelectionAndNamesWhoReturns(t *testing.T) {
+	w := newWorkspace(t, "ann", "bob")
+	w.putGroup("eng", "ann", "bob")
+	w.Start(false, id("eng"))
+	w.putGroup("eng", "ann")
+	w.Sync()
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteGoogleSync, api.None{}, "")
+	w.Connect()
+	w.Select(false, id("eng"))
+	reviewed := w.Sync().Plan
+	w.Select(true, id("eng"))
+	w.wantFinding(w.Sync(), "returns", 1, address("bob"))
+	_, err := regiontest.RunAs(w.Tenant, api.Owner, do.ApproveGooglePlan, api.GoogleApproval{Plan: reviewed}, "")
+	wantError(t, err, "the plan has changed")
+}
+
+func TestSync_emailsAgainAboutANewHoldOrAnotherSuspendedUser(t *testing.T) {
+	names := numbered(40)
+	w := newWorkspace(t, append(names, "ann", "bob")...)
+	w.addUser(directory.SourceJIT, "ann", "")
+	w.addUser(directory.SourceJIT, "bob", "")
+	w.Start(true)
+	w.change(remove, names[:11]...)
+	w.change(suspend, "ann")
+	w.Sync()
+	w.change(remove, names[11])
+	w.change(suspend, "bob")
+	w.Approve()
+	w.Sync()
+	w.wantEmails("suspended_has_access", "removals_held", "suspended_has_access", "removals_held")
+}
+
+func TestSync_inactiveUsersDoNotRaiseTheThreshold(t *testing.T) {
+	names := numbered(150)
+	w := newWorkspace(t, names...)
+	w.Start(true)
+	w.change(suspend, names[12:]...)
+	w.Sync()
+	w.change(remove, names[:12]...)
+	w.wantOutcome(w.Sync(), "none", "removals_held")
+}
+
+func TestSync_leavesASuspendedUserToTheOwnerWhoDetachedIt(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.Start(true)
+	w.change(suspend, "ann")
+	w.Sync()
+	w.deactivateAsOwner("ann")
+	w.change(unsuspend, "ann")
+	w.wantFinding(w.Sync(), "kept_out", 1, address("ann"))
+	w.wantState("inactive", "ann")
+}
