@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/httpapi/pages"
 	"domicile/internal/google"
+	"domicile/internal/ui"
 	"domicile/oidc"
 )
 
@@ -47,9 +48,23 @@ func (srv *server) finishGoogleConsent(c *gin.Context, target string, callback o
 		err = srv.GoogleSync.Connect(c.Request.Context(), req.NewCall(), googlesync.Consent(consent))
 	}
 	if err != nil {
-		return srv.renderPageWithErrors(c, pages.OrganizationPages, page, req, explainConsentRefusal(err), "")
+		return srv.renderConsentFailure(c, req, "/"+path, explainConsentRefusal(err))
 	}
 	return srv.redirectWithFlash(c, req, page, pages.Result{Text: pages.GoogleConnectedText, Redirect: "/" + path})
+}
+
+// renderConsentFailure renders a page that leads back to where the consent began. nextPath is the page that would have followed.
+func (srv *server) renderConsentFailure(c *gin.Context, req *pages.Request, nextPath string, err error) error {
+	page, httpErr := &pages.GoogleConsentFailurePage, toHTTPError(err)
+	data, loadErr := page.Show(req)
+	if loadErr != nil {
+		return err
+	}
+	content := srv.wrapInLayout(c, pages.OrganizationPages, page, req, ui.Console{
+		File: page.File, Data: data, Errors: []ui.FormError{{Text: httpErr.translate(req.Language)}},
+	})
+	content.Self = req.URL(pages.FindGoogleConsentStart(nextPath)) // The callback's URL works only once.
+	return srv.render(c, httpErr.status, content)
 }
 
 // explainConsentRefusal converts the refusal of a consent to an error for a form.

@@ -37,6 +37,7 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 		"../../internal/saml/certificate.go", "../../internal/saml/der.go",
 		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/lossrestore.go",
 		"../../fsm/owner.go", "../../fsm/role.go", "../../fsm/root.go",
+		"../../fsm/googlesync.go", "../../admin/googlesync/*.go", "../googleconsent.go",
 		"../../fsm/settings.go", "../../fsm/team.go", "../../fsm/user.go", "../../fsm/webhook.go")
 	if found < 200 {
 		t.Errorf("found only %d error messages", found)

@@ -37,7 +37,7 @@ func (req *Request) describeAuditRow(
 		if subject.Name == admin.DefaultSetupLinkName || subject.Name == row.Subject {
 			format, subject = setupLinkEvents[row.Event].unnamed, auditPhrase{}
 		}
-	case row.Event == "users.renamed":
+	case row.Event == "users.renamed", row.Event == "google.approved", row.Event == "google.readmitted":
 		details = nil
 	case row.Event == "team.changed" && findAuditChange(row, "name").Old != "":
 		format = "{actor} renamed the team {subject}"
@@ -151,6 +151,11 @@ var auditEvents = map[string]string{
 	"domain.lost":                        "{actor} marked the domain {subject} as lost",
 	"domain.missing":                     "{actor} could not find the DNS record of the domain {subject}",
 	"domain.verified":                    "{actor} verified the domain {subject}",
+	"google.approved":                    "{actor} approved changes from Google Workspace",
+	"google.connected":                   "{actor} connected Google Workspace",
+	"google.disconnected":                "{actor} disconnected Google Workspace",
+	"google.readmitted":                  "{actor} readmitted a user from Google Workspace",
+	"google.selection_changed":           "{actor} changed what is provisioned from Google Workspace",
 	"group.deleted":                      "{actor} deleted the group {subject}",
 	"key.created":                        "{actor} created the key {subject}",
 	"key.deleted":                        "{actor} revoked the key {subject}",

@@ -29,14 +29,18 @@ var directorySyncPages = []Page{
 		},
 	},
 	GoogleSyncPage,
+	googleGroupsPage,
 }
 
-var (
-	requestDirectorySync  = newButtonAction(api.Do.RequestDirectorySync, Result{Text: "Directory sync was requested."})
-	activateDirectorySync = newButtonAction(api.Do.ActivateDirectorySync, Result{
-		Text: "Directory sync is enabled. Now create a token.",
-	})
-)
+var requestDirectorySync = newButtonAction(api.Do.RequestDirectorySync, Result{Text: "Directory sync was requested."})
+
+func activateDirectorySync(req *Request) (Result, error) {
+	text := "Directory sync is enabled. Now create a token."
+	if hasToDoWithGoogle(req) {
+		text = "Directory sync is enabled."
+	}
+	return newButtonAction(api.Do.ActivateDirectorySync, Result{Text: text})(req)
+}
 
 // directorySyncData is the data for the directory sync page.
 type directorySyncData struct {
@@ -53,7 +57,15 @@ type directorySyncData struct {
 	Stops            []*attentionItem // why requests no longer arrive; empty if the caller may not read the logs
 	RejectedRequests int              // number of requests without a valid token, while the first valid one is awaited
 
+	Google       *api.GoogleSync // nil if Google Workspace is not connected
+	GoogleSignIn googleSignIn
+
 	NotInPlan planGaps
+}
+
+// PrefersGoogle reports whether connecting Google Workspace, and not creating a token, is the next step.
+func (d directorySyncData) PrefersGoogle() bool {
+	return d.Google == nil && d.GoogleSignIn.Exists && len(d.Tokens)+len(d.Clients) == 0
 }
 
 // ReplacesTokens reports whether a new token replaces all others.
@@ -73,6 +85,9 @@ func showDirectorySync(req *Request) (any, error) {
 	var health api.Health
 	if err == nil && api.Do.GetHealth.Allows(req.Caller) {
 		health, err = runOp(req, api.Do.GetHealth, api.None{})
+	}
+	if data.Google != nil { // A setup link may not read the health.
+		health.GoogleProblems = data.Google.Problems
 	}
 	data.Failures, data.Stops = len(health.SyncFailures), findSyncStops(req, &health)
 	data.Status = findSyncStatus(&data.Organization, data.NotInPlan, &health, data.LastUsed != nil)
@@ -109,6 +124,12 @@ func loadDirectorySync(req *Request) (data directorySyncData, err error) {
 		if token.LastUsed != nil && (data.LastUsed == nil || token.LastUsed.After(*data.LastUsed)) {
 			data.LastUsed = token.LastUsed
 		}
+	}
+	if data.Google, err = findGoogleSync(req); err != nil {
+		return data, err
+	}
+	if data.GoogleSignIn, err = findGoogleSignIn(req); err != nil {
+		return data, err
 	}
 	data.Provider, err = findSignInProvider(req)
 	return data, err

@@ -87,6 +87,8 @@ func (req *Request) Navigation(all []Page, current *Page) (nav ui.Navigation) {
 			link := ui.Link{Title: page.Title, URL: req.URL(page.Path)}
 			if page == listed {
 				link.Current = mark
+			} else if !page.isRelevant(req) {
+				continue
 			}
 			nav.Menu = append(nav.Menu, link)
 		}

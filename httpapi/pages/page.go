@@ -32,6 +32,10 @@ type Page struct {
 
 	Download func(*Request) (api.Download, error) // serves the page's list as CSV at Path + ".csv"; nil if there is no download
 
+	// IsRelevant reports whether the menu and the search list the page for this organization. If it is nil, they always do.
+	// The first page of a section must not have it.
+	IsRelevant func(*Request) bool
+
 	// CallsExternalHost is true if any action contacts an identity provider or DNS. Such actions are rate limited per
 	// organization.
 	CallsExternalHost bool
@@ -234,6 +238,8 @@ func (req *Request) lookupActor(actor string, cache map[string]actorView) actorV
 func newActorView(actor string) actorView {
 	kind, id, _ := strings.Cut(actor, ":")
 	switch {
+	case actor == directory.GoogleActor:
+		return actorView{Kind: "provider", Name: googleName}
 	case directory.IsProviderActor(actor):
 		return actorView{Kind: "provider"}
 	case kind == "user":
@@ -256,6 +262,8 @@ func NewForbiddenPathMatcher(all []Page, caller api.Caller, slug string) func(pa
 			})
 	}
 }
+
+func (p *Page) isRelevant(req *Request) bool { return p.IsRelevant == nil || p.IsRelevant(req) }
 
 // matchesPath reports whether a path matches p.Path. The placeholder :id matches any single segment.
 func (p *Page) matchesPath(path string) bool {

@@ -31,6 +31,9 @@ func findRegionProblems(req *Request, data *regionData, failing api.FailingOrgan
 			l.add(warning, "Sign-ins of %s are failing.", o.Name).link("View the log", RootURL(o.Slug)+"/sign-ins?outcome=refused")
 		}
 		switch pageURL := RootURL(o.Slug) + "/directory-sync"; {
+		case o.GoogleProblem:
+			l.add(urgent, "The Google Workspace sync of %s needs attention: users who leave may keep their access.", o.Name).
+				link("Open the sync", RootURL(o.Slug)+googleSyncPath)
 		case o.CredentialRejected:
 			l.add(urgent, "Directory sync of %s has stopped: requests use a credential that no longer works.", o.Name).
 				link("Open directory sync", pageURL)

@@ -102,7 +102,7 @@ func searchPages(req *Request, all []Page, search string) searchSection {
 		if page.Section != nil && page.Section.title != page.Title {
 			result.Detail, titles = req.Language.Text(page.Section.title), append(titles, page.Section.title)
 		}
-		if directory.ContainsWords(search, collections.Map(append(titles, result.Name, result.Detail), directory.Fold)...) {
+		if directory.ContainsWords(search, collections.Map(append(titles, result.Name, result.Detail), directory.Fold)...) && page.isRelevant(req) {
 			found.Results = append(found.Results, result)
 		}
 	}

@@ -61,7 +61,7 @@ func (req *Request) describeActor(actor actorView) sentencePart {
 
 // newNamedActorView returns the view of an actor whose name the API has looked up. The name is empty if it is unknown.
 func (req *Request) newNamedActorView(actor, name string) actorView {
-	if name == "" {
+	if name == "" || actor == directory.GoogleActor { // The API names an identity provider by guessing, but this one is known.
 		return newActorView(actor)
 	}
 	if id, isUser := strings.CutPrefix(actor, "user:"); isUser {

@@ -28,18 +28,20 @@ type setupState struct {
 	Domains    []api.Domain  // the domains of the pending request if it lists any, and otherwise all
 
 	LastSCIMRequest  *time.Time
-	RejectedRequests int       // number of SCIM requests without a valid token
-	FirstUser        *api.User // a user who was provisioned through SCIM
-	IsImported       bool      // FirstUser came from an import, and so does not show that directory sync works
+	RejectedRequests int             // number of SCIM requests without a valid token
+	FirstUser        *api.User       // a user who was provisioned through SCIM
+	IsImported       bool            // FirstUser came from an import, and so does not show that directory sync works
+	Google           *api.GoogleSync // nil if Google Workspace is not connected
 	Access           api.Access
 	BreakGlass       []breakGlassAddress
 
-	caller           api.Caller
-	requestID        string // the request that the URL selects, even if it has been activated
-	isProviderChosen bool   // the URL selects the provider
-	isAtCredentials  bool   // the current step is the one with the credentials form
-	scimCredentials  int    // number of SCIM tokens and OAuth clients
-	hasGroups        bool   // loaded only while the group mappings are the default ones
+	caller            api.Caller
+	requestID         string // the request that the URL selects, even if it has been activated
+	isProviderChosen  bool   // the URL selects the provider
+	isAtCredentials   bool   // the current step is the one with the credentials form
+	scimCredentials   int    // number of SCIM tokens and OAuth clients
+	signsInWithGoogle bool
+	hasGroups         bool // loaded only while the group mappings are the default ones
 }
 
 func loadSetupState(req *Request, requestID, providerID string) (*setupState, error) {
@@ -154,6 +156,7 @@ func (s *setupState) loadSCIM(req *Request) error {
 		return err
 	}
 	s.scimCredentials, s.LastSCIMRequest, s.RejectedRequests = len(sync.Tokens)+len(sync.Clients), sync.LastUsed, sync.RejectedRequests
+	s.Google, s.signsInWithGoogle = sync.Google, sync.GoogleSignIn.Exists
 	return nil
 }
 
@@ -267,9 +270,11 @@ func (s *setupState) waitForActivation() string {
 // IsSCIMPartOfRequest reports whether directory sync will be approved together with the pending request.
 func (s *setupState) IsSCIMPartOfRequest() bool { return s.Request != nil && s.Request.DirectorySync }
 
-// usesSCIM reports false for an organization that has chosen just-in-time users instead. A setup link keeps its steps,
+func (s *setupState) usesSCIM() bool { return s.usesDirectorySync() && !s.UsesGoogleSync() }
+
+// usesDirectorySync reports false for an organization that has chosen just-in-time users instead. A setup link keeps its steps,
 // because whoever created it asked for them.
-func (s *setupState) usesSCIM() bool {
+func (s *setupState) usesDirectorySync() bool {
 	// If the identity provider cannot provision, only a token shows that another tool is going to.
 	isOn := s.Organization.SCIM != "off" && (!s.Provider.Sync.Unavailable || s.scimCredentials > 0)
 	return s.caller.ViaSetupLink || isOn || s.IsSCIMPartOfRequest() || !s.HasCredentials() || !s.Registration().JustInTime
@@ -302,7 +307,8 @@ func (s *setupState) ReadsGroupsAtSignIn() bool {
 }
 
 func (s *setupState) receivesGroups() bool {
-	return s.ReadsGroupsAtSignIn() || s.usesSCIM() && !s.Provider.Sync.NoGroups
+	selectsNoGroups := s.hasGoogleStarted() && len(s.Google.Groups) == 0
+	return s.ReadsGroupsAtSignIn() || s.usesSCIM() && !s.Provider.Sync.NoGroups || s.UsesGoogleSync() && !selectsNoGroups
 }
 
 // areGroupsMapped also accepts the default mappings once there are groups, because these give each group a team.
@@ -314,7 +320,7 @@ func (s *setupState) waitForGroups() string {
 	switch {
 	case s.Access.OnHold:
 		return ""
-	case s.HasToken():
+	case s.HasToken() || s.hasGoogleStarted():
 		return waitsForProvider
 	}
 	return waitIf(s.ReadsGroupsAtSignIn() && s.IsEnabled(), waitsForSignIn)

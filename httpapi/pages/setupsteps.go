@@ -99,6 +99,26 @@ var setupSteps = []setupStepDefinition{
 		Load: loadLastSyncFailure,
 	},
 	{
+		ID: stepGoogle, Title: "Connect Google Workspace", File: "setup-google",
+		Text:     "A Google administrator lets us read your users and groups, so that users who leave are deactivated.",
+		Requires: api.Do.UpdateGoogleSync, APICall: api.Do.GetGoogleSync, CallsExternalHost: true,
+		Applies: (*setupState).UsesGoogleSync, Done: (*setupState).isGoogleConnected, WaitsFor: (*setupState).waitForSCIM,
+		Load: loadSetupGoogleSync,
+		Actions: map[string]setupAction{
+			"request": inSetup(requestDirectorySync), "activate": inSetup(activateDirectorySync), "connect": connectGoogleInSetup,
+		},
+	},
+	{
+		ID: stepGooglePlan, Title: "Approve the first plan", File: "setup-google-plan",
+		Text:     "Select who is provisioned, and review what the first run will change.",
+		Requires: api.Do.GetGoogleSync, CallsExternalHost: true,
+		Applies: (*setupState).UsesGoogleSync, Done: (*setupState).hasGoogleStarted, WaitsFor: (*setupState).waitForGooglePlan,
+		Load: loadSetupGoogleSync,
+		Actions: map[string]setupAction{
+			"run": inSetup(runGoogleSync), "approve": inSetup(approveGooglePlan), "readmit": inSetup(readmitGoogleUser),
+		},
+	},
+	{
 		ID: "groups", Title: "Map groups", File: "setup-groups",
 		Text:     "Your identity provider’s groups determine who is in which team, and who has which role.",
 		Requires: api.Do.PutAccess, APICall: api.Do.GetAccess,

@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -25,8 +26,14 @@ var (
 	statusDisabled  = status{"Disabled", "bad"}
 	statusFailing   = status{"Failing", "bad"}
 	statusStopped   = status{"Stopped", "bad"}
+	statusAttention = status{"Needs attention", "bad"}
 	statusNotInPlan = status{"Not in your plan", "bad"}
 )
+
+// googleProblemStatuses has the problems during which Google's directory is not read. With the others, an owner must decide.
+var googleProblemStatuses = map[string]status{
+	directory.GoogleConsentEnded.String(): statusStopped, directory.GoogleReadsFail.String(): statusFailing,
+}
 
 // AwaitsRequest reports whether the identity provider's next valid request changes the status.
 func (s status) AwaitsRequest() bool { return s == statusWaiting || s == statusStopped }
@@ -101,8 +108,14 @@ func loadSyncCard(req *Request, facts *organizationFacts) (statusCard, error) {
 		(card.LastSuccess == nil || lastRequest.After(*card.LastSuccess) && lastRequest.After(facts.organization.Modified)) {
 		card.LastSuccess = lastRequest
 	}
+	google, err := findGoogleSync(req)
+	if err != nil {
+		return card, err
+	}
 	// A SCIM request does not say which product sent it. The owner's name for it comes first, then a sole connection.
 	switch {
+	case google != nil:
+		card.Provider, card.URL = googleName, req.URL(googleSyncPath)
 	case facts.organization.Principal != directory.DefaultPrincipal:
 		card.Provider = facts.organization.Principal
 	case len(facts.connections) == 1 && card.Status != statusNotSetUp:
@@ -122,6 +135,8 @@ func findSyncStatus(organization *api.Organization, gaps planGaps, health *api.H
 		return statusNotSetUp
 	case gaps.SCIM:
 		return statusNotInPlan
+	case len(health.GoogleProblems) > 0:
+		return cmp.Or(googleProblemStatuses[health.GoogleProblems[0]], statusAttention)
 	case len(health.RejectedCredentials) > 0 || health.SyncStoppedSince != nil:
 		return statusStopped
 	case organization.SCIMPaused:

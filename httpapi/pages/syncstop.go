@@ -21,15 +21,16 @@ var rejectedCredentialTexts = map[[2]string]string{
 const refreshTokenText = "Directory sync has stopped: the OAuth client “%s” still uses an approval that has ended."
 
 // checkSyncStop adds the reasons why the identity provider's requests no longer arrive. A rejected credential explains the
-// silence, so the silence then gets no item of its own.
+// silence, so the silence then gets no item of its own. So does a problem of the sync with Google Workspace.
 func (l *attentionList) checkSyncStop(health *api.Health) {
 	req, pageURL := l.req, l.req.URL("/directory-sync")
+	l.checkGoogleSync(health)
 	for _, c := range health.RejectedCredentials[:min(len(health.RejectedCredentials), maxSyncItems)] {
 		name := directory.LabelToken(c.Name, c.Hint)
 		item := l.add(urgent, rejectedCredentialTexts[[2]string{c.Kind, c.Reason}], name).link("Open directory sync", pageURL)
 		item.Detail = req.Language.Text("Users who leave keep their access until your identity provider has a valid credential.")
 	}
-	if since := health.SyncStoppedSince; since != nil && len(health.RejectedCredentials) == 0 {
+	if since := health.SyncStoppedSince; since != nil && len(health.RejectedCredentials)+len(health.GoogleProblems) == 0 {
 		item := l.add(warning, "Directory sync has stopped: your identity provider has sent no request since %s.", l.formatDate(*since))
 		item.link("Open directory sync", pageURL).DismissKey = req.dismissKey("sync stop " + since.String())
 		item.Detail = req.Language.Text("Users who leave keep their access. Check that provisioning is still enabled at your identity provider.")

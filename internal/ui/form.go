@@ -25,7 +25,8 @@ type Form struct {
 
 // Names of hidden fields that forms use internally. They are not part of any API operation.
 const (
-	fieldDigests = "_was" // digests of the field values at the time the form was rendered
+	// FieldWas holds digests of the field values at the time the form was rendered. A form with data-rows may fill it itself.
+	FieldWas = "_was"
 	// FieldKept preserves a secret or a file when a form is redisplayed. Its value is the name of the field, a space,
 	// and the result of Console.SealSecret.
 	FieldKept = "_kept"
@@ -187,7 +188,7 @@ func hashValues(values []string) string {
 // submitted values of untouched fields with their current values. A field conflicts if the user and someone else
 // changed it to different values.
 func (f *Form) MergeSubmission(submitted url.Values) (untouched, conflicts []string) {
-	digests, err := url.ParseQuery(submitted.Get(fieldDigests))
+	digests, err := url.ParseQuery(submitted.Get(FieldWas))
 	if err != nil || f.hasDynamicRows() {
 		return nil, nil
 	}

@@ -25,7 +25,7 @@ func (c *Console) populateForms(l *Language, page []byte) []byte {
 	return rewriteForms(page, func(f *Form, before []byte, openDetails []int) []byte {
 		added := make(map[int]string) // maps a part's index to the markup to insert after that part
 		if len(f.Fields()) > 0 && !f.hasDynamicRows() {
-			added[0] = hiddenField(fieldDigests, f.encodeFieldDigests())
+			added[0] = hiddenField(FieldWas, f.encodeFieldDigests())
 		}
 		if c.Submitted != nil && f.Matches(c.Submitted) {
 			if !f.hasDynamicRows() {

@@ -169,6 +169,7 @@ var labels = map[string]string{
 	"default":                   "Default application",
 	"check_client":              "Check the client ID and secret when saving",
 	"directory_sync":            "Also request directory sync",
+	"everybody":                 "Everybody in your directory",
 }
 
 // valueLabels maps the values of the client_secret and scim fields to display text.
