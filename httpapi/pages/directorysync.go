@@ -86,6 +86,9 @@ func showDirectorySync(req *Request) (any, error) {
 	if err == nil && api.Do.GetHealth.Allows(req.Caller) {
 		health, err = runOp(req, api.Do.GetHealth, api.None{})
 	}
+	if data.PrefersGoogle() { // A token would be for another identity provider, so Google's labels and steps would mislead.
+		data.Provider = nil
+	}
 	if data.Google != nil { // A setup link may not read the health.
 		health.GoogleProblems = data.Google.Problems
 	}

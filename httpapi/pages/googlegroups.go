@@ -34,14 +34,15 @@ var googleGroupsPage = Page{
 // googleGroupsData is the data for the form that selects what is provisioned. A search submits the form, so that it keeps the
 // unsaved selection without JavaScript.
 type googleGroupsData struct {
-	IsConnected, Everybody bool
-	Saved                  string // the IDs of the groups that were selected when the form was first shown
-	Search                 string
-	Selected, Offered      []googleGroupRow
-	OfferedIDs             string
-	Omitted                int    // the number of unselected groups that match the search, but are not listed
-	Failure                string // why Google's list is missing, translated
-	BackURL                string
+	IsConnected, HasStarted bool
+	Everybody               bool
+	Saved                   string // the IDs of the groups that were selected when the form was first shown
+	Search                  string
+	Selected, Offered       []googleGroupRow
+	OfferedIDs              string
+	Omitted                 int    // the number of unselected groups that match the search, but are not listed
+	Failure                 string // why Google's list is missing, translated
+	BackURL                 string
 }
 
 // googleGroupRow is a group in the form.
@@ -70,7 +71,7 @@ func showGoogleGroups(req *Request) (any, error) {
 		return data, err
 	}
 	selection := sync.GoogleSelection
-	data.IsConnected, data.Saved = true, strings.Join(sync.Groups, " ")
+	data.IsConnected, data.HasStarted, data.Saved = true, sync.Started, strings.Join(sync.Groups, " ")
 	if req.Form.Has("everybody") {
 		selection, data.Saved, data.Search = readGoogleSelection(req.Form), req.Form.Get(ui.FieldWas), req.Form.Get("search")
 	}
