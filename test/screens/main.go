@@ -17,6 +17,7 @@ import (
 
 	"domicile/cmd/domicile/dev"
 	"domicile/httpapi/pages"
+	"domicile/internal/collections"
 	testregion "domicile/test/region"
 )
 
@@ -87,6 +88,11 @@ var pageStates = []string{
 	"/console/acme/sign-in#confirmation",
 }
 
+// googlePaths are the pages that look different in an organization that is connected to Google Workspace.
+var googlePaths = []string{
+	"", "/directory-sync", "/google-sync", "/google-sync#confirmation", "/google-sync/groups", "/setup/google", "/setup/google-plan",
+}
+
 // A pageGroup is a list of pages that need the same kind of sign-in.
 type pageGroup struct {
 	root   string // common prefix of the paths
@@ -118,6 +124,13 @@ func (s *screenshotter) run(data string, wanted []string) error {
 			func(browser context.Context) error {
 				return signInAsOwner(browser, region.LoginURL, installation.IdP.Users[0])
 			}},
+	}
+	if o := installation.Google.Organization; o != nil {
+		root := pages.RootURL(o.Slug)
+		groups = slices.Insert(groups, 0, pageGroup{
+			root, collections.Map(googlePaths, func(path string) string { return root + path }),
+			func(browser context.Context) error { return signInAsOwner(browser, region.LoginURL, o.Administrator) },
+		})
 	}
 	for _, path := range wanted { // add each path to the first group whose root is a prefix of the path
 		i := slices.IndexFunc(groups, func(t pageGroup) bool { return strings.HasPrefix(path, t.root) })
