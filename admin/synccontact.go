@@ -12,7 +12,7 @@ import (
 
 // findRejectedCredentials returns the retired credentials that were sent after the last valid request, most recent first.
 func findRejectedCredentials(view *state.View, o *state.Organization, now directory.Time) (rejected []api.RejectedCredential) {
-	if !view.Settings().AcceptsSCIMTokens(o.Record()) {
+	if _, readsGoogle := o.GoogleSync(); readsGoogle || !view.Settings().AcceptsSCIMTokens(o.Record()) {
 		return nil
 	}
 	lastRequest := o.SyncContact().LastRequest

@@ -139,7 +139,7 @@ func toNamedSyncRow(view *state.View, o *state.Organization, row *directory.Sync
 	if user := o.UserIncludingDeleted(row.ID); user != nil {
 		out.DisplayName = user.DisplayName
 	}
-	if directory.IsProviderActor(row.Actor) {
+	if directory.IsProviderActor(row.Actor) && row.Actor != directory.GoogleActor {
 		out.ActorName = findProviderName(o)
 	} else if _, id, ok := strings.Cut(row.Actor, ":"); ok {
 		_, out.ActorName = lookupKindAndName(view, o, id)

@@ -54,7 +54,7 @@ func (s *Service) fetchDiscoveryDocument(ctx context.Context, r *registration) (
 	if err != nil {
 		return nil, err
 	}
-	if err := m.validate(strings.HasPrefix(authority, "http://")); err != nil {
+	if err := m.validate(strings.HasPrefix(authority, "http://") || s.deps.Egress.HasStandIn(authority)); err != nil {
 		return nil, err
 	}
 	if err := s.checkEndpointsAllowed(ctx, &m); err != nil {

@@ -59,11 +59,23 @@ type googleFindingText struct {
 var googleFindingTexts = map[string]googleFindingText{
 	"suspended_has_access": {
 		Title: "Suspended at Google, but active here", Tone: "bad",
-		Advice: "The sync deactivates only users whom it manages, and only after the first plan is approved. Open each user who has left, and deactivate them.",
+		Advice: "The sync deactivates only users whom it manages, and only after the first plan is approved. Open each user who has left, and deactivate them. A user from an earlier identity provider must be managed manually first.",
 	},
 	"loses_access": {
 		Title: "Users who lose access", Tone: "bad",
 		Advice: "They are deactivated, or lose a group. If that is a mistake, correct the directory at Google or your selection, and sync again.",
+	},
+	"returns": {
+		Title: "Users who are reactivated", Tone: "warn",
+		Advice: "They are inactive here, but active at Google and part of your selection.",
+	},
+	"unconfirmed": {
+		Title: "Removals that Google did not confirm", Tone: "warn",
+		Advice: "These users are missing from a list, and keep their access until Google confirms that. If this lasts, manage them manually, and deactivate those who have left.",
+	},
+	"unmanaged_group": {
+		Title: "Groups from an earlier identity provider", Tone: "warn", IsAboutGroups: true,
+		Advice: "These groups still grant their teams and roles, and the sync removes nobody from them. Once Google’s groups have replaced them, remove them from the group mappings, or delete them through the API.",
 	},
 	"conflict": {
 		Title: "Addresses that another user has", Tone: "warn",

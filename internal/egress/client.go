@@ -272,6 +272,12 @@ func (g guardedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
+// HasStandIn reports whether the requests for a URL's host go elsewhere; see Config.StandIns.
+func (c *Client) HasStandIn(rawURL string) bool {
+	u, err := url.Parse(rawURL)
+	return err == nil && c.cfg.StandIns[u.Host] != nil
+}
+
 func (c *Client) applyStandIn(u *url.URL) *url.URL {
 	origin, ok := c.cfg.StandIns[u.Host]
 	if !ok {

@@ -2,16 +2,8 @@ package e2e
 
 import (
 	"context"
-	"crypto/sha256"
-	"crypto/x509"
-	"encoding/base64"
-	"encoding/pem"
 	"fmt"
-	"io"
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -36,8 +28,7 @@ type tab struct {
 }
 
 // openTab returns a tab that trusts the given certificate.
-func openTab(t *testing.T, trusted *x509.Certificate) tab {
-	key := sha256.Sum256(trusted.RawSubjectPublicKeyInfo)
+func openTab(t *testing.T) tab {
 	path, err := exec.LookPath("chromium-headless-shell")
 	if err != nil {
 		t.Fatalf("this test needs Debian's chromium-headless-shell (make test installs it): %v", err)
@@ -47,7 +38,6 @@ func openTab(t *testing.T, trusted *x509.Certificate) tab {
 	ctx, cancel = chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1360, 850),
 		chromedp.Flag("disable-component-update", true), chromedp.Flag("force-prefers-reduced-motion", true),
-		chromedp.Flag("ignore-certificate-errors-spki-list", base64.StdEncoding.EncodeToString(key[:])),
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"))...)
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewContext(ctx)
@@ -120,36 +110,12 @@ func startGoogle(t *testing.T) (*googletest.Server, *googletest.Customer) {
 	return server, customer
 }
 
-// serveWithTLS returns a proxy for the stand-in, and the file with its certificate. The API accepts a connection to Google's issuer
-// only if the discovery document has HTTPS endpoints.
-func serveWithTLS(t *testing.T, google *googletest.Server) (front *httptest.Server, certificateFile string) {
-	target, err := url.Parse(google.URL())
-	mustSucceed(t, err)
-	proxy := httputil.NewSingleHostReverseProxy(target)
-	front = httptest.NewUnstartedServer(proxy)
-	origin := "https://" + front.Listener.Addr().String()
-	proxy.ModifyResponse = func(resp *http.Response) error {
-		defer resp.Body.Close()
-		body, err := io.ReadAll(resp.Body)
-		resp.Body, resp.ContentLength = io.NopCloser(strings.NewReader(strings.ReplaceAll(string(body), google.URL(), origin))), -1
-		resp.Header.Del("Content-Length")
-		return err
-	}
-	front.StartTLS()
-	t.Cleanup(front.Close)
-	certificateFile = filepath.Join(t.TempDir(), "google.pem")
-	mustSucceed(t, os.WriteFile(certificateFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: front.Certificate().Raw}), 0o600))
-	return front, certificateFile
-}
-
 // The leader makes the runs, and their results appear without a reload.
 func TestBrowser_connectsGoogleWorkspace(t *testing.T) {
 	t.Parallel()
 	google, customer := startGoogle(t)
-	front, certificateFile := serveWithTLS(t, google)
 	r := startRegion(t, func(o *region.Options) {
-		o.Size, o.Configure = 1, func(_ int, c *config.Config) { c.IdP.GoogleURL = front.URL }
-		o.Launcher = func(int) []string { return []string{"env", "SSL_CERT_FILE=" + certificateFile} }
+		o.Size, o.Configure = 1, func(_ int, c *config.Config) { c.IdP.GoogleURL = google.URL() }
 	})
 	post := func(path string, body map[string]any, out any) {
 		t.Helper()
@@ -164,7 +130,7 @@ func TestBrowser_connectsGoogleWorkspace(t *testing.T) {
 	var link struct{ URL string }
 	post("/console-links", map[string]any{}, &link)
 	origin, _, _ := strings.Cut(link.URL, "/enter/")
-	b, console := openTab(t, front.Certificate()), origin+"/console/acme"
+	b, console := openTab(t), origin+"/console/acme"
 	b.step("Organizations", chromedp.Navigate(link.URL), chromedp.Click("main form button"), chromedp.WaitReady(".menu"))
 
 	b.step("Google sends no SCIM requests", chromedp.Navigate(console+"/directory-sync"))
