@@ -20,6 +20,20 @@ tests:
           exp_annotations: {summary: "Region us has not verified a scheduled backup in the past three hours.",
             runbook_url: "file:///usr/share/doc/domicile/docs/backup.md#back-up-by-schedule"}}]}
 
+  - name: syncs with Google Workspace have problems, and an owner in eu approves in time
+    interval: 1m
+    input_series:
+      - {series: 'domicile_google_sync_problems{region="us", instance="us-1", problem="consent_ended"}', values: "0x9 2x90 0x20"}
+      - {series: 'domicile_google_sync_problems{region="us", instance="us-2", problem="consent_ended"}', values: "0x9 2x90 0x20"}
+      - {series: 'domicile_google_sync_problems{region="us", instance="us-1", problem="failing"}', values: "0x120"}
+      - {series: 'domicile_google_sync_problems{region="eu", instance="eu-1", problem="removals_held"}', values: "0x9 1x55 0x55"}
+    alert_rule_test:
+      - {eval_time: 65m, alertname: DomicileGoogleSyncProblem}
+      - {eval_time: 75m, alertname: DomicileGoogleSyncProblem, exp_alerts: [{exp_labels: {severity: ticket, region: us, problem: consent_ended},
+          exp_annotations: {summary: "The Google Workspace sync has the problem consent_ended in 2 of the organizations of region us, so leavers may keep their access.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#a-google-workspace-sync-has-a-problem"}}]}
+      - {eval_time: 110m, alertname: DomicileGoogleSyncProblem}
+
   - name: an hourly job fails every time
     interval: 1m
     input_series:

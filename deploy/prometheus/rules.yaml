@@ -320,6 +320,16 @@ groups:
         annotations:
           summary: An organization of region {{ $labels.region }} lost a domain, so users in that domain are no longer redirected to their identity provider.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
+      - alert: DomicileGoogleSyncProblem
+        # The owners get an email at once, and have an hour to act first.
+        expr: >-
+          max by (region, domicile_cluster, problem) (domicile_google_sync_problems
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: The Google Workspace sync has the problem {{ $labels.problem }} in {{ $value }} of the organizations of region {{ $labels.region }}, so leavers may keep their access.
+          runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#a-google-workspace-sync-has-a-problem
       - alert: DomicileClientSecretExpires
         expr: >-
           min by (region, domicile_cluster, connection) (domicile_oidc_client_secret_expires_in_seconds
