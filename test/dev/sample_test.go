@@ -45,6 +45,7 @@ func TestSampleData_fillsNewDirectoryOnce(t *testing.T) {
 	if env.SAML.Organization == nil || strings.Contains(env.out.String(), freshHint) {
 		t.Errorf("the output is %s", env.out.String())
 	}
+	checkGoogleSample(t, env)
 	undoSampleLoss(t, env)
 	signInAsSampleUser(t, env)
 	if status, body := createUser(t, acme.SCIM.Base, acme.SCIM.Token, "rosa@acme.example"); status != http.StatusCreated {
@@ -67,6 +68,32 @@ func TestSampleData_fillsNewDirectoryOnce(t *testing.T) {
 	getAsOperator(t, us, "/organizations/"+acme.ID+"/counts", &after)
 	if before.ActiveUsers < 140 || after.ActiveUsers != before.ActiveUsers || env.Regions[0].Organizations[0].SCIM != acme.SCIM {
 		t.Errorf("%d active users became %d, or the token has changed", before.ActiveUsers, after.ActiveUsers)
+	}
+	checkGoogleSample(t, env)
+}
+
+// checkGoogleSample requests a run, which succeeds only if the stand-in knows the consent.
+func checkGoogleSample(t *testing.T, env *devInstance) {
+	t.Helper()
+	us, org := env.Regions[0], env.Google.Organization
+	if org == nil {
+		t.Fatal("dev.json has no organization that is connected to Google")
+	}
+	path := "/organizations/" + org.ID
+	var counts api.Counts
+	getAsOperator(t, us, path+"/counts", &counts)
+	operator := region.API{Client: client, Base: us.URL + "/api/v1", Token: us.OperatorToken}
+	if err := operator.Do(t.Context(), http.MethodPost, path+"/google-sync/run", nil, nil); err != nil {
+		t.Fatal(err)
+	}
+	var sync api.GoogleSync
+	wait.Until(t, "the run has finished", func() bool {
+		getAsOperator(t, us, path+"/google-sync", &sync)
+		return !sync.Running
+	})
+	if counts.ActiveUsers != 35 || sync.Failure != "none" || len(sync.Applied)+len(sync.Problems) > 0 ||
+		len(sync.Findings) != 1 || sync.Findings[0].Kind != "conflict" {
+		t.Errorf("%d users are active, and the sync is %+v", counts.ActiveUsers, sync)
 	}
 }
 
