@@ -245,7 +245,7 @@ upgrade: build ## test a rolling upgrade under load from every release to the cu
 .PHONY: bench
 bench: build etcd ## benchmark a 3-node region beside plain gin, plain raft and etcd, 100,000 users, and a SaaS with many organizations
 	$(GO) test -run '^$$' -bench 'Access|Attributes' ./admin/access ./admin/events
-	$(GO) test -run '^$$' -bench Google -benchtime 5x -timeout 20m ./test/product/google
+	$(GO) test -run '^$$' -bench Google -benchtime 3x -timeout 20m ./test/product/google
 	$(GO) -C test/bench run . -binary $(CURDIR)/$(BIN) $(ARGS)
 
 .PHONY: clean
