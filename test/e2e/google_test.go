@@ -1,178 +1,248 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
+	"io"
 	"net/http"
-	"os"
 	"os/exec"
-	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
-	"time"
-
-	"github.com/chromedp/chromedp"
 
 	"domicile/cmd/domicile/node/config"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/google/googletest"
+	"domicile/oidc/oidctest"
 	"domicile/test/region"
 	"domicile/test/wait"
 )
 
-// A tab is a page in a headless Chromium that can reach only loopback.
-type tab struct {
-	t   *testing.T
-	ctx context.Context
+// googleFixture is a region whose organization acme signs in at the stand-in for Google. The group "staff" has the users u0 to u19,
+// of whom u0 is an administrator, and those from u5 on are in the nested group "sales".
+type googleFixture struct {
+	*region.Region
+	t        *testing.T
+	node     *region.Node // receives all requests
+	google   *googletest.Server
+	customer *googletest.Customer
+	inbox    *mailbox
+	path     string // of the organization in the API
 }
 
-// openTab returns a tab that trusts the given certificate.
-func openTab(t *testing.T) tab {
-	path, err := exec.LookPath("chromium-headless-shell")
-	if err != nil {
-		t.Fatalf("this test needs Debian's chromium-headless-shell (make test installs it): %v", err)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
-	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1360, 850),
-		chromedp.Flag("disable-component-update", true), chromedp.Flag("force-prefers-reduced-motion", true),
-		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"))...)
-	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewContext(ctx)
-	t.Cleanup(cancel)
-	return tab{t, ctx}
-}
-
-// text returns the page's text with single spaces, or "" while the page is loading.
-func (b tab) text() string {
-	text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string](`document.readyState == "complete" ? document.body.innerText : ""`))
-	return strings.Join(strings.Fields(text), " ")
-}
-
-// step runs the actions, and then waits for a text that the page did not have before. It never reloads the page.
-func (b tab) step(want string, actions ...chromedp.Action[chromedp.Void]) {
-	b.t.Helper()
-	if _, err := chromedp.Run(b.ctx, chromedp.Steps(actions...)); err != nil {
-		b.t.Fatalf("on the way to %q: %v; the page says: %s", want, err, b.text())
-	}
-	for deadline := time.Now().Add(wait.Timeout); !strings.Contains(b.text(), want); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			b.t.Fatalf("no %q; the page says: %s", want, b.text())
-		}
-	}
-}
-
-// capture saves screenshots for a phone and a desktop in the directory that the variable SCREENSHOTS names, if it is set.
-func (b tab) capture(name string) {
-	dir := os.Getenv("SCREENSHOTS")
-	if dir == "" {
-		return
-	}
-	for _, width := range []int64{390, 1360} {
-		if _, err := chromedp.Run(b.ctx, chromedp.EmulateViewport(width, 850)); err != nil {
-			b.t.Fatal(err)
-		}
-		png, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
-		mustSucceed(b.t, err)
-		mustSucceed(b.t, os.WriteFile(filepath.Join(dir, fmt.Sprintf("google-%s-%d.png", name, width)), png, 0o644))
-	}
-}
-
-func clickButton(action string) chromedp.Action[chromedp.Void] {
-	return chromedp.Click(`main button[value="` + action + `"]`)
-}
-
-func signInAtGoogle(email string) chromedp.Action[chromedp.Void] {
-	return chromedp.Steps(clickButton("connect"), chromedp.WaitVisible("#password"), chromedp.SetValue("#email", email),
-		chromedp.SendKeys("#password", googletest.Password), chromedp.Click("form button[type=submit]"))
-}
-
-// startGoogle returns a stand-in whose customer has an administrator, and 30 users who are in the group Sales.
-func startGoogle(t *testing.T) (*googletest.Server, *googletest.Customer) {
-	server, err := googletest.New(googletest.Config{})
+func newGoogleFixture(t *testing.T) *googleFixture {
+	google, err := googletest.New(googletest.Config{})
 	mustSucceed(t, err)
-	t.Cleanup(server.Close)
-	server.SetClient("acme", clientSecret)
-	customer := server.AddCustomer("C0acme")
-	customer.PutUser(googletest.User{ID: "admin", Email: "admin@acme.example", GivenName: "Ada", FamilyName: "Admin", Admin: true})
-	customer.PutUser(googletest.User{ID: "ann", Email: "ann@acme.example", GivenName: "Ann", FamilyName: "Lee"})
-	sales := googletest.Group{ID: "sales", Name: "Sales", Email: "sales@acme.example"}
-	for i := range 30 {
-		id := fmt.Sprintf("seller%02d", i)
-		customer.PutUsers(googletest.User{ID: id, Email: id + "@acme.example", GivenName: "Sam", FamilyName: id})
-		sales.Members = append(sales.Members, id)
+	t.Cleanup(google.Close)
+	google.SetClient("acme", clientSecret)
+	f := &googleFixture{t: t, google: google, customer: google.AddCustomer("C0acme"), inbox: newMailbox(t)}
+	var ids []string
+	for i := range 20 {
+		ids = append(ids, fmt.Sprint("u", i))
+		f.customer.PutUser(googletest.User{ID: ids[i], Email: ids[i] + "@acme.example", GivenName: ids[i], Admin: i == 0})
 	}
-	customer.PutGroup(sales)
-	customer.PutGroup(googletest.Group{ID: "legal", Name: "Legal", Email: "legal@acme.example", Members: []string{"ann"}})
-	customer.PutGroup(googletest.Group{ID: "it", Name: "IT", Email: "it@acme.example", Members: []string{"admin"}})
-	return server, customer
+	f.customer.PutGroup(googletest.Group{ID: "sales", Name: "Sales", Email: "sales@acme.example", Members: ids[5:]})
+	f.customer.PutGroup(googletest.Group{ID: "staff", Name: "Staff", Email: "staff@acme.example", Members: append(ids[:5:5], "sales")})
+	f.Region = startRegion(t, func(o *region.Options) {
+		o.Configure = func(_ int, c *config.Config) {
+			c.IdP.GoogleURL = google.URL()
+			c.Mail = config.Mail{SMTP: f.inbox.address, TLS: "none", From: "no-reply@domicile.example"}
+		}
+	})
+	f.node = f.Nodes[0]
+	mustSucceed(t, f.AdminAPI(f.node).ApplyDevSettings(t.Context()))
+	var org api.Organization
+	f.call(http.MethodPost, "/organizations", map[string]any{"slug": "acme", "name": "Acme", "domains": []string{"acme.example"}}, &org)
+	f.path = "/organizations/" + org.ID
+	f.call(http.MethodPost, f.path+"/connections",
+		map[string]any{"issuer": directory.GoogleIssuer, "client_id": "acme", "client_secret": clientSecret}, nil)
+	return f
 }
 
-// The leader makes the runs, and their results appear without a reload.
-func TestBrowser_connectsGoogleWorkspace(t *testing.T) {
-	t.Parallel()
-	google, customer := startGoogle(t)
-	r := startRegion(t, func(o *region.Options) {
-		o.Size, o.Configure = 1, func(_ int, c *config.Config) { c.IdP.GoogleURL = google.URL() }
-	})
-	post := func(path string, body map[string]any, out any) {
-		t.Helper()
-		mustSucceed(t, r.CallAdmin(t.Context(), r.Nodes[0], http.MethodPost, path, body, out))
+func (f *googleFixture) call(method, path string, body, out any) {
+	f.t.Helper()
+	mustSucceed(f.t, f.CallAdmin(f.t.Context(), f.node, method, path, body, out))
+}
+
+// consent opens the console as the operator, and lets the Google administrator consent.
+func (f *googleFixture) consent() {
+	browser := oidctest.NewBrowser(nil)
+	post := func(address, form string) (location string) {
+		req, err := http.NewRequestWithContext(f.t.Context(), http.MethodPost, address, strings.NewReader(form))
+		mustSucceed(f.t, err)
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		req.Header.Set("Sec-Fetch-Site", "same-origin")
+		resp, err := browser.Do(req)
+		mustSucceed(f.t, err)
+		defer resp.Body.Close()
+		if body, _ := io.ReadAll(resp.Body); resp.StatusCode != http.StatusSeeOther {
+			f.t.Fatalf("POST %s: status %d: %s", address, resp.StatusCode, body)
+		}
+		return resp.Header.Get("Location")
 	}
-	var org api.Organization
-	post("/organizations", map[string]any{"slug": "acme", "name": "Acme", "domains": []string{"acme.example"}, "scim": "active"}, &org)
-	post("/organizations/"+org.ID+"/connections", map[string]any{
-		"issuer": directory.GoogleIssuer, "client_id": "acme", "client_secret": clientSecret, "auth_method": "client_secret_post",
-	}, nil)
-	post("/organizations/"+org.ID+"/users", map[string]any{"email": "contractor@acme.example"}, nil)
 	var link struct{ URL string }
-	post("/console-links", map[string]any{}, &link)
-	origin, _, _ := strings.Cut(link.URL, "/enter/")
-	b, console := openTab(t), origin+"/console/acme"
-	b.step("Organizations", chromedp.Navigate(link.URL), chromedp.Click("main form button"), chromedp.WaitReady(".menu"))
-
-	b.step("Google sends no SCIM requests", chromedp.Navigate(console+"/directory-sync"))
-	b.capture("offer")
-	b.step("Enable the Admin SDK API", chromedp.Click(".state a.primary"))
-	b.capture("unconnected")
-	b.step("Skip for now", chromedp.Navigate(console+"/setup/google"))
-	b.capture("setup")
-	b.step("Google denied access", signInAtGoogle("ann@acme.example"))
-	b.capture("denied")
-	b.step("Skip for now", chromedp.Click("main a.primary"))
-	b.step("legal@acme.example", signInAtGoogle("admin@acme.example"))
-
-	b.step("Selected groups 1", chromedp.Click(`[name="everybody"][value="false"]`), chromedp.Click(`[name="ids"][value="it"]`),
-		chromedp.SendKeys(`main [name="search"]`, "sal\r"))
-	b.capture("groups")
-	b.step("Create users 31", chromedp.Click("[data-select-all]"), clickButton("save"))
-	b.capture("plan")
-	b.step("Start the sync?", clickButton("approve"))
-	b.step("Changes of the last run", chromedp.Click("dialog .danger"))
-	b.capture("started")
-	b.step("seller00@acme.example", chromedp.Navigate(console+"/people"))
-	if text := b.text(); !strings.Contains(text, "32 users") { // The groups have 31 members, and one user was invited.
-		t.Errorf("other users than the selected ones were provisioned: %s", text)
+	f.call(http.MethodPost, "/console-links", nil, &link)
+	post(link.URL, "")
+	page := f.node.URL + "/console/acme/google-sync"
+	start := post(page, "do=connect")
+	if !strings.HasPrefix(start, f.google.URL()+"/") {
+		f.t.Fatalf("the consent starts at %s", start)
 	}
+	resp, trail, err := browser.SignIn(f.t.Context(), start, "u0@acme.example", googletest.Password)
+	mustSucceed(f.t, err)
+	defer resp.Body.Close()
+	if body, _ := io.ReadAll(resp.Body); trail[len(trail)-1] != page {
+		f.t.Fatalf("the consent visited %v: %s", trail, body)
+	}
+}
 
-	customer.DeleteGroup("sales")
-	b.step("Next run", chromedp.Navigate(console+"/google-sync"))
-	b.capture("connected")
-	b.step("Users who lose access 30", clickButton("run"))
-	b.capture("held")
-	b.step("30 users will be deactivated", clickButton("approve"))
-	b.capture("approval")
-	b.step("Changes of the last run View sync log Deactivate users", chromedp.Click("dialog .danger"))
+// run runs a command of "domicile google", and checks that its output has the given lines. It ignores the width of columns.
+func (f *googleFixture) run(command string, want ...string) {
+	f.t.Helper()
+	args := append(strings.Fields("google "+command), "--url", f.node.URL, "--token-file", f.OperatorTokenFile())
+	out, err := exec.CommandContext(f.t.Context(), binary, args...).CombinedOutput()
+	var lines []string
+	for line := range strings.Lines(string(out)) {
+		lines = append(lines, strings.Join(strings.Fields(line), " "))
+	}
+	for _, line := range want {
+		if !slices.Contains(lines, line) {
+			f.t.Fatalf("the output of %q lacks %q: %v\n%s", command, line, err, out)
+		}
+	}
+	if err != nil {
+		f.t.Fatalf("%q has failed: %v\n%s", command, err, out)
+	}
+}
 
-	customer.RevokeConsents()
-	b.step("Google no longer lets us read your directory.", clickButton("run"))
-	b.capture("ended")
-	b.step("Google’s groups cannot be listed.", chromedp.Click("#select"))
-	b.capture("unlisted")
-	b.step("Google Workspace is your directory source", chromedp.Navigate(console+"/directory-sync"))
-	b.capture("source")
-	b.step("Next run", chromedp.Click(".state a.primary"))
-	b.step("We read your directory every 30 minutes.", signInAtGoogle("admin@acme.example"))
+// awaitRun waits until no requested run is left.
+func (f *googleFixture) awaitRun() (sync api.GoogleSync) {
+	f.t.Helper()
+	wait.Until(f.t, "the run has finished", func() bool {
+		return f.CallAdmin(f.t.Context(), f.node, http.MethodGet, f.path+"/google-sync", nil, &sync) == nil && !sync.Running
+	})
+	return sync
+}
+
+func (f *googleFixture) findUser(id string) api.User {
+	f.t.Helper()
+	var page api.Users
+	f.call(http.MethodGet, f.path+"/users", nil, &page)
+	i := slices.IndexFunc(page.Users, func(u api.User) bool { return u.UserName == id+"@acme.example" })
+	if i < 0 {
+		f.t.Fatalf("%s is not among %d users", id, len(page.Users))
+	}
+	return page.Users[i]
+}
+
+func (f *googleFixture) wantActive(id string, want bool) {
+	f.t.Helper()
+	if user := f.findUser(id); user.Active != want {
+		f.t.Fatalf("%s has the status active=%t", id, user.Active)
+	}
+}
+
+// A scheduled run can follow a requested one at any time, so this test checks the users, and not the changes of the last run.
+func TestGoogle_syncsFromConsentToDisconnection(t *testing.T) {
+	t.Parallel()
+	f := newGoogleFixture(t)
+	f.consent()
+	f.run("groups acme", "NAME EMAIL MEMBERS SELECTED ID", "Sales sales@acme.example 15 no sales", "Staff staff@acme.example 5 no staff")
+	f.run("select acme --everybody=false --group staff", "everybody no", "groups staff")
+	plan := f.awaitRun().Plan
+	f.run("get acme", "customer C0acme", "started no", "plan "+plan, "plan would make create user: 20, create group: 1, add member: 20")
+	f.run("approve acme --plan "+plan, "started yes")
+	f.awaitRun()
+	f.call(http.MethodPut, f.path+"/users/"+f.findUser("u0").ID+"/roles/owner", struct{}{}, nil)
+
+	f.readmitUser()
+	f.killLeaderDuringRun()
+	f.holdRemovals()
+	f.checkResidency()
+
+	f.run("disconnect acme", "Disconnected acme from Google Workspace.")
+	mustFail(t, runCLI(t, f.Region, f.node, "google", "get", "acme"), "not connected to Google Workspace")
+	f.wantActive("u1", true)
+	if count := f.customer.CountConsents(); count != 0 {
+		t.Errorf("%d consents are left at Google", count)
+	}
+}
+
+func (f *googleFixture) readmitUser() {
+	user := f.findUser("u1").ID
+	f.call(http.MethodPost, f.path+"/users/convert", api.UserConversion{IDs: []string{user}, To: "invited"}, nil)
+	f.call(http.MethodPatch, f.path+"/users/"+user, map[string]any{"active": false}, nil)
+	f.run("run acme")
+	f.awaitRun()
+	f.run("get acme", "kept out u1@acme.example")
+	f.wantActive("u1", false)
+	f.run("readmit acme --email u1@acme.example")
+	f.awaitRun()
+	f.wantActive("u1", true)
+}
+
+// killLeaderDuringRun stops a run after its first write, the suspension, and before it has created the new user.
+func (f *googleFixture) killLeaderDuringRun() {
+	var hasListedUsers, isWaiting, isReleased atomic.Bool
+	release := make(chan struct{})
+	defer close(release)
+	f.customer.SetFault(func(r *googletest.Request) googletest.Fault {
+		switch {
+		case r.Method == "users.list" && !hasListedUsers.Swap(true):
+			f.customer.PutUser(googletest.User{ID: "u20", Email: "u20@acme.example"})
+			f.customer.UpdateUser("u2", func(u *googletest.User) { u.Suspended = true })
+			f.customer.PutGroup(googletest.Group{ID: "staff", Name: "Staff", Members: []string{"u0", "u1", "u2", "u3", "u4", "u20", "sales"}})
+		case r.Method == "groups.list" && hasListedUsers.Load() && !isReleased.Load():
+			isWaiting.Store(true)
+			<-release
+		}
+		return googletest.Fault{}
+	})
+	f.run("run acme")
+	wait.Until(f.t, "the run waits for Google", isWaiting.Load)
+	f.wantActive("u2", false)
+	leader, followers := findRoles(f.t, f.Region)
+	isReleased.Store(true)
+	mustSucceed(f.t, leader.Kill())
+	f.node = followers[0]
+	if sync := f.awaitRun(); sync.Failure != "none" {
+		f.t.Fatalf("the next leader's run ended with %+v", sync)
+	}
+	f.wantActive("u20", true)
+	f.wantActive("u2", false)
+	mustSucceed(f.t, f.StartNodes(f.t.Context(), leader))
+}
+
+func (f *googleFixture) holdRemovals() {
+	f.customer.DeleteGroup("sales")
+	f.run("run acme")
+	plan := f.awaitRun().Plan
+	f.run("get acme", "problems removals_held", "plan would make deactivate user: 15, remove member: 15")
+	f.wantActive("u19", true)
+	f.inbox.awaitEmail(f.t, "u0@acme.example", regexp.MustCompile(`(?s)many\s+users\s+at\s+once.*(/console/acme/google-sync)`))
+	wait.Until(f.t, "the alert's metric counts the organization", func() bool {
+		return strings.Contains(fetchBody(f.t.Context(), f.t, f.Region, f.node.Ops+"/metrics"),
+			`domicile_google_sync_problems{problem="removals_held"} 1`)
+	})
+	f.run("approve acme --plan " + plan)
+	f.awaitRun()
+	f.run("get acme", "problems -")
+	f.wantActive("u19", false)
+}
+
+func (f *googleFixture) checkResidency() {
+	var report api.Residency
+	f.call(http.MethodGet, "/residency", nil, &report)
+	address, isCalled := strings.TrimPrefix(f.google.URL(), "http://"), false
+	for _, node := range report.Nodes {
+		isCalled = isCalled || slices.ContainsFunc(node.Called, func(c api.Called) bool { return c.Kind == "google-directory" && c.Address == address })
+		if !slices.ContainsFunc(node.Allowed, func(a api.Allowed) bool { return a.Kind == "google-directory" }) {
+			f.t.Errorf("%s does not list Google as a destination: %+v", node.Node, node)
+		}
+	}
+	if !isCalled {
+		f.t.Errorf("no node has called %s: %+v", address, report.Nodes)
+	}
 }
