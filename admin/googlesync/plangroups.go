@@ -23,11 +23,11 @@ func findGroup(o *state.Organization, id string) *directory.Group {
 	return nil
 }
 
-// managedMembers iterates over the members that a run may remove from a group.
-func managedMembers(o *state.Organization, g *directory.Group) iter.Seq[*directory.User] {
+// missingMembers iterates over the managed members of a local group whom Google's group lacks.
+func missingMembers(o *state.Organization, local *directory.Group, g *group) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
-		for number := range o.MembersOf(g.Number) {
-			if user, ok := o.UserByNumber(number); ok && isManagedUser(o, user) && !yield(user) {
+		for number := range o.MembersOf(local.Number) {
+			if user, ok := o.UserByNumber(number); ok && !g.members[user.ExternalID] && isManagedUser(o, user) && !yield(user) {
 				return
 			}
 		}
@@ -41,8 +41,8 @@ func (p *planner) findGroupRemovals() (removals []step) {
 		switch g := p.groups[id]; {
 		case g != nil:
 			var members []string
-			for user := range managedMembers(p.o, local) {
-				if member := user.ExternalID; p.accounts[member] != nil && p.idOf[user.ID] != "" && !g.members[member] && !p.doubted[member] {
+			for user := range missingMembers(p.o, local, g) {
+				if member := user.ExternalID; p.accounts[member] != nil && p.idOf[user.ID] != "" && !p.doubted[member] {
 					members = append(members, member)
 				}
 			}

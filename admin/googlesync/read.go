@@ -291,7 +291,7 @@ func (r reader) askForMissingMembers(ctx context.Context) {
 	for id, g := range r.groups {
 		var missing []string
 		if local := findGroup(r.o, id); local != nil {
-			for user := range managedMembers(r.o, local) {
+			for user := range missingMembers(r.o, local, g) {
 				missing = append(missing, user.ExternalID)
 			}
 		}

@@ -53,7 +53,7 @@ var (
 )
 
 // backOff holds the pauses between attempts. Together they outlast a quota's minute.
-var backOff = []time.Duration{time.Second, 2 * time.Second, 4 * time.Second, 8 * time.Second, 16 * time.Second, 32 * time.Second}
+var backOff = []time.Duration{time.Second, 2 * time.Second, 4 * time.Second, 8 * time.Second, 16 * time.Second, 40 * time.Second}
 
 // quotaReasons are the reasons of a 403 that is no loss of rights. The domain usageLimits does not show this, because it also
 // covers a disabled API.
