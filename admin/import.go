@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"slices"
 	"time"
 
@@ -191,8 +192,10 @@ func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api
 		return directory.Errorf(directory.KindConflict, "token_sha256",
 			"this token was imported earlier and has since been revoked. Retry the import without the token, then run 'domicile token create' and give the new token to the identity provider")
 	case directory.KindConflict:
-		return directory.Errorf(directory.KindConflict, "token_sha256",
-			"another organization already uses this token; each organization needs its own token")
+		if conflict, _ := errors.AsType[*directory.Error](err); conflict.Field == "token" {
+			return directory.Errorf(directory.KindConflict, "token_sha256",
+				"another organization already uses this token; each organization needs its own token")
+		}
 	}
 	return err
 }

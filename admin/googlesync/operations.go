@@ -67,8 +67,11 @@ func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.Googl
 		Customer: sync.Customer, Connection: string(sync.Connection), GoogleSelection: api.GoogleSelection(sync.GoogleSelection),
 		Started: sync.Started, Running: sync.IsRequested(),
 		Problems: collections.Map(now.view.GoogleProblems(now.o, s.now()).List(), directory.GoogleProblem.String),
-		LastRun:  sync.LastRun.UTCOrNil(), NextRun: max(nextRun(sync), s.now()).UTC(), Failure: report.Failure.String(),
+		LastRun:  sync.LastRun.UTCOrNil(), Failure: report.Failure.String(),
 		Applied: toAPIChanges(&report.Applied), Created: sync.Created.UTC(),
+	}
+	if mayRun(now.view, sync.Organization) {
+		out.NextRun = max(nextRun(sync), s.now()).UTCOrNil()
 	}
 	isWaiting := report.Plan != sync.Approved
 	if isWaiting {
@@ -115,6 +118,9 @@ func (s *Service) update(ctx context.Context, call api.Call, patch api.Patch[api
 		now, err := s.load(ctx, call)
 		if err != nil {
 			return err
+		}
+		if now.sync.Started && !api.Do.ApproveGooglePlan.Allows(call.Caller) { // A new selection can take access away.
+			return directory.Errorf(directory.KindForbidden, "", "only an owner can change the selection once the sync has started")
 		}
 		in, err := ledger.ApplyPatch(patch, api.GoogleSelection(now.sync.GoogleSelection))
 		if err != nil {
@@ -197,7 +203,8 @@ func (s *Service) disconnect(ctx context.Context, call api.Call, _ api.None) (ap
 	if _, err := s.Propose(ctx, call, &command.DisconnectGoogle{}); err != nil {
 		return api.None{}, err
 	}
-	if client, err := s.openClient(now.o, now.sync); err == nil {
+	if token, err := s.openToken(now.sync); err == nil {
+		client := google.Client{HTTP: s.HTTP, Credentials: google.Credentials{RefreshToken: token}}
 		if err := client.Revoke(context.WithoutCancel(ctx)); err != nil {
 			s.Logger.WarnContext(ctx, "cannot revoke a consent at Google", slog.String("organization", call.Organization), slog.Any("error", err))
 		}
@@ -224,10 +231,16 @@ func (s *Service) requestRun(ctx context.Context, call api.Call, _ api.None) (ap
 }
 
 func (s *Service) approve(ctx context.Context, call api.Call, in api.GoogleApproval) (api.GoogleSync, error) {
+	if in.Plan == "" {
+		return api.GoogleSync{}, directory.Errorf(directory.KindInvalid, "plan", "%s is required", "plan")
+	}
 	return s.request(ctx, call, &command.RequestGoogleRun{Approve: in.Plan})
 }
 
 func (s *Service) readmit(ctx context.Context, call api.Call, in api.GoogleReadmission) (api.GoogleSync, error) {
+	if in.Email == "" {
+		return api.GoogleSync{}, directory.Errorf(directory.KindInvalid, "email", "%s is required", "email")
+	}
 	now, err := s.loadAvailable(ctx, call)
 	if err != nil {
 		return api.GoogleSync{}, err

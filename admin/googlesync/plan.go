@@ -77,9 +77,9 @@ func (p *planner) planAll() *plan {
 	p.planSuspensions()
 	removals := slices.Concat(p.findUserRemovals(), p.findGroupRemovals())
 	losing, id := p.findLosingUsers(removals), p.identify(removals)
-	if !p.sync.Started || p.isTooMuch(removals, losing) && id != p.sync.Approved {
+	if !p.sync.Started || (p.isTooMuch(removals, losing) || slices.ContainsFunc(removals, p.deselectsOwner)) && id != p.sync.Approved {
 		p.id = id
-		for _, user := range losing {
+		for _, user := range p.putOwnersFirst(losing) {
 			p.findings[directory.FoundLosingAccess].Add(string(user))
 		}
 	}
@@ -161,6 +161,29 @@ func (p *planner) isTooMuch(removals []step, losing []directory.ResourceID) bool
 		}
 	}
 	return len(removals) > 0 && guard.IsExceeded(len(losing)+len(p.doubted), active)
+}
+
+// deselectsOwner reports whether a step deactivates an owner whose account is active. No one might be left to undo that.
+func (p *planner) deselectsOwner(s step) bool {
+	return s.kind == directory.GoogleDeactivateUser && !p.absent[s.id] && p.isOwner(s.user.ID)
+}
+
+func (p *planner) isOwner(id directory.ResourceID) bool {
+	user, ok := p.o.User(id)
+	return ok && p.o.DeriveAccess(user, p.now).Role == directory.RoleOwner
+}
+
+// putOwnersFirst makes sure that a report lists the owners, although it lists only some of the users.
+func (p *planner) putOwnersFirst(users []directory.ResourceID) []directory.ResourceID {
+	var owners, others []directory.ResourceID
+	for _, id := range users {
+		if p.isOwner(id) {
+			owners = append(owners, id)
+		} else {
+			others = append(others, id)
+		}
+	}
+	return append(owners, others...)
 }
 
 // identify returns the ID of a plan. It covers only the settings and the removals, so that an approval outlasts other changes at Google.

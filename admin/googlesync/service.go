@@ -3,6 +3,7 @@ package googlesync
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"time"
@@ -67,14 +68,20 @@ func (s *Service) newClient(c *directory.Connection, token seal.Secret) (*google
 func (s *Service) openClient(o *state.Organization, sync *directory.GoogleSync) (*google.Client, error) {
 	for c := range o.Connections() {
 		if c.Issuer == directory.GoogleIssuer && c.ClientID == sync.ClientID && len(sync.Token) > 0 {
-			token, err := s.Keyring.Open(s.sealScope(sync.Organization, directory.GoogleSecretRow), sync.Token)
+			token, err := s.openToken(sync)
 			if err != nil {
 				return nil, err
 			}
 			return s.newClient(c, token)
 		}
 	}
-	return nil, google.ErrDenied
+	return nil, errNoConsent
+}
+
+var errNoConsent = fmt.Errorf("%w: the consent or its OAuth client is gone", google.ErrDenied)
+
+func (s *Service) openToken(sync *directory.GoogleSync) (seal.Secret, error) {
+	return s.Keyring.Open(s.sealScope(sync.Organization, directory.GoogleSecretRow), sync.Token)
 }
 
 // checkAvailable returns an error unless the organization may use directory sync. A pause stops only the runs.
@@ -164,6 +171,9 @@ func (s *Service) Connect(ctx context.Context, call api.Call, consent Consent) e
 func explainGoogleError(err error) error {
 	if own, ok := errors.AsType[*directory.Error](err); ok {
 		return own
+	}
+	if errors.Is(err, errNoConsent) {
+		return directory.Errorf(directory.KindConflict, "", "the consent or its connection no longer exists; connect Google Workspace again")
 	}
 	if errors.Is(err, google.ErrDenied) {
 		return directory.Errorf(directory.KindConflict, "",

@@ -190,7 +190,7 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageGoogleSync, detail: directory.GoogleRemovalsHeld.String(), to: ownerRecipients, page: googleSyncPage,
 		subject: "Removals from {organization} wait for your approval",
-		summary: "Google’s directory would take access away from many users at once, so we have held these changes. Suspensions still apply.",
+		summary: "Google’s directory would take access away from many users at once or from an owner, so we have held these changes. Suspensions still apply.",
 		advice:  "Review the changes in the console. Approve them, or correct the directory at Google.",
 	}, {
 		kind: directory.MessageGoogleSync, detail: directory.GooglePlanWaits.String(), to: ownerRecipients, page: googleSyncPage,

@@ -221,6 +221,10 @@ func approveGooglePlan(req *Request) (Result, error) {
 	for _, finding := range sync.Findings {
 		if finding.Kind == directory.FoundLosingAccess.String() {
 			prompt.Impact.add(req, "%d users will be deactivated or lose a group.", finding.Count)
+			if slices.ContainsFunc(finding.Items, func(item api.GoogleFindingItem) bool { return item.ID == req.Caller.User }) {
+				prompt.Impact.Sentences = append(prompt.Impact.Sentences,
+					req.Language.Text("You are one of them. If you are deactivated, you cannot undo this."))
+			}
 		}
 	}
 	for _, change := range sync.Waiting {

@@ -6,7 +6,7 @@ import "time"
 // a Google administrator must consent in a browser.
 type GoogleSyncOperations struct {
 	GetGoogleSync     Operation[None, GoogleSync]                   `call:"GET /organizations/:id/google-sync" may:"owner directory-sync:read" doc:"Get the state of the sync with Google Workspace" more:"Fails with 404 if the organization is not connected."`
-	UpdateGoogleSync  Operation[Patch[GoogleSelection], GoogleSync] `call:"PATCH /organizations/:id/google-sync" may:"owner directory-sync:set-up" doc:"Select the Google groups and users to provision" is:"asks-others refuses=403|409" more:"A run follows at once."`
+	UpdateGoogleSync  Operation[Patch[GoogleSelection], GoogleSync] `call:"PATCH /organizations/:id/google-sync" may:"owner directory-sync:set-up" doc:"Select the Google groups and users to provision" is:"asks-others refuses=403|409" more:"A run follows at once. Once the sync has started, the caller needs directory-sync:write."`
 	DeleteGoogleSync  Operation[None, None]                         `call:"DELETE /organizations/:id/google-sync" may:"owner directory-sync:write" doc:"Disconnect Google Workspace" more:"Users and groups stay as they are. The consent is revoked at Google, if Google can be reached."`
 	ListGoogleGroups  Operation[None, GoogleGroups]                 `call:"GET /organizations/:id/google-sync/groups" may:"owner directory-sync:set-up" doc:"List the groups at Google" is:"asks-others refuses=403|409"`
 	RunGoogleSync     Operation[None, GoogleSync]                   `call:"POST /organizations/:id/google-sync/run" may:"owner directory-sync:set-up" doc:"Read Google's directory now" is:"refuses=403|409" more:"The response does not wait for the run. The run also repeats the changes that were rejected earlier."`
@@ -29,7 +29,7 @@ type GoogleSync struct {
 	Running  bool       `json:"running" doc:"Whether a requested run has not finished yet."`
 	Problems []string   `json:"problems" is:"enum=consent_ended|suspended_has_access|failing|removals_held|plan_waits" doc:"The states in which leavers may keep their access, most urgent first."`
 	LastRun  *time.Time `json:"last_run_at" label:"last run" none:"never"`
-	NextRun  time.Time  `json:"next_run_at" label:"next run"`
+	NextRun  *time.Time `json:"next_run_at" label:"next run" none:"none while directory sync is paused, off or not in the plan" doc:"When the next run is due. Null while directory sync is paused, off or not in the plan, and during a move."`
 	Failure  string     `json:"failure" is:"enum=none|denied|unavailable|empty|too_large|partial|not_written" doc:"Why the last run was incomplete."`
 
 	Applied  []GoogleChange  `json:"applied" doc:"The changes that the last run made."`

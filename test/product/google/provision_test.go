@@ -229,7 +229,7 @@ func TestSync_runsWhenDueAndNotWhilePaused(t *testing.T) {
 		service.Wait()
 		return w.Customer.CountRequests() > before
 	}
-	w.Ledger.Stop(regiontest.MustRunAsOwner(w.Tenant, do.GetGoogleSync, api.None{}, "").NextRun)
+	w.Ledger.Stop(*regiontest.MustRunAsOwner(w.Tenant, do.GetGoogleSync, api.None{}, "").NextRun)
 	count := 0
 	for range 60 {
 		if runs() {
@@ -248,5 +248,8 @@ func TestSync_runsWhenDueAndNotWhilePaused(t *testing.T) {
 	w.UpdateOrg(func(f *command.OrganizationFields) { f.SCIMPaused = true })
 	if w.Ledger.Advance(3 * time.Hour); runs() {
 		t.Error("a paused sync ran")
+	}
+	if next := regiontest.MustRunAsOwner(w.Tenant, do.GetGoogleSync, api.None{}, "").NextRun; next != nil {
+		t.Errorf("a paused sync is due at %v", next)
 	}
 }

@@ -1,0 +1,66 @@
+package google
+
+import (
+	"strings"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/internal/api"
+	"domicile/test/product/regiontest"
+)
+
+func TestSync_holdsTheDeselectionOfAnOwnerButNotTheSuspension(t *testing.T) {
+	w := newWorkspace(t, "ann", "bob")
+	w.putGroup("eng", "bob")
+	w.Start(true)
+	call := api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: "acme", ID: string(w.user("ann").ID), ChildID: "owner"}
+	if _, err := api.Run(t.Context(), w.Nodes[0].Services().Console, do.GiveRole, call, api.RoleGiven{}); err != nil {
+		t.Fatal(err)
+	}
+	w.Select(false, id("eng"))
+	w.wantOutcome(w.Sync(), "none", "removals_held")
+	w.wantState("active", "ann")
+	w.change(suspend, "ann")
+	w.wantOutcome(w.Sync(), "none")
+	w.wantState("inactive", "ann")
+}
+
+func TestSelection_needsAnOwnerOnceTheSyncHasStarted(t *testing.T) {
+	w := newWorkspace(t)
+	w.putGroup("eng")
+	w.Start(true)
+	guest := api.Caller{Authority: api.Owner, Organization: "acme", ViaSetupLink: true, Permissions: []string{"directory-sync:set-up"}}
+	patch, _ := api.NewPatch[api.GoogleSelection](api.GoogleSelection{Groups: []string{id("eng")}})
+	_, err := api.Run(t.Context(), w.Nodes[0].Services().Console, do.UpdateGoogleSync, api.Call{Caller: guest, Organization: "acme"}, patch)
+	wantError(t, err, "once the sync has started")
+}
+
+func TestRequests_rejectEmptyValues(t *testing.T) {
+	w := newWorkspace(t)
+	w.Start(true)
+	_, err := regiontest.RunAs(w.Tenant, api.Owner, do.ApproveGooglePlan, api.GoogleApproval{}, "")
+	wantError(t, err, "plan is required")
+	_, err = regiontest.RunAs(w.Tenant, api.Owner, do.ReadmitGoogleUser, api.GoogleReadmission{}, "")
+	wantError(t, err, "email is required")
+}
+
+func TestDisconnection_revokesTheConsentWithoutItsConnection(t *testing.T) {
+	w := newWorkspace(t)
+	w.Start(true)
+	w.Propose(&command.DeleteConnection{ID: w.Connection})
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteGoogleSync, api.None{}, "")
+	if count := w.Customer.CountConsents(); count != 0 {
+		t.Errorf("%d consents are left at Google", count)
+	}
+}
+
+func TestImport_saysWhyItCannotAddASCIMToken(t *testing.T) {
+	w := newWorkspace(t)
+	w.Start(true)
+	part := api.ImportPart{Organization: api.ImportOrganization{KnownAs: "acme"}, SCIM: &api.ImportSCIM{TokenSHA256: strings.Repeat("ab", 32)}}
+	out, err := api.Run(t.Context(), w.Nodes[0].Services().Console, do.ImportPart,
+		api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}}, part)
+	if err != nil || !strings.Contains(strings.Join(out.SCIM.Notes, ""), "disconnect Google Workspace first") {
+		t.Errorf("outcome %+v: %v", out.SCIM, err)
+	}
+}
