@@ -1,5 +1,7 @@
 package guarantees
 
+import "slices"
+
 // A leaver is a person whose user the identity provider has deactivated or deleted.
 type leaver struct {
 	user object // as it was before the removal
@@ -10,7 +12,10 @@ type leaver struct {
 
 // checkLeavers checks that people have no access after the identity provider deactivates or deletes their user.
 func (t *transition) checkLeavers() {
-	if user := t.before.findResource("user", t.removed); user != nil {
+	for _, user := range t.before.resources["user"] {
+		if user.id() != t.removed && !slices.Contains(t.removedByRun, user.id()) {
+			continue
+		}
 		l := &leaver{user: user, spared: map[string]bool{}}
 		for _, other := range t.before.filterResources("user", isActive) {
 			l.spared[other.id()] = true

@@ -22,6 +22,7 @@ const (
 	previews         = "previews"
 	feed             = "feed"
 	signInGroups     = "groups"
+	googleSync       = "Google sync"
 	availability     = "availability" // A valid request succeeds, and no request causes an internal error.
 )
 
@@ -102,6 +103,7 @@ func (w *world) checkGuarantees(a *action) {
 			continue
 		}
 		o.now = t.after
+		t.checkGoogleSync()
 		t.checkSignIn()
 		t.checkInvitations()
 		t.checkOwnerChanges()

@@ -15,6 +15,8 @@
 //	identity_test.go    whom each user stands for, and what the product has received about them
 //	evidence_test.go    what connects a sign-in with a user
 //	exceptions_test.go  the exceptions
+//	google_test.go      what is true at Google
+//	googlerun_test.go   runs of the sync with Google, their faults and their interruptions
 //	check_*_test.go     the guarantees
 //	steps_*_test.go     the steps
 //
@@ -22,6 +24,10 @@
 // named and when, so it notices a membership that ends too early as well as one that lasts too long. An organization has
 // few SAML connections, because each generates an RSA key. Connections may keep legacy values, which both organizations take from
 // the same small set. Their responses then pass through a forwarder.
+//
+// With every fifth seed, the organizations use Google Workspace. The people then have accounts at a stand-in for Google, and a run of
+// the sync takes the place of SCIM requests. Pages fail, lists are incomplete, and runs stop halfway while another run or an owner
+// overtakes them. The model judges each run by Google's true directory, and not by the responses.
 //
 // Each step has a kind and a seed, and chooses its actor and arguments from the current state. A sequence therefore
 // stays valid when steps are removed, which lets the test shorten a failing sequence.

@@ -27,7 +27,7 @@ var (
 )
 
 // coveringSeeds is about the number of seeds after which every operation has succeeded.
-const coveringSeeds = 24
+const coveringSeeds = 30
 
 // step is one randomly generated step of a test run.
 type step struct {
@@ -49,11 +49,15 @@ var identityKinds = slices.Concat(identitySteps, identitySteps, requestSteps, sa
 
 // generateSteps returns the sequence of steps for a seed. Each seed favors a few kinds of steps, because many bugs
 // appear only when those operations run in close succession. Every third seed also favors identityKinds.
+// Only the seeds that use Google have googleSteps.
 func generateSteps(seed uint64) []step {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	kinds := stepKinds
 	if seed%3 == 0 {
 		kinds = slices.Concat(kinds, identityKinds, identityKinds, identityKinds)
+	}
+	if usesGoogle(seed) {
+		kinds = slices.Concat(kinds, googleSteps)
 	}
 	var pool []*stepKind
 	for i := range kinds {
@@ -90,7 +94,7 @@ type runResult struct {
 }
 
 func runSequence(t *testing.T, level, seed uint64, steps []step) (r runResult) {
-	w := newWorld(t, level)
+	w := newWorld(t, level, usesGoogle(seed))
 	defer w.close()
 	defer func() {
 		r.trace, r.succeeded, r.exceptions = w.trace, w.succeeded, w.exceptions
@@ -261,6 +265,11 @@ var otherOperations = []string{
 	"sign-in with a legacy key", "legacy values that two organizations share", "rejection of conflicting legacy values",
 	"refusal of another organization's response", "move with legacy values", "test copy with legacy values",
 	"restore of legacy values",
+	googleConsentOperation, "Google run that equals the selection", "second Google run", "outdated Google run",
+	"Google run that reports unavailable", "Google run that reports empty", "Google run that reports partial",
+	"Google run that holds removals", "suspension despite a failed page", "takeover by a Google run", "deletion by a Google run",
+	"reactivation by a Google run", "membership ended by a Google run", "user whom a Google run keeps out",
+	"test copy with a Google sync",
 }
 
 func isExcludedOperation(operation string) bool {

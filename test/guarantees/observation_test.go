@@ -20,6 +20,10 @@ type observation struct {
 	facts map[fact]string
 	// access holds the JSON that explains each user's roles and teams, keyed by user ID.
 	access map[string][]byte
+
+	// These fields are set only for an organization that uses Google.
+	sync    object              // the sync and its last report; nil if the organization is not connected
+	members map[string][]string // the user IDs in each provisioned group
 }
 
 type fact struct{ kind, id, field string }
@@ -92,12 +96,10 @@ func (w *world) observe(o *organization) *observation {
 		}
 	}
 	for _, group := range seen.filterResources("group", isFromSignIn, fieldIsNot("members", 0.0)) {
-		var members []string
-		for _, user := range w.requireSuccess(w.send(o.region, operator, http.MethodGet,
-			operationPath(do.ListUsers.Spec, o.id)+"?group="+group.id(), nil)).decodeJSON().getObjects("users") {
-			members = append(members, user.id())
-		}
-		group["member_ids"] = toSortedJSONArray(members)
+		group["member_ids"] = toSortedJSONArray(w.listMembers(o, group))
+	}
+	if o.workspace != nil {
+		w.observeGoogleSync(o, seen)
 	}
 	for _, user := range seen.resources["user"] {
 		delete(user.getObject("invitation"), "url") // The URL depends on the region and on the organization's sign-in policy.
@@ -127,6 +129,14 @@ func (w *world) observe(o *organization) *observation {
 		}
 	}
 	return seen
+}
+
+func (w *world) listMembers(o *organization, group object) (ids []string) {
+	path := operationPath(do.ListUsers.Spec, o.id) + "?group=" + group.id()
+	for _, user := range w.requireSuccess(w.send(o.region, operator, http.MethodGet, path, nil)).decodeJSON().getObjects("users") {
+		ids = append(ids, user.id())
+	}
+	return ids
 }
 
 // compareIgnoringIDs compares resources while ignoring their random IDs, so that a seed always produces the same order.

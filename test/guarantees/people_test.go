@@ -61,6 +61,9 @@ type person struct {
 	aliases []mailbox
 	login   *handle
 	groups  []string // sorted; nil if the identity providers omit the claim
+
+	customer string        // the Google customer that has the person's account, if any
+	absence  accountStatus // the state of that account while the person is not employed; deleted by default
 }
 
 func (o *organization) newPerson(address mailbox) *person {
@@ -68,6 +71,9 @@ func (o *organization) newPerson(address mailbox) *person {
 	p := &person{
 		serial: serial, marker: o.newMarker(fmt.Sprint("p", serial, "g")), employed: true, mailbox: address,
 		login: address.handle, groups: groupNames[:1],
+	}
+	if o.workspace != nil {
+		p.customer = o.workspace.truth.customer
 	}
 	o.people = append(o.people, p)
 	return p
@@ -80,7 +86,13 @@ func (p *person) email() string { return p.mailbox.String() }
 func (p *person) loginName() string { return p.login.login.String() }
 
 // accountID looks generated, like a UUID. An ID with a dot could be a name, which means nothing at another identity provider.
-func (p *person) accountID() string { return fmt.Sprint("id-", p.marker, "-", p.account) }
+// An ID at Google has no marker, so that the account outlasts an erasure, and a run could bring the user back.
+func (p *person) accountID() string {
+	if p.customer != "" {
+		return fmt.Sprintf("id-%s-p%03d-%03d", p.customer, p.serial, p.account)
+	}
+	return fmt.Sprint("id-", p.marker, "-", p.account)
+}
 
 // staffNumber is the person's number in the personnel system.
 func (p *person) staffNumber() string { return fmt.Sprint(1000 + p.serial) }

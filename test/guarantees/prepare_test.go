@@ -17,6 +17,10 @@ type preparingLedger struct {
 }
 
 func (l *preparingLedger) Propose(ctx context.Context, c command.Command) (command.Result, error) {
+	reachCheckpoint(ctx, true)
+	if err := ctx.Err(); err != nil {
+		return command.Result{}, err
+	}
 	if kind := c.Payload.Kind(); kind != command.KindPutAccess && kind != command.KindArrive || !l.prepares && l.meanwhile == nil {
 		return l.Ledger.Propose(ctx, c)
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/internal/google/googletest"
 	"domicile/internal/saml/samltest"
 	"domicile/oidc/oidctest"
 )
@@ -20,10 +21,14 @@ type providers struct {
 	oidcProviders [2]*oidctest.Provider
 	samlProviders [2]*samltest.Provider
 	samlServers   [2]*httptest.Server
+	google        *googleServer      // nil unless the seed uses Google
 	clients       map[string]*client // by client ID
 }
 
-func (w *world) startProviders() {
+func (w *world) startProviders(withGoogle bool) {
+	if withGoogle {
+		w.google = startGoogle(w.clock.Now)
+	}
 	w.clients = map[string]*client{}
 	for i := range w.oidcProviders {
 		w.oidcProviders[i] = must(oidctest.New(oidctest.Config{Now: w.clock.Now}))
@@ -34,6 +39,9 @@ func (w *world) startProviders() {
 }
 
 func (p *providers) closeProviders() {
+	if p.google != nil {
+		p.google.close()
+	}
 	for i := range p.oidcProviders {
 		p.oidcProviders[i].Close()
 		p.samlServers[i].Close()
@@ -46,7 +54,7 @@ func (p *providers) isProviderURL(address string) bool {
 			return true
 		}
 	}
-	return false
+	return p.google.serves(address)
 }
 
 // A nameFunc selects one of a person's names or IDs.
@@ -57,6 +65,7 @@ func noName(*person) string { return "" }
 // A client is an application at an OpenID provider, and the way in which the provider describes people to it.
 type client struct {
 	oidctest.Client
+	isAtGoogle bool // the remaining fields do not apply
 	provider   int
 	pairwise   bool // each client gets different subjects
 	unverified bool // the provider does not verify addresses
@@ -65,6 +74,9 @@ type client struct {
 
 // newConnectionBody registers a new client, and returns the request body for creating a connection with it.
 func (sc *stepContext) newConnectionBody(domain string, justInTime bool) object {
+	if sc.workspace != nil && sc.randomBool(75) {
+		return sc.newGoogleConnectionBody(domain, justInTime)
+	}
 	sc.unique++
 	c := &client{
 		Client:   oidctest.Client{ID: fmt.Sprint("client-", sc.unique)},
@@ -80,8 +92,13 @@ func (sc *stepContext) newConnectionBody(domain string, justInTime bool) object 
 }
 
 func (p *providers) setClientSecret(id, secret string) {
-	if c := p.clients[id]; c != nil {
-		c.Secret = secret
+	c := p.clients[id]
+	if c == nil {
+		return
+	}
+	if c.Secret = secret; c.isAtGoogle {
+		p.google.SetClient(c.ID, c.Secret, c.RedirectURIs...)
+	} else {
 		p.oidcProviders[c.provider].SetClient(c.Client)
 	}
 }
@@ -164,13 +181,16 @@ func (sc *stepContext) authenticate(browser *oidctest.Browser, to *url.URL, conn
 		defer sc.prepareIDToken(a, to, p)()
 	}
 	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
-	last, _, err := browser.SignIn(sc.t.Context(), to.String(), p.email(), "password")
+	last, _, err := browser.SignIn(sc.t.Context(), to.String(), p.email(), googletest.Password)
 	return a, readResponse(last, err)
 }
 
 // prepareIDToken creates a person's account at an OpenID provider, and returns a function that removes it.
 func (sc *stepContext) prepareIDToken(a *assertion, to *url.URL, p *person) (remove func()) {
 	c := sc.clients[to.Query().Get("client_id")]
+	if c.isAtGoogle {
+		return sc.prepareGoogleSignIn(a, to, p)
+	}
 	provider, subject := sc.oidcProviders[c.provider], strings.Repeat("other-", c.provider)+p.accountID()
 	if a.pairwise = c.pairwise; c.pairwise {
 		subject = c.ID + "-" + subject
@@ -194,7 +214,7 @@ func (sc *stepContext) prepareIDToken(a *assertion, to *url.URL, p *person) (rem
 	c.RedirectURIs = to.Query()["redirect_uri"]
 	provider.SetClient(c.Client)
 	provider.AddUser(oidctest.User{
-		Subject: subject, Email: p.email(), EmailVerified: !c.unverified, Name: a.displayName, Password: "password",
+		Subject: subject, Email: p.email(), EmailVerified: !c.unverified, Name: a.displayName, Password: googletest.Password,
 		Claims: claims,
 	})
 	return func() { provider.RemoveUser(subject) }

@@ -23,6 +23,8 @@ import (
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 	"domicile/httpapi"
+	"domicile/internal/egress"
+	"domicile/internal/egress/egresstest"
 	"domicile/internal/seal"
 	"domicile/oidc"
 )
@@ -55,6 +57,12 @@ func (w *world) newRegion(description directory.Region) *region {
 	parts.Region, parts.Dev = description, true
 	parts.Identity = seal.Identity{Region: identity.Region, Cluster: identity.Cluster, Node: "node"}
 	parts.Logger = slog.New(slog.NewJSONHandler(&r.log, nil))
+	if w.google != nil {
+		parts.Providers = egress.New(egress.Config{
+			AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.AllowLoopbackOnly(w.t), StandIns: w.google.standIns(),
+		})
+		parts.Google = w.newGoogleClient(parts.Providers.HTTPClient().Transport)
+	}
 	parts.Applications = parts.Providers.HTTPClient()
 	parts.SignIn = &http.Client{Transport: roundTripper(func(request *http.Request) (*http.Response, error) {
 		if _, secret, ok := request.BasicAuth(); ok {
@@ -67,6 +75,7 @@ func (w *world) newRegion(description directory.Region) *region {
 	}
 	r.services = must(services.New(parts))
 	r.services.HTTP.Limiter = nil
+	r.services.GoogleSync.Pause = func(context.Context, time.Duration) error { return nil }
 	r.handler = must(httpapi.New(r.services.HTTP))
 	key := must(oidc.NewSigningKey(parts.Keyring, identity, w.clock.Now(), directory.KeyIDToken, ""))
 	r.ledger.MustApply("", &key)

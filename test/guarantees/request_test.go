@@ -78,6 +78,10 @@ type action struct {
 	about    *person // the person for whom any new user is created
 	unlinked account // whose links are deleted; one of the fields is empty for all connections or for all active users
 	signIn   *signInAttempt
+
+	run          *googleRun
+	removedByRun []string // IDs of the users whom the run deactivated or deleted
+	readmitted   string   // Google's ID of the account that the caller readmits
 }
 
 // A stepContext holds the state of a step while it runs.

@@ -38,6 +38,11 @@ func (sc *stepContext) callSCIM(method, resource, id string, body any) {
 			return
 		}
 	}
+	if sc.now.sync != nil && sc.randomBool(85) { // Google sends no requests. Its changes arrive with the next run.
+		sc.next = action{}
+		pick(sc, sc.syncWithGoogle, sc.syncWithFault)()
+		return
+	}
 	idp := sc.findOrCreateCredential("IdP", (*stepContext).createToken)
 	if idp == nil {
 		return

@@ -74,6 +74,13 @@ func (sc *stepContext) exerciseTestCopy() {
 			if copied := sc.runAsOperator(to, do.ListConnections.Spec, nil, id); len(copied.decodeJSON().getObjects("connections")) > 0 {
 				sc.fail(isolation, "a test copy has a connection", "%s", copied.body)
 			}
+			if before.sync != nil {
+				copied := sc.send(to, operator, http.MethodGet, operationPath(do.GetGoogleSync.Spec, id), nil)
+				if copied.status != http.StatusNotFound {
+					sc.fail(isolation, "a test copy has a Google sync", "%s", copied.body)
+				}
+				sc.succeeded["test copy with a Google sync"]++
+			}
 			sc.countIfLegacy("test copy with legacy values")
 			if victim != nil {
 				sc.send(to, operator, http.MethodPost, operationPath(do.ConvertUsers.Spec, id),
@@ -130,6 +137,7 @@ func (sc *stepContext) importPerson() {
 	if want["outcome"] != got["outcome"] || mustEncodeJSON(want["notes"]) != mustEncodeJSON(got["notes"]) {
 		sc.fail(previews, "the import differs from its dry run", "%s, then %s", mustEncodeJSON(want), mustEncodeJSON(got))
 	}
+	sc.importedUsers[got.id()] = true
 	// Do not record invited users, because they can be imported again once their invitation expires. A row that matched
 	// an existing user may have values that the user lacks, and that an erasure therefore does not know.
 	if got["outcome"] != "refused" && before.findUser(got.id()) == nil && sc.now.findResource("user", got.id())["invitation"] == nil {
@@ -166,6 +174,7 @@ func (sc *stepContext) importUnverifiedEmail() {
 		"organization": object{"known_as": sc.slug}, "people": []object{row},
 	})
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
+		sc.importedUsers[c.id] = true
 		if before.findResource("user", c.id) != nil ||
 			c.kind == "link" && before.findResource("user", sc.now.findResource("link", c.id).getString("user")) != nil {
 			sc.fail(owners, "an unverified address matched an existing user", "%v", c)

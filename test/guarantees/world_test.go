@@ -55,6 +55,7 @@ type organization struct {
 	handles     []*handle
 	scimMapping scimMapping
 	samlFormats [2]samlFormat // of each SAML provider
+	workspace   *workspace    // nil unless the organization uses Google
 	backups     []string      // names of the backups taken since the organization arrived in its current region
 
 	// now is the latest observation. It is kept even after the organization is deleted.
@@ -64,10 +65,11 @@ type organization struct {
 	deletedWithoutCopy bool            // the organization was deleted, and no copy could be saved
 	converted          map[string]bool // users who were converted to or from SCIM and may have kept their teams
 
-	credentials  []*credential
-	accessTokens []*accessToken
-	browsers     map[string]*oidctest.Browser // by user ID
-	imported     []importRow                  // rows that an import accepted
+	credentials   []*credential
+	accessTokens  []*accessToken
+	browsers      map[string]*oidctest.Browser // by user ID
+	imported      []importRow                  // rows that an import accepted
+	importedUsers map[string]bool              // IDs of the users whom an import created or matched
 	model
 }
 
@@ -75,10 +77,10 @@ func (o *organization) domains() []string {
 	return []string{o.slug + ".example", o.slug + "-labs.example"}
 }
 
-func newWorld(t *testing.T, level uint64) *world {
+func newWorld(t *testing.T, level uint64, withGoogle bool) *world {
 	w := &world{t: t, level: level, dns: sharedDNS(t), succeeded: map[string]int{}, exceptions: map[exception]int{}}
 	w.clock.Stop(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
-	w.startProviders()
+	w.startProviders(withGoogle)
 	w.receiver = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
 		body, _ := io.ReadAll(request.Body)
 		w.mu.Lock()
@@ -120,6 +122,9 @@ func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
 		if strings.HasPrefix(request.URL.String(), r.URL+"/") {
 			return r.serve(request), nil
 		}
+	}
+	if w.google.serves(request.URL.String()) {
+		return w.google.RoundTrip(request)
 	}
 	if !w.isProviderURL(request.URL.String()) {
 		return nil, fmt.Errorf("%s is not part of the test", request.URL.Host)
@@ -171,12 +176,16 @@ func (w *world) populate(seed uint64) {
 	if sc := (&stepContext{world: w, organization: w.organizations[0], rng: rng}); sc.randomBool(35) && w.level >= command.Level13 {
 		sc.switchToSAML(sc.now.resources["connection"][0])
 	}
+	if sc := (&stepContext{world: w, organization: w.organizations[0], rng: rng}); w.google != nil && sc.randomBool(60) {
+		sc.startGoogleSync()
+		sc.syncWithGoogle()
+	}
 }
 
 func (w *world) newOrganization(slug string, rng *rand.Rand) *organization {
 	o := &organization{
 		slug: slug, region: w.regions[0], browsers: map[string]*oidctest.Browser{}, converted: map[string]bool{},
-		model: newModel(),
+		importedUsers: map[string]bool{}, model: newModel(),
 	}
 	sc := &stepContext{world: w, organization: o, rng: rng}
 	for _, name := range handleNames {
@@ -185,10 +194,13 @@ func (w *world) newOrganization(slug string, rng *rand.Rand) *organization {
 	for i, handle := range o.handles[:6] {
 		o.newPerson(mailbox{handle, o.domains()[i/5]})
 	}
+	if w.google != nil {
+		sc.createWorkspace()
+	}
 	o.people[5].login = pick(sc, o.handles[:6]...) // The identity provider of the second domain has names of its own.
 	o.scimMapping, o.samlFormats = sc.pickSCIMMapping(), [2]samlFormat{pick(sc, samlFormats...), pick(sc, samlFormats...)}
 	o.id = w.runAsOperator(o.region, do.CreateOrganization.Spec, object{
-		"slug": slug, "name": slug, "domains": o.domains(), "root": object{"email": "root@" + o.domains()[0]}, "scim": "active",
+		"slug": slug, "name": slug, "domains": o.domains(), "root": object{"email": o.rootEmail()}, "scim": "active",
 		"phone": object{"may_change": true},
 	}).decodeJSON().id()
 	admin := func(row api.Spec, body any, ids ...string) object {

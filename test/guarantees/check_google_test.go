@@ -1,0 +1,490 @@
+package guarantees
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+)
+
+// googleModel records the history of an organization's sync. Unless a comment says otherwise, the keys are Google's IDs.
+type googleModel struct {
+	wasConnected bool
+	// overtakings counts the runs that have ended, and the changes by owners that end a run in progress.
+	overtakings int
+	stoppedRun  *googleRun // the run that other steps are overtaking, if any
+
+	seen     map[string]bool // the accounts that a run may have taken over
+	managed  map[string]bool // the accounts that a run has certainly created or taken over
+	selected map[string]bool // the managed accounts that the selection has certainly included
+
+	// removed holds the accounts of the users whom somebody other than a run has removed, by user ID. No run may bring them back.
+	removed map[string][]string
+	// mayStayOut holds the IDs and addresses that a run may keep out. It is false for an ID that an owner has readmitted since.
+	mayStayOut map[string]bool
+}
+
+func newGoogleModel() googleModel {
+	return googleModel{
+		seen: map[string]bool{}, managed: map[string]bool{}, selected: map[string]bool{},
+		removed: map[string][]string{}, mayStayOut: map[string]bool{},
+	}
+}
+
+// googleIDsOf returns the accounts that a user's externalId and links name.
+func (t *transition) googleIDsOf(o *observation, user object) (ids []string) {
+	candidates := []string{user.getString("external_id")}
+	for _, link := range o.filterResources("link", fieldIs("user", user.id()), fieldIs("issuer", directory.GoogleIssuer)) {
+		candidates = append(candidates, link.getString("subject"))
+	}
+	for _, id := range candidates {
+		if strings.HasPrefix(id, "id-"+t.workspace.truth.customer) && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// findUsersOf returns the users that an account's ID names.
+func (t *transition) findUsersOf(o *observation, id string) []object {
+	return o.filterResources("user", func(user object) bool { return slices.Contains(t.googleIDsOf(o, user), id) })
+}
+
+// findProvisionedUser returns the provisioned user with an account's ID. It returns nil unless there is exactly one.
+func (o *observation) findProvisionedUser(id string) object {
+	if users := o.filterResources("user", fieldIs("source", "scim"), fieldIs("external_id", id)); len(users) == 1 {
+		return users[0]
+	}
+	return nil
+}
+
+// checkGoogleSync checks the guarantees of the sync with Google Workspace. It tells checkLeavers whom a run has removed and admitted.
+func (t *transition) checkGoogleSync() {
+	if t.workspace == nil {
+		return
+	}
+	t.checkGoogleSettings()
+	if t.run == nil {
+		t.recordRemovals()
+		t.recordNamesInFlight()
+		return
+	}
+	changed := diffFacts(t.before.facts, t.after.facts)
+	switch {
+	case len(changed) > 0 && t.run.isOutdated:
+		t.fail(googleSync, "a run that was overtaken changed something", "%v", changed)
+	case len(changed) > 0 && !t.run.settings.getBool("started"):
+		t.fail(googleSync, "a run changed something without an approved first plan", "%v", changed)
+	}
+	t.recordRun()
+	t.checkUsersOfRun(changed)
+	t.checkGroupsOfRun(changed)
+	if t.run.settings.getBool("started") && !t.run.isPartOfRun {
+		t.checkSuspensions()
+	}
+	if t.run.isFaultFree() && t.after.sync.getString("plan") == "" {
+		t.checkEqualsGoogle()
+	}
+}
+
+// checkGoogleSettings checks that the sync is the only directory source, and changes only at a caller's request.
+func (t *transition) checkGoogleSettings() {
+	ws, operation, isDone := t.workspace, t.action.operation, t.response.isSuccess()
+	if t.after.sync != nil && len(t.after.resources["token"])+len(t.after.resources["client"]) > 0 {
+		t.fail(googleSync, "an organization has SCIM credentials and a Google sync", "%s", t.slug)
+	}
+	ws.wasConnected = ws.wasConnected || t.after.sync != nil
+	intended := map[string][]string{
+		do.UpdateGoogleSync.ID: {"everybody", "groups"}, do.ApproveGooglePlan.ID: {"started"},
+	}[operation]
+	for _, c := range diffFacts(t.before.facts, t.after.facts) {
+		switch {
+		case c.kind != "google sync", t.deletedWithoutCopy:
+		case isDone && (operation == googleConsentOperation && c.before == "" || operation == do.DeleteGoogleSync.ID && c.after == "" ||
+			slices.Contains(intended, c.field)):
+			ws.overtakings++
+		default:
+			t.fail(revocations, "a side effect changed the Google sync", "%v", c)
+		}
+	}
+	if t.deletedWithoutCopy && t.after.sync.getBool("started") {
+		t.fail(revocations, "a sync from a backup runs without a new first plan", "%s", mustEncodeJSON(t.after.sync))
+	}
+	if t.readmitted == "" || !isDone {
+		return
+	}
+	if !t.actor.mayChangeOwners {
+		t.fail(owners, "a user was readmitted without permission", "%s", t.actor.name)
+	}
+	maps.DeleteFunc(ws.removed, func(_ string, ids []string) bool { return slices.Contains(ids, t.readmitted) })
+	ws.seen[t.readmitted], ws.mayStayOut[t.readmitted] = true, false
+	ws.overtakings++
+}
+
+// recordRemovals follows the users whom an action other than a run removes or brings back.
+func (t *transition) recordRemovals() {
+	ws := t.workspace
+	for _, old := range t.before.allUsers() {
+		user, ids := t.after.findUser(old.id()), t.googleIDsOf(t.before, old)
+		if !(isActive(old) && !isActive(user) || old["deleted"] == nil && user["deleted"] != nil || user == nil) {
+			continue
+		}
+		for _, name := range slices.Concat(ids, t.namesToKeepOut(old)) {
+			ws.mayStayOut[name] = true
+		}
+		switch isLost := user == nil && t.deletedWithoutCopy; {
+		case t.action.operation == "time" && !ws.wasConnected, isLost:
+			delete(ws.removed, old.id()) // The region has no record of the user.
+		case t.action.operation == "time", t.deletedWithoutCopy:
+		case user == nil && t.action.operation == do.InviteUser.ID: // An owner has invited the person again.
+		case len(ids) == 1:
+			ws.removed[old.id()] = ids
+		}
+	}
+	if t.deletedWithoutCopy { // The region knows only what the backup says.
+		clear(ws.managed)
+		clear(ws.selected)
+		for id := range ws.truth.accounts {
+			ws.mayStayOut[id] = true
+		}
+		maps.DeleteFunc(ws.removed, func(id string, ids []string) bool {
+			return !slices.Equal(t.googleIDsOf(t.after, t.after.findUser(id)), ids)
+		})
+	}
+	maps.DeleteFunc(ws.removed, func(id string, ids []string) bool {
+		return isActive(t.after.findUser(id)) || slices.ContainsFunc(t.findUsersOf(t.after, ids[0]), func(user object) bool {
+			return isActive(user) && !isActive(t.before.findUser(user.id())) // A caller has admitted the person as another user.
+		})
+	})
+}
+
+// recordNamesInFlight notes that a stopped run has already read the names of an erased user, but in an account that was not
+// that user's. No erasure can reach those.
+func (t *transition) recordNamesInFlight() {
+	run := t.workspace.stoppedRun
+	for _, old := range t.before.allUsers() {
+		if run == nil || t.after.findUser(old.id()) != nil {
+			continue
+		}
+		for id, account := range run.read.accounts {
+			for marker, holders := range t.markerHolders {
+				if holders[old.id()] && strings.Contains(account.email+account.name, marker) &&
+					!slices.Contains(t.googleIDsOf(t.before, old), id) {
+					holders[noUser] = true
+				}
+			}
+		}
+	}
+}
+
+// namesToKeepOut returns the addresses and the former accounts by which a run may recognize a removed user.
+func (t *transition) namesToKeepOut(user object) []string {
+	names := append(slices.Collect(maps.Keys(t.everNamed[user.id()])), user.getString("user_name"), primaryEmail(user))
+	for _, account := range t.accounts[user.id()] {
+		names = append(names, account.subject())
+	}
+	return names
+}
+
+// recordRun records what a run has seen.
+func (t *transition) recordRun() {
+	ws := t.workspace
+	if !t.run.hasRead.Load() {
+		return
+	}
+	if !t.run.isPartOfRun {
+		ws.overtakings++
+	}
+	for id := range ws.truth.accounts {
+		exists := func(d googleDirectory) bool {
+			return d.accounts[id].person != nil && d.accounts[id].status != accountDeleted
+		}
+		ws.seen[id] = ws.seen[id] || t.run.settings.getBool("started") && t.wasTrueInRun(exists)
+	}
+	if t.after.sync["failure"] != "none" && !t.run.isPartOfRun {
+		t.succeeded["Google run that reports "+t.after.sync.getString("failure")]++
+	}
+	if t.after.sync.getString("plan") != "" && t.run.settings.getBool("started") {
+		t.succeeded["Google run that holds removals"]++
+	}
+}
+
+// wasTrueInRun reports whether a condition held at Google at the start of the run, or holds now.
+func (t *transition) wasTrueInRun(holds func(googleDirectory) bool) bool {
+	return holds(t.run.read) || holds(t.workspace.truth)
+}
+
+// checkUsersOfRun checks each user whom a run has created, changed or deleted.
+func (t *transition) checkUsersOfRun(changed []factChange) {
+	ws := t.workspace
+	for _, old := range t.before.resources["user"] {
+		user, ids := t.after.findResource("user", old.id()), t.googleIDsOf(t.before, old)
+		isChanged := slices.ContainsFunc(changed, func(c factChange) bool {
+			return c.kind == "user" && c.id == old.id() && !isDerivedChange(c)
+		})
+		switch {
+		case !isChanged:
+			t.checkKeptAccess(old, user)
+		case user == nil && old["invitation"] != nil && t.endsInvitationTo(old.getString("user_name")):
+		case user == nil:
+			t.checkRemovalByRun(old, old.getString("external_id"), true)
+		default:
+			id := user.getString("external_id")
+			t.checkAccountOfUser(old, user, ids)
+			if ws.managed[id] = true; isActive(old) && !isActive(user) {
+				t.checkRemovalByRun(old, id, false)
+			} else if !isActive(old) && isActive(user) {
+				t.checkAdmissionByRun(user, true)
+			} else if old["source"] == "scim" {
+				t.checkKeptAccess(old, user)
+			}
+		}
+	}
+	for _, user := range t.after.resources["user"] {
+		if t.before.findResource("user", user.id()) != nil {
+			continue
+		}
+		id := user.getString("external_id")
+		t.checkAdmissionByRun(user, false)
+		others := t.findUsersOf(t.before, id)
+		if slices.ContainsFunc(others, func(other object) bool { return len(t.googleIDsOf(t.before, other)) == 1 }) {
+			t.fail(googleSync, "a run created a second user for an account", "%s beside %s", id, mustEncodeJSON(others))
+		}
+		t.addHolder(user.id(), ws.truth.accounts[id].person)
+		if len(t.holders[user.id()]) > 1 && t.before.findUser(user.id())["external_id"] != id {
+			t.fail(rightPerson, "a run gave a deleted user to another person", "%s", mustEncodeJSON(user))
+		}
+		ws.managed[id] = true
+	}
+}
+
+// endsInvitationTo reports whether the run has created or removed a user with an address. As with SCIM, both end a pending invitation.
+func (t *transition) endsInvitationTo(address string) bool {
+	return slices.ContainsFunc(t.after.filterResources("user", emailIs(address)), func(user object) bool {
+		return t.before.findResource("user", user.id()) == nil
+	}) || slices.ContainsFunc(t.before.filterResources("user", fieldIs("invitation", nil)), func(old object) bool {
+		user := t.after.findResource("user", old.id())
+		return t.namesOf(old).has(address) && (user == nil || isActive(old) && !isActive(user))
+	})
+}
+
+// checkAccountOfUser checks that a run changes a user only for the account that was already theirs.
+func (t *transition) checkAccountOfUser(old, user object, ids []string) {
+	ws, id := t.workspace, user.getString("external_id")
+	account, isManaged := ws.truth.accounts[id], old["source"] == "scim" && ws.managed[old.getString("external_id")]
+	switch {
+	case isManaged && old["external_id"] != id:
+		t.fail(rightPerson, "a run gave a managed user another Google ID", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
+	case slices.Contains(ids, id) && ws.seen[id]:
+		if old["source"] != "scim" {
+			t.succeeded["takeover by a Google run"]++
+		}
+	case t.importedUsers[old.id()] && account.person != nil && t.namesOf(old).isPrimary(primaryEmail(user)) &&
+		!slices.ContainsFunc(ids, func(other string) bool { return ws.managed[other] }):
+		// As with SCIM, an imported user goes to whoever is provisioned under their address.
+		if !t.belongsTo(account.person)(old) {
+			t.allow(reusedName)
+		}
+		t.checkAdmissionByRun(user, false)
+		t.addHolder(user.id(), account.person)
+	default:
+		t.fail(googleSync, "a run changed a user whom it does not manage", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
+	}
+	if !t.belongsTo(account.person)(user) {
+		t.fail(rightPerson, "a user has another person's Google ID", "%s", mustEncodeJSON(user))
+	}
+}
+
+// checkRemovalByRun checks that Google or the selection calls for a deactivation or deletion.
+func (t *transition) checkRemovalByRun(old object, id string, isDeleted bool) {
+	if !t.workspace.seen[id] {
+		t.fail(googleSync, "a run removed a user whom it does not manage", "%s", mustEncodeJSON(old))
+	}
+	if !t.wasTrueInRun(func(d googleDirectory) bool {
+		status := d.accounts[id].status
+		return status == accountDeleted || !isDeleted && (status != accountActive || !d.isSelected(t.run.settings, id))
+	}) {
+		t.fail(googleSync, "a run removed a user whom Google and the selection still have", "%s", mustEncodeJSON(old))
+	}
+	if isDeleted {
+		t.succeeded["deletion by a Google run"]++
+	}
+	t.removedByRun = append(t.removedByRun, old.id())
+}
+
+// checkAdmissionByRun checks that a run creates or reactivates only a user who should have access.
+func (t *transition) checkAdmissionByRun(user object, isReactivated bool) {
+	ws, id := t.workspace, user.getString("external_id")
+	isActiveIn := func(d googleDirectory) bool { return d.accounts[id].status == accountActive }
+	// An account can be suspended between the last read and a write. Only a reactivation reads again, after the lists.
+	if !t.wasTrueInRun(isActiveIn) || isReactivated && t.run.stoppedAtRead && !isActiveIn(ws.truth) {
+		t.fail(leavers, "a run admitted a user who is not active at Google", "%s", mustEncodeJSON(user))
+	}
+	if (!isReactivated || ws.selected[id]) && !t.wasTrueInRun(func(d googleDirectory) bool { return d.isSelected(t.run.settings, id) }) {
+		t.fail(googleSync, "a run admitted a user who is not selected", "%s", mustEncodeJSON(user))
+	}
+	for removed, ids := range ws.removed {
+		if removed == user.id() || !isReactivated && slices.Contains(ids, id) {
+			t.fail(leavers, "a run brought back a user whom an owner removed", "%s, once %s", mustEncodeJSON(user), removed)
+		}
+	}
+	if isReactivated {
+		t.succeeded["reactivation by a Google run"]++
+	}
+	t.chosen = append(t.chosen, user.id())
+}
+
+// checkKeptAccess checks that a user's roles and teams shrink only with their groups, which checkGroupsOfRun covers.
+func (t *transition) checkKeptAccess(old, user object) {
+	if hasMoreAccess(old, user) && slices.Equal(t.before.groupsOf(old.id()), t.after.groupsOf(old.id())) {
+		t.fail(googleSync, "a user lost access in a run, but no group", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
+	}
+}
+
+// groupsOf returns the sorted IDs of a user's provisioned groups.
+func (o *observation) groupsOf(user string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(o.members)), func(group string) bool {
+		return !slices.Contains(o.members[group], user)
+	})
+}
+
+// checkGroupsOfRun checks that a run changes only its own groups, and only toward the truth.
+func (t *transition) checkGroupsOfRun(changed []factChange) {
+	selection := t.run.settings.getStrings("groups")
+	for _, c := range changed {
+		isGoogles := func(o *observation) bool {
+			return slices.Contains(t.googleGroupIDs(), o.findResource("group", c.id).getString("external_id"))
+		}
+		if c.kind == "group" && c.field == "display_name" && !isGoogles(t.before) && !isGoogles(t.after) {
+			t.fail(googleSync, "a run changed a group that it does not manage", "%v", c)
+		}
+	}
+	for _, old := range t.before.filterResources("group", fieldIs("connection", nil)) {
+		id := old.getString("external_id")
+		if t.after.findResource("group", old.id()) == nil {
+			if slices.Contains(selection, id) && !t.wasTrueInRun(func(d googleDirectory) bool { return d.groups[id].name == "" }) {
+				t.fail(googleSync, "a run deleted a group that Google and the selection still have", "%s", mustEncodeJSON(old))
+			}
+			continue
+		}
+		for _, member := range t.before.members[old.id()] {
+			user := t.after.findResource("user", member)
+			if user == nil || slices.Contains(t.after.members[old.id()], member) {
+				continue
+			}
+			account := user.getString("external_id")
+			if !slices.Contains(selection, id) || !t.workspace.seen[account] ||
+				!t.wasTrueInRun(func(d googleDirectory) bool { return !d.hasMember(id, account) }) {
+				t.fail(googleSync, "a run ended a membership that Google has, or that it does not manage", "%s in %s", member, old.id())
+			}
+			t.succeeded["membership ended by a Google run"]++
+		}
+	}
+	for _, group := range t.after.filterResources("group", fieldIs("connection", nil)) {
+		id := group.getString("external_id")
+		for _, member := range t.after.members[group.id()] {
+			account := t.after.findResource("user", member).getString("external_id")
+			if !slices.Contains(t.before.members[group.id()], member) && !(slices.Contains(selection, id) &&
+				t.wasTrueInRun(func(d googleDirectory) bool { return d.hasMember(id, account) })) {
+				t.fail(googleSync, "a run added a membership that Google does not have", "%s in %s", member, group.id())
+			}
+		}
+	}
+}
+
+// checkSuspensions checks that a suspension on a page that arrived has applied, whatever else failed.
+func (t *transition) checkSuspensions() {
+	for id, account := range t.run.read.accounts {
+		if !account.isBlocked() || !t.run.arrived(t.organization, id) {
+			continue
+		}
+		user := t.before.findProvisionedUser(id)
+		if users := t.findUsersOf(t.before, id); len(users) == 1 && len(t.googleIDsOf(t.before, users[0])) == 1 {
+			user = users[0]
+		} else if !t.workspace.managed[id] {
+			continue
+		}
+		if isActive(t.after.findUser(user.id())) {
+			t.fail(leavers, "a user who is suspended at Google is active after a run", "%s", mustEncodeJSON(user))
+		}
+		if isActive(user) && slices.Contains(t.run.fault.failing, "users.list") {
+			t.succeeded["suspension despite a failed page"]++
+		}
+	}
+}
+
+// findFinding returns the last run's findings of one kind, or nil.
+func (o *observation) findFinding(kind string) object {
+	findings := o.sync.getObjects("findings")
+	if i := slices.IndexFunc(findings, fieldIs("kind", kind)); i >= 0 {
+		return findings[i]
+	}
+	return nil
+}
+
+func (o *observation) isListedAs(kind, id string) bool {
+	return slices.ContainsFunc(o.findFinding(kind).getObjects("items"), fieldIs("id", id))
+}
+
+// checkEqualsGoogle checks that after a run without faults, every difference from Google's selection has a finding.
+func (t *transition) checkEqualsGoogle() {
+	ws, truth := t.workspace, t.run.read
+	if failure := t.after.sync["failure"]; failure != "none" {
+		t.fail(availability, "a run without faults failed", "%s", mustEncodeJSON(t.after.sync))
+	}
+	for _, id := range slices.Sorted(maps.Keys(truth.accounts)) {
+		account, isSelected := truth.accounts[id], truth.isSelected(t.run.settings, id)
+		user := t.after.findProvisionedUser(id)
+		isWanted := account.status == accountActive && isSelected
+		isEqual := isActive(user) && user["user_name"] == account.email && primaryEmail(user) == account.email &&
+			user["display_name"] == account.name
+		switch {
+		case isWanted && isEqual && len(t.googleIDsOf(t.after, user)) == 1 && len(t.findUsersOf(t.after, id)) == 1:
+			ws.managed[id], ws.selected[id] = true, true
+		case isWanted && !isEqual && !t.isReported(id, account):
+			t.fail(googleSync, "a selected account differs from its user without a finding", "%s, %s: %s", id, account.email,
+				mustEncodeJSON(user))
+		case !isWanted && isActive(user) && ws.managed[id] && (account.status != accountActive || ws.selected[id]):
+			t.fail(leavers, "a user whom Google or the selection has dropped is active after a run", "%s", mustEncodeJSON(user))
+		}
+	}
+	for _, id := range t.googleGroupIDs() {
+		t.checkGroupEqualsGoogle(id)
+	}
+	t.succeeded["Google run that equals the selection"]++
+}
+
+// isReported reports whether a finding explains why an account has no active user with its names.
+func (t *transition) isReported(id string, account googleAccount) bool {
+	mayStayOut, isDecided := t.workspace.mayStayOut[id]
+	if !isDecided {
+		mayStayOut = t.workspace.mayStayOut[account.email]
+	}
+	if mayStayOut && t.after.findFinding("kept_out") != nil {
+		t.succeeded["user whom a Google run keeps out"]++
+		return true
+	}
+	return slices.ContainsFunc(t.after.resources["user"], func(user object) bool {
+		isInTheWay := user["user_name"] == account.email || primaryEmail(user) == account.email ||
+			slices.Contains(t.googleIDsOf(t.after, user), id)
+		return isInTheWay && t.after.isListedAs("conflict", user.id())
+	}) || t.after.findFinding("rejected") != nil
+}
+
+func (t *transition) checkGroupEqualsGoogle(id string) {
+	truth, groups := t.run.read, t.after.filterResources("group", fieldIs("external_id", id))
+	want, exists := truth.groups[id]
+	switch isWanted := exists && slices.Contains(t.run.settings.getStrings("groups"), id); {
+	case isWanted && t.after.isListedAs("group_conflict", id) && len(groups) == 0, !isWanted && len(groups) == 0:
+		return
+	case !isWanted || len(groups) != 1 || groups[0]["display_name"] != want.name && !t.after.isListedAs("group_conflict", id):
+		t.fail(googleSync, "a group differs from Google without a finding", "%s: %s", id, mustEncodeJSON(groups))
+	}
+	for account := range t.workspace.managed {
+		user := t.after.findProvisionedUser(account)
+		if isActive(user) && slices.Contains(t.after.members[groups[0].id()], user.id()) != truth.hasMember(id, account) {
+			t.fail(googleSync, "a group's members differ from Google's", "%s in %s", user.id(), id)
+		}
+	}
+}
