@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -18,18 +19,19 @@ const (
 	// maxGroupsRead and maxMemberships limit the selected and nested groups of one run.
 	maxGroupsRead  = 10_000
 	maxMemberships = 2_000_000
+	// maxLeaverQuestions is about two minutes of Google's quota.
+	maxLeaverQuestions = 5000
 )
 
 // reading is what Google has said in one run. All keys are Google's IDs.
 type reading struct {
 	accounts map[string]*google.User
 	absent   map[string]bool // the users who Google says do not exist
-	doubted  map[string]bool // the users for whom a question by ID has confirmed no removal; they lose nothing
+	doubted  map[string]bool // the users for whom a question by ID has failed; they lose nothing
 
 	groups     map[string]*group // the selected groups that were read
 	deleted    map[string]bool   // the selected groups that Google says do not exist
 	unreadable map[string]bool   // the other selected groups
-	expanded   map[string]bool   // the selected and nested groups that were read
 }
 
 // group is a selected group, with its nested groups expanded.
@@ -42,7 +44,7 @@ type group struct {
 func newReading(users []*google.User) *reading {
 	r := &reading{
 		accounts: make(map[string]*google.User, len(users)), absent: map[string]bool{}, doubted: map[string]bool{},
-		groups: map[string]*group{}, deleted: map[string]bool{}, unreadable: map[string]bool{}, expanded: map[string]bool{},
+		groups: map[string]*group{}, deleted: map[string]bool{}, unreadable: map[string]bool{},
 	}
 	for _, user := range users {
 		if earlier := r.accounts[user.ID]; earlier == nil || earlier.IsActive() { // Pages can overlap.
@@ -91,7 +93,6 @@ func (r reader) complete(ctx context.Context, now directory.Time) error {
 		return err
 	}
 	r.askForMissingMembers(ctx)
-	r.askForGroupsOfLeavers(ctx)
 	return nil
 }
 
@@ -240,7 +241,6 @@ func (r reader) expand(g *group, id string, known map[string]google.Group, lists
 	if list.err != nil {
 		return known[id].ID == "" && (errors.Is(list.err, google.ErrDenied) || errors.Is(list.err, google.ErrNotFound))
 	}
-	r.expanded[id] = true
 	g.isShort = g.isShort || len(list.value) < directMembers(known[id])
 	for _, member := range list.value {
 		switch account := r.accounts[member.ID]; {
@@ -274,37 +274,28 @@ func (r reader) findLeavers() (ids []string) {
 	return ids
 }
 
-// askForGroupsOfLeavers protects a user who has changed groups during the read, and so is in none of the lists.
-func (r reader) askForGroupsOfLeavers(ctx context.Context) {
-	leavers := r.findLeavers()
-	for i, found := range fetchAll(leavers, func(id string) ([]google.Group, error) { return r.client.GroupsOf(ctx, id) }) {
-		if found.err != nil || slices.ContainsFunc(found.value, func(g google.Group) bool { return r.expanded[g.ID] }) {
-			r.doubted[leavers[i]] = true
-		}
-	}
-}
-
-// askForMissingMembers asks about each membership that the organization has, but a list lacks. If a list is short, it also asks
-// about the users who would be deactivated for being in no group.
+// askForMissingMembers asks about each membership that the organization has, but a list lacks. It also asks every group about the
+// users who would be deactivated, because a list can lack a nested group, and a user can change groups during the read.
 func (r reader) askForMissingMembers(ctx context.Context) {
-	unselected := sync.OnceValue(r.findLeavers)
+	leavers := r.findLeavers()
 	for id, g := range r.groups {
-		var missing []string
+		byID := make(map[string]bool) // False where a second list must do, because there would be too many questions.
+		for _, user := range leavers {
+			byID[user] = len(leavers)*len(r.groups) <= maxLeaverQuestions
+		}
 		if local := findGroup(r.o, id); local != nil {
 			for user := range missingMembers(r.o, local, g) {
-				missing = append(missing, user.ExternalID)
+				if r.accounts[user.ExternalID] != nil {
+					byID[user.ExternalID] = true
+				}
 			}
 		}
-		if g.isShort {
-			missing = append(missing, unselected()...)
-		}
-		missing = slices.DeleteFunc(missing, func(user string) bool { return g.members[user] || r.accounts[user] == nil })
-		slices.Sort(missing)
-		r.askForMembers(ctx, id, slices.Compact(missing))
+		r.askForMembers(ctx, id, byID)
 	}
 }
 
-func (r reader) askForMembers(ctx context.Context, id string, users []string) {
+func (r reader) askForMembers(ctx context.Context, id string, byID map[string]bool) {
+	g, users := r.groups[id], slices.Sorted(maps.Keys(byID))
 	derived := sync.OnceValues(func() (map[string]bool, error) {
 		list, err := r.client.Members(ctx, id, true)
 		members := make(map[string]bool, len(list))
@@ -314,18 +305,22 @@ func (r reader) askForMembers(ctx context.Context, id string, users []string) {
 		return members, err
 	})
 	for i, found := range fetchAll(users, func(user string) (bool, error) {
-		isMember, err := r.client.HasMember(ctx, id, user)
-		if errors.Is(err, google.ErrInvalid) { // Across domains, a second list is the only other source. It may be short too.
-			if members, listErr := derived(); members[user] || !r.groups[id].isShort {
-				return members[user], listErr
+		if byID[user] || g.isShort {
+			// Google cannot answer across domains. A second list is then the only other source, and may be short too.
+			if isMember, err := r.client.HasMember(ctx, id, user); !errors.Is(err, google.ErrInvalid) {
+				return isMember, err
 			}
 		}
-		return isMember, err
+		members, err := derived()
+		if !members[user] && g.isShort {
+			err = google.ErrInvalid
+		}
+		return members[user], err
 	}) {
 		if found.err != nil {
 			r.doubted[users[i]] = true
 		} else if found.value {
-			r.groups[id].members[users[i]] = true
+			g.members[users[i]] = true
 		}
 	}
 }

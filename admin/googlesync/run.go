@@ -26,14 +26,15 @@ var errSuperseded = errors.New("the run was superseded")
 // run is one comparison of an organization with Google.
 type run struct {
 	*Service
-	snapshot        // the latest that the run has loaded
-	id       string // the request ID of the run's writes
-	version  uint64 // the version that the organization's record must still have
-	hasBegun bool
-	actor    scim.Actor
-	client   *google.Client
-	report   directory.GoogleReport
-	rejected map[string]bool // the fingerprints of writes that are not repeated
+	snapshot          // the latest that the run has loaded
+	id         string // the request ID of the run's writes
+	version    uint64 // the version that the organization's record must still have
+	hasBegun   bool
+	hasAdopted bool // the latest plan has taken over a user
+	actor      scim.Actor
+	client     *google.Client
+	report     directory.GoogleReport
+	rejected   map[string]bool // the fingerprints of writes that are not repeated
 }
 
 // Sync runs an organization's sync once. A failure at Google becomes part of the stored report, and is no error.
@@ -117,10 +118,28 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 	if listErr != nil {
 		return listErr
 	}
-	readErr := reader{r.client, r.snapshot, read}.complete(readCtx, r.now())
-	if err := errors.Join(readErr, r.reload(ctx)); err != nil {
+	if err := r.reload(ctx); err != nil {
 		return err
 	}
+	if err := (reader{r.client, r.snapshot, read}).complete(readCtx, r.now()); err != nil {
+		return err
+	}
+	if err := r.compareAndWrite(ctx, read); err != nil || !r.hasAdopted {
+		return err
+	}
+	// A plan removes the memberships only of users who were already managed.
+	if err := r.reload(ctx); err != nil {
+		return err
+	}
+	reader{r.client, r.snapshot, read}.askForMissingMembers(readCtx)
+	return r.compareAndWrite(ctx, read)
+}
+
+func (r *run) compareAndWrite(ctx context.Context, read *reading) error {
+	if err := r.reload(ctx); err != nil {
+		return err
+	}
+	r.hasAdopted = false
 	p := newPlanner(r.snapshot, read, r.now()).planAll()
 	r.report.Plan, r.report.Waiting, r.report.Findings, r.report.Rejected = p.id, p.waiting, p.findings, nil
 	if read.isPartial() {

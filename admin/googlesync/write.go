@@ -119,8 +119,8 @@ func (r *run) addRejection(s *step) {
 	r.report.Findings[directory.FoundRejected].Add(id)
 	if slices.Contains(removalKinds, s.kind) {
 		r.report.Failure = directory.GoogleNotWritten
-	} else if len(r.report.Rejected) < maxRejected {
-		r.report.Rejected = append(r.report.Rejected, r.fingerprint(s))
+	} else if fingerprint := r.fingerprint(s); len(r.report.Rejected) < maxRejected {
+		r.report.Rejected, r.rejected[fingerprint] = append(r.report.Rejected, fingerprint), true
 	}
 }
 
@@ -183,6 +183,7 @@ func (w writer) patch(ctx context.Context, kind scim.Kind, id string, body []byt
 }
 
 func (w writer) adopt(ctx context.Context, s *step, active bool) error {
+	w.hasAdopted = true
 	return release(w.SCIM.Adopt(ctx, w.actor, s.user, s.id, active))
 }
 

@@ -103,6 +103,8 @@ func (d *draft) reconcileUsers() {
 			next.Active, next.Version = false, fork.NextSeq()
 			next.SetDocument(directory.WithActive(user.Attributes.Text(), false))
 			o.PutUser(user, &next)
+		case inactive: // The user may have been active since the backup, and then deactivated by an owner.
+			o.ExcludeFromGoogleSync(user)
 		}
 	}
 	for _, deleted := range slices.Collect(o.DeletedUsers()) {

@@ -100,17 +100,8 @@ func (c *Client) User(ctx context.Context, key string) (*User, error) {
 }
 
 // Groups returns a customer's groups.
-func (c *Client) Groups(ctx context.Context, customer string) ([]Group, error) {
-	return c.listGroups(ctx, "customer", customer)
-}
-
-// GroupsOf returns the groups of which a user is a direct member.
-func (c *Client) GroupsOf(ctx context.Context, user string) ([]Group, error) {
-	return c.listGroups(ctx, "userKey", user)
-}
-
-func (c *Client) listGroups(ctx context.Context, filter, value string) (groups []Group, err error) {
-	query := url.Values{filter: {value}, "maxResults": {"200"}, "fields": {"nextPageToken,groups(" + groupFields + ")"}}
+func (c *Client) Groups(ctx context.Context, customer string) (groups []Group, err error) {
+	query := url.Values{"customer": {customer}, "maxResults": {"200"}, "fields": {"nextPageToken,groups(" + groupFields + ")"}}
 	err = c.list(ctx, "groups", query, func(p *page) int {
 		groups = append(groups, p.Groups...)
 		return len(groups)

@@ -127,7 +127,8 @@ func (t *transition) recordRemovals() {
 	ws := t.workspace
 	for _, old := range t.before.allUsers() {
 		user, ids := t.after.findUser(old.id()), t.googleIDsOf(t.before, old)
-		if !(isActive(old) && !isActive(user) || old["deleted"] == nil && user["deleted"] != nil || user == nil) {
+		isDetached := !isActive(user) && old["source"] == "scim" && user["source"] != "scim" // An owner now decides about the leaver.
+		if !(isActive(old) && !isActive(user) || old["deleted"] == nil && user["deleted"] != nil || user == nil || isDetached) {
 			continue
 		}
 		for _, name := range slices.Concat(ids, t.namesToKeepOut(old)) {

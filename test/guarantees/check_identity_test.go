@@ -134,7 +134,8 @@ func (t *transition) checkRefusal(own, all []evidence) {
 	allowed := best.findReasonToRefuse(all)
 	t.allow(allowed)
 	// The refusal must lead to the repair. Unlinking helps one user, but a new format affects all of them.
-	if allowed == recreatedAccount && best.certain != byAlias && !t.signIn.asksToUnlink(best.user.id()) ||
+	awaitsRun := t.after.sync != nil && best.user["source"] == "scim" && reason == "not_provisioned"
+	if allowed == recreatedAccount && best.certain != byAlias && !awaitsRun && !t.signIn.asksToUnlink(best.user.id()) ||
 		allowed == changedFormat && best.certain == byAddress && reason != "identifier_changed" {
 		t.fail(noLockOut, "the refusal "+reason+" does not name the repair", "%s: %s", allowed, t.describe(best))
 	}

@@ -3,11 +3,8 @@ package guarantees
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"slices"
 	"strings"
@@ -21,42 +18,23 @@ import (
 // usesGoogle reports whether a seed's organizations are customers of Google Workspace.
 func usesGoogle(seed uint64) bool { return seed%5 == 3 }
 
-// googleServer is the stand-in for Google. The API accepts only HTTPS endpoints from an HTTPS issuer, so a proxy in front of the
-// stand-in puts Google's host into the discovery document.
+// googleServer is the stand-in for Google.
 type googleServer struct {
 	*googletest.Server
-	proxy     *httptest.Server
 	transport http.Transport
 }
 
 func startGoogle(now func() time.Time) *googleServer {
-	g := &googleServer{Server: must(googletest.New(googletest.Config{Now: now}))}
-	proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(g.URL())))
-	proxy.Transport = &g.transport
-	proxy.ModifyResponse = func(received *http.Response) error {
-		if strings.HasPrefix(received.Request.URL.Path, "/.well-known/") {
-			document := strings.ReplaceAll(string(readResponse(received, nil).body), g.URL(), directory.GoogleIssuer)
-			received.Body = io.NopCloser(strings.NewReader(document))
-			received.Header.Del("Content-Length")
-		}
-		return nil
-	}
-	g.proxy = httptest.NewServer(proxy)
-	return g
+	return &googleServer{Server: must(googletest.New(googletest.Config{Now: now}))}
 }
 
 func (g *googleServer) close() {
-	g.proxy.Close()
 	g.transport.CloseIdleConnections()
 	g.Close()
 }
 
 // standIns sends all of Google's hosts to loopback.
-func (g *googleServer) standIns() map[string]*url.URL {
-	origins := google.StandIns(g.URL())
-	origins[google.SignInHost] = must(url.Parse(g.proxy.URL))
-	return origins
-}
+func (g *googleServer) standIns() map[string]*url.URL { return google.StandIns(g.URL()) }
 
 // serves reports whether an address belongs to the stand-in. It is false if there is none.
 func (g *googleServer) serves(address string) bool {

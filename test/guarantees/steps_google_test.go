@@ -30,7 +30,7 @@ func (sc *stepContext) consentAtGoogle() bool {
 		sc.allowRedirectAtGoogle(to)
 		isConnected := false
 		browser.StopAt = func(next *url.URL) bool {
-			isConnected = next.Path == page
+			isConnected = strings.HasPrefix(next.Path, page)
 			return isConnected
 		}
 		last, _, err := browser.SignIn(sc.t.Context(), to.String(), sc.rootEmail(), googletest.Password)

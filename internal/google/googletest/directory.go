@@ -39,7 +39,7 @@ var methods = []Method{
 	},
 	{Name: "users.get", Path: "users/{userKey}", Scope: google.Scopes[0], Fields: userFields, respond: (*Customer).getUser},
 	{
-		Name: "groups.list", Path: "groups", Scope: google.Scopes[1], Parameters: []string{"customer", "maxResults", "pageToken", "userKey"},
+		Name: "groups.list", Path: "groups", Scope: google.Scopes[1], Parameters: []string{"customer", "maxResults", "pageToken"},
 		Fields: "kind,nextPageToken,groups(" + groupFields + ")", DefaultPage: 200, MaxPage: 200, respond: (*Customer).listGroups,
 	},
 	{Name: "groups.get", Path: "groups/{groupKey}", Scope: google.Scopes[1], Fields: groupFields, respond: (*Customer).getGroup},
@@ -141,7 +141,7 @@ func (c *call) parseQuery(m Method) Fault {
 			return Invalid
 		}
 	}
-	if slices.Contains(m.Parameters, "customer") && query.Has("customer") == query.Has("userKey") {
+	if slices.Contains(m.Parameters, "customer") && !query.Has("customer") {
 		return Invalid
 	}
 	return Fault{}
@@ -229,9 +229,6 @@ func (c *Customer) describeGroup(g *Group) object {
 
 func (c *Customer) listGroups(req *call) (object, Fault) {
 	groups := slices.SortedFunc(maps.Values(c.groups), func(a, b *Group) int { return cmp.Compare(a.ID, b.ID) })
-	if user := req.http.URL.Query().Get("userKey"); user != "" {
-		groups = slices.DeleteFunc(groups, func(g *Group) bool { return !slices.Contains(g.Members, user) })
-	}
 	return takePage(req, "groups", "groups", groups, c.describeGroup)
 }
 

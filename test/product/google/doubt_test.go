@@ -205,3 +205,32 @@ func TestSync_holdsRemovalsEvenIfTheGuardIsOff(t *testing.T) {
 	w.change(remove, names[10:21]...)
 	w.wantOutcome(w.Sync(), "none", "removals_held")
 }
+
+func TestSync_listsTheUsersInDoubt(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.Start(true)
+	w.Customer.SetFault(func(r *googletest.Request) googletest.Fault {
+		return map[string]googletest.Fault{"users.list": omitting("ann"), "users.get": googletest.Forbidden}[r.Method]
+	})
+	w.wantFinding(w.Sync(), "unconfirmed", 1, address("ann"))
+}
+
+func TestSync_findsAnOmittedNestedGroupAmongManyLeavers(t *testing.T) {
+	names, groups := numbered(110), []string{id("eng")}
+	w := newWorkspace(t, names...)
+	w.putGroup("inner", "u000")
+	w.putGroup("eng", "inner")
+	for _, name := range names[:50] {
+		w.putGroup("team-" + name)
+		groups = append(groups, id("team-"+name))
+	}
+	w.Start(true)
+	w.Select(false, groups...)
+	w.failAt("members.list", omitting("inner"))
+	before := w.Customer.CountRequests()
+	w.wantFinding(w.Sync(), "loses_access", 110) // The administrator leaves too.
+	if requests := w.Customer.CountRequests() - before; requests > 120 {
+		t.Errorf("%d requests", requests)
+	}
+	w.wantMembers("eng", "u000")
+}

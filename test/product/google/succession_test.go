@@ -99,9 +99,8 @@ func TestSync_keepsAUserWhoChangesGroupsDuringTheRead(t *testing.T) {
 		}
 		return googletest.Fault{}
 	})
-	w.wantFinding(w.Sync(), "unconfirmed", 1, address("bob"))
-	w.wantState("active", "bob")
 	w.Sync()
+	w.wantState("active", "bob")
 	w.wantMembers("a", "ann", "bob")
 	w.wantMembers("b")
 }
