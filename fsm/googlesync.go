@@ -16,8 +16,7 @@ func connectGoogle(tx *txn, o *state.Organization, c *command.ConnectGoogle) (co
 	}
 	next := directory.GoogleSync{Organization: tx.organizationID, Created: tx.now}
 	next.Everybody = true
-	old, isConnected := o.GoogleSync()
-	if isConnected {
+	if old, ok := o.GoogleSync(); ok {
 		if old.Customer != c.Customer {
 			return command.Result{}, directory.Errorf(directory.KindConflict, "",
 				"this account belongs to another Google Workspace customer; disconnect the current one first")
@@ -29,11 +28,10 @@ func connectGoogle(tx *txn, o *state.Organization, c *command.ConnectGoogle) (co
 	}
 	next.GoogleConsent = c.GoogleConsent
 	result := tx.putGoogleSettings(o, &next)
-	if !isConnected { // The record of a deleted user expires, and the user must stay out after that.
+	// The record of a deleted user expires, and the user must stay out after that. Later removals have been recorded as they happened.
+	if state.GoogleAccounts.Count(o) == 0 {
 		for _, deleted := range slices.Collect(o.DeletedUsers()) {
-			if deleted.Actor != directory.GoogleActor {
-				o.ExcludeFromGoogleSync(deleted.User)
-			}
+			o.ExcludeFromGoogleSync(deleted.User)
 		}
 	}
 	tx.audit("google.connected", "", c.Customer)

@@ -103,7 +103,7 @@ func findDeletedUsers(o *state.Organization, name string) []*directory.DeletedUs
 }
 
 // mayBeDeprovisioned reports whether the identity provider may have deleted a user. The actor is unknown after a deleted
-// organization is restored without its copy.
+// organization is restored without its copy. An owner may also have converted a user whom the identity provider had deactivated.
 func mayBeDeprovisioned(d *directory.DeletedUser) bool {
-	return d.User.Source == directory.SourceSCIM || d.Actor == ""
+	return d.User.Source == directory.SourceSCIM || d.Actor == "" || !d.User.Active && d.User.ExternalID != ""
 }

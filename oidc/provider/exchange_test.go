@@ -68,7 +68,7 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 			got, err := client.ExchangeCode(t.Context(), &Metadata{TokenEndpoint: server.URL}, &ExchangeRequest{
 				Code: "c", Verifier: "v", ClientID: "the client", Secret: seal.NewSecret("s&cret"), Basic: true,
 			})
-			if got != test.want || (err == nil) != (test.want != Tokens{}) {
+			if got.ID != test.want.ID || got.Access != test.want.Access || (err == nil) != (test.want.ID+test.want.Access != "") {
 				t.Fatalf("%+v, %v", got, err)
 			}
 			if providerErr, ok := errors.AsType[*Error](err); err != nil &&

@@ -201,7 +201,8 @@ func (t *transition) recordRun() {
 		exists := func(d googleDirectory) bool {
 			return d.accounts[id].person != nil && d.accounts[id].status != accountDeleted
 		}
-		ws.seen[id] = ws.seen[id] || t.run.settings.getBool("started") && t.wasTrueInRun(exists)
+		ws.seen[id] = ws.seen[id] || t.run.settings.getBool("started") && (t.wasTrueInRun(exists) ||
+			len(t.before.filterResources("link", fieldIs("subject", id), fieldIs("issuer", directory.GoogleIssuer))) > 0)
 	}
 	if t.after.sync["failure"] != "none" && !t.run.isPartOfRun {
 		t.succeeded["Google run that reports "+t.after.sync.getString("failure")]++
@@ -229,7 +230,7 @@ func (t *transition) checkUsersOfRun(changed []factChange) {
 			t.checkKeptAccess(old, user)
 		case user == nil && old["invitation"] != nil && t.endsInvitationTo(old.getString("user_name")):
 		case user == nil:
-			t.checkRemovalByRun(old, old.getString("external_id"), true)
+			t.checkRemovalByRun(old, append(ids, "")[0], true)
 		default:
 			id := user.getString("external_id")
 			t.checkAccountOfUser(old, user, ids)
@@ -444,8 +445,8 @@ func (t *transition) checkEqualsGoogle() {
 		case isWanted && isEqual && len(t.googleIDsOf(t.after, user)) == 1 && len(t.findUsersOf(t.after, id)) == 1:
 			ws.managed[id], ws.selected[id] = true, true
 		case isWanted && !isEqual && !t.isReported(id, account):
-			t.fail(googleSync, "a selected account differs from its user without a finding", "%s, %s: %s", id, account.email,
-				mustEncodeJSON(user))
+			t.fail(googleSync, "a selected account differs from its user without a finding", "%s, %s: %s %s", id, account.email,
+				mustEncodeJSON(user), mustEncodeJSON(t.after.sync))
 		case !isWanted && isActive(user) && ws.managed[id] && (account.status != accountActive || ws.selected[id]):
 			t.fail(leavers, "a user whom Google or the selection has dropped is active after a run", "%s", mustEncodeJSON(user))
 		}

@@ -125,6 +125,12 @@ func (t *transition) checkRefusal(own, all []evidence) {
 		return
 	}
 	reason := t.signIn.reason()
+	if t.after.sync != nil && reason == "not_provisioned" && !slices.ContainsFunc(own, func(e evidence) bool {
+		return !t.workspace.seen[e.user.getString("external_id")] || t.workspace.truth.accounts[e.user.getString("external_id")].status != accountDeleted
+	}) {
+		t.allow(awaitsGoogleRun)
+		return
+	}
 	for _, e := range own {
 		if e.findReasonToRefuse(all) == "" {
 			t.fail(noLockOut, "a known person was refused with "+reason, "%s %s", t.describe(e), mustEncodeJSON(t.signIn.refusal))
@@ -134,8 +140,7 @@ func (t *transition) checkRefusal(own, all []evidence) {
 	allowed := best.findReasonToRefuse(all)
 	t.allow(allowed)
 	// The refusal must lead to the repair. Unlinking helps one user, but a new format affects all of them.
-	awaitsRun := t.after.sync != nil && best.user["source"] == "scim" && reason == "not_provisioned"
-	if allowed == recreatedAccount && best.certain != byAlias && !awaitsRun && !t.signIn.asksToUnlink(best.user.id()) ||
+	if allowed == recreatedAccount && best.certain != byAlias && !t.signIn.asksToUnlink(best.user.id()) ||
 		allowed == changedFormat && best.certain == byAddress && reason != "identifier_changed" {
 		t.fail(noLockOut, "the refusal "+reason+" does not name the repair", "%s: %s", allowed, t.describe(best))
 	}

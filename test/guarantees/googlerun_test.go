@@ -150,7 +150,13 @@ func (sc *stepContext) runGoogleSync(fault *googleFault, stop *interruption) *go
 	run := &googleRun{fault: fault, settings: sc.now.sync, read: sc.publishAccounts(), interruption: stop}
 	ctx, cancel := context.WithCancel(context.WithValue(sc.t.Context(), googleRunKey{}, run))
 	defer cancel()
+	var failure any // A failed check panics, and the run would recover from that.
 	run.stop = func() {
+		defer func() {
+			if failure = recover(); failure != nil {
+				cancel()
+			}
+		}()
 		s.interrupt(run, stop)
 		if stop.isCrash {
 			cancel()
@@ -162,6 +168,9 @@ func (sc *stepContext) runGoogleSync(fault *googleFault, stop *interruption) *go
 		run.setFault(sc.workspace.standIn)
 		defer sc.workspace.standIn.SetFault(nil)
 		err := region.services.GoogleSync.Sync(ctx, directory.OrganizationID(sc.id))
+		if failure != nil {
+			panic(failure)
+		}
 		region.services.Recorder.Flush(sc.t.Context())
 		if err != nil && !run.isPartOfRun {
 			return response{http.StatusInternalServerError, []byte(err.Error())}

@@ -1,6 +1,7 @@
 package google
 
 import (
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -124,5 +125,32 @@ func TestSync_revivesNoLeaverWithAnOldRead(t *testing.T) {
 			finish()
 			w.wantState("inactive", "ann")
 		})
+	}
+}
+
+func TestSync_keepsAReadmissionAcrossADisconnection(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.Start(true)
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, w.detach("ann"))
+	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("ann")}, "")
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteGoogleSync, api.None{}, "")
+	w.Start(true)
+	w.wantState("active", "ann")
+}
+
+func TestImport_bringsBackNoLeaverWhomAnOwnerConvertedAndDeleted(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.Start(true)
+	w.change(suspend, "ann")
+	w.Sync()
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, w.detach("ann"))
+	part := api.ImportPart{
+		Organization: api.ImportOrganization{KnownAs: "acme"},
+		People:       []api.ImportPerson{{Resource: []byte(`{"userName":"ann@acme.example","emails":[{"value":"ann@acme.example"}]}`)}},
+	}
+	out, err := api.Run(t.Context(), w.Nodes[0].Services().Console, do.ImportPart,
+		api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}}, part)
+	if err != nil || !strings.Contains(strings.Join(out.People[0].Notes, ""), "was deleted") {
+		t.Errorf("outcome %+v: %v", out.People, err)
 	}
 }
