@@ -211,7 +211,7 @@ var replays = []replay{
 		"raise_level_19", "create_organization", "update_organization", "create_client_2", "remind_client_secret", "rotate_client_secret",
 		"finish_client_rotation", "put_connection", "put_legacy",
 	}},
-	{"replay_20", false, []string{
+	{"replay_20", true, []string{
 		"raise_level_20", "create_organization", "connect_google", "select_google", "report_google_run", "request_google_run",
 		"request_google_run_2", "begin_google_run", "disconnect_google",
 	}},
