@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -128,7 +129,7 @@ func FuzzParseTokenResponse(f *testing.F) {
 	f.Add(200, []byte(`{"id_token":{}}`))
 	f.Fuzz(func(t *testing.T, status int, body []byte) {
 		tokens, err := parseTokenResponse(&response{status: status, body: body})
-		if err != nil && tokens != (Tokens{}) {
+		if err != nil && !reflect.ValueOf(tokens).IsZero() {
 			t.Errorf("got tokens %+v together with error %v", tokens, err)
 		}
 	})
