@@ -76,21 +76,12 @@ func (p *planner) planSuspensions() *plan {
 func (p *planner) planAll() *plan {
 	p.planSuspensions()
 	removals := slices.Concat(p.findUserRemovals(), p.findGroupRemovals())
-	losing, id := p.findLosingUsers(removals), p.identify(removals)
-	if !p.sync.Started || (p.isTooMuch(removals, losing) || slices.ContainsFunc(removals, p.deselectsOwner)) && id != p.sync.Approved {
-		p.id = id
-		for _, user := range p.putOwnersFirst(losing) {
-			p.findings[directory.FoundLosingAccess].Add(string(user))
-		}
-	}
-	if p.sync.Started && p.id != "" {
-		p.wait(removals)
-	} else {
-		p.steps = append(p.steps, removals...)
-		for _, s := range removals {
-			if s.kind == directory.GoogleDeleteUser {
-				p.freed[s.user.ID] = true
-			}
+	held, removals := p.hold(removals)
+	p.wait(held)
+	p.steps = append(p.steps, removals...)
+	for _, s := range removals {
+		if s.kind == directory.GoogleDeleteUser {
+			p.freed[s.user.ID] = true
 		}
 	}
 	p.planUsers()
@@ -101,6 +92,35 @@ func (p *planner) planAll() *plan {
 		p.steps, p.marks = nil, nil
 	}
 	return &p.plan
+}
+
+// hold names the plan if anything waits for an owner, and separates the removals that wait. A first plan waits as a whole instead.
+func (p *planner) hold(removals []step) (held, rest []step) {
+	if !p.sync.Started {
+		p.name(removals)
+		return nil, removals
+	}
+	isTooMuch := p.isTooMuch(removals)
+	for _, s := range removals {
+		if isTooMuch || p.deselectsOwner(s) {
+			held = append(held, s)
+		} else {
+			rest = append(rest, s)
+		}
+	}
+	if len(held) == 0 || p.identify(held) == p.sync.Approved || p.identify(removals) == p.sync.Approved {
+		return nil, removals
+	}
+	p.name(held)
+	return held, rest
+}
+
+// name gives the plan the ID of the removals that wait, and reports whom they affect.
+func (p *planner) name(removals []step) {
+	p.id = p.identify(removals)
+	for _, user := range p.putOwnersFirst(p.findLosingUsers(removals)) {
+		p.findings[directory.FoundLosingAccess].Add(string(user))
+	}
 }
 
 func (p *planner) wait(steps []step) {
@@ -149,7 +169,7 @@ func (p *planner) findLosingUsers(removals []step) []directory.ResourceID {
 }
 
 // isTooMuch also counts the users in doubt. Otherwise, a large removal could pass in several small runs.
-func (p *planner) isTooMuch(removals []step, losing []directory.ResourceID) bool {
+func (p *planner) isTooMuch(removals []step) bool {
 	guard := p.o.Rules().Settings().Guard
 	if guard.Percent == 100 {
 		guard = directory.DefaultGuard
@@ -160,11 +180,15 @@ func (p *planner) isTooMuch(removals []step, losing []directory.ResourceID) bool
 			active++
 		}
 	}
-	return len(removals) > 0 && guard.IsExceeded(len(losing)+len(p.doubted), active)
+	return len(removals) > 0 && guard.IsExceeded(len(p.findLosingUsers(removals))+len(p.doubted), active)
 }
 
-// deselectsOwner reports whether a step deactivates an owner whose account is active. No one might be left to undo that.
+// deselectsOwner reports whether a step deactivates an owner whose account is active, or deletes a deselected group that may give an
+// owner the role. No one might be left to undo that.
 func (p *planner) deselectsOwner(s step) bool {
+	if s.kind == directory.GoogleDeleteGroup {
+		return !p.deleted[s.id] && p.o.Rules().Settings().OwnerByGroup && slices.ContainsFunc(p.findLosingUsers([]step{s}), p.isOwner)
+	}
 	return s.kind == directory.GoogleDeactivateUser && !p.absent[s.id] && p.isOwner(s.user.ID)
 }
 

@@ -265,8 +265,8 @@ func (r reader) findLeavers() (ids []string) {
 		return nil
 	}
 	selected := r.selectedAccounts()
-	for user := range r.o.UsersBySource(directory.SourceSCIM, 0) {
-		id := user.ExternalID
+	for user := range r.o.AllUsers() {
+		id := cmp.Or(r.o.GoogleIDOf(user), user.ExternalID)
 		if account := r.accounts[id]; account != nil && account.IsActive() && user.Active && !selected[id] && r.o.GoogleAccount(id).Selected {
 			ids = append(ids, id)
 		}
@@ -278,26 +278,37 @@ func (r reader) findLeavers() (ids []string) {
 // users who would be deactivated, because a list can lack a nested group, and a user can change groups during the read.
 func (r reader) askForMissingMembers(ctx context.Context) {
 	leavers := r.findLeavers()
-	for id, g := range r.groups {
+	slots := make(chan struct{}, parallelRequests) // Groups and their users are both parallel, so they share one limit.
+	var mu sync.Mutex
+	fetchAll(slices.Sorted(maps.Keys(r.groups)), func(id string) (struct{}, error) {
 		byID := make(map[string]bool) // False where a second list must do, because there would be too many questions.
 		for _, user := range leavers {
 			byID[user] = len(leavers)*len(r.groups) <= maxLeaverQuestions
 		}
 		if local := findGroup(r.o, id); local != nil {
-			for user := range missingMembers(r.o, local, g) {
+			for user := range missingMembers(r.o, local, r.groups[id]) {
 				if r.accounts[user.ExternalID] != nil {
 					byID[user.ExternalID] = true
 				}
 			}
 		}
-		r.askForMembers(ctx, id, byID)
-	}
+		doubted := r.askForMembers(ctx, id, byID, slots)
+		mu.Lock()
+		defer mu.Unlock()
+		for _, user := range doubted {
+			r.doubted[user] = true
+		}
+		return struct{}{}, nil
+	})
 }
 
-func (r reader) askForMembers(ctx context.Context, id string, byID map[string]bool) {
+// askForMembers adds the users who are members to their group, and returns those about whom Google gave no answer.
+func (r reader) askForMembers(ctx context.Context, id string, byID map[string]bool, slots chan struct{}) (doubted []string) {
 	g, users := r.groups[id], slices.Sorted(maps.Keys(byID))
 	derived := sync.OnceValues(func() (map[string]bool, error) {
+		slots <- struct{}{}
 		list, err := r.client.Members(ctx, id, true)
+		<-slots
 		members := make(map[string]bool, len(list))
 		for _, member := range list {
 			members[member.ID] = true
@@ -306,8 +317,11 @@ func (r reader) askForMembers(ctx context.Context, id string, byID map[string]bo
 	})
 	for i, found := range fetchAll(users, func(user string) (bool, error) {
 		if byID[user] || g.isShort {
+			slots <- struct{}{}
+			isMember, err := r.client.HasMember(ctx, id, user)
+			<-slots
 			// Google cannot answer across domains. A second list is then the only other source, and may be short too.
-			if isMember, err := r.client.HasMember(ctx, id, user); !errors.Is(err, google.ErrInvalid) {
+			if !errors.Is(err, google.ErrInvalid) {
 				return isMember, err
 			}
 		}
@@ -318,9 +332,10 @@ func (r reader) askForMembers(ctx context.Context, id string, byID map[string]bo
 		return members[user], err
 	}) {
 		if found.err != nil {
-			r.doubted[users[i]] = true
+			doubted = append(doubted, users[i])
 		} else if found.value {
 			g.members[users[i]] = true
 		}
 	}
+	return doubted
 }

@@ -234,3 +234,14 @@ func TestSync_findsAnOmittedNestedGroupAmongManyLeavers(t *testing.T) {
 	}
 	w.wantMembers("eng", "u000")
 }
+
+func TestSync_asksTheGroupsAboutAConvertedUser(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.putGroup("inner", "ann")
+	w.putGroup("eng", "inner")
+	w.Start(false, id("eng"))
+	w.detach("ann")
+	w.failAt("members.list", omitting("inner"))
+	w.Sync()
+	w.wantState("active", "ann")
+}

@@ -9,20 +9,59 @@ import (
 	"domicile/test/product/regiontest"
 )
 
+func (w *workspace) makeOwner(name string) {
+	call := api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: "acme", ID: string(w.user(name).ID), ChildID: "owner"}
+	if _, err := api.Run(w.t.Context(), w.Nodes[0].Services().Console, do.GiveRole, call, api.RoleGiven{}); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
 func TestSync_holdsTheDeselectionOfAnOwnerButNotTheSuspension(t *testing.T) {
 	w := newWorkspace(t, "ann", "bob")
 	w.putGroup("eng", "bob")
 	w.Start(true)
-	call := api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: "acme", ID: string(w.user("ann").ID), ChildID: "owner"}
-	if _, err := api.Run(t.Context(), w.Nodes[0].Services().Console, do.GiveRole, call, api.RoleGiven{}); err != nil {
-		t.Fatal(err)
-	}
+	w.makeOwner("ann")
 	w.Select(false, id("eng"))
 	w.wantOutcome(w.Sync(), "none", "removals_held")
 	w.wantState("active", "ann")
 	w.change(suspend, "ann")
 	w.wantOutcome(w.Sync(), "none")
 	w.wantState("inactive", "ann")
+}
+
+func TestSync_deactivatesALeaverWhileAnOwnersDeselectionWaits(t *testing.T) {
+	w := newWorkspace(t, "ann", "bob")
+	w.putGroup("eng", "bob")
+	w.Start(true)
+	w.makeOwner("ann")
+	w.Select(false, id("eng"))
+	plan := w.Sync().Plan
+	w.change(remove, "bob")
+	if later := w.Sync().Plan; plan == "" || later != plan {
+		t.Errorf("the plan was %q, and is %q", plan, later)
+	}
+	w.wantState("inactive", "bob")
+	w.wantState("active", "ann")
+	w.wantOutcome(w.Approve(), "none")
+	w.wantState("inactive", "ann")
+}
+
+func TestSync_holdsTheDeselectionOfAGroupThatMayMakeAnOwner(t *testing.T) {
+	w := newWorkspace(t, "ann", "bob")
+	w.putGroup("admins", "ann")
+	w.putGroup("eng", "bob")
+	w.Start(true, id("admins"), id("eng"))
+	w.makeOwner("ann")
+	settings := *w.State().Rules().Settings()
+	settings.OwnerByGroup = true
+	w.Propose(&command.PutAccess{Settings: settings})
+	w.Select(true)
+	w.wantFinding(w.Sync(), "loses_access", 1, address("ann"))
+	w.wantMembers("admins", "ann")
+	w.wantOutcome(w.Approve(), "none")
+	if w.group("admins") != nil {
+		t.Error("the group remains after the approval")
+	}
 }
 
 func TestSelection_needsAnOwnerOnceTheSyncHasStarted(t *testing.T) {
