@@ -93,7 +93,7 @@ func (f *googleFixture) consent() {
 	resp, trail, err := browser.SignIn(f.t.Context(), start, "u0@acme.example", googletest.Password)
 	mustSucceed(f.t, err)
 	defer resp.Body.Close()
-	if body, _ := io.ReadAll(resp.Body); trail[len(trail)-1] != page {
+	if body, _ := io.ReadAll(resp.Body); trail[len(trail)-1] != page+"/groups" {
 		f.t.Fatalf("the consent visited %v: %s", trail, body)
 	}
 }
