@@ -130,6 +130,10 @@ func (p *planner) wait(steps []step) {
 			p.findings[directory.FoundSuspended].Add(string(s.user.ID))
 		case directory.GoogleReactivateUser:
 			p.findings[directory.FoundReturning].Add(string(s.user.ID))
+		case directory.GoogleDeleteGroup:
+			if p.deselected.unreadable[s.id] {
+				p.findings[directory.FoundUnreadableGroup].Add(s.id)
+			}
 		}
 	}
 }

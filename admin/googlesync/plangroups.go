@@ -24,11 +24,15 @@ func findGroup(o *state.Organization, id string) *directory.Group {
 	return nil
 }
 
-// missingMembers iterates over the managed members of a local group whom Google's group lacks.
-func missingMembers(o *state.Organization, local *directory.Group, g *group) iter.Seq[*directory.User] {
-	return func(yield func(*directory.User) bool) {
+// missingMembers iterates over the members of a local group whom Google's group lacks, with their Google IDs.
+func missingMembers(o *state.Organization, local *directory.Group, g *group) iter.Seq2[string, *directory.User] {
+	return func(yield func(string, *directory.User) bool) {
 		for number := range o.MembersOf(local.Number) {
-			if user, ok := o.UserByNumber(number); ok && !g.members[user.ExternalID] && isManagedUser(o, user) && !yield(user) {
+			user, ok := o.UserByNumber(number)
+			if !ok || user.Source == directory.SourceSCIM && g.members[user.ExternalID] { // The common case needs no lookup.
+				continue
+			}
+			if id := cmp.Or(o.GoogleIDOf(user), user.ExternalID); !g.members[id] && !yield(id, user) {
 				return
 			}
 		}
@@ -41,8 +45,8 @@ func (p *planner) findGroupRemovals() (removals []step) {
 		id := local.ExternalID
 		if g := cmp.Or(p.groups[id], p.deselected.groups[id]); g != nil {
 			var members []string
-			for user := range missingMembers(p.o, local, g) {
-				if member := user.ExternalID; p.idOf[user.ID] != "" && p.hasLeft(member, id) {
+			for member, user := range missingMembers(p.o, local, g) {
+				if p.isManaged(user) && p.idOf[user.ID] != "" && p.hasLeft(member, id) {
 					members = append(members, member)
 				}
 			}

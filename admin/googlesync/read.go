@@ -119,10 +119,18 @@ func (r reader) confirmMemberships(ctx context.Context) {
 			ids = append(ids, local.ExternalID)
 		}
 	}
-	r.deselected = &reading{}
-	if other := (reader{r.client, r.snapshot, newReading(r.accounts)}); other.readGroups(ctx, ids) == nil {
-		other.askForMissingMembers(ctx, nil)
-		r.deselected = other.reading
+	r.deselected = newReading(r.accounts)
+	other := reader{r.client, r.snapshot, r.deselected}
+	if other.readGroups(ctx, ids) != nil {
+		clear(other.groups)
+		other.markUnreadable(ids)
+	}
+	other.askForMissingMembers(ctx, nil)
+}
+
+func (r *reading) markUnreadable(groups []string) {
+	for _, id := range groups {
+		r.unreadable[id] = true
 	}
 }
 
@@ -201,9 +209,7 @@ func (r reader) readGroups(ctx context.Context, ids []string) error {
 	}
 	listed, err := r.client.Groups(ctx, r.sync.Customer)
 	if err != nil {
-		for _, id := range ids {
-			r.unreadable[id] = true
-		}
+		r.markUnreadable(ids)
 		return nil
 	}
 	known := make(map[string]google.Group, len(listed))
@@ -318,9 +324,10 @@ func (r reader) askForMissingMembers(ctx context.Context, leavers []string) {
 			byID[user] = len(leavers)*len(r.groups) <= maxLeaverQuestions
 		}
 		if local := findGroup(r.o, id); local != nil {
-			for user := range missingMembers(r.o, local, r.groups[id]) {
-				if r.accounts[user.ExternalID] != nil {
-					byID[user.ExternalID] = true
+			for member, user := range missingMembers(r.o, local, r.groups[id]) {
+				// An active user who is not managed can still be the owner for whom a removal must wait.
+				if r.accounts[member] != nil && (user.Active || isManagedUser(r.o, user)) {
+					byID[member] = true
 				}
 			}
 		}

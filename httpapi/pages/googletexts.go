@@ -99,7 +99,7 @@ var googleFindingTexts = map[string]googleFindingText{
 	},
 	"unreadable_group": {
 		Title: "Groups that could not be read", Tone: "warn", IsAboutGroups: true,
-		Advice: "They keep their members, and no one is deactivated for leaving the selection. If this lasts, check the administrator’s role at Google, or deselect them.",
+		Advice: "They keep their members. While one of them is selected, no one is deactivated for leaving the selection. If this lasts, check the administrator’s role at Google, or deselect them and approve any removals that wait.",
 	},
 	"deleted_group": {
 		Title: "Groups that Google no longer has", Tone: "warn", IsAboutGroups: true,

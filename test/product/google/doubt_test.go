@@ -247,3 +247,17 @@ func TestSync_asksTheGroupsAboutAConvertedUser(t *testing.T) {
 	}
 	w.wantState("active", "ann")
 }
+
+func TestSync_keepsAConvertedUserWhoseNewGroupOmitsThem(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.putGroup("eng", "ann")
+	w.putGroup("ops")
+	w.Start(false, id("eng"), id("ops"))
+	w.detach("ann")
+	w.putGroup("eng")
+	w.putGroup("ops", "ann")
+	w.failAt("members.list", omitting("ann"))
+	w.Sync()
+	w.wantState("active", "ann")
+	w.wantMembers("ops", "ann")
+}

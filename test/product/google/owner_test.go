@@ -7,6 +7,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/google/googletest"
 	"domicile/test/product/regiontest"
 )
 
@@ -91,10 +92,11 @@ func TestSync_holdsNothingWhenGoogleEndsTheMembershipThatMadeAnOwner(t *testing.
 func TestSync_keepsHoldingTheDeactivationOfAManualOwner(t *testing.T) {
 	w := newWorkspaceWithOwners(t)
 	w.makeOwner("ann")
-	w.putGroup("admins", "bob")
+	w.putGroup("admins")
 	for range 2 {
 		w.wantOutcome(w.Sync(), "none", "removals_held")
 		w.wantState("active", "ann")
+		w.wantState("inactive", "bob")
 	}
 }
 
@@ -132,6 +134,56 @@ func TestSync_holdsNoGroupForOwnersWhomGoogleHasDeleted(t *testing.T) {
 	w.wantOutcome(w.Sync(), "none")
 	if w.group("admins") != nil {
 		t.Error("the group remains, although no owner is left in it")
+	}
+}
+
+func TestSync_holdsTheGroupOfAConvertedOwnerWhomAListOmits(t *testing.T) {
+	for name, faults := range map[string]map[string]googletest.Fault{
+		"users":                  {"users.list": omitting("ann")},
+		"users, failed lookup":   {"users.list": omitting("ann"), "users.get": googletest.Down},
+		"members":                {"members.list": omitting("ann")},
+		"members, failed lookup": {"members.list": omitting("ann"), "members.hasMember": googletest.Down},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspaceWithOwners(t)
+			w.putGroup("admins", "ann")
+			w.Sync()
+			w.detach("ann")
+			w.Select(false, id("eng"))
+			w.Customer.SetFault(func(r *googletest.Request) googletest.Fault {
+				if r.Group == id("eng") {
+					return googletest.Fault{}
+				}
+				return faults[r.Method]
+			})
+			w.wantOutcome(w.Sync(), "none", "removals_held")
+			w.wantState("active", "ann")
+			w.wantMembers("admins", "ann")
+
+			w.Customer.SetFault(nil)
+			w.putGroup("admins")
+			if w.Sync(); w.group("admins") != nil {
+				t.Error("the group remains, although Google has confirmed that the owner left it")
+			}
+		})
+	}
+}
+
+func TestSync_reportsAHeldGroupThatCannotBeRead(t *testing.T) {
+	for _, method := range []string{"groups.list", "members.list"} {
+		t.Run(method, func(t *testing.T) {
+			w := newWorkspaceWithOwners(t)
+			w.Select(true)
+			w.failAt(method, googletest.Down)
+			sync := w.Sync()
+			w.wantOutcome(sync, "none", "removals_held")
+			w.wantFinding(sync, "unreadable_group", 1, "admins")
+			w.wantMembers("admins", "ann", "bob")
+			w.wantFinding(w.Approve(), "unreadable_group", 0)
+			if w.group("admins") != nil {
+				t.Error("the group remains after the approval")
+			}
+		})
 	}
 }
 
