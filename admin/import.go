@@ -183,7 +183,7 @@ func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api
 	}
 	row.Outcome, row.ID = api.ImportCreated, s.deps.NewID()
 	_, err = s.Propose(ctx, call, &command.CreateToken{
-		Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: "Imported"}},
+		Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: importer.TokenName}},
 		// An organization can import a token only once, so that a later import cannot bring back a revoked token.
 		Consume: sha256.Sum256(append([]byte("imported token\x00"+call.Organization), hash...)), ConsumeExpiry: never,
 	})

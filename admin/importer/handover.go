@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/internal/api"
 )
 
 // shouldHandOverToIdP reports whether the row transfers management of the user to the identity provider. It returns false if
@@ -18,7 +19,7 @@ func (p *Part) shouldHandOverToIdP(user *directory.User, r *personRow) bool {
 }
 
 // handOverToIdP transfers management of a user to the identity provider and records the provider's SCIM ID for the user.
-func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.User, error) {
+func (p *Part) handOverToIdP(user *directory.User, r *personRow, row *api.ImportOutcome) (*directory.User, error) {
 	switch {
 	case !p.shouldHandOverToIdP(user, r):
 	case user.Source == directory.SourceRoot:
@@ -36,7 +37,7 @@ func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.Use
 			return nil, err
 		}
 	}
-	return user, p.setSCIMID(user.ID, r.SCIMID)
+	return user, p.setSCIMID(user.ID, r.SCIMID, row)
 }
 
 // buildHandoverFields returns the fields that the user will have after the identity provider takes over. The user's

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -61,18 +62,22 @@ func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOu
 	return nil
 }
 
+// TokenName is the name of an imported SCIM token.
+const TokenName = "Imported"
+
 // hasStartedProvisioning reports whether an identity provider manages the organization's directory. Only an explicit revocation ends
-// that, because credentials also disappear when they expire or the organization moves.
+// that, because credentials also disappear when they expire or the organization moves. A revocation that leaves another credential,
+// or is followed by one, is a rotation. An unused imported token does not count, so that its import can be continued.
 func hasStartedProvisioning(o *state.Organization) bool {
+	wasProvisioned := o.LastSyncRequestTime() != 0
 	for token := range o.Tokens() {
-		if token.LastUsed != 0 {
+		isImported := token.Name == TokenName && token.Hint == "" // An import knows only the hash.
+		if token.LastUsed != 0 || wasProvisioned && !isImported {
 			return true
 		}
 	}
-	for client := range o.SCIMClients() { // A client's tokens can expire between two cycles of the identity provider.
-		if o.SyncContact().LastRequest >= client.Created {
-			return true
-		}
+	if wasProvisioned && state.SCIMClients.Count(o) > 0 { // A client's tokens can expire between two cycles of the identity provider.
+		return true
 	}
 	if google, ok := o.GoogleSync(); ok && google.Started {
 		return true
@@ -82,7 +87,16 @@ func hasStartedProvisioning(o *state.Organization) bool {
 			return false
 		}
 	}
-	return o.SyncContact().LastRequest != 0
+	return wasProvisioned
+}
+
+// warnIfProvisionedBefore adds a note to a row that adds SCIM data only because the identity provider's credentials were revoked.
+func (p *Part) warnIfProvisionedBefore(row *api.ImportOutcome) {
+	const warning = "this row adds a user, group or membership that the identity provider may have removed before its SCIM " +
+		"credentials were revoked; check that the file is up to date"
+	if p.currentOrg().LastSyncRequestTime() != 0 && !slices.Contains(row.Notes, warning) {
+		addNote(row, warning)
+	}
 }
 
 // currentOrg returns the organization in the draft's current state. Do not use the result after applying a step.
@@ -119,14 +133,19 @@ func (p *Part) setReferenceID(kind directory.ReferenceKind, id, value string) er
 
 // setSCIMID records the identity provider's ID for a user or group. It returns an error if a different ID is already
 // set.
-func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
-	switch current := p.currentOrg().SCIMID(id); {
-	case current == scimID:
+func (p *Part) setSCIMID(id directory.ResourceID, scimID string, row *api.ImportOutcome) error {
+	current := p.currentOrg().SCIMID(id)
+	switch {
+	case current == scimID && row.Outcome != api.ImportCreated: // A new user's own ID can be the SCIM ID.
 		return nil
 	case current != string(id):
 		return conflictErrorf("the user or group already exists with a different SCIM ID (%q)", current)
 	case p.provisioning:
 		return provisioningStartedError(p.currentOrg())
+	}
+	p.warnIfProvisionedBefore(row)
+	if current == scimID {
+		return nil
 	}
 	return p.apply(&command.PutSCIMID{ID: id, SCIMID: scimID})
 }
@@ -135,7 +154,7 @@ func provisioningStartedError(o *state.Organization) error {
 	if _, ok := o.GoogleSync(); ok {
 		return conflictErrorf("this organization syncs with Google Workspace, which would never remove a user or group that is imported with a SCIM ID")
 	}
-	return conflictErrorf("this user or group may have been deleted by the identity provider, which has already started provisioning. To import the record anyway, revoke the SCIM token or delete the OAuth client (if there is none, create and revoke a token), run the import, and then create a new one")
+	return conflictErrorf("this user or group may have been deleted by the identity provider, which has already started provisioning. To import the record anyway, revoke every SCIM token and delete every OAuth client (if there is none, create and revoke a token), run the import, and then create a new one")
 }
 
 func conflictErrorf(format string, args ...any) error {

@@ -58,7 +58,7 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 		user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: command.UserFieldsOf(user), VerifyEmail: true})
 	}
 	if err == nil && in.SCIMID != "" {
-		user, err = p.handOverToIdP(user, r)
+		user, err = p.handOverToIdP(user, r, row)
 	}
 	if err != nil {
 		return err

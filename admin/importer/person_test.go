@@ -66,8 +66,11 @@ func TestImport_addsNoSCIMUserUntilTheProvidersCredentialIsRevoked(t *testing.T)
 			Draft: importer.NewDraft(l.FSM.View(), fsm.DryRunImportStep), Organization: "acme", Resources: emailParser{}, NewID: seal.NewID,
 		}
 		var out api.ImportOutcomes
-		err := part.Import(t.Context(), &api.ImportPart{People: []api.ImportPerson{{SCIMID: "7", Resource: []byte("ann@acme.example")}}}, &out)
-		if err != nil || (out.People[0].Outcome == api.ImportCreated) != want {
+		id := seal.NewID()
+		err := part.Import(t.Context(), &api.ImportPart{People: []api.ImportPerson{
+			{SCIMID: "7", Resource: []byte("ann@acme.example")}, {ID: id, SCIMID: id, Resource: []byte("bob@acme.example")},
+		}}, &out)
+		if err != nil || (out.People[0].Outcome == api.ImportCreated) != want || out.People[1].Outcome != out.People[0].Outcome {
 			t.Errorf("outcome %+v: %v; want created: %t", out.People, err, want)
 		}
 	}
@@ -82,6 +85,13 @@ func TestImport_addsNoSCIMUserUntilTheProvidersCredentialIsRevoked(t *testing.T)
 	wantCreated(false)
 
 	l.MustApply("acme", &command.DeleteSCIMClient{ID: "client"})
+	wantCreated(true)
+
+	l.Advance(time.Hour)
+	l.MustApply("acme", &command.CreateSCIMClient{ID: "next", Name: "Entra", SecretHash: directory.Hash{5}})
+	wantCreated(false)
+
+	l.MustApply("acme", &command.DeleteSCIMClient{ID: "next"})
 	wantCreated(true)
 
 	l.Advance(time.Hour)

@@ -186,7 +186,7 @@ func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields
 		}
 	}
 	group, _ := p.currentOrg().Group(id)
-	return teamIDs{id: group.Team, group: id}, p.setSCIMID(id, in.SCIMID)
+	return teamIDs{id: group.Team, group: id}, p.setSCIMID(id, in.SCIMID, row)
 }
 
 // resolveTeam returns the team that a membership refers to. If that team was not imported, it adds a note and returns
@@ -218,6 +218,7 @@ func (p *Part) addMember(group, member directory.ResourceID, row *api.ImportOutc
 		addNote(row,
 			"skipped a membership because the identity provider now manages group memberships")
 	default:
+		p.warnIfProvisionedBefore(row)
 		p.applyOptionalStep(&command.UpdateGroup{
 			ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member},
 		}, row, "a membership")

@@ -19,6 +19,7 @@ import (
 	"domicile/internal/api"
 	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
+	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 )
 
@@ -429,4 +430,43 @@ func TestImport_refusesAnErasedUserWhoseAddressIsAnAlias(t *testing.T) {
 	idp.call(204, "DELETE", "/Users/"+bob, "")
 	s.run("user", "erase", "acme", bob, "--yes")
 	s.runImport(1, writeFile(t, "t.csv", "email\nbob@acme.example\n"), "--organization", "acme").assertFinding(t, "t.csv:2", "was erased")
+}
+
+// newShellWithRevokedToken returns a shell in which acme's identity provider has used a token that is now revoked.
+func newShellWithRevokedToken(t *testing.T) *shell {
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.runImport(0, writeFile(t, "t.csv", "email,scim_id,team,team_scim_id\nann@acme.example,1,Sales,g1\nbob@acme.example,2,,\n"),
+		"--organization", "acme", "--scim-token-file", writeFile(t, "token", "old-token-of-acme"))
+	token, _ := s.ledgerView().TokenByHash(seal.HashToken("old-token-of-acme"))
+	s.ledger.MustApply("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: token.Organization, ID: token.ID, At: token.Created}}})
+	s.run("token", "revoke", "acme", string(token.ID), "--yes")
+	return s
+}
+
+const staleTable = "email,scim_id,team,team_scim_id\nbob@acme.example,2,Sales,g1\ncy@acme.example,3,,\n"
+
+func TestImport_addsNoSCIMDataOnceARevokedTokenIsReplaced(t *testing.T) {
+	t.Parallel()
+	s := newShellWithRevokedToken(t)
+	s.run("token", "create", "acme", "--name", "Imported") // The name alone does not make it an imported token.
+	s.runImport(1, writeFile(t, "t.csv", staleTable), "--organization", "acme").assertFinding(t, "t.csv:3", "already started provisioning")
+	s.assertTeamMembers("acme", "Sales", "ann@acme.example member")
+}
+
+func TestImport_warnsOfSCIMDataThatItAddsAfterARevocation(t *testing.T) {
+	t.Parallel()
+	s := newShellWithRevokedToken(t)
+	args := []string{writeFile(t, "t.csv", staleTable), "--organization", "acme", "--scim-token-file", writeFile(t, "token", "next-token-of-acme")}
+	for _, mode := range []string{"--dry-run", "--dry-run=false"} {
+		report := s.runImport(0, append(args, mode)...)
+		report.assertFinding(t, "t.csv:2", "may have removed")
+		report.assertFinding(t, "t.csv:3", "may have removed")
+	}
+	if report := s.runImport(0, args...); len(report.Findings) > 0 {
+		t.Errorf("an import that adds nothing reports %+v", report.Findings)
+	}
+	args[0] = writeFile(t, "more.csv", "email,scim_id,team,team_scim_id\ndee@acme.example,4,Sales,g1\n")
+	s.runImport(0, args...).assertFinding(t, "more.csv:2", "may have removed")
+	s.assertTeamMembers("acme", "Sales", "ann@acme.example member", "bob@acme.example member", "dee@acme.example member")
 }
