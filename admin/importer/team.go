@@ -33,11 +33,14 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 		find = p.findOrCreateGroup
 	}
 	found, err := find(in, &fields, row)
+	if err != nil {
+		return teamIDs{}, err
+	}
+	duplicate := p.warnIfNameIsDuplicate(found, row)
 	switch {
-	case err != nil:
 	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
-		if duplicate := p.warnIfNameIsDuplicate(found.id, row); !duplicate || found.group == "" {
+		if !duplicate || found.group == "" {
 			// Set the reference ID, unless this team comes from a group and has the same name as a manually created
 			// team. The manually created team may already have that ID.
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
@@ -48,7 +51,6 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 	if err != nil {
 		return teamIDs{}, err
 	}
-	p.warnIfNameWillBeDuplicate(found, row)
 	return found, nil
 }
 
@@ -58,59 +60,39 @@ func getsTeamAfterHold(o *state.Organization, group *directory.Group) bool {
 	return settings.Waiting && settings.Mode == directory.AccessAuto && group.IsFromProvider() && o.Rules().MatchesFilter(group.DisplayNameKey)
 }
 
-// warnIfNameWillBeDuplicate is like warnIfNameIsDuplicate for mappings that are on hold, when groups have no teams yet.
-func (p *Part) warnIfNameWillBeDuplicate(found teamIDs, row *api.ImportOutcome) {
+// warnIfNameIsDuplicate reports whether a group-derived team and a manually created team both have this team's name, or will when
+// the mappings are no longer on hold. If so, it warns that the identity provider cannot remove members from the manually created team.
+func (p *Part) warnIfNameIsDuplicate(found teamIDs, row *api.ImportOutcome) (duplicate bool) {
 	o := p.currentOrg()
-	if !o.Rules().Settings().Waiting {
-		return
-	}
 	current, _ := access.FindTeam(o, found.id)
-	key := current.Key
-	if group, ok := o.Group(found.group); ok {
-		key = group.DisplayNameKey
+	key, problem, remedy := current.Key, "have this name", "Run"
+	if o.Rules().Settings().Waiting {
+		problem, remedy = "will have this name when the group mappings are no longer on hold", "End the hold, run"
+		if group, ok := o.Group(found.group); ok {
+			key = group.DisplayNameKey
+		}
+	} else if !current.HasDuplicateName {
+		return false
 	}
 	groupTeams := make(map[directory.TeamID]bool) // During the hold, a group's stored team looks like a manually created one.
-	for group := range o.GroupsByName(key) {
-		if getsTeamAfterHold(o, group) {
+	for group := range o.EffectiveGroupsStartingAt(key) {
+		if group.DisplayNameKey != key {
+			break
+		}
+		if o.Rules().HasAutoTeam(group) || getsTeamAfterHold(o, group) {
 			groupTeams[group.Team] = true
 		}
 	}
-	if len(groupTeams) == 0 {
-		return
-	}
 	for other := range access.IterateTeams(o, key) {
-		if other.Key != key {
+		if other.Key != key || len(groupTeams) == 0 {
 			break
 		}
 		if !groupTeams[other.ID] {
-			addNote(row, "two teams will have this name when the group mappings are no longer on hold: one from an identity provider group, "+
-				"and one created manually. Removing a user from the group will not remove the user from the manually created team. "+
-				"End the hold, run 'domicile team delete %s %s', then import the CSV and SCIM files together", o.Record().Slug, other.ID)
+			duplicate = true
+			addNote(row, "two teams %s: one from an identity provider group, and one created manually. "+
+				"Removing a user from the group will not remove the user from the manually created team. "+
+				"%s 'domicile team delete %s %s', then import the CSV and SCIM files together", problem, remedy, o.Record().Slug, other.ID)
 		}
-	}
-}
-
-// warnIfNameIsDuplicate reports whether a group-derived team and a manually created team both have this team's name. If
-// so, it adds a note to warn that the identity provider cannot remove members from the manually created team.
-func (p *Part) warnIfNameIsDuplicate(id directory.TeamID, row *api.ImportOutcome) bool {
-	current, _ := access.FindTeam(p.currentOrg(), id)
-	if !current.HasDuplicateName {
-		return false
-	}
-	var manualTeam directory.TeamID
-	hasGroupTeam := false
-	for other := range access.IterateTeams(p.currentOrg(), current.Key) {
-		if other.Key != current.Key {
-			break
-		}
-		if hasGroupTeam = hasGroupTeam || other.Group != nil; other.Group == nil {
-			manualTeam = other.ID
-		}
-	}
-	duplicate := hasGroupTeam && manualTeam != ""
-	if duplicate {
-		addNote(row,
-			"two teams have this name: one from an identity provider group, and one created manually. Removing a user from the group will not remove the user from the manually created team. Run 'domicile team delete %s %s', then import the CSV and SCIM files together", p.currentOrg().Record().Slug, manualTeam)
 	}
 	return duplicate
 }
