@@ -174,9 +174,9 @@ func (r *realmImport) addAll() {
 		}
 	}
 	defaultOrg, err := r.defaultOrganization()
-	for _, isLate := range []bool{false, true} { // A disabled SAML provider must not take the entity ID of an enabled one.
+	for _, isLate := range []bool{false, true} { // A disabled provider must not take the entity ID or client of an enabled one.
 		for i := range r.IdentityProviders {
-			if p := &r.IdentityProviders[i]; isLate == (p.ProviderID == "saml" && !p.signsUsersIn()) {
+			if p := &r.IdentityProviders[i]; isLate != p.signsUsersIn() {
 				r.addProvider(p, cmp.Or(owners[p.Alias], providerOwner{defaultOrg, new(realmOrganization)}))
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -186,6 +187,12 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 	if earlier != nil && isSAML { // The two may identify users differently, so their accounts must not be mixed.
 		r.Findings = append(r.Findings, Finding{source, p.signsUsersIn(),
 			"the identity provider is not imported, because " + earlier.Description + " has the same entity ID; create its connection manually"})
+		return
+	}
+	// Merging would disable the twin. A connection that only a table names is no twin, and takes the provider's state.
+	if !next.isEnabled() && earlier != nil && earlier.isEnabled() &&
+		slices.Contains(slices.Collect(maps.Values(r.accounts[o])), next.Account("")) {
+		r.addNote(source, "the identity provider is not imported, because it signs nobody in and an enabled one has the same issuer and client ID")
 		return
 	}
 	if base := strings.TrimSuffix(r.options.LegacyURL, "/"); base != "" && earlier == nil {

@@ -167,3 +167,18 @@ func TestKeycloak_rejectsUserWhoseProviderIsMissing(t *testing.T) {
 		t.Errorf("the user was imported: %s", marshalRequests(p))
 	}
 }
+
+func TestKeycloak_disabledProviderDoesNotAffectItsEnabledTwin(t *testing.T) {
+	const on = `{"alias":"on","providerId":"oidc","config":{"issuer":"https://idp.example","clientSecret":"current"}}`
+	for _, state := range []string{`"enabled":false`, `"linkOnly":true`} {
+		off := `{"alias":"off","providerId":"oidc",` + state + `,"config":{"issuer":"https://idp.example","clientSecret":"old"}}`
+		for _, providers := range []string{on + "," + off, off + "," + on} {
+			p := mustRead(t, Options{}, `{"realm":"a","identityProviders":[`+providers+`],"organizations":[{"id":"o","alias":"acme",
+				"domains":[{"name":"a.example","identityProviderAlias":"on"},{"name":"b.example","identityProviderAlias":"off"}]}]}`)
+			if c := p.Organizations[0].Connections[0]; !c.isEnabled() || c.ClientSecret != "current" || len(c.Domains) != 1 {
+				t.Errorf("%s: the connection is %+v", providers, c)
+			}
+			checkFinding(t, p, "off", "is not imported")
+		}
+	}
+}
