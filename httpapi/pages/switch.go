@@ -29,7 +29,8 @@ type unmatchedGroup struct {
 }
 
 type unmatchedReason struct {
-	Deactivated bool
+	Deactivated bool // also true for deleted users
+	Deleted     bool
 	outcome     match.Outcome
 	refusal     match.Refusal
 }
@@ -51,7 +52,7 @@ func (t *TestSignInResult) SetSwitch(req *Request, report *match.SwitchReport) {
 // groupUnmatchedUsers returns one group for each reason, the most serious first.
 func groupUnmatchedUsers(all []match.Unmatched) (groups []*unmatchedGroup) {
 	for _, u := range all {
-		reason := unmatchedReason{!u.User.Active, u.Outcome, u.Refusal}
+		reason := unmatchedReason{!u.User.Active, u.Deleted, u.Outcome, u.Refusal}
 		i := slices.IndexFunc(groups, func(g *unmatchedGroup) bool { return g.unmatchedReason == reason })
 		if i < 0 {
 			i, groups = len(groups), append(groups, &unmatchedGroup{unmatchedReason: reason})

@@ -25,7 +25,7 @@ type SwitchReport struct {
 	// end as any existing user.
 	Tester    *directory.User
 	Passed    bool
-	Unmatched []Unmatched // in the order in which the users were created
+	Unmatched []Unmatched // in the order in which the users were created, followed by deleted users
 }
 
 // Unmatched is a user whose account may not find the user after a switch.
@@ -33,6 +33,7 @@ type Unmatched struct {
 	User    *directory.User
 	Outcome Outcome
 	Refusal Refusal // set if Outcome is Refused
+	Deleted bool
 }
 
 // Outcome is what happens at the sign-in of an unmatched user.
@@ -72,6 +73,16 @@ func (s *Sample) CheckSwitch(before *state.View, tester directory.ResourceID) *S
 		}
 		if unmatched := c.checkUser(predictor, user); unmatched.Outcome != 0 {
 			report.Unmatched = append(report.Unmatched, unmatched)
+		}
+	}
+	for deleted := range c.before.DeletedUsers() {
+		leaver := *deleted.User
+		if leaver.Active = false; !c.affects(&leaver) {
+			continue
+		}
+		// A deleted user is meant to be refused, and another user with the same address is usually their replacement.
+		if outcome := c.checkUser(predictor, &leaver).Outcome; outcome == BecomesNewUser || outcome == Unconfirmed {
+			report.Unmatched = append(report.Unmatched, Unmatched{User: &leaver, Outcome: outcome, Deleted: true})
 		}
 	}
 	return report
@@ -153,7 +164,7 @@ func (c *change) checkUser(p *predictor, user *directory.User) Unmatched {
 	switch {
 	case isOwn(result):
 	case result.Refusal != 0:
-		return Unmatched{user, Refused, result.Refusal}
+		return Unmatched{User: user, Outcome: Refused, Refusal: result.Refusal}
 	case result.NewUser != nil:
 		return Unmatched{User: user, Outcome: BecomesNewUser}
 	default:

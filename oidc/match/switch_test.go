@@ -78,7 +78,7 @@ func BenchmarkLargeOrganization(b *testing.B) {
 			next, _ := after.Connection(connection)
 			id := newAccount("new", "user0@acme.example")
 			sample := &Sample{after, next, id, Decide(after, next, &id)}
-			if got := sample.CheckSwitch(view, "user0@acme.example"); len(got.Unmatched) != users-1 {
+			if got := sample.CheckSwitch(view, "user0@acme.example"); len(got.Unmatched) != users-1+directory.MaxDeletedUsers {
 				b.Fatalf("%d users are unmatched", len(got.Unmatched))
 			}
 		}

@@ -321,3 +321,17 @@ func TestSwitchTest_mustBeRepeatedAfterAnInheritedSettingChanges(t *testing.T) {
 	w.useSAML(`"name":"Renamed","domains":["acme.example"]`)
 	s.wantTested(false)
 }
+
+func TestSwitchTest_listsDeletedUsersWhoCouldComeBack(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		ann, _ := w.addRenamedUser("id-ann", true)
+		for _, user := range []string{ann, w.wantNewUser(idpAccount{id: "id-eve", email: "eve@acme.example"})} {
+			w.Call("DELETE", "/users/"+user, "", nil)
+		}
+		account := idpAccount{id: "id-bob", email: "bob@acme.example"}
+		s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
+		page := s.test(idpAccount{id: "new-bob", email: account.email})
+		regiontest.WantTexts(t, page, "Sign-in works", "1 other user may not be matched", "!eve@")
+		regiontest.WantTexts(t, unmatchedSection(page, "Email address not confirmed"), "ann@acme.example", "Deleted", "Remove their access")
+	})
+}
