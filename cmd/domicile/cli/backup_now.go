@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,6 +23,9 @@ func newBackupNowCommand(t *target) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := t.client()
 			if err != nil {
+				return err
+			}
+			if err := c.waitForRegion(cmd.Context()); err != nil {
 				return err
 			}
 			c.enableRetriesDuringBackup()
@@ -44,6 +49,25 @@ func newBackupNowCommand(t *target) *cobra.Command {
 			}})
 		},
 	}
+}
+
+// regionTimeout is long enough for an election, or for a node that has just started to join its region.
+const regionTimeout = 30 * time.Second
+
+// waitForRegion fails if the node stays without contact to a region. The request for a backup cannot detect this, because it also
+// gets a 503 while another backup is running, which is worth a much longer wait.
+func (c *client) waitForRegion(ctx context.Context) error {
+	brief := *c
+	brief.retryTimeout = regionTimeout
+	err := brief.call(ctx, http.MethodGet, api.Do.GetLastBackup.Path, nil, nil)
+	if errorStatus(err) != http.StatusServiceUnavailable {
+		return nil // The request for the backup reports any other error that applies to it.
+	}
+	var region api.Members
+	if c.callOnce(ctx, http.MethodGet, api.Do.ListMembers.Path, nil, &region) == nil && len(region.Members) == 0 {
+		return errors.New("the node that responded has not joined a region yet; /readyz at its ops_listen address says why")
+	}
+	return err
 }
 
 // followBackupProgress prints the progress lines of a streamed response, and returns the final line, which identifies the
