@@ -74,19 +74,23 @@ const autoRefresh = (id, seconds) =>
 		const element = document.getElementById(id);
 		if (!element?.dataset.live) return refreshed.delete(id);
 		if (!document.hidden && !element.contains(document.activeElement) && !document.querySelector("dialog[open], .row-menu[open]")) {
-			let fresh;
+			let fresh, responded;
 			try {
 				const post = element.dataset.post && { method: "POST", body: new URLSearchParams(element.dataset.post) };
 				const response = await fetch(element.dataset.liveUrl ?? location.href, { headers: { Accept: "text/html" }, ...post });
 				fresh = response.ok && (await parsePage(response)).getElementById(id);
+				responded = response.status < 500;
 			} catch {
 				// The node may be briefly unavailable. The next refresh retries.
 			}
-			document.getElementById("stale").hidden = Boolean(fresh);
+			document.getElementById("stale").hidden = Boolean(responded);
+			element.toggleAttribute("data-outdated", Boolean(responded && !fresh));
 			if (fresh) {
 				enhance(fresh);
 				element.replaceWith(fresh);
 			}
+			// The page has changed, or the session has ended. Reloading it unasked could lose input, or a secret that is shown only once.
+			document.getElementById("outdated").hidden = !document.querySelector("[data-outdated]");
 		}
 		autoRefresh(id, seconds);
 	}, seconds * 1000);
