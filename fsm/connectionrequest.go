@@ -153,7 +153,11 @@ func transitionConnectionRequest(
 	tx.enqueueMessage(directory.Message{
 		Kind: directory.MessageConnectionRequest, Subject: string(r.ID), Detail: next.State.String(),
 	})
-	tx.audit("request."+r.To.String(), string(r.ID), r.Note)
+	event := "request." + r.To.String()
+	if next.State != r.To && tx.state.Level() >= command.Level21 {
+		event = "request.applied" // The connection has the new settings, but was neither enabled nor disabled.
+	}
+	tx.audit(event, string(r.ID), r.Note)
 	return tx.resultForChange(old.Created), nil
 }
 

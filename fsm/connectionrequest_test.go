@@ -381,3 +381,18 @@ func TestUpdateOrganization_endsSessionsForRemovedEmails(t *testing.T) {
 	assertList(t, "messages", l.outboxLines(), "8 root@acme.example ", "8 a@acme.example ", "8 b@sub.acme.example ",
 		"4  ", "3 a@acme.example ", "3 b@sub.acme.example ", "4  a@acme.example, b@sub.acme.example")
 }
+
+func TestStepConnectionRequest_auditsThatTheConnectionStaysDisabled(t *testing.T) {
+	for level, event := range map[uint64]string{command.Level20: "request.active", command.Level21: "request.applied"} {
+		l := newLedger(t).withAcme(0)
+		l.mustApply("", &command.RaiseLevel{Level: level})
+		l.putActiveRequest(newPutConnectionRequestCommand("first", "new"))
+		l.mustApply("acme", newPutConnectionRequestCommand("second", "new"))
+		l.advanceConnectionRequest("first", directory.ConnectionRequestDisabled)
+		l.advanceConnectionRequest("second",
+			directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive)
+		assertList(t, "audit of the activation", l.auditLines()[:1], event+" second note")
+		l.advanceConnectionRequest("second", directory.ConnectionRequestActive)
+		assertList(t, "audit of enabling", l.auditLines()[:1], "request.active second note")
+	}
+}

@@ -11,8 +11,8 @@ import (
 )
 
 // findReplacedUsers returns the existing users that a new user would replace. A provisioned user replaces invited users
-// who never signed in. An invited user can replace a deactivated provisioned user with the same name, but only with an
-// owner's confirmation.
+// who never signed in. An invited user can replace a deactivated provisioned user with the same name or primary address,
+// but only with an owner's confirmation.
 func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) ([]*directory.User, *directory.Error) {
 	if tx.state.Level() < command.Level4 {
 		return nil, nil
@@ -33,11 +33,29 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 				"the identity provider recently %s this user, so an owner must send and confirm the new invitation",
 				cmp.Or(action, "deactivated"))
 		}
+		if !replaces && c.Confirmed && tx.state.Level() >= command.Level21 {
+			holder, replaces = findLeaverByAddress(o, c.UserNameKey)
+		}
 		if replaces {
 			return []*directory.User{holder}, nil
 		}
 	}
 	return nil, nil
+}
+
+// findLeaverByAddress returns the newest deactivated provisioned user with a primary address. An alias or an unverified address
+// may be someone else's. A command can delete only one user, because deleted users are stored by seq.
+func findLeaverByAddress(o *state.Organization, address string) (leaver *directory.User, found bool) {
+	for user := range o.UsersByEmail(address) {
+		switch {
+		case user.Email() != address || user.EmailUnverified:
+		case user.Active:
+			return nil, false // The address is shared, and a leaver's record is what keeps them from signing in as this user.
+		case user.Source == directory.SourceSCIM && (leaver == nil || user.Number > leaver.Number):
+			leaver = user
+		}
+	}
+	return leaver, leaver != nil
 }
 
 // findInvitedUsers returns the users who have a pending invitation and match the given name or any of the given email
@@ -76,8 +94,11 @@ func (tx *txn) findRecentDeprovisioning(o *state.Organization, address string) s
 // owner role is inherited only if the email address is in one of the organization's domains. Otherwise the identity
 // provider could create an owner by claiming an email address in a domain that it is not trusted for.
 func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
-	inheritReferenceID(o, old, next)
 	invitation, invited := o.Invitation(old.ID)
+	// Several leavers can share an address, so the address alone does not pass on a leaver's identity in applications.
+	if invited || old.UserNameKey == next.UserNameKey {
+		inheritReferenceID(o, old, next)
+	}
 	if !invited {
 		tx.removeUser(o, old, false)
 		return

@@ -358,3 +358,48 @@ func TestInvitations_doNotExistBelowLevel4(t *testing.T) {
 	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	l.mustReject("acme", createUserWithEmailCommand("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
 }
+
+func TestInvitation_replacesTheNewestLeaverWithThePrimaryAddress(t *testing.T) {
+	const address = "ada@acme.example"
+	for name, test := range map[string]struct {
+		level             uint64
+		confirmed, shared bool
+		replaced          []string
+	}{
+		"confirmed":                  {command.Level21, true, false, []string{"second"}},
+		"not confirmed":              {command.Level21, false, false, nil},
+		"shared with an active user": {command.Level21, true, true, nil},
+		"below level 21":             {command.Level20, true, false, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newInvitationLedger(t)
+			l.mustApply("", &command.RaiseLevel{Level: test.level})
+			ids := []directory.ResourceID{"first", "second", "alias", "unverified"}
+			for _, id := range ids {
+				c := createUserWithEmailCommand(id, directory.SourceSCIM, string(id)+"@acme.example", address)
+				c.Active, c.EmailUnverified, c.ReferenceID = test.shared && id == "second", id == "unverified", "row-"+string(id)
+				if id != "alias" {
+					c.Emails = []string{address}
+				}
+				c.Grants = []command.Grant{{Team: "support", Role: directory.RoleMember}}
+				l.mustApply("acme", c)
+			}
+			l.now += directory.ReinviteConfirmationPeriod + minute
+			invitation := l.invitationCommand("again", address)
+			invitation.Confirmed = test.confirmed
+			l.mustApply("acme", invitation)
+
+			var replaced []string
+			for _, id := range ids {
+				if _, ok := l.organization("acme").DeletedUser(id); ok {
+					replaced = append(replaced, string(id))
+				}
+			}
+			assertList(t, "replaced users", replaced, test.replaced...)
+			l.assertAccess("again", "member", "payments administrator")
+			if id := l.organization("acme").ReferenceID(directory.ReferenceUser, "again"); id != "" {
+				t.Errorf("the invited user has the reference ID %q", id)
+			}
+		})
+	}
+}

@@ -167,7 +167,7 @@ func TestRecover_keepsPersonErasedIfCopyIsMissing(t *testing.T) {
 func TestRecover_undoKeepsAnInvitationToADeactivatedUsersAddress(t *testing.T) {
 	w := newWorld(t)
 	provisioned := newCreateUserCommand("login", directory.SourceSCIM)
-	provisioned.Emails = []string{"dan@acme.example"}
+	provisioned.Emails = append(provisioned.Emails, "dan@acme.example") // An invitation to the primary address would replace the user.
 	w.applyAsIdP(provisioned)
 	name := w.takeBackup()
 	w.applyAsIdP(&command.ReplaceUser{ID: "login", UserFields: provisioned.WithActive(false)})

@@ -22,6 +22,10 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		switch {
 		case slices.Contains(level1Samples, p) || p.Kind() == command.KindRaiseLevel:
 			want = 1
+		case p == reinvitationSample:
+			want = command.Level4
+		case slices.Contains(level21Samples, p): // Level 21 added no fields.
+			want = command.Level1
 		case slices.Contains(level20Samples, p):
 			want = command.Level20
 		case slices.Contains(level19Samples, p):

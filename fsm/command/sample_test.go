@@ -191,12 +191,26 @@ var level20Samples = []command.Payload{
 	&command.DisconnectGoogle{},
 }
 
+var level21Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level21},
+	&command.CreateUser{ID: "leaver", Source: directory.SourceSCIM, UserFields: command.UserFields{
+		UserName: "dlee", UserNameKey: "dlee", Emails: []string{"dan@acme.example"}, Attributes: "{}",
+	}},
+	reinvitationSample,
+}
+
+var reinvitationSample command.Payload = &command.CreateUser{
+	ID: "invited", Source: directory.SourceInvited, Invitation: command.Invitation{Confirmed: true}, UserFields: command.UserFields{
+		Active: true, UserName: "dan@acme.example", UserNameKey: "dan@acme.example", Emails: []string{"dan@acme.example"}, Attributes: "{}",
+	},
+}
+
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
-		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples)
+		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

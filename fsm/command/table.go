@@ -30,10 +30,11 @@ const (
 	Level18 = wire.Level18
 	Level19 = wire.Level19
 	Level20 = wire.Level20
+	Level21 = wire.Level21
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level20
+const MaxLevel = Level21
 
 // kindInfo describes a command kind.
 type kindInfo struct {

@@ -47,4 +47,7 @@ const (
 	// legacy values of connections
 	Level19 = 19
 	Level20 = 20 // v0.27: directory sync with Google Workspace
+	// v0.29: confirmed invitations replace deactivated users by their primary address; the audit log tells an activation that
+	// leaves the connection disabled from one that enables it
+	Level21 = 21
 )

@@ -7,6 +7,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/oidc"
+	"domicile/test/product/regiontest"
 )
 
 func TestIdentity_leaverDoesNotGetAColleagueWithTheSameAddress(t *testing.T) {
@@ -96,6 +97,33 @@ func TestIdentity_leaverDoesNotGetAnOlderInvitedUserWithTheSameAddress(t *testin
 	w.Ledger.Clock.Advance(time.Second)
 	w.deleteUser(leaver)
 	w.want(oidc.ReasonInactive, account)
+}
+
+func TestIdentity_confirmedInvitationReadmitsALeaverWithAnotherUserName(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		account := idpAccount{nameID: "dlee", email: "dan@acme.example"}
+		if !w.isSAML {
+			account.id = "id-dan"
+		}
+		leaver := w.provision("dlee", account.id, account.email)
+		w.want(leaver, account)
+		w.deactivate(leaver)
+		w.want(oidc.ReasonInactive, account)
+		w.Ledger.Clock.Advance(time.Second)
+		w.tenant.Propose(&command.CreateUser{
+			ID: "invited", Source: directory.SourceInvited, Invitation: command.Invitation{Confirmed: true},
+			UserFields: regiontest.NewUserFields(account.email, true, account.email),
+		})
+		w.want("invited", account)
+		w.tenant.Propose(&command.RestoreUser{ID: directory.ResourceID(leaver)})
+		if w.isSAML {
+			w.want(oidc.ReasonInactive, account) // Without a permanent ID, the restored leaver has the better claim to the NameID.
+		} else {
+			w.want("invited", account)
+		}
+		w.tenant.Propose(&command.DeleteUser{ID: directory.ResourceID(leaver), Erase: true})
+		w.want("invited", account)
+	})
 }
 
 func TestIdentity_newHireWithAnotherIDGetsTheNamesOfADeactivatedUser(t *testing.T) {
