@@ -215,7 +215,7 @@ var replays = []replay{
 		"raise_level_20", "create_organization", "connect_google", "select_google", "report_google_run", "request_google_run",
 		"request_google_run_2", "begin_google_run", "disconnect_google",
 	}},
-	{"replay_21", false, []string{"raise_level_21", "create_organization", "update_organization", "create_user_7", "create_user_8"}},
+	{"replay_21", true, []string{"raise_level_21", "create_organization", "update_organization", "create_user_7", "create_user_8"}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }
