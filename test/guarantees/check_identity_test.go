@@ -3,6 +3,8 @@ package guarantees
 import (
 	"cmp"
 	"slices"
+
+	"domicile/fsm/directory"
 )
 
 // checkSignIn checks that a sign-in ended as the user of the person who signed in, and that it was refused only for a reason.
@@ -125,13 +127,7 @@ func (t *transition) checkRefusal(own, all []evidence) {
 		return
 	}
 	reason := t.signIn.reason()
-	isReplaced := func(e evidence) bool {
-		id := e.user.getString("external_id")
-		return t.workspace.seen[id] && t.workspace.truth.accounts[id].status == accountDeleted
-	}
-	// The person may have a second user, which counts only if something that was sent points to it.
-	if t.after.sync != nil && reason == "not_provisioned" && slices.ContainsFunc(own, isReplaced) &&
-		!slices.ContainsFunc(own, func(e evidence) bool { return !isReplaced(e) && e.possible != noEvidence }) {
+	if reason == "not_provisioned" && t.mustAwaitGoogleRun(own) {
 		t.allow(awaitsGoogleRun)
 		return
 	}
@@ -148,6 +144,16 @@ func (t *transition) checkRefusal(own, all []evidence) {
 		allowed == changedFormat && best.certain == byAddress && reason != "identifier_changed" {
 		t.fail(noLockOut, "the refusal "+reason+" does not name the repair", "%s: %s", allowed, t.describe(best))
 	}
+}
+
+// mustAwaitGoogleRun reports whether a sign-in at Google points to users of the person, but only to those that runs manage for another
+// account; see docs/reference/google-sync.md.
+func (t *transition) mustAwaitGoogleRun(own []evidence) bool {
+	matching := slices.DeleteFunc(slices.Clone(own), func(e evidence) bool { return e.possible == noEvidence })
+	return t.after.sync != nil && t.signIn.sent.issuer == directory.GoogleIssuer && len(matching) > 0 &&
+		!slices.ContainsFunc(matching, func(e evidence) bool {
+			return e.linked || e.hasExternalID || !t.workspace.seen[e.user.getString("external_id")]
+		})
 }
 
 // checkRefusedNewcomer checks that a connection with just-in-time users refuses a new person only because of another user.

@@ -25,7 +25,7 @@ const (
 	stoppedElsewhere  exception = noLockOut + ": the account also identifies a user who was removed"
 	unrecognized      exception = noLockOut + ": nothing that was sent identifies the user"
 	ambiguous         exception = noLockOut + ": what was sent fits several users"
-	awaitsGoogleRun   exception = noLockOut + ": the user's Google account was replaced, and no run has seen that yet"
+	awaitsGoogleRun   exception = noLockOut + ": the user has another Google account, and no run has provisioned this one"
 	recreatedAccount  exception = noLockOut + ": the user is linked to another account"
 	changedFormat     exception = noLockOut + ": the provider sends another kind of ID"
 	anotherConnection exception = noLockOut + ": the user belongs to another connection"

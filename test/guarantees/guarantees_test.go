@@ -118,6 +118,19 @@ func runSequence(t *testing.T, level, seed uint64, steps []step) (r runResult) {
 	return r
 }
 
+// runScript checks the guarantees during a fixed history, which starts with the organizations of a seed.
+func runScript(t *testing.T, seed uint64, history func(*stepContext)) {
+	t.Helper()
+	if r := runSequence(t, command.MaxLevel, seed, []step{{&stepKind{run: history}, 1}}); r.violation != nil || t.Failed() {
+		t.Errorf("%+v\n  %s", r.violation, strings.Join(r.trace, "\n  "))
+	}
+}
+
+// mustRun runs an operation of a script as the operator, and requires it to succeed.
+func (sc *stepContext) mustRun(row api.Spec, body object, ids ...string) {
+	sc.requireSuccess(sc.withActor(operator).runOperation(row, body, ids...))
+}
+
 // minimizeSteps shortens a failing sequence by removing steps for as long as the same violation still occurs.
 func minimizeSteps(t *testing.T, seed uint64, steps []step, failed runResult) runResult {
 	steps = steps[:failed.steps]

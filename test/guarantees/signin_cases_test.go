@@ -1,17 +1,12 @@
 package guarantees
 
-import (
-	"strings"
-	"testing"
-
-	"domicile/fsm/command"
-)
+import "testing"
 
 // Dan's account takes a new address and gives it up again, and a new hire gets that address. Until Dan signs in again, the product
 // cannot tell the new hire from Dan with a new NameID. Random sequences rarely reach this case.
 func TestNewcomer_isRefusedWhileAnotherAccountLastHadTheAddress(t *testing.T) {
 	t.Parallel()
-	history := stepKind{run: func(sc *stepContext) {
+	runScript(t, 1, func(sc *stepContext) {
 		byLogin := samlFormat{format: formatUnspecified, nameID: (*person).loginName}
 		sc.samlFormats = [2]samlFormat{byLogin, byLogin}
 		dan := sc.people[3]
@@ -36,8 +31,58 @@ func TestNewcomer_isRefusedWhileAnotherAccountLastHadTheAddress(t *testing.T) {
 		if got := sc.newSubstep().signIn(hire); got == "" || got == user {
 			t.Errorf("after Dan's next sign-in, the new hire got the user %q; Dan has %q", got, user)
 		}
-	}}
-	if r := runSequence(t, command.MaxLevel, 1, []step{{&history, 1}}); r.violation != nil || t.Failed() {
-		t.Errorf("%+v\n  %s", r.violation, strings.Join(r.trace, "\n  "))
+	})
+}
+
+// Eve has a second user under an earlier address. That user does not help her new account, because nothing in the sign-in points to it.
+func TestReplacedGoogleAccount_awaitsARunDespiteASecondUser(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		eve := sc.people[4]
+		sc.next.about = eve
+		sc.mustRun(do.InviteUser.Spec, object{"email": mailbox{sc.handles[7], eve.mailbox.domain}.String()})
+		sc.provisionEverybodyFromGoogle()
+		eve.account++
+		sc.expectSignInOnlyAfterRun(eve)
+	})
+}
+
+// A new hire gets Eve's user at another provider, which cannot tell them apart. Google's IDs can, although Eve's account still exists.
+func TestNewGoogleAccount_awaitsARunDespiteAMergedUser(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		eve := sc.people[4]
+		sc.provisionEverybodyFromGoogle()
+		hire := sc.newPerson(eve.mailbox)
+		eve.mailbox.handle = sc.handles[7]
+		byAddress := samlFormat{format: formatUnspecified, nameID: (*person).email}
+		sc.samlFormats = [2]samlFormat{byAddress, byAddress}
+		sc.setProvider(sc.now.connectionsFor(eve.mailbox.domain)[0], object{"protocol": "saml", "saml": sc.pickSAMLProvider()})
+		if got, want := sc.newSubstep().signIn(hire), sc.pickUserOf(eve).id(); got != want {
+			t.Errorf("the new hire got the user %q, want Eve's user %q", got, want)
+		}
+		sc.expectSignInOnlyAfterRun(hire)
+	})
+}
+
+// googleSeed is a seed whose organizations use Google Workspace.
+const googleSeed = 3
+
+func (sc *stepContext) provisionEverybodyFromGoogle() {
+	sc.startGoogleSync()
+	sc.mustRun(do.UpdateGoogleSync.Spec, object{"everybody": true})
+	sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+}
+
+// expectSignInOnlyAfterRun signs a person in through a new client at Google, before and after a run.
+func (sc *stepContext) expectSignInOnlyAfterRun(p *person) {
+	sc.setProvider(sc.now.connectionsFor(p.mailbox.domain)[0], sc.newGoogleConnectionBody(p.mailbox.domain, true))
+	if got := sc.newSubstep().signIn(p); got != "" || sc.exceptions[awaitsGoogleRun] != 1 {
+		sc.t.Errorf("before the run, %v got the user %q, with the exceptions %v", p, got, sc.exceptions)
+	}
+	sc.connectGoogle()
+	sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+	if got, want := sc.newSubstep().signIn(p), sc.now.findProvisionedUser(p.accountID()).id(); got == "" || got != want {
+		sc.t.Errorf("after the run, %v got the user %q, want the provisioned user %q", p, got, want)
 	}
 }

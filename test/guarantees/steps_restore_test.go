@@ -117,9 +117,13 @@ func (sc *stepContext) checkPredictedValues(predicted object) {
 func (sc *stepContext) restoreAndUndo() {
 	before := sc.now
 	restored := sc.previewAndRestore(sc.randomRestoreRequest())
-	if restored.getString("undo") == "" || sc.randomBool(50) {
-		return
+	if restored.getString("undo") != "" && !sc.randomBool(50) {
+		sc.undoRestore(restored, before)
 	}
+}
+
+// undoRestore undoes a restore, and compares the result with the observation from before that restore.
+func (sc *stepContext) undoRestore(restored object, before *observation) {
 	temporary, unconfirmed := sc.findTemporaryAccessIDs(before), findAffectedByEndedMemberships(before, sc.now)
 	undo := object{"backup": restored["undo"], "exactly": true}
 	if also := restored.getStrings("undo_also"); len(also) > 0 {
@@ -155,6 +159,18 @@ func (sc *stepContext) findTemporaryAccessIDs(before *observation) map[string]bo
 	return ids
 }
 
+var profileFields = []string{"user_name", "emails", "display_name", "external_id", "attributes"}
+
+// isAddressTaken reports whether a user's primary address could not be assigned again, because another user has it too, or a deleted
+// SCIM user had it; see docs/reference/users.md.
+func (o *observation) isAddressTaken(user object) bool {
+	address := primaryEmail(user)
+	return address != "" && slices.ContainsFunc(o.allUsers(), func(other object) bool {
+		return other.id() != user.id() && (other["deleted"] == nil || other["source"] == "scim") &&
+			(other["user_name"] == address || slices.Contains(other.getStrings("emails"), address))
+	})
+}
+
 // mayRemainAfterUndo reports whether a change may remain after an undo. These cases are listed in docs/reference/restore.md.
 func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[string]bool) bool {
 	affectsAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) ||
@@ -163,13 +179,10 @@ func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[
 		// Temporary access is never restored once it has ended.
 		return true
 	}
-	user := before.findResource(c.kind, c.id)
-	hasAddress := func(other object) bool {
-		return emailIs(primaryEmail(user))(other) || slices.Contains(other.getStrings("emails"), primaryEmail(user))
-	}
-	shared := len(before.filterResources("user", hasAddress, fieldIsNot("id", c.id))) > 0
-	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
-		return true // An email address cannot be restored if another user has it.
+	// One step restores a user's address and profile, so they are rejected together.
+	if user := before.findResource(c.kind, c.id); slices.Contains(profileFields, c.field) && before.isAddressTaken(user) &&
+		after.findResource(c.kind, c.id)["user_name"] != user["user_name"] {
+		return true
 	}
 	if c.field == "invitation" && c.before != "" && c.after != "" { // Changing the email address resends the invitation.
 		return before.findResource(c.kind,

@@ -1,0 +1,50 @@
+package guarantees
+
+import (
+	"net/http"
+	"testing"
+)
+
+// A user gets a new address, which SCIM also gives to Bob as an alias. Once a restore has taken the address from the user, neither an
+// owner nor the undo can assign it again.
+func TestUndo_doesNotReturnAnAddressThatIsAnAlias(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ wasProvisioned, bobLeaves bool }{
+		"invited user":            {},
+		"converted user":          {wasProvisioned: true},
+		"alias of a deleted user": {bobLeaves: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runScript(t, 1, func(sc *stepContext) {
+				bob, p := sc.people[1], sc.people[3]
+				if c.wasProvisioned {
+					p = sc.people[2]
+				}
+				put := func(p *person) {
+					sc.newSubstep().callSCIM(http.MethodPut, "Users", sc.pickUserOf(p).id(),
+						p.scimResource(scimMapping{(*person).email, (*person).staffNumber}, 1))
+				}
+				id, earlier := sc.pickUserOf(p).id(), p.email()
+				sc.newSubstep().signIn(p) // A pending invitation would end with the deletion of Bob.
+				p.mailbox.handle = sc.handles[7]
+				if c.wasProvisioned {
+					put(p)
+					sc.mustRun(do.ConvertUsers.Spec, object{"ids": []string{id}, "to": "invited"})
+				} else {
+					sc.mustRun(do.UpdateUser.Spec, object{"email": p.email()}, id)
+				}
+				bob.aliases = []mailbox{p.mailbox}
+				put(bob)
+				if c.bobLeaves {
+					sc.next.removed = sc.pickUserOf(bob).id()
+					sc.callSCIM(http.MethodDelete, "Users", sc.next.removed, nil)
+				}
+				before, also := sc.now, []string{id}
+				sc.undoRestore(sc.previewAndRestore(object{"backup": sc.backups[0], "also": also}, also), before)
+				if got := primaryEmail(sc.now.findUser(id)); got != earlier {
+					t.Errorf("after the undo, the user has the address %s, want %s", got, earlier)
+				}
+			})
+		})
+	}
+}
