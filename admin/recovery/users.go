@@ -128,6 +128,7 @@ func newUserStep(change string, user *directory.User, payload command.Payload) s
 	s := newStep(change, user.ID, user.UserName, payload)
 	s.widens = newAccessGainCheck(user.ID)
 	_, replaces := payload.(*command.ReplaceUser)
+	_, moves := payload.(*command.MoveUser)
 	return s.withFields(func(org orgView) []fieldValue {
 		access := deriveUserAccess(org, user.ID)
 		var roles, teams []string
@@ -140,9 +141,12 @@ func newUserStep(change string, user *directory.User, payload command.Payload) s
 		values := []fieldValue{
 			visibleField("role", string(access.Role)), visibleField("roles", roles...), visibleField("teams", teams...),
 		}
-		if replaces {
-			values = append(values,
-				hiddenField("attributes", directory.WithActive(orZero(org.User(user.ID)).Attributes.Text(), true)))
+		if replaces || moves {
+			attributes := directory.WithActive(orZero(org.User(user.ID)).Attributes.Text(), true)
+			if moves { // The address and the user name are listed as fields of their own.
+				attributes, _ = directory.ReplaceUserName(directory.WithEmail(attributes, ""), "")
+			}
+			values = append(values, hiddenField("attributes", attributes))
 		}
 		return values
 	})

@@ -214,3 +214,22 @@ func TestRecover_undoDeletesARestoredUserWithoutActivatingThem(t *testing.T) {
 		t.Errorf("the undo has the steps %+v, want only the deletion", undone.Steps)
 	}
 }
+
+func TestRecover_listsAttributesThatReturnWithAnAddress(t *testing.T) {
+	for title, want := range map[string]bool{"Chef": false, "Waiter": true} {
+		w := newWorld(t)
+		w.MustApply(acme, &command.ReplaceUser{ID: "ann", UserFields: fieldsWithTitle("ann", "Chef", true)})
+		name := w.takeBackup()
+		moved := fieldsWithTitle("lee", title, true)
+		moved.Attributes = directory.WithEmail(moved.Attributes, moved.Emails[0])
+		w.MustApply(acme, &command.MoveUser{ID: "ann", UserFields: moved})
+		fields := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"ann"}}).Steps[0].Fields
+		listed := false
+		for _, field := range fields {
+			listed = listed || field.Field == "attributes"
+		}
+		if listed != want {
+			t.Errorf("from %s to Chef, the step has the fields %+v", title, fields)
+		}
+	}
+}
