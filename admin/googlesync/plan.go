@@ -49,13 +49,14 @@ type planner struct {
 	selected   map[string]bool                 // the members of the selected groups
 	provided   map[string]bool                 // the accounts that have a managed user after the steps
 	freed      map[directory.ResourceID]bool   // the users who give up their user name
+	released   map[string]bool                 // the addresses that the ledger releases when the steps remove their users
 }
 
 func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
 	p := &planner{
 		snapshot: now, reading: read, now: at, ids: slices.Sorted(maps.Keys(read.accounts)), selected: read.selectedAccounts(),
 		idOf: map[directory.ResourceID]string{}, duplicates: map[string][]*directory.User{},
-		provided: map[string]bool{}, freed: map[directory.ResourceID]bool{},
+		provided: map[string]bool{}, freed: map[directory.ResourceID]bool{}, released: map[string]bool{},
 	}
 	p.matchUsers()
 	return p
@@ -82,6 +83,9 @@ func (p *planner) planAll() *plan {
 	for _, s := range removals {
 		if s.kind == directory.GoogleDeleteUser {
 			p.freed[s.user.ID] = true
+		}
+		if s.kind == directory.GoogleDeleteUser || s.kind == directory.GoogleDeactivateUser {
+			p.released[s.user.UserNameKey] = true
 		}
 	}
 	p.planUsers()

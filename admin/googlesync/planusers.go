@@ -173,6 +173,9 @@ func (p *planner) holdersOf(account *google.User) (holders []*directory.User) {
 func (p *planner) mayCreate(account *google.User) bool {
 	org, address, record := p.sync.Organization, directory.Fold(account.PrimaryEmail), p.o.GoogleAccount(account.ID)
 	byAddress, erasedName := p.o.GoogleAccount(address), address
+	if p.released[address] {
+		byAddress = directory.GoogleAccount{Managed: true}
+	}
 	if byAddress.Managed {
 		erasedName = ""
 	}

@@ -1,0 +1,46 @@
+package guarantees
+
+import (
+	"net/http"
+	"testing"
+)
+
+// SCIM deletes Gil, who is then kept out by address. Eve takes that address and leaves, and a new hire gets it. Removing Eve's user
+// releases the address, so the same run must provision the new hire.
+func TestGoogleRun_provisionsTheHolderOfAnAddressThatItReleases(t *testing.T) {
+	t.Parallel()
+	for name, leave := range map[string]func(*stepContext, *person){
+		"deleted": func(_ *stepContext, p *person) { p.employed = false },
+		"deselected and renamed": func(sc *stepContext, p *person) {
+			sc.removeFromGoogleGroups(p.accountID())
+			p.mailbox.handle = sc.handles[7]
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runScript(t, googleSeed, func(sc *stepContext) {
+				eve, group := sc.people[4], sc.googleGroupIDs()[3]
+				gil := sc.newPerson(mailbox{sc.handles[6], eve.mailbox.domain})
+				sc.newSubstep().withActor(operator).disconnectGoogle()
+				sc.next.about = gil
+				sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(scimMapping{(*person).email, (*person).loginName}, 0))
+				gil.employed, sc.next.removed = false, sc.pickUserOf(gil).id()
+				sc.callSCIM(http.MethodDelete, "Users", sc.next.removed, nil)
+				sc.provisionEverybodyFromGoogle()
+				eve.mailbox = gil.mailbox
+				sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+				hire := sc.newPerson(eve.mailbox)
+				var members []string
+				for _, p := range sc.employees() {
+					members = append(members, p.accountID())
+				}
+				sc.putGoogleGroup(group, googleGroup{"Staff", members})
+				sc.mustRun(do.UpdateGoogleSync.Spec, object{"everybody": false, "groups": []string{group}})
+				leave(sc, eve)
+				sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+				if sc.now.findProvisionedUser(hire.accountID()) == nil {
+					t.Errorf("the new hire has no user; findings: %v", sc.now.sync["findings"])
+				}
+			})
+		})
+	}
+}
