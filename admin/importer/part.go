@@ -82,12 +82,11 @@ func hasStartedProvisioning(o *state.Organization) bool {
 	if google, ok := o.GoogleSync(); ok && google.Started {
 		return true
 	}
+	latest := make(map[directory.CredentialEnd]directory.Time)
 	for retired := range o.RetiredCredentials() {
-		if retired.End == directory.CredentialRevoked && retired.Retired >= o.SyncContact().LastRequest {
-			return false
-		}
+		latest[retired.End] = max(latest[retired.End], retired.Retired)
 	}
-	return wasProvisioned
+	return wasProvisioned && latest[directory.CredentialRevoked] < max(latest[directory.CredentialExpired], o.LastSyncRequestTime())
 }
 
 // warnIfProvisionedBefore adds a note to a row that adds SCIM data only because the identity provider's credentials were revoked.

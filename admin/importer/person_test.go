@@ -104,4 +104,15 @@ func TestImport_addsNoSCIMUserUntilTheProvidersCredentialIsRevoked(t *testing.T)
 		{ID: "unused", Name: "Okta", Hash: directory.Hash{4}, Kind: directory.TokenBearer},
 	}})
 	wantCreated(false)
+
+	// A replacement that expires unused does not bring back the effect of the revocation.
+	l.MustApply("acme", &command.RevokeToken{ID: "unused"})
+	wantCreated(true)
+	l.MustApply("acme", &command.CreateToken{Tokens: []command.NewToken{{
+		ID: "brief", Name: "Okta", Hash: directory.Hash{6}, Kind: directory.TokenBearer,
+		Expires: l.FSM.View().Timestamp() + directory.SyncSilence,
+	}}})
+	l.Advance(20 * 24 * time.Hour)
+	l.MustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}}) // sweeps the token
+	wantCreated(false)
 }
