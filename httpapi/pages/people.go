@@ -183,7 +183,7 @@ func askToInviteLeaver(req *Request, refusal error) (Result, error) {
 	asking.Form.Set("confirm", "true")
 	return withConfirmation(confirmPrompt{
 		Title: "Invite %s again?", TitleArg: req.Form.Get("email"), Button: "Send invitation",
-		Text: "Your identity provider deactivated or deleted this user. The invitation creates a new user, whom directory sync does not manage. A deactivated user with this user name is deleted.",
+		Text: "Your identity provider deactivated or deleted this user. The invitation creates a new user, whom directory sync does not manage. A deactivated user with this user name or primary email address is deleted.",
 	}, inviteUser)(&asking)
 }
 

@@ -210,3 +210,17 @@ func TestTeamPage_showsGroupsClaimEntries(t *testing.T) {
 		}
 	}
 }
+
+func TestConsole_warnsThatAnInvitationDeletesALeaverWithAnotherUserName(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	leaver := f.ProvisionUser("dan@acme.example")
+	f.MustSendSCIM("PUT", "/Users/"+leaver, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],
+		"userName":"dlee","emails":[{"value":"Dan@acme.example","primary":true}],"active":false}`)
+	question := f.SubmitAsOwner("/people", url.Values{"do": {"invite"}, "email": {"dan@acme.example"}})
+	regiontest.WantMainText(t, question, "or primary email address is deleted")
+	regiontest.WantMainText(t, f.SubmitAsOwner("/people", regiontest.DefaultFormValues(t, question, "invite")), "Send again")
+	lookup := regiontest.AdminRequest{Method: "GET", Path: "/scim/v2/" + string(f.ID) + "/Users/" + leaver, Token: f.Params["bearer"]}
+	if got := f.Env.Do(lookup); got.Status != http.StatusNotFound {
+		t.Errorf("the deactivated user was not deleted: %s", got.Body)
+	}
+}
