@@ -31,7 +31,7 @@ func connectGoogle(tx *txn, o *state.Organization, c *command.ConnectGoogle) (co
 	// The record of a deleted user expires, and the user must stay out after that. Later removals have been recorded as they happened.
 	if state.GoogleAccounts.Count(o) == 0 {
 		for _, deleted := range slices.Collect(o.DeletedUsers()) {
-			o.ExcludeFromGoogleSync(deleted.User)
+			tx.state.ExcludeFromGoogleSync(o, deleted.User)
 		}
 	}
 	tx.audit("google.connected", "", c.Customer)
@@ -115,7 +115,11 @@ func beginGoogleRun(tx *txn, o *state.Organization, b *command.BeginGoogleRun) (
 	}
 	for _, mark := range b.Marks {
 		account := o.GoogleAccountByKey(mark.Key)
-		account.Managed, account.Selected = true, account.Selected || mark.Selected
+		if mark.Excluded {
+			account.Excluded = true
+		} else {
+			account.Managed, account.Selected = true, account.Selected || mark.Selected
+		}
 		if !mark.Absent {
 			account.AbsentSince = 0
 		} else if account.AbsentSince == 0 {
@@ -184,10 +188,10 @@ func checkNoGoogleSync(o *state.Organization) *directory.Error {
 // externalID is the user's ID after the command, which can also take the user over.
 func (tx *txn) noteRemovalForGoogle(o *state.Organization, user *directory.User, externalID string) {
 	if tx.actor != directory.GoogleActor {
-		o.ExcludeFromGoogleSync(user)
+		tx.state.ExcludeFromGoogleSync(o, user)
 		return
 	}
-	o.ReleaseGoogleAddress(user)
+	tx.state.ReleaseGoogleAddress(o, user)
 	if account := o.GoogleAccount(externalID); user.Active && account.Excluded {
 		account.Excluded = false
 		state.GoogleAccounts.Put(o, &account)

@@ -56,7 +56,7 @@ func eraseUser(tx *txn, o *state.Organization, u *command.EraseUser) (command.Re
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", u.ID)
 	}
-	o.ExcludeFromGoogleSync(deleted.User)
+	tx.state.ExcludeFromGoogleSync(o, deleted.User)
 	tx.state.EraseDeletedUser(o, deleted)
 	tx.subject = userSyncSubject(deleted.User, "")
 	tx.audit("user.erased", string(u.ID), "")
@@ -136,7 +136,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 			next.EmailUnverified = false
 		}
 		if user.Source == directory.SourceSCIM && !user.Active { // From now on, an owner decides whether the user returns.
-			o.ExcludeFromGoogleSync(user)
+			tx.state.ExcludeFromGoogleSync(o, user)
 		}
 		o.PutUser(user, &next)
 		if next.Source == directory.SourceSCIM {

@@ -216,6 +216,7 @@ var replays = []replay{
 		"request_google_run_2", "begin_google_run", "disconnect_google",
 	}},
 	{"replay_21", true, []string{"raise_level_21", "create_organization", "update_organization", "create_user_7", "create_user_8"}},
+	{"replay_21_google", true, []string{"raise_level_21", "create_organization", "connect_google_2", "begin_google_run_2"}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

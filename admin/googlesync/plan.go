@@ -62,12 +62,14 @@ func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
 	return p
 }
 
-// planSuspensions returns the steps that need only the list of users, even an incomplete one.
+// planSuspensions returns the steps and marks that need only the list of users, even an incomplete one.
 func (p *planner) planSuspensions() *plan {
 	for _, id := range p.ids {
 		if account, user := p.accounts[id], p.users[id]; user != nil && user.Active && !account.IsActive() {
 			p.mark(id, false)
 			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: id, user: user, account: account})
+		} else if user == nil {
+			p.rememberExclusion(account)
 		}
 	}
 	return &p.plan
@@ -93,7 +95,7 @@ func (p *planner) planAll() *plan {
 	p.findUnmatchedUsers()
 	if !p.sync.Started {
 		p.wait(p.steps)
-		p.steps, p.marks = nil, nil
+		p.steps, p.marks = nil, slices.DeleteFunc(p.marks, func(m command.GoogleMark) bool { return !m.Excluded })
 	}
 	return &p.plan
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/google"
 )
@@ -168,9 +169,8 @@ func (p *planner) holdersOf(account *google.User) (holders []*directory.User) {
 	return holders
 }
 
-// mayCreate adds a finding if it returns false. As with any identity provider, the new user replaces a pending invitation, and
-// becomes an imported user who awaits provisioning.
-func (p *planner) mayCreate(account *google.User) bool {
+// isKeptOut reports whether an account without a user has the ID or the address of a user whom someone other than a run has removed.
+func (p *planner) isKeptOut(account *google.User) bool {
 	org, address, record := p.sync.Organization, directory.Fold(account.PrimaryEmail), p.o.GoogleAccount(account.ID)
 	byAddress, erasedName := p.o.GoogleAccount(address), address
 	if p.released[address] {
@@ -179,10 +179,29 @@ func (p *planner) mayCreate(account *google.User) bool {
 	if byAddress.Managed {
 		erasedName = ""
 	}
-	if record.Excluded || !record.Managed && (byAddress.Excluded || p.view.WasAccountErased(org, account.ID, erasedName)) {
+	return record.Excluded || !record.Managed && (byAddress.Excluded || p.view.WasAccountErased(org, account.ID, erasedName))
+}
+
+// rememberExclusion makes the ledger keep an account out by its ID, so that a new address does not bring a leaver back. It waits
+// while another account's user has the address, because the removal of that user releases it.
+func (p *planner) rememberExclusion(account *google.User) {
+	record := p.o.GoogleAccount(account.ID)
+	if p.view.Level() < command.Level21 || record.Excluded || !p.isKeptOut(account) {
+		return
+	}
+	if holder, ok := p.o.UserByName(directory.Fold(account.PrimaryEmail)); !ok || cmp.Or(p.idOf[holder.ID], p.o.GoogleIDOf(holder)) == "" {
+		p.marks = append(p.marks, command.GoogleMark{Key: record.Key, Excluded: true})
+	}
+}
+
+// mayCreate adds a finding if it returns false. As with any identity provider, the new user replaces a pending invitation, and
+// becomes an imported user who awaits provisioning.
+func (p *planner) mayCreate(account *google.User) bool {
+	if p.isKeptOut(account) {
 		p.findings[directory.FoundKeptOut].Add("")
 		return false
 	}
+	address := directory.Fold(account.PrimaryEmail)
 	awaiting, isAwaited := p.o.FindUserAwaitingSCIM(address, []string{address})
 	holders := p.holdersOf(account)
 	if isAwaited {

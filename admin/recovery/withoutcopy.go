@@ -83,7 +83,7 @@ func (d *draft) reconcileUsers() {
 		switch {
 		case !active && !inactive || d.isErased(user):
 			groups := slices.Collect(o.GroupsOf(user.Number))
-			o.ExcludeFromGoogleSync(user)
+			fork.ExcludeFromGoogleSync(o, user)
 			fork.DeleteUser(o, user)
 			fork.DeleteStaleCredentials(o, user.UserNameKey)
 			d.putDeletedUser(&directory.DeletedUser{
@@ -98,13 +98,13 @@ func (d *draft) reconcileUsers() {
 			if active {
 				doubted++
 			}
-			o.ExcludeFromGoogleSync(user)
+			fork.ExcludeFromGoogleSync(o, user)
 			next := *user
 			next.Active, next.Version = false, fork.NextSeq()
 			next.SetDocument(directory.WithActive(user.Attributes.Text(), false))
 			o.PutUser(user, &next)
 		case inactive: // The user may have been active since the backup, and then deactivated by an owner.
-			o.ExcludeFromGoogleSync(user)
+			fork.ExcludeFromGoogleSync(o, user)
 		}
 	}
 	for _, deleted := range slices.Collect(o.DeletedUsers()) {

@@ -57,6 +57,7 @@ type BeginGoogleRun struct {
 type GoogleMark struct {
 	Key              directory.Hash
 	Selected, Absent bool
+	Excluded         bool // the run keeps the account out, and does not manage it
 }
 
 func (*BeginGoogleRun) Kind() Kind { return KindBeginGoogleRun }
@@ -67,6 +68,7 @@ func (b *BeginGoogleRun) fields(f wire.Fields) {
 		f.Fixed(m.Key[:])
 		f.Bool(&m.Selected)
 		f.Bool(&m.Absent)
+		f.Later(wire.Level21, func(f wire.Fields) { f.Bool(&m.Excluded) })
 	})
 }
 

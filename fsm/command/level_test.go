@@ -24,7 +24,11 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = 1
 		case p == reinvitationSample:
 			want = command.Level4
-		case slices.Contains(level21Samples, p): // Level 21 added no fields.
+		case p == googleExclusionSample:
+			want = command.Level21
+		case slices.Contains(level21Samples, p) && p.Kind() == command.KindConnectGoogle:
+			want = command.Level20
+		case slices.Contains(level21Samples, p):
 			want = command.Level1
 		case slices.Contains(level20Samples, p):
 			want = command.Level20
@@ -84,7 +88,7 @@ var releasedLevels = struct {
 		21: command.KindReportGoogleRun,
 	},
 	[]string{
-		"command.AckWebhook Level6", "command.Arrive Level15", "command.CreateSCIMClient Level19",
+		"command.AckWebhook Level6", "command.Arrive Level15", "command.BeginGoogleRun Level21", "command.CreateSCIMClient Level19",
 		"command.CreateUser Level10", "command.CreateUser Level11",
 		"command.CreateUser Level4", "command.DeleteLink Level15", "command.DeleteOrganization Level10",
 		"command.DeleteUser Level10", "command.JoinSession Level8", "command.OpenLocalSession Level11",

@@ -197,6 +197,12 @@ var level21Samples = []command.Payload{
 		UserName: "dlee", UserNameKey: "dlee", Emails: []string{"dan@acme.example"}, Attributes: "{}",
 	}},
 	reinvitationSample,
+	&command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{Customer: "C01", Token: []byte("sealed token")}},
+	googleExclusionSample,
+}
+
+var googleExclusionSample command.Payload = &command.BeginGoogleRun{
+	Run: "run", Marks: []command.GoogleMark{{Key: sampleHash(4), Excluded: true}},
 }
 
 var reinvitationSample command.Payload = &command.CreateUser{

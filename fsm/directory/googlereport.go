@@ -75,7 +75,7 @@ const (
 	FoundUnknown                              // an active user whom Google does not know
 	FoundRejected                             // a user whose change was rejected
 	FoundGroupConflict                        // a Google group whose name a group of another source has
-	FoundUnreadableGroup                      // a selected Google group that could not be read
+	FoundUnreadableGroup                      // a Google group that is selected or awaits deletion, and could not be read
 	FoundDeletedGroup                         // a selected group that Google no longer has
 	FoundUnmanagedGroup                       // a provisioned group that no run manages, listed by its own ID
 	NumGoogleFindings

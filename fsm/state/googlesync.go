@@ -2,9 +2,11 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
+	"domicile/fsm/wire"
 )
 
 var (
@@ -58,12 +60,20 @@ func (o *Organization) GoogleAccountByKey(key directory.Hash) directory.GoogleAc
 
 // IsSyncedFromGoogle reports whether the organization is connected to Google, and runs manage the user or group with an external ID.
 func (o *Organization) IsSyncedFromGoogle(externalID string) bool {
-	return GoogleSyncs.Count(o) > 0 && externalID != "" && o.GoogleAccount(externalID).Managed
+	return GoogleSyncs.Count(o) > 0 && o.isManagedGoogleID(externalID)
 }
+
+// isManagedGoogleID is false for an address, because released addresses are marked as managed too.
+func (o *Organization) isManagedGoogleID(externalID string) bool {
+	return externalID != "" && !isGoogleAddress(externalID) && o.GoogleAccount(externalID).Managed
+}
+
+// isGoogleAddress tells the two kinds of keys in GoogleAccounts apart. No Google ID contains an at sign.
+func isGoogleAddress(name string) bool { return strings.Contains(name, "@") }
 
 // GoogleIDOf returns the ID of a user's Google account, or "" if no run manages the user and no such account is linked.
 func (o *Organization) GoogleIDOf(user *directory.User) string {
-	if user.ExternalID != "" && o.GoogleAccount(user.ExternalID).Managed {
+	if o.isManagedGoogleID(user.ExternalID) {
 		return user.ExternalID
 	}
 	for link := range o.LinksOf(user.ID) {
@@ -76,13 +86,16 @@ func (o *Organization) GoogleIDOf(user *directory.User) string {
 
 // ExcludeFromGoogleSync keeps every run from creating or reactivating a user. It does nothing in an organization that has never
 // been connected to Google.
-func (o *Organization) ExcludeFromGoogleSync(user *directory.User) {
+func (s *State) ExcludeFromGoogleSync(o *Organization, user *directory.User) {
 	if GoogleSyncs.Count(o)+GoogleAccounts.Count(o) == 0 {
 		return
 	}
 	names := []string{o.GoogleIDOf(user)}
+	if s.level < wire.Level21 && user.ExternalID != "" && o.GoogleAccount(user.ExternalID).Managed {
+		names[0] = user.ExternalID // Earlier levels take a released address for an ID.
+	}
 	if names[0] != "" {
-		o.ReleaseGoogleAddress(user)
+		s.ReleaseGoogleAddress(o, user)
 	} else if _, isInvited := o.Invitation(user.ID); !isInvited { // Withdrawing an invitation removes nobody.
 		names = []string{user.ExternalID, user.UserNameKey, user.Email()}
 		for _, retired := range o.RetiredLinksOf(user.ID) {
@@ -100,7 +113,10 @@ func (o *Organization) ExcludeFromGoogleSync(user *directory.User) {
 
 // ReleaseGoogleAddress records that a user is known by Google ID. An erasure of the user then does not keep out the next holder of
 // the address.
-func (o *Organization) ReleaseGoogleAddress(user *directory.User) {
+func (s *State) ReleaseGoogleAddress(o *Organization, user *directory.User) {
+	if s.level >= wire.Level21 && !isGoogleAddress(user.UserNameKey) {
+		return // The record would pass for that of a Google ID.
+	}
 	GoogleAccounts.Put(o, &directory.GoogleAccount{Key: directory.GoogleKey(o.record.ID, user.UserNameKey), Managed: true})
 }
 

@@ -48,6 +48,7 @@ const (
 	Level19 = 19
 	Level20 = 20 // v0.27: directory sync with Google Workspace
 	// v0.29: confirmed invitations replace deactivated users by their primary address; the audit log tells an activation that
-	// leaves the connection disabled from one that enables it
+	// leaves the connection disabled from one that enables it; the Google sync keeps out renamed accounts, and takes no user
+	// name for a Google ID
 	Level21 = 21
 )

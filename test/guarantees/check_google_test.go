@@ -201,6 +201,10 @@ func (t *transition) recordRun() {
 		exists := func(d googleDirectory) bool {
 			return d.accounts[id].person != nil && d.accounts[id].status != accountDeleted
 		}
+		if _, isDecided := ws.mayStayOut[id]; !isDecided && !ws.managed[id] && t.after.findProvisionedUser(id) == nil &&
+			t.wasTrueInRun(func(d googleDirectory) bool { return exists(d) && ws.mayStayOut[d.accounts[id].email] }) {
+			ws.mayStayOut[id] = true // An account that is kept out by address stays out after a rename.
+		}
 		ws.seen[id] = ws.seen[id] || t.run.settings.getBool("started") && (t.wasTrueInRun(exists) ||
 			len(t.before.filterResources("link", fieldIs("subject", id), fieldIs("issuer", directory.GoogleIssuer))) > 0)
 	}

@@ -58,6 +58,57 @@ func TestSync_keepsOutADeletedUserWhoNeverSignedIn(t *testing.T) {
 	w.wantFinding(w.Sync(), "kept_out", 1)
 }
 
+func TestSync_keepsOutALeaverKnownByAddressAfterARename(t *testing.T) {
+	for name, test := range map[string]struct{ erased, suspended, started bool }{
+		"deleted": {started: true}, "erased": {erased: true, started: true}, "suspended": {suspended: true, started: true},
+		"before the first plan is approved": {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t, "ann")
+			ann := w.addUser(directory.SourceJIT, "ann", "")
+			regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: test.erased}, string(ann))
+			w.change(func(u *googletest.User) { u.Suspended = test.suspended }, "ann")
+			if test.started {
+				w.Start(true)
+			} else {
+				w.Connect()
+				w.Sync()
+			}
+			w.wantOnlyReport()
+			w.change(func(u *googletest.User) { u.Suspended, u.Email = false, address("ann.lee") }, "ann")
+			if !test.started {
+				w.Approve()
+			}
+			w.wantFinding(w.Sync(), "kept_out", 1)
+			w.wantState("missing", "ann")
+			regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("ann.lee")}, "")
+			w.Sync()
+			w.wantState("active", "ann")
+		})
+	}
+}
+
+func TestSync_takesNoUserNameForAGoogleID(t *testing.T) {
+	for _, name := range []string{address("ann"), "alee"} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t)
+			w.Start(true)
+			w.hire("ann")
+			fields := regiontest.NewUserFields(name, true, address("ann"))
+			fields.ExternalID = name
+			w.Propose(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: fields})
+			w.signIn("ann")
+			regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, "ann")
+			w.Propose(&command.RestoreUser{ID: "ann"})
+			w.Sync()
+			if ann, ok := w.State().User("ann"); !ok || !ann.Active {
+				t.Fatal("the run removed the restored user")
+			}
+			w.signIn("ann")
+		})
+	}
+}
+
 func TestSync_reactivatesAUserWhomItSuspended(t *testing.T) {
 	w := newWorkspace(t, "ann")
 	w.Start(true)

@@ -1,0 +1,29 @@
+package fsm
+
+import (
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+func TestDeleteUser_takesNoReleasedAddressForAGoogleIDFromLevel21(t *testing.T) {
+	const name, email = "alee@acme.example", "ann@acme.example"
+	for level, want := range map[uint64]bool{command.Level20: false, command.Level21: true} {
+		l := newLedger(t).withAcme(0)
+		l.mustApply("", &command.RaiseLevel{Level: level})
+		l.mustApply("acme", &command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{Customer: "C01"}})
+		l.mustApply("acme", &command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: directory.GoogleKey("acme", name)}}})
+		l.mustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: command.UserFields{
+			Active: true, UserName: name, UserNameKey: name, ExternalID: name, Emails: []string{email}, Attributes: "{}",
+		}})
+		l.mustApply("acme", &command.DeleteUser{ID: "ann"})
+		o := l.organization("acme")
+		if got := o.GoogleAccount(email).Excluded; got != want {
+			t.Errorf("level %d: kept out by address is %t, want %t", level, got, want)
+		}
+		if o.IsSyncedFromGoogle(name) {
+			t.Errorf("level %d: an address counts as a Google ID", level)
+		}
+	}
+}
