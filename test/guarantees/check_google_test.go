@@ -380,7 +380,8 @@ func (t *transition) checkGroupsOfRun(changed []factChange) {
 				continue
 			}
 			account := user.getString("external_id")
-			if !slices.Contains(selection, id) || !t.workspace.seen[account] ||
+			// A deselected group still loses members while its deletion waits.
+			if !slices.Contains(t.googleGroupIDs(), id) || !t.workspace.seen[account] ||
 				!t.wasTrueInRun(func(d googleDirectory) bool { return !d.hasMember(id, account) }) {
 				t.fail(googleSync, "a run ended a membership that Google has, or that it does not manage", "%s in %s", member, old.id())
 			}
