@@ -138,7 +138,7 @@ func (t *transition) recordRemovals() {
 		case t.action.operation == "time" && !ws.wasConnected, isLost:
 			delete(ws.removed, old.id()) // The region has no record of the user.
 		case t.action.operation == "time", t.deletedWithoutCopy:
-		case user == nil && t.action.operation == do.InviteUser.ID: // An owner has invited the person again.
+		case !isActive(old) && t.action.operation == do.InviteUser.ID: // An owner has invited the person again. An earlier removal stands.
 		case len(ids) == 1:
 			ws.removed[old.id()] = ids
 		}

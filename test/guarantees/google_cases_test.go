@@ -44,3 +44,21 @@ func TestGoogleRun_provisionsTheHolderOfAnAddressThatItReleases(t *testing.T) {
 		})
 	}
 }
+
+// A confirmed invitation deletes the user whom a run has deactivated. That asks for the person's return, so it keeps nobody out.
+func TestGoogleRun_provisionsASuspendedUserWhoWasInvitedAgain(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		eve := sc.people[4]
+		sc.provisionEverybodyFromGoogle()
+		sc.suspend(eve)
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		sc.restoreGoogleAccount(eve)
+		sc.next.about = eve
+		sc.mustRun(do.InviteUser.Spec, object{"email": eve.email(), "confirm": true})
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		if !isActive(sc.now.findProvisionedUser(eve.accountID())) {
+			t.Errorf("Eve has no active user; findings: %v", sc.now.sync["findings"])
+		}
+	})
+}
