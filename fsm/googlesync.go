@@ -28,8 +28,13 @@ func connectGoogle(tx *txn, o *state.Organization, c *command.ConnectGoogle) (co
 	}
 	next.GoogleConsent = c.GoogleConsent
 	result := tx.putGoogleSettings(o, &next)
-	// The record of a deleted user expires, and the user must stay out after that. Later removals have been recorded as they happened.
+	// A leaver must stay out after a rename at Google, and after their user is gone. Later removals have been recorded as they happened.
 	if state.GoogleAccounts.Count(o) == 0 {
+		for user := range o.AllUsers() {
+			if !user.Active && tx.state.Level() >= command.Level21 {
+				tx.state.ExcludeFromGoogleSync(o, user)
+			}
+		}
 		for _, deleted := range slices.Collect(o.DeletedUsers()) {
 			tx.state.ExcludeFromGoogleSync(o, deleted.User)
 		}

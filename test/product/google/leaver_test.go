@@ -88,6 +88,30 @@ func TestSync_keepsOutALeaverKnownByAddressAfterARename(t *testing.T) {
 	}
 }
 
+func TestSync_keepsOutALeaverWhoWasInactiveAtTheFirstConsent(t *testing.T) {
+	for name, test := range map[string]struct {
+		externalID string
+		isReplaced bool
+	}{"known by address": {}, "replaced by an invitation": {id("ann"), true}} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t, "ann")
+			fields := regiontest.NewUserFields(address("ann"), false, address("ann"))
+			fields.ExternalID = test.externalID
+			w.Propose(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: fields})
+			w.Start(true)
+			w.change(func(u *googletest.User) { u.Email = address("ann.lee") }, "ann")
+			if test.isReplaced { // The invitation is for the next holder of the address.
+				regiontest.MustRunAsOwner(w.Tenant, do.InviteUser, api.NewUser{Email: address("ann"), Confirm: true}, "")
+			}
+			w.wantFinding(w.Sync(), "kept_out", 1)
+			w.wantState("missing", "ann")
+			regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("ann.lee")}, "")
+			w.Sync()
+			w.wantState("active", "ann")
+		})
+	}
+}
+
 func TestSync_takesNoUserNameForAGoogleID(t *testing.T) {
 	for _, name := range []string{address("ann"), "alee"} {
 		t.Run(name, func(t *testing.T) {
