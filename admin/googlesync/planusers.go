@@ -29,7 +29,7 @@ func (p *planner) matchUsers() {
 			continue
 		}
 		if other := p.users[id]; other != nil {
-			if p.rank(user) <= p.rank(other) {
+			if !p.isPreferred(user, other, id) {
 				user, other = other, user
 			}
 			p.duplicates[id] = append(p.duplicates[id], other)
@@ -39,7 +39,29 @@ func (p *planner) matchUsers() {
 	}
 }
 
-// rank decides between users with the same Google ID.
+// isPreferred decides between users with the same Google ID. A suspension must reach the active one, and a reactivation the one whom
+// the person last used.
+func (p *planner) isPreferred(user, other *directory.User, id string) bool {
+	switch {
+	case p.rank(user) != p.rank(other):
+		return p.rank(user) > p.rank(other)
+	case user.Active != other.Active:
+		return user.Active
+	case p.isLinked(user, id) != p.isLinked(other, id):
+		return p.isLinked(user, id)
+	}
+	return !user.Active && user.Version > other.Version
+}
+
+func (p *planner) isLinked(user *directory.User, id string) bool {
+	for link := range p.o.LinksOf(user.ID) {
+		if link.Issuer == directory.GoogleIssuer && link.Subject == id {
+			return true
+		}
+	}
+	return false
+}
+
 func (p *planner) rank(user *directory.User) int {
 	switch {
 	case p.isManaged(user):

@@ -157,3 +157,27 @@ func TestSync_leavesASuspendedUserToTheOwnerWhoDetachedIt(t *testing.T) {
 	w.wantFinding(w.Sync(), "kept_out", 1, address("ann"))
 	w.wantState("inactive", "ann")
 }
+
+// An earlier identity provider has left two users with Ann's ID, and has deactivated one of them.
+func TestSync_followsTheActiveOneOfTwoUsersWithTheSameID(t *testing.T) {
+	for _, current := range []string{"first", "second"} {
+		t.Run(current, func(t *testing.T) {
+			w := newWorkspace(t, "ann")
+			for _, name := range []string{"first", "second"} {
+				fields := regiontest.NewUserFields(address(name), name == current, address(name))
+				fields.ExternalID = id("ann")
+				w.Propose(&command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: fields})
+			}
+			w.Start(true)
+			for _, isSuspended := range []bool{false, true, false} {
+				w.change(func(u *googletest.User) { u.Suspended = isSuspended }, "ann")
+				w.Sync()
+				for user := range w.State().UsersByExternalID(id("ann")) {
+					if want := string(user.ID) == current && !isSuspended; user.Active != want {
+						t.Errorf("suspended: %t; the %s user is active: %t, want %t", isSuspended, user.ID, user.Active, want)
+					}
+				}
+			}
+		})
+	}
+}
