@@ -72,6 +72,7 @@ func (t *transition) checkLegacyValues() {
 		}
 		switch {
 		case mustEncodeJSON(want) == mustEncodeJSON(legacyOf(connection)) || t.deletedWithoutCopy:
+		case t.before.findResource("connection", connection.id()) == nil && t.returnsWithoutTakenValues(connection, want):
 		case !t.wasExplicitlyRequested(connection.id()+":legacy") && !t.wasExplicitlyRequested(connection.id()+":legacy_key"):
 			t.fail(revocations, "a side effect changed legacy values", "%v, want %v", legacyOf(connection), want)
 		case t.actor != operator:
@@ -80,6 +81,13 @@ func (t *transition) checkLegacyValues() {
 			t.succeeded["restore of legacy values"]++
 		}
 	}
+}
+
+// returnsWithoutTakenValues reports whether a restored connection lacks legacy values that another connection has got since.
+func (t *transition) returnsWithoutTakenValues(connection, values object) bool {
+	others := slices.Concat(t.before.resources["connection"], t.connectionsIn(t.region))
+	return legacyURLOf(connection)+legacyOf(connection).getString("entity_id") == "" &&
+		slices.ContainsFunc(others, func(other object) bool { return legacyValuesConflict(connection, values, other) })
 }
 
 // checkLegacyRequest checks that a sign-in names the legacy values. The test's providers would also accept others.

@@ -48,3 +48,19 @@ func TestUndo_doesNotReturnAnAddressThatIsAnAlias(t *testing.T) {
 		})
 	}
 }
+
+func TestRestore_returnsAConnectionWithoutLegacyValuesThatAreTaken(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		deleted, other := sc.now.resources["connection"][0], sc.now.resources["connection"][1]
+		values := object{"redirect_uri": sc.legacyURL("callback")}
+		sc.newSubstep().withActor(operator).updateLegacy(deleted, values)
+		sc.takeBackup()
+		sc.requireSuccess(sc.withActor(operator).runOperation(do.DeleteConnection.Spec, nil, deleted.id()))
+		sc.newSubstep().withActor(operator).updateLegacy(other, values)
+		sc.previewAndRestore(object{"backup": sc.backups[len(sc.backups)-1]}, nil)
+		if restored := sc.now.findResource("connection", deleted.id()); restored == nil || hasLegacyValues(restored) {
+			t.Errorf("the restored connection is %v, want one without legacy values", restored)
+		}
+	})
+}
