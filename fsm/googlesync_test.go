@@ -27,3 +27,18 @@ func TestDeleteUser_takesNoReleasedAddressForAGoogleIDFromLevel21(t *testing.T) 
 		}
 	}
 }
+
+func TestConnectGoogle_keepsOutInactiveUsersFromLevel21(t *testing.T) {
+	const email = "ann@acme.example"
+	for level, want := range map[uint64]bool{command.Level20: false, command.Level21: true} {
+		l := newLedger(t).withAcme(0)
+		l.mustApply("", &command.RaiseLevel{Level: level})
+		l.mustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: command.UserFields{
+			UserName: email, UserNameKey: email, Attributes: "{}",
+		}})
+		l.mustApply("acme", &command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{Customer: "C01"}})
+		if got := l.organization("acme").GoogleAccount(email).Excluded; got != want {
+			t.Errorf("level %d: kept out is %t, want %t", level, got, want)
+		}
+	}
+}
