@@ -309,7 +309,7 @@ func (t *transition) checkRemovalByRun(old object, id string, isDeleted bool) {
 	}
 	if !t.wasTrueInRun(func(d googleDirectory) bool {
 		status := d.accounts[id].status
-		return status == accountDeleted || !isDeleted && (status != accountActive || !d.isSelected(t.run.settings, id))
+		return status == accountDeleted || !isDeleted && (status != accountActive || !t.withoutHiddenGroups(d, id).isSelected(t.run.settings, id))
 	}) {
 		t.fail(googleSync, "a run removed a user whom Google and the selection still have", "%s", mustEncodeJSON(old))
 	}
@@ -382,7 +382,7 @@ func (t *transition) checkGroupsOfRun(changed []factChange) {
 			account := user.getString("external_id")
 			// A deselected group still loses members while its deletion waits.
 			if !slices.Contains(t.googleGroupIDs(), id) || !t.workspace.seen[account] ||
-				!t.wasTrueInRun(func(d googleDirectory) bool { return !d.hasMember(id, account) }) {
+				!t.wasTrueInRun(func(d googleDirectory) bool { return !t.withoutHiddenGroups(d, account).hasMember(id, account) }) {
 				t.fail(googleSync, "a run ended a membership that Google has, or that it does not manage", "%s in %s", member, old.id())
 			}
 			t.succeeded["membership ended by a Google run"]++

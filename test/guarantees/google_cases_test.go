@@ -62,3 +62,26 @@ func TestGoogleRun_provisionsASuspendedUserWhoWasInvitedAgain(t *testing.T) {
 		}
 	})
 }
+
+// Google does not answer by ID for a nested member in another domain. If both lists lack her and her group, she seems to have left.
+func TestGoogleRun_returnsAMemberWhomEveryResponseHadOmitted(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		fay, outer, inner := sc.people[5], sc.googleGroupIDs()[3], sc.googleGroupIDs()[2]
+		sc.provisionEverybodyFromGoogle()
+		members := []string{inner}
+		for _, p := range sc.people[:5] {
+			members = append(members, p.accountID())
+		}
+		sc.putGoogleGroup(inner, googleGroup{"Labs", []string{fay.accountID()}})
+		sc.putGoogleGroup(outer, googleGroup{"Staff", members})
+		sc.mustRun(do.UpdateGoogleSync.Spec, object{"everybody": false, "groups": []string{outer}})
+		omission := &googleFault{pageSize: 100, omitting: []string{"members.list"}, omitted: []string{inner, fay.accountID()}}
+		for _, fault := range []*googleFault{sc.pickHarmlessFault(), omission, sc.pickHarmlessFault()} {
+			sc.runGoogleSync(fault, nil)
+			if got := isActive(sc.now.findProvisionedUser(fay.accountID())); got != fault.isHarmless() {
+				t.Errorf("after a run with %v, Fay is active: %t", fault, got)
+			}
+		}
+	})
+}

@@ -230,3 +230,21 @@ func (run *googleRun) arrived(o *organization, id string) bool {
 func (run *googleRun) isFaultFree() bool {
 	return run.hasRead.Load() && run.fault.isHarmless() && !run.isPartOfRun && run.settings.getBool("started")
 }
+
+// withoutHiddenGroups returns what a run can learn about an account's groups. Google does not answer by ID for a nested member in
+// another domain, so nothing reveals that the lists lack both the account and its nested group.
+func (t *transition) withoutHiddenGroups(d googleDirectory, account string) googleDirectory {
+	f := t.run.fault
+	if !slices.Contains(f.omitting, "members.list") || !slices.Contains(f.omitted, account) ||
+		strings.HasSuffix(d.accounts[account].email, "@"+t.domains()[0]) {
+		return d
+	}
+	d = d.clone()
+	for id, g := range d.groups {
+		g.members = slices.DeleteFunc(slices.Clone(g.members), func(member string) bool {
+			return member != account && slices.Contains(f.omitted, member)
+		})
+		d.groups[id] = g
+	}
+	return d
+}
