@@ -51,9 +51,13 @@ func (t *transition) findUsersOf(o *observation, id string) []object {
 	return o.filterResources("user", func(user object) bool { return slices.Contains(t.googleIDsOf(o, user), id) })
 }
 
-// findProvisionedUser returns the provisioned user with an account's ID. It returns nil unless there is exactly one.
+// findProvisionedUser returns the provisioned user with an account's ID, or the only active one of several. Otherwise it returns nil.
 func (o *observation) findProvisionedUser(id string) object {
-	if users := o.filterResources("user", fieldIs("source", "scim"), fieldIs("external_id", id)); len(users) == 1 {
+	users := o.filterResources("user", fieldIs("source", "scim"), fieldIs("external_id", id))
+	if len(users) > 1 {
+		users = slices.DeleteFunc(users, fieldIs("active", false))
+	}
+	if len(users) == 1 {
 		return users[0]
 	}
 	return nil

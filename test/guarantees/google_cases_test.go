@@ -85,3 +85,25 @@ func TestGoogleRun_returnsAMemberWhomEveryResponseHadOmitted(t *testing.T) {
 		}
 	})
 }
+
+// A run deletes Eve's user, and creates another when Google restores her account. Then the operator restores the first user.
+func TestGoogleRun_leavesARestoredDuplicateInactive(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		eve, run := sc.people[4], func() { sc.runGoogleSync(sc.pickHarmlessFault(), nil) }
+		sc.provisionEverybodyFromGoogle()
+		first := sc.now.findProvisionedUser(eve.accountID()).id()
+		eve.employed, eve.absence = false, accountDeleted
+		run()
+		hire := sc.newPerson(eve.mailbox)
+		run()
+		eve.mailbox.handle, hire.mailbox.handle = sc.handles[6], sc.handles[7]
+		sc.restoreGoogleAccount(eve)
+		run()
+		sc.requireSuccess(sc.withActor(operator).withExplicitChoices(first).runOperation(do.RestoreUser.Spec, nil, first))
+		run()
+		if isActive(sc.now.findUser(first)) {
+			t.Error("a run reactivated the first user")
+		}
+	})
+}
