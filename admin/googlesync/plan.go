@@ -68,7 +68,7 @@ func (p *planner) planSuspensions() *plan {
 		if account, user := p.accounts[id], p.users[id]; user != nil && user.Active && !account.IsActive() {
 			p.mark(id, false)
 			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: id, user: user, account: account})
-		} else if user == nil {
+		} else if user == nil || !user.Active {
 			p.rememberExclusion(account)
 		}
 	}

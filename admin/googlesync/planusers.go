@@ -201,17 +201,29 @@ func (p *planner) isKeptOut(account *google.User) bool {
 	if byAddress.Managed {
 		erasedName = ""
 	}
-	return record.Excluded || !record.Managed && (byAddress.Excluded || p.view.WasAccountErased(org, account.ID, erasedName))
+	return record.Excluded || !record.Managed && (byAddress.Excluded || p.view.WasAccountErased(org, account.ID, erasedName) ||
+		slices.ContainsFunc(p.holdersOf(account), p.isLeaverWithoutID))
 }
 
-// rememberExclusion makes the ledger keep an account out by its ID, so that a new address does not bring a leaver back. It waits
-// while another account's user has the address, because the removal of that user releases it.
+// isLeaverWithoutID also finds the leavers whom the ledger has not recorded: those who were inactive at a consent below level 21.
+func (p *planner) isLeaverWithoutID(user *directory.User) bool {
+	_, isInvited := p.o.Invitation(user.ID)
+	return !user.Active && !isInvited && !p.hasGoogleID(user)
+}
+
+func (p *planner) hasGoogleID(user *directory.User) bool {
+	return p.idOf[user.ID] != "" || p.o.GoogleIDOf(user) != ""
+}
+
+// rememberExclusion makes the ledger keep out a leaver's account, which has no active user, by its ID. A new address then does not
+// bring the leaver back. It waits while another account's user has the address, because the removal of that user releases it.
 func (p *planner) rememberExclusion(account *google.User) {
 	record := p.o.GoogleAccount(account.ID)
-	if p.view.Level() < command.Level21 || record.Excluded || !p.isKeptOut(account) {
+	if p.view.Level() < command.Level21 || record.Excluded || record.Managed {
 		return
 	}
-	if holder, ok := p.o.UserByName(directory.Fold(account.PrimaryEmail)); !ok || cmp.Or(p.idOf[holder.ID], p.o.GoogleIDOf(holder)) == "" {
+	holder, isHeld := p.o.UserByName(directory.Fold(account.PrimaryEmail))
+	if p.users[account.ID] != nil || p.isKeptOut(account) && (!isHeld || !p.hasGoogleID(holder)) {
 		p.marks = append(p.marks, command.GoogleMark{Key: record.Key, Excluded: true})
 	}
 }
@@ -231,7 +243,7 @@ func (p *planner) mayCreate(account *google.User) bool {
 	}
 	for _, holder := range holders {
 		_, isInvited := p.o.Invitation(holder.ID)
-		givesWay := holder.Active && p.idOf[holder.ID] == "" && p.o.GoogleIDOf(holder) == "" &&
+		givesWay := holder.Active && !p.hasGoogleID(holder) &&
 			(isInvited && holder.UserNameKey == address || isAwaited && holder.ID == awaiting.ID)
 		if !p.freed[holder.ID] && !givesWay {
 			p.findings[directory.FoundConflict].Add(string(holder.ID))

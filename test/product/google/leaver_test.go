@@ -90,15 +90,27 @@ func TestSync_keepsOutALeaverKnownByAddressAfterARename(t *testing.T) {
 
 func TestSync_keepsOutALeaverWhoWasInactiveAtTheFirstConsent(t *testing.T) {
 	for name, test := range map[string]struct {
-		externalID string
-		isReplaced bool
-	}{"known by address": {}, "replaced by an invitation": {id("ann"), true}} {
+		externalID               string
+		isReplaced, isUnrecorded bool
+	}{
+		"known by address": {}, "replaced by an invitation": {id("ann"), true, false},
+		"unrecorded and known by address": {isUnrecorded: true}, "unrecorded and replaced by an invitation": {id("ann"), true, true},
+	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t, "ann")
+			if test.isUnrecorded { // As after a consent below level 21, the ledger will have no record of the leaver.
+				w.Connect()
+			}
 			fields := regiontest.NewUserFields(address("ann"), false, address("ann"))
 			fields.ExternalID = test.externalID
 			w.Propose(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: fields})
-			w.Start(true)
+			if !test.isUnrecorded {
+				w.Connect()
+			}
+			w.Sync()
+			w.Approve()
+			w.Sync()
+			w.wantOnlyReport()
 			w.change(func(u *googletest.User) { u.Email = address("ann.lee") }, "ann")
 			if test.isReplaced { // The invitation is for the next holder of the address.
 				regiontest.MustRunAsOwner(w.Tenant, do.InviteUser, api.NewUser{Email: address("ann"), Confirm: true}, "")
