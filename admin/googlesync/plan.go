@@ -44,7 +44,7 @@ type planner struct {
 	now directory.Time
 
 	ids        []string                        // the keys of accounts, sorted
-	idOf       map[directory.ResourceID]string // the inverse of plan.users
+	idOf       map[directory.ResourceID]string // the inverse of plan.users, and the duplicates that the plan deactivates
 	duplicates map[string][]*directory.User    // further users with an account's ID
 	selected   map[string]bool                 // the members of the selected groups
 	provided   map[string]bool                 // the accounts that have a managed user after the steps
@@ -67,6 +67,7 @@ func (p *planner) planSuspensions() *plan {
 	for _, id := range p.ids {
 		if account, user := p.accounts[id], p.users[id]; user != nil && user.Active && !account.IsActive() {
 			p.mark(id, false)
+			p.steps = append(p.steps, p.deactivateDuplicates(directory.GoogleSuspendUser, id)...)
 			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: id, user: user, account: account})
 		} else if user == nil || !user.Active {
 			p.rememberExclusion(account)

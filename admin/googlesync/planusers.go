@@ -96,12 +96,25 @@ func (p *planner) findUserRemovals() (removals []step) {
 		case p.doubted[id]:
 			p.findings[directory.FoundUnconfirmed].Add(string(user.ID))
 		case p.absent[id] && p.isManaged(user) && isDeletionDue(user, p.o.GoogleAccount(id), addresses, p.now):
+			removals = append(removals, p.deactivateDuplicates(directory.GoogleDeactivateUser, id)...)
 			removals = append(removals, step{kind: directory.GoogleDeleteUser, id: id, user: user})
 		case user.Active && (p.absent[id] || isDeselected):
+			removals = append(removals, p.deactivateDuplicates(directory.GoogleDeactivateUser, id)...)
 			removals = append(removals, step{kind: directory.GoogleDeactivateUser, id: id, user: user})
 		}
 	}
 	return removals
+}
+
+// deactivateDuplicates returns the steps for an account's further provisioned users, who then count as matched. The steps must come
+// before that of the preferred user, because a reactivation chooses the user who changed last.
+func (p *planner) deactivateDuplicates(kind directory.GoogleChange, id string) (steps []step) {
+	for _, user := range p.duplicates[id] {
+		if user.Active && user.Source == directory.SourceSCIM && user.ExternalID == id {
+			steps, p.idOf[user.ID] = append(steps, step{kind: kind, id: id, user: user}), id
+		}
+	}
+	return steps
 }
 
 // planUsers adds the steps that take no access away.

@@ -181,3 +181,34 @@ func TestSync_followsTheActiveOneOfTwoUsersWithTheSameID(t *testing.T) {
 		})
 	}
 }
+
+func TestSync_deactivatesAllProvisionedUsersWithTheSameIDInOneRun(t *testing.T) {
+	for name, leave := range map[string]func(*workspace){
+		"suspended":  func(w *workspace) { w.change(suspend, "ann") },
+		"deleted":    func(w *workspace) { w.change(remove, "ann") },
+		"deselected": func(w *workspace) { w.putGroup("eng", "bob") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t, "ann", "bob")
+			for _, name := range []string{"ann", "second", "third"} {
+				w.addUser(directory.SourceSCIM, name, id("ann"))
+			}
+			syncAndWantActive := func(want directory.ResourceID) {
+				t.Helper()
+				w.wantOutcome(w.Sync(), "none")
+				for user := range w.State().UsersByExternalID(id("ann")) {
+					if user.Active != (user.ID == want) {
+						t.Errorf("%s is active: %t", user.ID, user.Active)
+					}
+				}
+			}
+			w.putGroup("eng", "ann", "bob")
+			w.Start(false, id("eng"))
+			leave(w)
+			syncAndWantActive("")
+			w.hire("ann")
+			w.putGroup("eng", "ann", "bob")
+			syncAndWantActive("user-ann")
+		})
+	}
+}
