@@ -147,6 +147,11 @@ func (t *transition) recordRemovals() {
 			ws.removed[old.id()] = ids
 		}
 	}
+	for _, user := range t.after.filterResources("user", fieldIs("active", false), fieldIs("invitation", nil)) {
+		if !ws.managed[user.getString("external_id")] { // A leaver can get a new address while inactive.
+			ws.mayStayOut[user.getString("user_name")], ws.mayStayOut[primaryEmail(user)] = true, true
+		}
+	}
 	if t.deletedWithoutCopy { // The region knows only what the backup says.
 		clear(ws.managed)
 		clear(ws.selected)

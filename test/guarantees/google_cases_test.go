@@ -107,3 +107,23 @@ func TestGoogleRun_leavesARestoredDuplicateInactive(t *testing.T) {
 		}
 	})
 }
+
+// SCIM deactivates Gil, and then gives the user a new address. The user is a leaver at that address too.
+func TestGoogleRun_keepsOutALeaverWhoWasRenamedWhileInactive(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		gil := sc.newPerson(mailbox{sc.handles[6], sc.people[4].mailbox.domain})
+		sc.newSubstep().withActor(operator).disconnectGoogle()
+		sc.next.about = gil
+		sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(scimMapping{(*person).email, (*person).loginName}, 0))
+		user := sc.pickUserOf(gil).id()
+		sc.next.removed = user
+		sc.callSCIM(http.MethodPatch, "Users", user, newPatch(replaceOp("active", false)))
+		gil.mailbox.handle, sc.next.about = sc.handles[7], gil
+		sc.callSCIM(http.MethodPatch, "Users", user, newPatch(replaceOp("userName", gil.email())))
+		sc.provisionEverybodyFromGoogle()
+		if sc.now.findFinding("kept_out") == nil {
+			t.Errorf("Gil is not kept out; findings: %v", sc.now.sync["findings"])
+		}
+	})
+}
