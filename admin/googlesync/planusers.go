@@ -40,17 +40,24 @@ func (p *planner) matchUsers() {
 }
 
 // isPreferred decides between users with the same Google ID. A suspension must reach the active one, and a reactivation the one whom
-// the person last used.
+// a run has deactivated, who changed last.
 func (p *planner) isPreferred(user, other *directory.User, id string) bool {
 	switch {
+	case isActiveWithID(user, id) && !other.Active, isActiveWithID(other, id) && !user.Active:
+		return user.Active // The link stays with the inactive user until the next sign-in.
 	case p.rank(user) != p.rank(other):
 		return p.rank(user) > p.rank(other)
 	case user.Active != other.Active:
 		return user.Active
-	case p.isLinked(user, id) != p.isLinked(other, id):
-		return p.isLinked(user, id)
+	case !user.Active && user.Version != other.Version:
+		return user.Version > other.Version
 	}
-	return !user.Active && user.Version > other.Version
+	return p.isLinked(user, id) && !p.isLinked(other, id)
+}
+
+// isActiveWithID reports whether a user is active, and was provisioned with a Google ID.
+func isActiveWithID(user *directory.User, id string) bool {
+	return user.Active && user.Source == directory.SourceSCIM && user.ExternalID == id
 }
 
 func (p *planner) isLinked(user *directory.User, id string) bool {
@@ -110,7 +117,7 @@ func (p *planner) findUserRemovals() (removals []step) {
 // before that of the preferred user, because a reactivation chooses the user who changed last.
 func (p *planner) deactivateDuplicates(kind directory.GoogleChange, id string) (steps []step) {
 	for _, user := range p.duplicates[id] {
-		if user.Active && user.Source == directory.SourceSCIM && user.ExternalID == id {
+		if isActiveWithID(user, id) {
 			steps, p.idOf[user.ID] = append(steps, step{kind: kind, id: id, user: user}), id
 		}
 	}

@@ -212,3 +212,25 @@ func TestSync_deactivatesAllProvisionedUsersWithTheSameIDInOneRun(t *testing.T) 
 		})
 	}
 }
+
+// An earlier identity provider has deactivated Ann's user and created another one. She has not signed in since.
+func TestSync_followsTheActiveUserWhileTheInactiveOneIsLinked(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	old := w.addUser(directory.SourceSCIM, "ann", id("ann"))
+	w.signIn("ann")
+	fields := regiontest.NewUserFields(address("old"), false, address("old"))
+	fields.ExternalID = id("ann")
+	w.Propose(&command.ReplaceUser{ID: old, UserFields: fields})
+	current := w.addUser(directory.SourceSCIM, "current", id("ann"))
+	w.Start(true)
+	for _, isSuspended := range []bool{true, false} {
+		w.change(func(u *googletest.User) { u.Suspended = isSuspended }, "ann")
+		w.Sync()
+		for user := range w.State().UsersByExternalID(id("ann")) {
+			if want := user.ID == current && !isSuspended; user.Active != want {
+				t.Errorf("suspended: %t; %s is active: %t, want %t", isSuspended, user.ID, user.Active, want)
+			}
+		}
+	}
+	w.signIn("ann")
+}
