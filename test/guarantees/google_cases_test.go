@@ -127,3 +127,29 @@ func TestGoogleRun_keepsOutALeaverWhoWasRenamedWhileInactive(t *testing.T) {
 		}
 	})
 }
+
+// The backup is older than the run that took Gil over, so the restored leaver is known by address, and keeps out its next holder.
+func TestGoogleRun_keepsOutTheAddressOfALeaverRestoredWithoutACopy(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		gil := sc.newPerson(mailbox{sc.handles[6], sc.people[4].mailbox.domain})
+		sc.newSubstep().withActor(operator).disconnectGoogle()
+		sc.next.about = gil
+		sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(scimMapping{(*person).email, (*person).accountID}, 0))
+		sc.takeBackup()
+		request := object{"backup": sc.backups[len(sc.backups)-1]}
+		sc.suspend(gil)
+		sc.provisionEverybodyFromGoogle()
+		sc.region.location.setFull(true)
+		sc.requireSuccess(sc.withActor(operator).runOperation(do.DeleteOrganization.Spec, nil))
+		sc.region.location.setFull(false)
+		sc.deletedWithoutCopy = true
+		sc.newSubstep().withActor(operator).previewAndRestore(request, nil)
+		gil.absence = accountDeleted
+		hire := sc.newPerson(gil.mailbox)
+		sc.provisionEverybodyFromGoogle()
+		if sc.now.findProvisionedUser(hire.accountID()) != nil || sc.now.findFinding("kept_out") == nil {
+			t.Errorf("the new hire is not kept out; findings: %v", sc.now.sync["findings"])
+		}
+	})
+}
