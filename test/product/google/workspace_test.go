@@ -176,7 +176,7 @@ func (w *workspace) signIn(name string) {
 func (w *workspace) addUser(source directory.Source, name, externalID string) directory.ResourceID {
 	fields := regiontest.NewUserFields(address(name), true, address(name))
 	fields.ExternalID = externalID
-	fields.Attributes = fmt.Sprintf(`{"active":true,"emails":[{"value":%q}],"title":"Engineer","userName":%[1]q}`, address(name))
+	fields.Attributes = fmt.Sprintf(`{"active":true,"emails":[{"value":%q}],"externalId":%q,"title":"Engineer","userName":%[1]q}`, address(name), externalID)
 	w.Propose(&command.CreateUser{ID: directory.ResourceID("user-" + name), Source: source, UserFields: fields})
 	return directory.ResourceID("user-" + name)
 }
