@@ -27,7 +27,7 @@ func (m *matcher) createUser(outdated *directory.Link) Result {
 	if refusal := m.checkAddress(); refusal != 0 {
 		return refuse(refusal, nil)
 	}
-	if leaver := m.findLeaver(); leaver != nil {
+	if leaver, hasLeft := m.findLeaver(); hasLeft {
 		return refuse(Inactive, leaver)
 	}
 	if user := m.findPossibleDuplicate(); user != nil {

@@ -7,21 +7,21 @@ import (
 	"domicile/fsm/directory"
 )
 
-// findLeaver returns a deactivated or deleted user who may be the person behind the account, or nil. Such a person must not come
-// back as a new user, or by an alias.
-func (m *matcher) findLeaver() *directory.User {
+// findLeaver reports whether the person behind the account may have been deactivated or deleted. Such a person must not come back
+// as a new user, or by an alias. The user is nil if only the Google sync remembers the account.
+func (m *matcher) findLeaver() (_ *directory.User, hasLeft bool) {
 	if user := m.findLeaverByLink(); user != nil {
-		return user
+		return user, true
 	}
 	if user := m.findLeaverByID(); user != nil {
-		return user
+		return user, true
 	}
 	for _, name := range m.sentNames() {
 		if user := m.findLeaverByName(name); user != nil {
-			return user
+			return user, true
 		}
 	}
-	return nil
+	return nil, m.connection.Issuer == directory.GoogleIssuer && m.o.GoogleAccount(m.id.ExternalID).Excluded
 }
 
 func (m *matcher) findLeaverByLink() *directory.User {

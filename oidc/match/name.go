@@ -56,7 +56,7 @@ func (m *matcher) findByName() candidate {
 			return c.refused(Ambiguous)
 		}
 	}
-	if alias := m.findByAlias(); alias.user != nil || foreign == nil || m.connection.JustInTime {
+	if alias := m.findByAlias(); alias.user != nil || alias.refusal != 0 || foreign == nil || m.connection.JustInTime {
 		return alias
 	}
 	return candidate{user: foreign, refusal: ForeignUser}
@@ -193,7 +193,7 @@ func (m *matcher) findByAlias() candidate {
 		return candidate{}
 	}
 	found := candidate{user: holders[0], evidence: directory.EvidenceAlias}
-	if leaver := m.findLeaver(); leaver != nil {
+	if leaver, hasLeft := m.findLeaver(); hasLeft {
 		return candidate{user: leaver, refusal: Inactive}
 	}
 	if len(m.findPreviousHolders(m.email, found.user)) > 0 || m.view.WasNameErased(m.o.Record().ID, m.email) {

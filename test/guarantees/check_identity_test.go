@@ -156,6 +156,13 @@ func (t *transition) mustAwaitGoogleRun(own []evidence) bool {
 		})
 }
 
+// isRefusedAsKeptOut reports whether a sign-in was refused as a leaver's, and the Google sync may keep its account out.
+func (t *transition) isRefusedAsKeptOut() bool {
+	sent := t.signIn.sent
+	return sent.issuer == directory.GoogleIssuer && t.signIn.reason() == "inactive" && t.workspace.wasConnected &&
+		t.workspace.mayStayOut[sent.subject()]
+}
+
 // checkRefusedNewcomer checks that a connection with just-in-time users refuses a new person only because of another user.
 func (t *transition) checkRefusedNewcomer(all []evidence) {
 	sent := t.signIn.sent
@@ -171,7 +178,7 @@ func (t *transition) checkRefusedNewcomer(all []evidence) {
 		})
 	}
 	if t.before.findResource("connection", sent.connection).getBool("just_in_time") && sent.address != "" &&
-		!slices.ContainsFunc(all, isInTheWay) {
+		!slices.ContainsFunc(all, isInTheWay) && !t.isRefusedAsKeptOut() {
 		t.fail(noLockOut, "a new person was refused with "+t.signIn.reason(), "%v %s", sent, mustEncodeJSON(t.signIn.refusal))
 	}
 }
