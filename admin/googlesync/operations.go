@@ -259,5 +259,9 @@ func (s *Service) readmit(ctx context.Context, call api.Call, in api.GoogleReadm
 	case err != nil:
 		return api.GoogleSync{}, explainGoogleError(err)
 	}
-	return s.request(ctx, call, &command.RequestGoogleRun{Readmit: []directory.Hash{directory.GoogleKey(now.sync.Organization, account.ID)}})
+	keys := []directory.Hash{directory.GoogleKey(now.sync.Organization, account.ID)}
+	if byAddress := now.o.GoogleAccount(directory.Fold(account.PrimaryEmail)); byAddress.Excluded {
+		keys = append(keys, byAddress.Key)
+	}
+	return s.request(ctx, call, &command.RequestGoogleRun{Readmit: keys})
 }

@@ -221,8 +221,8 @@ func (p *planner) isKeptOut(account *google.User) bool {
 	if byAddress.Managed {
 		erasedName = ""
 	}
-	return record.Excluded || !record.Managed && (byAddress.Excluded || p.view.WasAccountErased(org, account.ID, erasedName) ||
-		slices.ContainsFunc(p.holdersOf(account), p.isLeaverWithoutID))
+	return record.Excluded || byAddress.Excluded ||
+		!record.Managed && (p.view.WasAccountErased(org, account.ID, erasedName) || slices.ContainsFunc(p.holdersOf(account), p.isLeaverWithoutID))
 }
 
 // isLeaverWithoutID also finds the leavers whom the ledger has not recorded: those who were inactive at a consent below level 21.
@@ -238,12 +238,12 @@ func (p *planner) hasGoogleID(user *directory.User) bool {
 // rememberExclusion makes the ledger keep out a leaver's account, which has no active user, by its ID. A new address then does not
 // bring the leaver back. It waits while another account's user has the address, because the removal of that user releases it.
 func (p *planner) rememberExclusion(account *google.User) {
-	record := p.o.GoogleAccount(account.ID)
-	if p.view.Level() < command.Level21 || record.Excluded || record.Managed {
+	record, hasUser := p.o.GoogleAccount(account.ID), p.users[account.ID] != nil
+	if p.view.Level() < command.Level21 || record.Excluded || record.Managed && hasUser {
 		return
 	}
 	holder, isHeld := p.o.UserByName(directory.Fold(account.PrimaryEmail))
-	if p.users[account.ID] != nil || p.isKeptOut(account) && (!isHeld || !p.hasGoogleID(holder)) {
+	if hasUser || p.isKeptOut(account) && (!isHeld || !p.hasGoogleID(holder)) {
 		p.marks = append(p.marks, command.GoogleMark{Key: record.Key, Excluded: true})
 	}
 }

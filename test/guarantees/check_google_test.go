@@ -21,7 +21,7 @@ type googleModel struct {
 
 	// removed holds the accounts of the users whom somebody other than a run has removed, by user ID. No run may bring them back.
 	removed map[string][]string
-	// mayStayOut holds the IDs and addresses that a run may keep out. It is false for an ID that an owner has readmitted since.
+	// mayStayOut holds the IDs and addresses that a run may keep out.
 	mayStayOut map[string]bool
 }
 
@@ -122,7 +122,9 @@ func (t *transition) checkGoogleSettings() {
 		t.fail(owners, "a user was readmitted without permission", "%s", t.actor.name)
 	}
 	maps.DeleteFunc(ws.removed, func(_ string, ids []string) bool { return slices.Contains(ids, t.readmitted) })
-	ws.seen[t.readmitted], ws.mayStayOut[t.readmitted] = true, false
+	ws.seen[t.readmitted] = true
+	delete(ws.mayStayOut, t.readmitted)
+	delete(ws.mayStayOut, ws.truth.accounts[t.readmitted].email)
 	ws.overtakings++
 }
 
@@ -210,7 +212,7 @@ func (t *transition) recordRun() {
 		exists := func(d googleDirectory) bool {
 			return d.accounts[id].person != nil && d.accounts[id].status != accountDeleted
 		}
-		if _, isDecided := ws.mayStayOut[id]; !isDecided && !ws.managed[id] && t.after.findProvisionedUser(id) == nil &&
+		if t.after.findProvisionedUser(id) == nil &&
 			t.wasTrueInRun(func(d googleDirectory) bool { return exists(d) && ws.mayStayOut[d.accounts[id].email] }) {
 			ws.mayStayOut[id] = true // An account that is kept out by address stays out after a rename.
 		}
@@ -473,11 +475,7 @@ func (t *transition) checkEqualsGoogle() {
 
 // isReported reports whether a finding explains why an account has no active user with its names.
 func (t *transition) isReported(id string, account googleAccount) bool {
-	mayStayOut, isDecided := t.workspace.mayStayOut[id]
-	if !isDecided {
-		mayStayOut = t.workspace.mayStayOut[account.email]
-	}
-	if mayStayOut && t.after.findFinding("kept_out") != nil {
+	if (t.workspace.mayStayOut[id] || t.workspace.mayStayOut[account.email]) && t.after.findFinding("kept_out") != nil {
 		t.succeeded["user whom a Google run keeps out"]++
 		return true
 	}

@@ -124,6 +124,30 @@ func TestSync_keepsOutALeaverWhoWasInactiveAtTheFirstConsent(t *testing.T) {
 	}
 }
 
+func TestSync_keepsOutAManagedAccountWhoseUnlinkedUserWasDeleted(t *testing.T) {
+	for _, nextName := range []string{"ann", "ann.lee"} {
+		t.Run(nextName, func(t *testing.T) {
+			w := newWorkspace(t, "ann")
+			w.Start(true)
+			w.change(suspend, "ann")
+			w.Sync()
+			// The invitation replaces the managed user, and leaves the account without one.
+			invited := regiontest.MustRunAsOwner(w.Tenant, do.InviteUser, api.NewUser{Email: address("ann"), Confirm: true}, "")
+			regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, invited.ID)
+			unlinked := w.addUser(directory.SourceJIT, "ann", "")
+			regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, string(unlinked))
+			w.change(unsuspend, "ann")
+			w.wantFinding(w.Sync(), "kept_out", 1)
+			w.change(func(u *googletest.User) { u.Email = address(nextName) }, "ann")
+			w.wantFinding(w.wantOnlyReport(), "kept_out", 1)
+			w.wantState("missing", "ann")
+			regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address(nextName)}, "")
+			w.Sync()
+			w.wantState("active", "ann")
+		})
+	}
+}
+
 func TestSync_takesNoUserNameForAGoogleID(t *testing.T) {
 	for _, name := range []string{address("ann"), "alee"} {
 		t.Run(name, func(t *testing.T) {
