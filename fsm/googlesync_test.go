@@ -42,3 +42,21 @@ func TestConnectGoogle_keepsOutInactiveUsersFromLevel21(t *testing.T) {
 		}
 	}
 }
+
+func TestDeleteUser_remembersAnErasedGoogleIDFromLevel22(t *testing.T) {
+	for level, want := range map[uint64]bool{command.Level21: false, command.Level22: true} {
+		l := newLedger(t).withAcme(0)
+		l.mustApply("", &command.RaiseLevel{Level: level})
+		l.mustApply("acme", &command.PutConnection{
+			ID: "google", Issuer: directory.GoogleIssuer, ClientID: "client", ClientSecret: []byte("sealed"), Enabled: true,
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		})
+		l.mustApply("acme", createInvitedUserCommand(1))
+		l.mustApply("acme", &command.PutLink{Connection: "google", Subject: "1001", User: userID(1)})
+		l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
+		l.mustApply("acme", &command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{Customer: "C01"}})
+		if got := l.fsm.View().IsGoogleAccountKeptOut(l.organization("acme"), "1001", ""); got != want {
+			t.Errorf("level %d: kept out is %t, want %t", level, got, want)
+		}
+	}
+}

@@ -213,16 +213,12 @@ func (p *planner) holdersOf(account *google.User) (holders []*directory.User) {
 
 // isKeptOut reports whether an account without a user has the ID or the address of a user whom someone other than a run has removed.
 func (p *planner) isKeptOut(account *google.User) bool {
-	org, address, record := p.sync.Organization, directory.Fold(account.PrimaryEmail), p.o.GoogleAccount(account.ID)
-	byAddress, erasedName := p.o.GoogleAccount(address), address
+	address := directory.Fold(account.PrimaryEmail)
 	if p.released[address] {
-		byAddress = directory.GoogleAccount{Managed: true}
+		address = ""
 	}
-	if byAddress.Managed {
-		erasedName = ""
-	}
-	return record.Excluded || byAddress.Excluded ||
-		!record.Managed && (p.view.WasAccountErased(org, account.ID, erasedName) || slices.ContainsFunc(p.holdersOf(account), p.isLeaverWithoutID))
+	return p.view.IsGoogleAccountKeptOut(p.o, account.ID, address) ||
+		!p.o.GoogleAccount(account.ID).Managed && slices.ContainsFunc(p.holdersOf(account), p.isLeaverWithoutID)
 }
 
 // isLeaverWithoutID also finds the leavers whom the ledger has not recorded: those who were inactive at a consent below level 21.

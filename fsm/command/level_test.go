@@ -22,13 +22,15 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		switch {
 		case slices.Contains(level1Samples, p) || p.Kind() == command.KindRaiseLevel:
 			want = 1
+		case slices.Contains(level22Samples, p) && p.Kind() == command.KindPutLink:
+			want = command.Level8
 		case p == reinvitationSample:
 			want = command.Level4
 		case p == googleExclusionSample:
 			want = command.Level21
 		case slices.Contains(level21Samples, p) && p.Kind() == command.KindConnectGoogle:
 			want = command.Level20
-		case slices.Contains(level21Samples, p):
+		case slices.Contains(level21Samples, p), slices.Contains(level22Samples, p):
 			want = command.Level1
 		case slices.Contains(level20Samples, p):
 			want = command.Level20
@@ -86,6 +88,7 @@ var releasedLevels = struct {
 		14: command.KindNoteRecovery, 15: command.KindNoteRecovery, 16: command.KindNoteRecovery,
 		17: command.KindDropProviders, 18: command.KindRecordRejections, 19: command.KindPutLegacy, 20: command.KindReportGoogleRun,
 		21: command.KindReportGoogleRun,
+		22: command.KindReportGoogleRun,
 	},
 	[]string{
 		"command.AckWebhook Level6", "command.Arrive Level15", "command.BeginGoogleRun Level21", "command.CreateSCIMClient Level19",

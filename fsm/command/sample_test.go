@@ -211,12 +211,24 @@ var reinvitationSample command.Payload = &command.CreateUser{
 	},
 }
 
+// level22Samples link the leaver of level 21 to a Google account, and erase the user.
+var level22Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level22},
+	&command.PutConnection{
+		ID: "google", Issuer: directory.GoogleIssuer, ClientID: "client", ClientSecret: []byte("sealed"), Enabled: true,
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+	},
+	&command.PutLink{Connection: "google", Subject: "1001", User: "leaver"},
+	&command.DeleteUser{ID: "leaver", Erase: true},
+}
+
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
-		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples)
+		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples,
+		level22Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

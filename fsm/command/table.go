@@ -31,10 +31,11 @@ const (
 	Level19 = wire.Level19
 	Level20 = wire.Level20
 	Level21 = wire.Level21
+	Level22 = wire.Level22
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level21
+const MaxLevel = Level22
 
 // kindInfo describes a command kind.
 type kindInfo struct {

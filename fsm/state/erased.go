@@ -38,6 +38,7 @@ const (
 	erasedInvitee   = "invited name"
 	erasedShared    = "shared name"
 	erasedExternal  = "external id"
+	erasedGoogleID  = "Google id"
 )
 
 // erasedUserKey hashes an identifier and returns its key in erasedUsers.
@@ -70,6 +71,11 @@ func (e *erasure) recordIdentifiers() {
 	e.recordHash(erasedReference, o.ReferenceID(directory.ReferenceUser, string(e.user.ID)))
 	if imported, ok := o.ImportRecord(e.user.ID); ok {
 		e.recordHash(erasedSCIMID, imported.SCIMID)
+	}
+	if e.state.level >= wire.Level22 { // The organization may connect to Google later.
+		for _, id := range o.retiredGoogleIDsOf(e.user) {
+			e.recordHash(erasedGoogleID, id)
+		}
 	}
 	e.recordNames(erasedName)
 	for _, name := range e.names {
@@ -114,9 +120,10 @@ func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, sci
 		slices.ContainsFunc(names, func(name string) bool { return t.isErasedSince(org, erasedName, name, 0) })
 }
 
-// WasAccountErased reports whether an erased user had the external ID, or the case-folded name.
-func (t *tables) WasAccountErased(org directory.OrganizationID, externalID, name string) bool {
-	return t.isErasedSince(org, erasedExternal, externalID, 0) || t.isErasedSince(org, erasedName, name, 0)
+// wasGoogleAccountErased reports whether an erased user had the Google ID, or the case-folded address.
+func (t *tables) wasGoogleAccountErased(org directory.OrganizationID, id, address string) bool {
+	return t.isErasedSince(org, erasedGoogleID, id, 0) || t.isErasedSince(org, erasedExternal, id, 0) ||
+		t.isErasedSince(org, erasedName, address, 0)
 }
 
 // WasNameErased reports whether an erased user had the case-folded name, even if another user had it too.

@@ -84,6 +84,30 @@ func (o *Organization) GoogleIDOf(user *directory.User) string {
 	return ""
 }
 
+// retiredGoogleIDsOf returns the IDs of the Google accounts that were linked to a user, unless they proved to be someone else's.
+func (o *Organization) retiredGoogleIDsOf(user *directory.User) (ids []string) {
+	for _, retired := range o.RetiredLinksOf(user.ID) {
+		if retired.Issuer == directory.GoogleIssuer && !retired.IsContradicted() {
+			ids = append(ids, retired.Subject)
+		}
+	}
+	return ids
+}
+
+// IsGoogleAccountKeptOut reports whether an account must not get a new user, because someone other than a run has removed a user
+// with its ID or its case-folded address. The address may be empty. Without a sync, nobody can readmit the next holder of an
+// address, so only an excluded ID counts.
+func (v *View) IsGoogleAccountKeptOut(o *Organization, id, address string) bool {
+	byID, byAddress := o.GoogleAccount(id), o.GoogleAccount(address)
+	if byID.Excluded || GoogleSyncs.Count(o) == 0 {
+		return byID.Excluded
+	}
+	if byAddress.Managed { // The address was released.
+		address = ""
+	}
+	return byAddress.Excluded || !byID.Managed && v.wasGoogleAccountErased(o.record.ID, id, address)
+}
+
 // ExcludeFromGoogleSync keeps every run from creating or reactivating a user. It does nothing in an organization that has never
 // been connected to Google.
 func (s *State) ExcludeFromGoogleSync(o *Organization, user *directory.User) {
@@ -97,12 +121,7 @@ func (s *State) ExcludeFromGoogleSync(o *Organization, user *directory.User) {
 	if names[0] != "" {
 		s.ReleaseGoogleAddress(o, user)
 	} else if _, isInvited := o.Invitation(user.ID); !isInvited { // Withdrawing an invitation removes nobody.
-		names = []string{user.ExternalID, user.UserNameKey, user.Email()}
-		for _, retired := range o.RetiredLinksOf(user.ID) {
-			if retired.Issuer == directory.GoogleIssuer && !retired.IsContradicted() {
-				names = append(names, retired.Subject)
-			}
-		}
+		names = append([]string{user.ExternalID, user.UserNameKey, user.Email()}, o.retiredGoogleIDsOf(user)...)
 	}
 	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "" }) {
 		account := o.GoogleAccount(name)

@@ -80,7 +80,7 @@ var signInChecks = []struct {
 	{"The account matches a user in your organization", forBothProtocols, map[string]string{
 		"not_provisioned":    "No one in your organization matches this account. Assign the user to the app in your identity provider, or check that the user name and email address match.",
 		"suspended":          suspendedOrganization,
-		"inactive":           "The user is deactivated or deleted. Reactivate their account at your identity provider. If this user is a duplicate of someone who has not left, delete it there, and then erase it here.",
+		"inactive":           "The user is deactivated or deleted. Reactivate their account at your identity provider. If this user is a duplicate of someone who has not left, delete it there, and then erase it here. If the sync with Google Workspace keeps the account out, readmit or invite the user.",
 		"link_conflict":      "The user with this user name or email address is already linked to a different account.",
 		"identifier_changed": "The identity provider now identifies accounts in another way than when this user was linked. If that is intended, reset the connection’s linked accounts.",
 		"different_account":  "The user with this email address had another account at this identity provider. If this is the same person, unlink the user’s accounts. If everyone has a new ID, reset the connection’s linked accounts.",

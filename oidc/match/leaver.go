@@ -21,7 +21,7 @@ func (m *matcher) findLeaver() (_ *directory.User, hasLeft bool) {
 			return user, true
 		}
 	}
-	return nil, m.connection.Issuer == directory.GoogleIssuer && m.o.GoogleAccount(m.id.ExternalID).Excluded
+	return nil, m.connection.Issuer == directory.GoogleIssuer && m.view.IsGoogleAccountKeptOut(m.o, m.id.ExternalID, m.email)
 }
 
 func (m *matcher) findLeaverByLink() *directory.User {

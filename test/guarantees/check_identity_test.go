@@ -160,7 +160,7 @@ func (t *transition) mustAwaitGoogleRun(own []evidence) bool {
 func (t *transition) isRefusedAsKeptOut() bool {
 	sent := t.signIn.sent
 	return sent.issuer == directory.GoogleIssuer && t.signIn.reason() == "inactive" && t.workspace.wasConnected &&
-		t.workspace.mayStayOut[sent.subject()]
+		(t.workspace.mayStayOut[sent.subject()] || t.after.sync != nil && t.workspace.mayStayOut[sent.address])
 }
 
 // checkRefusedNewcomer checks that a connection with just-in-time users refuses a new person only because of another user.

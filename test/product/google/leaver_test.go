@@ -148,6 +148,16 @@ func TestSync_keepsOutAManagedAccountWhoseUnlinkedUserWasDeleted(t *testing.T) {
 	}
 }
 
+func TestSync_keepsOutALinkedUserWhoWasErasedAndRenamedBeforeTheConsent(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	invited := regiontest.MustRunAsOwner(w.Tenant, do.InviteUser, api.NewUser{Email: address("ann")}, "")
+	w.signIn("ann")
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: true}, invited.ID)
+	w.change(func(u *googletest.User) { u.Email = address("ann.lee") }, "ann")
+	w.wantFinding(w.Start(true), "kept_out", 1)
+	w.wantState("missing", "ann")
+}
+
 func TestSync_takesNoUserNameForAGoogleID(t *testing.T) {
 	for _, name := range []string{address("ann"), "alee"} {
 		t.Run(name, func(t *testing.T) {

@@ -53,3 +53,27 @@ func TestSignIn_matchesNoAliasForAKeptOutAccount(t *testing.T) {
 	})
 	w.wantLeaverRefused("ann.lee")
 }
+
+func TestSignIn_refusesAnErasedLeaverBeforeARunFindsTheAccount(t *testing.T) {
+	for name, isConnected := range map[string]bool{"erased before the consent": false, "erased while connected": true} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t)
+			if isConnected {
+				w.Start(true)
+			}
+			regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: true}, string(w.addUser(directory.SourceJIT, "ann", "")))
+			if !isConnected {
+				w.Start(true)
+			}
+			w.hire("ann")
+			w.wantLeaverRefused("ann")
+		})
+	}
+}
+
+func TestSignIn_createsAnErasedUserAgainWithoutASync(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.signIn("ann")
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: true}, string(w.user("ann").ID))
+	w.signIn("ann")
+}
