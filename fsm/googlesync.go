@@ -104,7 +104,11 @@ func requestGoogleRun(tx *txn, o *state.Organization, r *command.RequestGoogleRu
 			account.Managed, account.Excluded = true, false
 			state.GoogleAccounts.Put(o, &account)
 		}
-		tx.audit("google.readmitted", "", strconv.Itoa(len(r.Readmit)))
+		accounts := 1
+		if tx.state.Level() < command.Level22 {
+			accounts = len(r.Readmit) // Earlier levels take each key for an account.
+		}
+		tx.audit("google.readmitted", "", strconv.Itoa(accounts))
 	default: // The run in progress may finish.
 		next.Requests++
 		state.GoogleSyncs.Put(o, next)

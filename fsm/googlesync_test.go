@@ -60,3 +60,21 @@ func TestDeleteUser_remembersAnErasedGoogleIDFromLevel22(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestGoogleRun_auditsOneReadmittedAccountFromLevel22(t *testing.T) {
+	for level, want := range map[uint64]string{command.Level21: "2", command.Level22: "1"} {
+		l := newLedger(t).withAcme(0)
+		l.mustApply("", &command.RaiseLevel{Level: level})
+		l.mustApply("acme", &command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{Customer: "C01"}})
+		l.mustApply("acme", &command.RequestGoogleRun{Readmit: []directory.Hash{{1}, {2}}})
+		got := ""
+		for row := range l.organization("acme").AuditRows() {
+			if row.Event == "google.readmitted" {
+				got = row.Detail
+			}
+		}
+		if got != want {
+			t.Errorf("level %d: the detail is %q, want %q", level, got, want)
+		}
+	}
+}

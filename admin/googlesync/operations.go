@@ -259,9 +259,7 @@ func (s *Service) readmit(ctx context.Context, call api.Call, in api.GoogleReadm
 	case err != nil:
 		return api.GoogleSync{}, explainGoogleError(err)
 	}
-	keys := []directory.Hash{directory.GoogleKey(now.sync.Organization, account.ID)}
-	if byAddress := now.o.GoogleAccount(directory.Fold(account.PrimaryEmail)); byAddress.Excluded {
-		keys = append(keys, byAddress.Key)
-	}
+	org := now.sync.Organization
+	keys := []directory.Hash{directory.GoogleKey(org, account.ID), directory.GoogleKey(org, directory.Fold(account.PrimaryEmail))}
 	return s.request(ctx, call, &command.RequestGoogleRun{Readmit: keys})
 }

@@ -33,7 +33,7 @@ func (s *SelectGoogle) fields(f wire.Fields) {
 // RequestGoogleRun asks for a run at once.
 type RequestGoogleRun struct {
 	Approve string           // if set, the waiting plan that the run may apply
-	Readmit []directory.Hash // accounts that the run may create or reactivate again
+	Readmit []directory.Hash // the ID and the address of an account that the run may create or reactivate again
 }
 
 func (*RequestGoogleRun) Kind() Kind { return KindRequestGoogleRun }

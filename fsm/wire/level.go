@@ -51,5 +51,6 @@ const (
 	// leaves the connection disabled from one that enables it; the Google sync keeps out renamed accounts, and takes no user
 	// name for a Google ID
 	Level21 = 21
-	Level22 = 22 // v0.30: an erasure keeps a hash of the ID of a linked Google account
+	// v0.30: an erasure keeps a hash of the ID of a linked Google account; the audit log counts a readmission as one account
+	Level22 = 22
 )

@@ -158,6 +158,17 @@ func TestSync_keepsOutALinkedUserWhoWasErasedAndRenamedBeforeTheConsent(t *testi
 	w.wantState("missing", "ann")
 }
 
+func TestSync_provisionsTheNextHolderOfAReadmittedAddress(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: true}, string(w.addUser(directory.SourceJIT, "ann", "")))
+	w.Start(true)
+	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("ann")}, "")
+	w.change(func(u *googletest.User) { u.Email = address("ann.lee") }, "ann")
+	w.Customer.PutUser(googletest.User{ID: id("next"), Email: address("ann"), GivenName: "Ann", FamilyName: "Next"})
+	w.Sync()
+	w.wantState("active", "ann", "next")
+}
+
 func TestSync_takesNoUserNameForAGoogleID(t *testing.T) {
 	for _, name := range []string{address("ann"), "alee"} {
 		t.Run(name, func(t *testing.T) {
