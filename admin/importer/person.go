@@ -49,22 +49,43 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 		}
 		noteIgnoredAttributes(row, ignored)
 	}
-	user, err := p.findUser(r)
+	user, err := p.findUserByID(r)
+	isMismatch := false
 	if err == nil && user == nil {
+		user, err = p.findUserByAddress(r)
+		isMismatch = user != nil && p.describesSomeoneElse(r, user)
+	}
+	if err != nil {
+		return err
+	}
+	before := len(p.Draft.steps)
+	// The next holder of an address must not get the previous holder's access. A row that changes nothing is harmless.
+	if err = p.applyPerson(user, r, row); err == nil && isMismatch && len(p.Draft.steps) > before {
+		// The outcome keeps the user's ID, because the command line uses dry runs to find the rows that concern leavers.
+		*row = api.ImportOutcome{Outcome: api.ImportRefused, ID: row.ID}
+		addNote(row, "the user with this email address does not have the row's linked account or external ID. If they are the same person, set the user's reference ID to the row's ID, or remove the subject and external ID from the row")
+		return p.Draft.rollBack(before)
+	}
+	return err
+}
+
+// applyPerson adds a row's data to a user. If the user is nil, it creates one.
+func (p *Part) applyPerson(user *directory.User, r *personRow, row *api.ImportOutcome) (err error) {
+	if user == nil {
 		row.Outcome = api.ImportCreated
 		user, err = p.createUser(r)
 	}
 	if err == nil && user.EmailUnverified && r.confirmsUserEmail(user) && !p.shouldHandOverToIdP(user, r) {
 		user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: command.UserFieldsOf(user), VerifyEmail: true})
 	}
-	if err == nil && in.SCIMID != "" {
+	if err == nil && r.SCIMID != "" {
 		user, err = p.handOverToIdP(user, r, row)
 	}
 	if err != nil {
 		return err
 	}
 	row.ID = string(user.ID)
-	if err := p.setReferenceID(directory.ReferenceUser, row.ID, in.ReferenceID); err != nil {
+	if err := p.setReferenceID(directory.ReferenceUser, row.ID, r.ReferenceID); err != nil {
 		return err
 	}
 	noteAccessDifferences(user, r, row)
@@ -73,14 +94,14 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 		addNote(row, "skipped the teams, roles and linked accounts because the user is inactive in the source")
 		return nil
 	}
-	p.addToTeams(user, in.In, row)
-	p.grantRoles(user, in.Roles, row)
+	p.addToTeams(user, r.In, row)
+	p.grantRoles(user, r.Roles, row)
 	p.linkAccounts(user, r, row)
 	return nil
 }
 
-// findUser returns the existing user for a row, or nil. It matches by the row's IDs first and then by email address.
-func (p *Part) findUser(r *personRow) (*directory.User, error) {
+// findUserByID returns the existing user with one of the row's own IDs, or nil.
+func (p *Part) findUserByID(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
 	provisioned, _ := o.ResolveSCIMID(false, r.SCIMID)
 	referred, _ := o.ResolveReferenceID(directory.ReferenceUser, r.ReferenceID)
@@ -94,6 +115,12 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 			return nil, conflictErrorf("the user was deleted from this organization")
 		}
 	}
+	return nil, nil
+}
+
+// findUserByAddress returns the existing user who has or had the row's address, or nil if a new user may get it.
+func (p *Part) findUserByAddress(r *personRow) (*directory.User, error) {
+	o := p.currentOrg()
 	// Check for an erased person before matching by email address. Otherwise, a new user with the same email address
 	// would get the erased person's roles.
 	names := append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)

@@ -12,7 +12,7 @@ import (
 // describe a renamed user, unless an account confirms that the user is the same and still exists.
 func (p *Part) findRenamedUser(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
-	accountHolders := p.findAccountHolders(r)
+	accountHolders := findAccountHolders(o, r.Accounts)
 	for former := range o.FormerHolders(r.email()) {
 		user, exists := o.User(former.User)
 		hasOtherID := r.ReferenceID != "" && o.ReferenceID(directory.ReferenceUser, string(former.User)) != ""
@@ -27,31 +27,12 @@ func (p *Part) findRenamedUser(r *personRow) (*directory.User, error) {
 			return nil, conflictErrorf("this email address belonged to the user %s. Correct the address. If this is a different person, invite them and import again", user.UserName)
 		}
 	}
-	if r.Active && slices.ContainsFunc(accountHolders, func(id directory.ResourceID) bool {
+	isDeleted := func(id directory.ResourceID) bool {
 		_, deleted := o.DeletedUser(id)
 		return deleted
-	}) {
-		return nil, conflictErrorf("a user with this linked account was deleted from this organization")
+	}
+	if r.Active && (slices.ContainsFunc(accountHolders, isDeleted) || p.describesLeaver(r)) {
+		return nil, conflictErrorf("a user with this linked account or external ID was deactivated, deleted or erased. If the person has returned, reactivate or invite them, and set their reference ID to the row's ID")
 	}
 	return nil, nil
-}
-
-// findAccountHolders returns the existing and deleted users who have one of the row's accounts, or had it until its link was retired.
-func (p *Part) findAccountHolders(r *personRow) (users []directory.ResourceID) {
-	o := p.currentOrg()
-	for _, account := range r.Accounts {
-		connection, ok := FindConnection(o, account.Issuer, account.ClientID)
-		if !ok {
-			continue
-		}
-		if link, ok := o.Link(connection.ID, connection.Issuer, toLinkSubject(connection, account.Subject)); ok {
-			users = append(users, link.User)
-		}
-		for _, retired := range o.RetiredLinksBySubject(connection.Issuer, toLinkSubject(connection, account.Subject)) {
-			if !retired.IsContradicted() {
-				users = append(users, retired.User)
-			}
-		}
-	}
-	return users
 }

@@ -120,10 +120,9 @@ func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, sci
 		slices.ContainsFunc(names, func(name string) bool { return t.isErasedSince(org, erasedName, name, 0) })
 }
 
-// wasGoogleAccountErased reports whether an erased user had the Google ID, or the case-folded address.
-func (t *tables) wasGoogleAccountErased(org directory.OrganizationID, id, address string) bool {
-	return t.isErasedSince(org, erasedGoogleID, id, 0) || t.isErasedSince(org, erasedExternal, id, 0) ||
-		t.isErasedSince(org, erasedName, address, 0)
+// WasProviderIDErased reports whether an erased user had the external ID or Google ID.
+func (t *tables) WasProviderIDErased(org directory.OrganizationID, id string) bool {
+	return t.isErasedSince(org, erasedGoogleID, id, 0) || t.isErasedSince(org, erasedExternal, id, 0)
 }
 
 // WasNameErased reports whether an erased user had the case-folded name, even if another user had it too.

@@ -105,7 +105,8 @@ func (v *View) IsGoogleAccountKeptOut(o *Organization, id, address string) bool 
 	if byAddress.Managed { // The address was released.
 		address = ""
 	}
-	return byAddress.Excluded || !byID.Managed && v.wasGoogleAccountErased(o.record.ID, id, address)
+	wasErased := v.WasProviderIDErased(o.record.ID, id) || v.isErasedSince(o.record.ID, erasedName, address, 0)
+	return byAddress.Excluded || !byID.Managed && wasErased
 }
 
 // ExcludeFromGoogleSync keeps every run from creating or reactivating a user. It does nothing in an organization that has never

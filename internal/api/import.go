@@ -65,6 +65,9 @@ type ImportPerson struct {
 	ProviderPending bool  `json:"provider_pending,omitempty" doc:"Whether a new user will sign in only through an identity provider that is not connected yet. See provider_only."`
 	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"Whether the email address is unverified in the source system. If true, the email address is imported as unverified and is not used to match existing users. If false, the email address is marked as verified, even if an earlier import added it as unverified. If omitted, a new user's email address is trusted."`
 	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"Whether to keep an existing user's attributes when the import assigns the user a scim_id. If true, the attributes in the resource field are ignored."`
+
+	ExternalIDs     []string        `json:"external_ids,omitempty" is:"items=20 text=exact" doc:"External IDs that are not stored. The row is rejected if they show that it describes a leaver, or someone other than the user with its email address."`
+	SkippedAccounts []ImportAccount `json:"skipped_accounts,omitempty" is:"items=20" doc:"Accounts that are not linked, but are checked like external_ids."`
 }
 
 // ImportPlace is a membership in one of the imported teams.

@@ -59,7 +59,7 @@ func (c *LinkChecker) Check(link *directory.Link) Finding {
 	}
 	m := &matcher{view: c.view, o: c.o, connection: connection}
 	ids := storedIDs(connection, link)
-	if slices.Contains(ids, user.ExternalID) && (isUniqueID(user.ExternalID) || !connection.IsSAML()) {
+	if slices.Contains(ids, user.ExternalID) && (IsUniqueID(user.ExternalID) || !connection.IsSAML()) {
 		return Finding{} // a permanent ID outranks all names
 	}
 	for _, id := range ids {
@@ -99,7 +99,7 @@ func storedIDs(connection *directory.Connection, link *directory.Link) []string 
 // findOtherUserByID returns another existing or deleted user whose externalId is an ID of a link's account, or nil.
 func (m *matcher) findOtherUserByID(user *directory.User, link *directory.Link, id string) *directory.User {
 	// An externalId can be a nickname, which another user has as a NameID by chance.
-	mayBeChance := !isUniqueID(id)
+	mayBeChance := !IsUniqueID(id)
 	if isAddress(id) || mayBeChance && hasName(user, link.Account.Email) {
 		return nil
 	}

@@ -94,8 +94,8 @@ func EmailDomain(address string) string {
 // employee number, could equal an unrelated ID by chance.
 const MinUniqueID = 16
 
-// isUniqueID reports whether an ID looks generated. A long user name or an address does not.
-func isUniqueID(id string) bool {
+// IsUniqueID reports whether an ID looks generated. A long user name or an address does not.
+func IsUniqueID(id string) bool {
 	return len(id) >= MinUniqueID && !strings.ContainsAny(id, "@.") && strings.ContainsAny(id, "0123456789")
 }
 

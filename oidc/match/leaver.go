@@ -89,7 +89,7 @@ func (m *matcher) findDeprovisionedTwin(user *directory.User) *directory.User {
 	}
 	for _, deleted := range m.findDeletedUsersByID() {
 		if deleted.User.Source == directory.SourceSCIM && directory.IsProviderActor(deleted.Actor) &&
-			isUniqueID(deleted.User.ExternalID) && deleted.Deleted > user.Created && !m.hasReplaced(user, deleted.User) {
+			IsUniqueID(deleted.User.ExternalID) && deleted.Deleted > user.Created && !m.hasReplaced(user, deleted.User) {
 			return deleted.User
 		}
 	}
@@ -183,7 +183,7 @@ func isNewerNamesake(user, old *directory.User) bool {
 // generated may be a nickname, which changes hands, so it counts only for a newer user or a namesake.
 func sharesExternalID(user, old *directory.User) bool {
 	return user.Source == directory.SourceSCIM && user.ExternalID != "" && user.ExternalID == old.ExternalID &&
-		(isUniqueID(user.ExternalID) || user.Created >= old.Created || haveSameName(user, old))
+		(IsUniqueID(user.ExternalID) || user.Created >= old.Created || haveSameName(user, old))
 }
 
 func haveSameName(a, b *directory.User) bool { return areSameName(a.PersonalName(), b.PersonalName()) }

@@ -313,7 +313,7 @@ func (m *matcher) hasLeftAddress(c candidate) bool {
 func isOtherProvisionedUser(user *directory.User, deleted *directory.DeletedUser) bool {
 	id, old := user.ExternalID, deleted.User.ExternalID
 	return user.Source == directory.SourceSCIM && deleted.User.Source == directory.SourceSCIM && id != "" && id != old &&
-		(user.Created < deleted.Deleted || isUniqueID(id) && isUniqueID(old) && len(id) == len(old))
+		(user.Created < deleted.Deleted || IsUniqueID(id) && IsUniqueID(old) && len(id) == len(old))
 }
 
 // maySucceed reports whether a user may be a new record of a deleted one: the user was created later or has the same externalId,

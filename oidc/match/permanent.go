@@ -58,7 +58,7 @@ func (m *matcher) externalIDs() (values []string) {
 		values = append(values, m.id.ExternalID)
 	}
 	for _, id := range m.id.IDs {
-		if value := strings.TrimPrefix(id.Subject, directory.SubjectName); id.Source == directory.SourceNameID && isUniqueID(value) {
+		if value := strings.TrimPrefix(id.Subject, directory.SubjectName); id.Source == directory.SourceNameID && IsUniqueID(value) {
 			values = append(values, value)
 		}
 	}
@@ -111,7 +111,7 @@ func (m *matcher) isIDOfOthers(user *directory.User) bool {
 // isCoincidence reports whether the account's short ID equals a user's externalId by chance, because the user got that ID from
 // another identity provider.
 func (m *matcher) isCoincidence(user *directory.User, value string) bool {
-	if isUniqueID(value) {
+	if IsUniqueID(value) {
 		return false
 	}
 	if m.o.BelongsToOtherConnection(user, m.connection) {
@@ -198,11 +198,11 @@ func (m *matcher) wasCreatedFor(user *directory.User, value string) bool {
 	}
 	retired := m.o.RetiredLinksOf(user.ID)
 	if len(retired) == 0 {
-		return isUniqueID(value)
+		return IsUniqueID(value)
 	}
 	last := retired[0]
 	return last.Cause == directory.RetiredWithConnection && last.Issuer == m.connection.Issuer && !last.Account.Recorded &&
-		!m.isCoincidence(user, value) && (isUniqueID(value) || last.Account.Source == directory.SourceSub && !m.connection.IsSAML())
+		!m.isCoincidence(user, value) && (IsUniqueID(value) || last.Account.Source == directory.SourceSub && !m.connection.IsSAML())
 }
 
 // findRetiredLinks returns the retired links that have one of the account's permanent IDs, from the same issuer and source.
@@ -250,7 +250,7 @@ func (m *matcher) hasSource(link *directory.Link, id directory.AccountID) bool {
 	}
 	value, isID := strings.CutPrefix(link.Subject, directory.SubjectID)
 	return isID && (strings.EqualFold(source, m.connection.SAML.Attributes.ID) || strings.EqualFold(source, id.Source) ||
-		source == "" && id.Subject == link.Subject && isUniqueID(value))
+		source == "" && id.Subject == link.Subject && IsUniqueID(value))
 }
 
 // hadOtherAccount reports whether a retired link shows that the user is another account at the same identity provider. The

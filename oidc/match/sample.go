@@ -151,7 +151,7 @@ func trace(tester *person, value string) []trait {
 	})
 	return slices.DeleteFunc(traits, func(t trait) bool {
 		own := t(tester)
-		return own == "" || own != value && (isUniqueID(value) || !strings.EqualFold(own, value))
+		return own == "" || own != value && (IsUniqueID(value) || !strings.EqualFold(own, value))
 	})
 }
 

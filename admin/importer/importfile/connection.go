@@ -225,12 +225,16 @@ func (p *Plan) finishConnections(o *Organization) {
 		} else if c.Legacy != nil && p.options.LegacyKey != "" {
 			p.addNote(c.Source, "the connection does not get the legacy key, because it neither signs requests nor has assertions encrypted")
 		}
-		if c.isTransient && c.SAML.Attributes.ID == "" {
+		if c.hasTransientSubjects() {
 			o.DropAccounts(c)
 			p.addNote(c.Source, "linked accounts are not imported, because their NameIDs are transient")
 			c.Obstacles = append(c.Obstacles, "the identity provider must send a permanent ID in place of a transient NameID")
 		}
 	}
+}
+
+func (c *Connection) hasTransientSubjects() bool {
+	return c.isTransient && c.SAML != nil && c.SAML.Attributes.ID == ""
 }
 
 func (c *Connection) disable(reason string) {
@@ -249,7 +253,13 @@ func protocolOrder(c *Connection) int {
 func (o *Organization) DropAccounts(c *Connection) (affected []*Person) {
 	for _, person := range o.People {
 		before := len(person.Accounts)
-		person.Accounts = slices.DeleteFunc(person.Accounts, func(a api.ImportAccount) bool { return a == c.Account(a.Subject) })
+		person.Accounts = slices.DeleteFunc(person.Accounts, func(a api.ImportAccount) bool {
+			isDropped := a == c.Account(a.Subject)
+			if isDropped && !c.hasTransientSubjects() {
+				person.skipAccount(a)
+			}
+			return isDropped
+		})
 		if len(person.Accounts) < before {
 			person.ProviderPending, affected = person.ProviderOnly, append(affected, person)
 		}

@@ -76,7 +76,12 @@ func (o *Organization) selectPeople(keep func(*Person) bool) []*Person {
 func (p *Person) Overrules(other *Person) bool { return !p.isDeleted || other.name == "" }
 
 // DropAccess removes the person's teams, roles and linked accounts.
-func (p *Person) DropAccess() { p.In, p.Roles, p.Accounts = nil, nil, nil }
+func (p *Person) DropAccess() {
+	for _, account := range p.Accounts {
+		p.skipAccount(account)
+	}
+	p.In, p.Roles, p.Accounts = nil, nil, nil
+}
 
 // leaverIdentifiers returns what may identify a leaver on its own, because the region rejects a row if it cannot store one of its IDs.
 func (p *Person) leaverIdentifiers() (identifiers []api.ImportPerson) {
@@ -106,6 +111,7 @@ func (o *Organization) SplitIntoLookups(people []*Person) iter.Seq[*Part] {
 	for _, person := range people {
 		bare := new(*person)
 		bare.DropAccess()
+		bare.ExternalIDs, bare.SkippedAccounts = nil, nil
 		lookup.People, originals[bare] = append(lookup.People, bare), person
 	}
 	for _, person := range people {

@@ -413,6 +413,8 @@ func (r *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *
 		if account, ok := r.accounts[o][identity.IdentityProvider]; ok {
 			account.Subject = identity.UserID
 			person.Accounts = append(person.Accounts, account)
+		} else {
+			checkExternalID(person, identity.UserID)
 		}
 		brokered = brokered || r.brokered[identity.IdentityProvider]
 	}

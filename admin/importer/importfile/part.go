@@ -59,7 +59,7 @@ func (o *Organization) SplitIntoParts() iter.Seq[*Part] {
 				row := person.ImportPerson
 				row.In = p.addMemberships(memberships)
 				p.People, p.SourcePeople = append(p.People, row), append(p.SourcePeople, person)
-				p.steps, p.bytes = p.steps+1, p.bytes+rowOverheadBytes+len(row.Resource)+rowOverheadBytes*len(row.Accounts)
+				p.steps, p.bytes = p.steps+1, p.bytes+len(row.Resource)+rowOverheadBytes*(1+len(row.Accounts))+checkedIDBytes(&row)
 			}
 		}
 		if p.steps > 0 {

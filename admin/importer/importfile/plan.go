@@ -355,6 +355,9 @@ func (p *Person) merge(other *Person) {
 	for _, account := range other.Accounts {
 		p.Accounts = appendUnique(p.Accounts, account)
 	}
+	for _, id := range other.ExternalIDs {
+		checkExternalID(&p.ImportPerson, id)
+	}
 	for _, membership := range other.In {
 		p.In = appendUnique(p.In, membership)
 	}

@@ -125,10 +125,14 @@ func (p *Plan) addRow(r *row) error {
 		if person, err = o.addPerson(person); err != nil {
 			return err
 		}
+		if r.get("scim_id") == "" { // Otherwise, the resource has it.
+			checkExternalID(&person.ImportPerson, r.get("external_id"))
+		}
 		if subject := r.get("subject"); subject != "" && connection != nil {
 			person.Accounts = appendUnique(person.Accounts, connection.Account(subject))
 			person.ProviderOnly = true
 		} else if subject != "" {
+			checkExternalID(&person.ImportPerson, subject)
 			p.addNote(r.source(),
 				"skipped the subject because the row has no issuer or idp_entity_id; the row does not restrict the user to single sign-on")
 		}

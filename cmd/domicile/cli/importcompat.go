@@ -14,12 +14,24 @@ import (
 // newImportField matches the import fields that v0.13 nodes reject.
 var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provider_pending|keep_attributes)$`)
 
+// checkedIDField matches the import fields that nodes before v0.31 reject.
+var checkedIDField = regexp.MustCompile(`\.(external_ids|skipped_accounts)$`)
+
 const upgradeHint = "retry the import after upgrading all of the region's nodes to this release"
 
-// isUnsupportedFieldError reports whether err comes from a v0.13 node that rejected an unknown import field.
-func isUnsupportedFieldError(err error) bool {
+// isUnsupportedFieldError reports whether err comes from an older node that rejected one of the fields.
+func isUnsupportedFieldError(err error, fields *regexp.Regexp) bool {
 	apiErr, ok := errors.AsType[*apiError](err)
-	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
+	return ok && apiErr.Status == http.StatusBadRequest && fields.MatchString(apiErr.Field)
+}
+
+// withoutCheckedIDs returns a part as the command line of an earlier release would send it.
+func withoutCheckedIDs(part api.ImportPart) api.ImportPart {
+	part.People = slices.Clone(part.People)
+	for i := range part.People {
+		part.People[i].ExternalIDs, part.People[i].SkippedAccounts = nil, nil
+	}
+	return part
 }
 
 // postWithoutUnsupportedFields sends one part of the import, omitting the fields that v0.13 does not support. It

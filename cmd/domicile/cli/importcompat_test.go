@@ -20,7 +20,7 @@ func (s *shell) withOldNode() *shell {
 		body, _ := io.ReadAll(r.Body)
 		for field, parent := range map[string]string{
 			"ignore_names": "organization", "email_unverified": "people[0]", "provider_pending": "people[0]",
-			"keep_attributes": "people[0]",
+			"keep_attributes": "people[0]", "external_ids": "people[0]", "skipped_accounts": "people[0]",
 		} {
 			if bytes.Contains(body, []byte(field)) {
 				w.WriteHeader(http.StatusBadRequest)
@@ -61,4 +61,11 @@ func TestImport_sendsOnlySafeRowsToPreviousRelease(t *testing.T) {
 	report.assertFinding(t, "realm.json", "would be mistaken for mallory, which has the same name")
 	s.getUser("acme", "bob@acme.example")
 	s.runImport(1, realm).assertCounts(t, "people", map[string]int{"unchanged": 1, "refused": 3})
+}
+
+func TestImport_omitsCheckedIDsThatAnOlderNodeRejects(t *testing.T) {
+	t.Parallel()
+	s := newShell(t).withOldNode()
+	s.run("org", "create", "acme")
+	s.importTable(0, "email,external_id,email_verified ann@,ID1,true").assertCounts(t, "people", map[string]int{"created": 1})
 }

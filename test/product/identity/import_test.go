@@ -81,3 +81,15 @@ func TestIdentity_importRejectsADeletedUsersAccountUnderAnotherAddress(t *testin
 		t.Errorf("the import of another account returned %+v", got)
 	}
 }
+
+func TestIdentity_importMatchesNoAddressThatAnotherAccountHas(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann := w.wantNewUser(idpAccount{id: "a", email: "ann@acme.example", name: "Ann Lee"})
+	if got := w.importAnn("7", "b"); got.Outcome != api.ImportRefused {
+		t.Errorf("the import of another account returned %+v", got)
+	}
+	if got := w.importAnn("8", "a"); got.ID != ann {
+		t.Errorf("the import of the user's account returned %+v", got)
+	}
+}

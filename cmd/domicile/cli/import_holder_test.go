@@ -1,0 +1,93 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+// importTable imports tables whose rows are separated by spaces.
+func (s *shell) importTable(code int, tables ...string) importResult {
+	s.t.Helper()
+	args := []string{"--organization", "acme"}
+	for _, table := range tables {
+		text := strings.NewReplacer(" ", "\n", "@", "@acme.example", "ID", "00u1a2b3c4d5e6f7g8h",
+			"ACCOUNT", samlHeader+",subject", "SAML", samlRow("urn:a")).Replace(table)
+		args = append(args, writeFile(s.t, "t.csv", text+"\n"))
+	}
+	return s.runImport(code, args...)
+}
+
+func TestImport_givesNoRoleToAnotherHolderOfTheAddress(t *testing.T) {
+	t.Parallel()
+	for name, tables := range map[string][2]string{
+		"NameID":                    {"email,ACCOUNT ann@,SAML,new", "email,role,ACCOUNT ann@,owner,SAML,old"},
+		"ID attribute":              {"email,id_attribute,ACCOUNT ann@,uid,SAML,new", "email,role,id_attribute,ACCOUNT ann@,owner,uid,SAML,old"},
+		"merged rows":               {"email,ACCOUNT ann@,SAML,new", "email,role,ACCOUNT ann@,owner,SAML,old ann@,member,SAML,new"},
+		"subject without an issuer": {"scim_id,email,external_id 1,old@,ID1 2,ann@,ID2", "email,role,subject ann@,owner,ID1"},
+		"external ID of a link":     {"email,ACCOUNT old@,SAML,ID1 ann@,SAML,", "email,role,external_id ann@,owner,ID1"},
+		"inactive holder": {
+			"id,email,active,ACCOUNT 1,old@,false,SAML,old ,ann@,true,SAML,", "id,email,role,ACCOUNT k1,ann@,owner,SAML,old",
+		},
+		"external ID without a SCIM ID": {
+			"scim_id,email,external_id 1,old@,ID1 2,ann@,ID2", "email,role,external_id ann@,owner,ID1",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShell(t)
+			s.run("org", "create", "acme")
+			s.importTable(0, tables[0])
+			s.importTable(1, tables[1]).assertFinding(t, "t.csv:2", "does not have the row's linked account")
+			// The role is still missing if a row without IDs can add it.
+			s.importTable(0, "email,role ann@,owner").assertCounts(t, "people", map[string]int{"completed": 1})
+		})
+	}
+}
+
+func TestImport_recognizesALeaversAccountAtADeletedConnection(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.importTable(0, "email,ACCOUNT ann@,SAML,a")
+	s.run("user", "delete", "acme", "ann@acme.example", "--yes")
+	s.run("connection", "delete", "acme", string(s.onlyConnection("acme").ID), "--yes")
+	s.importTable(1, "email,idp_entity_id,subject ann.lee@,urn:a,a").assertCounts(t, "people", map[string]int{"refused": 1})
+}
+
+func TestImport_acceptsHarmlessRowsThatShareOrChangeAnID(t *testing.T) {
+	t.Parallel()
+	const shared = "email,ACCOUNT old@,SAML,a ann@,SAML,a"
+	for name, tables := range map[string][]string{
+		"repeated":                {shared, shared},
+		"an old and a new record": {"email,active,ACCOUNT old@,false,SAML,a ann@,true,SAML,a"},
+		"addresses as NameIDs":    {"email,ACCOUNT ann@,SAML,a@", "email,role,ACCOUNT ann@,admin,SAML,alee@"},
+		"two SCIM records":        {"scim_id,email,active,external_id 1,old@,false,ID1 2,ann@,true,ID1"},
+		"a table, then SCIM IDs": {
+			"id,email,active 1,old@,false 2,ann@,true", "scim_id,email,active,external_id 1,old@,false,ID1 2,ann@,true,ID1",
+		},
+		"a recreated user": {
+			"scim_id,email,active,external_id,ACCOUNT 1,old@,false,e1,SAML,a 2,ann@,true,e1,SAML,", "email,role,ACCOUNT ann@,admin,SAML,a",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShell(t)
+			s.run("org", "create", "acme")
+			for _, table := range tables {
+				s.importTable(0, table)
+			}
+			if !s.getUser("acme", "ann@acme.example").Active {
+				t.Error("Ann is inactive")
+			}
+		})
+	}
+}
+
+func TestImport_findsALeaverWhoseOtherRowHasAColleaguesID(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.importTable(0, "id,email,ACCOUNT 1,ann@,SAML, 2,old@,SAML,ID1")
+	s.importTable(0, "id,email,active 1,,false", "scim_id,email,role,external_id 8,old@,, 5,ann@,owner,ID1")
+	s.importTable(0, "email,role ann@,owner").assertCounts(t, "people", map[string]int{"completed": 1})
+}
