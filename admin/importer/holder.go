@@ -68,7 +68,16 @@ func wasRecreatedAs(o *state.Organization, id directory.ResourceID, user *direct
 		old, exists = deleted.User, true
 	}
 	return exists && old.ExternalID != "" && old.ExternalID == user.ExternalID &&
-		(match.IsUniqueID(old.ExternalID) || old.PersonalName() == user.PersonalName())
+		(match.IsUniqueID(old.ExternalID) || hasOwnName(user) && old.PersonalName() == user.PersonalName())
+}
+
+// hasOwnName reports whether a user has a name that does not just repeat an identifier, which would change hands with it.
+func hasOwnName(user *directory.User) bool {
+	name := directory.Fold(user.PersonalName())
+	return name != "" && !slices.ContainsFunc([]string{user.UserName, user.ExternalID, user.Email()}, func(id string) bool {
+		localPart, _, _ := strings.Cut(id, "@")
+		return directory.Fold(localPart) == name
+	})
 }
 
 // findProviderIDs ignores a subject that only repeats the row's address, and an external ID that an unrelated user could have.

@@ -28,6 +28,21 @@ func TestImport_givesNoRoleToAnotherHolderOfTheAddress(t *testing.T) {
 		"inactive holder": {
 			"id,email,active,ACCOUNT 1,old@,false,SAML,old ,ann@,true,SAML,", "id,email,role,ACCOUNT k1,ann@,owner,SAML,old",
 		},
+		"a reused short external ID, without names": {
+			"scim_id,email,active,external_id,ACCOUNT 1,old@,false,ann,SAML,old 2,ann@,true,ann,SAML,", "email,role,ACCOUNT ann@,owner,SAML,old",
+		},
+		"a reused short external ID and user name": {
+			"scim_id,user_name,name,email,active,external_id,ACCOUNT 1,old,alee,old@,false,e1,SAML,old 2,alee,,ann@,true,e1,SAML,",
+			"email,role,ACCOUNT ann@,owner,SAML,old",
+		},
+		"a reused short external ID as the name": {
+			"scim_id,name,email,active,external_id,ACCOUNT 1,ALee,old@,false,alee,SAML,old 2,ALee,ann@,true,alee,SAML,",
+			"email,role,ACCOUNT ann@,owner,SAML,old",
+		},
+		"a reused short external ID, with the address as the name": {
+			"scim_id,name,email,active,external_id,ACCOUNT 1,ann,old@,false,e1,SAML,old 2,ann,ann@,true,e1,SAML,",
+			"email,role,ACCOUNT ann@,owner,SAML,old",
+		},
 		"external ID without a SCIM ID": {
 			"scim_id,email,external_id 1,old@,ID1 2,ann@,ID2", "email,role,external_id ann@,owner,ID1",
 		},
@@ -66,7 +81,11 @@ func TestImport_acceptsHarmlessRowsThatShareOrChangeAnID(t *testing.T) {
 			"id,email,active 1,old@,false 2,ann@,true", "scim_id,email,active,external_id 1,old@,false,ID1 2,ann@,true,ID1",
 		},
 		"a recreated user": {
-			"scim_id,email,active,external_id,ACCOUNT 1,old@,false,e1,SAML,a 2,ann@,true,e1,SAML,", "email,role,ACCOUNT ann@,admin,SAML,a",
+			"scim_id,email,active,external_id,ACCOUNT 1,old@,false,ID1,SAML,a 2,ann@,true,ID1,SAML,", "email,role,ACCOUNT ann@,admin,SAML,a",
+		},
+		"a recreated user with a short external ID": {
+			"scim_id,given_name,family_name,email,active,external_id,ACCOUNT 1,Ann,Lee,old@,false,e1,SAML,a 2,Ann,Lee,ann@,true,e1,SAML,",
+			"email,role,ACCOUNT ann@,admin,SAML,a",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
