@@ -19,9 +19,10 @@ const maxHolders = 20
 
 // providerID is one of a row's accounts or external IDs.
 type providerID struct {
-	account api.ImportAccount      // zero for an external ID
-	holders []directory.ResourceID // the existing and deleted users who have it, or once had it
-	removed bool                   // an erased user had it, or the Google sync keeps the account out
+	account  api.ImportAccount      // zero for an external ID
+	holders  []directory.ResourceID // the existing and deleted users who have it, or once had it
+	unlinked []directory.ResourceID // the users whose link to it was removed by a caller or a sign-in
+	removed  bool                   // an erased user had it, or the Google sync keeps the account out
 }
 
 // describesSomeoneElse reports whether a row's IDs contradict the user who has its address.
@@ -82,9 +83,10 @@ func hasOwnName(user *directory.User) bool {
 
 // findProviderIDs ignores a subject that only repeats the row's address, and an external ID that an unrelated user could have.
 func (p *Part) findProviderIDs(r *personRow) (ids []providerID) {
+	o := p.currentOrg()
 	for _, value := range append([]string{r.ExternalID}, r.ExternalIDs...) {
 		if match.IsUniqueID(value) {
-			ids = append(ids, p.findExternalID(value))
+			ids = append(ids, p.findExternalID(value).withUnlinkedHolders(o, r.email()))
 		}
 	}
 	for _, account := range slices.Concat(r.Accounts, r.SkippedAccounts) {
@@ -95,8 +97,8 @@ func (p *Part) findProviderIDs(r *personRow) (ids []providerID) {
 		if match.IsUniqueID(account.Subject) || isGoogleAccount(account) {
 			id = p.findExternalID(account.Subject)
 		}
-		id.account, id.holders = account, append(id.holders, findIssuerHolders(p.currentOrg(), account)...)
-		ids = append(ids, id)
+		id.addAccount(o, account)
+		ids = append(ids, id.withUnlinkedHolders(o, r.email()))
 	}
 	return ids
 }
@@ -111,7 +113,7 @@ func (p *Part) findExternalID(value string) providerID {
 		}
 	}
 	for connection := range o.Connections() {
-		id.holders = append(id.holders, findLinkHolders(o, connection, value)...)
+		id.addLinks(o, connection, value)
 	}
 	return id
 }
@@ -137,49 +139,74 @@ func externalIDHolders(o *state.Organization, value string) iter.Seq[directory.R
 }
 
 // findAccountHolders returns the existing and deleted users who have one of the accounts at the connection that it names.
-func findAccountHolders(o *state.Organization, accounts []api.ImportAccount) (users []directory.ResourceID) {
+func findAccountHolders(o *state.Organization, accounts []api.ImportAccount) []directory.ResourceID {
+	var id providerID
 	for _, account := range accounts {
 		if connection, ok := FindConnection(o, account.Issuer, account.ClientID); ok {
-			users = append(users, findLinkHolders(o, connection, account.Subject)...)
+			id.addLinks(o, connection, account.Subject)
 		}
 	}
-	return users
+	return id.holders
 }
 
-// findIssuerHolders is like findAccountHolders, but searches the whole issuer if the account names no existing connection.
-func findIssuerHolders(o *state.Organization, account api.ImportAccount) (users []directory.ResourceID) {
+// addAccount adds the users of an account. It searches the whole issuer if the account names no existing connection.
+func (id *providerID) addAccount(o *state.Organization, account api.ImportAccount) {
+	id.account = account
 	if connection, ok := FindConnection(o, account.Issuer, account.ClientID); ok {
-		return findLinkHolders(o, connection, account.Subject)
+		id.addLinks(o, connection, account.Subject)
+		return
 	}
 	for connection := range o.Connections() {
 		if connection.Issuer == account.Issuer {
-			users = append(users, findLinkHolders(o, connection, account.Subject)...)
+			id.addLinks(o, connection, account.Subject)
 		}
 	}
 	// Retired links outlive their connection, which knew the kind of its subjects.
 	for _, kind := range []string{"", directory.SubjectID, directory.SubjectName} {
-		users = append(users, findRetiredLinkHolders(o, account.Issuer, kind+account.Subject)...)
+		id.addRetiredLinks(o, account.Issuer, kind+account.Subject)
 	}
-	return users
 }
 
-// findLinkHolders returns the users who have an account at a connection, or had it until its link was retired.
-func findLinkHolders(o *state.Organization, c *directory.Connection, value string) []directory.ResourceID {
+// addLinks adds the users who have an account at a connection, or had it until its link was retired.
+func (id *providerID) addLinks(o *state.Organization, c *directory.Connection, value string) {
 	subject := toLinkSubject(c, value)
-	users := findRetiredLinkHolders(o, c.Issuer, subject)
+	id.addRetiredLinks(o, c.Issuer, subject)
 	if link, ok := o.Link(c.ID, c.Issuer, subject); ok {
-		users = append(users, link.User)
+		id.holders = append(id.holders, link.User)
 	}
-	return users
 }
 
-func findRetiredLinkHolders(o *state.Organization, issuer, subject string) (users []directory.ResourceID) {
+func (id *providerID) addRetiredLinks(o *state.Organization, issuer, subject string) {
 	for _, retired := range o.RetiredLinksBySubject(issuer, subject) {
-		if !retired.IsContradicted() {
-			users = append(users, retired.User)
+		if retired.IsContradicted() {
+			id.unlinked = append(id.unlinked, retired.User)
+		} else {
+			id.holders = append(id.holders, retired.User)
 		}
 	}
-	return users
+}
+
+// withUnlinkedHolders counts unlinked users as holders if nobody else is known, because links are also removed in bulk and when
+// people leave. An active user who never had the row's address does not count, because that link may have been a mistake.
+func (id providerID) withUnlinkedHolders(o *state.Organization, address string) providerID {
+	if len(id.holders) > 0 || id.removed {
+		return id
+	}
+	for _, holder := range id.unlinked {
+		if user, exists := o.User(holder); !exists || !user.Active || hasEverHadAddress(o, user, address) {
+			id.holders = append(id.holders, holder)
+		}
+	}
+	return id
+}
+
+func hasEverHadAddress(o *state.Organization, user *directory.User, address string) bool {
+	for former := range o.FormerHolders(address) {
+		if former.User == user.ID {
+			return true
+		}
+	}
+	return user.HasEmailAddress(address)
 }
 
 // hasOtherAccount reports whether a user has a different permanent ID of the account's kind, and never had the account.

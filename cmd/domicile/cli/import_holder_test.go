@@ -110,3 +110,39 @@ func TestImport_findsALeaverWhoseOtherRowHasAColleaguesID(t *testing.T) {
 	s.importTable(0, "id,email,active 1,,false", "scim_id,email,role,external_id 8,old@,, 5,ann@,owner,ID1")
 	s.importTable(0, "email,role ann@,owner").assertCounts(t, "people", map[string]int{"completed": 1})
 }
+
+func TestImport_recognizesAnAccountThatWasUnlinked(t *testing.T) {
+	t.Parallel()
+	const ann = "ann@acme.example"
+	var (
+		remove     = []string{"user", "delete", "acme", ann, "--yes"}
+		deactivate = []string{"user", "update", "acme", ann, "--active", "false"}
+		rename     = []string{"user", "update", "acme", ann, "--email", "ann.lee@acme.example"}
+		invite     = []string{"user", "invite", "acme", ann, "--no-email", "--confirm"}
+	)
+	for name, test := range map[string]struct {
+		commands [][]string
+		address  string
+		code     int
+	}{
+		"a deleted user's next holder":     {[][]string{remove, invite}, "ann@", 1},
+		"a renamed user's next holder":     {[][]string{rename, invite}, "ann@", 1},
+		"a deleted user's new address":     {[][]string{remove}, "alee@", 1},
+		"a deactivated user's new address": {[][]string{deactivate}, "alee@", 1},
+		"the same user":                    {nil, "ann@", 0},
+		"the account's real owner":         {nil, "bob@", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShell(t)
+			s.run("org", "create", "acme")
+			s.importTable(0, "email,ACCOUNT ann@,SAML,ID1 bob@,SAML,")
+			s.run("link", "delete", "acme", ann, "--yes")
+			for _, command := range test.commands {
+				s.run(command...)
+			}
+			s.importTable(test.code, "email,role,ACCOUNT "+test.address+",owner,SAML,ID1")
+			s.importTable(test.code, "email,team,external_id "+test.address+",Sales,ID1")
+		})
+	}
+}
