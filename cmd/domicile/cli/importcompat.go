@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 
+	"domicile/admin/importer/importfile"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -16,6 +17,12 @@ var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provid
 
 // checkedIDField matches the import fields that nodes before v0.31 reject.
 var checkedIDField = regexp.MustCompile(`\.(external_ids|skipped_accounts)$`)
+
+// uncheckedIDsFinding is only a warning, because such files have always worked with older nodes.
+var uncheckedIDsFinding = importfile.Finding{
+	Source: importfile.Source{Location: "region", Description: "a node before v0.31"},
+	Reason: "subjects and external IDs were not checked, so a leaver's row can grant access; upgrade all nodes before you import, or check the imported users and roles",
+}
 
 const upgradeHint = "retry the import after upgrading all of the region's nodes to this release"
 

@@ -67,5 +67,7 @@ func TestImport_omitsCheckedIDsThatAnOlderNodeRejects(t *testing.T) {
 	t.Parallel()
 	s := newShell(t).withOldNode()
 	s.run("org", "create", "acme")
-	s.importTable(0, "email,external_id,email_verified ann@,ID1,true").assertCounts(t, "people", map[string]int{"created": 1})
+	report := s.importTable(0, "email,external_id,email_verified ann@,ID1,true")
+	report.assertCounts(t, "people", map[string]int{"created": 1})
+	report.assertFinding(t, "region", "were not checked")
 }

@@ -87,6 +87,7 @@ func (r *importRun) sendPart(part api.ImportPart) (out api.ImportOutcomes, err e
 func (r *importRun) postPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out)
 	if isUnsupportedFieldError(err, checkedIDField) {
+		r.addFinding(uncheckedIDsFinding)
 		err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, withoutCheckedIDs(part), &out)
 	}
 	return out, err
