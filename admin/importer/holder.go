@@ -72,13 +72,15 @@ func wasRecreatedAs(o *state.Organization, id directory.ResourceID, user *direct
 		(match.IsUniqueID(old.ExternalID) || hasOwnName(user) && old.PersonalName() == user.PersonalName())
 }
 
-// hasOwnName reports whether a user has a name that does not just repeat an identifier, which would change hands with it.
+// hasOwnName reports whether a user's name has a word that does not just repeat an identifier, which can change hands.
 func hasOwnName(user *directory.User) bool {
-	name := directory.Fold(user.PersonalName())
-	return name != "" && !slices.ContainsFunc([]string{user.UserName, user.ExternalID, user.Email()}, func(id string) bool {
-		localPart, _, _ := strings.Cut(id, "@")
-		return directory.Fold(localPart) == name
-	})
+	var repeated []string
+	for _, id := range []string{user.UserName, user.ExternalID, user.Email()} {
+		localPart, _, _ := strings.Cut(directory.Fold(id), "@")
+		repeated = append(repeated, localPart)
+	}
+	words := strings.Fields(directory.Fold(user.PersonalName()))
+	return slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(repeated, word) })
 }
 
 // findProviderIDs ignores a subject that only repeats the row's address, and an external ID that an unrelated user could have.

@@ -40,7 +40,7 @@ func TestImport_givesNoRoleToAnotherHolderOfTheAddress(t *testing.T) {
 			"email,role,ACCOUNT ann@,owner,SAML,old",
 		},
 		"a reused short external ID, with the address as the name": {
-			"scim_id,name,email,active,external_id,ACCOUNT 1,ann,old@,false,e1,SAML,old 2,ann,ann@,true,e1,SAML,",
+			"scim_id,given_name,family_name,email,active,external_id,ACCOUNT 1,ann,ann,old@,false,e1,SAML,old 2,ann,ann,ann@,true,e1,SAML,",
 			"email,role,ACCOUNT ann@,owner,SAML,old",
 		},
 		"external ID without a SCIM ID": {
