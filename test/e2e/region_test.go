@@ -107,10 +107,14 @@ func TestNodeRemoval_causesNoErrorsUnderLoad(t *testing.T) {
 	f := newFixture(t, r)
 	leaving := r.Nodes[2]
 	stop := make(chan struct{}) // closed to stop sending requests to the leaving node
+	drained := make(chan struct{})
 	ticks := startClock(t)
 	var load sync.WaitGroup
 	for i, node := range r.Nodes {
 		load.Go(func() {
+			if node == leaving {
+				defer close(drained)
+			}
 			for n := range 60 {
 				select {
 				case <-stop:
@@ -135,6 +139,7 @@ func TestNodeRemoval_causesNoErrorsUnderLoad(t *testing.T) {
 	wait.Until(t, "the removed node is not ready", func() bool { return !leaving.IsReady(t.Context()) })
 	time.Sleep(time.Second) // time for the load balancer's next health check
 	close(stop)
+	<-drained // The client may be between its two requests.
 	if err := leaving.Stop(); err != nil {
 		t.Error(err)
 	}
