@@ -62,25 +62,13 @@ func isOtherSCIMRecord(o *state.Organization, id directory.ResourceID, r *person
 }
 
 // wasRecreatedAs reports whether the identity provider has said that two users are one person. A short external ID can change hands,
-// so the names must then agree too.
+// and equal names do not rule that out, because they may be placeholders or belong to namesakes.
 func wasRecreatedAs(o *state.Organization, id directory.ResourceID, user *directory.User) bool {
 	old, exists := o.User(id)
 	if deleted, ok := o.DeletedUser(id); ok {
 		old, exists = deleted.User, true
 	}
-	return exists && old.ExternalID != "" && old.ExternalID == user.ExternalID &&
-		(match.IsUniqueID(old.ExternalID) || hasOwnName(user) && old.PersonalName() == user.PersonalName())
-}
-
-// hasOwnName reports whether a user's name has a word that does not just repeat an identifier, which can change hands.
-func hasOwnName(user *directory.User) bool {
-	var repeated []string
-	for _, id := range []string{user.UserName, user.ExternalID, user.Email()} {
-		localPart, _, _ := strings.Cut(directory.Fold(id), "@")
-		repeated = append(repeated, localPart)
-	}
-	words := strings.Fields(directory.Fold(user.PersonalName()))
-	return slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(repeated, word) })
+	return exists && old.ExternalID == user.ExternalID && match.IsUniqueID(old.ExternalID)
 }
 
 // findProviderIDs ignores a subject that only repeats the row's address, and an external ID that an unrelated user could have.
@@ -195,20 +183,11 @@ func (id providerID) withUnlinkedHolders(o *state.Organization, address string) 
 		return id
 	}
 	for _, holder := range id.unlinked {
-		if user, exists := o.User(holder); !exists || !user.Active || hasEverHadAddress(o, user, address) {
+		if user, exists := o.User(holder); !exists || !user.Active || user.HasEmailAddress(address) || o.HadName(holder, address) {
 			id.holders = append(id.holders, holder)
 		}
 	}
 	return id
-}
-
-func hasEverHadAddress(o *state.Organization, user *directory.User, address string) bool {
-	for former := range o.FormerHolders(address) {
-		if former.User == user.ID {
-			return true
-		}
-	}
-	return user.HasEmailAddress(address)
 }
 
 // hasOtherAccount reports whether a user has a different permanent ID of the account's kind, and never had the account.

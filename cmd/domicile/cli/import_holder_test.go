@@ -43,6 +43,18 @@ func TestImport_givesNoRoleToAnotherHolderOfTheAddress(t *testing.T) {
 			"scim_id,given_name,family_name,email,active,external_id,ACCOUNT 1,ann,ann,old@,false,e1,SAML,old 2,ann,ann,ann@,true,e1,SAML,",
 			"email,role,ACCOUNT ann@,owner,SAML,old",
 		},
+		"a reused short external ID, with punctuation in the name": {
+			`scim_id,name,email,active,external_id,ACCOUNT 1,"ann,ann",old@,false,e1,SAML,old 2,"ann,ann",ann@,true,e1,SAML,`,
+			"email,role,ACCOUNT ann@,owner,SAML,old",
+		},
+		"a reused short external ID, with a placeholder as the name": {
+			"scim_id,name,email,active,external_id,ACCOUNT 1,Unknown,old@,false,e1,SAML,old 2,Unknown,ann@,true,e1,SAML,",
+			"email,role,ACCOUNT ann@,owner,SAML,old",
+		},
+		"a namesake with a reused short external ID": {
+			"scim_id,given_name,family_name,email,active,external_id,ACCOUNT 1,Ann,Lee,old@,false,alee,SAML,old 2,Ann,Lee,ann@,true,alee,SAML,",
+			"email,role,ACCOUNT ann@,owner,SAML,old",
+		},
 		"external ID without a SCIM ID": {
 			"scim_id,email,external_id 1,old@,ID1 2,ann@,ID2", "email,role,external_id ann@,owner,ID1",
 		},
@@ -83,9 +95,9 @@ func TestImport_acceptsHarmlessRowsThatShareOrChangeAnID(t *testing.T) {
 		"a recreated user": {
 			"scim_id,email,active,external_id,ACCOUNT 1,old@,false,ID1,SAML,a 2,ann@,true,ID1,SAML,", "email,role,ACCOUNT ann@,admin,SAML,a",
 		},
-		"a recreated user with a short external ID": {
-			"scim_id,given_name,family_name,email,active,external_id,ACCOUNT 1,Ann,Lee,old@,false,e1,SAML,a 2,Ann,Lee,ann@,true,e1,SAML,",
-			"email,role,ACCOUNT ann@,admin,SAML,a",
+		"a recreated user with a short external ID, matched by ID": {
+			"scim_id,email,active,external_id,ACCOUNT 1,old@,false,e1,SAML,a 2,ann@,true,e1,SAML,",
+			"id,email k1,ann@", "id,email,role,ACCOUNT k1,ann@,admin,SAML,a",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
