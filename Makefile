@@ -143,7 +143,7 @@ accessibility: build browser ## check every page with axe-core, in each appearan
 fuzz: ## run each fuzz target for FUZZTIME (default 30s); FUZZFLAGS=-parallel=1 keeps the machine usable
 	@set -e; packages=$$($(GO) list $(ALL_TIERS) ./...); for pkg in $$packages; do \
 	  for f in $$(grep -sho '^func Fuzz[[:alnum:]_]*' .$${pkg#domicile}/*_test.go | cut -c6-); do \
-	    echo "== $$pkg $$f"; $(GO) test $(ALL_TIERS) -vet=off -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(FUZZTIME),30s) -fuzzminimizetime 20x $(FUZZFLAGS) $$pkg; done; done
+	    echo "== $$pkg $$f"; test/fuzz.sh $(GO) test $(ALL_TIERS) -vet=off -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(FUZZTIME),30s) -fuzzminimizetime 20x $(FUZZFLAGS) $$pkg; done; done
 
 .PHONY: conformance
 conformance: ## replay the SCIM conversations (or CONVERSATIONS=directory) against a follower, and report by provider and RFC section
