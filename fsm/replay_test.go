@@ -218,6 +218,7 @@ var replays = []replay{
 	{"replay_21", true, []string{"raise_level_21", "create_organization", "update_organization", "create_user_7", "create_user_8"}},
 	{"replay_21_google", true, []string{"raise_level_21", "create_organization", "connect_google_2", "begin_google_run_2"}},
 	{"replay_22", true, []string{"raise_level_22", "create_organization", "create_user_7", "put_connection_8", "put_link_2", "delete_user_5"}},
+	{"replay_23", true, []string{"raise_level_23", "create_organization", "create_user_7", "put_connection_8", "put_link_2", "delete_user_5"}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

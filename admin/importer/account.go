@@ -37,7 +37,8 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 			addNote(row, "skipped a linked account because its connection does not exist in the organization")
 		case connection.Legacy.NameIDFormat == saml.FormatTransient && connection.SAML.Attributes.ID == "":
 			addNote(row, "skipped a linked account because its NameID is transient")
-		case len(o.RetiredLinksBySubject(connection.Issuer, subject)) > 0:
+		case len(o.RetiredLinksBySubject(connection.Issuer, subject)) > 0,
+			p.Draft.fork.WasAccountErased(p.Organization, connection.Issuer, subject):
 			addNote(row, "skipped a linked account because its link was removed earlier; the next sign-in is matched like a first one")
 		default:
 			p.applyOptionalStep(&command.PutLink{

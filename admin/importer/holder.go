@@ -2,6 +2,7 @@ package importer
 
 import (
 	"iter"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -31,9 +32,11 @@ func (p *Part) describesSomeoneElse(r *personRow, user *directory.User) bool {
 	isOtherPerson := func(holder directory.ResourceID) bool {
 		return !isOtherSCIMRecord(o, holder, r) && !wasRecreatedAs(o, holder, user)
 	}
+	// An unknown ID may be an erased holder's, because an erasure below level 23 forgot the accounts, and some are never linked.
+	hasErasedHolder := p.Draft.fork.WasNameErased(p.Organization, r.email()) || p.Draft.fork.WasNameErased(p.Organization, r.UserNameKey)
 	return slices.ContainsFunc(p.findProviderIDs(r), func(id providerID) bool {
 		return !slices.Contains(id.holders, user.ID) &&
-			(id.removed || slices.ContainsFunc(id.holders, isOtherPerson) || hasOtherAccount(o, user, id.account))
+			(id.removed || hasErasedHolder || slices.ContainsFunc(id.holders, isOtherPerson) || hasOtherAccount(o, user, id.account))
 	})
 }
 
@@ -61,6 +64,9 @@ func isOtherSCIMRecord(o *state.Organization, id directory.ResourceID, r *person
 	return exists && r.SCIMID != "" && user.Source == directory.SourceSCIM && (o.LastSyncRequestTime() == 0 || user.Modified == user.Created)
 }
 
+// numberedNamePattern matches a user name such as "christopherlee01", which is long enough to pass for a generated ID.
+var numberedNamePattern = regexp.MustCompile(`^\D+\d{1,4}\D*$`)
+
 // wasRecreatedAs reports whether the identity provider has said that two users are one person. A short external ID can change hands,
 // and equal names do not rule that out, because they may be placeholders or belong to namesakes.
 func wasRecreatedAs(o *state.Organization, id directory.ResourceID, user *directory.User) bool {
@@ -68,7 +74,8 @@ func wasRecreatedAs(o *state.Organization, id directory.ResourceID, user *direct
 	if deleted, ok := o.DeletedUser(id); ok {
 		old, exists = deleted.User, true
 	}
-	return exists && old.ExternalID == user.ExternalID && match.IsUniqueID(old.ExternalID)
+	return exists && old.ExternalID == user.ExternalID && match.IsUniqueID(old.ExternalID) &&
+		!numberedNamePattern.MatchString(old.ExternalID)
 }
 
 // findProviderIDs ignores a subject that only repeats the row's address, and an external ID that an unrelated user could have.
@@ -87,7 +94,7 @@ func (p *Part) findProviderIDs(r *personRow) (ids []providerID) {
 		if match.IsUniqueID(account.Subject) || isGoogleAccount(account) {
 			id = p.findExternalID(account.Subject)
 		}
-		id.addAccount(o, account)
+		p.addAccount(&id, account)
 		ids = append(ids, id.withUnlinkedHolders(o, r.email()))
 	}
 	return ids
@@ -103,7 +110,7 @@ func (p *Part) findExternalID(value string) providerID {
 		}
 	}
 	for connection := range o.Connections() {
-		id.addLinks(o, connection, value)
+		p.addLinks(&id, connection, value)
 	}
 	return id
 }
@@ -129,45 +136,47 @@ func externalIDHolders(o *state.Organization, value string) iter.Seq[directory.R
 }
 
 // findAccountHolders returns the existing and deleted users who have one of the accounts at the connection that it names.
-func findAccountHolders(o *state.Organization, accounts []api.ImportAccount) []directory.ResourceID {
+func (p *Part) findAccountHolders(accounts []api.ImportAccount) []directory.ResourceID {
 	var id providerID
 	for _, account := range accounts {
-		if connection, ok := FindConnection(o, account.Issuer, account.ClientID); ok {
-			id.addLinks(o, connection, account.Subject)
+		if connection, ok := FindConnection(p.currentOrg(), account.Issuer, account.ClientID); ok {
+			p.addLinks(&id, connection, account.Subject)
 		}
 	}
 	return id.holders
 }
 
 // addAccount adds the users of an account. It searches the whole issuer if the account names no existing connection.
-func (id *providerID) addAccount(o *state.Organization, account api.ImportAccount) {
+func (p *Part) addAccount(id *providerID, account api.ImportAccount) {
+	o := p.currentOrg()
 	id.account = account
 	if connection, ok := FindConnection(o, account.Issuer, account.ClientID); ok {
-		id.addLinks(o, connection, account.Subject)
+		p.addLinks(id, connection, account.Subject)
 		return
 	}
 	for connection := range o.Connections() {
 		if connection.Issuer == account.Issuer {
-			id.addLinks(o, connection, account.Subject)
+			p.addLinks(id, connection, account.Subject)
 		}
 	}
 	// Retired links outlive their connection, which knew the kind of its subjects.
 	for _, kind := range []string{"", directory.SubjectID, directory.SubjectName} {
-		id.addRetiredLinks(o, account.Issuer, kind+account.Subject)
+		p.addRetiredLinks(id, account.Issuer, kind+account.Subject)
 	}
 }
 
 // addLinks adds the users who have an account at a connection, or had it until its link was retired.
-func (id *providerID) addLinks(o *state.Organization, c *directory.Connection, value string) {
+func (p *Part) addLinks(id *providerID, c *directory.Connection, value string) {
 	subject := toLinkSubject(c, value)
-	id.addRetiredLinks(o, c.Issuer, subject)
-	if link, ok := o.Link(c.ID, c.Issuer, subject); ok {
+	p.addRetiredLinks(id, c.Issuer, subject)
+	if link, ok := p.currentOrg().Link(c.ID, c.Issuer, subject); ok {
 		id.holders = append(id.holders, link.User)
 	}
 }
 
-func (id *providerID) addRetiredLinks(o *state.Organization, issuer, subject string) {
-	for _, retired := range o.RetiredLinksBySubject(issuer, subject) {
+func (p *Part) addRetiredLinks(id *providerID, issuer, subject string) {
+	id.removed = id.removed || p.Draft.fork.WasAccountErased(p.Organization, issuer, subject)
+	for _, retired := range p.currentOrg().RetiredLinksBySubject(issuer, subject) {
 		if retired.IsContradicted() {
 			id.unlinked = append(id.unlinked, retired.User)
 		} else {

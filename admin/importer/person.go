@@ -63,7 +63,7 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 	if err = p.applyPerson(user, r, row); err == nil && isMismatch && len(p.Draft.steps) > before {
 		// The outcome keeps the user's ID, because the command line uses dry runs to find the rows that concern leavers.
 		*row = api.ImportOutcome{Outcome: api.ImportRefused, ID: row.ID}
-		addNote(row, "the user with this email address does not have the row's linked account or external ID. If they are the same person, set the user's reference ID to the row's ID, or remove the subject and external ID from the row")
+		addNote(row, "the user with this email address does not have the row's linked account or external ID. If they are the same person, give the row an ID and set it as the user's reference ID, or remove the subject and external ID from the row")
 		return p.Draft.rollBack(before)
 	}
 	return err

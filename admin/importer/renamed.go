@@ -12,7 +12,7 @@ import (
 // describe a renamed user, unless an account confirms that the user is the same and still exists.
 func (p *Part) findRenamedUser(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
-	accountHolders := findAccountHolders(o, r.Accounts)
+	accountHolders := p.findAccountHolders(r.Accounts)
 	for former := range o.FormerHolders(r.email()) {
 		user, exists := o.User(former.User)
 		hasOtherID := r.ReferenceID != "" && o.ReferenceID(directory.ReferenceUser, string(former.User)) != ""

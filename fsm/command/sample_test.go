@@ -222,13 +222,15 @@ var level22Samples = []command.Payload{
 	&command.DeleteUser{ID: "leaver", Erase: true},
 }
 
+var level23Samples = []command.Payload{&command.RaiseLevel{Level: command.Level23}}
+
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
 		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples,
-		level22Samples)
+		level22Samples, level23Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

@@ -32,10 +32,11 @@ const (
 	Level20 = wire.Level20
 	Level21 = wire.Level21
 	Level22 = wire.Level22
+	Level23 = wire.Level23
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level22
+const MaxLevel = Level23
 
 // kindInfo describes a command kind.
 type kindInfo struct {

@@ -39,15 +39,24 @@ const (
 	erasedShared    = "shared name"
 	erasedExternal  = "external id"
 	erasedGoogleID  = "Google id"
+	erasedAccount   = "account"
 )
 
 // erasedUserKey hashes an identifier and returns its key in erasedUsers.
 func erasedUserKey(org directory.OrganizationID, kind, value string) *directory.ErasedUser {
-	if kind != erasedReference && kind != erasedSCIMID {
+	if kind != erasedReference && kind != erasedSCIMID && kind != erasedAccount {
 		value = directory.SearchKey(value)
 	}
 	sum := sha256.Sum256([]byte(string(org) + "\x00" + kind + "\x00" + value))
 	return &directory.ErasedUser{Organization: org, Hash: string(sum[:16])}
+}
+
+// accountKey returns the identifier of an account at an identity provider, or "" if there is no subject.
+func accountKey(issuer, subject string) string {
+	if subject == "" {
+		return ""
+	}
+	return issuer + "\x00" + subject
 }
 
 func (e *erasure) recordUserID() {
@@ -75,6 +84,12 @@ func (e *erasure) recordIdentifiers() {
 	if e.state.level >= wire.Level22 { // The organization may connect to Google later.
 		for _, id := range o.retiredGoogleIDsOf(e.user) {
 			e.recordHash(erasedGoogleID, id)
+		}
+	}
+	if e.state.level >= wire.Level23 {
+		for _, link := range o.RetiredLinksOf(e.user.ID) {
+			e.recordHash(erasedAccount, accountKey(link.Issuer, link.Subject))
+			e.recordHash(erasedAccount, accountKey(link.Issuer, link.Account.Other.Subject))
 		}
 	}
 	e.recordNames(erasedName)
@@ -123,6 +138,11 @@ func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, sci
 // WasProviderIDErased reports whether an erased user had the external ID or Google ID.
 func (t *tables) WasProviderIDErased(org directory.OrganizationID, id string) bool {
 	return t.isErasedSince(org, erasedGoogleID, id, 0) || t.isErasedSince(org, erasedExternal, id, 0)
+}
+
+// WasAccountErased reports whether a user who was erased at level 23 or later had been linked to the subject at the issuer.
+func (t *tables) WasAccountErased(org directory.OrganizationID, issuer, subject string) bool {
+	return t.isErasedSince(org, erasedAccount, accountKey(issuer, subject), 0)
 }
 
 // WasNameErased reports whether an erased user had the case-folded name, even if another user had it too.

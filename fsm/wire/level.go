@@ -53,4 +53,5 @@ const (
 	Level21 = 21
 	// v0.30: an erasure keeps a hash of the ID of a linked Google account; the audit log counts a readmission as one account
 	Level22 = 22
+	Level23 = 23 // v0.33: an erasure keeps a hash of each linked account
 )

@@ -94,7 +94,7 @@ func EmailDomain(address string) string {
 // employee number, could equal an unrelated ID by chance.
 const MinUniqueID = 16
 
-// IsUniqueID reports whether an ID looks generated. A long user name or an address does not.
+// IsUniqueID reports whether an ID looks generated. An address, or a user name without a digit, does not.
 func IsUniqueID(id string) bool {
 	return len(id) >= MinUniqueID && !strings.ContainsAny(id, "@.") && strings.ContainsAny(id, "0123456789")
 }

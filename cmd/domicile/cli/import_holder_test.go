@@ -55,6 +55,14 @@ func TestImport_givesNoRoleToAnotherHolderOfTheAddress(t *testing.T) {
 			"scim_id,given_name,family_name,email,active,external_id,ACCOUNT 1,Ann,Lee,old@,false,alee,SAML,old 2,Ann,Lee,ann@,true,alee,SAML,",
 			"email,role,ACCOUNT ann@,owner,SAML,old",
 		},
+		"a reused long user name as the external ID": {
+			"scim_id,email,active,external_id,ACCOUNT 1,old@,false,christopherlee01,SAML,old 2,ann@,true,christopherlee01,SAML,",
+			"email,role,ACCOUNT ann@,owner,SAML,old",
+		},
+		"a reused long user name with a number inside": {
+			"scim_id,email,active,external_id,ACCOUNT 1,old@,false,christopher2lee_ext,SAML,old 2,ann@,true,christopher2lee_ext,SAML,",
+			"email,role,ACCOUNT ann@,owner,SAML,old",
+		},
 		"external ID without a SCIM ID": {
 			"scim_id,email,external_id 1,old@,ID1 2,ann@,ID2", "email,role,external_id ann@,owner,ID1",
 		},

@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"domicile/admin/admintest"
+	"domicile/cmd/domicile/node/services"
+	"domicile/fsm/command"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/state"
+)
+
+// eraseAnnAfterHandover imports Ann with a linked account, gives her address to a new user, and then erases her.
+func (s *shell) eraseAnnAfterHandover() {
+	s.t.Helper()
+	s.run("org", "create", "acme")
+	s.importTable(0, "email,ACCOUNT ann@,SAML,ID1a")
+	leaver := s.getUser("acme", "ann@acme.example").ID
+	s.run("user", "delete", "acme", leaver, "--yes")
+	s.run("user", "invite", "acme", "ann@acme.example", "--no-email", "--confirm")
+	s.run("user", "erase", "acme", leaver, "--yes")
+}
+
+func TestImport_givesNoRoleToTheNextHolderOfAnErasedUsersAddress(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{command.Level22, command.Level23} {
+		s := newShell(t, func(p *services.Parts) {
+			p.Ledger = fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, level)
+		})
+		s.eraseAnnAfterHandover()
+		s.importTable(1, "email,role,ACCOUNT ann@,owner,SAML,ID1a").assertFinding(t, "t.csv:2", "does not have the row's linked account")
+		s.importTable(0, "email,role ann@,owner").assertCounts(t, "people", map[string]int{"completed": 1})
+	}
+}
+
+func TestImport_recognizesAnErasedUsersAccountUnderAnotherAddress(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.eraseAnnAfterHandover()
+	s.importTable(0, "id,email k1,bob@")
+	for _, table := range []string{
+		"email,ACCOUNT alee@,SAML,ID1a", "email,external_id alee@,ID1a", "email,role,ACCOUNT bob@,owner,SAML,ID1a",
+	} {
+		s.importTable(1, table).assertCounts(t, "people", map[string]int{"refused": 1})
+	}
+	s.importTable(0, "id,email,ACCOUNT k1,bob@,SAML,ID1a")
+	if out := s.run("link", "list", "acme"); !strings.HasPrefix(out, "No links") {
+		t.Errorf("the erased user's account was linked again:\n%s", out)
+	}
+	// Subjects that differ in case are different accounts.
+	s.importTable(0, "email,ACCOUNT cy@,SAML,ID1A").assertCounts(t, "people", map[string]int{"created": 1})
+}
