@@ -2,7 +2,6 @@ package importer
 
 import (
 	"iter"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -28,13 +27,16 @@ type providerID struct {
 
 // describesSomeoneElse reports whether a row's IDs contradict the user who has its address.
 func (p *Part) describesSomeoneElse(r *personRow, user *directory.User) bool {
-	o := p.currentOrg()
+	o, ids := p.currentOrg(), p.findProviderIDs(r)
+	if len(ids) == 0 {
+		return false
+	}
 	isOtherPerson := func(holder directory.ResourceID) bool {
 		return !isOtherSCIMRecord(o, holder, r) && !wasRecreatedAs(o, holder, user)
 	}
 	// An unknown ID may be an erased holder's, because an erasure below level 23 forgot the accounts, and some are never linked.
 	hasErasedHolder := p.Draft.fork.WasNameErased(p.Organization, r.email()) || p.Draft.fork.WasNameErased(p.Organization, r.UserNameKey)
-	return slices.ContainsFunc(p.findProviderIDs(r), func(id providerID) bool {
+	return slices.ContainsFunc(ids, func(id providerID) bool {
 		return !slices.Contains(id.holders, user.ID) &&
 			(id.removed || hasErasedHolder || slices.ContainsFunc(id.holders, isOtherPerson) || hasOtherAccount(o, user, id.account))
 	})
@@ -64,9 +66,6 @@ func isOtherSCIMRecord(o *state.Organization, id directory.ResourceID, r *person
 	return exists && r.SCIMID != "" && user.Source == directory.SourceSCIM && (o.LastSyncRequestTime() == 0 || user.Modified == user.Created)
 }
 
-// numberedNamePattern matches a user name such as "christopherlee01", which is long enough to pass for a generated ID.
-var numberedNamePattern = regexp.MustCompile(`^\D+\d{1,4}\D*$`)
-
 // wasRecreatedAs reports whether the identity provider has said that two users are one person. A short external ID can change hands,
 // and equal names do not rule that out, because they may be placeholders or belong to namesakes.
 func wasRecreatedAs(o *state.Organization, id directory.ResourceID, user *directory.User) bool {
@@ -74,8 +73,7 @@ func wasRecreatedAs(o *state.Organization, id directory.ResourceID, user *direct
 	if deleted, ok := o.DeletedUser(id); ok {
 		old, exists = deleted.User, true
 	}
-	return exists && old.ExternalID == user.ExternalID && match.IsUniqueID(old.ExternalID) &&
-		!numberedNamePattern.MatchString(old.ExternalID)
+	return exists && old.ExternalID == user.ExternalID && match.IsLifelongID(old.ExternalID)
 }
 
 // findProviderIDs ignores a subject that only repeats the row's address, and an external ID that an unrelated user could have.

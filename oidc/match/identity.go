@@ -1,6 +1,7 @@
 package match
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -98,6 +99,12 @@ const MinUniqueID = 16
 func IsUniqueID(id string) bool {
 	return len(id) >= MinUniqueID && !strings.ContainsAny(id, "@.") && strings.ContainsAny(id, "0123456789")
 }
+
+// numberedNamePattern matches a user name such as "christopherlee01", which is long enough to pass for a generated ID.
+var numberedNamePattern = regexp.MustCompile(`^\D+\d{1,4}\D*$`)
+
+// IsLifelongID reports whether an ID looks like one that is never reassigned, so that two users who have it count as one person.
+func IsLifelongID(id string) bool { return IsUniqueID(id) && !numberedNamePattern.MatchString(id) }
 
 func isAddress(name string) bool { return strings.Contains(name, "@") }
 

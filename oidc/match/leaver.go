@@ -179,11 +179,16 @@ func isNewerNamesake(user, old *directory.User) bool {
 	return user.Source != directory.SourceJIT && user.Created > old.Created && haveSameName(user, old)
 }
 
-// sharesExternalID reports whether SCIM has said that a user is the same person as an old one. An externalId that does not look
-// generated may be a nickname, which changes hands, so it counts only for a newer user or a namesake.
+// sharesExternalID reports whether SCIM has said that a user is the same person as an old one.
 func sharesExternalID(user, old *directory.User) bool {
-	return user.Source == directory.SourceSCIM && user.ExternalID != "" && user.ExternalID == old.ExternalID &&
-		(IsUniqueID(user.ExternalID) || user.Created >= old.Created || haveSameName(user, old))
+	return user.Source == directory.SourceSCIM && hasExternalIDOf(user, old)
+}
+
+// hasExternalIDOf reports whether a user has an old user's externalId. An externalId that may be a nickname changes hands, so it
+// counts only for a newer user or a namesake.
+func hasExternalIDOf(user, old *directory.User) bool {
+	return user.ExternalID != "" && user.ExternalID == old.ExternalID &&
+		(IsLifelongID(user.ExternalID) || user.Created >= old.Created || haveSameName(user, old))
 }
 
 func haveSameName(a, b *directory.User) bool { return areSameName(a.PersonalName(), b.PersonalName()) }

@@ -130,7 +130,7 @@ func (m *matcher) wasGivenAway(name string, user *directory.User, link *director
 // checkLinkByName refuses a link by a reassignable NameID if the rest of the sign-in describes someone else.
 func (m *matcher) checkLinkByName(linked, named candidate) candidate {
 	user, last := linked.user, &linked.link.Account
-	if user.Active && m.mayHaveChangedHands(linked.link, user) {
+	if user.Active && (m.mayHaveChangedHands(linked.link, user) || m.mayHaveLeftAccount(linked.link, user)) {
 		return linked.refused(LinkConflict)
 	}
 	if !user.Active || m.confirms(user) || last.Recorded && last.Email == m.email {

@@ -324,6 +324,6 @@ func maySucceed(user *directory.User, deleted *directory.DeletedUser, address st
 		(old.HasEmailAddress(address) || user.Source == directory.SourceSCIM && user.Created > old.Created) {
 		return true
 	}
-	return user.Created >= deleted.Deleted || user.ExternalID != "" && user.ExternalID == old.ExternalID ||
+	return user.Created >= deleted.Deleted || hasExternalIDOf(user, old) ||
 		user.Source == directory.SourceSCIM && old.HasEmailAddress(address) && user.UserNameKey == address
 }

@@ -3,6 +3,7 @@ package match
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 )
@@ -39,14 +40,46 @@ func (m *matcher) mayHaveChangedHands(link *directory.Link, user *directory.User
 	return len(holders) > 0 || hadAddress && (areDifferentGivenNames(was, sent) || !isConfirmed && m.gaveUp(user, name))
 }
 
-// hasUnrelatedName reports whether neither a user's display name nor another name has all the words of the other. An account may
-// always have had a name of its own, such as "Ann Lee" or "Dr. Admin Ann Lee" for "Admin Ann Lee".
+// mayHaveLeftAccount reports whether a user belongs to another connection, and only an alias or a former name connects them with an
+// account that is linked by name. An alias may merely forward mail. The user's display name removes the doubt.
+func (m *matcher) mayHaveLeftAccount(link *directory.Link, user *directory.User) bool {
+	name, reassignable := m.reassignableName(link)
+	if !reassignable || user.HasEmailAddress(name) || user.HasEmailAddress(m.email) || !m.o.BelongsToOtherConnection(user, m.connection) ||
+		!m.hasOrHadName(user, name) && !m.hasOrHadName(user, m.email) {
+		return false
+	}
+	sent := sanitizeDisplayName(m.id.Name)
+	if login, _, _ := strings.Cut(name, "@"); isAddress(sent) || directory.Fold(sent) == login {
+		sent = "" // Every holder of the account has this display name.
+	}
+	if areSameName(sent, user.PersonalName()) || areSameName(sent, link.Account.Name) {
+		return false
+	}
+	// Unless the user is known to have moved, this account may be their only one, so an absent name must not lock them out.
+	return m.hasMoved(link, user, name) || areUnrelatedNames(sent, link.Account.Name) || hasUnrelatedName(user, sent)
+}
+
+// hasMoved reports whether a user has exchanged the account's NameID or address for one with which they can sign in elsewhere.
+func (m *matcher) hasMoved(link *directory.Link, user *directory.User, name string) bool {
+	wasPrimary := slices.Contains(
+		[]directory.Evidence{directory.EvidenceUserName, directory.EvidenceEmail, directory.EvidenceJustInTime}, link.Evidence)
+	domain := EmailDomain(cmp.Or(user.Email(), user.UserNameKey))
+	other, ok := m.o.ConnectionForDomain(domain)
+	return (m.gaveUp(user, name) || m.gaveUp(user, m.email) || hasName(user, name) && wasPrimary) && ok && m.o.IsAuthoritative(other, domain)
+}
+
 func hasUnrelatedName(user *directory.User, other string) bool {
-	own, sent := nameWords(user.DisplayName), nameWords(other)
+	return user.DisplayName != user.UserName && areUnrelatedNames(user.DisplayName, other)
+}
+
+// areUnrelatedNames reports whether neither a display name nor an account's name has all the words of the other. An account may
+// always have had a name of its own, such as "Ann Lee" or "Dr. Admin Ann Lee" for "Admin Ann Lee".
+func areUnrelatedNames(displayName, accountName string) bool {
+	own, sent := nameWords(displayName), nameWords(accountName)
 	lacksWord := func(name, words []string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(name, word) })
 	}
-	return user.DisplayName != user.UserName && !isAddress(other) && lacksWord(own, sent) && lacksWord(sent, own)
+	return !isAddress(accountName) && lacksWord(own, sent) && lacksWord(sent, own)
 }
 
 // areDifferentGivenNames compares two display names, either of which may be unknown. A rename keeps the given name.

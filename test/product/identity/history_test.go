@@ -283,6 +283,80 @@ func TestIdentity_linkByAFormerNameEndsWhenTheUserMovesToAnotherConnection(t *te
 	w.want(oidc.ReasonNewcomerNoEmail, account)
 }
 
+func TestIdentity_aliasOfAUserWhoMovedToAnotherConnectionNeedsTheirName(t *testing.T) {
+	t.Parallel()
+	for name, account := range map[string]idpAccount{
+		"address":         {nameID: "bob@acme.example", email: "bob@acme.example"},
+		"only an address": {nameID: "bob@acme.example"},
+		"user name":       {nameID: "bob", email: "bob@acme.example"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkforce(t, true)
+			w.addParentConnection()
+			bob := w.provision(account.nameID, "", "bob@acme.example")
+			account.name = "bob"
+			w.want(bob, account)
+			w.moveBobToParent(bob)
+			for _, account.name = range []string{"", "Bob Roe", "bob"} {
+				w.want(oidc.ReasonLinkConflict, account)
+			}
+			account.name = "Bob Lee"
+			w.want(bob, account)
+			w.want(bob, idpAccount{nameID: account.nameID, email: "rlee@parent.example"})
+		})
+	}
+}
+
+func TestIdentity_aliasOfAUserWhoMayNotHaveMovedRefusesOnlyAnotherName(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		nameID                         string
+		byOldRelease, isParentDisabled bool
+	}{
+		"link from v0.19":             {nameID: "bob@acme.example", byOldRelease: true},
+		"NameID that SCIM never sent": {nameID: "bob"},
+		"disabled connection":         {nameID: "bob@acme.example", isParentDisabled: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, account := newWorkforce(t, true), idpAccount{nameID: c.nameID, email: "bob@acme.example"}
+			w.useSAML(`"domains":["acme.example"]`)
+			if w.addParentConnection(); c.isParentDisabled {
+				parent, _ := w.State().Connection("parent")
+				w.tenant.Propose(&command.PutConnection{
+					ID: parent.ID, Issuer: parent.Issuer, ClientID: parent.ClientID, Domains: parent.Domains, ConnectionSettings: parent.ConnectionSettings,
+				})
+			}
+			bob := w.provision("e1", "", "bob@acme.example")
+			if c.byOldRelease {
+				w.linkAsOldRelease(bob, directory.SubjectAddress+c.nameID)
+			}
+			w.want(bob, account)
+			w.moveBobToParent(bob)
+			for _, account.name = range []string{"", "Bob Lee", "Bob M. Lee"} {
+				w.want(bob, account)
+			}
+			account.name = "Bob Roe"
+			w.want(oidc.ReasonLinkConflict, account)
+		})
+	}
+}
+
+func TestIdentity_formerAddressOfAUserWhomAnOwnerMovedToAnotherConnectionIsRefused(t *testing.T) {
+	t.Parallel()
+	w, account := newWorkforce(t, true), idpAccount{nameID: "bob", email: "bob@acme.example"}
+	w.addParentConnection()
+	w.Call("PATCH", "/users/"+w.wantNewUser(account), `{"email":"rlee@parent.example"}`, nil)
+	w.want(oidc.ReasonLinkConflict, account)
+}
+
+// moveBobToParent gives a user an address at parent.example, and keeps bob@ as an alias.
+func (w *workforce) moveBobToParent(id string) {
+	w.edit(id, func(f *command.UserFields) {
+		f.UserName, f.UserNameKey, f.DisplayName = "rlee", "rlee", "Bob Lee"
+		f.Emails = []string{"rlee@parent.example", "bob@acme.example"}
+	})
+}
+
 func TestIdentity_leaverAtAnotherConnectionLosesTheJustInTimeUserToo(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}

@@ -93,3 +93,18 @@ func TestIdentity_importMatchesNoAddressThatAnotherAccountHas(t *testing.T) {
 		t.Errorf("the import of the user's account returned %+v", got)
 	}
 }
+
+func TestIdentity_erasureRemembersBothIDsOfAnAccount(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	w.useSAML(`"saml":{"attributes":{"id":"staff"}}`)
+	ann := w.wantNewUser(idpAccount{id: "persistent", email: "ann@acme.example", extra: map[string]string{"staff": "7"}})
+	link, _ := w.State().LinkOf(directory.ResourceID(ann), w.tenant.Connection)
+	w.deleteUser(ann)
+	w.Call("DELETE", "/deleted-users/"+ann, "", nil)
+	for _, subject := range []string{directory.SubjectID + "7", directory.SubjectName + "persistent"} {
+		if !w.Ledger.FSM.View().WasAccountErased(w.ID, link.Issuer, subject) {
+			t.Errorf("the erasure forgot the subject %s", subject)
+		}
+	}
+}

@@ -245,14 +245,18 @@ func TestIdentity_aliasThatIsANewHiresAddressDoesNotConfirmALinkByName(t *testin
 
 func TestIdentity_leaverDoesNotGetAnOlderColleagueWhoseNicknameTheyTook(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
-		w.provision("e1", "ann", "ann@acme.example")
-		w.Ledger.Clock.Advance(time.Second)
-		leaver := w.provision("e2", "bob", "bob@acme.example")
-		w.want(leaver, idpAccount{id: "b", email: "bob@acme.example"})
-		w.edit(leaver, func(f *command.UserFields) {
-			f.ExternalID, f.Emails, f.Active = "ann", []string{"ann@acme.example"}, false
-		})
-		w.want(oidc.ReasonInactive, idpAccount{id: "b", email: "ann@acme.example"})
+		for own, taken := range map[string]string{"bob": "ann", "dan": "christopherlee01"} {
+			w.provision("e-"+taken, taken, taken+"@acme.example")
+			w.Ledger.Clock.Advance(time.Second)
+			leaver := w.provision("e-"+own, own, own+"@acme.example")
+			w.want(leaver, idpAccount{id: "id-" + own, email: own + "@acme.example"})
+			w.edit(leaver, func(f *command.UserFields) {
+				f.ExternalID, f.Emails, f.Active = taken, []string{taken + "@acme.example"}, false
+			})
+			w.want(oidc.ReasonInactive, idpAccount{id: "id-" + own, email: taken + "@acme.example"})
+			w.deleteUser(leaver)
+			w.want(oidc.ReasonInactive, idpAccount{id: "id-" + own, email: taken + "@acme.example"})
+		}
 	})
 }
 
