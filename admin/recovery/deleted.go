@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -203,8 +204,7 @@ func findUnusedSlug(view *state.View, slug string) string {
 }
 
 // dropConflictingResources removes any domains, reference ID and connections from a draft that other organizations now
-// use. If the draft's slug is taken, it appends a suffix to the slug. It returns the conflicting values; a connection
-// is identified by its client ID.
+// use. If the draft's slug is taken, it appends a suffix to the slug. It returns the conflicting values.
 func dropConflictingResources(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
@@ -223,11 +223,16 @@ func dropConflictingResources(fork *state.State, o *state.Organization, now *sta
 	}
 	fork.PutOrganization(&record)
 	for _, connection := range slices.Collect(o.Connections()) {
-		if _, taken := now.ConnectionByClient(connection.Issuer, connection.ClientID); taken || now.IsLegacyClaimTaken(connection) {
+		switch _, taken := now.ConnectionByClient(connection.Issuer, connection.ClientID); {
+		case taken:
 			lost = append(lost, connection.ClientID)
-			fork.DeleteConnection(o, connection)
-			dropWaitingRequest(o, connection.ID)
+		case now.IsLegacyClaimTaken(connection):
+			lost = append(lost, cmp.Or(connection.Legacy.EntityID, connection.Legacy.RedirectURI))
+		default:
+			continue
 		}
+		fork.DeleteConnection(o, connection)
+		dropWaitingRequest(o, connection.ID)
 	}
 	for _, request := range slices.Collect(o.ConnectionRequests()) {
 		if _, ok := o.Connection(request.Connection); !ok && request.State == directory.ConnectionRequestActive {

@@ -72,7 +72,7 @@ func (t *transition) checkLegacyValues() {
 		}
 		switch {
 		case mustEncodeJSON(want) == mustEncodeJSON(legacyOf(connection)) || t.deletedWithoutCopy:
-		case t.before.findResource("connection", connection.id()) == nil && t.returnsWithoutTakenValues(connection, want):
+		case (t.wasDeleted || t.before.findResource("connection", connection.id()) == nil) && t.returnsWithoutTakenValues(connection, want):
 		case !t.wasExplicitlyRequested(connection.id()+":legacy") && !t.wasExplicitlyRequested(connection.id()+":legacy_key"):
 			t.fail(revocations, "a side effect changed legacy values", "%v, want %v", legacyOf(connection), want)
 		case t.actor != operator:

@@ -65,6 +65,7 @@ type transition struct {
 	*organization
 	*action
 	before, after *observation
+	wasDeleted    bool // before shows the organization as it was when it was deleted
 }
 
 func (t *transition) wasExplicitlyRequested(name string) bool { return slices.Contains(t.chosen, name) }
@@ -85,7 +86,7 @@ func (w *world) checkGuarantees(a *action) {
 		}
 	}
 	for _, o := range w.organizations {
-		t := &transition{w, o, a, o.now, o.now}
+		t := &transition{w, o, a, o.now, o.now, o.deleted}
 		switch isChanged := slices.Contains(changed, o.region); {
 		case isChanged && o != a.target && !a.global:
 			o.unverified = true
@@ -143,7 +144,7 @@ func (w *world) checkUnchanged(o *organization) {
 		return
 	}
 	o.unverified, w.operation = false, "an earlier request"
-	t := &transition{w, o, &action{}, o.now, w.observe(o)}
+	t := &transition{w, o, &action{}, o.now, w.observe(o), o.deleted}
 	if t.deleted != (t.after == nil) {
 		t.fail(isolation, "another organization was deleted or restored", "%s", t.slug)
 	}

@@ -2,6 +2,7 @@ package guarantees
 
 import (
 	"net/http"
+	"slices"
 	"testing"
 )
 
@@ -60,6 +61,26 @@ func TestRestore_returnsAConnectionWithoutLegacyValuesThatAreTaken(t *testing.T)
 		sc.newSubstep().withActor(operator).updateLegacy(other, values)
 		sc.previewAndRestore(object{"backup": sc.backups[len(sc.backups)-1]}, nil)
 		if restored := sc.now.findResource("connection", deleted.id()); restored == nil || hasLegacyValues(restored) {
+			t.Errorf("the restored connection is %v, want one without legacy values", restored)
+		}
+	})
+}
+
+func TestRestore_returnsADeletedOrganizationWithoutLegacyValuesThatAreTaken(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		other := &stepContext{world: sc.world, organization: sc.organizations[1], rng: sc.rng}
+		connection, values := sc.now.resources["connection"][0], object{"redirect_uri": sc.legacyURL("callback")}
+		sc.newSubstep().withActor(operator).updateLegacy(connection, values)
+		sc.takeBackup()
+		sc.requireSuccess(sc.withActor(operator).runOperation(do.DeleteOrganization.Spec, nil))
+		other.newSubstep().withActor(operator).updateLegacy(other.now.resources["connection"][0], values)
+		also := []string{connection.id()}
+		steps := sc.previewAndRestore(object{"backup": sc.backups[len(sc.backups)-1], "also": also}, also).getObjects("steps")
+		if !slices.ContainsFunc(steps, fieldIs("name", values["redirect_uri"])) {
+			t.Errorf("no step names the redirect URI: %v", steps)
+		}
+		if restored := sc.now.findResource("connection", connection.id()); restored == nil || hasLegacyValues(restored) {
 			t.Errorf("the restored connection is %v, want one without legacy values", restored)
 		}
 	})
