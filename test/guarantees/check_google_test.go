@@ -245,7 +245,12 @@ func (t *transition) checkUsersOfRun(changed []factChange) {
 			t.checkKeptAccess(old, user)
 		case user == nil && old["invitation"] != nil && t.endsInvitationTo(old.getString("user_name")):
 		case user == nil:
-			t.checkRemovalByRun(old, append(ids, "")[0], true)
+			// If the account in the externalId was gone before any run, the user is the linked account's.
+			seen := slices.DeleteFunc(ids, func(id string) bool {
+				account := ws.truth.accounts[id]
+				return !ws.seen[id] && (account.person == nil || account.status == accountDeleted)
+			})
+			t.checkRemovalByRun(old, append(seen, "")[0], true)
 		default:
 			id := user.getString("external_id")
 			t.checkAccountOfUser(old, user, ids)

@@ -25,6 +25,7 @@ type evidence struct {
 	certain, possible rank
 	linked            bool      // the account's last sign-in ended as this user, and nothing has changed since
 	isUnchanged       bool      // the linked account sends the user's name, and the same address as last time
+	hasMoved          bool      // the user has exchanged the address of a link by name for one at another connection, and no name was sent
 	hasExternalID     bool      // the user's externalId is the account's ID
 	hasAddress        bool      // the user has the account's address, perhaps as an alias
 	hasUserName       bool      // the user has the name that the account sends
@@ -144,6 +145,9 @@ func (t *transition) weighNameLink(e *evidence, account *knownAccount, sent *ass
 		e.add(byName, true)
 		e.linked = true
 		e.isUnchanged = names.has(sent.nameID) && account.address == sent.address && !t.everNamed[e.user.id()][sent.address]
+		e.hasMoved = !names.has(sent.nameID) && !names.has(sent.address) && t.everNamed[e.user.id()][sent.address] &&
+			sent.displayName == "" && len(t.before.connectionsFor(domainOf(names.address))) > 0 &&
+			!t.before.serves(t.before.findResource("connection", sent.connection), domainOf(names.address))
 	case sent.address == "" || names.has(sent.address):
 		e.add(byName, false) // The identity provider may still use the old name for the same person.
 	}
@@ -221,11 +225,15 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 	if e.certain == noEvidence {
 		return unrecognized
 	}
+	if e.hasMoved && e.certain != byID {
+		return anotherConnection
+	}
 	for _, other := range all {
 		switch {
 		case other.user.id() == e.user.id() || other.possible == noEvidence:
 		case isActive(other.user):
-			if other.hasExternalID && other.obstacle == anotherConnection && e.user["source"] != "scim" {
+			if other.hasExternalID && other.obstacle == anotherConnection && (e.user["source"] != "scim" ||
+				e.user["external_id"] != nil && !e.hasExternalID) {
 				return anotherConnection // SCIM has given the account's ID to a user of that connection.
 			}
 			if other.possible >= e.certain && !(e.linked && e.certain == byID) || !e.linked && e.certain != byID {

@@ -86,3 +86,18 @@ func (sc *stepContext) expectSignInOnlyAfterRun(p *person) {
 		sc.t.Errorf("after the run, %v got the user %q, want the provisioned user %q", p, got, want)
 	}
 }
+
+// An owner moves Dan to another connection before the identity provider does. His old account looks like that of a next holder.
+func TestMovedUser_isRefusedAtTheOldConnectionWithoutADisplayName(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		dan, byLogin := sc.people[3], samlFormat{format: formatUnspecified, nameID: (*person).loginName}
+		sc.samlFormats = [2]samlFormat{byLogin, byLogin}
+		sc.setProvider(sc.now.connectionsFor(dan.mailbox.domain)[0], object{"protocol": "saml", "saml": sc.pickSAMLProvider()})
+		user := sc.newSubstep().signIn(dan)
+		sc.mustRun(do.UpdateUser.Spec, object{"email": mailbox{sc.handles[7], sc.domains()[1]}.String()}, user)
+		if got := sc.newSubstep().signIn(dan); got != "" || sc.exceptions[anotherConnection] != 1 {
+			t.Errorf("Dan got the user %q, with the exceptions %v", got, sc.exceptions)
+		}
+	})
+}

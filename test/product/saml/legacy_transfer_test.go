@@ -250,7 +250,7 @@ func TestAttack83_legacyEntityIDCannotBeTakenAtTheSameProvider(t *testing.T) {
 		"undelete": func(t *testing.T, acme *regiontest.SAMLOrg) *regiontest.SAMLOrg {
 			globex := addNeighbor(acme.AdminEnv, acme.IdP)
 			swap(acme, globex, func() { globex.Call("DELETE", "", "", nil) })
-			wantOutcome(t, restore(globex, api.Recovery{}), directory.ConnectionID(globex.Connection.ID).SAMLClientID(), "refused")
+			wantOutcome(t, restore(globex, api.Recovery{}), legacyEntityID, "refused")
 			return globex
 		},
 		"move in": func(t *testing.T, acme *regiontest.SAMLOrg) *regiontest.SAMLOrg {
