@@ -9,6 +9,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/google"
+	"domicile/oidc/match"
 )
 
 // deletionDelay is how long Google can restore a deleted user. Until then, the user is only deactivated, and so keeps its ID.
@@ -23,7 +24,7 @@ func isDeletionDue(user *directory.User, record directory.GoogleAccount, address
 func (p *planner) matchUsers() {
 	p.users = make(map[string]*directory.User)
 	for user := range p.o.AllUsers() {
-		id := cmp.Or(p.o.GoogleIDOf(user), user.ExternalID)
+		id := p.accountIDOf(user)
 		if account := p.accounts[id]; user.Source == directory.SourceRoot || account != nil && account.IsGuestUser ||
 			account == nil && !p.isManaged(user) && (!p.absent[id] || p.o.GoogleIDOf(user) == "") {
 			continue
@@ -37,6 +38,21 @@ func (p *planner) matchUsers() {
 		}
 		p.users[id], p.idOf[user.ID] = user, id
 	}
+}
+
+// accountIDOf prefers a user's link, unless its account is gone and SCIM has reported a new one that no other active user has. The
+// link stays until the first sign-in of a recreated account.
+func (p *planner) accountIDOf(user *directory.User) string {
+	id := cmp.Or(p.o.GoogleIDOf(user), user.ExternalID)
+	if p.accounts[id] != nil || user.Source != directory.SourceSCIM || p.accounts[user.ExternalID] == nil {
+		return id
+	}
+	for other := range p.o.UsersByExternalID(user.ExternalID) {
+		if other.ID != user.ID && other.Active {
+			return id
+		}
+	}
+	return user.ExternalID
 }
 
 // isPreferred decides between users with the same Google ID. A suspension must reach the active one, and a reactivation the one whom
@@ -217,8 +233,14 @@ func (p *planner) isKeptOut(account *google.User) bool {
 	if p.released[address] {
 		address = ""
 	}
-	return p.view.IsGoogleAccountKeptOut(p.o, account.ID, address) ||
-		!p.o.GoogleAccount(account.ID).Managed && slices.ContainsFunc(p.holdersOf(account), p.isLeaverWithoutID)
+	return p.view.IsGoogleAccountKeptOut(p.o, account.ID, address) || !p.o.GoogleAccount(account.ID).Managed &&
+		(slices.ContainsFunc(p.holdersOf(account), p.isLeaverWithoutID) || p.wasDeactivatedBySCIM(account.ID))
+}
+
+// wasDeactivatedBySCIM finds a leaver whom the ledger keeps out only by the ID of another, linked account.
+func (p *planner) wasDeactivatedBySCIM(id string) bool {
+	user, ok := match.ProvisionedUser(p.o, id)
+	return ok && !user.Active
 }
 
 // isLeaverWithoutID also finds the leavers whom the ledger has not recorded: those who were inactive at a consent below level 21.

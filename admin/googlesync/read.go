@@ -41,6 +41,8 @@ type group struct {
 	name    string
 	members map[string]bool
 	isShort bool // a list had fewer members than Google has counted
+	// uncounted holds the nested groups whose lists reach Google's count only if their own nested groups count too.
+	uncounted []string
 }
 
 func newReading(accounts map[string]*google.User) *reading {
@@ -87,6 +89,15 @@ func groupName(g google.Group) string {
 func directMembers(g google.Group) int {
 	count, _ := g.DirectMembersCount.Int64()
 	return int(count)
+}
+
+func countUsers(members []google.Member) (count int) {
+	for _, member := range members {
+		if member.Type != google.MemberGroup && member.Type != google.MemberCustomer {
+			count++
+		}
+	}
+	return count
 }
 
 // reader completes a reading after the list of users has arrived. It asks by ID for everything that the organization has, but the
@@ -168,6 +179,7 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 	})
 	var missing []string
 	managed := make(map[string]bool)
+	replaces := make(map[string]string) // linked accounts, by the externalId with which they may have been recreated
 	for user := range r.o.AllUsers() {
 		id := r.o.GoogleIDOf(user)
 		if id == "" || r.accounts[id] != nil {
@@ -176,6 +188,9 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 		if record := r.o.GoogleAccount(id); !isManagedUser(r.o, user) {
 			if user.Active && domains()[directory.EmailDomain(user.Email())] {
 				missing = append(missing, id)
+				if next := user.ExternalID; user.Source == directory.SourceSCIM && mayBeGoogleID(next) && next != id && r.accounts[next] == nil {
+					missing, replaces[next] = append(missing, next), id
+				}
 			}
 		} else if user.Active || record.AbsentSince == 0 || isDeletionDue(user, record, addresses(), now) {
 			missing, managed[id] = append(missing, id), true
@@ -189,9 +204,13 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 			r.absent[id] = true
 		case managed[id]:
 			r.doubted[id] = true
+		case replaces[id] != "" && errors.Is(found.err, google.ErrUnavailable):
+			r.doubted[replaces[id]] = true
 		}
 	}
 }
+
+func mayBeGoogleID(value string) bool { return value != "" && !strings.ContainsAny(value, "@./") }
 
 // addresses returns the case-folded addresses of all accounts.
 func (r *reading) addresses() map[string]bool {
@@ -281,6 +300,9 @@ func (r reader) expand(g *group, id string, known map[string]google.Group, lists
 		return known[id].ID == "" && (errors.Is(list.err, google.ErrDenied) || errors.Is(list.err, google.ErrNotFound))
 	}
 	g.isShort = g.isShort || len(list.value) < directMembers(known[id])
+	if isNested := len(seen) > 1; isNested && countUsers(list.value) < directMembers(known[id]) {
+		g.uncounted = append(g.uncounted, id)
+	}
 	for _, member := range list.value {
 		switch account := r.accounts[member.ID]; {
 		case member.Type == google.MemberGroup:
@@ -354,14 +376,25 @@ func (r reader) askForMembers(ctx context.Context, id string, byID map[string]bo
 		}
 		return members, err
 	})
+	hasMember := func(group, user string) (bool, error) {
+		slots <- struct{}{}
+		defer func() { <-slots }()
+		return r.client.HasMember(ctx, group, user)
+	}
+	nested := g.uncounted
+	if len(users)*len(nested)*len(r.groups) > maxLeaverQuestions {
+		nested = nil
+	}
 	for i, found := range fetchAll(users, func(user string) (bool, error) {
 		if byID[user] || g.isShort {
-			slots <- struct{}{}
-			isMember, err := r.client.HasMember(ctx, id, user)
-			<-slots
-			// Google cannot answer across domains. A second list is then the only other source, and may be short too.
-			if !errors.Is(err, google.ErrInvalid) {
+			if isMember, err := hasMember(id, user); !errors.Is(err, google.ErrInvalid) {
 				return isMember, err
+			}
+			// Across domains, Google confirms only a direct member. A second list is the only other source, and may be short too.
+			for _, group := range nested {
+				if isMember, err := hasMember(group, user); isMember || err != nil && !errors.Is(err, google.ErrInvalid) {
+					return isMember, err
+				}
 			}
 		}
 		members, err := derived()

@@ -153,3 +153,51 @@ func TestGoogleRun_keepsOutTheAddressOfALeaverRestoredWithoutACopy(t *testing.T)
 		}
 	})
 }
+
+// Fay's group also contains a group, so its list has as many entries without her as Google has counted.
+func TestGoogleRun_keepsANestedMemberInAnotherDomainWhomTheListsOmit(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		fay, ids := sc.people[5], sc.googleGroupIDs()
+		sc.provisionEverybodyFromGoogle()
+		var others []string
+		for _, p := range sc.people[:5] {
+			others = append(others, p.accountID())
+		}
+		sc.putGoogleGroup(ids[1], googleGroup{"Others", others})
+		sc.putGoogleGroup(ids[2], googleGroup{"Labs", []string{fay.accountID(), ids[1]}})
+		sc.putGoogleGroup(ids[3], googleGroup{"Staff", []string{ids[2]}})
+		sc.mustRun(do.UpdateGoogleSync.Spec, object{"everybody": false, "groups": []string{ids[3]}})
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		omission := &googleFault{pageSize: 100, omitting: []string{"members.list"}, omitted: []string{fay.accountID()}}
+		if sc.runGoogleSync(omission, nil); !isActive(sc.now.findProvisionedUser(fay.accountID())) {
+			t.Error("the run deactivated Fay")
+		}
+	})
+}
+
+// SCIM reports Gil's new account, but the link still names the deleted one when the organization changes to the Google sync.
+func TestGoogleRun_takesOverAUserWhoseLinkedAccountWasRecreated(t *testing.T) {
+	t.Parallel()
+	for name, omitting := range map[string][]string{"listed": nil, "omitted": {"users.list"}} {
+		t.Run(name, func(t *testing.T) {
+			runScript(t, googleSeed, func(sc *stepContext) {
+				gil := sc.newPerson(mailbox{sc.handles[6], sc.people[4].mailbox.domain})
+				mapping := scimMapping{(*person).email, (*person).accountID}
+				sc.newSubstep().withActor(operator).disconnectGoogle()
+				sc.next.about = gil
+				sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(mapping, 0))
+				sc.setProvider(sc.now.connectionsFor(gil.mailbox.domain)[0], sc.newGoogleConnectionBody(gil.mailbox.domain, false))
+				user := sc.newSubstep().signIn(gil)
+				gil.account++
+				sc.next.about = gil
+				sc.callSCIM(http.MethodPut, "Users", user, gil.scimResource(mapping, 0))
+				sc.startGoogleSync()
+				sc.runGoogleSync(&googleFault{pageSize: 100, omitting: omitting, omitted: []string{gil.accountID()}}, nil)
+				if got := sc.newSubstep().signIn(gil); got == "" || got != user {
+					t.Errorf("Gil got the user %q, want %q", got, user)
+				}
+			})
+		})
+	}
+}
