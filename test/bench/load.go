@@ -102,9 +102,13 @@ func medianOf(values []float64) float64 {
 // errBusy indicates a 503 response, after which the client should retry.
 var errBusy = errors.New("status 503")
 
+var errGone = errors.New("status 410")
+
+var errorsByStatus = map[int]error{http.StatusServiceUnavailable: errBusy, http.StatusGone: errGone}
+
 func statusError(op string, status int, body []byte) error {
-	if status == http.StatusServiceUnavailable {
-		return fmt.Errorf("%s: %w: %.300s", op, errBusy, body)
+	if err := errorsByStatus[status]; err != nil {
+		return fmt.Errorf("%s: %w: %.300s", op, err, body)
 	}
 	return fmt.Errorf("%s: status %d: %.300s", op, status, body)
 }

@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"text/tabwriter"
 	"time"
 
@@ -176,13 +178,24 @@ func newFeedWorkload(old, logs bool) workload {
 		if old {
 			after = "oldest" // The clients start a page later, because the oldest events may expire during the round.
 		}
-		first, err := p.readFeed(after, feedPageSize)
-		if err != nil {
+		var path atomic.Pointer[string]
+		seek := func() error {
+			first, err := p.readFeed(after, feedPageSize)
+			next := fmt.Sprintf("/api/v1/events?after=%s&page_size=%d&logs=%t", first.Next, feedPageSize, logs)
+			path.Store(&next)
+			return err
+		}
+		if err := seek(); err != nil {
 			return []client{func() error { return err }}
 		}
-		path := fmt.Sprintf("/api/v1/events?after=%s&page_size=%d&logs=%t", first.Next, feedPageSize, logs)
 		return p.newRetryingClients(count, func(c *conn) error {
-			body, err := c.call(http.MethodGet, path, p.Operator, nil)
+			body, err := c.call(http.MethodGet, *path.Load(), p.Operator, nil)
+			if old && errors.Is(err, errGone) { // In a large region, more than a page can expire at once.
+				if err := seek(); err != nil {
+					return err
+				}
+				body, err = c.call(http.MethodGet, *path.Load(), p.Operator, nil)
+			}
 			if err == nil && old && !bytes.Contains(body, []byte(`"more":true`)) {
 				err = statusError("the page is not full", http.StatusOK, body)
 			}
