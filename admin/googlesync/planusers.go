@@ -40,15 +40,20 @@ func (p *planner) matchUsers() {
 	}
 }
 
-// accountIDOf prefers a user's link, unless its account is gone and SCIM has reported a new one that no other active user has. The
-// link stays until the first sign-in of a recreated account.
+// accountIDOf prefers a user's link, unless Google says that its account is gone, and SCIM has reported a new one that nobody else
+// uses. The link stays until the first sign-in of a recreated account.
 func (p *planner) accountIDOf(user *directory.User) string {
 	id := cmp.Or(p.o.GoogleIDOf(user), user.ExternalID)
-	if p.accounts[id] != nil || user.Source != directory.SourceSCIM || p.accounts[user.ExternalID] == nil {
+	if !p.absent[id] || user.Source != directory.SourceSCIM || p.accounts[user.ExternalID] == nil {
 		return id
 	}
 	for other := range p.o.UsersByExternalID(user.ExternalID) {
 		if other.ID != user.ID && other.Active {
+			return id
+		}
+	}
+	for connection := range p.o.Connections() {
+		if link, ok := p.o.Link(connection.ID, directory.GoogleIssuer, user.ExternalID); ok && link.User != user.ID {
 			return id
 		}
 	}
@@ -234,13 +239,20 @@ func (p *planner) isKeptOut(account *google.User) bool {
 		address = ""
 	}
 	return p.view.IsGoogleAccountKeptOut(p.o, account.ID, address) || !p.o.GoogleAccount(account.ID).Managed &&
-		(slices.ContainsFunc(p.holdersOf(account), p.isLeaverWithoutID) || p.wasDeactivatedBySCIM(account.ID))
+		(slices.ContainsFunc(p.holdersOf(account), p.isLeaverWithoutID) || p.isExternalIDOfLeaver(account.ID))
 }
 
-// wasDeactivatedBySCIM finds a leaver whom the ledger keeps out only by the ID of another, linked account.
-func (p *planner) wasDeactivatedBySCIM(id string) bool {
-	user, ok := match.ProvisionedUser(p.o, id)
-	return ok && !user.Active
+// isExternalIDOfLeaver finds a leaver whom the ledger keeps out only by the ID of another, linked account.
+func (p *planner) isExternalIDOfLeaver(id string) bool {
+	if user, ok := match.ProvisionedUser(p.o, id); ok {
+		return !user.Active
+	}
+	for deleted := range p.o.DeletedUsersByName(id) {
+		if deleted.User.Source == directory.SourceSCIM && deleted.User.ExternalID == id {
+			return true
+		}
+	}
+	return false
 }
 
 // isLeaverWithoutID also finds the leavers whom the ledger has not recorded: those who were inactive at a consent below level 21.
@@ -271,6 +283,10 @@ func (p *planner) rememberExclusion(account *google.User) {
 func (p *planner) mayCreate(account *google.User) bool {
 	if p.isKeptOut(account) {
 		p.findings[directory.FoundKeptOut].Add("")
+		return false
+	}
+	if user, ok := match.ProvisionedUser(p.o, account.ID); ok && user.Active && p.idOf[user.ID] == "" {
+		p.findings[directory.FoundConflict].Add(string(user.ID)) // The user is linked to an account that this run cannot read.
 		return false
 	}
 	address := directory.Fold(account.PrimaryEmail)

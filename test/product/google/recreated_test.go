@@ -15,13 +15,14 @@ import (
 func TestSync_followsAnAccountThatSCIMReportedAsRecreated(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		hasLeft, keepsOldAccount, isColleagues bool
-		unavailable                            string                 // the account that the first runs can neither list nor get
-		want                                   []directory.ResourceID // the active users with either ID
+		hasLeft, keepsOldAccount, isColleagues, isLinkedToColleague bool
+		unavailable                                                 string                 // the account that the first runs can neither list nor get
+		want                                                        []directory.ResourceID // the active users with either ID
 	}{
 		"active user":                {want: []directory.ResourceID{"user-gil"}},
 		"old account is unavailable": {unavailable: "gil", want: []directory.ResourceID{"user-gil"}},
 		"new account is unavailable": {unavailable: "new", want: []directory.ResourceID{"user-gil"}},
+		"account of a colleague":     {isLinkedToColleague: true, want: []directory.ResourceID{"user-new"}},
 		"leaver":                     {hasLeft: true},
 		"leaver with both accounts":  {hasLeft: true, keepsOldAccount: true},
 		"ID of a colleague":          {isColleagues: true, want: []directory.ResourceID{"user-new"}},
@@ -36,17 +37,12 @@ func TestSync_followsAnAccountThatSCIMReportedAsRecreated(t *testing.T) {
 			if c.isColleagues {
 				w.addUser(directory.SourceSCIM, "new", id("new"))
 			}
-			fields := regiontest.NewUserFields(address("gil"), !c.hasLeft, address("gil"))
-			fields.ExternalID = id("new")
-			fields.Attributes = fmt.Sprintf(`{"active":%t,"emails":[{"value":%q}],"externalId":%q,"userName":%[2]q}`,
-				fields.Active, fields.UserName, fields.ExternalID)
-			w.Propose(&command.ReplaceUser{ID: "user-gil", UserFields: fields})
-			w.Customer.SetFault(func(r *googletest.Request) googletest.Fault {
-				if r.User == id(c.unavailable) {
-					return googletest.Down
-				}
-				return googletest.Fault{Omit: func(account string) bool { return account == id(c.unavailable) }}
-			})
+			if c.isLinkedToColleague {
+				w.addUser(directory.SourceInvited, "new", "")
+				w.signIn("new")
+			}
+			w.giveGilTheNewID(!c.hasLeft)
+			w.hideAccount(c.unavailable)
 			w.Start(true)
 			w.Customer.SetFault(nil)
 			w.Sync()
@@ -61,4 +57,39 @@ func TestSync_followsAnAccountThatSCIMReportedAsRecreated(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSync_keepsALinkedUserFromAnotherAccountUntilGoogleConfirmsTheDeletion(t *testing.T) {
+	w := newWorkspace(t, "gil", "new")
+	w.addUser(directory.SourceSCIM, "gil", id("gil"))
+	w.signIn("gil")
+	w.giveGilTheNewID(true)
+	w.hideAccount("gil")
+	w.Start(true)
+	if user, ok := w.State().UserByName(address("new")); ok {
+		t.Errorf("the other account got the user %s", user.ID)
+	}
+	w.Propose(&command.DeleteUser{ID: "user-gil"})
+	w.Sync()
+	if user, ok := w.State().UserByName(address("new")); ok {
+		t.Errorf("after the deletion of Gil, his externalId got the user %s", user.ID)
+	}
+}
+
+func (w *workspace) giveGilTheNewID(active bool) {
+	fields := regiontest.NewUserFields(address("gil"), active, address("gil"))
+	fields.ExternalID = id("new")
+	fields.Attributes = fmt.Sprintf(`{"active":%t,"emails":[{"value":%q}],"externalId":%q,"userName":%[2]q}`,
+		fields.Active, fields.UserName, fields.ExternalID)
+	w.Propose(&command.ReplaceUser{ID: "user-gil", UserFields: fields})
+}
+
+// hideAccount omits an account from the lists, and fails the requests for it.
+func (w *workspace) hideAccount(name string) {
+	w.Customer.SetFault(func(r *googletest.Request) googletest.Fault {
+		if r.User == id(name) {
+			return googletest.Down
+		}
+		return googletest.Fault{Omit: func(account string) bool { return account == id(name) }}
+	})
 }
