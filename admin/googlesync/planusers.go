@@ -40,26 +40,6 @@ func (p *planner) matchUsers() {
 	}
 }
 
-// accountIDOf prefers a user's link, unless Google says that its account is gone, and SCIM has reported a new one that nobody else
-// uses. The link stays until the first sign-in of a recreated account.
-func (p *planner) accountIDOf(user *directory.User) string {
-	id := cmp.Or(p.o.GoogleIDOf(user), user.ExternalID)
-	if !p.absent[id] || user.Source != directory.SourceSCIM || p.accounts[user.ExternalID] == nil {
-		return id
-	}
-	for other := range p.o.UsersByExternalID(user.ExternalID) {
-		if other.ID != user.ID && other.Active {
-			return id
-		}
-	}
-	for connection := range p.o.Connections() {
-		if link, ok := p.o.Link(connection.ID, directory.GoogleIssuer, user.ExternalID); ok && link.User != user.ID {
-			return id
-		}
-	}
-	return user.ExternalID
-}
-
 // isPreferred decides between users with the same Google ID. A suspension must reach the active one, and a reactivation the one whom
 // a run has deactivated, who changed last.
 func (p *planner) isPreferred(user, other *directory.User, id string) bool {

@@ -110,8 +110,8 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 	if err := r.reload(ctx); err != nil {
 		return err
 	}
-	if r.sync.Started { // Suspensions wait for nothing else.
-		if err := r.apply(ctx, newPlanner(r.snapshot, read, r.now()).planSuspensions()); err != nil {
+	if r.sync.Started { // Suspensions wait for no further response from Google.
+		if err := r.suspend(ctx, read); err != nil {
 			return err
 		}
 	}
@@ -133,6 +133,16 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 	}
 	reader{r.client, r.snapshot, read}.confirmMemberships(readCtx)
 	return r.compareAndWrite(ctx, read)
+}
+
+func (r *run) suspend(ctx context.Context, read *reading) error {
+	if err := r.apply(ctx, planCorrections(r.snapshot, read)); err != nil {
+		return err
+	}
+	if err := r.reload(ctx); err != nil {
+		return err
+	}
+	return r.apply(ctx, newPlanner(r.snapshot, read, r.now()).planSuspensions())
 }
 
 func (r *run) compareAndWrite(ctx context.Context, read *reading) error {

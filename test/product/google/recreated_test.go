@@ -76,12 +76,106 @@ func TestSync_keepsALinkedUserFromAnotherAccountUntilGoogleConfirmsTheDeletion(t
 	}
 }
 
+func TestSync_keepsAnAccountWithTheColleagueWhoUsesIt(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		isSuspended, keepsOldAccount bool
+		unavailable                  string
+	}{
+		"suspended at the first run":    {isSuspended: true},
+		"suspended, and Gil has stayed": {isSuspended: true, keepsOldAccount: true},
+		"old account is unavailable":    {unavailable: "gil"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t, "gil", "new")
+			w.addUser(directory.SourceSCIM, "gil", id("gil"))
+			w.signIn("gil")
+			w.addUser(directory.SourceInvited, "new", "")
+			w.signIn("new")
+			w.giveGilTheNewID(true)
+			if !c.keepsOldAccount {
+				w.change(remove, "gil")
+			}
+			w.change(func(u *googletest.User) { u.Suspended = c.isSuspended }, "new")
+			w.hideAccount(c.unavailable)
+			w.Start(true)
+			w.Customer.SetFault(nil)
+			w.change(func(u *googletest.User) { u.Suspended = false }, "new")
+			w.Sync()
+			w.wantAccount("user-gil", "gil", c.keepsOldAccount)
+			w.wantAccount("user-new", "new", true)
+		})
+	}
+}
+
+func TestSync_correctsSwappedExternalIDs(t *testing.T) {
+	t.Parallel()
+	for _, unavailable := range []string{"nobody", "gil", "new"} {
+		t.Run(unavailable+" is unavailable", func(t *testing.T) {
+			w := newWorkspace(t, "gil", "new")
+			for _, name := range []string{"gil", "new"} {
+				w.addUser(directory.SourceSCIM, name, id(name))
+				w.signIn(name)
+			}
+			w.giveGilTheNewID(true)
+			w.replaceUser("user-new", "gil", address("new"), true)
+			w.change(remove, "gil")
+			w.hideAccount(unavailable)
+			w.Start(true)
+			w.Customer.SetFault(nil)
+			w.Sync()
+			w.wantAccount("user-gil", "gil", false)
+			w.wantAccount("user-new", "new", true)
+		})
+	}
+}
+
+func TestSync_followsARecreatedAccountThatIsLinkedToAnInactiveDuplicate(t *testing.T) {
+	w := newWorkspace(t, "gil", "new")
+	w.addUser(directory.SourceSCIM, "gil", id("gil"))
+	w.signIn("gil")
+	w.change(remove, "gil")
+	w.addUser(directory.SourceSCIM, "new", id("new"))
+	w.signIn("new")
+	w.replaceUser("user-new", "new", address("new"), false)
+	w.giveGilTheNewID(true)
+	w.Start(true)
+	w.wantAccount("user-gil", "new", true)
+	w.wantAccount("user-new", "new", false)
+}
+
+func TestSync_suspendsARecreatedAccountWhoseUserHasAFormerDomain(t *testing.T) {
+	w := newWorkspace(t, "gil", "new")
+	w.addUser(directory.SourceSCIM, "gil", id("gil"))
+	w.signIn("gil")
+	w.change(remove, "gil")
+	w.replaceUser("user-gil", "new", "gil@former.example", true)
+	w.change(func(u *googletest.User) { u.Suspended = true }, "new")
+	w.Start(true)
+	w.wantAccount("user-gil", "new", false)
+}
+
+func (w *workspace) wantAccount(userID directory.ResourceID, account string, active bool) {
+	w.t.Helper()
+	user, ok := w.State().User(userID)
+	if !ok {
+		w.t.Fatalf("%s was deleted", userID)
+	}
+	if user.ExternalID != id(account) || user.Active != active {
+		w.t.Errorf("%s has externalId %s and active %t, want %s and %t", userID, user.ExternalID, user.Active, id(account), active)
+	}
+}
+
 func (w *workspace) giveGilTheNewID(active bool) {
-	fields := regiontest.NewUserFields(address("gil"), active, address("gil"))
-	fields.ExternalID = id("new")
+	w.replaceUser("user-gil", "new", address("gil"), active)
+}
+
+func (w *workspace) replaceUser(user directory.ResourceID, account, email string, active bool) {
+	fields := regiontest.NewUserFields(email, active, email)
+	fields.ExternalID = id(account)
 	fields.Attributes = fmt.Sprintf(`{"active":%t,"emails":[{"value":%q}],"externalId":%q,"userName":%[2]q}`,
 		fields.Active, fields.UserName, fields.ExternalID)
-	w.Propose(&command.ReplaceUser{ID: "user-gil", UserFields: fields})
+	w.Propose(&command.ReplaceUser{ID: user, UserFields: fields})
 }
 
 // hideAccount omits an account from the lists, and fails the requests for it.
