@@ -24,20 +24,20 @@ func (r *reading) hasProvisionedAccount(user *directory.User) bool {
 
 // hasIDOfColleague reports whether another user has the account that a user's externalId names. As at a sign-in, an inactive
 // provisioned user with the same externalId is only a duplicate.
-func (p *planner) hasIDOfColleague(user *directory.User) bool {
+func (s snapshot) hasIDOfColleague(user *directory.User) bool {
 	isSamePerson := map[directory.ResourceID]bool{user.ID: true}
-	for other := range p.o.UsersByExternalID(user.ExternalID) {
+	for other := range s.o.UsersByExternalID(user.ExternalID) {
 		if other.ID != user.ID && other.Active {
 			return true
 		}
 		isSamePerson[other.ID] = other.Source == directory.SourceSCIM
 	}
-	return slices.ContainsFunc(p.usersLinkedTo(user.ExternalID), func(id directory.ResourceID) bool { return !isSamePerson[id] })
+	return slices.ContainsFunc(s.usersLinkedTo(user.ExternalID), func(id directory.ResourceID) bool { return !isSamePerson[id] })
 }
 
-func (p *planner) usersLinkedTo(account string) (users []directory.ResourceID) {
-	for connection := range p.o.Connections() {
-		if link, ok := p.o.Link(connection.ID, directory.GoogleIssuer, account); ok {
+func (s snapshot) usersLinkedTo(account string) (users []directory.ResourceID) {
+	for connection := range s.o.Connections() {
+		if link, ok := s.o.Link(connection.ID, directory.GoogleIssuer, account); ok {
 			users = append(users, link.User)
 		}
 	}
@@ -45,17 +45,17 @@ func (p *planner) usersLinkedTo(account string) (users []directory.ResourceID) {
 }
 
 // planCorrections replaces an externalId that names a colleague's account with the ID of the user's own link. Once an account is
-// managed, every user with its ID counts as its user. This plan therefore comes first, and marks no account as managed.
-func planCorrections(now snapshot, read *reading) *plan {
-	p := &planner{snapshot: now, reading: read}
-	for user := range p.o.AllUsers() {
-		id := p.o.GoogleIDOf(user)
+// managed, every user with its ID counts as its user. These steps therefore come first, and mark no account as managed.
+func planCorrections(now snapshot, read *reading) (steps []step) {
+	for user := range now.o.AllUsers() {
+		id := now.o.GoogleIDOf(user)
 		if !user.Active || user.Source != directory.SourceSCIM || id == "" || id == user.ExternalID {
 			continue
 		}
-		if namesAccount := p.hasProvisionedAccount(user) || len(p.usersLinkedTo(user.ExternalID)) > 0; namesAccount && p.hasIDOfColleague(user) {
-			p.steps = append(p.steps, step{kind: directory.GoogleTakeOverUser, id: id, user: user})
+		namesAccount := read.hasProvisionedAccount(user) || len(now.usersLinkedTo(user.ExternalID)) > 0
+		if namesAccount && now.hasIDOfColleague(user) {
+			steps = append(steps, step{kind: directory.GoogleTakeOverUser, id: id, user: user})
 		}
 	}
-	return &p.plan
+	return steps
 }

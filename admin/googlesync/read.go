@@ -186,7 +186,7 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 			continue
 		}
 		if record := r.o.GoogleAccount(id); !isManagedUser(r.o, user) {
-			if user.Active && (r.hasProvisionedAccount(user) || domains()[directory.EmailDomain(user.Email())]) {
+			if user.Active && (r.hasProvisionedAccount(user) && !r.hasIDOfColleague(user) || domains()[directory.EmailDomain(user.Email())]) {
 				missing = append(missing, id)
 				if next := user.ExternalID; user.Source == directory.SourceSCIM && mayBeGoogleID(next) && next != id && r.accounts[next] == nil {
 					missing, replaces[next] = append(missing, next), id

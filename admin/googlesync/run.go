@@ -135,12 +135,19 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 	return r.compareAndWrite(ctx, read)
 }
 
+// suspend first corrects external IDs. It tries that three times, because a correction is skipped if its user has just changed.
 func (r *run) suspend(ctx context.Context, read *reading) error {
-	if err := r.apply(ctx, planCorrections(r.snapshot, read)); err != nil {
-		return err
-	}
-	if err := r.reload(ctx); err != nil {
-		return err
+	for range 3 {
+		steps := planCorrections(r.snapshot, read)
+		if len(steps) == 0 {
+			break
+		}
+		if err := r.apply(ctx, &plan{steps: steps}); err != nil {
+			return err
+		}
+		if err := r.reload(ctx); err != nil {
+			return err
+		}
 	}
 	return r.apply(ctx, newPlanner(r.snapshot, read, r.now()).planSuspensions())
 }
