@@ -259,7 +259,25 @@ func (s *Service) readmit(ctx context.Context, call api.Call, in api.GoogleReadm
 	case err != nil:
 		return api.GoogleSync{}, explainGoogleError(err)
 	}
+	if err := now.checkHoldersOfID(ctx, client, account); err != nil {
+		return api.GoogleSync{}, err
+	}
 	org := now.sync.Organization
 	keys := []directory.Hash{directory.GoogleKey(org, account.ID), directory.GoogleKey(org, directory.Fold(account.PrimaryEmail))}
 	return s.request(ctx, call, &command.RequestGoogleRun{Readmit: keys})
+}
+
+// checkHoldersOfID keeps a readmission, which makes an account managed, from giving it the user of another account.
+func (s snapshot) checkHoldersOfID(ctx context.Context, client *google.Client, account *google.User) error {
+	for _, user := range s.usersLinkedElsewhere(account.ID) {
+		_, err := client.User(ctx, s.o.GoogleIDOf(user))
+		if errors.Is(err, google.ErrUnavailable) {
+			return explainGoogleError(err)
+		}
+		if !errors.Is(err, google.ErrNotFound) || !s.mayBeRecreatedAs(user, account) {
+			return directory.Errorf(directory.KindConflict, "email",
+				"%s has this account's ID, but is linked to another account; apply a sync first, or else delete that user", user.UserName)
+		}
+	}
+	return nil
 }

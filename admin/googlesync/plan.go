@@ -12,7 +12,7 @@ import (
 	"domicile/internal/google"
 )
 
-// step is one change. A step without a user or a group creates one.
+// step is one change. A step without a user or a group creates one. An update without an account corrects the externalId.
 type step struct {
 	kind    directory.GoogleChange
 	id      string // Google's ID of the user or group
@@ -50,6 +50,8 @@ type planner struct {
 	provided   map[string]bool                 // the accounts that have a managed user after the steps
 	freed      map[directory.ResourceID]bool   // the users who give up their user name
 	released   map[string]bool                 // the addresses that the ledger releases when the steps remove their users
+
+	corrections []step // see noteCorrection
 }
 
 func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
@@ -59,6 +61,9 @@ func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
 		provided: map[string]bool{}, freed: map[directory.ResourceID]bool{}, released: map[string]bool{},
 	}
 	p.matchUsers()
+	if p.sync.Started { // A first plan shows what follows the corrections.
+		p.postponeColleagues()
+	}
 	return p
 }
 

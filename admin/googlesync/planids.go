@@ -5,21 +5,23 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/internal/google"
 )
 
 // accountIDOf prefers a user's link, unless Google says that its account is gone, and SCIM has reported a new one that nobody else
 // uses. The link stays until the first sign-in of a recreated account.
 func (p *planner) accountIDOf(user *directory.User) string {
 	id := cmp.Or(p.o.GoogleIDOf(user), user.ExternalID)
-	if p.absent[id] && p.hasProvisionedAccount(user) && !p.hasIDOfColleague(user) {
+	if p.absent[id] && p.mayBeRecreatedAs(user, p.accounts[user.ExternalID]) {
 		return user.ExternalID
 	}
 	return id
 }
 
-// hasProvisionedAccount reports whether SCIM has given a user the ID of an account that exists.
-func (r *reading) hasProvisionedAccount(user *directory.User) bool {
-	return user.Source == directory.SourceSCIM && r.accounts[user.ExternalID] != nil
+// mayBeRecreatedAs reports whether SCIM has given a user the ID of an account that nobody else uses. The account is the one that the
+// user's externalId names, or nil.
+func (s snapshot) mayBeRecreatedAs(user *directory.User, account *google.User) bool {
+	return account != nil && user.Source == directory.SourceSCIM && !s.hasIDOfColleague(user)
 }
 
 // hasIDOfColleague reports whether another user has the account that a user's externalId names. As at a sign-in, an inactive
@@ -44,18 +46,39 @@ func (s snapshot) usersLinkedTo(account string) (users []directory.ResourceID) {
 	return users
 }
 
-// planCorrections replaces an externalId that names a colleague's account with the ID of the user's own link. Once an account is
-// managed, every user with its ID counts as its user. These steps therefore come first, and mark no account as managed.
-func planCorrections(now snapshot, read *reading) (steps []step) {
-	for user := range now.o.AllUsers() {
-		id := now.o.GoogleIDOf(user)
-		if !user.Active || user.Source != directory.SourceSCIM || id == "" || id == user.ExternalID {
-			continue
+// noteCorrection plans to replace an externalId that names a colleague's account with the ID of the user's own link.
+func (p *planner) noteCorrection(user *directory.User, id string) {
+	if id == user.ExternalID {
+		return
+	}
+	namesAccount := p.accounts[user.ExternalID] != nil || len(p.usersLinkedTo(user.ExternalID)) > 0
+	if namesAccount && p.hasIDOfColleague(user) {
+		p.corrections = append(p.corrections, step{kind: directory.GoogleUpdateUser, id: id, user: user})
+	}
+}
+
+// postponeColleagues leaves an account out of the plan until no other person has its ID. Once an account is managed, every user
+// with its ID counts as its user, and so does the only active one at a sign-in.
+func (p *planner) postponeColleagues() {
+	postponed := make(map[string]bool)
+	for _, s := range p.corrections {
+		id := s.user.ExternalID
+		p.findings[directory.FoundConflict].Add(string(s.user.ID))
+		if user, account := p.users[id], p.accounts[id]; user != nil && user.Active && (account == nil || !account.IsActive()) {
+			p.findings[directory.FoundSuspended].Add(string(user.ID))
 		}
-		namesAccount := read.hasProvisionedAccount(user) || len(now.usersLinkedTo(user.ExternalID)) > 0
-		if namesAccount && now.hasIDOfColleague(user) {
-			steps = append(steps, step{kind: directory.GoogleTakeOverUser, id: id, user: user})
+		postponed[id] = true
+		delete(p.users, id)
+	}
+	p.ids = slices.DeleteFunc(p.ids, func(id string) bool { return postponed[id] })
+}
+
+// usersLinkedElsewhere returns the users who have an account's ID as their externalId, but belong to another account.
+func (s snapshot) usersLinkedElsewhere(id string) (users []*directory.User) {
+	for user := range s.o.UsersByExternalID(id) {
+		if cmp.Or(s.o.GoogleIDOf(user), id) != id {
+			users = append(users, user)
 		}
 	}
-	return steps
+	return users
 }

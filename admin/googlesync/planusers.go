@@ -25,6 +25,7 @@ func (p *planner) matchUsers() {
 	p.users = make(map[string]*directory.User)
 	for user := range p.o.AllUsers() {
 		id := p.accountIDOf(user)
+		p.noteCorrection(user, id)
 		if account := p.accounts[id]; user.Source == directory.SourceRoot || account != nil && account.IsGuestUser ||
 			account == nil && !p.isManaged(user) && (!p.absent[id] || p.o.GoogleIDOf(user) == "") {
 			continue
@@ -265,9 +266,12 @@ func (p *planner) mayCreate(account *google.User) bool {
 		p.findings[directory.FoundKeptOut].Add("")
 		return false
 	}
-	if user, ok := match.ProvisionedUser(p.o, account.ID); ok && user.Active && p.idOf[user.ID] == "" {
-		p.findings[directory.FoundConflict].Add(string(user.ID)) // The user is linked to an account that this run cannot read.
-		return false
+	for _, user := range p.usersLinkedElsewhere(account.ID) {
+		// The account waits until a takeover has replaced that externalId. A first plan shows what follows the takeover.
+		if p.sync.Started || !user.Active || p.idOf[user.ID] == "" {
+			p.findings[directory.FoundConflict].Add(string(user.ID))
+			return false
+		}
 	}
 	address := directory.Fold(account.PrimaryEmail)
 	awaiting, isAwaited := p.o.FindUserAwaitingSCIM(address, []string{address})

@@ -167,7 +167,7 @@ func fetchAll[K, T any](keys []K, fetch func(K) (T, error)) []result[T] {
 }
 
 // askForMissingUsers does not ask again about an inactive user who is known to be absent, until that user is to be deleted. It also
-// asks about linked users whom no run has taken over yet, if their externalId or their domain belongs to this customer.
+// asks about linked users whom no run has taken over yet, if their account may be recreated, or their domain is this customer's.
 func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 	addresses := sync.OnceValue(r.addresses)
 	domains := sync.OnceValue(func() map[string]bool {
@@ -186,7 +186,7 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 			continue
 		}
 		if record := r.o.GoogleAccount(id); !isManagedUser(r.o, user) {
-			if user.Active && (r.hasProvisionedAccount(user) && !r.hasIDOfColleague(user) || domains()[directory.EmailDomain(user.Email())]) {
+			if user.Active && (r.mayBeRecreatedAs(user, r.accounts[user.ExternalID]) || domains()[directory.EmailDomain(user.Email())]) {
 				missing = append(missing, id)
 				if next := user.ExternalID; user.Source == directory.SourceSCIM && mayBeGoogleID(next) && next != id && r.accounts[next] == nil {
 					missing, replaces[next] = append(missing, next), id

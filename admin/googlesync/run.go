@@ -135,21 +135,19 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 	return r.compareAndWrite(ctx, read)
 }
 
-// suspend first corrects external IDs. It tries that three times, because a correction is skipped if its user has just changed.
+// suspend first corrects external IDs, because a colleague's suspension waits for that.
 func (r *run) suspend(ctx context.Context, read *reading) error {
-	for range 3 {
-		steps := planCorrections(r.snapshot, read)
-		if len(steps) == 0 {
-			break
-		}
-		if err := r.apply(ctx, &plan{steps: steps}); err != nil {
+	p := newPlanner(r.snapshot, read, r.now())
+	if len(p.corrections) > 0 {
+		if err := r.apply(ctx, &plan{steps: p.corrections}); err != nil {
 			return err
 		}
 		if err := r.reload(ctx); err != nil {
 			return err
 		}
+		p = newPlanner(r.snapshot, read, r.now())
 	}
-	return r.apply(ctx, newPlanner(r.snapshot, read, r.now()).planSuspensions())
+	return r.apply(ctx, p.planSuspensions())
 }
 
 func (r *run) compareAndWrite(ctx context.Context, read *reading) error {

@@ -135,6 +135,9 @@ func (w writer) write(ctx context.Context, s *step) error {
 	case directory.GoogleTakeOverUser:
 		return w.adopt(ctx, s, true)
 	case directory.GoogleUpdateUser:
+		if s.account == nil {
+			return release(w.SCIM.SetExternalID(ctx, w.actor, s.user, s.id))
+		}
 		profile := profileOf(s.account)
 		if s.user.Email() == directory.Fold(s.account.PrimaryEmail) { // An earlier identity provider may have added aliases.
 			delete(profile, "emails")
