@@ -31,6 +31,8 @@ type plan struct {
 	steps []step
 	users map[string]*directory.User // by Google's ID
 
+	corrections []step // see noteCorrection; a run applies them before it plans anything else
+
 	id       string // empty unless changes wait for an owner
 	waiting  directory.GoogleChanges
 	findings [directory.NumGoogleFindings]directory.GoogleFindings
@@ -50,8 +52,6 @@ type planner struct {
 	provided   map[string]bool                 // the accounts that have a managed user after the steps
 	freed      map[directory.ResourceID]bool   // the users who give up their user name
 	released   map[string]bool                 // the addresses that the ledger releases when the steps remove their users
-
-	corrections []step // see noteCorrection
 }
 
 func newPlanner(now snapshot, read *reading, at directory.Time) *planner {

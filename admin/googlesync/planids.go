@@ -25,14 +25,16 @@ func (s snapshot) mayBeRecreatedAs(user *directory.User, account *google.User) b
 }
 
 // hasIDOfColleague reports whether another user has the account that a user's externalId names. As at a sign-in, an inactive
-// provisioned user with the same externalId is only a duplicate.
+// provisioned user with the same externalId is only a duplicate of an active one.
 func (s snapshot) hasIDOfColleague(user *directory.User) bool {
 	isSamePerson := map[directory.ResourceID]bool{user.ID: true}
 	for other := range s.o.UsersByExternalID(user.ExternalID) {
 		if other.ID != user.ID && other.Active {
 			return true
 		}
-		isSamePerson[other.ID] = other.Source == directory.SourceSCIM
+		if user.Active && other.Source == directory.SourceSCIM {
+			isSamePerson[other.ID] = true
+		}
 	}
 	return slices.ContainsFunc(s.usersLinkedTo(user.ExternalID), func(id directory.ResourceID) bool { return !isSamePerson[id] })
 }

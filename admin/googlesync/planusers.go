@@ -98,7 +98,7 @@ func (p *planner) findUserRemovals() (removals []step) {
 	for _, id := range slices.Sorted(maps.Keys(p.users)) {
 		user, account := p.users[id], p.accounts[id]
 		isDeselected := account != nil && account.IsActive() && p.hasLeftSelection(id) && len(p.unreadable) == 0
-		if p.absent[id] {
+		if p.absent[id] && len(p.usersLinkedElsewhere(id)) == 0 { // The mark would make their accounts look deleted.
 			p.mark(id, false)
 		}
 		switch {
@@ -267,7 +267,7 @@ func (p *planner) mayCreate(account *google.User) bool {
 		return false
 	}
 	for _, user := range p.usersLinkedElsewhere(account.ID) {
-		// The account waits until a takeover has replaced that externalId. A first plan shows what follows the takeover.
+		// The account waits until that user is taken over or deleted. A first plan shows what follows a takeover.
 		if p.sync.Started || !user.Active || p.idOf[user.ID] == "" {
 			p.findings[directory.FoundConflict].Add(string(user.ID))
 			return false

@@ -138,7 +138,7 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 // suspend first corrects external IDs, because a colleague's suspension waits for that.
 func (r *run) suspend(ctx context.Context, read *reading) error {
 	p := newPlanner(r.snapshot, read, r.now())
-	if len(p.corrections) > 0 {
+	for try := 0; try < 3 && len(p.corrections) > 0; try++ { // A correction is skipped if its user has just changed.
 		if err := r.apply(ctx, &plan{steps: p.corrections}); err != nil {
 			return err
 		}
@@ -157,6 +157,7 @@ func (r *run) compareAndWrite(ctx context.Context, read *reading) error {
 	r.hasAdopted = false
 	p := newPlanner(r.snapshot, read, r.now()).planAll()
 	r.report.Plan, r.report.Waiting, r.report.Findings, r.report.Rejected = p.id, p.waiting, p.findings, nil
+	r.dropRepeatedSteps(p.corrections) // This returns the rejected corrections to the report.
 	if read.isPartial() {
 		r.report.Failure = directory.GooglePartial
 	}

@@ -107,7 +107,7 @@ func TestSync_reportsASuspensionThatWaitsForACorrection(t *testing.T) {
 	w.change(suspend, "ann")
 	w.failChanges("user-gil", directory.Errorf(directory.KindTooLarge, "", "the user would be too large"))
 	w.Approve()
-	sync := w.Sync()
+	sync := w.wantOnlyReport()
 	w.wantFinding(sync, "conflict", 1, address("gil"))
 	w.wantFinding(sync, directory.FoundSuspended.String(), 1, address("new"))
 	w.wantAccount(w.user("ann").ID, "ann", false)
@@ -137,4 +137,42 @@ func TestReadmit_givesALeaversUserToAnotherAccountOnlyIfTheLinkedOneIsDeleted(t 
 	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, readmission, "")
 	w.Sync()
 	w.wantAccount("user-gil", "new", true)
+}
+
+func TestReadmit_tellsTwoLeaversWithOneIDApart(t *testing.T) {
+	w := mixUp{hasLeft: true, colleague: "provisioned"}.prepare(t)
+	w.replaceUser("user-new", "new", address("new"), false)
+	w.replaceUser("user-gil", "new", address("gil.left"), false)
+	w.change(remove, "gil")
+	w.Sync()
+	w.Approve()
+	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("new")}, "")
+	w.Sync()
+	w.wantAccount("user-gil", "gil", false)
+	w.wantAccount("user-new", "new", true)
+}
+
+func TestSync_keepsAUserWhoHasTheIDOfADeletedAccount(t *testing.T) {
+	w := mixUp{colleague: "provisioned"}.prepare(t)
+	w.replaceUser("user-new", "new", address("new"), false)
+	w.change(remove, "new")
+	w.hideAccount("gil")
+	w.Sync()
+	w.Approve()
+	w.Customer.SetFault(nil)
+	w.Sync()
+	w.wantAccount("user-gil", "gil", true)
+}
+
+func TestSync_repeatsASkippedCorrectionBeforeASuspension(t *testing.T) {
+	w := mixUp{hasLeft: true, colleague: "invited", suspended: true}.prepare(t)
+	w.Ledger.SetBeforeApplyHook(func(c command.Command) error {
+		if _, ok := c.Payload.(*command.ReplaceUser); ok {
+			w.Ledger.SetBeforeApplyHook(nil)
+			w.replaceUser("user-gil", "new", address("gil.left"), false)
+		}
+		return nil
+	})
+	w.Approve()
+	w.wantAccount("user-new", "new", false)
 }
