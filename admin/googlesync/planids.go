@@ -29,7 +29,7 @@ func (s snapshot) mayBeRecreatedAs(user *directory.User, account *google.User) b
 func (s snapshot) hasIDOfColleague(user *directory.User) bool {
 	isSamePerson := map[directory.ResourceID]bool{user.ID: true}
 	for other := range s.o.UsersByExternalID(user.ExternalID) {
-		if other.ID != user.ID && other.Active {
+		if other.ID != user.ID && (other.Active || !user.Active && s.o.GoogleIDOf(other) == "") {
 			return true
 		}
 		if user.Active && other.Source == directory.SourceSCIM {

@@ -138,8 +138,12 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 // suspend first corrects external IDs, because a colleague's suspension waits for that.
 func (r *run) suspend(ctx context.Context, read *reading) error {
 	p := newPlanner(r.snapshot, read, r.now())
-	for try := 0; try < 3 && len(p.corrections) > 0; try++ { // A correction is skipped if its user has just changed.
-		if err := r.apply(ctx, &plan{steps: p.corrections}); err != nil {
+	for range 3 { // A correction is skipped if its user has just changed.
+		steps := slices.DeleteFunc(p.corrections, func(s step) bool { return r.rejected[r.fingerprint(&s)] })
+		if len(steps) == 0 {
+			break
+		}
+		if err := r.apply(ctx, &plan{steps: steps}); err != nil {
 			return err
 		}
 		if err := r.reload(ctx); err != nil {

@@ -15,12 +15,12 @@ import (
 type mixUp struct {
 	hasLeft   bool   // Gil is inactive
 	converted bool   // an owner has converted Gil to an invited user
-	colleague string // the user of the account "new": "none", "invited" or "provisioned"
+	colleague string // the user of the account "new": "none", "invited", "provisioned", or "unlinked" if provisioned without a sign-in
 	suspended bool   // the account "new" is suspended during the first run
 }
 
 func allMixUps() (all []mixUp) {
-	for _, colleague := range []string{"none", "invited", "provisioned"} {
+	for _, colleague := range []string{"none", "invited", "provisioned", "unlinked"} {
 		for i := range 8 {
 			all = append(all, mixUp{hasLeft: i&1 != 0, converted: i&2 != 0, colleague: colleague, suspended: i&4 != 0})
 		}
@@ -36,6 +36,8 @@ func (m mixUp) prepare(t *testing.T) *workspace {
 	case "invited":
 		w.addUser(directory.SourceInvited, "new", "")
 		w.signIn("new")
+	case "unlinked":
+		w.addUser(directory.SourceSCIM, "new", id("new"))
 	case "provisioned":
 		w.addUser(directory.SourceSCIM, "new", id("new"))
 		w.signIn("new")
@@ -140,16 +142,21 @@ func TestReadmit_givesALeaversUserToAnotherAccountOnlyIfTheLinkedOneIsDeleted(t 
 }
 
 func TestReadmit_tellsTwoLeaversWithOneIDApart(t *testing.T) {
-	w := mixUp{hasLeft: true, colleague: "provisioned"}.prepare(t)
-	w.replaceUser("user-new", "new", address("new"), false)
-	w.replaceUser("user-gil", "new", address("gil.left"), false)
-	w.change(remove, "gil")
-	w.Sync()
-	w.Approve()
-	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("new")}, "")
-	w.Sync()
-	w.wantAccount("user-gil", "gil", false)
-	w.wantAccount("user-new", "new", true)
+	t.Parallel()
+	for _, colleague := range []string{"provisioned", "unlinked"} {
+		t.Run(colleague, func(t *testing.T) {
+			w := mixUp{hasLeft: true, colleague: colleague}.prepare(t)
+			w.replaceUser("user-new", "new", address("new"), false)
+			w.replaceUser("user-gil", "new", address("gil.left"), false)
+			w.change(remove, "gil")
+			w.Sync()
+			w.Approve()
+			regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("new")}, "")
+			w.Sync()
+			w.wantAccount("user-gil", "gil", false)
+			w.wantAccount("user-new", "new", true)
+		})
+	}
 }
 
 func TestSync_keepsAUserWhoHasTheIDOfADeletedAccount(t *testing.T) {
