@@ -46,7 +46,7 @@ func (p *planner) findGroupRemovals() (removals []step) {
 		if g := cmp.Or(p.groups[id], p.deselected.groups[id]); g != nil {
 			var members []string
 			for member, user := range missingMembers(p.o, local, g) {
-				if p.isManaged(user) && p.idOf[user.ID] != "" && p.users[member].ID == user.ID && p.hasLeft(member, id) {
+				if p.isManaged(user) && p.users[member] != nil && p.users[member].ID == user.ID && p.hasLeft(member, id) {
 					members = append(members, member)
 				}
 			}

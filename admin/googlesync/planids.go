@@ -15,7 +15,45 @@ func (p *planner) accountIDOf(user *directory.User) string {
 	if p.absent[id] && p.mayBeRecreatedAs(user, p.accounts[user.ExternalID]) {
 		return user.ExternalID
 	}
+	if id == user.ExternalID {
+		return cmp.Or(p.overlookedAccountOf(user), id)
+	}
 	return id
+}
+
+// overlookedAccountOf returns an account that contradicts a user's externalId, but that the ledger ignores. Either its link was
+// retired, or a restore has given the user an externalId that is managed by now.
+func (p *planner) overlookedAccountOf(user *directory.User) string {
+	other := p.otherAccountOf(user)
+	if other == "" {
+		return ""
+	}
+	isInUse := p.accounts[user.ExternalID] != nil
+	if p.o.IsSyncedFromGoogle(user.ExternalID) {
+		isInUse = user.Active // The ledger keeps an inactive user out only by that externalId.
+	}
+	if isInUse && (p.accounts[other] != nil || p.hasIDOfColleague(user)) {
+		return other
+	}
+	return ""
+}
+
+// otherAccountOf returns the account of an unmanaged user's latest link, even a retired one, unless the externalId names it.
+func (s snapshot) otherAccountOf(user *directory.User) string {
+	if isManagedUser(s.o, user) {
+		return ""
+	}
+	links := slices.Collect(s.o.LinksOf(user.ID))
+	for _, retired := range s.o.RetiredLinksOf(user.ID) {
+		if !retired.IsContradicted() {
+			links = append(links, &retired.Link)
+		}
+	}
+	i := slices.IndexFunc(links, func(link *directory.Link) bool { return link.Issuer == directory.GoogleIssuer && !link.Unverified })
+	if i < 0 || links[i].Subject == user.ExternalID {
+		return ""
+	}
+	return links[i].Subject
 }
 
 // mayBeRecreatedAs reports whether SCIM has given a user the ID of an account that nobody else uses. The account is the one that the
@@ -29,7 +67,7 @@ func (s snapshot) mayBeRecreatedAs(user *directory.User, account *google.User) b
 func (s snapshot) hasIDOfColleague(user *directory.User) bool {
 	isSamePerson := map[directory.ResourceID]bool{user.ID: true}
 	for other := range s.o.UsersByExternalID(user.ExternalID) {
-		if other.ID != user.ID && (other.Active || !user.Active && s.o.GoogleIDOf(other) == "") {
+		if other.ID != user.ID && (other.Active || !user.Active && s.otherAccountOf(other) == "") {
 			return true
 		}
 		if user.Active && other.Source == directory.SourceSCIM {
@@ -75,10 +113,10 @@ func (p *planner) postponeColleagues() {
 	p.ids = slices.DeleteFunc(p.ids, func(id string) bool { return postponed[id] })
 }
 
-// usersLinkedElsewhere returns the users who have an account's ID as their externalId, but belong to another account.
+// usersLinkedElsewhere returns the users who have an account's ID as their externalId, but have signed in with another.
 func (s snapshot) usersLinkedElsewhere(id string) (users []*directory.User) {
 	for user := range s.o.UsersByExternalID(id) {
-		if cmp.Or(s.o.GoogleIDOf(user), id) != id {
+		if s.otherAccountOf(user) != "" {
 			users = append(users, user)
 		}
 	}

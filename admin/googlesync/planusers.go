@@ -98,7 +98,8 @@ func (p *planner) findUserRemovals() (removals []step) {
 	for _, id := range slices.Sorted(maps.Keys(p.users)) {
 		user, account := p.users[id], p.accounts[id]
 		isDeselected := account != nil && account.IsActive() && p.hasLeftSelection(id) && len(p.unreadable) == 0
-		if p.absent[id] && len(p.usersLinkedElsewhere(id)) == 0 { // The mark would make their accounts look deleted.
+		// A first mark would make the account of every user with this externalId look deleted.
+		if p.absent[id] && (p.o.IsSyncedFromGoogle(id) || len(p.usersLinkedElsewhere(id)) == 0) {
 			p.mark(id, false)
 		}
 		switch {

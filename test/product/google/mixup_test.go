@@ -183,3 +183,60 @@ func TestSync_repeatsASkippedCorrectionBeforeASuspension(t *testing.T) {
 	w.Approve()
 	w.wantAccount("user-new", "new", false)
 }
+
+func TestSync_followsARetiredLinkToAnExistingAccount(t *testing.T) {
+	t.Parallel()
+	for _, m := range []mixUp{{colleague: "none"}, {colleague: "none", converted: true}, {colleague: "provisioned"}} {
+		t.Run(fmt.Sprintf("%+v", m), func(t *testing.T) {
+			w := m.prepare(t)
+			w.recreateConnection()
+			w.Approve()
+			w.wantAccount("user-gil", "gil", true)
+			w.wantState("active", "new")
+		})
+	}
+}
+
+func TestSync_ignoresARetiredLinkToADeletedAccount(t *testing.T) {
+	w := mixUp{colleague: "none"}.prepare(t)
+	w.change(remove, "gil")
+	w.recreateConnection()
+	w.Approve()
+	w.wantAccount("user-gil", "new", true)
+}
+
+func TestReadmit_respectsALeaversRetiredLink(t *testing.T) {
+	w := mixUp{hasLeft: true, colleague: "none"}.prepare(t)
+	w.Approve()
+	w.recreateConnection()
+	_, err := regiontest.RunAs(w.Tenant, api.Owner, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("new")}, "")
+	wantError(t, err, address("gil"))
+}
+
+func (w *workspace) recreateConnection() {
+	w.Propose(&command.DeleteConnection{ID: w.Connection})
+	w.PutGoogleConnection("client-acme", "client secret")
+	w.Sync()
+}
+
+func TestSync_correctsARestoredExternalIDThatIsManagedByNow(t *testing.T) {
+	w := mixUp{colleague: "provisioned"}.prepare(t)
+	w.Approve()
+	w.detach("gil")
+	w.giveGilTheNewID(true)
+	w.change(suspend, "gil")
+	w.Sync()
+	w.wantAccount("user-gil", "gil", false)
+	w.wantAccount("user-new", "new", true)
+}
+
+func TestSync_doesNotReactivateAUserWhoWasDeactivatedWithAColleaguesID(t *testing.T) {
+	w := mixUp{colleague: "provisioned"}.prepare(t)
+	w.Approve()
+	w.detach("gil")
+	w.giveGilTheNewID(true)
+	w.giveGilTheNewID(false)
+	w.Sync()
+	w.wantAccount("user-gil", "new", false)
+	w.wantAccount("user-new", "new", true)
+}
