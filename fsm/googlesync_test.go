@@ -61,6 +61,27 @@ func TestDeleteUser_remembersAnErasedGoogleIDFromLevel22(t *testing.T) {
 	}
 }
 
+func TestDeleteUser_keepsOutTheLinkedAccountOfAUserWithAManagedIDFromLevel24(t *testing.T) {
+	for level, want := range map[uint64]bool{command.Level23: false, command.Level24: true} {
+		l := newLedger(t).withAcme(0)
+		l.mustApply("", &command.RaiseLevel{Level: level})
+		l.mustApply("acme", &command.PutConnection{
+			ID: "google", Issuer: directory.GoogleIssuer, ClientID: "client", ClientSecret: []byte("sealed"), Enabled: true,
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		})
+		l.mustApply("acme", &command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{Customer: "C01"}})
+		l.mustApply("acme", &command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: directory.GoogleKey("acme", "1002")}}})
+		l.mustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: command.UserFields{
+			Active: true, UserName: "ann", UserNameKey: "ann", ExternalID: "1002", Attributes: "{}",
+		}})
+		l.mustApply("acme", &command.PutLink{Connection: "google", Subject: "1001", User: "ann"})
+		l.mustApply("acme", &command.DeleteUser{ID: "ann"})
+		if got := l.organization("acme").GoogleAccount("1001").Excluded; got != want {
+			t.Errorf("level %d: kept out is %t, want %t", level, got, want)
+		}
+	}
+}
+
 func TestRequestGoogleRun_auditsOneReadmittedAccountFromLevel22(t *testing.T) {
 	for level, want := range map[uint64]string{command.Level21: "2", command.Level22: "1"} {
 		l := newLedger(t).withAcme(0)

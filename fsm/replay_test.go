@@ -219,6 +219,10 @@ var replays = []replay{
 	{"replay_21_google", true, []string{"raise_level_21", "create_organization", "connect_google_2", "begin_google_run_2"}},
 	{"replay_22", true, []string{"raise_level_22", "create_organization", "create_user_7", "put_connection_8", "put_link_2", "delete_user_5"}},
 	{"replay_23", true, []string{"raise_level_23", "create_organization", "create_user_7", "put_connection_8", "put_link_2", "delete_user_5"}},
+	{"replay_24", true, []string{
+		"raise_level_24", "create_organization", "create_user_9", "put_connection_8", "put_link_2", "connect_google_2",
+		"begin_google_run_3", "delete_user_5",
+	}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

@@ -259,7 +259,7 @@ func (s *Service) readmit(ctx context.Context, call api.Call, in api.GoogleReadm
 	case err != nil:
 		return api.GoogleSync{}, explainGoogleError(err)
 	}
-	if err := now.checkHoldersOfID(ctx, client, account.ID); err != nil {
+	if err := now.checkHoldersOfID(ctx, client, account); err != nil {
 		return api.GoogleSync{}, err
 	}
 	org := now.sync.Organization
@@ -268,15 +268,16 @@ func (s *Service) readmit(ctx context.Context, call api.Call, in api.GoogleReadm
 }
 
 // checkHoldersOfID keeps a readmission, which makes an account managed, from giving it the user of another account.
-func (s snapshot) checkHoldersOfID(ctx context.Context, client *google.Client, id string) error {
-	for _, user := range s.usersLinkedElsewhere(id) {
-		_, err := client.User(ctx, s.otherAccountOf(user))
+func (s snapshot) checkHoldersOfID(ctx context.Context, client *google.Client, account *google.User) error {
+	for _, user := range s.usersLinkedElsewhere(account.ID, account) {
+		_, err := client.User(ctx, s.otherAccountOf(user, account))
 		if errors.Is(err, google.ErrUnavailable) {
 			return explainGoogleError(err)
 		}
 		if !errors.Is(err, google.ErrNotFound) || s.hasIDOfColleague(user) {
 			return directory.Errorf(directory.KindConflict, "email",
-				"%s has this account's ID, but is linked to another account; delete that user if a sync does not correct it", user.UserName)
+				"%s has this account's ID, but is linked to another; if both accounts are theirs, unlink the user, or else sync or delete it",
+				user.UserName)
 		}
 	}
 	return nil

@@ -22,25 +22,30 @@ func (p *planner) accountIDOf(user *directory.User) string {
 }
 
 // overlookedAccountOf returns an account that contradicts a user's externalId, but that the ledger ignores. Either its link was
-// retired, or a restore has given the user an externalId that is managed by now.
+// retired, or the externalId was managed before a restore or another identity provider gave it to the user.
 func (p *planner) overlookedAccountOf(user *directory.User) string {
-	other := p.otherAccountOf(user)
+	account := p.accounts[user.ExternalID]
+	other := p.otherAccountOf(user, account)
 	if other == "" {
 		return ""
 	}
-	isInUse := p.accounts[user.ExternalID] != nil
-	if p.o.IsSyncedFromGoogle(user.ExternalID) {
-		isInUse = user.Active // The ledger keeps an inactive user out only by that externalId.
-	}
-	if isInUse && (p.accounts[other] != nil || p.hasIDOfColleague(user)) {
+	isInUse := account != nil ||
+		p.o.IsSyncedFromGoogle(user.ExternalID) && (!p.isManaged(user) || hasAddressOf(user, p.accounts[other]))
+	if isInUse && (p.accounts[other] != nil || p.doubted[other] || p.hasIDOfColleague(user)) {
 		return other
 	}
 	return ""
 }
 
-// otherAccountOf returns the account of an unmanaged user's latest link, even a retired one, unless the externalId names it.
-func (s snapshot) otherAccountOf(user *directory.User) string {
-	if isManagedUser(s.o, user) {
+// hasAddressOf is false if the account is nil.
+func hasAddressOf(user *directory.User, account *google.User) bool {
+	return account != nil && user.UserNameKey == directory.Fold(account.PrimaryEmail)
+}
+
+// otherAccountOf returns the account of a user's latest link, even a retired one, unless the externalId names it. The given account is
+// the one that the externalId names, or nil. A managed user with its address has been taken over, so the link is outdated.
+func (s snapshot) otherAccountOf(user *directory.User, account *google.User) string {
+	if hasAddressOf(user, account) && isManagedUser(s.o, user) {
 		return ""
 	}
 	links := slices.Collect(s.o.LinksOf(user.ID))
@@ -67,7 +72,7 @@ func (s snapshot) mayBeRecreatedAs(user *directory.User, account *google.User) b
 func (s snapshot) hasIDOfColleague(user *directory.User) bool {
 	isSamePerson := map[directory.ResourceID]bool{user.ID: true}
 	for other := range s.o.UsersByExternalID(user.ExternalID) {
-		if other.ID != user.ID && (other.Active || !user.Active && s.otherAccountOf(other) == "") {
+		if other.ID != user.ID && (other.Active || !user.Active && s.otherAccountOf(other, nil) == "") {
 			return true
 		}
 		if user.Active && other.Source == directory.SourceSCIM {
@@ -86,13 +91,13 @@ func (s snapshot) usersLinkedTo(account string) (users []directory.ResourceID) {
 	return users
 }
 
-// noteCorrection plans to replace an externalId that names a colleague's account with the ID of the user's own link.
+// noteCorrection plans to replace an externalId that names a managed or a colleague's account with the ID of the user's own link.
 func (p *planner) noteCorrection(user *directory.User, id string) {
 	if id == user.ExternalID {
 		return
 	}
 	namesAccount := p.accounts[user.ExternalID] != nil || len(p.usersLinkedTo(user.ExternalID)) > 0
-	if namesAccount && p.hasIDOfColleague(user) {
+	if p.o.IsSyncedFromGoogle(user.ExternalID) || namesAccount && p.hasIDOfColleague(user) {
 		p.corrections = append(p.corrections, step{kind: directory.GoogleUpdateUser, id: id, user: user})
 	}
 }
@@ -114,9 +119,10 @@ func (p *planner) postponeColleagues() {
 }
 
 // usersLinkedElsewhere returns the users who have an account's ID as their externalId, but have signed in with another.
-func (s snapshot) usersLinkedElsewhere(id string) (users []*directory.User) {
+// The account may be nil.
+func (s snapshot) usersLinkedElsewhere(id string, account *google.User) (users []*directory.User) {
 	for user := range s.o.UsersByExternalID(id) {
-		if s.otherAccountOf(user) != "" {
+		if s.otherAccountOf(user, account) != "" {
 			users = append(users, user)
 		}
 	}

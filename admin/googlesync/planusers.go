@@ -25,6 +25,9 @@ func (p *planner) matchUsers() {
 	p.users = make(map[string]*directory.User)
 	for user := range p.o.AllUsers() {
 		id := p.accountIDOf(user)
+		if id != user.ExternalID && !user.Active && p.o.IsSyncedFromGoogle(user.ExternalID) {
+			continue // The ledger may not show who deactivated this user, so neither account may reactivate it.
+		}
 		p.noteCorrection(user, id)
 		if account := p.accounts[id]; user.Source == directory.SourceRoot || account != nil && account.IsGuestUser ||
 			account == nil && !p.isManaged(user) && (!p.absent[id] || p.o.GoogleIDOf(user) == "") {
@@ -99,7 +102,7 @@ func (p *planner) findUserRemovals() (removals []step) {
 		user, account := p.users[id], p.accounts[id]
 		isDeselected := account != nil && account.IsActive() && p.hasLeftSelection(id) && len(p.unreadable) == 0
 		// A first mark would make the account of every user with this externalId look deleted.
-		if p.absent[id] && (p.o.IsSyncedFromGoogle(id) || len(p.usersLinkedElsewhere(id)) == 0) {
+		if p.absent[id] && (p.o.IsSyncedFromGoogle(id) || len(p.usersLinkedElsewhere(id, nil)) == 0) {
 			p.mark(id, false)
 		}
 		switch {
@@ -267,7 +270,7 @@ func (p *planner) mayCreate(account *google.User) bool {
 		p.findings[directory.FoundKeptOut].Add("")
 		return false
 	}
-	for _, user := range p.usersLinkedElsewhere(account.ID) {
+	for _, user := range p.usersLinkedElsewhere(account.ID, account) {
 		// The account waits until that user is taken over or deleted. A first plan shows what follows a takeover.
 		if p.sync.Started || !user.Active || p.idOf[user.ID] == "" {
 			p.findings[directory.FoundConflict].Add(string(user.ID))

@@ -167,7 +167,8 @@ func fetchAll[K, T any](keys []K, fetch func(K) (T, error)) []result[T] {
 }
 
 // askForMissingUsers does not ask again about an inactive user who is known to be absent, until that user is to be deleted. It also
-// asks about linked users whom no run has taken over yet, if their account may be recreated, or their domain is this customer's.
+// asks about linked users whom no run has taken over yet, if their account may be recreated, or their domain is this customer's,
+// and about a link that contradicts a listed externalId.
 func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 	addresses := sync.OnceValue(r.addresses)
 	domains := sync.OnceValue(func() map[string]bool {
@@ -179,9 +180,14 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 	})
 	var missing []string
 	managed := make(map[string]bool)
-	replaces := make(map[string]string) // linked accounts, by the externalId with which they may have been recreated
+	doubts := make(map[string]string) // the linked account that is in doubt if Google cannot be asked about an ID
 	for user := range r.o.AllUsers() {
 		id := r.o.GoogleIDOf(user)
+		if account := r.accounts[user.ExternalID]; account != nil && (id == "" || id == user.ExternalID) {
+			if other := r.otherAccountOf(user, account); other != "" && r.accounts[other] == nil {
+				missing, doubts[other] = append(missing, other), other
+			}
+		}
 		if id == "" || r.accounts[id] != nil {
 			continue
 		}
@@ -189,7 +195,7 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 			if user.Active && (r.mayBeRecreatedAs(user, r.accounts[user.ExternalID]) || domains()[directory.EmailDomain(user.Email())]) {
 				missing = append(missing, id)
 				if next := user.ExternalID; user.Source == directory.SourceSCIM && mayBeGoogleID(next) && next != id && r.accounts[next] == nil {
-					missing, replaces[next] = append(missing, next), id
+					missing, doubts[next] = append(missing, next), id
 				}
 			}
 		} else if user.Active || record.AbsentSince == 0 || isDeletionDue(user, record, addresses(), now) {
@@ -204,8 +210,8 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 			r.absent[id] = true
 		case managed[id]:
 			r.doubted[id] = true
-		case replaces[id] != "" && errors.Is(found.err, google.ErrUnavailable):
-			r.doubted[replaces[id]] = true
+		case doubts[id] != "" && errors.Is(found.err, google.ErrUnavailable):
+			r.doubted[doubts[id]] = true
 		}
 	}
 }

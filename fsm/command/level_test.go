@@ -88,6 +88,7 @@ var releasedLevels = struct {
 		14: command.KindNoteRecovery, 15: command.KindNoteRecovery, 16: command.KindNoteRecovery,
 		17: command.KindDropProviders, 18: command.KindRecordRejections, 19: command.KindPutLegacy, 20: command.KindReportGoogleRun,
 		21: command.KindReportGoogleRun, 22: command.KindReportGoogleRun, 23: command.KindReportGoogleRun,
+		24: command.KindReportGoogleRun,
 	},
 	[]string{
 		"command.AckWebhook Level6", "command.Arrive Level15", "command.BeginGoogleRun Level21", "command.CreateSCIMClient Level19",

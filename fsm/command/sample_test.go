@@ -224,13 +224,22 @@ var level22Samples = []command.Payload{
 
 var level23Samples = []command.Payload{&command.RaiseLevel{Level: command.Level23}}
 
+// level24Samples create a user with a managed ID, whom the samples of level 22 link to another account.
+var level24Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level24},
+	&command.CreateUser{ID: "leaver", Source: directory.SourceSCIM, UserFields: command.UserFields{
+		Active: true, UserName: "dlee", UserNameKey: "dlee", ExternalID: "1002", Attributes: "{}",
+	}},
+	&command.BeginGoogleRun{Run: "run", Marks: []command.GoogleMark{{Key: directory.GoogleKey("organization-1", "1002")}}},
+}
+
 // allSamples returns the samples of all levels.
 func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
 		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples,
-		level22Samples, level23Samples)
+		level22Samples, level23Samples, level24Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

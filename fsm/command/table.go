@@ -33,10 +33,11 @@ const (
 	Level21 = wire.Level21
 	Level22 = wire.Level22
 	Level23 = wire.Level23
+	Level24 = wire.Level24
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level23
+const MaxLevel = Level24
 
 // kindInfo describes a command kind.
 type kindInfo struct {

@@ -76,12 +76,19 @@ func (o *Organization) GoogleIDOf(user *directory.User) string {
 	if o.isManagedGoogleID(user.ExternalID) {
 		return user.ExternalID
 	}
-	for link := range o.LinksOf(user.ID) {
-		if link.Issuer == directory.GoogleIssuer && !link.Unverified {
-			return link.Subject
-		}
+	if ids := o.linkedGoogleIDsOf(user); len(ids) > 0 {
+		return ids[0]
 	}
 	return ""
+}
+
+func (o *Organization) linkedGoogleIDsOf(user *directory.User) (ids []string) {
+	for link := range o.LinksOf(user.ID) {
+		if link.Issuer == directory.GoogleIssuer && !link.Unverified {
+			ids = append(ids, link.Subject)
+		}
+	}
+	return ids
 }
 
 // retiredGoogleIDsOf returns the IDs of the Google accounts that were linked to a user, unless they proved to be someone else's.
@@ -121,6 +128,9 @@ func (s *State) ExcludeFromGoogleSync(o *Organization, user *directory.User) {
 	}
 	if names[0] != "" {
 		s.ReleaseGoogleAddress(o, user)
+		if s.level >= wire.Level24 { // A managed externalId can be another person's.
+			names = slices.Concat(names, o.linkedGoogleIDsOf(user), o.retiredGoogleIDsOf(user))
+		}
 	} else if _, isInvited := o.Invitation(user.ID); !isInvited { // Withdrawing an invitation removes nobody.
 		names = append([]string{user.ExternalID, user.UserNameKey, user.Email()}, o.retiredGoogleIDsOf(user)...)
 	}

@@ -54,4 +54,5 @@ const (
 	// v0.30: an erasure keeps a hash of the ID of a linked Google account; the audit log counts a readmission as one account
 	Level22 = 22
 	Level23 = 23 // v0.33: an erasure keeps a hash of each linked account
+	Level24 = 24 // v0.36: a removal keeps every linked Google account out
 )
