@@ -29,36 +29,30 @@ func (p *planner) overlookedAccountOf(user *directory.User) string {
 	if other == "" {
 		return ""
 	}
-	isInUse := account != nil ||
-		p.o.IsSyncedFromGoogle(user.ExternalID) && (!p.isManaged(user) || hasAddressOf(user, p.accounts[other]))
-	if isInUse && (p.accounts[other] != nil || p.doubted[other] || p.hasIDOfColleague(user)) {
+	linked := p.accounts[other]
+	hasLinkedAddress := linked != nil && user.UserNameKey == directory.Fold(linked.PrimaryEmail)
+	isInUse := account != nil || p.o.IsSyncedFromGoogle(user.ExternalID) && (!p.isManaged(user) || hasLinkedAddress)
+	if isInUse && (linked != nil || p.doubted[other] || p.hasIDOfColleague(user)) {
 		return other
 	}
 	return ""
 }
 
-// hasAddressOf is false if the account is nil.
-func hasAddressOf(user *directory.User, account *google.User) bool {
-	return account != nil && user.UserNameKey == directory.Fold(account.PrimaryEmail)
+// otherAccountOf returns the linked account that contradicts a user's externalId, or "". The given account is the one that the
+// externalId names, or nil.
+func (s snapshot) otherAccountOf(user *directory.User, account *google.User) string {
+	if account == nil {
+		return s.o.DisputedGoogleLinkOf(user, "")
+	}
+	return s.o.DisputedGoogleLinkOf(user, directory.Fold(account.PrimaryEmail))
 }
 
-// otherAccountOf returns the account of a user's latest link, even a retired one, unless the externalId names it. The given account is
-// the one that the externalId names, or nil. A managed user with its address has been taken over, so the link is outdated.
-func (s snapshot) otherAccountOf(user *directory.User, account *google.User) string {
-	if hasAddressOf(user, account) && isManagedUser(s.o, user) {
-		return ""
+// markTakeover makes the ledger remember that a user belongs to the account that the externalId names, although the user last
+// signed in with another. The link then decides nothing, even if that account returns.
+func (p *planner) markTakeover(user *directory.User, id string) {
+	if user.ExternalID == id && p.o.OtherGoogleIDOf(user) != "" {
+		p.mark(directory.GoogleTakeover(user), false)
 	}
-	links := slices.Collect(s.o.LinksOf(user.ID))
-	for _, retired := range s.o.RetiredLinksOf(user.ID) {
-		if !retired.IsContradicted() {
-			links = append(links, &retired.Link)
-		}
-	}
-	i := slices.IndexFunc(links, func(link *directory.Link) bool { return link.Issuer == directory.GoogleIssuer && !link.Unverified })
-	if i < 0 || links[i].Subject == user.ExternalID {
-		return ""
-	}
-	return links[i].Subject
 }
 
 // mayBeRecreatedAs reports whether SCIM has given a user the ID of an account that nobody else uses. The account is the one that the

@@ -162,6 +162,7 @@ func (p *planner) planStatus(account *google.User, user *directory.User) bool {
 		return false
 	}
 	p.mark(id, p.isSelected(id))
+	p.markTakeover(user, id)
 	switch { // A change of the status takes its user over in the same step.
 	case isWanted && !user.Active:
 		p.steps = append(p.steps, step{kind: directory.GoogleReactivateUser, id: id, user: user})

@@ -91,6 +91,34 @@ func (o *Organization) linkedGoogleIDsOf(user *directory.User) (ids []string) {
 	return ids
 }
 
+// OtherGoogleIDOf returns the Google account of a user's latest link, even a retired one, unless the externalId names it.
+func (o *Organization) OtherGoogleIDOf(user *directory.User) string {
+	links := slices.Collect(o.LinksOf(user.ID))
+	for _, retired := range o.RetiredLinksOf(user.ID) {
+		if !retired.IsContradicted() {
+			links = append(links, &retired.Link)
+		}
+	}
+	i := slices.IndexFunc(links, func(link *directory.Link) bool { return link.Issuer == directory.GoogleIssuer && !link.Unverified })
+	if i < 0 || links[i].Subject == user.ExternalID {
+		return ""
+	}
+	return links[i].Subject
+}
+
+// DisputedGoogleLinkOf is like OtherGoogleIDOf, but returns "" if a run has taken the user over in spite of the link. Runs before
+// v0.36 did not record that, but gave the user the address of the externalId's account. That address is case-folded, and may be empty.
+func (o *Organization) DisputedGoogleLinkOf(user *directory.User, address string) string {
+	other := o.OtherGoogleIDOf(user)
+	if other == "" || !o.IsSyncedFromGoogle(user.ExternalID) {
+		return other
+	}
+	if o.GoogleAccount(directory.GoogleTakeover(user)).Managed || user.Source == directory.SourceSCIM && user.UserNameKey == address {
+		return ""
+	}
+	return other
+}
+
 // retiredGoogleIDsOf returns the IDs of the Google accounts that were linked to a user, unless they proved to be someone else's.
 func (o *Organization) retiredGoogleIDsOf(user *directory.User) (ids []string) {
 	for _, retired := range o.RetiredLinksOf(user.ID) {

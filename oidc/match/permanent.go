@@ -19,6 +19,12 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 		known = m.findByEarlierSignIn()
 	}
 	provisioned := m.findProvisionedUser()
+	if provisioned != nil && m.awaitsGoogleRun(provisioned) {
+		if known.user == nil {
+			return candidate{user: provisioned, refusal: LinkConflict}, true
+		}
+		provisioned = nil
+	}
 	switch {
 	case provisioned != nil && (known.user == nil || wasGivenTo(provisioned, known)):
 		return candidate{user: provisioned, evidence: directory.EvidenceExternalID}, true
@@ -38,6 +44,12 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 		return candidate{}, false // an earlier link never blocks a user who was created later
 	}
 	return known, true
+}
+
+// awaitsGoogleRun reports whether a user has a managed Google ID, but may be another account's. A restore can cause that, and only a
+// run can ask Google whether the account was recreated.
+func (m *matcher) awaitsGoogleRun(user *directory.User) bool {
+	return user.Active && m.o.IsSyncedFromGoogle(user.ExternalID) && m.o.DisputedGoogleLinkOf(user, m.email) != ""
 }
 
 // wasGivenTo reports whether SCIM has taken the account's ID from the user who is known to have the account. A linked user
