@@ -48,7 +48,7 @@ func (s snapshot) otherAccountOf(user *directory.User, account *google.User) str
 }
 
 // markTakeover makes the ledger remember that a user belongs to the account that the externalId names, although the user last
-// signed in with another. The link then decides nothing, even if that account returns.
+// signed in with another. Runs then ignore the link, even if that account returns.
 func (p *planner) markTakeover(user *directory.User, id string) {
 	if user.ExternalID == id && p.o.OtherGoogleIDOf(user) != "" {
 		p.mark(directory.GoogleTakeover(user), false)
