@@ -28,9 +28,10 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = command.Level4
 		case p == googleExclusionSample:
 			want = command.Level21
-		case slices.Contains(level21Samples, p) && p.Kind() == command.KindConnectGoogle:
+		case slices.Contains(level21Samples, p) && p.Kind() == command.KindConnectGoogle,
+			slices.Contains(level24Samples, p) && p.Kind() == command.KindBeginGoogleRun:
 			want = command.Level20
-		case slices.Contains(level21Samples, p), slices.Contains(level22Samples, p):
+		case slices.Contains(level21Samples, p), slices.Contains(level22Samples, p), slices.Contains(level24Samples, p):
 			want = command.Level1
 		case slices.Contains(level20Samples, p):
 			want = command.Level20
