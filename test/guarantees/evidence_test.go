@@ -26,6 +26,7 @@ type evidence struct {
 	linked            bool      // the account's last sign-in ended as this user, and nothing has changed since
 	isUnchanged       bool      // the linked account sends the user's name, and the same address as last time
 	hasMoved          bool      // the user has exchanged the address of a link by name for one at another connection, and no name was sent
+	keepsLink         bool      // a just-in-time user has lost only the link's NameID as user name, which does not end the link
 	hasExternalID     bool      // the user's externalId is the account's ID
 	hasAddress        bool      // the user has the account's address, perhaps as an alias
 	hasUserName       bool      // the user has the name that the account sends
@@ -150,6 +151,8 @@ func (t *transition) weighNameLink(e *evidence, account *knownAccount, sent *ass
 			!t.before.serves(t.before.findResource("connection", sent.connection), domainOf(names.address))
 	case sent.address == "" || names.has(sent.address):
 		e.add(byName, false) // The identity provider may still use the old name for the same person.
+	case e.user["source"] == "jit" && names.address == account.address:
+		e.keepsLink = true
 	}
 }
 
@@ -230,6 +233,8 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 	}
 	for _, other := range all {
 		switch {
+		case other.keepsLink && isActive(other.user) && other.user.id() != e.user.id() && e.certain == byAddress:
+			return ambiguous // An account that changes to another user's primary address is refused; see docs/reference/linking.md.
 		case other.user.id() == e.user.id() || other.possible == noEvidence:
 		case isActive(other.user):
 			if other.hasExternalID && other.obstacle == anotherConnection && (e.user["source"] != "scim" ||

@@ -101,3 +101,32 @@ func TestMovedUser_isRefusedAtTheOldConnectionWithoutADisplayName(t *testing.T) 
 		}
 	})
 }
+
+// A new hire signs in under another address than the invited one, and gets a second user. A new user name does not end that user's link.
+func TestRenamedJustInTimeUser_isRefusedWithAnotherUsersAddress(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		byLogin := samlFormat{format: formatUnspecified, nameID: (*person).loginName}
+		sc.samlFormats = [2]samlFormat{byLogin, byLogin}
+		domain := sc.people[3].mailbox.domain
+		invited := mailbox{sc.handles[7], domain}
+		hire := sc.newPerson(invited)
+		sc.next.about = hire
+		sc.mustRun(do.InviteUser.Spec, object{"email": hire.email()})
+		hire.mailbox.handle = sc.handles[6]
+		body := sc.newConnectionBody(domain, true)
+		c := sc.clients[body.getString("client_id")]
+		c.userName, c.unverified = (*person).loginName, false
+		sc.setProvider(sc.now.connectionsFor(domain)[0], body)
+		second := sc.newSubstep().signIn(hire)
+		sc.setProvider(sc.now.connectionsFor(domain)[0], object{"protocol": "saml", "saml": sc.pickSAMLProvider()})
+		if got := sc.newSubstep().signIn(hire); got == "" || got != second {
+			t.Fatalf("the new hire got the user %q, want %q", got, second)
+		}
+		sc.mustRun(do.RenameUsers.Spec, object{"dry_run": false})
+		hire.mailbox = invited
+		if got := sc.newSubstep().signIn(hire); got != "" || sc.exceptions[ambiguous] != 1 {
+			t.Errorf("the new hire got the user %q, with the exceptions %v", got, sc.exceptions)
+		}
+	})
+}
