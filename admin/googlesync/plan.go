@@ -47,7 +47,7 @@ type planner struct {
 
 	ids        []string                        // the keys of accounts, sorted
 	idOf       map[directory.ResourceID]string // the inverse of plan.users, and the duplicates that the plan deactivates
-	duplicates map[string][]*directory.User    // further users with an account's ID
+	duplicates map[string][]*directory.User    // further users with an account's ID, and undecided ones
 	selected   map[string]bool                 // the members of the selected groups
 	provided   map[string]bool                 // the accounts that have a managed user after the steps
 	freed      map[directory.ResourceID]bool   // the users who give up their user name
@@ -70,9 +70,12 @@ func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
 // planSuspensions returns the steps and marks that need only the list of users, even an incomplete one.
 func (p *planner) planSuspensions() *plan {
 	for _, id := range p.ids {
-		if account, user := p.accounts[id], p.users[id]; user != nil && user.Active && !account.IsActive() {
-			p.mark(id, false)
+		account, user := p.accounts[id], p.users[id]
+		if !account.IsActive() {
 			p.steps = append(p.steps, p.deactivateDuplicates(directory.GoogleSuspendUser, id)...)
+		}
+		if user != nil && user.Active && !account.IsActive() {
+			p.mark(id, false)
 			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: id, user: user, account: account})
 		} else if user == nil || !user.Active {
 			p.rememberExclusion(account)

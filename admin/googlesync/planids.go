@@ -30,12 +30,28 @@ func (p *planner) overlookedAccountOf(user *directory.User) string {
 		return ""
 	}
 	linked := p.accounts[other]
-	hasLinkedAddress := linked != nil && user.UserNameKey == directory.Fold(linked.PrimaryEmail)
-	isInUse := account != nil || p.o.IsSyncedFromGoogle(user.ExternalID) && (!p.isManaged(user) || hasLinkedAddress)
+	isInUse := account != nil || p.o.IsSyncedFromGoogle(user.ExternalID) && (!p.isManaged(user) || hasAddressOf(user, linked))
 	if isInUse && (linked != nil || p.doubted[other] || p.hasIDOfColleague(user)) {
 		return other
 	}
 	return ""
+}
+
+// isUndecided reports whether a managed user must go to neither account, because the linked one is kept out or has another user. A
+// run before v0.36 may have taken this user over. A suspension of either account still deactivates the user.
+func (p *planner) isUndecided(user *directory.User, linkedID string) bool {
+	if linkedID == user.ExternalID || !p.isManaged(user) {
+		return false
+	}
+	if linked := p.accounts[linkedID]; hasAddressOf(user, linked) || linked != nil && !linked.IsActive() {
+		return false
+	}
+	return p.o.GoogleAccount(linkedID).Excluded || len(slices.Collect(p.o.UsersByExternalID(linkedID))) > 0
+}
+
+// hasAddressOf is false if the account is nil.
+func hasAddressOf(user *directory.User, account *google.User) bool {
+	return account != nil && user.UserNameKey == directory.Fold(account.PrimaryEmail)
 }
 
 // otherAccountOf returns the linked account that contradicts a user's externalId, or "". The given account is the one that the

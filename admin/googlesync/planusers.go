@@ -28,6 +28,10 @@ func (p *planner) matchUsers() {
 		if id != user.ExternalID && !user.Active && p.o.IsSyncedFromGoogle(user.ExternalID) {
 			continue // The ledger may not show who deactivated this user, so neither account may reactivate it.
 		}
+		if p.isUndecided(user, id) {
+			p.duplicates[user.ExternalID] = append(p.duplicates[user.ExternalID], user)
+			continue
+		}
 		p.noteCorrection(user, id)
 		if account := p.accounts[id]; user.Source == directory.SourceRoot || account != nil && account.IsGuestUser ||
 			account == nil && !p.isManaged(user) && (!p.absent[id] || p.o.GoogleIDOf(user) == "") {
@@ -264,12 +268,15 @@ func (p *planner) rememberExclusion(account *google.User) {
 	}
 }
 
-// mayCreate adds a finding if it returns false. As with any identity provider, the new user replaces a pending invitation, and
+// mayCreate causes a finding if it returns false. As with any identity provider, the new user replaces a pending invitation, and
 // becomes an imported user who awaits provisioning.
 func (p *planner) mayCreate(account *google.User) bool {
 	if p.isKeptOut(account) {
 		p.findings[directory.FoundKeptOut].Add("")
 		return false
+	}
+	if len(p.duplicates[account.ID]) > 0 {
+		return false // findUnmatchedUsers reports the undecided user.
 	}
 	for _, user := range p.usersLinkedElsewhere(account.ID, account) {
 		// The account waits until that user is taken over or deleted. A first plan shows what follows a takeover.

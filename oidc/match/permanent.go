@@ -30,6 +30,8 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 		return candidate{user: provisioned, evidence: directory.EvidenceExternalID}, true
 	case known.user == nil:
 		return candidate{}, false
+	case known.user.Active && m.isSyncedForOtherAccount(known.user):
+		return known.refused(LinkConflict), true
 	case known.user.Active:
 		if leaver := m.findDeprovisionedTwin(known.user); leaver != nil && provisioned == nil {
 			return candidate{user: leaver, refusal: Inactive}, true
@@ -50,6 +52,16 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 // run can ask Google whether the account was recreated.
 func (m *matcher) awaitsGoogleRun(user *directory.User) bool {
 	return user.Active && m.o.IsSyncedFromGoogle(user.ExternalID) && m.o.DisputedGoogleLinkOf(user, m.email) != ""
+}
+
+// isSyncedForOtherAccount reports whether runs manage a user for another Google account, so that this account's removal would not
+// end its access. The link still counts if it disputes the externalId, and the user has this account's address.
+func (m *matcher) isSyncedForOtherAccount(user *directory.User) bool {
+	return m.isManagedUnderOtherID(user) && (m.o.DisputedGoogleLinkOf(user, "") != m.id.ExternalID || user.UserNameKey != m.email)
+}
+
+func (m *matcher) isManagedUnderOtherID(user *directory.User) bool {
+	return m.connection.Issuer == directory.GoogleIssuer && user.ExternalID != m.id.ExternalID && m.o.IsSyncedFromGoogle(user.ExternalID)
 }
 
 // wasGivenTo reports whether SCIM has taken the account's ID from the user who is known to have the account. A linked user

@@ -8,6 +8,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/google/googletest"
+	"domicile/oidc"
 	"domicile/test/product/regiontest"
 )
 
@@ -42,7 +43,7 @@ func TestImport_bringsBackNoLeaverUnderANewAddress(t *testing.T) {
 			leave(w)
 			w.change(func(u *googletest.User) { u.Email = address("ann.lee") }, "ann")
 			w.wantImport(api.ImportRefused, "ann.lee", "ann")
-			w.wantLeaverRefused("ann.lee")
+			w.wantRefused("ann.lee", oidc.ReasonInactive)
 		})
 	}
 }

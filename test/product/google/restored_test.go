@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"domicile/fsm/command"
-	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/google/googletest"
 	"domicile/oidc"
@@ -83,67 +82,11 @@ func TestSignIn_givesARestoredUserToNoOtherAccountBeforeARun(t *testing.T) {
 	w := mixUp{colleague: "none"}.prepare(t)
 	w.deleteGilAndStart()
 	w.Propose(&command.RestoreUser{ID: "user-gil"})
-	b := w.NewBrowser()
-	w.WantRefusal(b, w.SignIn(b, address("new")), oidc.ReasonLinkConflict)
+	w.wantRefused("new", oidc.ReasonLinkConflict)
 	w.Sync()
 	w.signIn("new")
 	w.signIn("gil")
 	w.wantAccount("user-gil", "gil", true)
-}
-
-// newRecreatedWorkspace returns a workspace in which a run has given Gil's user to the account "new", because his linked one was deleted.
-func newRecreatedWorkspace(t *testing.T) *workspace {
-	w := mixUp{colleague: "none"}.prepare(t)
-	w.change(remove, "gil")
-	w.Sync()
-	w.Approve()
-	return w
-}
-
-func rename(u *googletest.User) { u.Email = address("renamed") }
-
-func TestSync_followsARenamedAccountAlthoughItsPredecessorIsRestored(t *testing.T) {
-	w := newRecreatedWorkspace(t)
-	w.change(func(u *googletest.User) { u.Deleted = false }, "gil")
-	w.change(rename, "new")
-	w.change(suspend, "new")
-	w.Sync()
-	w.wantAccount("user-gil", "new", false)
-	w.change(unsuspend, "new")
-	w.Sync()
-	w.wantAccount("user-gil", "new", true)
-}
-
-func TestSignIn_admitsARecreatedAccountThatWasRenamedSinceTheLastRun(t *testing.T) {
-	w := newRecreatedWorkspace(t)
-	w.change(rename, "new")
-	w.signIn("renamed")
-	if link, ok := w.State().Link(w.Connection, directory.GoogleIssuer, id("new")); !ok || link.User != "user-gil" {
-		t.Errorf("the account has the link %+v", link)
-	}
-}
-
-func TestSync_keepsAUserWhomAnEarlierReleaseTookOverInSpiteOfALink(t *testing.T) {
-	w := mixUp{colleague: "none"}.prepare(t)
-	w.replaceUser("user-gil", "new", address("new"), true)
-	w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(id("new")).Key}}})
-	w.Sync()
-	w.Approve()
-	w.change(rename, "new")
-	w.Sync()
-	w.wantAccount("user-gil", "new", true)
-}
-
-func TestSync_reactivatesARenamedRecreatedAccountsUserInsteadOfItsDuplicate(t *testing.T) {
-	w := newRecreatedWorkspace(t)
-	w.replaceUser(w.addUser(directory.SourceSCIM, "duplicate", ""), "new", address("duplicate"), false)
-	w.change(suspend, "new")
-	w.Sync()
-	w.change(rename, "new")
-	w.change(unsuspend, "new")
-	w.Sync()
-	w.wantAccount("user-gil", "new", true)
-	w.wantAccount("user-duplicate", "new", false)
 }
 
 func TestSync_correctsAnExternalIDThatChangedWhileItWasDisconnected(t *testing.T) {
@@ -166,4 +109,17 @@ func TestSync_keepsOutAUserWhoWasDeletedWithAColleaguesID(t *testing.T) {
 	w.Sync()
 	w.wantState("missing", "gil")
 	w.wantAccount("user-new", "new", true)
+}
+
+func TestSync_correctsARenamedRestoredUserOnceItsAccountIsReadmitted(t *testing.T) {
+	w := mixUp{colleague: "none"}.prepare(t)
+	w.deleteGilAndStart()
+	w.change(rename, "gil")
+	w.Propose(&command.RestoreUser{ID: "user-gil"})
+	w.Sync()
+	w.wantRefused("new", oidc.ReasonLinkConflict)
+	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("renamed")}, "")
+	w.Sync()
+	w.wantAccount("user-gil", "gil", true)
+	w.signIn("renamed")
 }

@@ -11,10 +11,10 @@ import (
 	"domicile/test/product/regiontest"
 )
 
-func (w *workspace) wantLeaverRefused(name string) {
+func (w *workspace) wantRefused(name string, reason oidc.Reason) {
 	w.t.Helper()
 	b := w.NewBrowser()
-	w.WantRefusal(b, w.SignIn(b, address(name)), oidc.ReasonInactive)
+	w.WantRefusal(b, w.SignIn(b, address(name)), reason)
 }
 
 // newRenamedLeaver returns a workspace in which only the sync knows that the account ann.lee is that of a removed user.
@@ -30,7 +30,7 @@ func TestSignIn_refusesAKeptOutAccountUntilItIsReadmitted(t *testing.T) {
 	for name, erase := range map[string]bool{"deleted": false, "erased": true} {
 		t.Run(name, func(t *testing.T) {
 			w := newRenamedLeaver(t, erase)
-			w.wantLeaverRefused("ann.lee")
+			w.wantRefused("ann.lee", oidc.ReasonInactive)
 			w.wantState("missing", "ann")
 			regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("ann.lee")}, "")
 			w.signIn("ann.lee")
@@ -41,7 +41,7 @@ func TestSignIn_refusesAKeptOutAccountUntilItIsReadmitted(t *testing.T) {
 func TestSignIn_refusesAKeptOutAccountAfterADisconnectionUntilItIsInvited(t *testing.T) {
 	w := newRenamedLeaver(t, false)
 	regiontest.MustRunAsOwner(w.Tenant, do.DeleteGoogleSync, api.None{}, "")
-	w.wantLeaverRefused("ann.lee")
+	w.wantRefused("ann.lee", oidc.ReasonInactive)
 	regiontest.MustRunAsOwner(w.Tenant, do.InviteUser, api.NewUser{Email: address("ann.lee")}, "")
 	w.signIn("ann.lee")
 }
@@ -51,7 +51,7 @@ func TestSignIn_matchesNoAliasForAKeptOutAccount(t *testing.T) {
 	w.Propose(&command.CreateUser{
 		ID: "bob", Source: directory.SourceSCIM, UserFields: regiontest.NewUserFields(address("bob"), true, address("bob"), address("ann.lee")),
 	})
-	w.wantLeaverRefused("ann.lee")
+	w.wantRefused("ann.lee", oidc.ReasonInactive)
 }
 
 func TestSignIn_refusesAnErasedLeaverBeforeARunFindsTheAccount(t *testing.T) {
@@ -66,7 +66,7 @@ func TestSignIn_refusesAnErasedLeaverBeforeARunFindsTheAccount(t *testing.T) {
 				w.Start(true)
 			}
 			w.hire("ann")
-			w.wantLeaverRefused("ann")
+			w.wantRefused("ann", oidc.ReasonInactive)
 		})
 	}
 }

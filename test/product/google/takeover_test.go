@@ -1,0 +1,148 @@
+package google
+
+import (
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/google/googletest"
+	"domicile/oidc"
+	"domicile/test/product/regiontest"
+)
+
+// newRecreatedWorkspace returns a workspace in which a run has given Gil's user to the account "new", because his linked one was deleted.
+func newRecreatedWorkspace(t *testing.T) *workspace {
+	w := mixUp{colleague: "none"}.prepare(t)
+	w.change(remove, "gil")
+	w.Sync()
+	w.Approve()
+	return w
+}
+
+func rename(u *googletest.User)   { u.Email = address("renamed") }
+func undelete(u *googletest.User) { u.Deleted = false }
+
+// takeOverWithoutMark gives Gil's user to the account "new" as runs before v0.36 did, which recorded no takeover.
+func (w *workspace) takeOverWithoutMark() {
+	w.replaceUser("user-gil", "new", address("new"), true)
+	w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(id("new")).Key}}})
+}
+
+func TestSync_followsARenamedAccountAlthoughItsPredecessorIsRestored(t *testing.T) {
+	w := newRecreatedWorkspace(t)
+	w.change(undelete, "gil")
+	w.change(rename, "new")
+	w.change(suspend, "new")
+	w.Sync()
+	w.wantAccount("user-gil", "new", false)
+	w.change(unsuspend, "new")
+	w.Sync()
+	w.wantAccount("user-gil", "new", true)
+}
+
+func TestSignIn_admitsARecreatedAccountThatWasRenamedSinceTheLastRun(t *testing.T) {
+	w := newRecreatedWorkspace(t)
+	w.change(rename, "new")
+	w.signIn("renamed")
+	if link, ok := w.State().Link(w.Connection, directory.GoogleIssuer, id("new")); !ok || link.User != "user-gil" {
+		t.Errorf("the account has the link %+v", link)
+	}
+}
+
+func TestSync_keepsAUserWhomAnEarlierReleaseTookOverInSpiteOfALink(t *testing.T) {
+	w := mixUp{colleague: "none"}.prepare(t)
+	w.takeOverWithoutMark()
+	w.Sync()
+	w.Approve()
+	w.change(rename, "new")
+	w.Sync()
+	w.wantAccount("user-gil", "new", true)
+}
+
+func TestSync_reactivatesARenamedRecreatedAccountsUserInsteadOfItsDuplicate(t *testing.T) {
+	w := newRecreatedWorkspace(t)
+	w.replaceUser(w.addUser(directory.SourceSCIM, "duplicate", ""), "new", address("duplicate"), false)
+	w.change(suspend, "new")
+	w.Sync()
+	w.change(rename, "new")
+	w.change(unsuspend, "new")
+	w.Sync()
+	w.wantAccount("user-gil", "new", true)
+	w.wantAccount("user-duplicate", "new", false)
+}
+
+func TestSignIn_refusesTheRestoredPredecessorOfARecreatedAccount(t *testing.T) {
+	w := newRecreatedWorkspace(t)
+	w.change(undelete, "gil")
+	w.wantRefused("gil", oidc.ReasonLinkConflict)
+	w.Sync()
+	w.signIn("gil")
+	w.signIn("new")
+	w.wantAccount("user-gil", "new", true)
+}
+
+func TestSignIn_refusesARestoredPredecessorThatHasTheUsersAddress(t *testing.T) {
+	w := newRecreatedWorkspace(t)
+	w.change(rename, "new")
+	w.change(func(u *googletest.User) { u.Deleted, u.Email = false, address("new") }, "gil")
+	w.wantRefused("new", oidc.ReasonLinkConflict)
+}
+
+func TestSignIn_refusesAKeptOutAccountWhoseFormerUserWasTakenOver(t *testing.T) {
+	w := newRecreatedWorkspace(t)
+	w.change(undelete, "gil")
+	w.Sync()
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, w.detach("gil"))
+	w.wantFinding(w.Sync(), "kept_out", 1)
+	w.wantRefused("gil", oidc.ReasonLinkConflict)
+}
+
+func TestSignIn_refusesTheLinkedAccountOfAUserWhomAnEarlierReleaseTookOver(t *testing.T) {
+	for name, retire := range map[string]bool{"current link": false, "retired link": true} {
+		t.Run(name, func(t *testing.T) {
+			w := mixUp{colleague: "none"}.prepare(t)
+			if retire {
+				w.recreateConnection()
+			}
+			w.takeOverWithoutMark()
+			w.wantRefused("gil", oidc.ReasonLinkConflict)
+			w.signIn("new")
+		})
+	}
+}
+
+func TestSync_returnsNoUserToALinkedAccountThatHasMovedOn(t *testing.T) {
+	t.Parallel()
+	for name, moveOn := range map[string]func(*workspace){
+		"second user":          func(*workspace) {},
+		"inactive second user": func(w *workspace) { w.replaceUser("user-second", "gil", address("second"), false) },
+		"deleted second user":  func(w *workspace) { w.Propose(&command.DeleteUser{ID: "user-second"}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := mixUp{colleague: "none"}.prepare(t)
+			w.takeOverWithoutMark()
+			w.addUser(directory.SourceSCIM, "second", id("gil"))
+			w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(id("gil")).Key}}})
+			moveOn(w)
+			w.change(rename, "new")
+			w.Sync()
+			w.Approve()
+			sync := w.Sync()
+			w.wantAccount("user-gil", "new", true)
+			w.wantFinding(sync, "conflict", 1, address("new"))
+			w.wantFinding(sync, "unknown_to_google", 0)
+			w.wantRefused("renamed", oidc.ReasonLinkConflict)
+
+			w.change(suspend, "new")
+			w.Sync()
+			w.wantAccount("user-gil", "new", false)
+
+			regiontest.MustRunAsOwner(w.Tenant, do.DeleteLinks, api.None{}, "user-gil")
+			w.change(unsuspend, "new")
+			w.Sync()
+			w.wantAccount("user-gil", "new", true)
+			w.signIn("renamed")
+		})
+	}
+}
