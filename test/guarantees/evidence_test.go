@@ -233,7 +233,7 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 	}
 	for _, other := range all {
 		switch {
-		case other.keepsLink && isActive(other.user) && other.user.id() != e.user.id() && e.certain == byAddress:
+		case other.keepsLink && isActive(other.user) && other.user.id() != e.user.id() && e.certain == byAddress && !e.hasUserName:
 			return ambiguous // An account that changes to another user's primary address is refused; see docs/reference/linking.md.
 		case other.user.id() == e.user.id() || other.possible == noEvidence:
 		case isActive(other.user):
