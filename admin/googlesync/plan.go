@@ -47,7 +47,9 @@ type planner struct {
 
 	ids        []string                        // the keys of accounts, sorted
 	idOf       map[directory.ResourceID]string // the inverse of plan.users, and the duplicates that the plan deactivates
-	duplicates map[string][]*directory.User    // further users with an account's ID, and undecided ones
+	duplicates map[string][]*directory.User    // further users with an account's ID
+	undecided  []undecidedUser                 // see isUndecided
+	contested  map[string]bool                 // the accounts of undecided users, which get no new user
 	selected   map[string]bool                 // the members of the selected groups
 	provided   map[string]bool                 // the accounts that have a managed user after the steps
 	freed      map[directory.ResourceID]bool   // the users who give up their user name
@@ -57,7 +59,7 @@ type planner struct {
 func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
 	p := &planner{
 		snapshot: now, reading: read, now: at, ids: slices.Sorted(maps.Keys(read.accounts)), selected: read.selectedAccounts(),
-		idOf: map[directory.ResourceID]string{}, duplicates: map[string][]*directory.User{},
+		idOf: map[directory.ResourceID]string{}, duplicates: map[string][]*directory.User{}, contested: map[string]bool{},
 		provided: map[string]bool{}, freed: map[directory.ResourceID]bool{}, released: map[string]bool{},
 	}
 	p.matchUsers()
@@ -70,17 +72,15 @@ func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
 // planSuspensions returns the steps and marks that need only the list of users, even an incomplete one.
 func (p *planner) planSuspensions() *plan {
 	for _, id := range p.ids {
-		account, user := p.accounts[id], p.users[id]
-		if !account.IsActive() {
-			p.steps = append(p.steps, p.deactivateDuplicates(directory.GoogleSuspendUser, id)...)
-		}
-		if user != nil && user.Active && !account.IsActive() {
+		if account, user := p.accounts[id], p.users[id]; user != nil && user.Active && !account.IsActive() {
 			p.mark(id, false)
+			p.steps = append(p.steps, p.deactivateDuplicates(directory.GoogleSuspendUser, id)...)
 			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: id, user: user, account: account})
 		} else if user == nil || !user.Active {
 			p.rememberExclusion(account)
 		}
 	}
+	p.planUndecidedUsers()
 	return &p.plan
 }
 

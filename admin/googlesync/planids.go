@@ -37,16 +37,34 @@ func (p *planner) overlookedAccountOf(user *directory.User) string {
 	return ""
 }
 
-// isUndecided reports whether a managed user must go to neither account, because the linked one is kept out or has another user. A
-// run before v0.36 may have taken this user over. A suspension of either account still deactivates the user.
+// isUndecided reports whether an owner must choose between a managed user's externalId and link. A restore and a takeover before
+// v0.36 look alike, so the link wins only if the user has that account's address, and nobody has kept the account out since.
 func (p *planner) isUndecided(user *directory.User, linkedID string) bool {
-	if linkedID == user.ExternalID || !p.isManaged(user) {
+	if linkedID == user.ExternalID || !p.isManaged(user) || p.absent[linkedID] {
 		return false
 	}
-	if linked := p.accounts[linkedID]; hasAddressOf(user, linked) || linked != nil && !linked.IsActive() {
-		return false
+	wasDeleted := slices.ContainsFunc(p.o.RetiredLinksOf(user.ID), func(retired *directory.RetiredLink) bool {
+		return retired.Subject == linkedID && retired.Cause == directory.RetiredWithUser
+	})
+	return !hasAddressOf(user, p.accounts[linkedID]) || p.o.GoogleAccount(linkedID).Excluded && !wasDeleted
+}
+
+// planUndecidedUsers applies the suspension of either account, and reports the other undecided users.
+func (p *planner) planUndecidedUsers() {
+	for _, u := range p.undecided {
+		account, linked := p.accounts[u.user.ExternalID], p.accounts[u.linkedID]
+		if account != nil && !account.IsActive() || linked != nil && !linked.IsActive() {
+			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: u.user.ExternalID, user: u.user})
+		} else {
+			p.findings[directory.FoundConflict].Add(string(u.user.ID))
+		}
 	}
-	return p.o.GoogleAccount(linkedID).Excluded || len(slices.Collect(p.o.UsersByExternalID(linkedID))) > 0
+}
+
+// undecidedUser is a user whom no run gives to either account; see isUndecided.
+type undecidedUser struct {
+	user     *directory.User
+	linkedID string
 }
 
 // hasAddressOf is false if the account is nil.

@@ -29,7 +29,8 @@ func (p *planner) matchUsers() {
 			continue // The ledger may not show who deactivated this user, so neither account may reactivate it.
 		}
 		if p.isUndecided(user, id) {
-			p.duplicates[user.ExternalID] = append(p.duplicates[user.ExternalID], user)
+			p.undecided = append(p.undecided, undecidedUser{user, id})
+			p.contested[user.ExternalID], p.contested[id] = true, true
 			continue
 		}
 		p.noteCorrection(user, id)
@@ -268,15 +269,15 @@ func (p *planner) rememberExclusion(account *google.User) {
 	}
 }
 
-// mayCreate causes a finding if it returns false. As with any identity provider, the new user replaces a pending invitation, and
+// mayCreate returns false only with a finding. As with any identity provider, the new user replaces a pending invitation, and
 // becomes an imported user who awaits provisioning.
 func (p *planner) mayCreate(account *google.User) bool {
 	if p.isKeptOut(account) {
 		p.findings[directory.FoundKeptOut].Add("")
 		return false
 	}
-	if len(p.duplicates[account.ID]) > 0 {
-		return false // findUnmatchedUsers reports the undecided user.
+	if p.contested[account.ID] {
+		return false
 	}
 	for _, user := range p.usersLinkedElsewhere(account.ID, account) {
 		// The account waits until that user is taken over or deleted. A first plan shows what follows a takeover.
@@ -306,6 +307,9 @@ func (p *planner) mayCreate(account *google.User) bool {
 // findUnmatchedUsers reports the active users whom no run can deactivate.
 func (p *planner) findUnmatchedUsers() {
 	known := make(map[directory.ResourceID]bool)
+	for _, u := range p.undecided {
+		known[u.user.ID] = true
+	}
 	for _, id := range p.ids {
 		account := p.accounts[id]
 		for _, user := range slices.Concat(p.duplicates[id], p.holdersOf(account)) {

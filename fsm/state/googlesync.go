@@ -60,11 +60,12 @@ func (o *Organization) GoogleAccountByKey(key directory.Hash) directory.GoogleAc
 
 // IsSyncedFromGoogle reports whether the organization is connected to Google, and runs manage the user or group with an external ID.
 func (o *Organization) IsSyncedFromGoogle(externalID string) bool {
-	return GoogleSyncs.Count(o) > 0 && o.isManagedGoogleID(externalID)
+	return GoogleSyncs.Count(o) > 0 && o.IsManagedGoogleID(externalID)
 }
 
-// isManagedGoogleID is false for an address, because released addresses are marked as managed too.
-func (o *Organization) isManagedGoogleID(externalID string) bool {
+// IsManagedGoogleID reports whether runs manage an ID, or did before a disconnection. It is false for an address, because released
+// addresses are marked as managed too.
+func (o *Organization) IsManagedGoogleID(externalID string) bool {
 	return externalID != "" && !isGoogleAddress(externalID) && o.GoogleAccount(externalID).Managed
 }
 
@@ -73,7 +74,7 @@ func isGoogleAddress(name string) bool { return strings.Contains(name, "@") }
 
 // GoogleIDOf returns the ID of a user's Google account, or "" if no run manages the user and no such account is linked.
 func (o *Organization) GoogleIDOf(user *directory.User) string {
-	if o.isManagedGoogleID(user.ExternalID) {
+	if o.IsManagedGoogleID(user.ExternalID) {
 		return user.ExternalID
 	}
 	if ids := o.linkedGoogleIDsOf(user); len(ids) > 0 {

@@ -255,7 +255,7 @@ func (m *matcher) checkNamedUser(c candidate) candidate {
 	if c.refusal != 0 || !c.user.Active {
 		return c
 	}
-	if m.isManagedUnderOtherID(c.user) {
+	if m.connection.Issuer == directory.GoogleIssuer && m.o.IsSyncedFromGoogle(c.user.ExternalID) && c.user.ExternalID != m.id.ExternalID {
 		return candidate{refusal: NotProvisioned} // The address has a new holder, whom the next run provisions.
 	}
 	if m.isIDOfOthers(c.user) {

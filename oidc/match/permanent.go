@@ -57,11 +57,12 @@ func (m *matcher) awaitsGoogleRun(user *directory.User) bool {
 // isSyncedForOtherAccount reports whether runs manage a user for another Google account, so that this account's removal would not
 // end its access. The link still counts if it disputes the externalId, and the user has this account's address.
 func (m *matcher) isSyncedForOtherAccount(user *directory.User) bool {
-	return m.isManagedUnderOtherID(user) && (m.o.DisputedGoogleLinkOf(user, "") != m.id.ExternalID || user.UserNameKey != m.email)
-}
-
-func (m *matcher) isManagedUnderOtherID(user *directory.User) bool {
-	return m.connection.Issuer == directory.GoogleIssuer && user.ExternalID != m.id.ExternalID && m.o.IsSyncedFromGoogle(user.ExternalID)
+	id := m.id.ExternalID
+	if m.connection.Issuer != directory.GoogleIssuer || user.ExternalID == id || !m.o.IsManagedGoogleID(user.ExternalID) {
+		return false
+	}
+	return m.o.GoogleAccount(id).Excluded || // An account stays out after a disconnection.
+		m.o.IsSyncedFromGoogle(user.ExternalID) && (m.o.DisputedGoogleLinkOf(user, "") != id || user.UserNameKey != m.email)
 }
 
 // wasGivenTo reports whether SCIM has taken the account's ID from the user who is known to have the account. A linked user

@@ -111,14 +111,16 @@ func TestSync_keepsOutAUserWhoWasDeletedWithAColleaguesID(t *testing.T) {
 	w.wantAccount("user-new", "new", true)
 }
 
-func TestSync_correctsARenamedRestoredUserOnceItsAccountIsReadmitted(t *testing.T) {
+func TestSync_givesARenamedRestoredUserToItsLinkedAccountOnceItIsConverted(t *testing.T) {
 	w := mixUp{colleague: "none"}.prepare(t)
 	w.deleteGilAndStart()
 	w.change(rename, "gil")
 	w.Propose(&command.RestoreUser{ID: "user-gil"})
-	w.Sync()
-	w.wantRefused("new", oidc.ReasonLinkConflict)
 	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("renamed")}, "")
+	w.wantFinding(w.Sync(), "conflict", 1, address("gil"))
+	w.wantState("missing", "renamed")
+	w.wantRefused("new", oidc.ReasonLinkConflict)
+	regiontest.MustRunAsOwner(w.Tenant, do.ConvertUsers, api.UserConversion{IDs: []string{"user-gil"}, To: "invited"}, "")
 	w.Sync()
 	w.wantAccount("user-gil", "gil", true)
 	w.signIn("renamed")

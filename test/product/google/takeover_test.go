@@ -96,6 +96,9 @@ func TestSignIn_refusesAKeptOutAccountWhoseFormerUserWasTakenOver(t *testing.T) 
 	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, w.detach("gil"))
 	w.wantFinding(w.Sync(), "kept_out", 1)
 	w.wantRefused("gil", oidc.ReasonLinkConflict)
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteGoogleSync, api.None{}, "")
+	w.wantRefused("gil", oidc.ReasonLinkConflict)
+	w.signIn("new")
 }
 
 func TestSignIn_refusesTheLinkedAccountOfAUserWhomAnEarlierReleaseTookOver(t *testing.T) {
@@ -112,37 +115,55 @@ func TestSignIn_refusesTheLinkedAccountOfAUserWhomAnEarlierReleaseTookOver(t *te
 	}
 }
 
-func TestSync_returnsNoUserToALinkedAccountThatHasMovedOn(t *testing.T) {
+func TestSync_leavesARenamedUserOfAnEarlierTakeoverToAnOwner(t *testing.T) {
 	t.Parallel()
-	for name, moveOn := range map[string]func(*workspace){
-		"second user":          func(*workspace) {},
-		"inactive second user": func(w *workspace) { w.replaceUser("user-second", "gil", address("second"), false) },
-		"deleted second user":  func(w *workspace) { w.Propose(&command.DeleteUser{ID: "user-second"}) },
+	addSecondUser := func(w *workspace) {
+		w.addUser(directory.SourceSCIM, "second", id("gil"))
+		w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(id("gil")).Key}}})
+	}
+	keepOut := func(w *workspace) {
+		addSecondUser(w)
+		w.Propose(&command.DeleteUser{ID: "user-second"})
+	}
+	for name, prepare := range map[string]func(*workspace){
+		"no other user": func(*workspace) {},
+		"second user":   addSecondUser,
+		"kept out":      keepOut,
+		"readmitted": func(w *workspace) {
+			keepOut(w)
+			regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("gil")}, "")
+		},
+		"kept out with the user's address": func(w *workspace) {
+			keepOut(w)
+			w.change(func(u *googletest.User) { u.Email = address("new") }, "gil")
+			w.wantRefused("new", oidc.ReasonLinkConflict)
+		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			w := mixUp{colleague: "none"}.prepare(t)
-			w.takeOverWithoutMark()
-			w.addUser(directory.SourceSCIM, "second", id("gil"))
-			w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(id("gil")).Key}}})
-			moveOn(w)
-			w.change(rename, "new")
-			w.Sync()
-			w.Approve()
-			sync := w.Sync()
-			w.wantAccount("user-gil", "new", true)
-			w.wantFinding(sync, "conflict", 1, address("new"))
-			w.wantFinding(sync, "unknown_to_google", 0)
-			w.wantRefused("renamed", oidc.ReasonLinkConflict)
+		for _, suspended := range []string{"new", "gil"} {
+			t.Run(name+"/"+suspended+" is suspended", func(t *testing.T) {
+				w := mixUp{colleague: "none"}.prepare(t)
+				w.takeOverWithoutMark()
+				w.change(rename, "new")
+				prepare(w)
+				w.Sync()
+				w.Approve()
+				sync := w.Sync()
+				w.wantAccount("user-gil", "new", true)
+				w.wantFinding(sync, "conflict", 1, address("new"))
+				w.wantFinding(sync, "unknown_to_google", 0)
+				w.wantRefused("renamed", oidc.ReasonLinkConflict)
 
-			w.change(suspend, "new")
-			w.Sync()
-			w.wantAccount("user-gil", "new", false)
+				w.change(suspend, suspended)
+				w.Sync()
+				w.change(unsuspend, suspended)
+				w.Sync()
+				w.wantAccount("user-gil", "new", false)
 
-			regiontest.MustRunAsOwner(w.Tenant, do.DeleteLinks, api.None{}, "user-gil")
-			w.change(unsuspend, "new")
-			w.Sync()
-			w.wantAccount("user-gil", "new", true)
-			w.signIn("renamed")
-		})
+				regiontest.MustRunAsOwner(w.Tenant, do.DeleteLinks, api.None{}, "user-gil")
+				w.Sync()
+				w.wantAccount("user-gil", "new", true)
+				w.signIn("renamed")
+			})
+		}
 	}
 }
