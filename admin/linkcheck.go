@@ -88,13 +88,13 @@ func toAPISuspectLink(o *state.Organization, link *directory.Link, finding match
 		Reason: string(finding.Suspicion), Detail: suspicionTexts[finding.Suspicion],
 	}
 	out.Repair = fmt.Sprintf("domicile link delete %s %s %s", org.Slug, link.User, out.ID)
-	if finding.Suspicion == match.CreatedForOther {
+	user, _ := o.User(link.User)
+	if finding.Suspicion == match.CreatedForOther && user.Source == directory.SourceJIT {
 		// The account was matched by the user's address, and would be again.
 		out.Repair = fmt.Sprintf("domicile user update %s %s --email CURRENT-ADDRESS && %s", org.Slug, link.User, out.Repair)
 	}
 	if other := finding.Other; other != nil {
 		out.OtherUser, out.OtherUserName = string(other.ID), other.UserName
-		user, _ := o.User(link.User)
 		if _, exists := o.User(other.ID); finding.Suspicion == match.OtherUsersID && user.Source == directory.SourceJIT &&
 			!(exists && other.Active) {
 			// The user was created for a leaver, whose account would be matched with it again.

@@ -73,7 +73,8 @@ func (c *LinkChecker) Check(link *directory.Link) Finding {
 	if finding := m.checkLinkedAddress(user, link); finding.Suspicion != "" {
 		return finding
 	}
-	if hasNewID(connection, user, link) && !c.haveAllIDsChanged(connection) {
+	isSyncedForOther := link.Issuer == directory.GoogleIssuer && c.o.IsManagedGoogleID(user.ExternalID)
+	if isSyncedForOther || hasNewID(connection, user, link) && !c.haveAllIDsChanged(connection) {
 		return Finding{Suspicion: CreatedForOther}
 	}
 	return Finding{}
