@@ -26,8 +26,8 @@ func (p *planner) accountIDOf(user *directory.User) string {
 func (p *planner) overlookedAccountOf(user *directory.User) string {
 	account := p.accounts[user.ExternalID]
 	other := p.otherAccountOf(user, account)
-	if other == "" {
-		return ""
+	if other == "" || p.o.IsGoogleTakeoverBarred(user) {
+		return other
 	}
 	linked := p.accounts[other]
 	isInUse := account != nil || p.o.IsSyncedFromGoogle(user.ExternalID) && (!p.isManaged(user) || hasAddressOf(user, linked))
@@ -35,36 +35,6 @@ func (p *planner) overlookedAccountOf(user *directory.User) string {
 		return other
 	}
 	return ""
-}
-
-// isUndecided reports whether an owner must choose between a managed user's externalId and link. A restore and a takeover before
-// v0.36 look alike, so the link wins only if the user has that account's address, and nobody has kept the account out since.
-func (p *planner) isUndecided(user *directory.User, linkedID string) bool {
-	if linkedID == user.ExternalID || !p.isManaged(user) || p.absent[linkedID] {
-		return false
-	}
-	wasDeleted := slices.ContainsFunc(p.o.RetiredLinksOf(user.ID), func(retired *directory.RetiredLink) bool {
-		return retired.Subject == linkedID && retired.Cause == directory.RetiredWithUser
-	})
-	return !hasAddressOf(user, p.accounts[linkedID]) || p.o.GoogleAccount(linkedID).Excluded && !wasDeleted
-}
-
-// planUndecidedUsers applies the suspension of either account, and reports the other undecided users.
-func (p *planner) planUndecidedUsers() {
-	for _, u := range p.undecided {
-		account, linked := p.accounts[u.user.ExternalID], p.accounts[u.linkedID]
-		if account != nil && !account.IsActive() || linked != nil && !linked.IsActive() {
-			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: u.user.ExternalID, user: u.user})
-		} else {
-			p.findings[directory.FoundConflict].Add(string(u.user.ID))
-		}
-	}
-}
-
-// undecidedUser is a user whom no run gives to either account; see isUndecided.
-type undecidedUser struct {
-	user     *directory.User
-	linkedID string
 }
 
 // hasAddressOf is false if the account is nil.

@@ -25,13 +25,13 @@ func (p *planner) matchUsers() {
 	p.users = make(map[string]*directory.User)
 	for user := range p.o.AllUsers() {
 		id := p.accountIDOf(user)
-		if id != user.ExternalID && !user.Active && p.o.IsSyncedFromGoogle(user.ExternalID) {
-			continue // The ledger may not show who deactivated this user, so neither account may reactivate it.
-		}
 		if p.isUndecided(user, id) {
 			p.undecided = append(p.undecided, undecidedUser{user, id})
 			p.contested[user.ExternalID], p.contested[id] = true, true
 			continue
+		}
+		if id != user.ExternalID && !user.Active && p.o.IsSyncedFromGoogle(user.ExternalID) {
+			continue // The ledger may not show who deactivated this user, so neither account may reactivate it.
 		}
 		p.noteCorrection(user, id)
 		if account := p.accounts[id]; user.Source == directory.SourceRoot || account != nil && account.IsGuestUser ||

@@ -134,8 +134,8 @@ func GoogleKey(org OrganizationID, idOrAddress string) Hash {
 	return sha256.Sum256([]byte(string(org) + "\x00google\x00" + idOrAddress))
 }
 
-// GoogleTakeover returns the name under which a GoogleAccount records that a run has paired a user with the user's externalId. The
-// at sign keeps the name from passing for a Google ID.
+// GoogleTakeover returns the name under which a GoogleAccount records that a run has paired a user with the user's externalId, or
+// that none may. The at sign keeps the name from passing for a Google ID.
 func GoogleTakeover(user *User) string { return string(user.ID) + "@\x00" + user.ExternalID }
 
 // GoogleNotConnected returns the error for an organization without a GoogleSync.

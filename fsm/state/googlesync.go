@@ -111,13 +111,18 @@ func (o *Organization) OtherGoogleIDOf(user *directory.User) string {
 // v0.36 did not record that, but gave the user the address of the externalId's account. That address is case-folded, and may be empty.
 func (o *Organization) DisputedGoogleLinkOf(user *directory.User, address string) string {
 	other := o.OtherGoogleIDOf(user)
-	if other == "" || !o.IsSyncedFromGoogle(user.ExternalID) {
+	if other == "" || !o.IsSyncedFromGoogle(user.ExternalID) || o.IsGoogleTakeoverBarred(user) {
 		return other
 	}
 	if o.GoogleAccount(directory.GoogleTakeover(user)).Managed || user.Source == directory.SourceSCIM && user.UserNameKey == address {
 		return ""
 	}
 	return other
+}
+
+// IsGoogleTakeoverBarred reports whether a run has left the choice between a user's externalId and link to an owner.
+func (o *Organization) IsGoogleTakeoverBarred(user *directory.User) bool {
+	return o.GoogleAccount(directory.GoogleTakeover(user)).Excluded
 }
 
 // retiredGoogleIDsOf returns the IDs of the Google accounts that were linked to a user, unless they proved to be someone else's.

@@ -61,8 +61,8 @@ func (m *matcher) isSyncedForOtherAccount(user *directory.User) bool {
 	if m.connection.Issuer != directory.GoogleIssuer || user.ExternalID == id || !m.o.IsManagedGoogleID(user.ExternalID) {
 		return false
 	}
-	return m.o.GoogleAccount(id).Excluded || // An account stays out after a disconnection.
-		m.o.IsSyncedFromGoogle(user.ExternalID) && (m.o.DisputedGoogleLinkOf(user, "") != id || user.UserNameKey != m.email)
+	counts := m.o.DisputedGoogleLinkOf(user, "") == id && user.UserNameKey == m.email && !m.o.IsGoogleTakeoverBarred(user)
+	return m.o.GoogleAccount(id).Excluded || m.o.IsSyncedFromGoogle(user.ExternalID) && !counts // An exclusion outlasts a disconnection.
 }
 
 // wasGivenTo reports whether SCIM has taken the account's ID from the user who is known to have the account. A linked user

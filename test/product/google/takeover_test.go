@@ -1,6 +1,7 @@
 package google
 
 import (
+	"strings"
 	"testing"
 
 	"domicile/fsm/command"
@@ -165,5 +166,17 @@ func TestSync_leavesARenamedUserOfAnEarlierTakeoverToAnOwner(t *testing.T) {
 				w.signIn("renamed")
 			})
 		}
+	}
+}
+
+func TestLinkCheck_listsTheFormerAccountOfARecreatedOnesUser(t *testing.T) {
+	w := newRecreatedWorkspace(t)
+	links := regiontest.MustRunAsOwner(w.Tenant, do.ListSuspectLinks, api.Paging{}, "").Links
+	if len(links) != 1 || links[0].Subject != id("gil") || !strings.HasPrefix(links[0].Repair, "domicile link delete ") {
+		t.Errorf("the suspect links are %+v", links)
+	}
+	w.signIn("new")
+	if links := regiontest.MustRunAsOwner(w.Tenant, do.ListSuspectLinks, api.Paging{}, "").Links; len(links) > 0 {
+		t.Errorf("after the new account's sign-in, the suspect links are %+v", links)
 	}
 }

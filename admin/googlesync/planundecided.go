@@ -1,0 +1,45 @@
+package googlesync
+
+import (
+	"slices"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+// undecidedUser is a managed user whom no run gives to the account of either its externalId or its link.
+type undecidedUser struct {
+	user     *directory.User
+	linkedID string
+}
+
+// isUndecided reports whether an owner must choose between a user's externalId and link. A restore and a takeover before v0.36
+// look alike, so the link wins only if the user has that account's address, and nobody has kept the account out since.
+func (p *planner) isUndecided(user *directory.User, linkedID string) bool {
+	switch {
+	case linkedID == user.ExternalID || !p.isManaged(user):
+		return false
+	case p.o.IsGoogleTakeoverBarred(user):
+		return true
+	case !user.Active || p.absent[linkedID]:
+		return false
+	}
+	wasDeleted := slices.ContainsFunc(p.o.RetiredLinksOf(user.ID), func(retired *directory.RetiredLink) bool {
+		return retired.Subject == linkedID && retired.Cause == directory.RetiredWithUser
+	})
+	return !hasAddressOf(user, p.accounts[linkedID]) || p.o.GoogleAccount(linkedID).Excluded && !wasDeleted
+}
+
+// planUndecidedUsers applies the suspension or deletion of either account. Its mark keeps later changes at Google from deciding.
+func (p *planner) planUndecidedUsers() {
+	hasEnded := func(id string) bool { return p.absent[id] || p.accounts[id] != nil && !p.accounts[id].IsActive() }
+	for _, u := range p.undecided {
+		p.findings[directory.FoundConflict].Add(string(u.user.ID))
+		if record := p.o.GoogleAccount(directory.GoogleTakeover(u.user)); !record.Excluded && p.accounts[u.linkedID] != nil {
+			p.marks = append(p.marks, command.GoogleMark{Key: record.Key, Excluded: true})
+		}
+		if u.user.Active && (hasEnded(u.user.ExternalID) || hasEnded(u.linkedID)) {
+			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: u.user.ExternalID, user: u.user})
+		}
+	}
+}
