@@ -78,7 +78,7 @@ var suspicionTexts = map[match.Suspicion]string{
 	match.OtherConnection:   "The user's primary address belongs to another connection.",
 	match.FormerName:        "The account's NameID is a name that the user no longer has.",
 	match.UnknownAddress:    "The account last signed in with an address that SCIM has not sent for the user.",
-	match.CreatedForOther:   "The user was created for an account with another ID.",
+	match.CreatedForOther:   "The user was created for, or is synced with, an account with another ID.",
 }
 
 func toAPISuspectLink(o *state.Organization, link *directory.Link, finding match.Finding) api.SuspectLink {

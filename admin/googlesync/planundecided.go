@@ -14,7 +14,8 @@ type undecidedUser struct {
 }
 
 // isUndecided reports whether an owner must choose between a user's externalId and link. A restore and a takeover before v0.36
-// look alike, so the link wins only if the user has that account's address, and nobody has kept the account out since.
+// look alike. The link wins if it shows that the user was restored after a deletion, or if the user has the address of that account,
+// and nobody has kept the account out.
 func (p *planner) isUndecided(user *directory.User, linkedID string) bool {
 	switch {
 	case linkedID == user.ExternalID || !p.isManaged(user):
@@ -27,7 +28,7 @@ func (p *planner) isUndecided(user *directory.User, linkedID string) bool {
 	wasDeleted := slices.ContainsFunc(p.o.RetiredLinksOf(user.ID), func(retired *directory.RetiredLink) bool {
 		return retired.Subject == linkedID && retired.Cause == directory.RetiredWithUser
 	})
-	return !hasAddressOf(user, p.accounts[linkedID]) || p.o.GoogleAccount(linkedID).Excluded && !wasDeleted
+	return !wasDeleted && (!hasAddressOf(user, p.accounts[linkedID]) || p.o.GoogleAccount(linkedID).Excluded)
 }
 
 // planUndecidedUsers applies the suspension or deletion of either account. Its mark keeps later changes at Google from deciding.

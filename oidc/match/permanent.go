@@ -49,9 +49,10 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 }
 
 // awaitsGoogleRun reports whether a user has a managed Google ID, but may be another account's. A restore can cause that, and only a
-// run can ask Google whether the account was recreated.
+// run can ask Google whether the account was recreated. A choice that a run has left to an owner outlasts a disconnection.
 func (m *matcher) awaitsGoogleRun(user *directory.User) bool {
-	return user.Active && m.o.IsSyncedFromGoogle(user.ExternalID) && m.o.DisputedGoogleLinkOf(user, m.email) != ""
+	return user.Active && m.o.IsManagedGoogleID(user.ExternalID) && m.o.DisputedGoogleLinkOf(user, m.email) != "" &&
+		(m.o.IsSyncedFromGoogle(user.ExternalID) || m.o.IsGoogleTakeoverBarred(user))
 }
 
 // isSyncedForOtherAccount reports whether runs manage a user for another Google account, so that this account's removal would not

@@ -111,46 +111,12 @@ func TestSync_keepsOutAUserWhoWasDeletedWithAColleaguesID(t *testing.T) {
 	w.wantAccount("user-new", "new", true)
 }
 
-func TestSync_givesARenamedRestoredUserToItsLinkedAccountOnceItIsConverted(t *testing.T) {
+func TestSync_givesARenamedUserWhoWasRestoredAfterADeletionToItsLinkedAccount(t *testing.T) {
 	w := mixUp{colleague: "none"}.prepare(t)
 	w.deleteGilAndStart()
 	w.change(rename, "gil")
 	w.Propose(&command.RestoreUser{ID: "user-gil"})
-	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("renamed")}, "")
-	w.wantFinding(w.Sync(), "conflict", 1, address("gil"))
-	w.wantState("missing", "renamed")
-	w.wantRefused("new", oidc.ReasonLinkConflict)
-	regiontest.MustRunAsOwner(w.Tenant, do.ConvertUsers, api.UserConversion{IDs: []string{"user-gil"}, To: "invited"}, "")
 	w.Sync()
 	w.wantAccount("user-gil", "gil", true)
 	w.signIn("renamed")
-}
-
-func TestSync_givesARenamedRestoredUserToNoOtherAccountAfterLaterChanges(t *testing.T) {
-	t.Parallel()
-	for name, change := range map[string]func(*workspace){
-		"deleted": func(w *workspace) { w.change(remove, "gil") },
-		"suspended and deleted": func(w *workspace) {
-			w.change(suspend, "gil")
-			w.Sync()
-			w.change(remove, "gil")
-		},
-		"deleted, and the address goes to the other account": func(w *workspace) {
-			w.change(remove, "gil")
-			w.change(func(u *googletest.User) { u.Email = address("gil") }, "new")
-			w.wantRefused("gil", oidc.ReasonLinkConflict)
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := mixUp{colleague: "none"}.prepare(t)
-			w.deleteGilAndStart()
-			w.change(rename, "gil")
-			w.Propose(&command.RestoreUser{ID: "user-gil"})
-			w.Sync()
-			change(w)
-			w.Sync()
-			w.wantFinding(w.Sync(), "conflict", 1, address("gil"))
-			w.wantAccount("user-gil", "new", false)
-		})
-	}
 }

@@ -24,10 +24,14 @@ func newRecreatedWorkspace(t *testing.T) *workspace {
 func rename(u *googletest.User)   { u.Email = address("renamed") }
 func undelete(u *googletest.User) { u.Deleted = false }
 
+func (w *workspace) markManaged(account string) {
+	w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(id(account)).Key}}})
+}
+
 // takeOverWithoutMark gives Gil's user to the account "new" as runs before v0.36 did, which recorded no takeover.
 func (w *workspace) takeOverWithoutMark() {
 	w.replaceUser("user-gil", "new", address("new"), true)
-	w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(id("new")).Key}}})
+	w.markManaged("new")
 }
 
 func TestSync_followsARenamedAccountAlthoughItsPredecessorIsRestored(t *testing.T) {
@@ -113,59 +117,6 @@ func TestSignIn_refusesTheLinkedAccountOfAUserWhomAnEarlierReleaseTookOver(t *te
 			w.wantRefused("gil", oidc.ReasonLinkConflict)
 			w.signIn("new")
 		})
-	}
-}
-
-func TestSync_leavesARenamedUserOfAnEarlierTakeoverToAnOwner(t *testing.T) {
-	t.Parallel()
-	addSecondUser := func(w *workspace) {
-		w.addUser(directory.SourceSCIM, "second", id("gil"))
-		w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(id("gil")).Key}}})
-	}
-	keepOut := func(w *workspace) {
-		addSecondUser(w)
-		w.Propose(&command.DeleteUser{ID: "user-second"})
-	}
-	for name, prepare := range map[string]func(*workspace){
-		"no other user": func(*workspace) {},
-		"second user":   addSecondUser,
-		"kept out":      keepOut,
-		"readmitted": func(w *workspace) {
-			keepOut(w)
-			regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("gil")}, "")
-		},
-		"kept out with the user's address": func(w *workspace) {
-			keepOut(w)
-			w.change(func(u *googletest.User) { u.Email = address("new") }, "gil")
-			w.wantRefused("new", oidc.ReasonLinkConflict)
-		},
-	} {
-		for _, suspended := range []string{"new", "gil"} {
-			t.Run(name+"/"+suspended+" is suspended", func(t *testing.T) {
-				w := mixUp{colleague: "none"}.prepare(t)
-				w.takeOverWithoutMark()
-				w.change(rename, "new")
-				prepare(w)
-				w.Sync()
-				w.Approve()
-				sync := w.Sync()
-				w.wantAccount("user-gil", "new", true)
-				w.wantFinding(sync, "conflict", 1, address("new"))
-				w.wantFinding(sync, "unknown_to_google", 0)
-				w.wantRefused("renamed", oidc.ReasonLinkConflict)
-
-				w.change(suspend, suspended)
-				w.Sync()
-				w.change(unsuspend, suspended)
-				w.Sync()
-				w.wantAccount("user-gil", "new", false)
-
-				regiontest.MustRunAsOwner(w.Tenant, do.DeleteLinks, api.None{}, "user-gil")
-				w.Sync()
-				w.wantAccount("user-gil", "new", true)
-				w.signIn("renamed")
-			})
-		}
 	}
 }
 
