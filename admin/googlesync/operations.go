@@ -276,7 +276,7 @@ func (s snapshot) checkHoldersOfID(ctx context.Context, client *google.Client, a
 		}
 		if !errors.Is(err, google.ErrNotFound) || s.hasIDOfColleague(user) {
 			return directory.Errorf(directory.KindConflict, "email",
-				"%s has this account's ID, but is linked to another; if both accounts are theirs, unlink the user, or else sync or delete it",
+				"%s has this account's ID, but is linked to another; if both accounts are theirs, unlink the user, or else sync, convert or delete it",
 				user.UserName)
 		}
 	}

@@ -26,6 +26,11 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 		provisioned = nil
 	}
 	switch {
+	case known.user != nil && m.isUndecided(known.user): // A sign-in as another user would end the link, and so decide.
+		if m.isSyncedForOtherAccount(known.user) {
+			return known.refused(LinkConflict), true
+		}
+		return known, true
 	case provisioned != nil && (known.user == nil || wasGivenTo(provisioned, known)):
 		return candidate{user: provisioned, evidence: directory.EvidenceExternalID}, true
 	case known.user == nil:
@@ -53,6 +58,11 @@ func (m *matcher) findByPermanentID(link *directory.Link) (candidate, bool) {
 func (m *matcher) awaitsGoogleRun(user *directory.User) bool {
 	return user.Active && m.o.IsManagedGoogleID(user.ExternalID) && m.o.DisputedGoogleLinkOf(user, m.email) != "" &&
 		(m.o.IsSyncedFromGoogle(user.ExternalID) || m.o.IsGoogleTakeoverBarred(user))
+}
+
+// isUndecided reports whether an owner has yet to choose between this Google account and the user's externalId.
+func (m *matcher) isUndecided(user *directory.User) bool {
+	return m.connection.Issuer == directory.GoogleIssuer && m.o.IsGoogleTakeoverBarred(user) && m.o.OtherGoogleIDOf(user) == m.id.ExternalID
 }
 
 // isSyncedForOtherAccount reports whether runs manage a user for another Google account, so that this account's removal would not

@@ -120,3 +120,11 @@ func TestSignIn_givesAnUndecidedUserOnlyToItsLinkedAccountAfterADisconnection(t 
 	regiontest.MustRunAsOwner(w.Tenant, do.DeleteLinks, api.None{}, "user-gil")
 	w.signIn("new")
 }
+
+func TestSignIn_keepsTheLinkOfAnUndecidedUserAlthoughItsAccountHasASecondUser(t *testing.T) {
+	w := newUndecidedWorkspace(t)
+	w.addUser(directory.SourceSCIM, "renamed", id("gil"))
+	w.wantRefused("renamed", oidc.ReasonLinkConflict)
+	w.wantRefused("new", oidc.ReasonLinkConflict)
+	w.wantFinding(w.Sync(), "conflict", 1, address("gil"))
+}
