@@ -31,8 +31,8 @@ var (
 // writer makes the SCIM requests of one plan.
 type writer struct {
 	*run
-	users   map[string]*directory.User
-	created map[string]string // the IDs of the users and groups that this plan has created, by Google's ID
+	users       map[string]*directory.User
+	provisioned map[string]string // the IDs of the users and groups that this plan has created or taken over, by Google's ID
 }
 
 // apply continues after a step that is rejected, and stops if the ledger is unavailable.
@@ -175,7 +175,7 @@ func release(response scim.Response, err error) error {
 func (w writer) create(ctx context.Context, kind scim.Kind, id string, body []byte) error {
 	response, err := w.SCIM.Create(ctx, w.actor, kind, body, scim.Query{})
 	if err == nil {
-		w.created[id] = path.Base(response.Location)
+		w.provisioned[id] = path.Base(response.Location)
 	}
 	return release(response, err)
 }
@@ -187,7 +187,11 @@ func (w writer) patch(ctx context.Context, kind scim.Kind, id string, body []byt
 
 func (w writer) adopt(ctx context.Context, s *step, active bool) error {
 	w.hasAdopted = true
-	return release(w.SCIM.Adopt(ctx, w.actor, s.user, s.id, active))
+	err := release(w.SCIM.Adopt(ctx, w.actor, s.user, s.id, active))
+	if err == nil && active {
+		w.provisioned[s.id] = string(s.user.ID)
+	}
+	return err
 }
 
 // reactivate asks Google again, because the list may be minutes old. It fails if anyone else has changed the user since the plan.
@@ -204,18 +208,19 @@ func (w writer) reactivate(ctx context.Context, s *step) error {
 	return w.patch(ctx, scim.Users, string(s.user.ID), replaceBody(object{"active": true}), scim.IfVersion(s.user.Version))
 }
 
-// changeMembers leaves out the users and groups whose creation has failed.
+// changeMembers leaves out the users and groups whose creation or takeover has failed. SCIM would reject them, and later runs would
+// not repeat the step.
 func (w writer) changeMembers(ctx context.Context, s *step, body func([]string) []byte) error {
-	group := w.created[s.id]
+	group := w.provisioned[s.id]
 	if s.group != nil {
 		group = string(s.group.ID)
 	}
 	var members []string
 	for _, id := range s.members {
-		if user := w.users[id]; user != nil {
+		if user := w.users[id]; user != nil && user.Source == directory.SourceSCIM {
 			members = append(members, string(user.ID))
-		} else if w.created[id] != "" {
-			members = append(members, w.created[id])
+		} else if w.provisioned[id] != "" {
+			members = append(members, w.provisioned[id])
 		}
 	}
 	if group == "" || len(members) == 0 {

@@ -202,6 +202,22 @@ func TestSync_doesNotRepeatARejectedWriteUntilSomethingChanges(t *testing.T) {
 	w.wantMembers("eng", "ann", "odd")
 }
 
+func TestSync_addsAMemberOnceAPostponedReactivationSucceeds(t *testing.T) {
+	w := newWorkspace(t, "ann", "bob")
+	w.putGroup("eng", "ann")
+	w.Start(true, id("eng"))
+	w.deactivateAsOwner("bob")
+	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("bob")}, "")
+	w.putGroup("eng", "ann", "bob")
+	w.failAt("users.get", googletest.Down)
+	w.wantFinding(w.Sync(), "rejected", 0)
+	w.wantState("inactive", "bob")
+	w.Customer.SetFault(nil)
+	w.Sync()
+	w.wantState("active", "bob")
+	w.wantMembers("eng", "ann", "bob")
+}
+
 func TestSync_leavesAnotherSourcesGroupAlone(t *testing.T) {
 	w := newWorkspace(t, "ann")
 	for name, externalID := range map[string]string{"eng": "", "ops": "00g1"} {
