@@ -126,13 +126,18 @@ func (p *planner) findUsersRestoredAfterIdPDeletion() map[directory.ResourceID]b
 }
 
 // findDeprovisionedEmails returns the email addresses and usernames of users that the identity provider has deactivated
-// or deleted since the backup.
+// or deleted since the backup. It includes those given up since the backup, because identity providers rename leavers.
 func (p *planner) findDeprovisionedEmails() map[string]bool {
 	addresses := make(map[string]bool)
 	add := func(user *directory.User, seq uint64, at directory.Time) {
 		if user.Source == directory.SourceSCIM && p.isAfterBackup(seq, at) {
 			for _, address := range userNameAndEmails(user) {
 				addresses[address] = true
+			}
+			for former := range p.now.FormerNamesOf(user.ID) {
+				if !former.External && (former.Seq > p.then.region.Seq() || !p.then.HadName(user.ID, former.Name)) {
+					addresses[former.Name] = true
+				}
 			}
 		}
 	}

@@ -53,6 +53,39 @@ func TestRecover_skipsInvitedUserWithDeprovisionedEmail(t *testing.T) {
 	}
 }
 
+func TestRecover_skipsInvitedUserWithFormerEmailOfLeaver(t *testing.T) {
+	for name, leave := range map[string]command.Payload{
+		"deactivated": &command.ReplaceUser{ID: "ann-2", UserFields: fieldsWithTitle("ann.left", "Chef", false)},
+		"deleted":     &command.DeleteUser{ID: "ann-2"},
+	} {
+		w := newWorld(t)
+		backup := w.takeBackup()
+		w.MustApply(acme, &command.DeleteUser{ID: "ann"})
+		w.applyAsIdP(&command.CreateUser{
+			ID: "ann-2", Source: directory.SourceSCIM, UserFields: fieldsWithTitle("ann", "Chef", true),
+		})
+		w.applyAsIdP(&command.ReplaceUser{ID: "ann-2", UserFields: fieldsWithTitle("ann.left", "Chef", true)})
+		w.applyAsIdP(leave)
+		if w.wantHeldBack(w.restore(api.Recovery{Backup: backup}), "ann"); w.user("ann").Active {
+			t.Errorf("the user of a %s person was restored without being selected", name)
+		}
+	}
+}
+
+func TestRecover_restoresInvitedUserWithEmailThatLeaverGaveUpBeforeBackup(t *testing.T) {
+	w := newWorld(t)
+	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("robert", "Chef", true)})
+	w.MustApply(acme, &command.CreateUser{
+		ID: "bob-2", Source: directory.SourceInvited, UserFields: fieldsWithTitle("bob", "Waiter", true),
+	})
+	backup := w.takeBackup()
+	w.MustApply(acme, &command.DeleteUser{ID: "bob-2"})
+	w.applyAsIdP(&command.DeleteUser{ID: "bob"})
+	if w.wantHeldBack(w.restore(api.Recovery{Backup: backup}), "bob"); !w.user("bob-2").Active {
+		t.Error("the invited user was not restored")
+	}
+}
+
 func TestRecover_reactivationPreservesAttributes(t *testing.T) {
 	w := newWorld(t)
 	name := w.takeBackup()
