@@ -15,7 +15,7 @@ import (
 const reasonMayBeOutdated = "this item may have been disabled or given a new secret after the backup was created"
 
 func (p *planner) restoreConnections() {
-	for old := range p.then.Connections() {
+	for _, old := range slices.SortedStableFunc(p.then.Connections(), comparePrecedence) {
 		current, exists := p.now.Connection(old.ID)
 		isMerelyDeleted := false
 		switch {
@@ -42,6 +42,12 @@ func (p *planner) restoreConnections() {
 		p.restoreLegacy(old, isMerelyDeleted)
 		p.reportNewGroupIDs(old)
 	}
+}
+
+// comparePrecedence puts connections in the order in which they get domains: those that list domains, then the oldest. In another
+// order, a restored connection could take a domain from one that has yet to be restored, and so become its successor.
+func comparePrecedence(a, b *directory.Connection) int {
+	return cmp.Or(cmp.Compare(min(len(b.Domains), 1), min(len(a.Domains), 1)), cmp.Compare(a.Created, b.Created))
 }
 
 // reportNewGroupIDs reports a connection that was deleted and created again with the same ID. Sign-ins derive the IDs of groups

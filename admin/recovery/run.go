@@ -274,6 +274,9 @@ func (r *recovery) handleStepError(ctx context.Context, now orgView, s step, err
 }
 
 func (r *recovery) dryRun(view *state.View, p command.Payload) (command.Result, *state.View) {
+	if _, isConnection := p.(*command.PutConnection); isConnection {
+		view = r.service.sweepExpired(view) // This advances the clock, because age decides which connection serves a domain.
+	}
 	return r.service.Try(view, r.newCommand(p))
 }
 

@@ -2,7 +2,9 @@ package recovery
 
 import (
 	"fmt"
+	"maps"
 	"testing"
+	"time"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -82,5 +84,41 @@ func TestRecover_restoresAConnectionThatStoodInForAnother(t *testing.T) {
 	w.wantHeldBack(w.restore(api.Recovery{Backup: name}))
 	if _, ok := w.organization().Connection("main"); !ok {
 		t.Error("the connection was not restored")
+	}
+}
+
+func TestRecover_ownStepsMakeNoConnectionASuccessor(t *testing.T) {
+	for name, domains := range map[string][]string{"listed domain": {"acme.example"}, "older connection": nil} {
+		for _, other := range []directory.ConnectionID{"a-first", "z-last"} {
+			w := newWorld(t)
+			w.changeConnection(func(c *command.PutConnection) { c.Domains = domains })
+			w.Advance(time.Second)
+			w.MustApply(acme, &command.PutConnection{ID: other, Issuer: "https://other.example", ClientID: "other", Enabled: true})
+			backup, want := w.takeBackup(), w.organization().DomainServers()
+			w.MustApply(acme, &command.DeleteConnection{ID: other})
+			w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+			w.Service.Now = func() time.Time { // Restored connections differ in age only if time passes between the steps.
+				w.Advance(time.Microsecond)
+				return w.Clock.Now()
+			}
+			w.wantHeldBack(w.restore(api.Recovery{Backup: backup}))
+			if got := w.organization().DomainServers(); !maps.Equal(got, want) {
+				t.Errorf("%s beside %s: the domains are served by %v, want %v", name, other, got, want)
+			}
+		}
+	}
+}
+
+func TestRecover_undoGivesADomainBackToTheConnectionThatListedIt(t *testing.T) {
+	w := newWorld(t)
+	w.changeConnection(func(c *command.PutConnection) { c.Domains, c.Enabled = nil, false })
+	backup := w.takeBackup()
+	w.MustApply(acme, &command.PutConnection{
+		ID: "z-last", Issuer: "https://other.example", ClientID: "other", Enabled: true, Domains: []string{"acme.example"},
+	})
+	w.changeConnection(func(c *command.PutConnection) { c.Enabled = true })
+	w.wantHeldBack(w.undo(w.restore(api.Recovery{Backup: backup, RemoveNewer: true})))
+	if got := w.organization().DomainServers()["acme.example"]; got != "z-last" {
+		t.Errorf("the domain is served by %q", got)
 	}
 }
