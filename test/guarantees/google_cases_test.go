@@ -201,3 +201,21 @@ func TestGoogleRun_takesOverAUserWhoseLinkedAccountWasRecreated(t *testing.T) {
 		})
 	}
 }
+
+// Bob signs in with a recreated account while the sync is off. The next run must follow his link, although it managed his former ID.
+func TestGoogleRun_followsTheAccountThatAManagedUserWasLinkedToMeanwhile(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		bob := sc.people[1]
+		sc.provisionEverybodyFromGoogle()
+		user := sc.newSubstep().signIn(bob)
+		sc.newSubstep().withActor(operator).disconnectGoogle()
+		bob.account++
+		sc.requireSuccess(sc.withActor(operator).runOperation(do.DeleteLinks.Spec, nil, user))
+		sc.newSubstep().signIn(bob)
+		sc.provisionEverybodyFromGoogle()
+		if got := sc.now.findProvisionedUser(bob.accountID()); !isActive(got) || got.id() != user {
+			t.Errorf("Bob's new account has the user %v, want %s", got, user)
+		}
+	})
+}
