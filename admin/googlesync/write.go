@@ -32,7 +32,7 @@ var (
 type writer struct {
 	*run
 	users       map[string]*directory.User
-	provisioned map[string]string // the IDs of the users and groups that this plan has created or taken over, by Google's ID
+	provisioned map[string]string // the IDs of the users and groups that this plan has created or taken over as active, by Google's ID
 }
 
 // apply continues after a step that is rejected, and stops if the ledger is unavailable.
@@ -231,5 +231,6 @@ func (w writer) changeMembers(ctx context.Context, s *step, body func([]string) 
 			return err
 		}
 	}
+	s.members = members // The report counts only these.
 	return nil
 }

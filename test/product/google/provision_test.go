@@ -218,6 +218,15 @@ func TestSync_addsAMemberOnceAPostponedReactivationSucceeds(t *testing.T) {
 	w.wantMembers("eng", "ann", "bob")
 }
 
+func TestSync_countsOnlyTheMembersThatItAdded(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.Customer.PutUser(googletest.User{ID: id("odd"), Email: "odd\x00@acme.example"})
+	w.putGroup("eng", "ann", "odd")
+	if applied := w.Start(true, id("eng")).Applied; !slices.Contains(applied, api.GoogleChange{Kind: "add_member", Count: 1}) {
+		t.Errorf("the run reports %+v", applied)
+	}
+}
+
 func TestSync_leavesAnotherSourcesGroupAlone(t *testing.T) {
 	w := newWorkspace(t, "ann")
 	for name, externalID := range map[string]string{"eng": "", "ops": "00g1"} {
