@@ -326,7 +326,9 @@ func (r *recovery) takeBackupForUndo(ctx context.Context, now *state.View) error
 // items that this request changed, so that an undo cannot restore something that another caller revoked.
 func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
 	p := planner{then: before, now: after, exactly: true, apply: func(now orgView, s step) orgView {
-		if s.optIn && r.touched[s.key()] {
+		// The undo's own steps can give a removed connection a successor, which this plan does not see.
+		_, isConnection := s.payload.(*command.PutConnection)
+		if (s.optIn || isConnection && s.Change == changeRestore) && r.touched[s.key()] {
 			ids = append(ids, s.ID)
 		}
 		return now

@@ -122,3 +122,19 @@ func TestRecover_undoGivesADomainBackToTheConnectionThatListedIt(t *testing.T) {
 		t.Errorf("the domain is served by %q", got)
 	}
 }
+
+func TestRecover_undoBringsBackEveryConnectionThatTheRestoreRemoved(t *testing.T) {
+	w := newWorld(t)
+	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+	backup := w.takeBackup()
+	ids := []directory.ConnectionID{"a-first", "z-last"}
+	for _, id := range ids {
+		w.MustApply(acme, &command.PutConnection{ID: id, Issuer: "https://other.example", ClientID: string(id), Enabled: true})
+	}
+	w.wantHeldBack(w.undo(w.restore(api.Recovery{Backup: backup, RemoveNewer: true})))
+	for _, id := range ids {
+		if _, ok := w.organization().Connection(id); !ok {
+			t.Errorf("the connection %s is missing", id)
+		}
+	}
+}
