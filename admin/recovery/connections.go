@@ -21,7 +21,7 @@ func (p *planner) restoreConnections() {
 		switch {
 		case !exists:
 			put := toPutConnection(old)
-			if providesGroups(p.then, old) {
+			if p.needsCreationTime(old) {
 				put.Created = old.Created
 			}
 			s := newConnectionStep(changeRestore, old, &put)
@@ -48,6 +48,19 @@ func (p *planner) restoreConnections() {
 // order, a restored connection could take a domain from one that has yet to be restored, and so become its successor.
 func comparePrecedence(a, b *directory.Connection) int {
 	return cmp.Or(cmp.Compare(min(len(b.Domains), 1), min(len(a.Domains), 1)), cmp.Compare(a.Created, b.Created))
+}
+
+// needsCreationTime reports whether a deleted connection must be restored with its original creation time. The IDs of its groups
+// depend on that time. Without it, a connection would also lose its domains to a newer one that is restored with its own.
+func (p *planner) needsCreationTime(old *directory.Connection) bool {
+	for c := range p.then.Connections() {
+		_, exists := p.now.Connection(c.ID)
+		isRival := !exists && len(c.Domains)+len(old.Domains) == 0 && c.Created >= old.Created
+		if (c.ID == old.ID || isRival) && providesGroups(p.then, c) {
+			return true
+		}
+	}
+	return false
 }
 
 // reportNewGroupIDs reports a connection that was deleted and created again with the same ID. Sign-ins derive the IDs of groups

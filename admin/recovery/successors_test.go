@@ -109,6 +109,23 @@ func TestRecover_ownStepsMakeNoConnectionASuccessor(t *testing.T) {
 	}
 }
 
+func TestRecover_olderConnectionKeepsItsDomainsBesideOneThatProvidesGroups(t *testing.T) {
+	w := newWorld(t)
+	w.changeConnection(func(c *command.PutConnection) { c.Domains = nil })
+	w.Advance(time.Second)
+	other := &command.PutConnection{ID: "other", Issuer: "https://other.example", ClientID: "other", Enabled: true}
+	other.Groups.Name = "groups"
+	w.MustApply(acme, other)
+	backup, want := w.takeBackup(), w.organization().DomainServers()
+	w.MustApply(acme, &command.DeleteConnection{ID: "other"})
+	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+	w.Advance(time.Second)
+	w.wantHeldBack(w.restore(api.Recovery{Backup: backup}))
+	if got := w.organization().DomainServers(); !maps.Equal(got, want) {
+		t.Errorf("the domains are served by %v, want %v", got, want)
+	}
+}
+
 func TestRecover_undoGivesADomainBackToTheConnectionThatListedIt(t *testing.T) {
 	w := newWorld(t)
 	w.changeConnection(func(c *command.PutConnection) { c.Domains, c.Enabled = nil, false })
