@@ -51,16 +51,14 @@ func comparePrecedence(a, b *directory.Connection) int {
 }
 
 // needsCreationTime reports whether a deleted connection must be restored with its original creation time. The IDs of its groups
-// depend on that time. Without it, a connection would also lose its domains to a newer one that is restored with its own.
+// depend on that time. So does the choice among several connections that list no domains.
 func (p *planner) needsCreationTime(old *directory.Connection) bool {
-	for c := range p.then.Connections() {
-		_, exists := p.now.Connection(c.ID)
-		isRival := !exists && len(c.Domains)+len(old.Domains) == 0 && c.Created >= old.Created
-		if (c.ID == old.ID || isRival) && providesGroups(p.then, c) {
-			return true
+	for other := range p.then.Connections() {
+		if other.ID != old.ID && len(other.Domains) == 0 && len(old.Domains) == 0 {
+			return p.now.region.Level() >= command.Level13
 		}
 	}
-	return false
+	return providesGroups(p.then, old)
 }
 
 // reportNewGroupIDs reports a connection that was deleted and created again with the same ID. Sign-ins derive the IDs of groups

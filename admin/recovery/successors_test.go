@@ -126,6 +126,38 @@ func TestRecover_olderConnectionKeepsItsDomainsBesideOneThatProvidesGroups(t *te
 	}
 }
 
+func TestRecover_restoresOneOfTwoConnectionsWithoutDomainsBelowLevel13(t *testing.T) {
+	w := newWorldAtLevel(t, command.Level12)
+	w.changeConnection(func(c *command.PutConnection) { c.Domains = nil })
+	w.Advance(time.Second)
+	w.MustApply(acme, &command.PutConnection{ID: "other", Issuer: "https://other.example", ClientID: "other", Enabled: true})
+	backup := w.takeBackup()
+	w.MustApply(acme, &command.DeleteConnection{ID: "other"})
+	w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"other"}})
+	if _, ok := w.organization().Connection("other"); !ok {
+		t.Error("the connection was not restored")
+	}
+}
+
+func TestRecover_undoGivesADomainBackToTheOlderOfTwoConnections(t *testing.T) {
+	w := newWorld(t)
+	w.changeConnection(func(c *command.PutConnection) { c.Domains = nil })
+	backup := w.takeBackup()
+	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+	w.Advance(time.Second)
+	w.MustApply(acme, &command.PutConnection{ID: "other", Issuer: "https://other.example", ClientID: "other", Enabled: true})
+	w.Advance(time.Second)
+	w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"entra"}})
+	w.Advance(time.Second)
+	want := w.organization().DomainServers()
+	done := w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"entra"}, RemoveNewer: true})
+	w.Advance(time.Second)
+	w.wantHeldBack(w.undo(done))
+	if got := w.organization().DomainServers(); !maps.Equal(got, want) {
+		t.Errorf("the domains are served by %v, want %v", got, want)
+	}
+}
+
 func TestRecover_undoGivesADomainBackToTheConnectionThatListedIt(t *testing.T) {
 	w := newWorld(t)
 	w.changeConnection(func(c *command.PutConnection) { c.Domains, c.Enabled = nil, false })
