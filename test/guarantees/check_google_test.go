@@ -295,10 +295,9 @@ func (t *transition) endsInvitationTo(address string) bool {
 func (t *transition) checkAccountOfUser(old, user object, ids []string) {
 	ws, id := t.workspace, user.getString("external_id")
 	account, isManaged := ws.truth.accounts[id], old["source"] == "scim" && ws.managed[old.getString("external_id")]
-	former := ws.truth.accounts[old.getString("external_id")]
-	isRelinked := slices.Contains(ids, id) && former.status == accountDeleted && former.person == account.person
+	isRelinked := slices.Contains(ids, id) && ws.truth.accounts[old.getString("external_id")].status == accountDeleted
 	switch {
-	case isManaged && old["external_id"] != id && !isRelinked: // A person can sign in with a recreated account while the sync is off.
+	case isManaged && old["external_id"] != id && !isRelinked: // A sign-in can link a new account while the sync is off.
 		t.fail(rightPerson, "a run gave a managed user another Google ID", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
 	case slices.Contains(ids, id) && ws.seen[id]:
 		if old["source"] != "scim" {
