@@ -295,9 +295,11 @@ func (t *transition) endsInvitationTo(address string) bool {
 func (t *transition) checkAccountOfUser(old, user object, ids []string) {
 	ws, id := t.workspace, user.getString("external_id")
 	account, isManaged := ws.truth.accounts[id], old["source"] == "scim" && ws.managed[old.getString("external_id")]
-	isRelinked := slices.Contains(ids, id) && ws.truth.accounts[old.getString("external_id")].status == accountDeleted
+	// A sign-in can link another account while the sync is off. It counts if the former one is gone, or if the user has its address.
+	isRelinked := slices.Contains(ids, id) &&
+		(ws.truth.accounts[old.getString("external_id")].status == accountDeleted || primaryEmail(old) == account.email)
 	switch {
-	case isManaged && old["external_id"] != id && !isRelinked: // A sign-in can link a new account while the sync is off.
+	case isManaged && old["external_id"] != id && !isRelinked:
 		t.fail(rightPerson, "a run gave a managed user another Google ID", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
 	case slices.Contains(ids, id) && ws.seen[id]:
 		if old["source"] != "scim" {
