@@ -25,8 +25,9 @@ prepare_mounts() {
     mount -t tmpfs -o mode=755 mnt /mnt
     mkdir -p /run/systemd/system /mnt/backups
     mount --bind "$WORLD/backups" /mnt/backups
-    # A host starts without Domicile, even if this machine has it.
-    rm -rf /etc/domicile /var/lib/domicile /usr/local/bin/domicile /etc/systemd/system/domicile.*
+    # A host starts without Domicile, even if this machine has it. The package's user remains even after a purge.
+    rm -rf /etc/domicile /var/lib/domicile /usr{,/local}/bin/domicile /etc/systemd/system/domicile.*
+    sed -i '/^domicile:/d' /etc/{passwd,group,shadow,gshadow}
     rm -f /etc/hosts /etc/resolv.conf
     printf '%s\n' "127.0.0.1 localhost" "10.0.0.11 us.example.com" "10.0.0.12 us-2.internal" >/etc/hosts
     echo "nameserver 127.0.0.1" >/etc/resolv.conf
