@@ -21,7 +21,7 @@ func (p *planner) restoreConnections() {
 		switch {
 		case !exists:
 			put := toPutConnection(old)
-			if p.needsCreationTime(old) {
+			if providesGroups(p.then, old) || p.keepsItsPlace(old) { // The IDs of its groups depend on the creation time.
 				put.Created = old.Created
 			}
 			s := newConnectionStep(changeRestore, old, &put)
@@ -42,23 +42,6 @@ func (p *planner) restoreConnections() {
 		p.restoreLegacy(old, isMerelyDeleted)
 		p.reportNewGroupIDs(old)
 	}
-}
-
-// comparePrecedence puts connections in the order in which they get domains: those that list domains, then the oldest. In another
-// order, a restored connection could take a domain from one that has yet to be restored, and so become its successor.
-func comparePrecedence(a, b *directory.Connection) int {
-	return cmp.Or(cmp.Compare(min(len(b.Domains), 1), min(len(a.Domains), 1)), cmp.Compare(a.Created, b.Created))
-}
-
-// needsCreationTime reports whether a deleted connection must be restored with its original creation time. The IDs of its groups
-// depend on that time. So does the choice among several connections that list no domains.
-func (p *planner) needsCreationTime(old *directory.Connection) bool {
-	for other := range p.then.Connections() {
-		if other.ID != old.ID && len(other.Domains) == 0 && len(old.Domains) == 0 {
-			return p.now.region.Level() >= command.Level13
-		}
-	}
-	return providesGroups(p.then, old)
 }
 
 // reportNewGroupIDs reports a connection that was deleted and created again with the same ID. Sign-ins derive the IDs of groups

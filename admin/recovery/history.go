@@ -125,23 +125,33 @@ func (p *planner) findUsersRestoredAfterIdPDeletion() map[directory.ResourceID]b
 	return restored
 }
 
-// findDeprovisionedEmails returns the email addresses and usernames of users that the identity provider has deactivated
-// or deleted since the backup. It includes those given up since the backup, because identity providers rename leavers.
-func (p *planner) findDeprovisionedEmails() map[string]bool {
-	addresses := make(map[string]bool)
+// leaverEmails holds the email addresses and usernames of the users who have left since the backup. It includes those given up since
+// the backup, because identity providers rename leavers.
+type leaverEmails struct {
+	deprovisioned map[string]bool // The identity provider has deactivated or deleted the user.
+	deactivated   map[string]bool // The user is inactive, and may have been converted after the identity provider deactivated them.
+}
+
+func (p *planner) findLeaverEmails() *leaverEmails {
+	leavers := &leaverEmails{deprovisioned: make(map[string]bool), deactivated: make(map[string]bool)}
 	add := func(user *directory.User, seq uint64, at directory.Time) {
-		if user.Source == directory.SourceSCIM && p.isAfterBackup(seq, at) {
-			for _, address := range userNameAndEmails(user) {
-				addresses[address] = true
-			}
-			for former := range p.now.FormerNamesOf(user.ID) {
-				if !former.External && (former.Seq > p.then.region.Seq() || !p.then.HadName(user.ID, former.Name)) {
-					addresses[former.Name] = true
-				}
+		if !p.isAfterBackup(seq, at) || user.Active && user.Source != directory.SourceSCIM {
+			return
+		}
+		addresses := leavers.deactivated
+		if user.Source == directory.SourceSCIM {
+			addresses = leavers.deprovisioned
+		}
+		for _, address := range userNameAndEmails(user) {
+			addresses[address] = true
+		}
+		for former := range p.now.FormerNamesOf(user.ID) {
+			if !former.External && (former.Seq > p.then.region.Seq() || !p.then.HadName(user.ID, former.Name)) {
+				addresses[former.Name] = true
 			}
 		}
 	}
-	for user := range p.now.UsersBySource(directory.SourceSCIM, 0) {
+	for user := range p.now.AllUsers() {
 		if !user.Active {
 			add(user, user.Version, user.Modified)
 		}
@@ -149,7 +159,7 @@ func (p *planner) findDeprovisionedEmails() map[string]bool {
 	for deleted := range p.now.DeletedUsers() {
 		add(deleted.User, deleted.Seq, deleted.Deleted)
 	}
-	return addresses
+	return leavers
 }
 
 // wasErasedSinceBackup reports whether a user with the given email address was erased after the backup.

@@ -29,9 +29,8 @@ type planner struct {
 	apply     func(now orgView, s step) orgView // runs or skips a step, and returns the resulting state
 
 	part string
-	// deprovisioned holds the addresses of users whom the identity provider removed. It is found in the first pass, because
-	// the restore itself may remove such users.
-	deprovisioned map[string]bool
+	// leavers is found in the first pass, because the restore itself may remove such users.
+	leavers *leaverEmails
 }
 
 // parts lists the kinds of resources in an organization, in dependency order. Each part's remove function deletes the

@@ -23,6 +23,8 @@ func (p *planner) findReasonNotToRestore(old *directory.Connection) string {
 	switch {
 	case p.hasSuccessor(old, facts):
 		return reasonReplaced
+	case providesGroups(p.then, old) && p.overtakesOlder(old):
+		return reasonOvertakes
 	case !complete, p.hasAuditGap():
 		return reasonMayBeOutdated
 	case p.then.region.Level() < command.Level15 && p.mayHaveHadUnrecordedSuccessor(old, facts):

@@ -11,8 +11,8 @@ import (
 // restoreUsers restores manually deleted users, provided that the ledger still has their records. It also restores
 // invited users' data. Deactivated users are reactivated only if the caller selects them.
 func (p *planner) restoreUsers() {
-	if p.deprovisioned == nil {
-		p.deprovisioned = p.findDeprovisionedEmails()
+	if p.leavers == nil {
+		p.leavers = p.findLeaverEmails()
 	}
 	restoredBefore, evicted := p.findUsersRestoredAfterIdPDeletion(), p.mayHaveEvicted(directory.ChainBulk)
 	for old := range p.then.AllUsers() {
@@ -35,13 +35,18 @@ func (p *planner) restoreUsers() {
 func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, restoredBefore bool) {
 	user := deleted.User
 	s := newUserStep(changeRestore, user, &command.RestoreUser{ID: user.ID})
+	hasAddressIn := func(addresses map[string]bool) bool {
+		return slices.ContainsFunc(userNameAndEmails(user), func(address string) bool { return addresses[address] })
+	}
 	switch {
 	case user.Source == directory.SourceSCIM || directory.IsProviderActor(deleted.Actor):
 		s = s.requireOptIn("the identity provider deleted this user")
 	case deleted.Actor == "" || restoredBefore || isOlderThanErasures(p.then, p.now.region):
 		s = s.requireOptIn("the identity provider may have deleted this user")
-	case slices.ContainsFunc(userNameAndEmails(user), func(address string) bool { return p.deprovisioned[address] }):
+	case hasAddressIn(p.leavers.deprovisioned):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this email address")
+	case user.Active && hasAddressIn(p.leavers.deactivated):
+		s = s.requireOptIn("a user with this email address was deactivated")
 	case slices.ContainsFunc(userNameAndEmails(user), p.wasErasedSinceBackup):
 		// The erased user may have been deleted by the identity provider, but the erasure left no record of that.
 		s = s.requireOptIn("a user with this email address was erased")

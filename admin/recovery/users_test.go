@@ -72,6 +72,34 @@ func TestRecover_skipsInvitedUserWithFormerEmailOfLeaver(t *testing.T) {
 	}
 }
 
+func TestRecover_skipsInvitedUserWithEmailOfConvertedOrErasedLeaver(t *testing.T) {
+	convert := &command.ConvertUsers{IDs: []directory.ResourceID{"ann-2"}, To: directory.SourceInvited}
+	for name, steps := range map[string][]command.Payload{
+		"converted":             {convert},
+		"converted and deleted": {convert, &command.DeleteUser{ID: "ann-2"}},
+		"erased while another user had the address": {
+			&command.CreateUser{ID: "ann-3", Source: directory.SourceInvited, UserFields: fieldsWithTitle("ann", "Chef", true)},
+			&command.DeleteUser{ID: "ann-2", Erase: true},
+			&command.DeleteUser{ID: "ann-3"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			backup := w.takeBackup()
+			w.MustApply(acme, &command.DeleteUser{ID: "ann"})
+			w.applyAsIdP(&command.CreateUser{ID: "ann-2", Source: directory.SourceSCIM, UserFields: fieldsWithTitle("ann", "Chef", true)})
+			w.applyAsIdP(&command.ReplaceUser{ID: "ann-2", UserFields: fieldsWithTitle("ann.left", "Chef", false)})
+			for _, step := range steps {
+				w.MustApply(acme, step)
+			}
+			w.wantHeldBack(w.restore(api.Recovery{Backup: backup}), "ann")
+			if w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"ann"}}); !w.user("ann").Active {
+				t.Error("the selected user was not restored")
+			}
+		})
+	}
+}
+
 func TestRecover_restoresInvitedUserWithEmailThatLeaverGaveUpBeforeBackup(t *testing.T) {
 	w := newWorld(t)
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("robert", "Chef", true)})

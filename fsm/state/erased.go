@@ -164,7 +164,8 @@ func (o *Organization) IsPrimaryName(name string) bool {
 // IsNameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a
 // case-folded user name or email address. The result is false if the name is in use again.
 func (t *tables) IsNameErasedSince(o *Organization, name string, since directory.Time) bool {
-	return t.isErasedSince(o.record.ID, erasedName, name, since) && o.earliestEmailUseTime(name) == notShared
+	wasErased := func(kind string) bool { return t.isErasedSince(o.record.ID, kind, name, since) }
+	return (wasErased(erasedName) || wasErased(erasedShared)) && o.earliestEmailUseTime(name) == notShared
 }
 
 // ShouldRedactName reports whether a log row from the given time must not contain a name or an external ID, because the person
