@@ -21,9 +21,7 @@ func (p *planner) restoreConnections() {
 		switch {
 		case !exists:
 			put := toPutConnection(old)
-			if providesGroups(p.then, old) || p.keepsItsPlace(old) { // The IDs of its groups depend on the creation time.
-				put.Created = old.Created
-			}
+			put.Created = p.restoredCreationTime(old)
 			s := newConnectionStep(changeRestore, old, &put)
 			s.WidensAccess = old.Enabled
 			if reason := p.findReasonNotToRestore(old); reason != "" {

@@ -9,6 +9,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/test/tier"
 )
 
 var routedDomains = []string{"acme.example", "sub.example", "third.example"}
@@ -54,54 +55,97 @@ func (w *world) wantRoutes(want map[string]directory.ConnectionID) {
 	}
 }
 
-func TestRecover_returnsEveryRouteToItsConnection(t *testing.T) {
-	for seed := range uint64(100) {
+// addRandomConnection adds a connection that may be disabled, provide groups, or list a domain that is still free.
+func (w *world) addRandomConnection(random *rand.Rand, id directory.ConnectionID) {
+	put := &command.PutConnection{ID: id, Issuer: "https://other.example", ClientID: string(id), Enabled: random.IntN(4) > 0}
+	put.Groups.Name = []string{"", "groups"}[random.IntN(2)]
+	domain := routedDomains[random.IntN(len(routedDomains))]
+	if _, listed := w.organization().ConnectionByListedDomain(domain); !listed && random.IntN(2) == 0 {
+		put.Domains = []string{domain}
+	}
+	w.Advance(time.Second)
+	w.MustApply(acme, put)
+}
+
+// forRandomConnections backs up random connections, deletes some, adds new ones, and then calls check with the IDs of all.
+func forRandomConnections(t *testing.T, check func(w *world, backup string, backedUp map[string]directory.ConnectionID, ids []string)) {
+	for seed := range uint64(tier.Count(60, 400)) {
 		random, w := rand.New(rand.NewPCG(seed, 1)), newWorldWithoutConnections(t)
-		var deleted []directory.ConnectionID
-		var selected []string
-		for i, n := range random.Perm(4)[:2+random.IntN(3)] {
-			id, groupsClaim := directory.ConnectionID(rune('a'+n)), []string{"", "groups"}[random.IntN(2)]
-			if i < len(routedDomains) && random.IntN(2) == 0 {
-				w.addConnection(id, groupsClaim, routedDomains[i])
-			} else {
-				w.addConnection(id, groupsClaim)
-			}
+		var ids []string
+		for _, n := range random.Perm(6) {
+			ids = append(ids, string(rune('a'+n)))
+		}
+		old := ids[:1+random.IntN(4)]
+		for _, id := range old {
+			w.addRandomConnection(random, directory.ConnectionID(id))
+		}
+		backup, backedUp := w.takeBackup(), w.routes()
+		for _, id := range old {
 			if random.IntN(3) > 0 {
-				deleted, selected = append(deleted, id), append(selected, string(id))
+				w.deleteConnections(directory.ConnectionID(id))
 			}
 		}
-		backup, want := w.takeBackup(), w.routes()
-		w.deleteConnections(deleted...)
-		w.restore(api.Recovery{Backup: backup, ExtraIDs: selected})
-		if w.wantRoutes(want); t.Failed() {
+		for _, id := range ids[4 : 4+random.IntN(3)] {
+			w.addRandomConnection(random, directory.ConnectionID(id))
+		}
+		if check(w, backup, backedUp, ids); t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
 	}
 }
 
-func TestRecover_keepsAStandbyBehindAConnectionThatWasRestoredAsTheNewest(t *testing.T) {
+func TestRecover_exactRestoreAndItsUndoReturnEveryRoute(t *testing.T) {
+	forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, ids []string) {
+		before := w.routes()
+		done := w.restore(api.Recovery{Backup: backup, ExtraIDs: ids, RemoveNewer: true})
+		if w.wantRoutes(backedUp); done.Applied > 0 {
+			w.undo(done)
+			w.wantRoutes(before)
+		}
+	})
+}
+
+func TestRecover_movesADomainOnlyToItsConnectionInTheBackup(t *testing.T) {
+	forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, _ []string) {
+		before := w.organization().DomainServers()
+		w.restore(api.Recovery{Backup: backup})
+		after := w.organization().DomainServers()
+		for domain, id := range before {
+			if after[domain] != id && after[domain] != backedUp[domain] {
+				t.Errorf("%s went from %s to %s, but had %s in the backup", domain, id, after[domain], backedUp[domain])
+			}
+		}
+	})
+}
+
+func TestRecover_keepsConnectionsBehindOneThatWasCreatedAgain(t *testing.T) {
 	for groupsClaim, heldBack := range map[string][]string{"": nil, "groups": {"standby"}} {
 		w := newWorldWithoutConnections(t)
 		w.addConnection("main", "")
-		first := w.takeBackup()
 		w.addConnection("standby", groupsClaim)
-		second, want := w.takeBackup(), w.routes()
-		w.deleteConnections("standby", "main")
-		w.wantHeldBack(w.restore(api.Recovery{Backup: first}))
-		w.wantHeldBack(w.restore(api.Recovery{Backup: second}), heldBack...)
+		w.addConnection("subsidiary", "", "sub.example")
+		backup, want := w.takeBackup(), w.routes()
+		w.deleteConnections("standby", "main", "subsidiary")
+		w.addConnection("main", "")
+		w.wantHeldBack(w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"subsidiary"}}), heldBack...)
 		w.wantRoutes(want)
 	}
 }
 
-func TestRecover_leavesTheSignInLinkWithTheReplacementOfTheOldestConnection(t *testing.T) {
-	w := newWorldWithoutConnections(t)
-	w.addConnection("main", "")
-	w.addConnection("subsidiary", "", "sub.example")
-	backup := w.takeBackup()
-	w.deleteConnections("main", "subsidiary")
-	w.addConnection("replacement", "")
-	want := w.routes()
-	want["sub.example"] = "subsidiary"
-	w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"subsidiary"}})
-	w.wantRoutes(want)
+func TestRecover_returnsTheDomainsAndReportsTheLinkIfASubsidiaryWasCreatedAgain(t *testing.T) {
+	for _, groupsClaim := range []string{"", "groups"} {
+		w := newWorldWithoutConnections(t)
+		w.addConnection("subsidiary", "", "sub.example")
+		w.addConnection("main", groupsClaim)
+		w.addConnection("standby", "")
+		backup, want := w.takeBackup(), w.routes()
+		w.deleteConnections("standby", "main", "subsidiary")
+		w.addConnection("subsidiary", "", "sub.example")
+		done := w.restore(api.Recovery{Backup: backup})
+		want[""] = "main"
+		w.wantRoutes(want)
+		if link := done.Routes[0]; link.Domain != "" || link.Current.ID != "subsidiary" || link.New.ID != "main" {
+			t.Errorf("the first route is %+v", link)
+		}
+	}
 }

@@ -16,8 +16,8 @@ func compareRoutes(before, after *state.Organization) (routes []api.RecoveryRout
 	if before != nil {
 		domains = slices.Concat(domains, before.Record().Domains)
 	}
-	if len(domains) == 0 {
-		domains = []string{directory.AnyDomain}
+	if len(domains) == 0 || len(slices.Collect(after.Connections())) > 1 { // This route is that of the organization's sign-in link.
+		domains = append([]string{directory.AnyDomain}, domains...)
 	}
 	for _, domain := range slices.Compact(slices.Sorted(slices.Values(domains))) {
 		route := api.RecoveryRoute{Domain: domain, Current: findRoute(before, domain), New: findRoute(after, domain)}

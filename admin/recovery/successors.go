@@ -23,7 +23,7 @@ func (p *planner) findReasonNotToRestore(old *directory.Connection) string {
 	switch {
 	case p.hasSuccessor(old, facts):
 		return reasonReplaced
-	case providesGroups(p.then, old) && p.overtakesOlder(old):
+	case len(old.Domains) == 0 && p.wouldOvertake(old) && providesGroups(p.then, old):
 		return reasonOvertakes
 	case !complete, p.hasAuditGap():
 		return reasonMayBeOutdated

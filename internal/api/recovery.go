@@ -57,7 +57,7 @@ type Recovered struct {
 
 // RecoveryRoute shows which connection a domain's users sign in through.
 type RecoveryRoute struct {
-	Domain  string            `json:"domain" doc:"The email domain. Empty if the organization has no domains."`
+	Domain  string            `json:"domain" doc:"The email domain. Empty for the organization's sign-in link, which is listed if there are several connections or no domains."`
 	Current *RoutedConnection `json:"current,omitempty" doc:"The connection before the restore. Omitted if there is none."`
 	New     *RoutedConnection `json:"new,omitempty" doc:"The connection after the restore. Omitted if there is none."`
 }

@@ -111,13 +111,7 @@ func (sc *stepContext) checkRestoredConnections(backup, before *observation, exa
 			}
 			continue
 		}
-		// A connection that provides groups keeps its creation time, so it is held back if it would overtake an older one.
-		created := old.getTime("created_at")
-		wouldOvertake := old["groups"] != nil && slices.ContainsFunc(backup.resources["connection"], func(older object) bool {
-			current := sc.now.findResource("connection", older.id())
-			return current != nil && older.getTime("created_at").Before(created) && current.getTime("created_at").After(created)
-		})
-		if !f.hasRival && !wouldOvertake && !slices.Contains(sc.beforeGap, backup) && f.connection["updated_at"] == old["updated_at"] {
+		if !f.hasRival && !slices.Contains(sc.beforeGap, backup) && f.connection["updated_at"] == old["updated_at"] {
 			sc.fail(retiredProviders, "a deleted connection without a successor was not restored", "%s", old.id())
 		}
 		if exactly && before.findResource("connection", old.id()).getBool("enabled") {

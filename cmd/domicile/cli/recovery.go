@@ -170,7 +170,7 @@ func describeRoute(route api.RecoveryRoute) string {
 		}
 		return fmt.Sprintf("%s (%s, %s)", c.Name, c.ID, c.Issuer)
 	}
-	text := fmt.Sprintf("Sign-ins for %s go to %s", cmp.Or(route.Domain, "the organization"), describe(route.New))
+	text := fmt.Sprintf("Sign-ins for %s go to %s", cmp.Or(route.Domain, "the organization's link"), describe(route.New))
 	if !route.Changes() {
 		return text + ", as before."
 	}
