@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"cmp"
+	"slices"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -27,8 +28,8 @@ func (p *planner) restoredCreationTime(old *directory.Connection) directory.Time
 	return 0
 }
 
-// wouldOvertake reports whether a deleted connection had to yield in the backup to one that has since been created again. Age gave
-// such a connection no route in the backup, so it loses none as the newest.
+// wouldOvertake reports whether a deleted connection had to yield in the backup to one that has since been replaced or created again.
+// Age gave such a connection no route in the backup, so it loses none as the newest.
 func (p *planner) wouldOvertake(old *directory.Connection) bool {
 	var first *directory.Connection
 	for c := range p.then.Connections() {
@@ -37,5 +38,11 @@ func (p *planner) wouldOvertake(old *directory.Connection) bool {
 			first = c
 		}
 	}
-	return first != nil && first.Created < old.Created && orZero(p.now.Connection(first.ID)).Created > old.Created
+	if first == nil || first.Created >= old.Created {
+		return false
+	}
+	current := orZero(p.now.Connection(first.ID))
+	facts, _ := p.now.ConnectionFactsSince(p.then.Organization)
+	staysReplaced := !current.Enabled && !slices.Contains(p.selected, string(first.ID)) && p.hasSuccessor(first, facts)
+	return staysReplaced || current.Created > old.Created
 }

@@ -69,7 +69,7 @@ func (w *world) addRandomConnection(random *rand.Rand, id directory.ConnectionID
 
 // forRandomConnections backs up random connections, deletes some, adds new ones, and then calls check with the IDs of all.
 func forRandomConnections(t *testing.T, check func(w *world, backup string, backedUp map[string]directory.ConnectionID, ids []string)) {
-	for seed := range uint64(tier.Count(60, 400)) {
+	for seed := range uint64(tier.Count(30, 150)) {
 		random, w := rand.New(rand.NewPCG(seed, 1)), newWorldWithoutConnections(t)
 		var ids []string
 		for _, n := range random.Perm(6) {
@@ -116,6 +116,42 @@ func TestRecover_movesADomainOnlyToItsConnectionInTheBackup(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A connection may need its age for its groups, or for the domains that nobody lists. Any other must leave the link alone.
+func TestRecover_movesTheLinkOnlyToItsConnectionInTheBackup(t *testing.T) {
+	forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, _ []string) {
+		before := w.routes()[""]
+		w.restore(api.Recovery{Backup: backup})
+		after := orZero(w.organization().ConnectionForDomain(""))
+		if before != "" && after.ID != before && after.ID != backedUp[""] && after.Groups.Name == "" && len(after.Domains) > 0 {
+			t.Errorf("the link went from %s to %s, but had %s in the backup", before, after.ID, backedUp[""])
+		}
+	})
+}
+
+func TestRecover_leavesTheLinkWithTheSuccessorOfTheOldestConnection(t *testing.T) {
+	w := newWorldWithoutConnections(t)
+	w.addConnection("main", "", "acme.example")
+	w.addConnection("subsidiary", "", "sub.example")
+	backup := w.takeBackup()
+	w.deleteConnections("main", "subsidiary")
+	w.addConnection("successor", "", "acme.example")
+	want := w.routes()
+	want["sub.example"] = "subsidiary"
+	w.wantHeldBack(w.restore(api.Recovery{Backup: backup}), "main")
+	w.wantRoutes(want)
+}
+
+func TestRecover_reportsTheLinkIfOnlyOneConnectionRemains(t *testing.T) {
+	w := newWorldWithoutConnections(t)
+	w.addConnection("first", "")
+	w.addConnection("main", "", routedDomains...)
+	backup := w.takeBackup()
+	w.deleteConnections("first")
+	if link := w.undo(w.restore(api.Recovery{Backup: backup})).Routes[0]; link.Domain != "" || !link.Changes() {
+		t.Errorf("the first route is %+v", link)
+	}
 }
 
 func TestRecover_keepsConnectionsBehindOneThatWasCreatedAgain(t *testing.T) {

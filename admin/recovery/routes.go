@@ -12,11 +12,13 @@ import (
 // compareRoutes returns where the sign-in page sends each domain before and after a restore. The first organization is nil
 // if it was deleted.
 func compareRoutes(before, after *state.Organization) (routes []api.RecoveryRoute) {
-	domains := after.Record().Domains
+	domains, connections := after.Record().Domains, slices.Collect(after.Connections())
 	if before != nil {
 		domains = slices.Concat(domains, before.Record().Domains)
+		connections = slices.AppendSeq(connections, before.Connections())
 	}
-	if len(domains) == 0 || len(slices.Collect(after.Connections())) > 1 { // This route is that of the organization's sign-in link.
+	hasSeveral := slices.ContainsFunc(connections, func(c *directory.Connection) bool { return c.ID != connections[0].ID })
+	if len(domains) == 0 || hasSeveral { // This route is that of the organization's sign-in link.
 		domains = append([]string{directory.AnyDomain}, domains...)
 	}
 	for _, domain := range slices.Compact(slices.Sorted(slices.Values(domains))) {
