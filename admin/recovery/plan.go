@@ -27,6 +27,7 @@ type planner struct {
 	exactly   bool
 	selected  []string                          // IDs of the optional steps that the caller has selected
 	apply     func(now orgView, s step) orgView // runs or skips a step, and returns the resulting state
+	dryRun    func(*state.View, command.Payload) (command.Result, *state.View)
 
 	part string
 	// leavers is found in the first pass, because the restore itself may remove such users.

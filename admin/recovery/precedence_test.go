@@ -3,6 +3,7 @@ package recovery
 import (
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -39,6 +40,12 @@ func (w *world) deleteConnections(ids ...directory.ConnectionID) {
 	}
 }
 
+func (w *world) disableConnection(id directory.ConnectionID) {
+	put := command.NewPutConnection(orZero(w.organization().Connection(id)))
+	put.Enabled = false
+	w.MustApply(acme, put)
+}
+
 // routes returns the connection of each domain, and under "" that of the organization's sign-in link.
 func (w *world) routes() map[string]directory.ConnectionID {
 	routes := make(map[string]directory.ConnectionID)
@@ -55,10 +62,14 @@ func (w *world) wantRoutes(want map[string]directory.ConnectionID) {
 	}
 }
 
-// addRandomConnection adds a connection that may be disabled, provide groups, or list a domain that is still free.
+// addRandomConnection adds a connection that may be disabled, provide groups, or have a name or a domain that is still free.
 func (w *world) addRandomConnection(random *rand.Rand, id directory.ConnectionID) {
 	put := &command.PutConnection{ID: id, Issuer: "https://other.example", ClientID: string(id), Enabled: random.IntN(4) > 0}
 	put.Groups.Name = []string{"", "groups"}[random.IntN(2)]
+	isNamed := func(c *directory.Connection) bool { return c.Name != "" }
+	if !slices.ContainsFunc(slices.Collect(w.organization().Connections()), isNamed) && random.IntN(2) == 0 {
+		put.Name = "Okta"
+	}
 	domain := routedDomains[random.IntN(len(routedDomains))]
 	if _, listed := w.organization().ConnectionByListedDomain(domain); !listed && random.IntN(2) == 0 {
 		put.Domains = []string{domain}
@@ -69,7 +80,7 @@ func (w *world) addRandomConnection(random *rand.Rand, id directory.ConnectionID
 
 // forRandomConnections backs up random connections, deletes some, adds new ones, and then calls check with the IDs of all.
 func forRandomConnections(t *testing.T, check func(w *world, backup string, backedUp map[string]directory.ConnectionID, ids []string)) {
-	for seed := range uint64(tier.Count(30, 150)) {
+	for seed := range uint64(tier.Count(60, 400)) {
 		random, w := rand.New(rand.NewPCG(seed, 1)), newWorldWithoutConnections(t)
 		var ids []string
 		for _, n := range random.Perm(6) {
@@ -81,6 +92,9 @@ func forRandomConnections(t *testing.T, check func(w *world, backup string, back
 		}
 		backup, backedUp := w.takeBackup(), w.routes()
 		for _, id := range old {
+			if random.IntN(4) == 0 {
+				w.disableConnection(directory.ConnectionID(id))
+			}
 			if random.IntN(3) > 0 {
 				w.deleteConnections(directory.ConnectionID(id))
 			}
@@ -108,7 +122,7 @@ func TestRecover_exactRestoreAndItsUndoReturnEveryRoute(t *testing.T) {
 func TestRecover_movesADomainOnlyToItsConnectionInTheBackup(t *testing.T) {
 	forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, _ []string) {
 		before := w.organization().DomainServers()
-		w.restore(api.Recovery{Backup: backup})
+		w.run(w.runRecovery, api.Recovery{Backup: backup}) // A step may be rejected, because its name is taken.
 		after := w.organization().DomainServers()
 		for domain, id := range before {
 			if after[domain] != id && after[domain] != backedUp[domain] {
@@ -120,26 +134,64 @@ func TestRecover_movesADomainOnlyToItsConnectionInTheBackup(t *testing.T) {
 
 // A connection may need its age for its groups, or for the domains that nobody lists. Any other must leave the link alone.
 func TestRecover_movesTheLinkOnlyToItsConnectionInTheBackup(t *testing.T) {
-	forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, _ []string) {
-		before := w.routes()[""]
-		w.restore(api.Recovery{Backup: backup})
-		after := orZero(w.organization().ConnectionForDomain(""))
-		if before != "" && after.ID != before && after.ID != backedUp[""] && after.Groups.Name == "" && len(after.Domains) > 0 {
-			t.Errorf("the link went from %s to %s, but had %s in the backup", before, after.ID, backedUp[""])
-		}
-	})
+	for _, isSelected := range []bool{false, true} {
+		forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, ids []string) {
+			in, before := api.Recovery{Backup: backup}, w.routes()[""]
+			if isSelected {
+				in.ExtraIDs = []string{string(backedUp[""])}
+			}
+			w.run(w.runRecovery, in) // A step may be rejected, because its name or domain is taken.
+			after := orZero(w.organization().ConnectionForDomain(""))
+			if before != "" && after.ID != before && after.ID != backedUp[""] && after.Groups.Name == "" && len(after.Domains) > 0 {
+				t.Errorf("the link went from %s to %s, but had %s in the backup", before, after.ID, backedUp[""])
+			}
+		})
+	}
 }
 
-func TestRecover_leavesTheLinkWithTheSuccessorOfTheOldestConnection(t *testing.T) {
+func TestRecover_leavesTheLinkAloneIfTheOldestConnectionDoesNotReturn(t *testing.T) {
+	for name, c := range map[string]struct {
+		isDisabled, isDeleted bool
+		newDomain             string
+		also                  []string
+	}{
+		"replaced":                        {false, true, "acme.example", nil},
+		"replaced and selected":           {false, true, "acme.example", []string{"main"}},
+		"disabled, replaced and selected": {true, false, "acme.example", []string{"main"}},
+		"disabled":                        {true, false, "third.example", nil},
+		"disabled and deleted":            {true, true, "third.example", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorldWithoutConnections(t)
+			w.addConnection("main", "", "acme.example")
+			w.addConnection("subsidiary", "", "sub.example")
+			backup := w.takeBackup()
+			w.deleteConnections("subsidiary")
+			if c.isDisabled {
+				w.disableConnection("main")
+			}
+			if c.isDeleted {
+				w.deleteConnections("main")
+			}
+			w.addConnection("new", "", c.newDomain)
+			want := w.routes()
+			want["sub.example"] = "subsidiary"
+			w.run(w.runRecovery, api.Recovery{Backup: backup, ExtraIDs: c.also})
+			w.wantRoutes(want)
+		})
+	}
+}
+
+func TestRecover_keepsTheOrderOfConnectionsIfNoOtherHasTheLink(t *testing.T) {
 	w := newWorldWithoutConnections(t)
 	w.addConnection("main", "", "acme.example")
+	w.addConnection("second", "")
 	w.addConnection("subsidiary", "", "sub.example")
 	backup := w.takeBackup()
-	w.deleteConnections("main", "subsidiary")
-	w.addConnection("successor", "", "acme.example")
+	w.disableConnection("main")
 	want := w.routes()
-	want["sub.example"] = "subsidiary"
-	w.wantHeldBack(w.restore(api.Recovery{Backup: backup}), "main")
+	w.deleteConnections("subsidiary", "second")
+	w.wantHeldBack(w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"subsidiary", "second"}}), "main")
 	w.wantRoutes(want)
 }
 

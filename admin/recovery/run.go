@@ -175,6 +175,7 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 		exactly:  r.RemoveNewer,
 		selected: r.ExtraIDs,
 		apply:    func(now orgView, s step) orgView { return r.runStep(ctx, now, s) },
+		dryRun:   r.dryRun,
 	}
 	first := len(r.result.Steps)
 	for pass := 1; ; pass++ {
@@ -325,7 +326,7 @@ func (r *recovery) takeBackupForUndo(ctx context.Context, now *state.View) error
 // collectUndoIDs returns the IDs that a caller must list in the "also" field to undo this recovery. It includes only
 // items that this request changed, so that an undo cannot restore something that another caller revoked.
 func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
-	p := planner{then: before, now: after, exactly: true, apply: func(now orgView, s step) orgView {
+	p := planner{then: before, now: after, exactly: true, dryRun: r.dryRun, apply: func(now orgView, s step) orgView {
 		// The undo's own steps can give a removed connection a successor, which this plan does not see.
 		_, isConnection := s.payload.(*command.PutConnection)
 		if (s.optIn || isConnection && s.Change == changeRestore) && r.touched[s.key()] {

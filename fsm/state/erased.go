@@ -147,7 +147,11 @@ func (t *tables) WasAccountErased(org directory.OrganizationID, issuer, subject 
 
 // WasNameErased reports whether an erased user had the case-folded name, even if another user had it too.
 func (t *tables) WasNameErased(org directory.OrganizationID, name string) bool {
-	return t.isErasedSince(org, erasedName, name, 0) || t.isErasedSince(org, erasedShared, name, 0)
+	return t.wasNameErasedSince(org, name, 0)
+}
+
+func (t *tables) wasNameErasedSince(org directory.OrganizationID, name string, since directory.Time) bool {
+	return t.isErasedSince(org, erasedName, name, since) || t.isErasedSince(org, erasedShared, name, since)
 }
 
 // IsPrimaryName reports whether a case-folded name is an existing user's user name or primary address.
@@ -164,8 +168,7 @@ func (o *Organization) IsPrimaryName(name string) bool {
 // IsNameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a
 // case-folded user name or email address. The result is false if the name is in use again.
 func (t *tables) IsNameErasedSince(o *Organization, name string, since directory.Time) bool {
-	wasErased := func(kind string) bool { return t.isErasedSince(o.record.ID, kind, name, since) }
-	return (wasErased(erasedName) || wasErased(erasedShared)) && o.earliestEmailUseTime(name) == notShared
+	return t.wasNameErasedSince(o.record.ID, name, since) && o.earliestEmailUseTime(name) == notShared
 }
 
 // ShouldRedactName reports whether a log row from the given time must not contain a name or an external ID, because the person
