@@ -16,30 +16,34 @@ const reasonMayBeOutdated = "this item may have been disabled or given a new sec
 
 func (p *planner) restoreConnections() {
 	for _, old := range slices.SortedStableFunc(p.then.Connections(), comparePrecedence) {
-		current, exists := p.now.Connection(old.ID)
-		isMerelyDeleted := false
-		switch {
-		case !exists:
-			put := toPutConnection(old)
-			put.Created = p.restoredCreationTime(old)
-			s := newConnectionStep(changeRestore, old, &put)
-			s.WidensAccess = old.Enabled
-			if reason := p.findReasonNotToRestore(old); reason != "" {
-				s = s.requireOptIn(reason)
-			} else {
-				isMerelyDeleted = true
-			}
-			p.applyStep(s)
-		case !old.HasSameClient(current):
-			put := toPutConnection(old)
-			put.ExpectVersion = current.Version
-			p.applyStep(newConnectionStep(changeRevert, old, &put).requireOptIn("this connection now uses a different client"))
-		default:
-			p.restoreConnection(old, current)
-		}
-		p.restoreLegacy(old, isMerelyDeleted)
-		p.reportNewGroupIDs(old)
+		p.restoreConnection(old)
 	}
+}
+
+func (p *planner) restoreConnection(old *directory.Connection) {
+	current, exists := p.now.Connection(old.ID)
+	isMerelyDeleted := false
+	switch {
+	case !exists:
+		put := toPutConnection(old)
+		put.Created = p.restoredCreationTime(old)
+		s := newConnectionStep(changeRestore, old, &put)
+		s.WidensAccess = old.Enabled
+		if reason := p.findReasonNotToRestore(old); reason != "" {
+			s = s.requireOptIn(reason)
+		} else {
+			isMerelyDeleted = true
+		}
+		p.applyStep(s)
+	case !old.HasSameClient(current):
+		put := toPutConnection(old)
+		put.ExpectVersion = current.Version
+		p.applyStep(newConnectionStep(changeRevert, old, &put).requireOptIn("this connection now uses a different client"))
+	default:
+		p.restoreConnectionFields(old, current)
+	}
+	p.restoreLegacy(old, isMerelyDeleted)
+	p.reportNewGroupIDs(old)
 }
 
 // reportNewGroupIDs reports a connection that was deleted and created again with the same ID. Sign-ins derive the IDs of groups
@@ -64,8 +68,8 @@ func providesGroups(org orgView, c *directory.Connection) bool {
 	return c.Groups.Name != ""
 }
 
-// restoreConnection restores the settings of a connection that still has the same client.
-func (p *planner) restoreConnection(old, current *directory.Connection) {
+// restoreConnectionFields restores the settings of a connection that still has the same client.
+func (p *planner) restoreConnectionFields(old, current *directory.Connection) {
 	latest := func() directory.Connection {
 		// If the connection was deleted in the meantime, use its last known version, so that the ledger rejects the
 		// step.

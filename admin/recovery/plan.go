@@ -27,7 +27,7 @@ type planner struct {
 	exactly   bool
 	selected  []string                          // IDs of the optional steps that the caller has selected
 	apply     func(now orgView, s step) orgView // runs or skips a step, and returns the resulting state
-	dryRun    func(*state.View, command.Payload) (command.Result, *state.View)
+	try       func(now orgView, s step) orgView // like apply, but changes only a copy of the ledger
 
 	part string
 	// leavers is found in the first pass, because the restore itself may remove such users.

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"domicile/fsm/command"
@@ -11,7 +12,7 @@ import (
 // The oldest connection gets the organization's sign-in link, and the domains that no connection lists. A restore must therefore
 // keep the order of the connections' creation times, although it cannot change the time of a connection that exists.
 
-const reasonOvertakes = "this connection would take the domains or the sign-in link of one that was older in the backup"
+const reasonOvertakes = "this connection would take domains that it did not serve in the backup"
 
 // comparePrecedence puts connections in the order in which they get domains: those that list domains, then the oldest. In another
 // order, a restored connection could take a domain from one that has yet to be restored, and so become its successor.
@@ -42,6 +43,15 @@ func (p *planner) wouldOvertake(old *directory.Connection) bool {
 	return current != nil && current.Created > old.Created && !p.willBeEnabled(first)
 }
 
+// wouldTakeUnlistedDomains reports whether age would give a deleted connection the domains that another serves without listing them.
+func (p *planner) wouldTakeUnlistedDomains(old *directory.Connection) bool {
+	current := findOldestRival(p.now, old)
+	if !old.Enabled || len(old.Domains) > 0 || current == nil || current.Created < old.Created {
+		return false
+	}
+	return slices.Contains(slices.Collect(maps.Values(p.now.DomainServers())), current.ID) && p.restoredCreationTime(old) != 0
+}
+
 // findOldestRival returns the oldest enabled connection that competes with c, or nil. For a connection without domains, only the
 // others without domains count, because the domains that it serves matter more than the link.
 func findOldestRival(org orgView, c *directory.Connection) (oldest *directory.Connection) {
@@ -54,17 +64,11 @@ func findOldestRival(org orgView, c *directory.Connection) (oldest *directory.Co
 	return oldest
 }
 
-// willBeEnabled reports whether a connection that was enabled in the backup is enabled after this pass of the restore.
+// willBeEnabled tries the steps for a connection on a copy of the ledger. They may need to be selected, and are rejected if another
+// connection has taken its name, client or domains.
 func (p *planner) willBeEnabled(old *directory.Connection) bool {
-	current, exists := p.now.Connection(old.ID)
-	if exists && current.Enabled {
-		return true
-	}
-	if !slices.Contains(p.selected, string(old.ID)) && (exists || p.findReasonNotToRestore(old) != "") {
-		return false
-	}
-	put := toPutConnection(old)
-	put.ExpectVersion = orZero(current, exists).Version
-	result, _ := p.dryRun(p.now.region, &put) // Another connection may have taken its name, client or domains.
-	return result.Err() == nil
+	trial := *p
+	trial.apply = p.try
+	trial.restoreConnection(old)
+	return orZero(trial.now.Connection(old.ID)).Enabled
 }

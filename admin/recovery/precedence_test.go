@@ -40,9 +40,12 @@ func (w *world) deleteConnections(ids ...directory.ConnectionID) {
 	}
 }
 
-func (w *world) disableConnection(id directory.ConnectionID) {
+// disableConnection also changes the connection's domains, if any are given.
+func (w *world) disableConnection(id directory.ConnectionID, domains ...string) {
 	put := command.NewPutConnection(orZero(w.organization().Connection(id)))
-	put.Enabled = false
+	if put.Enabled = false; domains != nil {
+		put.Domains = domains
+	}
 	w.MustApply(acme, put)
 }
 
@@ -92,8 +95,11 @@ func forRandomConnections(t *testing.T, check func(w *world, backup string, back
 		}
 		backup, backedUp := w.takeBackup(), w.routes()
 		for _, id := range old {
-			if random.IntN(4) == 0 {
+			switch random.IntN(8) {
+			case 0:
 				w.disableConnection(directory.ConnectionID(id))
+			case 1:
+				w.disableConnection(directory.ConnectionID(id), routedDomains[random.IntN(len(routedDomains))])
 			}
 			if random.IntN(3) > 0 {
 				w.deleteConnections(directory.ConnectionID(id))
@@ -111,6 +117,9 @@ func forRandomConnections(t *testing.T, check func(w *world, backup string, back
 func TestRecover_exactRestoreAndItsUndoReturnEveryRoute(t *testing.T) {
 	forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, ids []string) {
 		before := w.routes()
+		for _, id := range ids {
+			ids = append(ids, id+":domains")
+		}
 		done := w.restore(api.Recovery{Backup: backup, ExtraIDs: ids, RemoveNewer: true})
 		if w.wantRoutes(backedUp); done.Applied > 0 {
 			w.undo(done)
@@ -180,6 +189,32 @@ func TestRecover_leavesTheLinkAloneIfTheOldestConnectionDoesNotReturn(t *testing
 			w.wantRoutes(want)
 		})
 	}
+}
+
+func TestRecover_leavesTheLinkAloneIfTheOldestConnectionNowListsATakenDomain(t *testing.T) {
+	w := newWorldWithoutConnections(t)
+	w.addConnection("main", "")
+	w.addConnection("subsidiary", "", "sub.example")
+	backup := w.takeBackup()
+	w.deleteConnections("subsidiary")
+	w.disableConnection("main", "acme.example")
+	w.addConnection("new", "", "acme.example")
+	want := w.routes()
+	want["sub.example"] = "subsidiary"
+	w.run(w.runRecovery, api.Recovery{Backup: backup, ExtraIDs: []string{"main", "subsidiary"}})
+	w.wantRoutes(want)
+}
+
+func TestRecover_holdsBackAnIdleConnectionThatWouldTakeTheDomainsOfASuccessor(t *testing.T) {
+	w := newWorldWithoutConnections(t)
+	w.addConnection("main", "", routedDomains...)
+	w.addConnection("idle", "")
+	backup := w.takeBackup()
+	w.deleteConnections("idle", "main")
+	w.addConnection("successor", "")
+	want := w.routes()
+	w.wantHeldBack(w.restore(api.Recovery{Backup: backup}), "idle", "main")
+	w.wantRoutes(want)
 }
 
 func TestRecover_keepsTheOrderOfConnectionsIfNoOtherHasTheLink(t *testing.T) {

@@ -175,7 +175,7 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 		exactly:  r.RemoveNewer,
 		selected: r.ExtraIDs,
 		apply:    func(now orgView, s step) orgView { return r.runStep(ctx, now, s) },
-		dryRun:   r.dryRun,
+		try:      r.tryStep,
 	}
 	first := len(r.result.Steps)
 	for pass := 1; ; pass++ {
@@ -202,7 +202,7 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 // runStep performs a dry run of a step to find out what it changes. It then commits the step, unless the step is opt-in
 // and the caller did not select it. It returns the resulting state of the organization.
 func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
-	heldBack := s.optIn && !slices.Contains(r.ExtraIDs, s.ID)
+	heldBack := r.isHeldBack(s)
 	switch {
 	case r.err != nil:
 		return now
@@ -244,6 +244,19 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	r.touched[s.key()] = true
 	r.recordStep(s.RecoveryStep, outcomeDone, s.remark)
 	now, r.err = r.findOrgOrFallback(view, now)
+	return now
+}
+
+func (r *recovery) isHeldBack(s step) bool { return s.optIn && !slices.Contains(r.ExtraIDs, s.ID) }
+
+// tryStep returns the state that a step would lead to, without committing or reporting the step.
+func (r *recovery) tryStep(now orgView, s step) orgView {
+	if s.payload == nil || r.isHeldBack(s) {
+		return now
+	}
+	if result, view := r.dryRun(now.region, s.payload); result.Err() == nil {
+		now, _ = r.findOrgOrFallback(view, now)
+	}
 	return now
 }
 
@@ -326,7 +339,7 @@ func (r *recovery) takeBackupForUndo(ctx context.Context, now *state.View) error
 // collectUndoIDs returns the IDs that a caller must list in the "also" field to undo this recovery. It includes only
 // items that this request changed, so that an undo cannot restore something that another caller revoked.
 func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
-	p := planner{then: before, now: after, exactly: true, dryRun: r.dryRun, apply: func(now orgView, s step) orgView {
+	p := planner{then: before, now: after, exactly: true, try: r.tryStep, apply: func(now orgView, s step) orgView {
 		// The undo's own steps can give a removed connection a successor, which this plan does not see.
 		_, isConnection := s.payload.(*command.PutConnection)
 		if (s.optIn || isConnection && s.Change == changeRestore) && r.touched[s.key()] {

@@ -23,7 +23,7 @@ func (p *planner) findReasonNotToRestore(old *directory.Connection) string {
 	switch {
 	case p.hasSuccessor(old, facts):
 		return reasonReplaced
-	case len(old.Domains) == 0 && p.wouldOvertake(old) && providesGroups(p.then, old):
+	case p.wouldTakeUnlistedDomains(old):
 		return reasonOvertakes
 	case !complete, p.hasAuditGap():
 		return reasonMayBeOutdated
