@@ -23,6 +23,7 @@ type orgView struct {
 // concurrent change.
 type planner struct {
 	then, now orgView
+	start     orgView  // the state before the first step
 	parts     []string // parts to restore; empty means all
 	exactly   bool
 	selected  []string                          // IDs of the optional steps that the caller has selected

@@ -29,8 +29,8 @@ func (p *planner) restoredCreationTime(old *directory.Connection) directory.Time
 	return 0
 }
 
-// wouldOvertake reports whether age would put a deleted connection first, although it had to yield to another in the backup.
-// Age gave such a connection no route in the backup, so it loses none as the newest.
+// wouldOvertake reports whether age could give a deleted connection the place of an older one that does not return, or is now
+// newer. Age gave such a connection no route in the backup, so it loses none as the newest.
 func (p *planner) wouldOvertake(old *directory.Connection) bool {
 	first := findOldestRival(p.then, old)
 	if first == nil || first.Created >= old.Created {
@@ -39,8 +39,9 @@ func (p *planner) wouldOvertake(old *directory.Connection) bool {
 	if orZero(p.now.Connection(first.ID)).Created > old.Created { // That connection was created again.
 		return true
 	}
-	current := findOldestRival(p.now, old)
-	return current != nil && current.Created > old.Created && !p.willBeEnabled(first)
+	// Only the connections from before the restore count. The restored ones keep their order among themselves.
+	isNewer := func(c *directory.Connection) bool { return c.Enabled && c.Created > old.Created }
+	return slices.ContainsFunc(slices.Collect(p.start.Connections()), isNewer) && !p.willBeEnabled(first)
 }
 
 // wouldTakeUnlistedDomains reports whether age would give a deleted connection the domains that another serves without listing them.

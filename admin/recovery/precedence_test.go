@@ -81,8 +81,15 @@ func (w *world) addRandomConnection(random *rand.Rand, id directory.ConnectionID
 	w.MustApply(acme, put)
 }
 
-// forRandomConnections backs up random connections, deletes some, adds new ones, and then calls check with the IDs of all.
-func forRandomConnections(t *testing.T, check func(w *world, backup string, backedUp map[string]directory.ConnectionID, ids []string)) {
+// connectionsBackup describes the connections in a backup.
+type connectionsBackup struct {
+	name    string
+	routes  map[string]directory.ConnectionID
+	general directory.ConnectionID // the oldest enabled connection without domains
+}
+
+// forRandomConnections backs up random connections, disables or deletes some, adds new ones, and then calls check.
+func forRandomConnections(t *testing.T, check func(*world, connectionsBackup)) {
 	for seed := range uint64(tier.Count(60, 400)) {
 		random, w := rand.New(rand.NewPCG(seed, 1)), newWorldWithoutConnections(t)
 		var ids []string
@@ -93,7 +100,8 @@ func forRandomConnections(t *testing.T, check func(w *world, backup string, back
 		for _, id := range old {
 			w.addRandomConnection(random, directory.ConnectionID(id))
 		}
-		backup, backedUp := w.takeBackup(), w.routes()
+		backup := connectionsBackup{name: w.takeBackup(), routes: w.routes()}
+		backup.general = directory.DomainServers(nil, slices.Collect(w.organization().Connections()))[directory.AnyDomain]
 		for _, id := range old {
 			switch random.IntN(8) {
 			case 0:
@@ -108,20 +116,21 @@ func forRandomConnections(t *testing.T, check func(w *world, backup string, back
 		for _, id := range ids[4 : 4+random.IntN(3)] {
 			w.addRandomConnection(random, directory.ConnectionID(id))
 		}
-		if check(w, backup, backedUp, ids); t.Failed() {
+		if check(w, backup); t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
 	}
 }
 
 func TestRecover_exactRestoreAndItsUndoReturnEveryRoute(t *testing.T) {
-	forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, ids []string) {
+	forRandomConnections(t, func(w *world, backup connectionsBackup) {
 		before := w.routes()
-		for _, id := range ids {
-			ids = append(ids, id+":domains")
+		var ids []string
+		for _, id := range "abcdef" {
+			ids = append(ids, string(id), string(id)+":domains")
 		}
-		done := w.restore(api.Recovery{Backup: backup, ExtraIDs: ids, RemoveNewer: true})
-		if w.wantRoutes(backedUp); done.Applied > 0 {
+		done := w.restore(api.Recovery{Backup: backup.name, ExtraIDs: ids, RemoveNewer: true})
+		if w.wantRoutes(backup.routes); done.Applied > 0 {
 			w.undo(done)
 			w.wantRoutes(before)
 		}
@@ -129,13 +138,13 @@ func TestRecover_exactRestoreAndItsUndoReturnEveryRoute(t *testing.T) {
 }
 
 func TestRecover_movesADomainOnlyToItsConnectionInTheBackup(t *testing.T) {
-	forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, _ []string) {
+	forRandomConnections(t, func(w *world, backup connectionsBackup) {
 		before := w.organization().DomainServers()
-		w.run(w.runRecovery, api.Recovery{Backup: backup}) // A step may be rejected, because its name is taken.
+		w.run(w.runRecovery, api.Recovery{Backup: backup.name}) // A step may be rejected, because its name is taken.
 		after := w.organization().DomainServers()
 		for domain, id := range before {
-			if after[domain] != id && after[domain] != backedUp[domain] {
-				t.Errorf("%s went from %s to %s, but had %s in the backup", domain, id, after[domain], backedUp[domain])
+			if after[domain] != id && after[domain] != backup.routes[domain] {
+				t.Errorf("%s went from %s to %s, but had %s in the backup", domain, id, after[domain], backup.routes[domain])
 			}
 		}
 	})
@@ -144,15 +153,15 @@ func TestRecover_movesADomainOnlyToItsConnectionInTheBackup(t *testing.T) {
 // A connection may need its age for its groups, or for the domains that nobody lists. Any other must leave the link alone.
 func TestRecover_movesTheLinkOnlyToItsConnectionInTheBackup(t *testing.T) {
 	for _, isSelected := range []bool{false, true} {
-		forRandomConnections(t, func(w *world, backup string, backedUp map[string]directory.ConnectionID, ids []string) {
-			in, before := api.Recovery{Backup: backup}, w.routes()[""]
+		forRandomConnections(t, func(w *world, backup connectionsBackup) {
+			in, before := api.Recovery{Backup: backup.name}, w.routes()[""]
 			if isSelected {
-				in.ExtraIDs = []string{string(backedUp[""])}
+				in.ExtraIDs = []string{string(backup.routes[""])}
 			}
 			w.run(w.runRecovery, in) // A step may be rejected, because its name or domain is taken.
 			after := orZero(w.organization().ConnectionForDomain(""))
-			if before != "" && after.ID != before && after.ID != backedUp[""] && after.Groups.Name == "" && len(after.Domains) > 0 {
-				t.Errorf("the link went from %s to %s, but had %s in the backup", before, after.ID, backedUp[""])
+			if before != "" && after.ID != before && after.ID != backup.routes[""] && after.Groups.Name == "" && after.ID != backup.general {
+				t.Errorf("the link went from %s to %s, but had %s in the backup", before, after.ID, backup.routes[""])
 			}
 		})
 	}
@@ -203,6 +212,35 @@ func TestRecover_leavesTheLinkAloneIfTheOldestConnectionNowListsATakenDomain(t *
 	want["sub.example"] = "subsidiary"
 	w.run(w.runRecovery, api.Recovery{Backup: backup, ExtraIDs: []string{"main", "subsidiary"}})
 	w.wantRoutes(want)
+}
+
+func TestRecover_leavesTheLinkAloneIfAnOlderStandbyIsDisabledAgain(t *testing.T) {
+	w := newWorldWithoutConnections(t)
+	w.addConnection("main", "", "acme.example")
+	w.addConnection("standby", "")
+	w.disableConnection("standby")
+	w.addConnection("subsidiary", "", "sub.example")
+	backup := w.takeBackup()
+	w.deleteConnections("main", "subsidiary")
+	w.addConnection("new", "", "acme.example", "third.example")
+	enable := command.NewPutConnection(orZero(w.organization().Connection("standby")))
+	enable.Enabled = true
+	w.MustApply(acme, enable)
+	w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"subsidiary"}})
+	if link := w.routes()[""]; link != "new" {
+		t.Errorf("the link leads to %s", link)
+	}
+}
+
+func TestRecover_leavesTheLinkAloneIfAStandbyReturnsWithoutItsMainConnection(t *testing.T) {
+	w := newWorldWithoutConnections(t)
+	w.addConnection("main", "")
+	w.addConnection("standby", "")
+	backup := w.takeBackup()
+	w.deleteConnections("standby", "main")
+	w.addConnection("new", "", "acme.example")
+	w.wantHeldBack(w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"standby"}}), "main")
+	w.wantRoutes(map[string]directory.ConnectionID{"": "new", "acme.example": "new", "sub.example": "standby", "third.example": "standby"})
 }
 
 func TestRecover_holdsBackAnIdleConnectionThatWouldTakeTheDomainsOfASuccessor(t *testing.T) {

@@ -171,6 +171,7 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	p := planner{
 		then:     then,
 		now:      now,
+		start:    now,
 		parts:    r.Parts,
 		exactly:  r.RemoveNewer,
 		selected: r.ExtraIDs,
@@ -339,7 +340,7 @@ func (r *recovery) takeBackupForUndo(ctx context.Context, now *state.View) error
 // collectUndoIDs returns the IDs that a caller must list in the "also" field to undo this recovery. It includes only
 // items that this request changed, so that an undo cannot restore something that another caller revoked.
 func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
-	p := planner{then: before, now: after, exactly: true, try: r.tryStep, apply: func(now orgView, s step) orgView {
+	p := planner{then: before, now: after, start: after, exactly: true, try: r.tryStep, apply: func(now orgView, s step) orgView {
 		// The undo's own steps can give a removed connection a successor, which this plan does not see.
 		_, isConnection := s.payload.(*command.PutConnection)
 		if (s.optIn || isConnection && s.Change == changeRestore) && r.touched[s.key()] {

@@ -48,7 +48,7 @@ type Recovered struct {
 	Steps     []RecoveryStep `json:"steps" doc:"All steps of the recovery, including steps that cannot be applied and steps that you must select explicitly."`
 	More      int            `json:"more,omitempty" doc:"The number of steps omitted from the response. Always 0."`
 
-	Routes []RecoveryRoute `json:"routes,omitempty" doc:"Where each domain leads before and after the restore, and the sign-in link if there are several connections or no domains. Domains that have no connection either time are omitted."`
+	Routes []RecoveryRoute `json:"routes,omitempty" doc:"Where each domain leads, before and after the restore. The empty domain is the sign-in link, which is listed if there are several connections or no domains. Domains that have no connection either time are omitted."`
 
 	UndoBackup string   `json:"undo,omitempty" doc:"The backup that was taken before the recovery. To undo the recovery, restore this backup with \"exactly\" set to true and \"also\" set to the IDs in \"undo_also\"."`
 	UndoAlso   []string `json:"undo_also,omitempty" doc:"The IDs of the items that the recovery disabled, revoked or replaced. To undo the recovery, pass these IDs in the \"also\" field."`
@@ -57,7 +57,7 @@ type Recovered struct {
 
 // RecoveryRoute shows which connection a domain's users sign in through.
 type RecoveryRoute struct {
-	Domain  string            `json:"domain" doc:"The email domain. Empty for the organization's sign-in link, which is listed if there are several connections or no domains."`
+	Domain  string            `json:"domain" doc:"The email domain. Empty for the organization's sign-in link."`
 	Current *RoutedConnection `json:"current,omitempty" doc:"The connection before the restore. Omitted if there is none."`
 	New     *RoutedConnection `json:"new,omitempty" doc:"The connection after the restore. Omitted if there is none."`
 }
