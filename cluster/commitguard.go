@@ -121,19 +121,3 @@ func (n *Node) guardCommits(ctx context.Context) {
 		failing = err != nil
 	}
 }
-
-// checkNotAhead returns an error if the leader's log ends before an entry that was committed when the round began. The
-// round has confirmed that the leader is current, so its log must have every such entry.
-func (n *Node) checkNotAhead(ctx context.Context, committed uint64, round *confirmationRound) error {
-	if round.checkpoint.Index == 0 || committed <= round.checkpoint.Index || round.leader.ID == n.self.ID {
-		return nil
-	}
-	leader, err := n.members.fetchProgress(ctx, round.leader)
-	if err != nil {
-		return newUnavailableError(err, "this node could not confirm that its data is current; try again")
-	}
-	if leader.last < committed {
-		return newUnavailableError(n.commits.report(committed), "%s", errDiffers)
-	}
-	return nil
-}

@@ -2,11 +2,14 @@ package cluster_test
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"testing"
 	"time"
 
 	"domicile/cluster"
 	"domicile/cluster/clustertest"
+	"domicile/fsm/state"
 )
 
 // Without the crash watch, the first election would start a whole heartbeat timeout after the last heartbeat.
@@ -33,6 +36,40 @@ func TestFailover_detectsCrashBeforeElectionTimeout(t *testing.T) {
 			t.Errorf("the first write completed %s after the crash", took)
 		}
 	})
+}
+
+// A follower that is beyond the leader's checkpoint makes a second call for a read. The leader may crash at any point of either.
+func TestFailover_readSurvivesCrashWhileFollowerIsBeyondCheckpoint(t *testing.T) {
+	for eighths := range time.Duration(8) {
+		t.Run(fmt.Sprintf("after %d eighths", eighths), func(t *testing.T) {
+			clustertest.OnFakeClock(t, func(t *testing.T) {
+				c := clustertest.New(t, 3, clustertest.Options{})
+				c.WaitIdle()
+				leader, follower := c.WaitForLeader(), c.Node(c.Followers()[0])
+				if err := c.Node(leader).Raft().Barrier(0).Error(); err != nil { // A barrier does not advance the checkpoint.
+					t.Fatal(err)
+				}
+				clustertest.Eventually(t, "the follower has the barrier", func() bool {
+					return follower.Raft().LastIndex() == c.Node(leader).Raft().LastIndex()
+				}, nil)
+				follower.MarkLogCommitted()
+				done := make(chan error, 1)
+				read := func() {
+					_, err := follower.View(t.Context(), state.Confirmed())
+					done <- err
+				}
+				began := time.Now()
+				read()
+				took, before := time.Since(began), <-done
+				go read()
+				time.Sleep(took * eighths / 8)
+				c.Kill(leader)
+				if err := errors.Join(before, <-done); err != nil {
+					t.Error(err)
+				}
+			})
+		})
+	}
 }
 
 const longTimeout = 2 * time.Second

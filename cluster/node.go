@@ -274,6 +274,7 @@ func (n *Node) initComponents(joining bool) {
 		self:       n.self,
 		leadership: n.leadership,
 		callers:    n.callers,
+		commits:    n.commits,
 		hasPending: func() bool { return n.batcher.pending.Load() > 0 },
 		onRead:     n.transport.sender.recordRead,
 		ledgerTime: n.batcher.ledgerTime,

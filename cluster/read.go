@@ -51,13 +51,12 @@ func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error)
 }
 
 func (n *Node) waitForConfirmedView(ctx context.Context, seq uint64) (*state.View, error) {
-	committed := n.commits.committed.Load().Index
 	round, err := n.reads.confirm(ctx)
+	if errors.Is(err, errDiffers) {
+		return nil, newUnavailableError(err, "%s", errDiffers)
+	}
 	if err != nil {
 		return nil, newUnavailableError(err, "this node could not confirm that its data is current; try again")
-	}
-	if err := n.checkNotAhead(ctx, committed, round); err != nil {
-		return nil, err
 	}
 	if err := n.verifyChecksum(ctx, round.readIndex); err != nil {
 		return nil, err
@@ -102,6 +101,7 @@ type readConfirmer struct {
 	self       peer.Address
 	leadership *leadership
 	callers    *peer.Client
+	commits    *commitGuard
 	hasPending func() bool // reports whether any command in this node's batcher is still waiting for its result
 	onRead     func()      // called when this node receives a read index request
 	ledgerTime func() directory.Time
@@ -197,7 +197,7 @@ func (r *readConfirmer) markCaughtUp(done *confirmationRound) {
 	r.confirmedAt = max(r.confirmedAt, done.started.Sub(r.started))
 }
 
-// confirmWithRetry retries until a majority confirms a read index or ctx is done.
+// confirmWithRetry retries until a majority confirms a read index, this node proves to be ahead of the leader, or ctx is done.
 func (r *readConfirmer) confirmWithRetry(ctx context.Context) (readIndex, error) {
 	backoff := minRetryDelay
 	for {
@@ -205,8 +205,8 @@ func (r *readConfirmer) confirmWithRetry(ctx context.Context) (readIndex, error)
 		err := errNoLeader
 		if leader.isKnown() {
 			var index readIndex
-			if index, err = r.confirmOnce(ctx, leader); err == nil {
-				return index, nil
+			if index, err = r.confirmOnce(ctx, leader); err == nil || errors.Is(err, errDiffers) {
+				return index, err
 			}
 		}
 		if waitErr := leader.waitBeforeRetry(ctx, r.stopped, &backoff); waitErr != nil {
@@ -307,9 +307,13 @@ func (r *readConfirmer) waitForLocalReadIndex(ctx context.Context) (readIndex, e
 
 // confirmOnce makes one attempt to fetch a read index from the given leader and confirm it.
 func (r *readConfirmer) confirmOnce(ctx context.Context, from *leader) (readIndex, error) {
+	committed := r.commits.committed.Load().Index
 	index, err := r.fetchReadIndex(ctx, from)
 	if err == nil {
 		err = r.verifyQuorum(ctx, from, index)
+	}
+	if err == nil && !from.self && index.checkpoint.Index != 0 && committed > index.checkpoint.Index {
+		err = r.checkNotAhead(ctx, from, committed)
 	}
 	if err != nil {
 		return readIndex{}, err
@@ -323,15 +327,24 @@ func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readI
 	if from.self {
 		return r.waitForLocalReadIndex(ctx)
 	}
-	body, err := r.callers.Call(ctx, from.address, from.changed, callIndex)
-	if err != nil {
-		return readIndex{}, err
-	}
-	resp, err := decodeResponse(body)
+	resp, err := r.call(ctx, from, from.address, callIndex)
 	if err != nil {
 		return readIndex{}, err
 	}
 	return decodeReadIndex(resp)
+}
+
+// checkNotAhead returns errDiffers if the leader's log ends before an entry that was committed when the attempt began. The
+// attempt has confirmed that the leader is current, so its log must have every such entry.
+func (r *readConfirmer) checkNotAhead(ctx context.Context, from *leader, committed uint64) error {
+	resp, err := r.call(ctx, from, from.address, callProgress)
+	if err != nil {
+		return err
+	}
+	if last := resp.Uint(); resp.Err() == nil && last < committed {
+		return fmt.Errorf("%w: %w", errDiffers, r.commits.report(committed))
+	}
+	return resp.Err()
 }
 
 // errNewerTerm means that a voter is no longer in the leader's term.
@@ -382,11 +395,7 @@ func (r *readConfirmer) verifyQuorum(ctx context.Context, from *leader, index re
 
 // checkTerm fetches a voter's term and returns an error if it is not the given term.
 func (r *readConfirmer) checkTerm(ctx context.Context, from *leader, to peer.Address, term uint64) error {
-	body, err := r.callers.Call(ctx, to, from.changed, callTerm)
-	if err != nil {
-		return err
-	}
-	resp, err := decodeResponse(body)
+	resp, err := r.call(ctx, from, to, callTerm)
 	if err != nil {
 		return err
 	}
@@ -394,4 +403,13 @@ func (r *readConfirmer) checkTerm(ctx context.Context, from *leader, to peer.Add
 		return fmt.Errorf("%w: %d, not %d", errNewerTerm, got, term)
 	}
 	return resp.Finish()
+}
+
+// call calls a node, and gives up as soon as the given leader is replaced.
+func (r *readConfirmer) call(ctx context.Context, from *leader, to peer.Address, kind peer.Kind) (*wire.Reader, error) {
+	body, err := r.callers.Call(ctx, to, from.changed, kind)
+	if err != nil {
+		return nil, err
+	}
+	return decodeResponse(body)
 }
