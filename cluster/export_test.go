@@ -138,9 +138,9 @@ func (n *Node) HasDetectedDivergence() bool {
 	return n.divergence.state() != "" || n.divergence.differsFromLeader.Load()
 }
 
-// MarkLogCommitted records that the last log entry is committed, as if this node had applied it before the leader.
-func (n *Node) MarkLogCommitted() {
-	n.commits.advance(storage.Position{Index: n.raft.LastIndex(), Term: n.raft.CurrentTerm()})
+// MarkCommitted records that a log entry is committed, as if this node had applied it.
+func (n *Node) MarkCommitted(index uint64) {
+	n.commits.advance(storage.Position{Index: index, Term: n.raft.CurrentTerm()})
 }
 
 // StartComparison starts a comparison of the full state. The node must be the leader.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,7 +53,7 @@ func TestFailover_readSurvivesCrashWhileFollowerIsBeyondCheckpoint(t *testing.T)
 				clustertest.Eventually(t, "the follower has the barrier", func() bool {
 					return follower.Raft().LastIndex() == c.Node(leader).Raft().LastIndex()
 				}, nil)
-				follower.MarkLogCommitted()
+				follower.MarkCommitted(follower.Raft().LastIndex())
 				done := make(chan error, 1)
 				read := func() {
 					_, err := follower.View(t.Context(), state.Confirmed())
@@ -70,6 +71,19 @@ func TestFailover_readSurvivesCrashWhileFollowerIsBeyondCheckpoint(t *testing.T)
 			})
 		})
 	}
+}
+
+func TestFailover_readExcludesFollowerThatIsAheadOfLeader(t *testing.T) {
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := clustertest.New(t, 3, clustertest.Options{})
+		c.WaitIdle()
+		follower := c.Node(c.Followers()[0])
+		follower.MarkCommitted(c.Node(c.WaitForLeader()).Raft().LastIndex() + 1)
+		if _, err := follower.View(t.Context(), state.Confirmed()); err == nil || !strings.Contains(err.Error(), "differs") {
+			t.Errorf("the read returned %v", err)
+		}
+		clustertest.Eventually(t, "the follower is excluded", follower.HasDetectedDivergence, nil)
+	})
 }
 
 const longTimeout = 2 * time.Second

@@ -18,7 +18,7 @@ import (
 	"domicile/internal/pause"
 )
 
-// View implements state.Viewer. A confirmed view requires at most one round trip, which is shared by concurrent
+// View implements state.Viewer. A confirmed view usually requires one round trip, which is shared by concurrent
 // callers. A local view requires none, but fails unless this node's state was confirmed within Timing.Cutoff. Any error
 // is a *directory.Error of kind KindUnavailable.
 func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error) {
@@ -337,7 +337,9 @@ func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readI
 // checkNotAhead returns errDiffers if the leader's log ends before an entry that was committed when the attempt began. The
 // attempt has confirmed that the leader is current, so its log must have every such entry.
 func (r *readConfirmer) checkNotAhead(ctx context.Context, from *leader, committed uint64) error {
-	resp, err := r.call(ctx, from, from.address, callProgress)
+	var req wire.Writer
+	req.Uint(0) // With a seq, the leader reports only its position, and does not wait for its disk.
+	resp, err := r.call(ctx, from, from.address, callProgress, req.Bytes())
 	if err != nil {
 		return err
 	}
@@ -406,8 +408,8 @@ func (r *readConfirmer) checkTerm(ctx context.Context, from *leader, to peer.Add
 }
 
 // call calls a node, and gives up as soon as the given leader is replaced.
-func (r *readConfirmer) call(ctx context.Context, from *leader, to peer.Address, kind peer.Kind) (*wire.Reader, error) {
-	body, err := r.callers.Call(ctx, to, from.changed, kind)
+func (r *readConfirmer) call(ctx context.Context, from *leader, to peer.Address, kind peer.Kind, req ...[]byte) (*wire.Reader, error) {
+	body, err := r.callers.Call(ctx, to, from.changed, kind, req...)
 	if err != nil {
 		return nil, err
 	}
