@@ -306,20 +306,23 @@ func (p *planner) mayCreate(account *google.User) bool {
 
 // findUnmatchedUsers reports the active users whom no run can deactivate.
 func (p *planner) findUnmatchedUsers() {
-	known := make(map[directory.ResourceID]bool)
+	// A user can have one account's address and another's ID, so a known user may still need a finding.
+	known, reported := make(map[directory.ResourceID]bool), make(map[directory.ResourceID]bool)
 	for _, u := range p.undecided {
-		known[u.user.ID] = true
+		known[u.user.ID], reported[u.user.ID] = true, true
 	}
 	for _, id := range p.ids {
 		account := p.accounts[id]
 		for _, user := range slices.Concat(p.duplicates[id], p.holdersOf(account)) {
-			if known[user.ID] || p.idOf[user.ID] != "" || !user.Active || user.Source == directory.SourceRoot {
+			if reported[user.ID] || p.idOf[user.ID] != "" || !user.Active || user.Source == directory.SourceRoot {
 				continue
 			}
 			if known[user.ID] = true; !account.IsActive() {
 				p.findings[directory.FoundSuspended].Add(string(user.ID))
+				reported[user.ID] = true
 			} else if slices.Contains(p.duplicates[id], user) {
 				p.findings[directory.FoundConflict].Add(string(user.ID))
+				reported[user.ID] = true
 			}
 		}
 	}

@@ -144,6 +144,16 @@ func TestSync_followsARecreatedAccountThatIsLinkedToAnInactiveDuplicate(t *testi
 	w.wantAccount("user-new", "new", false)
 }
 
+func TestSync_reportsADuplicateThatHasAColleaguesAddress(t *testing.T) {
+	w := newWorkspace(t, "ann", "gil")
+	w.Start(true)
+	fields := regiontest.NewUserFields("1005", true, address("ann"))
+	fields.ExternalID = id("gil")
+	fields.Attributes = fmt.Sprintf(`{"active":true,"emails":[{"value":%q}],"externalId":%q,"userName":"1005"}`, address("ann"), id("gil"))
+	w.Propose(&command.CreateUser{ID: "user-duplicate", Source: directory.SourceSCIM, UserFields: fields})
+	w.wantFinding(w.Sync(), "conflict", 1, "1005")
+}
+
 func TestSync_suspendsARecreatedAccountWhoseUserHasAFormerDomain(t *testing.T) {
 	w := newWorkspace(t, "gil", "new")
 	w.addUser(directory.SourceSCIM, "gil", id("gil"))
