@@ -306,28 +306,28 @@ func (p *planner) mayCreate(account *google.User) bool {
 
 // findUnmatchedUsers reports the active users whom no run can deactivate.
 func (p *planner) findUnmatchedUsers() {
-	// A user can have one account's address and another's ID, so a known user may still need a finding.
-	known, reported := make(map[directory.ResourceID]bool), make(map[directory.ResourceID]bool)
-	for _, u := range p.undecided {
-		known[u.user.ID], reported[u.user.ID] = true, true
-	}
+	// A user can have one account's address and another account's ID, so the finding depends on both accounts.
+	type relation struct{ isSuspended, isDuplicate bool }
+	relations := make(map[directory.ResourceID]relation)
 	for _, id := range p.ids {
-		account := p.accounts[id]
-		for _, user := range slices.Concat(p.duplicates[id], p.holdersOf(account)) {
-			if reported[user.ID] || p.idOf[user.ID] != "" || !user.Active || user.Source == directory.SourceRoot {
-				continue
-			}
-			if known[user.ID] = true; !account.IsActive() {
-				p.findings[directory.FoundSuspended].Add(string(user.ID))
-				reported[user.ID] = true
-			} else if slices.Contains(p.duplicates[id], user) {
-				p.findings[directory.FoundConflict].Add(string(user.ID))
-				reported[user.ID] = true
+		account, duplicates := p.accounts[id], p.duplicates[id]
+		for _, user := range slices.Concat(duplicates, p.holdersOf(account)) {
+			if r := relations[user.ID]; p.idOf[user.ID] == "" {
+				relations[user.ID] = relation{r.isSuspended || !account.IsActive(), r.isDuplicate || slices.Contains(duplicates, user)}
 			}
 		}
 	}
+	for _, u := range p.undecided {
+		relations[u.user.ID] = relation{} // The plan for the undecided users reports them.
+	}
 	for user := range p.o.AllUsers() {
-		if user.Active && user.Source != directory.SourceRoot && p.idOf[user.ID] == "" && !known[user.ID] {
+		switch r, isKnown := relations[user.ID]; {
+		case !user.Active || user.Source == directory.SourceRoot || p.idOf[user.ID] != "":
+		case r.isSuspended:
+			p.findings[directory.FoundSuspended].Add(string(user.ID))
+		case r.isDuplicate:
+			p.findings[directory.FoundConflict].Add(string(user.ID))
+		case !isKnown:
 			p.findings[directory.FoundUnknown].Add(string(user.ID))
 		}
 	}

@@ -147,11 +147,38 @@ func TestSync_followsARecreatedAccountThatIsLinkedToAnInactiveDuplicate(t *testi
 func TestSync_reportsADuplicateThatHasAColleaguesAddress(t *testing.T) {
 	w := newWorkspace(t, "ann", "gil")
 	w.Start(true)
-	fields := regiontest.NewUserFields("1005", true, address("ann"))
-	fields.ExternalID = id("gil")
-	fields.Attributes = fmt.Sprintf(`{"active":true,"emails":[{"value":%q}],"externalId":%q,"userName":"1005"}`, address("ann"), id("gil"))
-	w.Propose(&command.CreateUser{ID: "user-duplicate", Source: directory.SourceSCIM, UserFields: fields})
+	w.addDuplicate("gil", address("ann"))
 	w.wantFinding(w.Sync(), "conflict", 1, "1005")
+}
+
+func TestSync_reportsADuplicateThatHasASuspendedColleaguesAddress(t *testing.T) {
+	for _, names := range [][]string{{"ann", "gil"}, {"gil", "ann"}} { // The order of the IDs must not matter.
+		t.Run(names[0], func(t *testing.T) {
+			w := newWorkspace(t, names...)
+			w.Start(true)
+			w.addDuplicate(names[0], address(names[1]))
+			w.change(suspend, names[1])
+			sync := w.Sync()
+			w.wantFinding(sync, "suspended_has_access", 1, "1005")
+			w.wantFinding(sync, "conflict", 0)
+		})
+	}
+}
+
+func TestSync_reportsADuplicateThatHoldsUpANewAccountOnce(t *testing.T) {
+	w := newWorkspace(t, "gil")
+	w.Start(true)
+	w.addDuplicate("gil", address("ann"))
+	w.hire("ann")
+	w.wantFinding(w.Sync(), "conflict", 1, "1005")
+}
+
+// addDuplicate provisions a second user with an account's ID.
+func (w *workspace) addDuplicate(account, email string) {
+	fields := regiontest.NewUserFields("1005", true, email)
+	fields.ExternalID = id(account)
+	fields.Attributes = fmt.Sprintf(`{"active":true,"emails":[{"value":%q}],"externalId":%q,"userName":"1005"}`, email, id(account))
+	w.Propose(&command.CreateUser{ID: "user-duplicate", Source: directory.SourceSCIM, UserFields: fields})
 }
 
 func TestSync_suspendsARecreatedAccountWhoseUserHasAFormerDomain(t *testing.T) {
