@@ -50,6 +50,29 @@ func (s *peerSession) handleProgress(ctx context.Context, r *wire.Reader, w *wir
 	return nil
 }
 
+// position is the response to a callProgress that contains a seq.
+type position struct {
+	last uint64 // index of the last log entry
+	seq  uint64 // seq of the last applied command
+}
+
+// fetchPosition requests the position of another node, which first waits briefly for the given seq. The call ends early if stop
+// is closed. Unlike fetchProgress, it does not make the node check its disk.
+func fetchPosition(ctx context.Context, callers *peer.Client, member peer.Address, stop <-chan struct{}, seq uint64) (position, error) {
+	var req wire.Writer
+	req.Uint(seq)
+	body, err := callers.Call(ctx, member, stop, callProgress, req.Bytes())
+	if err != nil {
+		return position{}, err
+	}
+	r, err := decodeResponse(body)
+	if err != nil {
+		return position{}, err
+	}
+	p := position{last: r.Uint(), seq: r.Uint()}
+	return p, r.Err()
+}
+
 // fetchProgress requests the progress of another node.
 func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (progressReport, error) {
 	r, err := m.callPeer(ctx, member, callProgress)

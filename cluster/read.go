@@ -337,16 +337,11 @@ func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readI
 // checkNotAhead returns errDiffers if the leader's log ends before an entry that was committed when the attempt began. The
 // attempt has confirmed that the leader is current, so its log must have every such entry.
 func (r *readConfirmer) checkNotAhead(ctx context.Context, from *leader, committed uint64) error {
-	var req wire.Writer
-	req.Uint(0) // With a seq, the leader reports only its position, and does not wait for its disk.
-	resp, err := r.call(ctx, from, from.address, callProgress, req.Bytes())
-	if err != nil {
-		return err
-	}
-	if last := resp.Uint(); resp.Err() == nil && last < committed {
+	p, err := fetchPosition(ctx, r.callers, from.address, from.changed, 0) // No node waits for seq 0.
+	if err == nil && p.last < committed {
 		return fmt.Errorf("%w: %w", errDiffers, r.commits.report(committed))
 	}
-	return resp.Err()
+	return err
 }
 
 // errNewerTerm means that a voter is no longer in the leader's term.
@@ -408,8 +403,8 @@ func (r *readConfirmer) checkTerm(ctx context.Context, from *leader, to peer.Add
 }
 
 // call calls a node, and gives up as soon as the given leader is replaced.
-func (r *readConfirmer) call(ctx context.Context, from *leader, to peer.Address, kind peer.Kind, req ...[]byte) (*wire.Reader, error) {
-	body, err := r.callers.Call(ctx, to, from.changed, kind, req...)
+func (r *readConfirmer) call(ctx context.Context, from *leader, to peer.Address, kind peer.Kind) (*wire.Reader, error) {
+	body, err := r.callers.Call(ctx, to, from.changed, kind)
 	if err != nil {
 		return nil, err
 	}

@@ -81,19 +81,12 @@ func (n *Node) hasApplied(ctx context.Context, member peer.Address, seq uint64) 
 	if known.seq.Load() >= seq {
 		return true
 	}
-	var req wire.Writer
-	req.Uint(seq)
-	body, err := n.callers.Call(ctx, member, nil, callProgress, req.Bytes())
+	p, err := fetchPosition(ctx, n.callers, member, nil, seq)
 	if err != nil {
 		return false
 	}
-	resp, err := decodeResponse(body)
-	if err != nil {
-		return false
-	}
-	_ = resp.Uint() // Skip the last log index.
-	known.advance(resp.Uint())
-	return resp.Err() == nil && known.seq.Load() >= seq
+	known.advance(p.seq)
+	return known.seq.Load() >= seq
 }
 
 // appliedTracker records the last applied seq that each other node has reported.

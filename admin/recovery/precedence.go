@@ -39,7 +39,7 @@ func (p *planner) wouldOvertake(old *directory.Connection) bool {
 	if orZero(p.now.Connection(first.ID)).Created > old.Created { // That connection was created again.
 		return true
 	}
-	// Only the connections from before the restore count, because a restored one has no route to defend.
+	// Only the connections from before the restore count, because a restored connection had no route when the restore began.
 	isNewer := func(c *directory.Connection) bool { return c.Enabled && c.Created > old.Created }
 	return slices.ContainsFunc(slices.Collect(p.start.Connections()), isNewer) && !p.willBeEnabled(first)
 }
