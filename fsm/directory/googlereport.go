@@ -1,7 +1,5 @@
 package directory
 
-import "slices"
-
 // GoogleReport is the result of a run of a GoogleSync. It refers to users only by ID, so an erasure leaves nothing in it.
 type GoogleReport struct {
 	Requests uint32 // GoogleSync.Requests at the start of the run
@@ -103,11 +101,8 @@ type GoogleFindings struct {
 	IDs   []string
 }
 
-// Add counts a finding, unless its ID is already listed. The ID is empty for a person who has no user.
+// Add counts a finding. The ID is empty for a person who has no user.
 func (f *GoogleFindings) Add(id string) {
-	if slices.Contains(f.IDs, id) {
-		return
-	}
 	if f.Count++; id != "" && len(f.IDs) < MaxGoogleFindings {
 		f.IDs = append(f.IDs, id)
 	}

@@ -147,7 +147,7 @@ func TestSync_followsARecreatedAccountThatIsLinkedToAnInactiveDuplicate(t *testi
 func TestSync_reportsADuplicateThatHasAColleaguesAddress(t *testing.T) {
 	w := newWorkspace(t, "ann", "gil")
 	w.Start(true)
-	w.addDuplicate("gil", address("ann"))
+	w.addDuplicate("1005", "gil", address("ann"))
 	w.wantFinding(w.Sync(), "conflict", 1, "1005")
 }
 
@@ -156,7 +156,7 @@ func TestSync_reportsADuplicateThatHasASuspendedColleaguesAddress(t *testing.T) 
 		t.Run(names[0], func(t *testing.T) {
 			w := newWorkspace(t, names...)
 			w.Start(true)
-			w.addDuplicate(names[0], address(names[1]))
+			w.addDuplicate("1005", names[0], address(names[1]))
 			w.change(suspend, names[1])
 			sync := w.Sync()
 			w.wantFinding(sync, "suspended_has_access", 1, "1005")
@@ -165,20 +165,23 @@ func TestSync_reportsADuplicateThatHasASuspendedColleaguesAddress(t *testing.T) 
 	}
 }
 
-func TestSync_reportsADuplicateThatHoldsUpANewAccountOnce(t *testing.T) {
+func TestSync_countsEachDuplicateThatHoldsUpANewAccountOnce(t *testing.T) {
 	w := newWorkspace(t, "gil")
 	w.Start(true)
-	w.addDuplicate("gil", address("ann"))
-	w.hire("ann")
-	w.wantFinding(w.Sync(), "conflict", 1, "1005")
+	hired := numbered(directory.MaxGoogleFindings + 20)
+	for _, name := range hired {
+		w.addDuplicate(name, "gil", address(name))
+	}
+	w.hire(hired...)
+	w.wantFinding(w.Sync(), "conflict", len(hired), hired[0])
 }
 
-// addDuplicate provisions a second user with an account's ID.
-func (w *workspace) addDuplicate(account, email string) {
-	fields := regiontest.NewUserFields("1005", true, email)
+// addDuplicate provisions another user with an account's ID.
+func (w *workspace) addDuplicate(name, account, email string) {
+	fields := regiontest.NewUserFields(name, true, email)
 	fields.ExternalID = id(account)
-	fields.Attributes = fmt.Sprintf(`{"active":true,"emails":[{"value":%q}],"externalId":%q,"userName":"1005"}`, email, id(account))
-	w.Propose(&command.CreateUser{ID: "user-duplicate", Source: directory.SourceSCIM, UserFields: fields})
+	fields.Attributes = fmt.Sprintf(`{"active":true,"emails":[{"value":%q}],"externalId":%q,"userName":%q}`, email, id(account), name)
+	w.Propose(&command.CreateUser{ID: directory.ResourceID("duplicate-" + name), Source: directory.SourceSCIM, UserFields: fields})
 }
 
 func TestSync_suspendsARecreatedAccountWhoseUserHasAFormerDomain(t *testing.T) {
