@@ -268,6 +268,19 @@ func TestRecover_keepsTheOrderOfConnectionsIfNoOtherHasTheLink(t *testing.T) {
 	w.wantRoutes(want)
 }
 
+func TestRecover_keepsAConnectionAheadOfOneWithGroupsIfNoOtherHasTheLink(t *testing.T) {
+	w := newWorldWithoutConnections(t)
+	w.addConnection("main", "", "acme.example")
+	w.addConnection("second", "", "sub.example")
+	w.addConnection("third", "groups", "third.example")
+	backup := w.takeBackup()
+	w.disableConnection("main")
+	want := w.routes()
+	w.deleteConnections("third", "second")
+	w.wantHeldBack(w.restore(api.Recovery{Backup: backup}), "main")
+	w.wantRoutes(want)
+}
+
 func TestRecover_reportsTheLinkIfOnlyOneConnectionRemains(t *testing.T) {
 	w := newWorldWithoutConnections(t)
 	w.addConnection("first", "")
