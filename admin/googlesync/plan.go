@@ -35,7 +35,7 @@ type plan struct {
 
 	id       string // empty unless changes wait for an owner
 	waiting  directory.GoogleChanges
-	findings [directory.NumGoogleFindings]directory.GoogleFindings
+	findings *tally
 }
 
 // planner compares an organization with a reading. It has no side effects.
@@ -54,27 +54,13 @@ type planner struct {
 	provided   map[string]bool                 // the accounts that have a managed user after the steps
 	freed      map[directory.ResourceID]bool   // the users who give up their user name
 	released   map[string]bool                 // the addresses that the ledger releases when the steps remove their users
-	reported   map[finding]bool                // see report
-}
-
-type finding struct {
-	kind directory.GoogleFinding
-	id   string
-}
-
-// report adds each finding once, although several accounts can lead to it. The ID is empty for a person who has no user.
-func (p *planner) report(kind directory.GoogleFinding, id string) {
-	if f := (finding{kind, id}); id == "" || !p.reported[f] {
-		p.reported[f] = true
-		p.findings[kind].Add(id)
-	}
 }
 
 func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
 	p := &planner{
 		snapshot: now, reading: read, now: at, ids: slices.Sorted(maps.Keys(read.accounts)), selected: read.selectedAccounts(),
 		idOf: map[directory.ResourceID]string{}, duplicates: map[string][]*directory.User{}, contested: map[string]bool{},
-		provided: map[string]bool{}, freed: map[directory.ResourceID]bool{}, released: map[string]bool{}, reported: map[finding]bool{},
+		provided: map[string]bool{}, freed: map[directory.ResourceID]bool{}, released: map[string]bool{}, plan: plan{findings: newTally()},
 	}
 	p.matchUsers()
 	if p.sync.Started { // A first plan shows what follows the corrections.
@@ -148,7 +134,7 @@ func (p *planner) hold(removals []step) (held, rest []step) {
 func (p *planner) name(removals []step) {
 	p.id = p.identify(removals)
 	for _, user := range p.putOwnersFirst(p.findLosingUsers(removals)) {
-		p.report(directory.FoundLosingAccess, string(user))
+		p.findings.add(directory.FoundLosingAccess, string(user))
 	}
 }
 
@@ -156,12 +142,12 @@ func (p *planner) wait(steps []step) {
 	for _, s := range steps {
 		switch p.waiting[s.kind] += s.count(); s.kind {
 		case directory.GoogleSuspendUser:
-			p.report(directory.FoundSuspended, string(s.user.ID))
+			p.findings.add(directory.FoundSuspended, string(s.user.ID))
 		case directory.GoogleReactivateUser:
-			p.report(directory.FoundReturning, string(s.user.ID))
+			p.findings.add(directory.FoundReturning, string(s.user.ID))
 		case directory.GoogleDeleteGroup:
 			if p.deselected.unreadable[s.id] {
-				p.report(directory.FoundUnreadableGroup, s.id)
+				p.findings.add(directory.FoundUnreadableGroup, s.id)
 			}
 		}
 	}

@@ -59,7 +59,7 @@ func (p *planner) findGroupRemovals() (removals []step) {
 		case p.o.IsSyncedFromGoogle(id):
 			removals = append(removals, step{kind: directory.GoogleDeleteGroup, id: id, group: local})
 		default:
-			p.report(directory.FoundUnmanagedGroup, string(local.ID))
+			p.findings.add(directory.FoundUnmanagedGroup, string(local.ID))
 		}
 	}
 	return removals
@@ -70,9 +70,9 @@ func (p *planner) planGroups() {
 	for _, id := range p.sync.Groups {
 		switch {
 		case p.deleted[id]:
-			p.report(directory.FoundDeletedGroup, id)
+			p.findings.add(directory.FoundDeletedGroup, id)
 		case p.unreadable[id]:
-			p.report(directory.FoundUnreadableGroup, id)
+			p.findings.add(directory.FoundUnreadableGroup, id)
 		default:
 			p.planGroup(id, p.groups[id], findGroup(p.o, id))
 		}
@@ -83,7 +83,7 @@ func (p *planner) planGroup(id string, g *group, local *directory.Group) {
 	switch {
 	case local != nil && local.DisplayName == g.name:
 	case p.isGroupNameTaken(g.name):
-		if p.report(directory.FoundGroupConflict, id); local == nil {
+		if p.findings.add(directory.FoundGroupConflict, id); local == nil {
 			return
 		}
 	case local == nil:

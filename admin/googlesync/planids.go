@@ -106,9 +106,9 @@ func (p *planner) postponeColleagues() {
 	postponed := make(map[string]bool)
 	for _, s := range p.corrections {
 		id := s.user.ExternalID
-		p.report(directory.FoundConflict, string(s.user.ID))
+		p.findings.add(directory.FoundConflict, string(s.user.ID))
 		if user, account := p.users[id], p.accounts[id]; user != nil && user.Active && (account == nil || !account.IsActive()) {
-			p.report(directory.FoundSuspended, string(user.ID))
+			p.findings.add(directory.FoundSuspended, string(user.ID))
 		}
 		postponed[id] = true
 		delete(p.users, id)

@@ -35,7 +35,7 @@ func (p *planner) isUndecided(user *directory.User, linkedID string) bool {
 func (p *planner) planUndecidedUsers() {
 	hasEnded := func(id string) bool { return p.absent[id] || p.accounts[id] != nil && !p.accounts[id].IsActive() }
 	for _, u := range p.undecided {
-		p.report(directory.FoundConflict, string(u.user.ID))
+		p.findings.add(directory.FoundConflict, string(u.user.ID))
 		if record := p.o.GoogleAccount(directory.GoogleTakeover(u.user)); !record.Excluded && p.accounts[u.linkedID] != nil {
 			p.marks = append(p.marks, command.GoogleMark{Key: record.Key, Excluded: true})
 		}

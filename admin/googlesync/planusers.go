@@ -112,7 +112,7 @@ func (p *planner) findUserRemovals() (removals []step) {
 		}
 		switch {
 		case p.doubted[id]:
-			p.report(directory.FoundUnconfirmed, string(user.ID))
+			p.findings.add(directory.FoundUnconfirmed, string(user.ID))
 		case p.absent[id] && p.isManaged(user) && isDeletionDue(user, p.o.GoogleAccount(id), addresses, p.now):
 			removals = append(removals, p.deactivateDuplicates(directory.GoogleDeactivateUser, id)...)
 			removals = append(removals, step{kind: directory.GoogleDeleteUser, id: id, user: user})
@@ -162,7 +162,7 @@ func (p *planner) planStatus(account *google.User, user *directory.User) bool {
 	isWanted := account.IsActive() && !p.hasLeftSelection(id)
 	if !user.Active && (!record.Managed || record.Excluded) {
 		if account.IsActive() && p.isSelected(id) {
-			p.report(directory.FoundKeptOut, string(user.ID))
+			p.findings.add(directory.FoundKeptOut, string(user.ID))
 		}
 		return false
 	}
@@ -191,7 +191,7 @@ func (p *planner) planUpdates(updates []step) {
 			if address != p.o.Record().RootEmail && (!isTaken || holder.ID == s.user.ID || p.freed[holder.ID]) {
 				return false
 			}
-			p.report(directory.FoundConflict, string(cmp.Or(holder, s.user).ID))
+			p.findings.add(directory.FoundConflict, string(cmp.Or(holder, s.user).ID))
 			p.freed[s.user.ID], isSettled = false, false
 			return true
 		})
@@ -273,7 +273,7 @@ func (p *planner) rememberExclusion(account *google.User) {
 // becomes an imported user who awaits provisioning.
 func (p *planner) mayCreate(account *google.User) bool {
 	if p.isKeptOut(account) {
-		p.report(directory.FoundKeptOut, "")
+		p.findings.add(directory.FoundKeptOut, "")
 		return false
 	}
 	if p.contested[account.ID] {
@@ -282,7 +282,7 @@ func (p *planner) mayCreate(account *google.User) bool {
 	for _, user := range p.usersLinkedElsewhere(account.ID, account) {
 		// The account waits until that user is taken over or deleted. A first plan shows what follows a takeover.
 		if p.sync.Started || !user.Active || p.idOf[user.ID] == "" {
-			p.report(directory.FoundConflict, string(user.ID))
+			p.findings.add(directory.FoundConflict, string(user.ID))
 			return false
 		}
 	}
@@ -297,7 +297,7 @@ func (p *planner) mayCreate(account *google.User) bool {
 		givesWay := holder.Active && !p.hasGoogleID(holder) &&
 			(isInvited && holder.UserNameKey == address || isAwaited && holder.ID == awaiting.ID)
 		if !p.freed[holder.ID] && !givesWay {
-			p.report(directory.FoundConflict, string(holder.ID))
+			p.findings.add(directory.FoundConflict, string(holder.ID))
 			return false
 		}
 	}
@@ -324,11 +324,11 @@ func (p *planner) findUnmatchedUsers() {
 		switch r, isKnown := relations[user.ID]; {
 		case !user.Active || user.Source == directory.SourceRoot || p.idOf[user.ID] != "":
 		case r.isSuspended:
-			p.report(directory.FoundSuspended, string(user.ID))
+			p.findings.add(directory.FoundSuspended, string(user.ID))
 		case r.isDuplicate:
-			p.report(directory.FoundConflict, string(user.ID))
+			p.findings.add(directory.FoundConflict, string(user.ID))
 		case !isKnown:
-			p.report(directory.FoundUnknown, string(user.ID))
+			p.findings.add(directory.FoundUnknown, string(user.ID))
 		}
 	}
 }

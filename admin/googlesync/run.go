@@ -34,6 +34,7 @@ type run struct {
 	actor      scim.Actor
 	client     *google.Client
 	report     directory.GoogleReport
+	findings   *tally          // replaces the findings of the report when the run ends
 	rejected   map[string]bool // the fingerprints of writes that are not repeated
 }
 
@@ -46,6 +47,7 @@ func (s *Service) Sync(ctx context.Context, org directory.OrganizationID) error 
 		return err
 	}
 	r := &run{Service: s, snapshot: now, id: seal.NewID(), version: now.sync.Version, report: now.sync.Report, rejected: map[string]bool{}}
+	r.findings = resumeTally(&r.report)
 	if !now.sync.IsRequested() {
 		for _, fingerprint := range now.sync.Report.Rejected {
 			r.rejected[fingerprint] = true
@@ -59,6 +61,7 @@ func (s *Service) Sync(ctx context.Context, org directory.OrganizationID) error 
 		err = nil
 	}
 	if err == nil {
+		r.report.Findings = r.findings.byKind
 		err = r.propose(ctx, &command.ReportGoogleRun{ExpectVersion: r.version, GoogleReport: r.report})
 	}
 	if errors.Is(err, errSuperseded) {
@@ -160,7 +163,7 @@ func (r *run) compareAndWrite(ctx context.Context, read *reading) error {
 	}
 	r.hasAdopted = false
 	p := newPlanner(r.snapshot, read, r.now()).planAll()
-	r.report.Plan, r.report.Waiting, r.report.Findings, r.report.Rejected = p.id, p.waiting, p.findings, nil
+	r.report.Plan, r.report.Waiting, r.report.Rejected, r.findings = p.id, p.waiting, nil, p.findings
 	r.dropRepeatedSteps(p.corrections) // This returns the rejected corrections to the report.
 	if read.isPartial() {
 		r.report.Failure = directory.GooglePartial

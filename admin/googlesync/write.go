@@ -61,7 +61,7 @@ func (r *run) apply(ctx context.Context, p *plan) error {
 		case status >= http.StatusInternalServerError || status == http.StatusTooManyRequests:
 			return errors.Join(errNotWritten, err)
 		case s.kind == directory.GoogleSuspendUser:
-			r.report.Findings[directory.FoundSuspended].Add(string(s.user.ID))
+			r.findings.add(directory.FoundSuspended, string(s.user.ID))
 		default:
 			r.addRejection(&s)
 		}
@@ -116,7 +116,7 @@ func (r *run) addRejection(s *step) {
 	if s.user != nil {
 		id = string(s.user.ID)
 	}
-	r.report.Findings[directory.FoundRejected].Add(id)
+	r.findings.add(directory.FoundRejected, id)
 	if slices.Contains(removalKinds, s.kind) {
 		r.report.Failure = directory.GoogleNotWritten
 	} else if fingerprint := r.fingerprint(s); len(r.report.Rejected) < maxRejected {

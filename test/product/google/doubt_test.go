@@ -103,12 +103,7 @@ func TestSync_appliesTheSuspensionsOnPagesThatArrived(t *testing.T) {
 	w.Start(true)
 	w.change(suspend, "ann", "cy")
 	w.hire("al")
-	w.Customer.SetFault(func(r *googletest.Request) googletest.Fault {
-		if r.Page > 0 {
-			return googletest.Down
-		}
-		return googletest.Fault{PageSize: 3}
-	})
+	w.failAfterUsers(3)
 	w.wantOutcome(w.Sync(), "unavailable")
 	w.wantState("inactive", "ann")
 	w.wantState("active", "bob", "cy")

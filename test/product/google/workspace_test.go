@@ -72,6 +72,16 @@ func (w *workspace) failAt(method string, fault googletest.Fault) {
 	})
 }
 
+// failAfterUsers makes Google list only the first users, and fail on the next page.
+func (w *workspace) failAfterUsers(count int) {
+	w.Customer.SetFault(func(r *googletest.Request) googletest.Fault {
+		if r.Page > 0 {
+			return googletest.Down
+		}
+		return googletest.Fault{PageSize: count}
+	})
+}
+
 // user returns the user with a person's Google ID, or nil.
 func (w *workspace) user(name string) *directory.User {
 	for user := range w.State().UsersByExternalID(id(name)) {
