@@ -3,6 +3,7 @@ package scim_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,4 +72,32 @@ func TestSyncLog_neverDropsFailedDeactivations(t *testing.T) {
 	if !slices.ContainsFunc(env.readSyncLog(t), func(row directory.SyncRow) bool { return row.IsFailedDeactivation() }) {
 		t.Error("the failed deactivation was counted, but has no entry of its own")
 	}
+}
+
+func TestPatch_deactivatesAUserAtTheSizeLimit(t *testing.T) {
+	env := newTestEnv(t)
+	id := env.create(t, scim.Users, userJSON("anna"))
+	setText := func(path string, size int) string {
+		return fmt.Sprintf(`{"op":"replace","path":%q,"value":%q}`, path, strings.Repeat("x", size))
+	}
+	for _, path := range []string{"title", "nickName", "userType", "name.middleName"} {
+		env.patch(t, scim.Users, id, setText(path, 60_000))
+	}
+	env.patch(t, scim.Users, id, setText("name.honorificPrefix", 1))
+	user, _ := env.currentOrganization().User(directory.ResourceID(id))
+	fitting := 1 + 256<<10 - user.Attributes.Len()
+	env.patch(t, scim.Users, id, setText("name.honorificPrefix", fitting))
+	_, err := env.tryPatch(scim.Users, id, setText("name.honorificPrefix", fitting+1), scim.Conditions{})
+	requireSCIMError(t, err, 413, "")
+
+	for _, active := range []bool{false, true} {
+		env.patch(t, scim.Users, id, fmt.Sprintf(`{"op":"replace","path":"active","value":%t}`, active))
+		if user, _ := env.currentOrganization().User(user.ID); user.Active != active {
+			t.Errorf("active is %t, want %t", user.Active, active)
+		}
+	}
+	// An identity provider may also change the user name when it removes a user.
+	env.patch(t, scim.Users, id, `{"op":"replace","path":"active","value":false},`+setText("userName", 100))
+	_, err = env.tryPatch(scim.Users, id, setText("name.honorificPrefix", fitting+4<<10), scim.Conditions{})
+	requireSCIMError(t, err, 413, "")
 }
