@@ -74,7 +74,7 @@ func TestSyncLog_neverDropsFailedDeactivations(t *testing.T) {
 	}
 }
 
-func TestPatch_deactivatesAUserAtTheSizeLimit(t *testing.T) {
+func TestPatch_deactivatesAndReactivatesAUserAtTheSizeLimit(t *testing.T) {
 	env := newTestEnv(t)
 	id := env.create(t, scim.Users, userJSON("anna"))
 	setText := func(path string, size int) string {
@@ -87,17 +87,30 @@ func TestPatch_deactivatesAUserAtTheSizeLimit(t *testing.T) {
 	user, _ := env.currentOrganization().User(directory.ResourceID(id))
 	fitting := 1 + 256<<10 - user.Attributes.Len()
 	env.patch(t, scim.Users, id, setText("name.honorificPrefix", fitting))
-	_, err := env.tryPatch(scim.Users, id, setText("name.honorificPrefix", fitting+1), scim.Conditions{})
-	requireSCIMError(t, err, 413, "")
 
-	for _, active := range []bool{false, true} {
-		env.patch(t, scim.Users, id, fmt.Sprintf(`{"op":"replace","path":"active","value":%t}`, active))
-		if user, _ := env.currentOrganization().User(user.ID); user.Active != active {
-			t.Errorf("active is %t, want %t", user.Active, active)
+	const deactivate, activate = `{"op":"replace","path":"active","value":false}`, `{"op":"replace","path":"active","value":true}`
+	grow := func(bytes int) string { return setText("name.honorificPrefix", fitting+bytes) }
+	for i, step := range []struct {
+		operations           string
+		isAccepted, isActive bool
+	}{
+		{grow(1), false, true},
+		{deactivate, true, false},
+		{deactivate, true, false},
+		{grow(1), false, false},
+		{activate, true, true},
+		{deactivate + "," + grow(4<<10), false, true},
+		{deactivate + "," + grow(4<<10-1), true, false}, // An identity provider may also rename a user whom it removes.
+		{activate, true, true},
+		{deactivate, true, false},
+	} {
+		if _, err := env.tryPatch(scim.Users, id, step.operations, scim.Conditions{}); !step.isAccepted {
+			requireSCIMError(t, err, 413, "")
+		} else if err != nil {
+			t.Fatalf("step %d: %v", i, err)
+		}
+		if user, _ := env.currentOrganization().User(user.ID); user.Active != step.isActive {
+			t.Fatalf("step %d: active is %t", i, user.Active)
 		}
 	}
-	// An identity provider may also change the user name when it removes a user.
-	env.patch(t, scim.Users, id, `{"op":"replace","path":"active","value":false},`+setText("userName", 100))
-	_, err = env.tryPatch(scim.Users, id, setText("name.honorificPrefix", fitting+4<<10), scim.Conditions{})
-	requireSCIMError(t, err, 413, "")
 }

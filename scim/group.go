@@ -22,7 +22,7 @@ const maxMembersInResponse = 200
 const maxUnknownListed = 10
 
 func (t *resourceTypes) toGroupFields(o schema.Object) (command.GroupFields, error) {
-	document, err := t.encodeResource(Groups, o)
+	document, err := t.encodeResource(Groups, o, maxDocument)
 	if err != nil {
 		return command.GroupFields{}, err
 	}

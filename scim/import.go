@@ -23,7 +23,7 @@ func (e *Engine) ParseImportedUser(
 	if _, ok := schema.GetActive(user); !ok {
 		user["active"] = true
 	}
-	fields, err = t.toUserFields(user)
+	fields, err = t.toUserFields(user, nil)
 	return fields, ignored, err
 }
 

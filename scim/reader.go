@@ -47,7 +47,7 @@ func (e *Engine) reassign(ctx context.Context, a Actor, user *directory.User, to
 		return Response{}, err
 	}
 	next["externalId"], next["active"] = to.externalID, to.active
-	fields, err := a.types.toUserFields(next)
+	fields, err := a.types.toUserFields(next, user)
 	if err != nil {
 		return Response{}, err
 	}

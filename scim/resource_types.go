@@ -57,20 +57,12 @@ func (t *resourceTypes) mentionsSecret(text string) bool {
 	return false
 }
 
-const (
-	// maxDocument is the maximum size of a stored document in bytes. Resources are not meant to hold files.
-	maxDocument = 256 << 10
-	// maxInactiveUser is larger, because a deactivation makes the document longer and must not fail for that reason.
-	maxInactiveUser = maxDocument + 4<<10
-)
+// maxDocument is the maximum size of a stored document in bytes. Resources are not meant to hold files.
+const maxDocument = 256 << 10
 
-// encodeResource returns the stored form of a resource.
-func (t *resourceTypes) encodeResource(kind Kind, o schema.Object) (string, error) {
+// encodeResource returns the stored form of a resource, if it has at most limit bytes.
+func (t *resourceTypes) encodeResource(kind Kind, o schema.Object, limit int) (string, error) {
 	document := schema.Encode(t.byKind[kind], o)
-	limit := maxDocument
-	if active, present := schema.GetActive(o); present && !active {
-		limit = maxInactiveUser
-	}
 	if len(document) > limit {
 		return "", directory.Errorf(directory.KindTooLarge, "", "the %s would be too large (%d bytes, limit %d)",
 			kind, len(document), limit)

@@ -11,13 +11,30 @@ import (
 	"domicile/scim/schema"
 )
 
-// toUserFields converts a user resource to the fields that the ledger stores.
-func (t *resourceTypes) toUserFields(o schema.Object) (command.UserFields, error) {
-	document, err := t.encodeResource(Users, o)
+// deactivationRoom is the number of bytes by which a deactivation may exceed maxDocument. It makes the document longer, and must
+// not fail for that reason.
+const deactivationRoom = 4 << 10
+
+// userSizeLimit returns the maximum size of a user's next document. A user may keep their size, so that a deactivation can be
+// repeated and reversed.
+func userSizeLimit(current *directory.User, active bool) int {
+	if current == nil {
+		return maxDocument
+	}
+	limit := maxDocument
+	if current.Active && !active {
+		limit += deactivationRoom
+	}
+	return max(limit, current.Attributes.Len())
+}
+
+// toUserFields converts a user resource to the fields that the ledger stores. For a new user, current is nil.
+func (t *resourceTypes) toUserFields(o schema.Object, current *directory.User) (command.UserFields, error) {
+	active, _ := schema.GetActive(o)
+	document, err := t.encodeResource(Users, o, userSizeLimit(current, active))
 	if err != nil {
 		return command.UserFields{}, err
 	}
-	active, _ := schema.GetActive(o)
 	userName := schema.GetString(o, "userName")
 	return command.UserFields{
 		Active:      active,
@@ -78,7 +95,7 @@ func (r *request) parseNewUser(ctx context.Context) (parsedUser, error) {
 	if _, ok := schema.GetActive(o); !ok {
 		o["active"] = true
 	}
-	fields, err := t.toUserFields(o)
+	fields, err := t.toUserFields(o, nil)
 	r.name = fields.UserName
 	return parsedUser{t, fields}, err
 }
@@ -184,7 +201,7 @@ func (r *request) replaceUser(ctx context.Context, v *view, current record, o sc
 	if _, ok := schema.GetActive(o); !ok {
 		o["active"] = current.user.Active
 	}
-	fields, err := v.types.toUserFields(o)
+	fields, err := v.types.toUserFields(o, current.user)
 	if err != nil {
 		return Response{}, err
 	}

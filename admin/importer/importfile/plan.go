@@ -266,7 +266,7 @@ func (p *Plan) addSCIMEndpoint() error {
 	return nil
 }
 
-// maxResourceBytes is the maximum size of a user or group that the server stores.
+// maxResourceBytes is the maximum size of a new user or group that the server accepts.
 const maxResourceBytes = 256 << 10
 
 var errTooLarge = fmt.Errorf("the user or group is larger than %d KiB", maxResourceBytes>>10)
