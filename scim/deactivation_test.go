@@ -101,6 +101,7 @@ func TestPatch_deactivatesAndReactivatesAUserAtTheSizeLimit(t *testing.T) {
 		{activate, true, true},
 		{deactivate + "," + grow(4<<10), false, true},
 		{deactivate + "," + grow(4<<10-1), true, false}, // An identity provider may also rename a user whom it removes.
+		{activate + "," + grow(4<<10), false, false},
 		{activate, true, true},
 		{deactivate, true, false},
 	} {

@@ -3,6 +3,7 @@ package scim
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"domicile/fsm/command"
@@ -11,12 +12,11 @@ import (
 	"domicile/scim/schema"
 )
 
-// deactivationRoom is the number of bytes by which a deactivation may exceed maxDocument. It makes the document longer, and must
-// not fail for that reason.
+// deactivationRoom is the number of bytes by which a deactivation may exceed maxDocument, because it may also rename the user or
+// add an externalId.
 const deactivationRoom = 4 << 10
 
-// userSizeLimit returns the maximum size of a user's next document. A user may keep their size, so that a deactivation can be
-// repeated and reversed.
+// userSizeLimit returns the maximum size of a user's next document. The current attributes always fit, with either status.
 func userSizeLimit(current *directory.User, active bool) int {
 	if current == nil {
 		return maxDocument
@@ -25,7 +25,7 @@ func userSizeLimit(current *directory.User, active bool) int {
 	if current.Active && !active {
 		limit += deactivationRoom
 	}
-	return max(limit, current.Attributes.Len())
+	return max(limit, current.Attributes.Len()-len(strconv.FormatBool(current.Active))+len(strconv.FormatBool(active)))
 }
 
 // toUserFields converts a user resource to the fields that the ledger stores. For a new user, current is nil.
