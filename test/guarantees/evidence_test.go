@@ -26,6 +26,7 @@ type evidence struct {
 	linked            bool      // the account's last sign-in ended as this user, and nothing has changed since
 	isUnchanged       bool      // the linked account sends the user's name, and the same address as last time
 	hasMoved          bool      // the user has exchanged the address of a link by name for one at another connection, and no name was sent
+	hasNextHolder     bool      // the user has given up that address, another user has had it since, and no name was sent
 	keepsLink         bool      // a just-in-time user has lost only the link's NameID as user name, which does not end the link
 	hasExternalID     bool      // the user's externalId is the account's ID
 	hasAddress        bool      // the user has the account's address, perhaps as an alias
@@ -146,14 +147,28 @@ func (t *transition) weighNameLink(e *evidence, account *knownAccount, sent *ass
 		e.add(byName, true)
 		e.linked = true
 		e.isUnchanged = names.has(sent.nameID) && account.address == sent.address && !t.everNamed[e.user.id()][sent.address]
-		e.hasMoved = !names.has(sent.nameID) && !names.has(sent.address) && t.everNamed[e.user.id()][sent.address] &&
-			sent.displayName == "" && len(t.before.connectionsFor(domainOf(names.address))) > 0 &&
+		gaveUpAddress := !names.has(sent.nameID) && !names.has(sent.address) && t.everNamed[e.user.id()][sent.address] &&
+			sent.displayName == ""
+		e.hasNextHolder = gaveUpAddress && t.hasNextHolder(e.user, sent)
+		e.hasMoved = gaveUpAddress && len(t.before.connectionsFor(domainOf(names.address))) > 0 &&
 			!t.before.serves(t.before.findResource("connection", sent.connection), domainOf(names.address))
 	case sent.address == "" || names.has(sent.address):
 		e.add(byName, false) // The identity provider may still use the old name for the same person.
 	case e.user["source"] == "jit" && names.address == account.address:
 		e.keepsLink = true
 	}
+}
+
+// hasNextHolder reports whether another user may have got the account's address since a user was linked; see
+// docs/reference/linking.md.
+func (t *transition) hasNextHolder(user object, sent *assertion) bool {
+	links := t.before.filterResources("link", fieldIs("user", user.id()), fieldIs("connection", sent.connection))
+	return len(links) > 0 && slices.ContainsFunc(t.before.allUsers(), func(other object) bool {
+		isSinceLink := func(field string) bool { return !other.getTime(field).Before(links[0].getTime("created_at")) }
+		hasLetGo := !isActive(other) || !t.namesOf(other).has(sent.address)
+		return other.id() != user.id() && t.everNamed[other.id()][sent.address] &&
+			(isSinceLink("created_at") || hasLetGo && isSinceLink("updated_at"))
+	})
 }
 
 // weighNames adds the evidence from the user's current names. A former name is no evidence.
@@ -230,6 +245,9 @@ func (e *evidence) findReasonToRefuse(all []evidence) exception {
 	}
 	if e.hasMoved && e.certain != byID {
 		return anotherConnection
+	}
+	if e.hasNextHolder && e.certain != byID {
+		return ambiguous
 	}
 	for _, other := range all {
 		switch {

@@ -1,25 +1,21 @@
 package guarantees
 
-import "testing"
+import (
+	"cmp"
+	"net/http"
+	"testing"
+
+	"domicile/oidc/oidctest"
+)
 
 // Dan's account takes a new address and gives it up again, and a new hire gets that address. Until Dan signs in again, the product
 // cannot tell the new hire from Dan with a new NameID. Random sequences rarely reach this case.
 func TestNewcomer_isRefusedWhileAnotherAccountLastHadTheAddress(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
-		byLogin := samlFormat{format: formatUnspecified, nameID: (*person).loginName}
-		sc.samlFormats = [2]samlFormat{byLogin, byLogin}
 		dan := sc.people[3]
 		own, reused := dan.mailbox, mailbox{sc.handles[7], dan.mailbox.domain}
-		sc.newSubstep().withActor(operator).runOperation(do.DeleteConnection.Spec, nil, sc.now.connectionsFor(own.domain)[0].id())
-		sc.newSubstep().withActor(operator).runOperation(do.CreateConnection.Spec, object{
-			"protocol": "saml", "saml": sc.pickSAMLProvider(), "domains": []string{own.domain}, "just_in_time": true,
-		})
-		if sc.pickUserOf(dan) == nil {
-			sc.next.about = dan
-			sc.withActor(operator).runOperation(do.InviteUser.Spec, object{"email": dan.email()})
-		}
-		user := sc.newSubstep().signIn(dan)
+		user := sc.linkByName(dan, (*person).loginName)
 		dan.mailbox = reused
 		sc.newSubstep().signIn(dan)
 		dan.mailbox = own
@@ -32,6 +28,50 @@ func TestNewcomer_isRefusedWhileAnotherAccountLastHadTheAddress(t *testing.T) {
 			t.Errorf("after Dan's next sign-in, the new hire got the user %q; Dan has %q", got, user)
 		}
 	})
+}
+
+// An operator changes Dan's address, and a new hire gets the old one as an alias. Dan's account sends no display name, so it may
+// be the new hire's by now. Admitting it could sign the new hire in as Dan, even after leaving.
+func TestFormerAddress_isRefusedOnceAnotherUserHasHadIt(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		dan := sc.people[3]
+		former, current := dan.mailbox, mailbox{sc.handles[7], dan.mailbox.domain}
+		user := sc.linkByName(dan, (*person).staffNumber)
+		sc.mustRun(do.UpdateUser.Spec, object{"email": current.String()}, user)
+		expectSignIn := func(when, want string) {
+			attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), dan, nil)
+			if got := cmp.Or(attempt.user, attempt.reason()); got != want {
+				t.Errorf("%s, Dan got %q, want %q", when, got, want)
+			}
+		}
+		expectSignIn("while nobody else has the address", user)
+		hire := sc.newPerson(mailbox{sc.handles[6], former.domain})
+		hire.aliases = []mailbox{former}
+		sc.newSubstep().provision(hire)
+		expectSignIn("while the new hire has the address", "link_conflict")
+		deletion := sc.newSubstep()
+		deletion.next.removed = sc.pickUserOf(hire).id()
+		deletion.callSCIM(http.MethodDelete, "Users", deletion.next.removed, nil)
+		expectSignIn("after the new hire has left", "link_conflict")
+		dan.mailbox = current
+		expectSignIn("with his current address", user)
+	})
+}
+
+// linkByName signs a person in at a new SAML connection that sends no permanent ID, and returns the person's user.
+func (sc *stepContext) linkByName(p *person, nameID nameFunc) string {
+	format := samlFormat{format: formatUnspecified, nameID: nameID}
+	sc.samlFormats = [2]samlFormat{format, format}
+	sc.newSubstep().withActor(operator).runOperation(do.DeleteConnection.Spec, nil, sc.now.connectionsFor(p.mailbox.domain)[0].id())
+	sc.newSubstep().withActor(operator).runOperation(do.CreateConnection.Spec, object{
+		"protocol": "saml", "saml": sc.pickSAMLProvider(), "domains": []string{p.mailbox.domain}, "just_in_time": true,
+	})
+	if sc.pickUserOf(p) == nil {
+		sc.next.about = p
+		sc.withActor(operator).runOperation(do.InviteUser.Spec, object{"email": p.email()})
+	}
+	return sc.newSubstep().signIn(p)
 }
 
 // Eve has a second user under an earlier address. That user does not help her new account, because nothing in the sign-in points to it.
