@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"testing"
+	"time"
 
 	"domicile/oidc/oidctest"
 )
@@ -50,23 +51,61 @@ func TestFormerAddress_isRefusedOnceAnotherUserHasHadIt(t *testing.T) {
 		hire.aliases = []mailbox{former}
 		sc.newSubstep().provision(hire)
 		expectSignIn("while the new hire has the address", "link_conflict")
-		deletion := sc.newSubstep()
-		deletion.next.removed = sc.pickUserOf(hire).id()
-		deletion.callSCIM(http.MethodDelete, "Users", deletion.next.removed, nil)
+		sc.deprovision(hire)
 		expectSignIn("after the new hire has left", "link_conflict")
 		dan.mailbox = current
 		expectSignIn("with his current address", user)
 	})
 }
 
-// linkByName signs a person in at a new SAML connection that sends no permanent ID, and returns the person's user.
-func (sc *stepContext) linkByName(p *person, nameID nameFunc) string {
+// Someone who left before Dan was linked cannot have taken over Dan's account, so neither the product nor the model may refuse Dan.
+func TestFormerAddress_isAcceptedIfItsOtherHolderLeftBeforeTheLink(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		domain := sc.people[3].mailbox.domain
+		former, current := mailbox{sc.handles[5], domain}, mailbox{sc.handles[7], domain}
+		leaver := sc.newPerson(mailbox{sc.handles[6], domain})
+		leaver.aliases = []mailbox{former}
+		sc.newSubstep().provision(leaver)
+		sc.deprovision(leaver)
+		sc.advanceClock(time.Second)
+		dan := sc.newPerson(former)
+		sc.newSubstep().provision(dan)
+		user := sc.linkByName(dan, (*person).staffNumber)
+		dan.mailbox = current
+		sc.updateUser(sc.pickUserOf(dan))
+		if got := primaryEmail(sc.pickUserOf(dan)); got != current.String() {
+			t.Fatalf("Dan's address is %q, want %q", got, current)
+		}
+		dan.mailbox = former
+		attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), dan, nil)
+		if attempt.user != user {
+			t.Errorf("Dan got %q, want %q", cmp.Or(attempt.user, attempt.reason()), user)
+		}
+		model := transition{world: sc.world, organization: sc.organization, before: sc.now}
+		if model.hasNextHolder(sc.pickUserOf(dan), attempt.sent) {
+			t.Error("the model would accept a refusal")
+		}
+	})
+}
+
+// deprovision deletes a person's user through SCIM.
+func (sc *stepContext) deprovision(p *person) {
+	s := sc.newSubstep()
+	s.next.removed = sc.pickUserOf(p).id()
+	s.callSCIM(http.MethodDelete, "Users", s.next.removed, nil)
+}
+
+// useSAMLByName switches the connection of a domain to a SAML provider that sends no permanent ID.
+func (sc *stepContext) useSAMLByName(domain string, nameID nameFunc) {
 	format := samlFormat{format: formatUnspecified, nameID: nameID}
 	sc.samlFormats = [2]samlFormat{format, format}
-	sc.newSubstep().withActor(operator).runOperation(do.DeleteConnection.Spec, nil, sc.now.connectionsFor(p.mailbox.domain)[0].id())
-	sc.newSubstep().withActor(operator).runOperation(do.CreateConnection.Spec, object{
-		"protocol": "saml", "saml": sc.pickSAMLProvider(), "domains": []string{p.mailbox.domain}, "just_in_time": true,
-	})
+	sc.setProvider(sc.now.connectionsFor(domain)[0], object{"protocol": "saml", "saml": sc.pickSAMLProvider()})
+}
+
+// linkByName signs a person in at a SAML provider that sends no permanent ID, and returns the person's user.
+func (sc *stepContext) linkByName(p *person, nameID nameFunc) string {
+	sc.useSAMLByName(p.mailbox.domain, nameID)
 	if sc.pickUserOf(p) == nil {
 		sc.next.about = p
 		sc.withActor(operator).runOperation(do.InviteUser.Spec, object{"email": p.email()})
@@ -95,9 +134,7 @@ func TestNewGoogleAccount_awaitsARunDespiteAMergedUser(t *testing.T) {
 		sc.provisionEverybodyFromGoogle()
 		hire := sc.newPerson(eve.mailbox)
 		eve.mailbox.handle = sc.handles[7]
-		byAddress := samlFormat{format: formatUnspecified, nameID: (*person).email}
-		sc.samlFormats = [2]samlFormat{byAddress, byAddress}
-		sc.setProvider(sc.now.connectionsFor(eve.mailbox.domain)[0], object{"protocol": "saml", "saml": sc.pickSAMLProvider()})
+		sc.useSAMLByName(eve.mailbox.domain, (*person).email)
 		if got, want := sc.newSubstep().signIn(hire), sc.pickUserOf(eve).id(); got != want {
 			t.Errorf("the new hire got the user %q, want Eve's user %q", got, want)
 		}
@@ -131,9 +168,8 @@ func (sc *stepContext) expectSignInOnlyAfterRun(p *person) {
 func TestMovedUser_isRefusedAtTheOldConnectionWithoutADisplayName(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
-		dan, byLogin := sc.people[3], samlFormat{format: formatUnspecified, nameID: (*person).loginName}
-		sc.samlFormats = [2]samlFormat{byLogin, byLogin}
-		sc.setProvider(sc.now.connectionsFor(dan.mailbox.domain)[0], object{"protocol": "saml", "saml": sc.pickSAMLProvider()})
+		dan := sc.people[3]
+		sc.useSAMLByName(dan.mailbox.domain, (*person).loginName)
 		user := sc.newSubstep().signIn(dan)
 		sc.mustRun(do.UpdateUser.Spec, object{"email": mailbox{sc.handles[7], sc.domains()[1]}.String()}, user)
 		if got := sc.newSubstep().signIn(dan); got != "" || sc.exceptions[anotherConnection] != 1 {
@@ -146,8 +182,6 @@ func TestMovedUser_isRefusedAtTheOldConnectionWithoutADisplayName(t *testing.T) 
 func TestRenamedJustInTimeUser_isRefusedWithAnotherUsersAddress(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
-		byLogin := samlFormat{format: formatUnspecified, nameID: (*person).loginName}
-		sc.samlFormats = [2]samlFormat{byLogin, byLogin}
 		domain := sc.people[3].mailbox.domain
 		invited := mailbox{sc.handles[7], domain}
 		hire := sc.newPerson(invited)
@@ -159,7 +193,7 @@ func TestRenamedJustInTimeUser_isRefusedWithAnotherUsersAddress(t *testing.T) {
 		c.userName, c.unverified = (*person).loginName, false
 		sc.setProvider(sc.now.connectionsFor(domain)[0], body)
 		second := sc.newSubstep().signIn(hire)
-		sc.setProvider(sc.now.connectionsFor(domain)[0], object{"protocol": "saml", "saml": sc.pickSAMLProvider()})
+		sc.useSAMLByName(domain, (*person).loginName)
 		if got := sc.newSubstep().signIn(hire); got == "" || got != second {
 			t.Fatalf("the new hire got the user %q, want %q", got, second)
 		}
