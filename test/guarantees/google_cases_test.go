@@ -23,8 +23,8 @@ func TestGoogleRun_provisionsTheHolderOfAnAddressThatItReleases(t *testing.T) {
 				sc.newSubstep().withActor(operator).disconnectGoogle()
 				sc.next.about = gil
 				sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(scimMapping{(*person).email, (*person).loginName}, 0))
-				gil.employed, sc.next.removed = false, sc.pickUserOf(gil).id()
-				sc.callSCIM(http.MethodDelete, "Users", sc.next.removed, nil)
+				gil.employed = false
+				sc.deprovision(sc.pickUserOf(gil))
 				sc.provisionEverybodyFromGoogle()
 				eve.mailbox = gil.mailbox
 				sc.runGoogleSync(sc.pickHarmlessFault(), nil)

@@ -37,8 +37,7 @@ func TestUndo_doesNotReturnAnAddressThatIsAnAlias(t *testing.T) {
 				bob.aliases = []mailbox{p.mailbox}
 				put(bob)
 				if c.bobLeaves {
-					sc.next.removed = sc.pickUserOf(bob).id()
-					sc.callSCIM(http.MethodDelete, "Users", sc.next.removed, nil)
+					sc.deprovision(sc.pickUserOf(bob))
 				}
 				before, also := sc.now, []string{id}
 				sc.undoRestore(sc.previewAndRestore(object{"backup": sc.backups[0], "also": also}, also), before)

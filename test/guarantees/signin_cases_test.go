@@ -2,7 +2,6 @@ package guarantees
 
 import (
 	"cmp"
-	"net/http"
 	"testing"
 	"time"
 
@@ -51,7 +50,7 @@ func TestFormerAddress_isRefusedOnceAnotherUserHasHadIt(t *testing.T) {
 		hire.aliases = []mailbox{former}
 		sc.newSubstep().provision(hire)
 		expectSignIn("while the new hire has the address", "link_conflict")
-		sc.deprovision(hire)
+		sc.newSubstep().deprovision(sc.pickUserOf(hire))
 		expectSignIn("after the new hire has left", "link_conflict")
 		dan.mailbox = current
 		expectSignIn("with his current address", user)
@@ -67,7 +66,7 @@ func TestFormerAddress_isAcceptedIfItsOtherHolderLeftBeforeTheLink(t *testing.T)
 		leaver := sc.newPerson(mailbox{sc.handles[6], domain})
 		leaver.aliases = []mailbox{former}
 		sc.newSubstep().provision(leaver)
-		sc.deprovision(leaver)
+		sc.newSubstep().deprovision(sc.pickUserOf(leaver))
 		sc.advanceClock(time.Second)
 		dan := sc.newPerson(former)
 		sc.newSubstep().provision(dan)
@@ -87,13 +86,6 @@ func TestFormerAddress_isAcceptedIfItsOtherHolderLeftBeforeTheLink(t *testing.T)
 			t.Error("the model would accept a refusal")
 		}
 	})
-}
-
-// deprovision deletes a person's user through SCIM.
-func (sc *stepContext) deprovision(p *person) {
-	s := sc.newSubstep()
-	s.next.removed = sc.pickUserOf(p).id()
-	s.callSCIM(http.MethodDelete, "Users", s.next.removed, nil)
 }
 
 // useSAMLByName switches the connection of a domain to a SAML provider that sends no permanent ID.

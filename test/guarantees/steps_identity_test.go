@@ -26,6 +26,12 @@ func (sc *stepContext) provision(p *person) {
 	s.callSCIM(http.MethodPost, "Users", "", p.scimResource(sc.usualSCIMMapping(), sc.rng.IntN(4)))
 }
 
+// deprovision deletes a user through SCIM.
+func (sc *stepContext) deprovision(user object) {
+	sc.next.removed = user.id()
+	sc.callSCIM(http.MethodDelete, "Users", user.id(), nil)
+}
+
 // usualSCIMMapping usually returns the organization's mapping.
 func (sc *stepContext) usualSCIMMapping() scimMapping {
 	if sc.randomBool(15) {
@@ -59,8 +65,7 @@ func (sc *stepContext) removeUser(user object) {
 		s.next.removed = user.id()
 		s.callSCIM(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", false)))
 	default:
-		s.next.removed = user.id()
-		s.callSCIM(http.MethodDelete, "Users", user.id(), nil)
+		s.deprovision(user)
 	}
 }
 

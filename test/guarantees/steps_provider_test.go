@@ -97,10 +97,7 @@ var providerSteps = []stepKind{
 		user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
 		sc.callSCIM(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", "maybe "+sc.personOf(user).marker.String())))
 	}},
-	{5, func(sc *stepContext) {
-		sc.next.removed = sc.pickProvisionedUser().id()
-		sc.callSCIM(http.MethodDelete, "Users", sc.next.removed, nil)
-	}},
+	{5, func(sc *stepContext) { sc.deprovision(sc.pickProvisionedUser()) }},
 	{2, func(sc *stepContext) {
 		sc.callSCIM(http.MethodPost, "Groups", "", newGroup(pick(sc, groupNames...), []object{}))
 	}},
