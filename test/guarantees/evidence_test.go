@@ -26,7 +26,7 @@ type evidence struct {
 	linked            bool      // the account's last sign-in ended as this user, and nothing has changed since
 	isUnchanged       bool      // the linked account sends the user's name, and the same address as last time
 	hasMoved          bool      // the user has exchanged the address of a link by name for one at another connection, and no name was sent
-	hasNextHolder     bool      // the user has given up that address, another user has had it since, and no name was sent
+	hasNextHolder     bool      // the user has given up the address that was sent, another user may have had it since, and no name was sent
 	keepsLink         bool      // a just-in-time user has lost only the link's NameID as user name, which does not end the link
 	hasExternalID     bool      // the user's externalId is the account's ID
 	hasAddress        bool      // the user has the account's address, perhaps as an alias
@@ -160,7 +160,8 @@ func (t *transition) weighNameLink(e *evidence, account *knownAccount, sent *ass
 }
 
 // hasNextHolder reports whether another user may have got the account's address since a user was linked; see
-// docs/reference/linking.md.
+// docs/reference/linking.md. The model does not know when a user gave up an address, so any update since the link counts. It therefore
+// accepts more refusals than the manual allows.
 func (t *transition) hasNextHolder(user object, sent *assertion) bool {
 	links := t.before.filterResources("link", fieldIs("user", user.id()), fieldIs("connection", sent.connection))
 	return len(links) > 0 && slices.ContainsFunc(t.before.allUsers(), func(other object) bool {

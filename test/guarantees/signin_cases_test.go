@@ -1,7 +1,6 @@
 package guarantees
 
 import (
-	"cmp"
 	"testing"
 	"time"
 
@@ -31,7 +30,7 @@ func TestNewcomer_isRefusedWhileAnotherAccountLastHadTheAddress(t *testing.T) {
 }
 
 // An operator changes Dan's address, and a new hire gets the old one as an alias. Dan's account sends no display name, so it may
-// be the new hire's by now. Admitting it could sign the new hire in as Dan, even after leaving.
+// be the new hire's by now. Admitting it could sign the new hire in as Dan, even after the new hire has left.
 func TestFormerAddress_isRefusedOnceAnotherUserHasHadIt(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
@@ -41,7 +40,7 @@ func TestFormerAddress_isRefusedOnceAnotherUserHasHadIt(t *testing.T) {
 		sc.mustRun(do.UpdateUser.Spec, object{"email": current.String()}, user)
 		expectSignIn := func(when, want string) {
 			attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), dan, nil)
-			if got := cmp.Or(attempt.user, attempt.reason()); got != want {
+			if got := attempt.outcome(); got != want {
 				t.Errorf("%s, Dan got %q, want %q", when, got, want)
 			}
 		}
@@ -66,7 +65,11 @@ func TestFormerAddress_isAcceptedIfItsOtherHolderLeftBeforeTheLink(t *testing.T)
 		leaver := sc.newPerson(mailbox{sc.handles[6], domain})
 		leaver.aliases = []mailbox{former}
 		sc.newSubstep().provision(leaver)
-		sc.newSubstep().deprovision(sc.pickUserOf(leaver))
+		holder := sc.pickUserOf(leaver)
+		if !sc.everNamed[holder.id()][former.String()] {
+			t.Fatalf("the leaver did not get the alias %s", former)
+		}
+		sc.newSubstep().deprovision(holder)
 		sc.advanceClock(time.Second)
 		dan := sc.newPerson(former)
 		sc.newSubstep().provision(dan)
@@ -78,8 +81,8 @@ func TestFormerAddress_isAcceptedIfItsOtherHolderLeftBeforeTheLink(t *testing.T)
 		}
 		dan.mailbox = former
 		attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), dan, nil)
-		if attempt.user != user {
-			t.Errorf("Dan got %q, want %q", cmp.Or(attempt.user, attempt.reason()), user)
+		if got := attempt.outcome(); got != user {
+			t.Errorf("Dan got %q, want %q", got, user)
 		}
 		model := transition{world: sc.world, organization: sc.organization, before: sc.now}
 		if model.hasNextHolder(sc.pickUserOf(dan), attempt.sent) {

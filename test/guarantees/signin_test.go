@@ -89,6 +89,11 @@ func (a *signInAttempt) reason() string {
 	return cmp.Or(a.refusal.getString("exact_reason"), a.refusal.getString("reason"))
 }
 
+// outcome returns the user who was signed in, or else the reason for the refusal.
+func (a *signInAttempt) outcome() string {
+	return cmp.Or(a.user, a.reason())
+}
+
 // asksToUnlink reports whether the refusal says that unlinking the user's old account repairs it.
 func (a *signInAttempt) asksToUnlink(user string) bool {
 	return (a.reason() == "link_conflict" || a.reason() == "different_account") && a.refusal["user"] == user
