@@ -3,6 +3,6 @@ name: domicile
 description: One region of Domicile
 type: application
 version: 0.3.0
-appVersion: v0.41
+appVersion: v0.42
 # The StatefulSet's persistentVolumeClaimRetentionPolicy is unknown before 1.23.
 kubeVersion: ">=1.23.0-0"

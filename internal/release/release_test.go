@@ -8,22 +8,22 @@ import (
 	"testing"
 )
 
-// The version in release.go must match the first heading of CHANGELOG.md. If that heading is "Next", the version must
-// differ from the last release and end in -dev.
+// The version in release.go must match the first heading of CHANGELOG.md. If that heading is "Unreleased", the version
+// must differ from the last release and end in -dev.
 func TestVersionNumber_matchesChangelog(t *testing.T) {
 	text, err := os.ReadFile("../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	headings := regexp.MustCompile(`(?m)^## (Next|v\d+\.\d+(?:\.\d+)?)\b`).FindAllStringSubmatch(string(text), 2)
+	headings := regexp.MustCompile(`(?m)^## (Unreleased|v\d+\.\d+(?:\.\d+)?)\b`).FindAllStringSubmatch(string(text), 2)
 	if len(headings) != 2 {
 		t.Fatalf("CHANGELOG.md has the release headings %v, want at least two", headings)
 	}
 	newest, previous := headings[0][1], headings[1][1]
-	if newest != "Next" && number != newest {
+	if newest != "Unreleased" && number != newest {
 		t.Errorf("CHANGELOG.md starts with %s, but release.go has %s", newest, number)
 	}
-	if newest == "Next" && (!strings.HasSuffix(number, "-dev") || strings.HasPrefix(number, previous)) {
+	if newest == "Unreleased" && (!strings.HasSuffix(number, "-dev") || strings.HasPrefix(number, previous)) {
 		t.Errorf("CHANGELOG.md has unreleased changes after %s, so release.go must have the next version with -dev, not %s", previous, number)
 	}
 }
